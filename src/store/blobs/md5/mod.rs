@@ -1,11 +1,19 @@
 //! MD5 digests of bodies, of a single one or of many at once.
 //!
 //! MD5 uses most of the CPU time of a large upload. Each step needs the result of the previous one, so the digest of a
-//! single body cannot be calculated faster. The digests of many uploads can be calculated together ([`lanes`]). For a
-//! single body, the compression function of the `md-5` crate is used.
+//! single body cannot be calculated faster. The digests of many uploads can be calculated together ([`lanes`]).
 
-mod interleaved;
+#![expect(unsafe_code, reason = "optional processor features and `asm!` can only be used in unsafe code")]
+
+#[cfg(target_arch = "x86_64")]
+mod avx2;
+#[cfg(target_arch = "x86_64")]
+mod avx512;
 mod lanes;
+#[cfg(all(target_arch = "aarch64", target_endian = "little"))]
+mod neon;
+mod rounds;
+mod scalar;
 
 use crate::base::Md5Digest;
 
@@ -36,7 +44,7 @@ impl Md5 {
     /// Adds the next bytes.
     pub(in crate::store) fn update(&mut self, bytes: &[u8]) {
         if let Some(pending) = self.take_blocks(bytes) {
-            md5::block_api::compress(pending.state, pending.blocks);
+            lanes::compress_one(pending);
         }
     }
 
@@ -83,7 +91,7 @@ pub(in crate::store) fn update_many<'a>(messages: impl Iterator<Item = (&'a mut 
     let Some(first) = pending.next() else { return };
     match pending.next() {
         // A server with little load usually has a single message. It needs no list.
-        None => md5::block_api::compress(first.state, first.blocks),
+        None => lanes::compress_one(first),
         Some(second) => lanes::compress_many([first, second].into_iter().chain(pending).collect()),
     }
 }

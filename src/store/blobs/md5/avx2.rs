@@ -1,0 +1,102 @@
+//! MD5 in the eight lanes of AVX2.
+
+use std::arch::x86_64::__m256i;
+use std::arch::x86_64::_mm_cvtsi32_si128;
+use std::arch::x86_64::_mm256_add_epi32;
+use std::arch::x86_64::_mm256_and_si256;
+use std::arch::x86_64::_mm256_andnot_si256;
+use std::arch::x86_64::_mm256_or_si256;
+use std::arch::x86_64::_mm256_permute2x128_si256;
+use std::arch::x86_64::_mm256_set1_epi32;
+use std::arch::x86_64::_mm256_sll_epi32;
+use std::arch::x86_64::_mm256_srl_epi32;
+use std::arch::x86_64::_mm256_unpackhi_epi32;
+use std::arch::x86_64::_mm256_unpackhi_epi64;
+use std::arch::x86_64::_mm256_unpacklo_epi32;
+use std::arch::x86_64::_mm256_unpacklo_epi64;
+use std::arch::x86_64::_mm256_xor_si256;
+
+use super::Block;
+use super::rounds::define_advance;
+use super::rounds::opaque;
+
+pub(super) type Vector = __m256i;
+pub(super) type Words<'a> = [Vector; 16];
+pub(super) const LANES: usize = 8;
+
+define_advance!("avx2");
+
+#[inline]
+#[target_feature(enable = "avx2")]
+pub(super) fn add(left: Vector, right: Vector) -> Vector {
+    _mm256_add_epi32(left, right)
+}
+
+#[inline]
+#[target_feature(enable = "avx2")]
+pub(super) fn splat(word: u32) -> Vector {
+    _mm256_set1_epi32(word.cast_signed())
+}
+
+#[inline]
+#[target_feature(enable = "avx2")]
+fn rotate(vector: Vector, by: u32) -> Vector {
+    let by = by.cast_signed();
+    let high = _mm256_sll_epi32(vector, _mm_cvtsi32_si128(by));
+    _mm256_or_si256(high, _mm256_srl_epi32(vector, _mm_cvtsi32_si128(32 - by)))
+}
+
+/// Has the same terms as the function in [`super::scalar`].
+#[inline]
+#[target_feature(enable = "avx2")]
+fn add_mixed<const ROUND: usize>(sum: Vector, b: Vector, c: Vector, d: Vector) -> Vector {
+    let (early, late) = match ROUND {
+        0 => (sum, _mm256_xor_si256(d, _mm256_and_si256(b, opaque!(ymm_reg, _mm256_xor_si256(c, d))))),
+        1 => (add(sum, _mm256_andnot_si256(d, c)), _mm256_and_si256(b, d)),
+        2 => (sum, _mm256_xor_si256(b, opaque!(ymm_reg, _mm256_xor_si256(c, d)))),
+        _ => (sum, _mm256_xor_si256(c, _mm256_or_si256(b, _mm256_xor_si256(d, splat(u32::MAX))))),
+    };
+    add(opaque!(ymm_reg, early), late)
+}
+
+#[inline(always)]
+pub(super) const fn word(words: &Words<'_>, at: usize) -> Vector {
+    words[at]
+}
+
+/// Transposes the blocks: each returned vector contains the same word of every lane's block. To load the words one by
+/// one would take longer than the compression.
+#[inline]
+#[target_feature(enable = "avx2")]
+pub(super) fn words(blocks: &[&Block; 8]) -> [__m256i; 16] {
+    // SAFETY: both types have 64 bytes, and all bit patterns are valid.
+    let rows: [[__m256i; 2]; 8] = std::array::from_fn(|lane| unsafe { std::mem::transmute(*blocks[lane]) });
+    let (first, second) = (transpose_half(rows.map(|row| row[0])), transpose_half(rows.map(|row| row[1])));
+    std::array::from_fn(|word| if word < 8 { first[word] } else { second[word - 8] })
+}
+
+/// Transposes eight words of each block.
+#[inline]
+#[target_feature(enable = "avx2")]
+fn transpose_half(rows: [__m256i; 8]) -> [__m256i; 8] {
+    let pairs: [__m256i; 8] = std::array::from_fn(|at| {
+        let (first, second) = (rows[at & !1], rows[at | 1]);
+        match at % 2 {
+            0 => _mm256_unpacklo_epi32(first, second),
+            _ => _mm256_unpackhi_epi32(first, second),
+        }
+    });
+    // Each vector contains every fourth word of four rows.
+    let fours: [__m256i; 8] = std::array::from_fn(|at| {
+        let (rows, word) = (at & !3, at % 4);
+        let (first, second) = (pairs[rows + word / 2], pairs[rows + word / 2 + 2]);
+        match word % 2 {
+            0 => _mm256_unpacklo_epi64(first, second),
+            _ => _mm256_unpackhi_epi64(first, second),
+        }
+    });
+    std::array::from_fn(|word| match word / 4 {
+        0 => _mm256_permute2x128_si256::<0x20>(fours[word], fours[word + 4]),
+        _ => _mm256_permute2x128_si256::<0x31>(fours[word - 4], fours[word]),
+    })
+}
