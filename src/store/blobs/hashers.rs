@@ -1,12 +1,10 @@
 //! Threads that calculate digests. The MD5 digests of several bodies in parallel take a fraction of the time that they take
 //! one after the other ([`super::md5`]). So each thread processes the buffers of many uploads in parallel, one piece of each
 //! at a time, and buffers wait for each other: until every upload has one, there are enough of them, or an upload needs its
-//! result. That takes little time, because an upload fills its next buffer and writes the previous one in the meantime.
+//! result. That takes little time, because an upload receives and writes its next buffers in the meantime.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
-use std::sync::atomic::Ordering;
 
 use bytes::Buf as _;
 use bytes::Bytes;
@@ -15,6 +13,7 @@ use tokio::sync::oneshot;
 
 use super::digest;
 use super::digest::BodyHasher;
+use super::hash_backlog::Backlog;
 use crate::store::Error;
 use crate::store::blocking::QUEUED_TASKS_MAX;
 use crate::store::blocking::ThreadPool;
@@ -48,6 +47,8 @@ struct Queue {
     in_progress: usize,
     /// Number of threads that process buffers.
     threads: usize,
+    /// `true` if the pool has a request for a further thread.
+    is_thread_requested: bool,
     /// Number of uploads that use buffers.
     uploads: usize,
     /// `true` if the current buffers must not wait for others, because an upload needs their memory.
@@ -56,10 +57,15 @@ struct Queue {
 
 impl Queue {
     fn needs_thread(&self) -> bool {
-        match self.threads {
-            0 => self.is_worthwhile(self.waiting.iter()),
-            _ => self.waiting.len() + self.in_progress > self.threads * ENOUGH_BUFFERS,
-        }
+        self.waiting.len() + self.in_progress > self.threads * ENOUGH_BUFFERS
+            && self.is_worthwhile(self.waiting.iter())
+    }
+
+    /// Returns whether the pool must be asked for a thread. While all its threads are busy, further requests would fill its queue.
+    fn request_thread(&mut self) -> bool {
+        let is_new = self.needs_thread() && (!self.is_thread_requested || self.threads == 0);
+        self.is_thread_requested |= is_new;
+        is_new
     }
 
     /// Returns whether these buffers should be processed now, and not wait for others.
@@ -76,13 +82,22 @@ struct HashTask {
     /// Bytes that are not added yet.
     bytes: Bytes,
     done: oneshot::Sender<Box<BodyHasher>>,
-    /// `true` if the upload waits for the result.
-    is_needed: Arc<AtomicBool>,
+    backlog: CloseOnDrop,
+}
+
+/// Closes a backlog when its task ends, so that the upload does not wait for room after a panic.
+#[derive(Default)]
+struct CloseOnDrop(Arc<Backlog>);
+
+impl Drop for CloseOnDrop {
+    fn drop(&mut self) {
+        self.0.close();
+    }
 }
 
 impl HashTask {
     fn is_needed(&self) -> bool {
-        self.is_needed.load(Ordering::Relaxed)
+        self.backlog.0.is_urgent()
     }
 
     /// Returns the digests and the next piece to add to them.
@@ -93,7 +108,10 @@ impl HashTask {
     /// Skips the piece that was added. Returns whether it was the last one.
     fn advance(&mut self) -> bool {
         self.bytes.advance(self.bytes.len().min(PIECE_BYTES));
-        self.bytes.is_empty()
+        if !self.bytes.is_empty() {
+            return false;
+        }
+        self.backlog.0.pop().map(|next| self.bytes = next).is_none()
     }
 
     /// Returns the digests to the upload.
@@ -128,8 +146,8 @@ impl Hashers {
         bytes: Bytes,
     ) -> Result<PendingDigests, Error> {
         let (done, answer) = oneshot::channel();
-        let is_needed = Arc::new(AtomicBool::new(false));
-        let task = HashTask { hasher, bytes, done, is_needed: Arc::clone(&is_needed) };
+        let backlog = Arc::<Backlog>::default();
+        let task = HashTask { hasher, bytes, done, backlog: CloseOnDrop(Arc::clone(&backlog)) };
         {
             let mut queue = self.inner.queue.lock();
             if queue.waiting.len() >= QUEUED_TASKS_MAX {
@@ -138,7 +156,7 @@ impl Hashers {
             queue.waiting.push_back(task);
         }
         self.inner.start_thread_if_needed()?;
-        Ok(PendingDigests { answer, is_needed, is_finished: false, hashers: Arc::clone(&self.inner) })
+        Ok(PendingDigests { answer, backlog, is_finished: false, hashers: Arc::clone(&self.inner) })
     }
 
     /// Processes all buffers now, because an upload waits for their memory.
@@ -153,7 +171,7 @@ impl Hashers {
 
 impl Inner {
     fn start_thread_if_needed(&self) -> Result<(), Error> {
-        if self.queue.lock().needs_thread() {
+        if self.queue.lock().request_thread() {
             let queue = Arc::clone(&self.queue);
             drop(self.pool.start(move || run_tasks(&queue))?);
         }
@@ -173,15 +191,22 @@ impl Drop for UploadGuard {
 /// Digests to which a buffer is being added.
 pub(in crate::store) struct PendingDigests {
     answer: oneshot::Receiver<Box<BodyHasher>>,
-    is_needed: Arc<AtomicBool>,
+    backlog: Arc<Backlog>,
     is_finished: bool,
     hashers: Arc<Inner>,
 }
 
 impl PendingDigests {
+    /// Adds the next bytes of the body. Returns `false` if it is too late, because all previous bytes are in the digests.
+    pub(in crate::store) async fn append(&self, bytes: Bytes) -> Result<bool, Error> {
+        let is_added = self.backlog.push(bytes).await;
+        self.hashers.start_thread_if_needed()?;
+        Ok(is_added)
+    }
+
     /// Waits for the digests. From now on, the buffer no longer waits for others.
     pub(in crate::store) async fn finish(mut self) -> Result<Box<BodyHasher>, Error> {
-        self.is_needed.store(true, Ordering::Relaxed);
+        self.backlog.set_awaited();
         self.hashers.start_thread_if_needed()?;
         let answer = (&mut self.answer).await;
         self.is_finished = true;
@@ -196,6 +221,9 @@ impl Drop for PendingDigests {
             return;
         }
         self.answer.close();
+        self.backlog.close();
+        // A thread that has the task must end it, and not put it back.
+        self.backlog.set_awaited();
         let mut queue = self.hashers.queue.lock();
         let waiting = std::mem::take(&mut queue.waiting);
         let (cancelled, waiting): (VecDeque<_>, VecDeque<_>) =
@@ -209,6 +237,7 @@ impl Drop for PendingDigests {
 
 /// Processes buffers until the rest can wait, or other threads can do it.
 fn run_tasks(queue: &Mutex<Queue>) {
+    queue.lock().is_thread_requested = false;
     // A buffer that arrives while the last thread stops is noticed here.
     while let Some(mut worker) = Worker::new(queue) {
         while worker.take_tasks() {
@@ -236,10 +265,13 @@ impl<'a> Worker<'a> {
         })
     }
 
-    /// Adds waiting buffers to those in progress. Returns `false` if there are none, or if all of them should wait for others.
+    /// Chooses the buffers for the next piece. Returns `false` if there are none, or if all of them should wait for others.
     fn take_tasks(&mut self) -> bool {
         let mut state = self.queue.lock();
-        let taken = state.waiting.len().min(PARALLEL_BUFFERS - self.tasks.len());
+        let share = (state.waiting.len() + state.in_progress).div_ceil(state.threads);
+        // A task can last as long as its body. So it goes behind the waiting ones, which would otherwise get no lane.
+        state.waiting.extend(self.tasks.drain(..));
+        let taken = state.waiting.len().min(share.clamp(ENOUGH_BUFFERS, PARALLEL_BUFFERS));
         self.tasks.extend(state.waiting.drain(..taken));
         let is_worthwhile = state.is_worthwhile(self.tasks.iter());
         if !is_worthwhile {

@@ -8,6 +8,8 @@ use tokio::time::timeout;
 
 use super::*;
 use crate::s3::checksum::ChecksumAlgorithm;
+use crate::store::blobs::hash_backlog::BUFFERS_MAX;
+use crate::store::blobs::hash_backlog::URGENT_BUFFERS;
 
 fn hasher() -> Box<BodyHasher> {
     Box::new(BodyHasher::new(ChecksumAlgorithm::Crc32, false))
@@ -82,21 +84,31 @@ async fn a_buffer_waits_for_those_of_other_uploads_unless_it_is_needed() {
     assert_eq!(hashers.inner.queue.lock().uploads, 1);
 }
 
+fn add_tasks(queue: &Mutex<Queue>, count: usize, bytes: &'static [u8]) {
+    for _ in 0..count {
+        let (done, _) = oneshot::channel();
+        let task = HashTask { hasher: hasher(), bytes: bytes.into(), done, backlog: CloseOnDrop::default() };
+        queue.lock().waiting.push_back(task);
+    }
+}
+
+#[test]
+fn a_thread_with_full_lanes_lets_new_buffers_in_and_asks_for_help_once() {
+    let queue = Mutex::new(Queue::default());
+    add_tasks(&queue, PARALLEL_BUFFERS, b"long");
+    let mut worker = Worker::new(&queue).unwrap();
+    assert!(worker.take_tasks() && worker.tasks.len() == PARALLEL_BUFFERS);
+    assert!(Worker::new(&queue).is_none(), "a second thread would find no work, and spin");
+    add_tasks(&queue, 1, b"new");
+    assert!(queue.lock().request_thread());
+    assert!(!queue.lock().request_thread());
+    assert!(worker.take_tasks() && worker.tasks.iter().any(|task| task.bytes == "new"));
+}
+
 #[test]
 fn a_further_thread_starts_when_the_others_have_enough_buffers() {
     let queue = Mutex::new(Queue::default());
-    let add = |count: usize| {
-        for _ in 0..count {
-            let (done, _) = oneshot::channel();
-            let task = HashTask {
-                hasher: hasher(),
-                bytes: Bytes::from_static(b"x"),
-                done,
-                is_needed: Arc::default(),
-            };
-            queue.lock().waiting.push_back(task);
-        }
-    };
+    let add = |count| add_tasks(&queue, count, b"x");
     assert!(Worker::new(&queue).is_none(), "there is nothing to do");
     add(1);
     let mut first = Worker::new(&queue).expect("the first buffer needs a thread");
@@ -109,4 +121,43 @@ fn a_further_thread_starts_when_the_others_have_enough_buffers() {
     drop(first);
     let queue = queue.lock();
     assert_eq!((queue.in_progress, queue.threads), (0, 0), "threads that end are no longer counted");
+}
+
+/// The other upload never sends anything, so only the length of the backlog starts the work.
+#[tokio::test]
+async fn appended_buffers_are_hashed_in_order_and_few_of_them_wait() {
+    let hashers = Hashers::new(1);
+    let _uploads = [hashers.enter(), hashers.enter()];
+    let buffers: Vec<Bytes> = (0..50).map(|seed| vec![seed; 70_001].into()).collect();
+    let digests = hashers.start(hasher(), buffers[0].clone()).unwrap();
+    for buffer in &buffers[1..] {
+        let appended = timeout(Duration::from_secs(30), digests.append(buffer.clone())).await;
+        assert!(appended.expect("the backlog stays full").unwrap());
+        // The thread has two buffers for a moment, when it continues with the next one.
+        assert!(buffers.iter().filter(|buffer| !buffer.is_unique()).count() <= BUFFERS_MAX + 2);
+    }
+    let (digests, _) = digests.finish().await.unwrap().finish();
+    assert_eq!(digests.md5, <[u8; 16]>::from(md5::Md5::digest(buffers.concat())));
+}
+
+#[tokio::test]
+async fn nothing_is_appended_to_complete_digests() {
+    let hashers = Hashers::new(1);
+    let mut digests = hashers.start(hasher(), Bytes::from_static(b"first")).unwrap();
+    result(&mut digests).await;
+    assert!(!digests.append(Bytes::from_static(b"late")).await.unwrap());
+}
+
+#[tokio::test]
+async fn a_cancelled_upload_frees_its_backlog() {
+    let hashers = Hashers::new(1);
+    let _uploads = [hashers.enter(), hashers.enter()];
+    let buffer = Bytes::from(vec![1; 100]);
+    let digests = hashers.start(hasher(), buffer.clone()).unwrap();
+    for _ in 1..URGENT_BUFFERS {
+        assert!(digests.append(buffer.clone()).await.unwrap());
+    }
+    assert!(!buffer.is_unique());
+    drop(digests);
+    assert!(buffer.is_unique());
 }

@@ -9,6 +9,7 @@ pub(super) mod census;
 pub(super) mod digest;
 pub(super) mod downloads;
 pub(super) mod encryption;
+mod hash_backlog;
 pub(super) mod hashers;
 pub(super) mod md5;
 pub(super) mod read;

@@ -11,9 +11,10 @@
 //! If the object is encrypted, each buffer is encrypted in place between these two steps. So digests cover the bytes that
 //! the client sent, and block checksums cover the bytes that are written.
 //!
-//! An upload holds at most [`BUFFERS_PER_UPLOAD`] buffers: one is filled while the others are hashed and written. So a slow
-//! disk or a busy core slows the client down, and no data piles up in memory. A slow client must not slow other uploads
-//! down: if buffers are scarce and its buffer does not fill up, the upload writes what it has and releases the buffer.
+//! An upload needs three buffers: one is filled while the others are hashed and written. While buffers are plentiful, a few
+//! more can wait for their digests ([`super::hash_backlog`]). So a slow disk or a busy core slows the client down, and no data
+//! piles up in memory. A slow client must not slow other uploads down: if buffers are scarce and its buffer does not fill up,
+//! the upload writes what it has and releases the buffer.
 
 use std::borrow::Cow;
 use std::task::Poll;
@@ -55,9 +56,6 @@ use crate::sys::disk::ALIGNMENT;
 use crate::sys::failpoint::failpoint;
 use crate::volume::BlockSums;
 use crate::volume::Tail;
-
-/// Maximum number of buffers of one upload: one is filled, two are hashed and written. This is 1.5 MiB.
-const BUFFERS_PER_UPLOAD: usize = 3;
 
 /// Time that a buffer can take to fill up while other uploads wait for one. A client that sends 1 MiB/s fills a buffer in
 /// half a second.
@@ -343,6 +341,12 @@ impl<'a> Upload<'a> {
                 Received::InBuffer(_) => self.write_buffer_if_full().await?,
                 Received::Chunk(chunk) => self.add_chunk(&chunk).await?,
             }
+            // Without a buffer, the next bytes would be copied.
+            if source.length().is_some_and(|length| received < length)
+                && self.store.upload_buffers.are_plentiful()
+            {
+                self.ensure_buffer().await?;
+            }
         }
         self.finish(received, &source.expected_digests(), options).await
     }
@@ -416,13 +420,24 @@ impl<'a> Upload<'a> {
         }
     }
 
-    /// Starts to hash and to write a buffer. Each of the two steps first waits until it is complete for the previous buffer.
-    async fn write_buffer(&mut self, buffer: Buffer) -> Result<(), Error> {
-        const { assert!(BUFFERS_PER_UPLOAD == 3, "this function leaves at most two buffers in progress") };
-        let mut buffer = buffer.share();
-        let length = buffer.len() as u64;
+    /// Starts to hash a buffer, after the previous ones.
+    async fn hash_buffer(&mut self, buffer: &SharedBuffer) -> Result<(), Error> {
+        if let HasherState::Busy(digests) = &self.hasher
+            && self.store.upload_buffers.are_plentiful()
+            && digests.append(buffer.to_bytes()).await?
+        {
+            return Ok(());
+        }
         let hasher = self.idle_hasher().await?;
         self.hasher = HasherState::Busy(self.store.hashers.start(hasher, buffer.to_bytes())?);
+        Ok(())
+    }
+
+    /// Starts to hash a buffer, and to write it when the previous buffer is written.
+    async fn write_buffer(&mut self, buffer: Buffer) -> Result<(), Error> {
+        let mut buffer = buffer.share();
+        let length = buffer.len() as u64;
+        self.hash_buffer(&buffer).await?;
         if self.store.upload_buffers.are_scarce() {
             self.store.hashers.flush()?;
         }
@@ -446,7 +461,7 @@ impl<'a> Upload<'a> {
         Ok(())
     }
 
-    /// Waits until the previous buffer is hashed, and takes the digests.
+    /// Waits until the previous buffers are hashed, and takes the digests.
     async fn idle_hasher(&mut self) -> Result<Box<BodyHasher>, Error> {
         match std::mem::replace(&mut self.hasher, HasherState::Lost) {
             HasherState::Idle(hasher) => Ok(hasher),
@@ -482,7 +497,6 @@ impl<'a> Upload<'a> {
         if let Some(buffer) = &mut last_buffer {
             self.encrypt(buffer)?;
         }
-        self.finish_writes().await?;
         owner.checksum = Some(digests.checksum.clone());
         let tail = self.tail(last_buffer.as_ref(), (size, blocks), digests.md5, &owner);
         let blob = self.store.blobs().finish(self.guard, self.sink, tail).await?;
@@ -490,16 +504,18 @@ impl<'a> Upload<'a> {
         Ok(Staged { size, digests, body: StagedBody::Blob(blob) })
     }
 
-    /// Adds the last buffer to the digests. Returns the digests and the block checksums of the body.
+    /// Adds the last buffer to the digests, and waits until the previous ones are written. Returns the digests and the block
+    /// checksums of the body.
     async fn finish_digests(
         &mut self,
         last_buffer: Option<&SharedBuffer>,
     ) -> Result<(Digests, BlockSums), Error> {
-        let mut hasher = self.idle_hasher().await?;
         if let Some(buffer) = last_buffer {
-            hasher = self.store.hashers.start(hasher, buffer.to_bytes())?.finish().await?;
+            self.hash_buffer(buffer).await?;
         }
-        Ok(hasher.finish())
+        // As long as the upload waits for the disk, its buffers can wait for those of others.
+        self.finish_writes().await?;
+        Ok(self.idle_hasher().await?.finish())
     }
 
     /// Returns the tail of the part file. `size` and `blocks` are the length and the block checksums of the body before

@@ -33,6 +33,7 @@ pub(in crate::store) struct UploadBuffers {
     permits: Arc<Semaphore>,
     /// One permit for each upload that can wait for its first buffer.
     waiting: Arc<Semaphore>,
+    count: usize,
 }
 
 impl UploadBuffers {
@@ -43,12 +44,18 @@ impl UploadBuffers {
             pool: BufferPool::new(volume::BUFFER_BYTES, count),
             permits: Arc::new(Semaphore::new(count)),
             waiting: Arc::new(Semaphore::new(WAITING_PER_BUFFER * count)),
+            count,
         }
     }
 
     /// Returns whether all buffers are in use.
     pub(in crate::store) fn are_scarce(&self) -> bool {
         self.permits.available_permits() == 0
+    }
+
+    /// Returns whether more than half of the buffers are free, so that an upload can use more than it needs.
+    pub(in crate::store) fn are_plentiful(&self) -> bool {
+        self.permits.available_permits() > self.count / 2
     }
 
     /// Lets an upload wait for its first buffer. Returns [`Error::Overloaded`] if too many uploads wait.
