@@ -11,6 +11,7 @@ use twox_hash::XxHash3_64;
 use twox_hash::XxHash3_128;
 use twox_hash::XxHash64;
 
+use super::crc;
 use crate::base::Md5Digest;
 
 /// A checksum algorithm.
@@ -145,7 +146,7 @@ impl ChecksumAlgorithm {
     pub const fn allows(self, kind: ChecksumType) -> bool {
         match kind {
             ChecksumType::Composite => !matches!(self, Self::Crc64Nvme),
-            ChecksumType::FullObject => crc_algorithm(self).is_some(),
+            ChecksumType::FullObject => polynomial_of(self).is_some(),
         }
     }
 }
@@ -254,20 +255,20 @@ impl ObjectChecksum {
 
 /// Computes the CRC of concatenated parts from their CRCs and lengths.
 fn combined(algorithm: ChecksumAlgorithm, parts: &[(&Checksum, u64)]) -> Option<Checksum> {
-    let kind = crc_algorithm(algorithm)?;
+    let polynomial = polynomial_of(algorithm)?;
     let number = |part: &Checksum| part.value.iter().fold(0_u64, |n, byte| n << 8 | u64::from(*byte));
     let (first, rest) = parts.split_first()?;
-    let crc = rest.iter().fold(number(first.0), |crc, (part, length)| {
-        crc_fast::checksum_combine(kind, crc, number(part), *length)
-    });
+    let crc = rest
+        .iter()
+        .fold(number(first.0), |crc, (part, length)| polynomial.combine(crc, number(part), *length));
     Checksum::new(algorithm, crc.to_be_bytes()[8 - algorithm.length()..].to_vec())
 }
 
-const fn crc_algorithm(algorithm: ChecksumAlgorithm) -> Option<CrcAlgorithm> {
+const fn polynomial_of(algorithm: ChecksumAlgorithm) -> Option<crc::Polynomial> {
     match algorithm {
-        ChecksumAlgorithm::Crc32 => Some(CrcAlgorithm::Crc32IsoHdlc),
-        ChecksumAlgorithm::Crc32c => Some(CrcAlgorithm::Crc32Iscsi),
-        ChecksumAlgorithm::Crc64Nvme => Some(CrcAlgorithm::Crc64Nvme),
+        ChecksumAlgorithm::Crc32 => Some(crc::CRC32),
+        ChecksumAlgorithm::Crc32c => Some(crc::CRC32C),
+        ChecksumAlgorithm::Crc64Nvme => Some(crc::CRC64_NVME),
         ChecksumAlgorithm::Sha1
         | ChecksumAlgorithm::Sha256
         | ChecksumAlgorithm::Sha512
@@ -319,6 +320,7 @@ impl Hasher {
     pub fn update(&mut self, bytes: &[u8]) {
         match &mut self.0 {
             State::Crc32(hasher) => hasher.update(bytes),
+            State::Crc(ChecksumAlgorithm::Crc64Nvme, digest) => crc::update_crc64(digest, bytes),
             State::Crc(_, digest) => digest.update(bytes),
             State::Sha1(sha1) => sha1.update(bytes),
             State::Sha256(sha256) => sha256.update(bytes),

@@ -11,6 +11,7 @@ pub mod condition;
 pub mod configuration;
 pub mod continuation_token;
 pub mod cors;
+mod crc;
 pub mod date;
 pub mod document;
 pub mod encryption;
