@@ -57,7 +57,7 @@ pub enum Durability {
 pub struct Options {
     /// Durability of acknowledged commits.
     pub durability: Durability,
-    /// Size of the cache for blocks and inline bodies, in bytes.
+    /// Size of the caches for rows, blocks and inline bodies, in bytes.
     pub cache_bytes: usize,
     /// Size of all memtables together, over all column families and replicas, in bytes. The unused part is
     /// available to the cache.
@@ -66,6 +66,13 @@ pub struct Options {
     pub voters: usize,
     /// Maximum number of tables and blob files that all replicas keep open; `None` for all of them.
     pub open_files: Option<usize>,
+}
+
+impl Options {
+    /// Returns the part of `cache_bytes` for the row cache. RocksDB gets the rest.
+    pub(super) const fn row_cache_bytes(&self) -> usize {
+        self.cache_bytes / 8
+    }
 }
 
 /// Newest layout of keys and column families that this release reads and writes.
@@ -92,7 +99,8 @@ pub(super) struct Setup {
 impl Setup {
     pub(super) fn new(options: &Options, replicas: usize, created: Timestamp) -> Self {
         let write_buffer_bytes = options.write_buffer_bytes;
-        let cache = Cache::new_hyper_clock_cache(options.cache_bytes + write_buffer_bytes, 0);
+        let cache_bytes = options.cache_bytes - options.row_cache_bytes();
+        let cache = Cache::new_hyper_clock_cache(cache_bytes + write_buffer_bytes, 0);
         let charged = cache.clone();
         Self {
             durability: options.durability,

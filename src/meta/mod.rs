@@ -41,6 +41,7 @@ mod redo;
 mod replica;
 mod replica_members;
 mod replica_set;
+mod row_cache;
 mod sequencer;
 mod space;
 mod sql;
@@ -144,7 +145,7 @@ impl MetadataStore {
         threads.set_background_threads(REPLICAS_MAX);
         threads.set_high_priority_background_threads(REPLICAS_MAX);
         let (sender, events) = crossbeam_channel::unbounded();
-        let set = Arc::new(ReplicaSet::new(sender));
+        let set = Arc::new(ReplicaSet::new(sender, options.row_cache_bytes()));
         let setup = Setup::new(options, places.len().max(options.voters), clock.now());
         let (voters, shared) = (options.voters, Arc::clone(&set));
         let committer = Committer::start(Start { places, voters, setup, metrics, set: shared, events })?;
@@ -265,7 +266,16 @@ impl MetadataStore {
 
     /// Reads a row.
     pub fn get<R: Record>(&self, key: &RowKey, level: ReadLevel) -> Result<Lookup<Stored<R>>, Error> {
-        self.read(|reader| reader.get(key, level))
+        // Other reads can be answered by a follower, whose rows the cache must not contain.
+        let versioned = (level == ReadLevel::Cached).then(|| self.set.rows.begin_read(key)).flatten();
+        let Some(versioned) = versioned else { return self.read(|reader| reader.get(key, level)) };
+        self.check_open()?;
+        if let Some(row) = self.set.rows.get(&versioned, |row| codec::decode(key, row)) {
+            return row.map(Lookup::Found);
+        }
+        self.reader()?.read(key, level, |row| {
+            codec::decode(key, row).inspect(|_| self.set.rows.insert(&versioned, row))
+        })
     }
 
     /// Reads an inline body.

@@ -14,11 +14,14 @@ use super::changed_rows::ChangedRows;
 use super::db::Database;
 use super::event::ReplicaEvent;
 use super::replica::Replica;
+use super::row_cache::RowCache;
 
 /// The replicas of this process.
 pub(super) struct ReplicaSet {
     /// The database that answers reads. `None` while there is no leader.
     leader: RwLock<Option<Arc<Database>>>,
+    /// Rows of the leader. They are invalidated while `leader` is locked, so no reader sees the new leader with old rows.
+    pub(super) rows: RowCache,
     replicas: RwLock<Vec<Arc<Replica>>>,
     newest: AtomicU64,
     bucket_generation: AtomicU64,
@@ -35,9 +38,10 @@ pub(super) struct ReplicaSet {
 }
 
 impl ReplicaSet {
-    pub(super) fn new(events: Sender<ReplicaEvent>) -> Self {
+    pub(super) fn new(events: Sender<ReplicaEvent>, row_cache_bytes: usize) -> Self {
         Self {
             leader: RwLock::default(),
+            rows: RowCache::new(row_cache_bytes),
             replicas: RwLock::default(),
             newest: AtomicU64::new(0),
             bucket_generation: AtomicU64::new(0),
@@ -56,13 +60,16 @@ impl ReplicaSet {
     }
 
     pub(super) fn lead(&self, database: Option<Arc<Database>>) {
-        *self.leader.write() = database;
+        let mut leader = self.leader.write();
+        self.rows.invalidate();
+        *leader = database;
     }
 
     /// Stops new reads from a database if it is the leader.
     pub(super) fn leave(&self, slot: u64) {
         let mut leader = self.leader.write();
         if leader.as_ref().is_some_and(|database| database.slot == slot) {
+            self.rows.invalidate();
             *leader = None;
         }
     }

@@ -288,7 +288,9 @@ impl Sequencer {
         let commit = Commit { number: group.number, chain: chain.finalize() };
         self.put(&mut group, &keys::system("commit"), &commit)?;
         failpoint!("meta::commit::before_write", error).map_err(|error| Error::stopped(error.to_string()))?;
+        let running = self.set.rows.begin_write(group.rows.keys());
         self.replicate(commit, std::mem::take(&mut group.batch))?;
+        self.set.rows.end_write(running);
         failpoint!("meta::commit::after_write");
         self.last = commit;
         for (bucket, usage) in group.counted {

@@ -127,7 +127,8 @@ impl ReplicaReader {
         self.database.db.snapshot()
     }
 
-    fn read<T>(
+    /// Reads a value and decodes it.
+    pub(super) fn read<T>(
         &self,
         key: &RowKey,
         level: ReadLevel,

@@ -29,7 +29,7 @@ use crate::base::BucketId;
 pub(super) struct WriteGroup {
     pub(super) batch: WriteBatch,
     /// Revisions of the rows in this group. `None` means that the row is deleted.
-    rows: HashMap<RowKey, Option<u64>>,
+    pub(super) rows: HashMap<RowKey, Option<u64>>,
     /// Counters after this group. `None` means that the bucket is deleted.
     pub(super) usage: HashMap<BucketId, Option<Usage>>,
     /// The counters that are already in the batch.

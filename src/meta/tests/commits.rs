@@ -170,3 +170,34 @@ fn inline_bodies_are_verified() {
     database.db.put_cf(family, key.bytes(), &value).unwrap();
     assert!(meta.get_inline(id, ReadLevel::Any).is_err());
 }
+
+/// A scan does not use the row cache. A read after it must not return an older row, and neither must a read after a commit.
+#[test]
+fn cached_rows_are_never_older_than_scanned_or_committed_ones() {
+    let directory = tempfile::tempdir().unwrap();
+    let (meta, key) = (open(&directory), keys::current(BUCKET, "a"));
+    let cached =
+        || meta.get::<Object>(&key, ReadLevel::Cached).unwrap().into_option().map(|row| row.revision);
+    meta.commit(put("a", 0)).unwrap();
+    std::thread::scope(|scope| {
+        let writer = scope.spawn(|| {
+            for size in 1..1000 {
+                let committed = meta.commit(put("a", size)).unwrap();
+                assert_eq!((cached(), cached()), (Some(committed), Some(committed)));
+            }
+        });
+        while !writer.is_finished() {
+            let scanned = meta.scan::<Object>(&key, None, 1).unwrap()[0].1.revision;
+            assert!(cached() >= Some(scanned));
+        }
+    });
+    let rows = &meta.set.rows;
+    assert!(
+        cached().is_some() && rows.get(&rows.begin_read(&key).unwrap(), |_| ()).is_some(),
+        "the row is cached"
+    );
+    let mut deletion = Transaction::new();
+    deletion.delete(key.clone());
+    meta.commit(deletion).unwrap();
+    assert_eq!(cached(), None);
+}
