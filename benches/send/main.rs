@@ -6,16 +6,21 @@
 
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a benchmark stops at the first error")]
 
+mod pages;
+
 use std::fs::File;
 use std::hint::black_box;
 use std::io::Read as _;
 use std::io::Write as _;
 use std::net::TcpListener;
 use std::net::TcpStream;
+use std::os::fd::AsFd as _;
 use std::os::fd::OwnedFd;
 use std::os::unix::fs::FileExt as _;
 use std::time::Duration;
 
+use bytes::Bytes;
+use holdall::sys::zero_copy;
 use rustix::fs::sendfile;
 use rustix::pipe::SpliceFlags;
 use rustix::pipe::fcntl_setpipe_size;
@@ -37,7 +42,7 @@ const FILES_BYTES: usize = 256 << 20;
 /// Bytes that are sent for each figure.
 const SENT_BYTES: usize = 2 << 30;
 
-const REQUESTS_MAX: usize = 100_000;
+const REQUESTS_MAX: usize = 30_000;
 
 /// Way to send a file.
 #[derive(Clone, Copy)]
@@ -54,15 +59,24 @@ enum Way {
     Unverified,
     /// `write` of bytes that were read and verified earlier and are still in memory.
     Memory,
+    /// `mmap`, checksum in place, `vmsplice` and `splice`.
+    Mapped,
+    /// `vmsplice` and `splice` of verified bytes in immutable pages.
+    Pages,
+    /// `send` with `MSG_ZEROCOPY` of the same pages. For a client on the same machine, the kernel copies them anyway.
+    MsgZerocopy,
 }
 
-const WAYS: [(&str, Way); 6] = [
+const WAYS: [(&str, Way); 9] = [
     ("buffer", Way::Buffer),
     ("two buffers", Way::TwoBuffers),
     ("sendfile", Way::Sendfile),
     ("splice, tee", Way::Splice),
+    ("mmap, vmsplice", Way::Mapped),
     ("unverified", Way::Unverified),
     ("memory", Way::Memory),
+    ("pages, vmsplice", Way::Pages),
+    ("MSG_ZEROCOPY", Way::MsgZerocopy),
 ];
 
 struct Sender {
@@ -75,6 +89,7 @@ struct Sender {
 
 impl Sender {
     fn new(socket: TcpStream) -> Self {
+        pages::allow_zerocopy(&socket);
         let pipes = [(); 2].map(|()| pipe().unwrap());
         for (_, writer) in &pipes {
             fcntl_setpipe_size(writer, 2 * PIECE_BYTES).unwrap();
@@ -83,8 +98,22 @@ impl Sender {
     }
 
     fn send(&mut self, way: Way, file: &File, size: usize) {
+        if let Way::Mapped = way {
+            return pages::send_mapped(&self.socket, &self.pipes[0], file, size);
+        }
         for at in (0..size).step_by(PIECE_BYTES) {
             self.send_piece(way, file, at as u64, PIECE_BYTES.min(size - at));
+        }
+    }
+
+    fn send_memory(&mut self, way: Way, mut piece: &[u8]) {
+        while !piece.is_empty() {
+            let sent = match way {
+                Way::Pages => zero_copy::send(self.socket.as_fd(), &[], piece).unwrap(),
+                Way::MsgZerocopy => pages::send_zerocopy(&self.socket, piece),
+                _ => self.socket.write(piece).unwrap(),
+            };
+            piece = &piece[sent..];
         }
     }
 
@@ -115,7 +144,7 @@ impl Sender {
                         splice(second_reader, None, &self.socket, None, left, SpliceFlags::empty()).unwrap();
                 }
             }
-            Way::Unverified | Way::Memory => {}
+            _ => {}
         }
         match way {
             Way::Buffer => self.socket.write_all(buffer).unwrap(),
@@ -130,15 +159,16 @@ impl Sender {
                     sendfile(&self.socket, file, Some(&mut offset), left).unwrap();
                 }
             }
-            Way::Splice | Way::Memory => {}
+            _ => {}
         }
     }
 }
 
-fn read(file: &File, size: usize) -> Vec<u8> {
+/// Returns the pieces of a file, as the server keeps them in memory.
+fn read(file: &File, size: usize) -> Vec<Bytes> {
     let mut body = vec![0; size];
     file.read_exact_at(&mut body, 0).unwrap();
-    body
+    body.chunks(MEMORY_PIECE_BYTES).map(|piece| zero_copy::copy_to_pages(piece).unwrap()).collect()
 }
 
 /// Returns the CPU time that the current thread has used.
@@ -168,8 +198,8 @@ fn measure(way: Way, files: &[File], size: usize, requests: usize) -> [Duration;
     let (mut socket, _) = listener.accept().unwrap();
     socket.set_nodelay(true).unwrap();
     let mut sender = Sender::new(socket.try_clone().unwrap());
-    let bodies: Vec<Vec<u8>> = match way {
-        Way::Memory => files.iter().map(|file| read(file, size)).collect(),
+    let bodies: Vec<Vec<Bytes>> = match way {
+        Way::Memory | Way::Pages | Way::MsgZerocopy => files.iter().map(|file| read(file, size)).collect(),
         _ => Vec::new(),
     };
     let begun = cpu_time();
@@ -177,7 +207,7 @@ fn measure(way: Way, files: &[File], size: usize, requests: usize) -> [Duration;
         socket.read_exact(&mut [0]).unwrap();
         let chosen = number * 7 % files.len();
         match bodies.get(chosen) {
-            Some(body) => body.chunks(MEMORY_PIECE_BYTES).for_each(|piece| socket.write_all(piece).unwrap()),
+            Some(body) => body.iter().for_each(|piece| sender.send_memory(way, piece)),
             None => sender.send(way, &files[chosen], size),
         }
     }
@@ -187,7 +217,7 @@ fn measure(way: Way, files: &[File], size: usize, requests: usize) -> [Duration;
 fn main() {
     let folder = tempfile::tempdir_in(".").unwrap();
     println!("CPU time in microseconds per request: server + client\n");
-    println!("{:>8}{}", "size", WAYS.map(|(name, _)| format!("{name:>16}")).concat());
+    println!("{:>8}{}", "size", WAYS.map(|(name, _)| format!("{name:>18}")).concat());
     for size in [4 << 10, 64 << 10, 1 << 20, 16 << 20] {
         let count = (FILES_BYTES / size).min(2000) | 1;
         let files: Vec<File> = (0..count)
@@ -202,7 +232,7 @@ fn main() {
             measure(way, &files, size, requests / 10);
             let [server, client] =
                 measure(way, &files, size, requests).map(|time| time.as_secs_f64() * 1e6 / requests as f64);
-            format!("{:>16}", format!("{server:.1} + {client:.1}"))
+            format!("{:>18}", format!("{server:.1} + {client:.1}"))
         });
         println!("{:>4} KiB{}", size >> 10, row.concat());
     }

@@ -17,3 +17,4 @@ pub mod service_manager;
 pub mod source_tree;
 pub mod token_bucket;
 pub mod trace;
+pub mod zero_copy;

@@ -2,15 +2,20 @@
 
 use std::io;
 use std::io::IoSlice;
+use std::os::fd::AsFd as _;
 use std::pin::Pin;
 use std::task::Context;
 use std::task::Poll;
+use std::task::ready;
 
 use tokio::io::AsyncRead;
 use tokio::io::AsyncWrite;
+use tokio::io::Interest;
 use tokio::io::ReadBuf;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsStream;
+
+use crate::sys::zero_copy;
 
 /// A connection with or without TLS. With TLS, written bytes may stay in a buffer until the socket is flushed.
 pub enum Socket {
@@ -76,7 +81,11 @@ impl AsyncWrite for Socket {
         bufs: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
         match self.get_mut() {
-            Self::Plain(stream) => Pin::new(stream).poll_write_vectored(cx, bufs),
+            Self::Plain(stream) => match bufs {
+                [head, body] if zero_copy::is_worthwhile(body) => poll_send(stream, cx, head, body),
+                [body] if zero_copy::is_worthwhile(body) => poll_send(stream, cx, &[], body),
+                _ => Pin::new(stream).poll_write_vectored(cx, bufs),
+            },
             Self::Tls(stream) => Pin::new(&mut **stream).poll_write_vectored(cx, bufs),
         }
     }
@@ -92,6 +101,17 @@ impl AsyncWrite for Socket {
         match self.get_mut() {
             Self::Plain(stream) => Pin::new(stream).poll_shutdown(cx),
             Self::Tls(stream) => Pin::new(&mut **stream).poll_shutdown(cx),
+        }
+    }
+}
+
+/// Writes `head`, and then `body` without a copy.
+fn poll_send(stream: &TcpStream, cx: &mut Context<'_>, head: &[u8], body: &[u8]) -> Poll<io::Result<usize>> {
+    loop {
+        ready!(stream.poll_write_ready(cx))?;
+        match stream.try_io(Interest::WRITABLE, || zero_copy::send(stream.as_fd(), head, body)) {
+            Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
+            sent => return Poll::Ready(sent),
         }
     }
 }

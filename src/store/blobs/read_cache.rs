@@ -6,6 +6,7 @@
 //!
 //! - **Only the second read of a piece stores it**, if it follows soon. So a backup or a long download, which reads everything
 //!   once, costs nothing and displaces nothing.
+//! - **Pieces that are read again and again move to immutable pages**, which sockets take without a copy ([`zero_copy`]).
 //! - **Entries are never invalidated.** The key is the id of a blob, which is random and never reused, and its bytes never change.
 //!   Every read starts with a row that references its blobs, so the bytes of a deleted object cannot be reached.
 //! - **Reads from this cache do not notice damage to a copy on a disk**, just as reads from the page cache do not. The scrub does.
@@ -24,24 +25,41 @@ use quick_cache::sync::DefaultLifecycle;
 use crate::base::BlobId;
 use crate::store::Store;
 use crate::sys::metrics::Metrics;
+use crate::sys::zero_copy;
 
 /// Length of a piece of a part file. A write of this length to a socket costs hardly more than a longer one. Inline bodies are
 /// at most as long.
 pub(in crate::store) const PIECE_BYTES: u64 = 256 << 10;
 
 /// Memory of an entry in addition to its bytes.
-const ENTRY_BYTES: u64 = 128;
+const ENTRY_BYTES: u64 = 192;
 
 /// A download that may hold less than this gets a copy of some bytes instead of a reference to a piece. So slow clients cannot
 /// keep many pieces in memory that the cache has given up.
 const SHARED_FROM_BYTES: u64 = PIECE_BYTES / 4;
 
+/// Number of hits after which a piece moves to immutable pages. New pages cost as much as several copies to a socket, which a piece
+/// that is soon evicted would not save.
+const HITS_BEFORE_PAGES: u32 = 4;
+
 /// Key of an entry: the blob, and the number of the piece in it.
 type PieceKey = (BlobId, u64);
 
+struct Piece {
+    bytes: Bytes,
+    /// Number of hits for which immutable pages would have saved a copy.
+    hits: AtomicU32,
+}
+
+impl Piece {
+    fn new(bytes: Bytes) -> Arc<Self> {
+        Arc::new(Self { bytes, hits: AtomicU32::new(0) })
+    }
+}
+
 /// Verified bytes in memory.
 pub(in crate::store) struct ReadCache {
-    pieces: Cache<PieceKey, Bytes, PieceWeighter>,
+    pieces: Cache<PieceKey, Arc<Piece>, PieceWeighter>,
     history: ReadHistory,
     metrics: Arc<Metrics>,
 }
@@ -57,12 +75,20 @@ impl ReadCache {
 
     /// Returns the first bytes of `range` if they are cached, up to the end of their piece. A download may hold `bytes_max` bytes.
     pub(in crate::store) fn get(&self, blob: BlobId, range: &Range<u64>, bytes_max: u64) -> Option<Bytes> {
-        if self.pieces.is_empty() {
+        if self.history.places.is_empty() {
             return None;
         }
-        let piece = self.pieces.get(&(blob, range.start / PIECE_BYTES))?;
-        let bytes = share(&piece, range, bytes_max)?;
+        let key = (blob, range.start / PIECE_BYTES);
+        let piece = self.pieces.get(&key)?;
+        let bytes = share(&piece.bytes, range, bytes_max)?;
         self.metrics.read_cache_hits.inc();
+        if bytes.len() >= zero_copy::LENGTH_MIN
+            && !zero_copy::is_immutable(&piece.bytes)
+            && piece.hits.fetch_add(1, Ordering::Relaxed) == HITS_BEFORE_PAGES - 1
+            && let Some(pages) = zero_copy::copy_to_pages(&piece.bytes)
+        {
+            self.pieces.insert(key, Piece::new(pages));
+        }
         Some(bytes)
     }
 
@@ -86,7 +112,7 @@ impl ReadCache {
             if self.record(blob, start) && end <= range.end {
                 let piece = &chunk[(start - range.start) as usize..(end - range.start) as usize];
                 // The chunk is longer, so a reference to it would keep more memory than is counted.
-                self.pieces.insert((blob, start / PIECE_BYTES), Bytes::copy_from_slice(piece));
+                self.pieces.insert((blob, start / PIECE_BYTES), Piece::new(Bytes::copy_from_slice(piece)));
             }
             start += PIECE_BYTES;
         }
@@ -99,7 +125,7 @@ impl ReadCache {
             true => piece.clone(),
             false => Bytes::copy_from_slice(piece),
         };
-        self.pieces.insert((blob, offset / PIECE_BYTES), piece);
+        self.pieces.insert((blob, offset / PIECE_BYTES), Piece::new(piece));
     }
 }
 
@@ -126,9 +152,9 @@ impl Store {
 #[derive(Clone)]
 struct PieceWeighter;
 
-impl Weighter<PieceKey, Bytes> for PieceWeighter {
-    fn weight(&self, _: &PieceKey, piece: &Bytes) -> u64 {
-        piece.len() as u64 + ENTRY_BYTES
+impl Weighter<PieceKey, Arc<Piece>> for PieceWeighter {
+    fn weight(&self, _: &PieceKey, piece: &Arc<Piece>) -> u64 {
+        zero_copy::memory_bytes(&piece.bytes) as u64 + ENTRY_BYTES
     }
 }
 

@@ -79,3 +79,16 @@ fn a_cache_without_memory_stores_nothing() {
     cache.insert(blob(1), 0, &piece(100));
     assert_eq!(cache.get(blob(1), &(0..100), u64::MAX), None);
 }
+
+#[test]
+fn a_long_piece_moves_to_immutable_pages_after_some_hits() {
+    let cache = cache_of(16 << 20);
+    for (number, length, moves) in [(1, PIECE - 1, true), (2, 4096, false)] {
+        cache.insert(blob(number), 0, &piece(length));
+        for hits in 0..HITS_BEFORE_PAGES + 2 {
+            let bytes = cache.get(blob(number), &(3..PIECE_BYTES), u64::MAX).unwrap();
+            assert!(bytes == piece(length)[3..]);
+            assert_eq!(zero_copy::is_immutable(&bytes), moves && hits >= HITS_BEFORE_PAGES);
+        }
+    }
+}

@@ -242,3 +242,26 @@ fn objects_survive_a_restart() {
     let live = RawConnection::request(server.admin_address(), "GET /health/live HTTP/1.1\r\nhost: h\r\n\r\n");
     assert_eq!(live.status, 200);
 }
+
+/// After some reads, row and content come from caches, and the socket gets the pages without a copy. The pipelined replies are
+/// more than a socket takes at once.
+#[test]
+fn objects_that_are_read_often_are_complete_and_current() {
+    let server = Server::with(1, |config| config.read_cache.chosen_bytes = Some(64 << 20));
+    let client = server.client_with_bucket("popular");
+    for length in [64 << 10, 900_001, 900_002] {
+        let body: Vec<u8> = (0..length).map(|at: usize| ((at + length) % 251) as u8).collect();
+        assert_eq!(client.put("/popular/key", body.clone()).status, 200);
+        let mut raw = RawConnection::connect(server.address());
+        for _ in 0..24 {
+            raw.send(client.request("GET", "/popular/key").head());
+        }
+        for _ in 0..12 {
+            let range = client.request("GET", "/popular/key").header("range", "bytes=7-").send();
+            assert!(stored(&client, "/popular/key") == body && range.body == body[7..]);
+        }
+        assert!((0..24).all(|_| raw.reply().body == body));
+    }
+    assert_eq!(client.delete("/popular/key").status, 204);
+    assert_eq!(client.get("/popular/key").status, 404);
+}
