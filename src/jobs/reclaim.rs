@@ -3,9 +3,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::StreamExt as _;
-use futures_util::stream;
-
 use super::JobControl;
 use super::worker::Job;
 use super::worker::Sharing;
@@ -35,11 +32,7 @@ impl ReclaimJob {
         let rows = self.store.maintenance().reclaim_shard(shard, self.after.take(), BATCH).await?;
         let is_full = rows.len() == BATCH;
         let mut failed = None;
-        let maintenance = self.store.maintenance();
-        let mut outcomes = stream::iter(&rows)
-            .map(|(key, row)| async move { (row, maintenance.reclaim(key, row).await) })
-            .buffer_unordered(maintenance.reclaims_at_once());
-        while let Some((row, outcome)) = outcomes.next().await {
+        for ((_, row), outcome) in rows.iter().zip(self.store.maintenance().reclaim_many(&rows).await) {
             match outcome {
                 Ok(true) => {}
                 Ok(false) => {
@@ -52,7 +45,6 @@ impl ReclaimJob {
                 }
             }
         }
-        drop(outcomes);
         self.after = rows.last().filter(|_| is_full).map(|(key, _)| key.clone());
         match failed {
             Some(error) if !is_full => Err(error),

@@ -413,3 +413,26 @@ async fn a_destroyed_volume_is_replaced_while_clients_read_and_write() {
     assert_eq!((redundancy.blobs_by_copies, redundancy.lost), (Some(vec![0, 0, 0, 75]), 0));
     assert!(redundancy.is_healthy);
 }
+
+/// The commits of the rows can only share a sync if none of them is awaited before the last file is deleted.
+#[tokio::test]
+async fn reclaim_rows_are_deleted_together() {
+    let fixture = Fixture::new(1, 1);
+    let bucket = fixture.bucket("bucket").await;
+    for number in 0..20 {
+        fixture.put(&bucket, "key", &body(number, 70_000)).await;
+    }
+    let before = fixture.store.newest_commit();
+    let mut job = ReclaimJob::new(Arc::clone(&fixture.store));
+    let mut running = std::pin::pin!(until_idle(&mut job));
+    std::future::poll_fn(|cx| {
+        assert!(
+            fixture.store.newest_commit() == before || fixture.files().len() == 1,
+            "a row was deleted early"
+        );
+        running.as_mut().poll(cx)
+    })
+    .await;
+    assert_eq!(fixture.files().len(), 1);
+    assert!(fixture.store.maintenance().reclaim_queue(None, 1).await.unwrap().is_empty());
+}

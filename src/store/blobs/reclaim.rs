@@ -1,5 +1,10 @@
 //! Deletes of blobs and uploads that are no longer referenced, for the reclaim and sweep jobs.
 
+use futures_util::StreamExt as _;
+use futures_util::future::join_all;
+use futures_util::stream;
+
+use super::blob_locks::BlobLock;
 use crate::base::BlobId;
 use crate::base::BucketId;
 use crate::base::Timestamp;
@@ -20,6 +25,13 @@ use crate::store::UploadTable;
 use crate::store::engine::Metadata as _;
 use crate::store::engine::PartFiles as _;
 use crate::sys::failpoint::failpoint;
+
+/// A reclaim row whose blob is deleted or still referenced, so that only the row is left to delete.
+struct ProcessedRow {
+    transaction: Transaction,
+    is_deleted: bool,
+    _lock: BlobLock,
+}
 
 impl<'a> BlobMaintenance<'a> {
     /// Returns blobs that lost a reference, in the order of their ids.
@@ -55,15 +67,39 @@ impl<'a> BlobMaintenance<'a> {
         if let Some(distributed) = &self.store.distributed {
             return self.reclaim_shared(distributed, key, row).await;
         }
+        self.commit_reclaim(self.delete_unreferenced(key, row).await?).await
+    }
+
+    /// Processes rows like [`Self::reclaim`], and returns the results in the same order. Local files are deleted one after the
+    /// other, but the rows together: a sync for each would keep a slow disk busy.
+    pub async fn reclaim_many(self, rows: &[(RowKey, Stored<ReclaimTask>)]) -> Vec<Result<bool, Error>> {
+        if self.store.is_distributed() {
+            let results = stream::iter(rows).map(|(key, row)| self.reclaim(key, row));
+            return results.buffered(self.reclaims_at_once()).collect().await;
+        }
+        let mut commits = Vec::with_capacity(rows.len());
+        for (key, row) in rows {
+            let processed = self.delete_unreferenced(key, row).await;
+            commits.push(async move { self.commit_reclaim(processed?).await });
+        }
+        join_all(commits).await
+    }
+
+    /// Deletes the blob of a reclaim row unless a row references it. Returns `None` if this must wait.
+    async fn delete_unreferenced(
+        self,
+        key: &RowKey,
+        row: &Stored<ReclaimTask>,
+    ) -> Result<Option<ProcessedRow>, Error> {
         let blob = row.record.blob;
         // Reads can return commits that are not acknowledged yet. If such a commit is lost, the row that references the
         // blob exists again.
         let is_settled = row.revision <= self.store.metadata.newest_commit();
         if !is_settled || self.store.active_reads.may_need(blob, row.revision) {
-            return Ok(false);
+            return Ok(None);
         }
         // A repair could write a copy after the others are deleted, and that copy would remain.
-        let Some(_lock) = self.store.blob_locks.try_lock(blob) else { return Ok(false) };
+        let Some(_lock) = self.store.blob_locks.try_lock(blob) else { return Ok(None) };
         let (mut transaction, mut is_deleted) = (Transaction::new(), false);
         if !self.is_referenced(blob).await? {
             failpoint!("store::reclaim::before_unlink");
@@ -75,6 +111,11 @@ impl<'a> BlobMaintenance<'a> {
         }
         transaction.expect(Expect::Revision(key.clone(), row.revision));
         transaction.delete(key.clone());
+        Ok(Some(ProcessedRow { transaction, is_deleted, _lock }))
+    }
+
+    async fn commit_reclaim(self, processed: Option<ProcessedRow>) -> Result<bool, Error> {
+        let Some(ProcessedRow { transaction, is_deleted, _lock }) = processed else { return Ok(false) };
         if self.store.try_commit(transaction).await? && is_deleted {
             self.store.blob_counters.count_deleted();
         }
