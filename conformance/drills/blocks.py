@@ -4,7 +4,7 @@ Flushed and unflushed writes are stored separately. `cut` simulates a power cut:
 some are lost, some are complete and some are incomplete (cut at a sector), in any order. After that, all
 requests return EIO.
 
-    blocks.py MOUNT_POINT IMAGE     replies to "cut SEED" on standard input with a line of counts
+    blocks.py MOUNT_POINT IMAGE FLUSH_MS    replies to "cut SEED" on standard input with a line of counts
 
 It runs as a separate process, and implements the protocol of the kernel itself, so no library is needed.
 """
@@ -17,6 +17,7 @@ import stat
 import struct
 import sys
 import threading
+import time
 
 SECTOR = 512
 PAGE = 4096
@@ -88,8 +89,9 @@ class Disk:
 class Server:
     """Answers the requests of the kernel."""
 
-    def __init__(self, point, disk):
+    def __init__(self, point, disk, flush_seconds):
         self.disk = disk
+        self.flush_seconds = flush_seconds
         self.device = os.open("/dev/fuse", os.O_RDWR)
         options = f"fd={self.device},rootmode=40000,user_id=0,group_id=0,allow_other,max_read={WRITE_MAX}"
         libc = ctypes.CDLL(None, use_errno=True)
@@ -109,6 +111,8 @@ class Server:
             _, opcode, unique, node = struct.unpack_from("<IIQQ", request)
             if opcode in (FORGET, BATCH_FORGET, INTERRUPT):
                 continue
+            if opcode == FSYNC:  # outside the lock, so that the power can fail during a flush
+                time.sleep(self.flush_seconds)
             with self.disk.lock:
                 try:
                     error, body = 0, self.answer(opcode, node, request[40:])
@@ -167,7 +171,7 @@ def obey(disk):
 
 def main():
     disk = Disk(sys.argv[2])
-    server = Server(sys.argv[1], disk)
+    server = Server(sys.argv[1], disk, int(sys.argv[3]) / 1000)
     print("mounted", flush=True)
     threading.Thread(target=obey, args=(disk,), daemon=True).start()
     server.run()

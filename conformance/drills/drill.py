@@ -15,9 +15,9 @@ import server as holdall
 from s3 import Client
 
 
-def options(description, cycles, short):
-    """Parses the command line."""
-    parser = argparse.ArgumentParser(description=description)
+def options(description, cycles, short, parents=()):
+    """Parses the command line. `parents` are parsers with further options."""
+    parser = argparse.ArgumentParser(description=description, parents=parents)
     parser.add_argument("--cycles", type=int, default=cycles, help=f"number of crashes (default {cycles})")
     parser.add_argument("--short", action="store_const", dest="cycles", const=short, help=f"{short} cycles")
     parser.add_argument("--writers", type=int, default=16, help="number of parallel writers (default 16)")

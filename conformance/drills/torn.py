@@ -4,11 +4,12 @@
     conformance/drills/torn.py            10 cycles
     conformance/drills/torn.py --short    2 cycles
 
-It works like power.py, but the disk below ext4 is a process of this drill (blocks.py). It knows which
+It works like power.py, but the disk below the file system is a process of this drill (blocks.py). It knows which
 blocks the kernel has flushed, and keeps a random selection of the others, some of them only up to a sector.
 This corresponds to a real disk with a write cache. Needs root, loop devices and FUSE.
 """
 
+import argparse
 import contextlib
 import os
 import pathlib
@@ -23,12 +24,14 @@ from power import skip
 
 IMAGE_BYTES = 2 * 1024**3
 HERE = pathlib.Path(__file__).resolve().parent
+MKFS_OPTIONS = {"ext4": ["-F", "-E", "lazy_itable_init=0,lazy_journal_init=0"], "xfs": []}
 
 
 class TornDisk:
-    """An ext4 file system on a loop device on the simulated disk."""
+    """A file system on a loop device on the simulated disk."""
 
-    def __init__(self, work, memory):
+    def __init__(self, work, memory, file_system, flush_ms):
+        self.flush_ms = flush_ms
         self.image = os.path.join(memory, "disk.img")
         self.below = os.path.join(work, "below")
         self.mount_point = os.path.join(work, "mnt")
@@ -39,10 +42,10 @@ class TornDisk:
         os.mkdir(self.mount_point)
         with open(self.image, "wb") as image:
             image.truncate(IMAGE_BYTES)
-        call("mkfs.ext4", "-q", "-F", "-E", "lazy_itable_init=0,lazy_journal_init=0", self.image)
+        call(f"mkfs.{file_system}", "-q", *MKFS_OPTIONS[file_system], self.image)
 
     def mount(self):
-        self.process = subprocess.Popen([sys.executable, str(HERE / "blocks.py"), self.below, self.image],
+        self.process = subprocess.Popen([sys.executable, str(HERE / "blocks.py"), self.below, self.image, str(self.flush_ms)],
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         if self.process.stdout.readline().strip() != "mounted":
             raise OSError("FUSE cannot be mounted")
@@ -76,7 +79,10 @@ class TornDisk:
 
 
 def main():
-    arguments = options(__doc__.split("\n", maxsplit=1)[0], cycles=10, short=2)
+    disk_options = argparse.ArgumentParser(add_help=False)
+    disk_options.add_argument("--file-system", choices=MKFS_OPTIONS, default="ext4")
+    disk_options.add_argument("--flush-ms", type=int, default=0, help="time of each flush of the disk (default 0)")
+    arguments = options(__doc__.split("\n", maxsplit=1)[0], cycles=10, short=2, parents=[disk_options])
     if os.geteuid() != 0:
         return skip("needs root, to mount a loop device")
     if not os.path.exists("/dev/fuse"):
@@ -85,7 +91,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix="holdall-torn-", ignore_cleanup_errors=True) as work, \
             tempfile.TemporaryDirectory(prefix="holdall-torn-", dir=memory, ignore_cleanup_errors=True) as image:
         try:
-            disk = TornDisk(work, image)
+            disk = TornDisk(work, image, arguments.file_system, arguments.flush_ms)
             disk.mount()
         except OSError as reason:
             return skip(f"needs loop devices and FUSE ({reason})")

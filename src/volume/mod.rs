@@ -1,7 +1,7 @@
 //! Part files on local disks: format, durable writes, verified reads, placement, free space.
 //!
 //! Invariants:
-//! - A finished part file is immutable and durable: its bytes are synced, then the entry in its directory.
+//! - A finished part file is immutable and durable: its bytes, and the entry in its directory.
 //! - A part file describes and verifies itself. It has a footer with its id, length and owner, and a checksum
 //!   per block. A byte is only returned after the checksum of its block was verified.
 //! - The name of a part file is a random id. No bytes from a client become part of a path.
@@ -26,6 +26,7 @@ mod probe;
 mod quarantine;
 mod roster;
 mod space;
+mod sync_group;
 
 use std::collections::HashSet;
 use std::path::Path;
@@ -80,6 +81,19 @@ const UNCACHED_FROM_BYTES: u64 = 1 << 20;
 /// Ids of the part files that are being written.
 type Writing = Arc<Mutex<HashSet<BlobId>>>;
 
+/// Ways to save flushes on a disk where they are slow.
+struct SlowFlushes {
+    group: Arc<sync_group::SyncGroup>,
+    /// `true` if the sync of a new file also makes its directory entry durable.
+    syncs_entries_with_files: bool,
+}
+
+impl SlowFlushes {
+    fn new(syncs_entries_with_files: bool) -> Self {
+        Self { group: sync_group::SyncGroup::new(sync_group::WAIT_MAX), syncs_entries_with_files }
+    }
+}
+
 /// A volume: a directory on a disk of its own.
 pub struct Volume {
     disk: Arc<dyn Disk>,
@@ -88,8 +102,8 @@ pub struct Volume {
     writing: Writing,
     /// `true` if the last sync of a part file was slow.
     has_slow_syncs: Arc<AtomicBool>,
-    /// `true` if a flush is slow even when the disk has nothing else to do.
-    has_slow_flushes: bool,
+    /// Set if a flush is slow even when the disk has nothing else to do.
+    slow_flushes: Option<SlowFlushes>,
     /// Lock that keeps other processes from opening the volume.
     _lock: Option<FileLock>,
 }
@@ -134,7 +148,7 @@ impl Volume {
             identity,
             writing: Arc::default(),
             has_slow_syncs: Arc::default(),
-            has_slow_flushes: false,
+            slow_flushes: None,
             _lock: None,
         }
     }
@@ -196,7 +210,14 @@ impl Volume {
             Ok(file) => {
                 let writing =
                     (Arc::clone(&self.writing), Arc::clone(&self.has_slow_syncs), length_hint.is_none());
-                Ok(PartWriter::new(Arc::clone(&self.disk), file, id, path, writing))
+                Ok(PartWriter::new(
+                    Arc::clone(&self.disk),
+                    file,
+                    id,
+                    path,
+                    writing,
+                    self.slow_flushes.as_ref(),
+                ))
             }
             Err(error) => {
                 self.writing.lock().remove(&id);
@@ -213,7 +234,7 @@ impl Volume {
     /// go through the page cache, and the upload goes on meanwhile. This copies them, which a fast disk does not need.
     fn new_file(&self, length_hint: Option<u64>) -> NewFile {
         let is_large = length_hint.is_none_or(|length| length >= UNCACHED_FROM_BYTES);
-        let direct = is_large && !self.has_slow_flushes;
+        let direct = is_large && self.slow_flushes.is_none();
         NewFile { direct, reserve_bytes: length_hint.unwrap_or(0) }
     }
 

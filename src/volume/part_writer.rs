@@ -3,7 +3,8 @@
 //! 1. The file is created under its final name. No row references the random id yet, so no rename is needed.
 //! 2. The payload is written in full buffers, in any order.
 //! 3. The tail is written: the rest of the payload, block table, owner section, footer.
-//! 4. The file and its directory are synced, at the same time if syncs are slow.
+//! 4. The file and its directory are synced, at the same time if syncs are slow. On a disk with slow flushes, files
+//!    wait for each other first, and the sync of the file is enough if the file system includes the directory entry in it.
 //!
 //! A crash before the end leaves no file or an orphan. An orphan from before step 3 has no valid footer. A
 //! failed sync is not repeated, because the kernel may have dropped the pages; the file is given up.
@@ -17,13 +18,17 @@ use std::thread::ScopedJoinHandle;
 use std::time::Duration;
 use std::time::Instant;
 
+use parking_lot::Mutex;
+
 use super::AlignedBuffer;
 use super::Error;
+use super::SlowFlushes;
 use super::Tail;
 use super::UNCACHED_FROM_BYTES;
 use super::VolumeErrorKind;
 use super::Writing;
 use super::space;
+use super::sync_group::Member;
 use crate::base::BlobId;
 use crate::sys::disk::Disk;
 use crate::sys::disk::DiskFile;
@@ -44,6 +49,10 @@ pub struct PartWriter {
     has_slow_syncs: Arc<AtomicBool>,
     /// `true` if the length is unknown. No space was reserved then, so each write checks the free space.
     has_unknown_length: bool,
+    /// Set until the sync, if the disk has slow flushes.
+    sync_group: Mutex<Option<Member>>,
+    /// `false` if the sync of the file makes its directory entry durable, and a further sync would be slow.
+    needs_directory_sync: bool,
     finished: AtomicBool,
     /// `true` if `writing` still contains the id for this writer.
     owns_id: AtomicBool,
@@ -56,9 +65,24 @@ impl PartWriter {
         id: BlobId,
         path: PathBuf,
         (writing, has_slow_syncs, has_unknown_length): (Writing, Arc<AtomicBool>, bool),
+        slow_flushes: Option<&SlowFlushes>,
     ) -> Self {
+        let sync_group = Mutex::new(slow_flushes.map(|slow| slow.group.join()));
+        let needs_directory_sync = slow_flushes.is_none_or(|slow| !slow.syncs_entries_with_files);
         let (finished, owns_id) = (AtomicBool::new(false), AtomicBool::new(true));
-        Self { disk, file, id, path, writing, has_slow_syncs, has_unknown_length, finished, owns_id }
+        Self {
+            disk,
+            file,
+            id,
+            path,
+            writing,
+            has_slow_syncs,
+            has_unknown_length,
+            sync_group,
+            needs_directory_sync,
+            finished,
+            owns_id,
+        }
     }
 
     /// Writes a full buffer of payload at `offset`.
@@ -87,8 +111,12 @@ impl PartWriter {
         failpoint!("volume::part::before_tail");
         let (bytes, padded) = (tail.buffer.bytes(), tail.buffer.padded());
         self.file.write_end(bytes, padded, tail.offset).map_err(|error| self.failed("write", error))?;
+        if let Some(member) = self.sync_group.lock().take() {
+            member.wait_for_others();
+        }
         let begun = Instant::now();
         match self.has_slow_syncs.load(Ordering::Relaxed) {
+            _ if !self.needs_directory_sync => self.sync_file()?,
             true => self.sync_together()?,
             false => self.sync_file().and_then(|()| self.sync_directory())?,
         }

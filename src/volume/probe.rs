@@ -10,6 +10,7 @@ use std::time::Instant;
 use super::AlignedBuffer;
 use super::BLOCK_BYTES;
 use super::Error;
+use super::SlowFlushes;
 use super::Volume;
 use super::VolumeErrorKind;
 use crate::sys::disk::Disk;
@@ -62,9 +63,15 @@ impl Volume {
         let (disk, root) = (Arc::clone(&self.disk), self.root.clone());
         let (sender, receiver) = mpsc::channel();
         // A disk that hangs must not keep the server from its start, so it gets a thread and a time limit.
-        let measuring = move || sender.send((0..FLUSH_ATTEMPTS).all(|_| is_flush_slow(disk.as_ref(), &root)));
+        let measuring = move || {
+            let is_slow = (0..FLUSH_ATTEMPTS).all(|_| is_flush_slow(disk.as_ref(), &root));
+            sender.send((is_slow, is_slow && disk.syncs_entries_with_files(&root.join("blobs"))))
+        };
         if std::thread::Builder::new().name("flushes".to_owned()).spawn(measuring).is_ok() {
-            self.has_slow_flushes = receiver.recv_timeout(PROBE_MAX).unwrap_or(true);
+            let (is_slow, syncs_entries_with_files) =
+                receiver.recv_timeout(PROBE_MAX).unwrap_or((true, false));
+            self.slow_flushes = is_slow.then(|| SlowFlushes::new(syncs_entries_with_files));
+            tracing::debug!(volume = %self.root.display(), is_slow, syncs_entries_with_files, "flushes were measured");
         }
     }
 

@@ -140,7 +140,7 @@ fn part_files_work_on_a_real_disk() {
     for (number, (length, is_slow)) in ways.enumerate() {
         let (id, payload) = (id(number as u8), payload(length));
         volume.has_slow_syncs.store(is_slow, Ordering::Relaxed);
-        volume.has_slow_flushes = is_slow;
+        volume.slow_flushes = is_slow.then(|| SlowFlushes::new(length % 2 == 0));
         write(&volume, id, &payload).unwrap();
         assert_eq!(read(&volume, id, 0..length as u64).unwrap(), payload);
     }
@@ -156,11 +156,11 @@ fn a_disk_that_hangs_counts_as_slow_and_a_fast_one_does_not() {
     let mut volume = volume_on(&disk);
     let files = disk.paths();
     volume.measure_flushes();
-    assert!(!volume.has_slow_flushes);
+    assert!(volume.slow_flushes.is_none());
     assert_eq!(disk.paths(), files, "nothing is left on the disk");
     disk.hang_root(Path::new(ROOT));
     volume.measure_flushes();
-    assert!(volume.has_slow_flushes);
+    assert!(volume.slow_flushes.as_ref().is_some_and(|slow| !slow.syncs_entries_with_files));
     disk.repair();
 }
 
@@ -170,8 +170,22 @@ fn only_large_files_on_fast_disks_bypass_the_page_cache() {
     let is_direct = |volume: &Volume, length| volume.new_file(length).direct;
     assert!(!is_direct(&volume, Some(UNCACHED_FROM_BYTES - 1)));
     assert!(is_direct(&volume, Some(UNCACHED_FROM_BYTES)) && is_direct(&volume, None));
-    volume.has_slow_flushes = true;
+    volume.slow_flushes = Some(SlowFlushes::new(false));
     assert!(!is_direct(&volume, Some(UNCACHED_FROM_BYTES)) && !is_direct(&volume, None));
+}
+
+/// The simulated disk promises no more than POSIX, so a crash shows whether the directory was synced.
+#[test]
+fn a_slow_disk_gets_a_sync_of_the_directory_unless_its_file_system_needs_none() {
+    for syncs_entries_with_files in [false, true] {
+        let disk = SimDisk::default();
+        let mut volume = volume_on(&disk);
+        volume.slow_flushes = Some(SlowFlushes::new(syncs_entries_with_files));
+        write(&volume, id(1), &payload(100)).unwrap();
+        disk.crash();
+        assert_eq!(read(&volume, id(1), 0..100).is_err(), syncs_entries_with_files);
+    }
+    assert!(!crate::sys::disk::RealDisk.syncs_entries_with_files(Path::new("/proc")));
 }
 
 /// Interrupts the write at each operation, first by an error and then by a crash. The part file is complete

@@ -1,5 +1,6 @@
 """Crashes of the process and power cuts, with kill.py, power.py and torn.py."""
 
+import functools
 import os
 import pathlib
 import re
@@ -62,6 +63,13 @@ def torn(trial):
     _run(trial, "torn.py", "--cycles", cycles, "--volumes", "3", "--ready-within", ready)
 
 
+def slow_flushes(file_system, trial):
+    """The same on a disk where the server saves flushes. With one volume, no other copy hides a lost file."""
+    needs(f"mkfs.{file_system}", "losetup")
+    cycles = "1" if trial.short else "20"
+    _run(trial, "torn.py", "--cycles", cycles, "--file-system", file_system, "--flush-ms", "10", "--ready-within", "20")
+
+
 RECIPES = [
     Recipe("killed",
            "`kill -9` of the server under 16 writers, with 1 and with 3 volumes",
@@ -71,4 +79,6 @@ RECIPES = [
            power),
     Recipe("power lost, torn writes", "the block device (FUSE below loop) keeps a random part of the unflushed data, some "
            "of it cut at a sector, in any order", torn),
+    *(Recipe(f"power lost, slow flushes, {name}", f"torn writes on one volume with {name}, whose disk needs 10 ms for each flush",
+             functools.partial(slow_flushes, name)) for name in ("ext4", "xfs")),
 ]

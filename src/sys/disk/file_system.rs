@@ -1,4 +1,4 @@
-//! Properties of a file system and of single files, for diagnosis. Nothing is written.
+//! Properties of a file system and of single files. Nothing is written.
 
 use std::fs::OpenOptions;
 use std::os::unix::fs::MetadataExt as _;
@@ -12,6 +12,9 @@ use rustix::io::Errno;
 
 /// Type of the file systems that keep files in memory only (`statfs(2)`): tmpfs and ramfs.
 const IN_MEMORY: [u64; 2] = [0x0102_1994, 0x8584_58f6];
+
+/// Type of XFS (`statfs(2)`).
+const XFS: u64 = 0x5846_5342;
 
 /// A mounted file system.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -56,6 +59,20 @@ fn disk_of(device: u64) -> String {
     let disk = if path.join("partition").exists() { path.parent() } else { Some(path.as_path()) };
     let name = disk.and_then(Path::file_name).map(|name| name.to_string_lossy().into_owned());
     name.unwrap_or(number)
+}
+
+/// Returns whether the directory is on XFS, or on ext4 with a journal. Both create a file and its directory entry in one
+/// transaction of their journal, so the file cannot become durable without the entry.
+pub(super) fn journals_new_entries(directory: &Path) -> std::io::Result<bool> {
+    if rustix::fs::statfs(directory)?.f_type as u64 == XFS {
+        return Ok(true);
+    }
+    let device = std::fs::metadata(directory)?.dev();
+    let (major, minor) = (rustix::fs::major(device), rustix::fs::minor(device));
+    let device = std::fs::read_link(format!("/sys/dev/block/{major}:{minor}"))?;
+    let properties = Path::new("/sys/fs/ext4").join(device.file_name().unwrap_or_default());
+    // The file has a process id, or "<none>".
+    Ok(std::fs::read_to_string(properties.join("journal_task"))?.trim().parse::<u32>().is_ok())
 }
 
 /// Opens a file of the directory for reading without the page cache.

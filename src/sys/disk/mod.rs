@@ -90,6 +90,11 @@ pub trait Disk: Send + Sync {
     /// Locks a file until the lock is dropped, and creates it if it does not exist; `None` if another process
     /// holds the lock.
     fn lock(&self, path: &Path) -> io::Result<Option<FileLock>>;
+    /// Returns whether the sync of a new file below `directory` is known to make its directory entry durable too. POSIX does
+    /// not promise this.
+    fn syncs_entries_with_files(&self, _directory: &Path) -> bool {
+        false
+    }
 }
 
 /// An open file. Reads and writes have explicit offsets, so threads can share it.

@@ -155,6 +155,10 @@ impl Disk for RealDisk {
     fn lock(&self, path: &Path) -> io::Result<Option<FileLock>> {
         lock_file(path)
     }
+
+    fn syncs_entries_with_files(&self, directory: &Path) -> bool {
+        super::file_system::journals_new_entries(directory).unwrap_or(false)
+    }
 }
 
 impl DiskFile for RealFile {
