@@ -59,15 +59,14 @@ impl<'a> UnverifiedCredentials<'a> {
 /// Returns the credential in an `Authorization` header of version 4 that has the usual form. The verification parses the complete
 /// header, and refuses it if another part is malformed.
 fn credential_in(value: &str) -> Option<&str> {
-    const NAME: &str = "Credential=";
-    let start = memchr::memmem::find(value.as_bytes(), NAME.as_bytes())? + NAME.len();
-    let length = memchr::memchr(b',', &value.as_bytes()[start..])?;
-    Some(value[start..start + length].trim_ascii())
+    let rest = value.strip_prefix("AWS4-HMAC-SHA256 Credential=")?;
+    Some(rest[..memchr::memchr(b',', rest.as_bytes())?].trim_ascii())
 }
 
 /// Returns the access key id of a credential. It can contain slashes; the other fields cannot.
 fn access_key_of(credential: &str) -> Option<&str> {
-    credential.rsplitn(5, '/').nth(4)
+    let (end, _) = credential.bytes().enumerate().rev().filter(|(_, byte)| *byte == b'/').nth(3)?;
+    Some(&credential[..end])
 }
 
 /// An access key cannot be used.

@@ -23,6 +23,7 @@ use actix_web::body::BoxBody;
 use actix_web::dev;
 use actix_web::http::StatusCode;
 use actix_web::http::header;
+use actix_web::http::header::HeaderName;
 use actix_web::http::header::HeaderValue;
 use bytes::Bytes;
 use opentelemetry_sdk::trace::SdkTracer;
@@ -436,13 +437,14 @@ fn is_charged_to_requester(
 pub(super) fn respond(mut reply: Reply, mut request_log: RequestLog, is_fully_read: bool) -> HttpResponse {
     request_log.set_status(reply.status.as_u16());
     let id = request_log.id().digits();
-    let id = std::str::from_utf8(&id).unwrap_or_default();
-    reply.set("x-amz-request-id", id);
+    reply.set_owned(const { HeaderName::from_static("x-amz-request-id") }, id.to_vec());
     if request_log.operation == Some(Operation::Iam) {
         // SDKs look for the id of IAM and STS requests here.
-        reply.set("x-amzn-requestid", id);
+        reply.set_owned(HeaderName::from_static("x-amzn-requestid"), id.to_vec());
     }
-    reply.set("x-amz-id-2", HOST_ID);
+    reply
+        .headers
+        .insert(const { HeaderName::from_static("x-amz-id-2") }, const { HeaderValue::from_static(HOST_ID) });
     reply.headers.insert(header::SERVER, HeaderValue::from_static("Holdall"));
     let body = match reply.body {
         ReplyBody::Empty => BoxBody::new(()),

@@ -62,7 +62,9 @@ impl Resource<'_> {
         match self {
             Self::Any => "*".into(),
             Self::Bucket(bucket) => format!("arn:aws:s3:::{bucket}").into(),
-            Self::Object(bucket, key) => format!("arn:aws:s3:::{bucket}/{}", key.as_str()).into(),
+            Self::Object(bucket, key) => {
+                ["arn:aws:s3:::", bucket.as_str(), "/", key.as_str()].concat().into()
+            }
             Self::Arn(arn) => arn.into(),
         }
     }

@@ -48,6 +48,17 @@ impl ETag {
     pub const fn md5(&self) -> Md5Digest {
         self.md5
     }
+
+    /// Returns the value of the header `ETag`. Most replies have one, so it does not use `format!`.
+    pub fn quoted(&self) -> Vec<u8> {
+        if self.parts > 0 {
+            return format!("\"{self}\"").into_bytes();
+        }
+        let mut text = vec![b'"'; 34];
+        // This fails only if the lengths differ.
+        let _ = hex::encode_to_slice(self.md5, &mut text[1..33]);
+        text
+    }
 }
 
 impl fmt::Display for ETag {

@@ -11,6 +11,9 @@ pub fn name_of_host(host: &str) -> String {
 
 /// Returns the bucket in `bucket.domain[:port]`.
 pub fn bucket_of(host: &str, domains: &[String]) -> Option<String> {
+    if domains.is_empty() {
+        return None;
+    }
     let name = name_of_host(host);
     // The longest matching domain counts, because a domain can be a subdomain of another one.
     let mut of: Option<&str> = None;

@@ -60,3 +60,18 @@ fn a_reply_opens_the_window() {
     assert!(!connection.is_window_full());
     assert_eq!(wakes.0.load(Ordering::SeqCst), 1);
 }
+
+#[test]
+fn a_written_reply_wakes_the_task_only_if_it_has_something_to_do() {
+    for (is_idle, closes, expected) in [(true, false, 0), (false, false, 1), (true, true, 1)] {
+        let (connection, wakes) = full_window();
+        connection.accept_head(Vec::new());
+        connection.start_handler();
+        if closes {
+            connection.close_after_reply();
+        }
+        connection.replied();
+        connection.flushed(|| is_idle);
+        assert_eq!(wakes.0.load(Ordering::SeqCst), expected, "idle: {is_idle}, closes: {closes}");
+    }
+}

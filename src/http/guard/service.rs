@@ -32,6 +32,7 @@ use actix_web::http::header::HeaderValue;
 use futures_util::FutureExt as _;
 use futures_util::future::LocalBoxFuture;
 
+use super::batch::YieldPoint;
 use super::body;
 use super::body::GuardedReplyBody;
 use super::body::GuardedRequestBody;
@@ -266,6 +267,7 @@ where
     }
     let kept_body = request_body.clone();
     let handler = async move {
+        YieldPoint::default().pass().await;
         let mut response = catch_panic(async move { service.get().call(request).await }, &metrics).await;
         let is_finished = match &request_body {
             Some(request_body) => request_body.finish().await,

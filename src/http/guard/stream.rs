@@ -26,6 +26,7 @@ use tokio::io::AsyncWrite;
 use tokio::io::ReadBuf;
 use tokio::net::TcpStream;
 
+use super::batch::YieldPoint;
 use super::connection::Connection;
 use super::connection::Phase;
 use super::connection::TimeoutKind;
@@ -63,6 +64,7 @@ pub(super) struct Stream {
     /// Reply whose body this stream writes.
     direct_reply: Option<Box<DirectReply>>,
     drain: bool,
+    before_write: YieldPoint,
 }
 
 /// Limits for the size of a head.
@@ -87,6 +89,7 @@ impl Stream {
             error_reply: BytesMut::new(),
             direct_reply: None,
             drain: false,
+            before_write: YieldPoint::default(),
         }
     }
 
@@ -104,6 +107,15 @@ impl Stream {
         self.connection.poll_receive(&self.socket, |socket| {
             Pin::new(socket).poll_read(cx, into).map_ok(|()| into.filled().len() - before)
         })
+    }
+
+    /// Returns whether no byte of a further request has arrived. The socket then wakes the task for it. With TLS, such bytes can
+    /// be in a buffer.
+    fn is_idle(&self, cx: &mut Context<'_>) -> bool {
+        let Some(Socket::Plain(socket)) = &*self.socket.borrow() else { return false };
+        self.pending.is_empty()
+            && self.framing == Framing::Complete
+            && socket.poll_read_ready(cx).is_pending()
     }
 
     /// Prepares an error reply, after which the connection is closed.
@@ -416,7 +428,8 @@ impl AsyncWrite for Stream {
                 ready!(this.poll_error_reply(cx))?;
                 return Poll::Ready(Ok(buf.len()));
             }
-            Phase::Ready | Phase::Serving | Phase::Flushing => {}
+            Phase::Flushing => ready!(this.before_write.poll(cx)),
+            Phase::Ready | Phase::Serving => {}
         }
         if let Some(reply) = this.direct_reply() {
             reply.add_head(buf);
@@ -453,8 +466,9 @@ impl AsyncWrite for Stream {
             }
             this.connection.count_sent(0);
         }
+        this.before_write = YieldPoint::default();
         // actix flushes when it has written everything.
-        this.connection.flushed();
+        this.connection.flushed(|| this.is_idle(cx));
         Poll::Ready(Ok(()))
     }
 

@@ -88,9 +88,14 @@ impl Reply {
         self
     }
 
-    /// Sets a header whose name comes from the client. `value` has one `char` for each byte.
+    /// Sets a header by its parsed name. `value` has one `char` for each byte.
     pub fn set_named(&mut self, name: HeaderName, value: &str) {
-        match HeaderValue::from_bytes(&latin1_bytes(value)) {
+        self.set_owned(name, latin1_bytes(value).into_owned());
+    }
+
+    /// Sets a header without copying its value.
+    pub fn set_owned(&mut self, name: HeaderName, value: impl Into<Bytes>) {
+        match HeaderValue::from_maybe_shared(value.into()) {
             Ok(value) => {
                 self.headers.insert(name, value);
             }
