@@ -23,9 +23,11 @@ Notes:
   the page cache.
 - Requests use HTTP/1.1, path style, keep-alive, one connection per worker, and Signature Version 4 with
   \`UNSIGNED-PAYLOAD\`. Bodies are random; no two blocks of 64 KiB are equal. Objects are written just before they are read,
-  so reads come from the page cache.
+  so reads come from memory: from the page cache, or from Holdall's read cache ([hardware.md](hardware.md#memory)). The client
+  drops the bodies of replies without copying them.
 - *server CPU us/op* is the user and system time of the server's processes. *peak RSS* is the largest resident memory during
   a measurement, including mapped files. For list, an operation is a page of 1,000 keys; for multipart, a complete object.
+  Each connection sends its parts of 8 MiB one after the other: two connections for 64 MiB, and eight for 32 MiB.
 - Ratios compare Holdall with the best of the other servers in that row: the fastest server for the rate, and the server
   with the lowest CPU time for CPU.
 - The disk accepts $(cat "$tables/disk") MiB/s, measured with four \`dd\` that write past the page cache at the same time. No server that

@@ -14,12 +14,14 @@ set -euo pipefail
 repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 cache=${HOLDALL_CACHE:-$HOME/.cache/holdall}/peers
 peers=minio,seaweedfs,garage,nginx
-workloads=standard
+workloads=standard,multipart:32MiB:8
 workloads_volumes=put:4KiB,get:4KiB,put:16MiB:4,get:16MiB:4:16
 workloads_syncing=put:4KiB,put:1MiB:16,put:16MiB:4,multipart:64MiB:2
 workloads_reading=head:4KiB,get:4KiB,get:64KiB:16:2000,get:1MiB:16:256,get:16MiB:4:16
 rounds=5
 duration=10s
+# The slow disk completes two multipart uploads in a second, so --duration does not shorten its windows.
+slow_duration=10s
 settle=2s
 output=$repository/docs/performance.md
 results=$repository/benches/results
@@ -29,7 +31,7 @@ while [ $# -gt 0 ]; do
         --quick)
             workloads=put:4KiB:16,get:4KiB:16:500,head:4KiB:16:500,list:128:1:2000,delete:4KiB:16:1000
             workloads_volumes=put:4KiB:16 workloads_reading=get:4KiB:16:500 workloads_syncing=put:4KiB:16
-            rounds=1 duration=1s
+            rounds=1 duration=1s slow_duration=1s
             output=$cache/quick/performance.md results=$cache/quick
             shift
             ;;
@@ -163,7 +165,7 @@ if selected minio && install_minio && mount_slow_disk 10; then
     data=$slow_disk
     start_holdall holdall 1 18900
     start_minio
-    compare syncing "$workloads_syncing"
+    duration=$slow_duration compare syncing "$workloads_syncing"
     stop_servers
     data=$tables
     unmount_slow_disk
