@@ -349,7 +349,8 @@ impl Database {
     }
 }
 
-/// Opens a checkpoint for reading with a separate, empty cache. This reads and verifies indexes and filters.
+/// Opens a checkpoint for reading with a separate, empty cache. So the first read of a table verifies its index
+/// and filter.
 pub(super) fn open_to_verify(path: &Path) -> Result<DB, Error> {
     let cache = Cache::new_hyper_clock_cache(1 << 20, 0);
     let families = ColumnFamily::ALL.iter().map(|family| {
@@ -361,6 +362,9 @@ pub(super) fn open_to_verify(path: &Path) -> Result<DB, Error> {
         ColumnFamilyDescriptor::new(family.name(), options)
     });
     let mut options = rocksdb::Options::default();
+    // By default, RocksDB keeps all files open, which would leave no file descriptors for requests.
+    options.set_max_open_files(OPEN_FILES_MIN);
+    options.set_table_cache_num_shard_bits(0);
     // The page cache may have good bytes of a block that is damaged on the disk.
     options.set_use_direct_reads(files::supports_direct_io(&RealDisk, path)?);
     DB::open_cf_descriptors_read_only(&options, path, families, false)
@@ -369,6 +373,9 @@ pub(super) fn open_to_verify(path: &Path) -> Result<DB, Error> {
 
 /// When the logs reach this size, the column families that still need the oldest log are flushed.
 const LOGS_MAX_BYTES: u64 = 256 << 20;
+
+/// Lowest limit of open files that RocksDB accepts. It uses half of them for tables and blob files.
+const OPEN_FILES_MIN: i32 = 20;
 
 /// With fewer open files, the table cache has only 4 shards.
 const SHARDED_FROM_FILES: usize = 4096;

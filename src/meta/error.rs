@@ -87,10 +87,23 @@ pub(super) enum ReplicaFault {
 }
 
 impl Error {
-    /// Returns whether a later attempt may succeed: there is no leader right now, or a disk failed.
+    /// Returns whether a later attempt may succeed: there is no leader right now, a disk failed, or no file
+    /// descriptor is free.
     pub fn may_pass(&self) -> bool {
+        if self.is_too_many_files() {
+            return true;
+        }
         matches!(self.fault(), ReplicaFault::None | ReplicaFault::Io | ReplicaFault::Exhausted)
             && !matches!(self.kind, MetadataErrorKind::Newer(_) | MetadataErrorKind::RocksDb(_))
+    }
+
+    /// Returns whether a file could not be opened because no file descriptor is free.
+    pub(crate) fn is_too_many_files(&self) -> bool {
+        match &self.kind {
+            MetadataErrorKind::RocksDb(error) => error.as_ref().contains(TOO_MANY_FILES),
+            MetadataErrorKind::Io(error) => error.contains(TOO_MANY_FILES),
+            _ => false,
+        }
     }
 
     pub(super) fn new(operation: &'static str, what: impl Into<String>, kind: MetadataErrorKind) -> Self {
@@ -101,7 +114,7 @@ impl Error {
         Self::new(operation, what, MetadataErrorKind::RocksDb(error.clone()))
     }
 
-    pub(super) fn io(operation: &'static str, path: &std::path::Path, error: &std::io::Error) -> Self {
+    pub(crate) fn io(operation: &'static str, path: &std::path::Path, error: &std::io::Error) -> Self {
         Self::new(operation, path.display().to_string(), MetadataErrorKind::Io(error.to_string()))
     }
 
@@ -189,13 +202,11 @@ impl Error {
 }
 
 /// Messages of `strerror` for ENOSPC, EDQUOT, EMFILE, ENFILE, ENOMEM and EROFS. RocksDB passes on only the message.
-const EXHAUSTED: [&str; 5] = [
-    "No space left on device",
-    "Disk quota exceeded",
-    "Too many open files",
-    "Cannot allocate memory",
-    READ_ONLY,
-];
+const EXHAUSTED: [&str; 5] =
+    ["No space left on device", "Disk quota exceeded", TOO_MANY_FILES, "Cannot allocate memory", READ_ONLY];
+
+/// Beginning of the messages of `strerror` for EMFILE and ENFILE.
+const TOO_MANY_FILES: &str = "Too many open files";
 
 /// Message of `strerror` for EROFS.
 const READ_ONLY: &str = "Read-only file system";

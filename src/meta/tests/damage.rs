@@ -114,6 +114,27 @@ fn a_damaged_leader_is_replaced_by_the_first_read() {
     assert!(meta.verify("read0", &|_| {}).unwrap().damage.is_empty());
 }
 
+/// Requests need the other file descriptors.
+#[test]
+fn the_scrub_keeps_few_files_open() {
+    let places = Places::new("few", 1);
+    let meta = places.open();
+    for file in 0..60 {
+        write(&meta, file * 20..(file + 1) * 20).unwrap();
+        flush(&meta);
+    }
+    assert!(files(places.path(0), ".blob").len() > 40);
+    let checkpoint = places.path(0).canonicalize().unwrap().with_extension("checkpoint-verify");
+    let most = std::cell::Cell::new(0);
+    let count_files = |_| {
+        let open =
+            std::fs::read_dir("/proc/self/fd").unwrap().filter_map(|fd| fd.ok()?.path().read_link().ok());
+        most.set(most.get().max(open.filter(|path| path.starts_with(&checkpoint)).count()));
+    };
+    assert!(meta.verify("few0", &count_files).unwrap().damage.is_empty());
+    assert!((1..=20).contains(&most.get()), "{most:?}");
+}
+
 /// A replica that is rebuilt for want of file descriptors would lose good data.
 #[test]
 fn a_lack_of_file_descriptors_does_not_cost_a_replica_its_data() {

@@ -12,6 +12,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
+use tokio::time::sleep;
 use tokio::time::timeout;
 
 use crate::base::BlobId;
@@ -50,6 +51,10 @@ const TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Time after which a read also runs on another replica.
 const HEDGE_AFTER: Duration = Duration::from_millis(500);
+
+/// Number of attempts of a read while the process has no free file descriptor, and the pause between them.
+const READ_ATTEMPTS: u32 = 50;
+const READ_PAUSE: Duration = Duration::from_millis(10);
 
 /// Maximum number of pools. There are never as many replicas at the same time, but a server that runs for a
 /// long time may have had more.
@@ -107,6 +112,23 @@ async fn hedge<T>(
     }
 }
 
+/// Runs `read`, and again if it found no free file descriptor for a table. Part files are open for a moment only.
+async fn retry_without_descriptors<T, F>(mut read: impl FnMut() -> F) -> Result<T, Error>
+where
+    F: Future<Output = Result<T, Error>>,
+{
+    let mut attempts = 1;
+    loop {
+        match read().await {
+            Err(Error::Metadata(error)) if error.is_too_many_files() && attempts < READ_ATTEMPTS => {
+                attempts += 1
+            }
+            result => return result,
+        }
+        sleep(READ_PAUSE).await;
+    }
+}
+
 impl LocalMetadata {
     pub(in crate::store) fn new(meta: Arc<MetadataStore>, threads: usize) -> Self {
         Self { meta, pools: Arc::default(), threads }
@@ -141,7 +163,9 @@ impl LocalMetadata {
         &self,
         read: impl Fn(&ReplicaReader) -> Result<T, crate::meta::Error> + Send + Sync + 'static,
     ) -> Result<T, Error> {
-        let result = timeout(TIMEOUT, self.read_hedged(Arc::new(read))).await;
+        let read = Arc::new(read);
+        let result =
+            timeout(TIMEOUT, retry_without_descriptors(|| self.read_hedged(Arc::clone(&read)))).await;
         result.map_err(|_| Error::unavailable("metadata does not answer"))?
     }
 

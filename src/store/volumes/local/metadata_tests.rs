@@ -29,3 +29,21 @@ async fn a_hedged_read_returns_the_data_of_either_replica() {
     let (answer, _) = hedge(ready(unreadable()), ready(unreadable())).await;
     assert!(matches!(answer, ReplicaAnswer::Unreadable(_)));
 }
+
+#[tokio::test]
+async fn a_read_waits_for_a_file_descriptor_but_not_for_a_failing_disk() {
+    const EMFILE: i32 = 24;
+    const EIO: i32 = 5;
+    for (errno, failures, expected) in
+        [(EMFILE, 3, (true, 4)), (EMFILE, u32::MAX, (false, READ_ATTEMPTS)), (EIO, 3, (false, 1))]
+    {
+        let mut attempts = 0;
+        let read = retry_without_descriptors(|| {
+            attempts += 1;
+            let error =
+                crate::meta::Error::io("read", "table".as_ref(), &std::io::Error::from_raw_os_error(errno));
+            ready(if attempts > failures { Ok(()) } else { Err(error.into()) })
+        });
+        assert_eq!((read.await.is_ok(), attempts), expected);
+    }
+}
