@@ -75,11 +75,13 @@ impl BodyHasher {
 
 /// Adds the next bytes of each body to its digests and to the block checksums of its part file.
 pub(in crate::store) fn update_many<'a>(bodies: impl Iterator<Item = (&'a mut BodyHasher, &'a [u8])>) {
-    md5::update_many(bodies.map(|(hasher, bytes)| {
+    let mut bodies: Vec<_> = bodies.collect();
+    // MD5 is first: it is so slow that the bytes arrive from the memory meanwhile. The CRCs would wait for them.
+    md5::update_many(bodies.iter_mut().map(|(hasher, bytes)| (&mut hasher.md5, *bytes)));
+    for (hasher, bytes) in bodies {
         hasher.update_sha256_and_checksum(bytes);
         hasher.blocks.update(bytes);
-        (&mut hasher.md5, bytes)
-    }));
+    }
 }
 
 impl Digests {

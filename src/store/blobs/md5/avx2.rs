@@ -38,25 +38,33 @@ pub(super) fn splat(word: u32) -> Vector {
     _mm256_set1_epi32(word.cast_signed())
 }
 
+/// AVX2 needs two shifts for a rotation. The left shift of a sum is the sum of the shifted terms, so it does not have to wait
+/// for the addition. That makes a step as short as with a rotate instruction.
 #[inline]
 #[target_feature(enable = "avx2")]
-fn rotate(vector: Vector, by: u32) -> Vector {
-    let by = by.cast_signed();
-    let high = _mm256_sll_epi32(vector, _mm_cvtsi32_si128(by));
-    _mm256_or_si256(high, _mm256_srl_epi32(vector, _mm_cvtsi32_si128(32 - by)))
+fn add_rotated(b: Vector, (early, late): (Vector, Vector), by: u32) -> Vector {
+    let (left, right) = (_mm_cvtsi32_si128(by.cast_signed()), _mm_cvtsi32_si128(32 - by.cast_signed()));
+    let sum = add(early, late);
+    let low = _mm256_srl_epi32(sum, right);
+    if by == 16 {
+        // The compiler makes one shuffle of this.
+        return add(b, _mm256_or_si256(_mm256_sll_epi32(sum, left), low));
+    }
+    let with_early = opaque!(ymm_reg, add(b, _mm256_sll_epi32(early, left)));
+    add(opaque!(ymm_reg, add(with_early, _mm256_sll_epi32(late, left))), low)
 }
 
-/// Has the same terms as the function in [`super::scalar`].
+/// Returns the two terms that the function in [`super::scalar`] adds.
 #[inline]
 #[target_feature(enable = "avx2")]
-fn add_mixed<const ROUND: usize>(sum: Vector, b: Vector, c: Vector, d: Vector) -> Vector {
+fn add_mixed<const ROUND: usize>(sum: Vector, b: Vector, c: Vector, d: Vector) -> (Vector, Vector) {
     let (early, late) = match ROUND {
         0 => (sum, _mm256_xor_si256(d, _mm256_and_si256(b, opaque!(ymm_reg, _mm256_xor_si256(c, d))))),
         1 => (add(sum, _mm256_andnot_si256(d, c)), _mm256_and_si256(b, d)),
         2 => (sum, _mm256_xor_si256(b, opaque!(ymm_reg, _mm256_xor_si256(c, d)))),
         _ => (sum, _mm256_xor_si256(c, _mm256_or_si256(b, _mm256_xor_si256(d, splat(u32::MAX))))),
     };
-    add(opaque!(ymm_reg, early), late)
+    (opaque!(ymm_reg, early), late)
 }
 
 #[inline(always)]

@@ -18,8 +18,8 @@ macro_rules! mix_and_rotate {
 
         #[inline]
         #[target_feature(enable = $feature)]
-        fn rotate(vector: Vector, by: u32) -> Vector {
-            $rotate(vector, splat(by))
+        fn add_rotated(b: Vector, sum: Vector, by: u32) -> Vector {
+            add(b, $rotate(sum, splat(by)))
         }
     };
 }

@@ -35,10 +35,10 @@ fn splat(word: u32) -> Vector {
 
 #[inline]
 #[target_feature(enable = "neon")]
-fn rotate(vector: Vector, by: u32) -> Vector {
+fn add_rotated(b: Vector, sum: Vector, by: u32) -> Vector {
     let by = by.cast_signed();
     // A negative distance shifts to the right.
-    vorrq_u32(vshlq_u32(vector, vdupq_n_s32(by)), vshlq_u32(vector, vdupq_n_s32(by - 32)))
+    add(b, vorrq_u32(vshlq_u32(sum, vdupq_n_s32(by)), vshlq_u32(sum, vdupq_n_s32(by - 32))))
 }
 
 #[inline]

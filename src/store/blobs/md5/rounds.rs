@@ -82,9 +82,10 @@ pub(super) const WORDS: [(usize, usize); 4] = [(1, 0), (5, 1), (3, 5), (7, 0)];
 /// Defines `advance` for registers of one type. A generic function is not possible, because vector instructions can only be
 /// used in functions that are compiled for them. The module that uses the macro defines:
 ///
-/// - `Vector` and its number of `LANES`, and `add`, `splat` and `rotate` for it.
+/// - `Vector` and its number of `LANES`, and `add` and `splat` for it.
 /// - `words`, which returns the `Words` of one block in each lane, and `word`, which returns one of the sixteen.
-/// - `add_mixed`, which adds the function F, G, H or I of a round to a sum.
+/// - `add_mixed`, which adds the function F, G, H or I of a round to a sum, and `add_rotated`, which rotates that sum
+///   and adds it to a vector.
 macro_rules! define_advance {
     ($($feature:literal)?) => {
         /// Compresses this number of blocks of each message, in `N` sets of registers that take turns at each step. Lanes without
@@ -167,7 +168,7 @@ macro_rules! define_advance {
             for set in 0..N {
                 let [a, b, c, d] = states[set];
                 let sum = add_mixed::<ROUND>(add(add(a, sine), word(&words[set], at)), b, c, d);
-                states[set] = [d, add(b, rotate(sum, const { rounds::ROTATIONS[ROUND][AT] })), b, c];
+                states[set] = [d, add_rotated(b, sum, const { rounds::ROTATIONS[ROUND][AT] }), b, c];
             }
         }
     };

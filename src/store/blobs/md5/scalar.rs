@@ -24,8 +24,8 @@ const fn splat(word: u32) -> u32 {
 }
 
 #[inline(always)]
-const fn rotate(word: u32, by: u32) -> u32 {
-    word.rotate_left(by)
+const fn add_rotated(b: u32, sum: u32, by: u32) -> u32 {
+    add(b, sum.rotate_left(by))
 }
 
 #[inline(always)]
