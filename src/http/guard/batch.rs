@@ -27,3 +27,7 @@ impl YieldPoint {
         std::future::poll_fn(|cx| self.poll(cx)).await;
     }
 }
+
+#[cfg(test)]
+#[path = "batch_tests.rs"]
+mod tests;
