@@ -30,8 +30,8 @@ Notes:
   Each connection sends its parts of 8 MiB one after the other: two connections for 64 MiB, and eight for 32 MiB.
 - Ratios compare Holdall with the best of the other servers in that row: the fastest server for the rate, and the server
   with the lowest CPU time for CPU.
-- The disk accepts $(cat "$tables/disk") MiB/s, measured with four \`dd\` that write past the page cache at the same time. No server that
-  syncs can store more.
+- The disk accepts $(sort -n "$tables/disk" | head -1) to $(sort -n "$tables/disk" | tail -1) MiB/s: four \`dd\` write random bytes past the page cache and sync them, three
+  times before and three times after the first table. For uploads with such a rate, the disk is the limit.
 END
 
 section() { # section TITLE FILE

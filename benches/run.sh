@@ -134,13 +134,18 @@ compare() { # compare FILE WORKLOADS [OPTIONS…]: measures all targets in turn
 # Writes the rate in MiB/s at which the disk itself accepts data, past the page cache, to $tables/disk.
 measure_disk() {
     local begun number
-    begun=$(date +%s%N)
-    for number in 1 2 3 4; do
-        dd if=/dev/zero of="$data/written-$number" bs=512k count=1024 oflag=direct 2>/dev/null &
+    # Virtual disks can skip zeros.
+    dd if=/dev/urandom of="$data/random" bs=1M count=256 iflag=fullblock conv=fsync status=none
+    for _ in 1 2 3; do
+        begun=$(date +%s%N)
+        for number in 1 2 3 4; do
+            dd if="$data/random" of="$data/written-$number" bs=2M oflag=direct conv=fsync status=none &
+        done
+        wait
+        echo $((1024 * 1000000000 / ($(date +%s%N) - begun))) >>"$tables/disk"
+        rm -f "$data"/written-*
     done
-    wait
-    echo $((2048 * 1000000000 / ($(date +%s%N) - begun))) >"$tables/disk"
-    rm -f "$data"/written-*
+    rm "$data/random"
 }
 
 # shellcheck source=/dev/null
@@ -155,6 +160,7 @@ for peer in minio seaweedfs garage; do
 done
 compare servers "$workloads"
 stop_servers
+measure_disk
 
 start_holdall holdall-3-volumes 3 18910
 start_holdall holdall 1 18900
