@@ -20,7 +20,7 @@ def sweep(trial, action, calls):
     """
     needs("strace", root=False)
     volumes = [trial.ground.directory(f"volume{number}") for number in range(3)]
-    trial.serve(volumes, shape=Shape(writers=0, keys=8, large=200_000, timeout=10))
+    trial.serve(volumes, shape=Shape(writers=0, keys=8, timeout=10))
     trial.load.lay_base(5, 60_000)
     trial.before()
     counts = collections.Counter()
