@@ -115,8 +115,7 @@ impl PartWriter {
             member.wait_for_others();
         }
         let begun = Instant::now();
-        match self.has_slow_syncs.load(Ordering::Relaxed) {
-            _ if !self.needs_directory_sync => self.sync_file()?,
+        match self.needs_directory_sync && self.has_slow_syncs.load(Ordering::Relaxed) {
             true => self.sync_together()?,
             false => self.sync_file().and_then(|()| self.sync_directory())?,
         }
@@ -139,6 +138,9 @@ impl PartWriter {
 
     fn sync_directory(&self) -> Result<(), Error> {
         failpoint!("volume::part::before_dir_sync");
+        if !self.needs_directory_sync {
+            return Ok(());
+        }
         let directory = self.path.parent().unwrap_or_else(|| Path::new("."));
         self.disk.sync_dir(directory).map_err(|error| Error::io("sync", directory, error))
     }
