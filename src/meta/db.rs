@@ -349,8 +349,7 @@ impl Database {
     }
 }
 
-/// Opens a checkpoint for reading with a separate, empty cache. So the first read of a table verifies its index
-/// and filter.
+/// Opens a checkpoint for reading with a separate, empty cache. So the first read of a table verifies its index.
 pub(super) fn open_to_verify(path: &Path) -> Result<DB, Error> {
     let cache = Cache::new_hyper_clock_cache(1 << 20, 0);
     let families = ColumnFamily::ALL.iter().map(|family| {

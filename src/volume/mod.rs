@@ -15,6 +15,7 @@
 mod buffer;
 mod copies;
 mod error;
+mod flushes;
 mod format;
 mod health;
 mod identity;
@@ -44,6 +45,7 @@ use crate::sys::disk::FileLock;
 use crate::sys::disk::FileStat;
 use crate::sys::disk::NewFile;
 use crate::sys::disk::Space;
+use flushes::SlowFlushes;
 
 pub use buffer::AlignedBuffer;
 pub use buffer::BUFFER_BYTES;
@@ -81,19 +83,6 @@ const UNCACHED_FROM_BYTES: u64 = 1 << 20;
 /// Ids of the part files that are being written.
 type Writing = Arc<Mutex<HashSet<BlobId>>>;
 
-/// Ways to save flushes on a disk where they are slow.
-struct SlowFlushes {
-    group: Arc<sync_group::SyncGroup>,
-    /// `true` if the sync of a new file also makes its directory entry durable.
-    syncs_entries_with_files: bool,
-}
-
-impl SlowFlushes {
-    fn new(syncs_entries_with_files: bool) -> Self {
-        Self { group: sync_group::SyncGroup::new(sync_group::WAIT_MAX), syncs_entries_with_files }
-    }
-}
-
 /// A volume: a directory on a disk of its own.
 pub struct Volume {
     disk: Arc<dyn Disk>,
@@ -102,7 +91,7 @@ pub struct Volume {
     writing: Writing,
     /// `true` if the last sync of a part file was slow.
     has_slow_syncs: Arc<AtomicBool>,
-    /// Set if a flush is slow even when the disk has nothing else to do.
+    /// Set if flushes were slow when the volume was opened.
     slow_flushes: Option<SlowFlushes>,
     /// Lock that keeps other processes from opening the volume.
     _lock: Option<FileLock>,
@@ -210,14 +199,7 @@ impl Volume {
             Ok(file) => {
                 let writing =
                     (Arc::clone(&self.writing), Arc::clone(&self.has_slow_syncs), length_hint.is_none());
-                Ok(PartWriter::new(
-                    Arc::clone(&self.disk),
-                    file,
-                    id,
-                    path,
-                    writing,
-                    self.slow_flushes.as_ref(),
-                ))
+                Ok(PartWriter::new(Arc::clone(&self.disk), file, id, path, writing, self.slow_flushes()))
             }
             Err(error) => {
                 self.writing.lock().remove(&id);
@@ -234,7 +216,7 @@ impl Volume {
     /// go through the page cache, and the upload goes on meanwhile. This copies them, which a fast disk does not need.
     fn new_file(&self, length_hint: Option<u64>) -> NewFile {
         let is_large = length_hint.is_none_or(|length| length >= UNCACHED_FROM_BYTES);
-        let direct = is_large && self.slow_flushes.is_none();
+        let direct = is_large && self.slow_flushes().is_none();
         NewFile { direct, reserve_bytes: length_hint.unwrap_or(0) }
     }
 

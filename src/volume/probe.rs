@@ -2,15 +2,12 @@
 //! past the page cache, makes it durable, reads it back and deletes it.
 
 use std::path::Path;
-use std::sync::Arc;
-use std::sync::mpsc;
 use std::time::Duration;
 use std::time::Instant;
 
 use super::AlignedBuffer;
 use super::BLOCK_BYTES;
 use super::Error;
-use super::SlowFlushes;
 use super::Volume;
 use super::VolumeErrorKind;
 use crate::sys::disk::Disk;
@@ -21,13 +18,7 @@ const NAME: &str = "probe";
 
 /// Time limit for writing and for reading the block. No client uses the disk during a probe, so a slower disk
 /// has failed.
-const PROBE_MAX: Duration = Duration::from_secs(2);
-
-/// Time for two syncs from which the flushes of a disk count as slow: a hard disk, or a volume of a cloud provider without a cache.
-const SLOW_FLUSH: Duration = Duration::from_millis(10);
-
-/// Number of measurements. One fast one is sufficient, because others can be slow for other reasons.
-const FLUSH_ATTEMPTS: u32 = 3;
+pub(super) const PROBE_MAX: Duration = Duration::from_secs(2);
 
 /// Result of a probe.
 #[derive(Debug)]
@@ -57,24 +48,6 @@ impl Volume {
         Probe { read, written }
     }
 
-    /// Measures how long the disk needs to make a block durable. Must be called before clients use the volume. Without it, large
-    /// part files are written as on a fast disk.
-    pub fn measure_flushes(&mut self) {
-        let (disk, root) = (Arc::clone(&self.disk), self.root.clone());
-        let (sender, receiver) = mpsc::channel();
-        // A disk that hangs must not keep the server from its start, so it gets a thread and a time limit.
-        let measuring = move || {
-            let is_slow = (0..FLUSH_ATTEMPTS).all(|_| is_flush_slow(disk.as_ref(), &root));
-            sender.send((is_slow, is_slow && disk.syncs_entries_with_files(&root.join("blobs"))))
-        };
-        if std::thread::Builder::new().name("flushes".to_owned()).spawn(measuring).is_ok() {
-            let (is_slow, syncs_entries_with_files) =
-                receiver.recv_timeout(PROBE_MAX).unwrap_or((true, false));
-            self.slow_flushes = is_slow.then(|| SlowFlushes::new(syncs_entries_with_files));
-            tracing::debug!(volume = %self.root.display(), is_slow, syncs_entries_with_files, "flushes were measured");
-        }
-    }
-
     fn read_probe(&self) -> Result<(), Error> {
         let path = self.root.join(NAME);
         let mut bytes = vec![0; BLOCK_BYTES];
@@ -98,17 +71,7 @@ impl Volume {
     }
 }
 
-/// Returns whether a block takes long to become durable.
-fn is_flush_slow(disk: &dyn Disk, root: &Path) -> bool {
-    let begun = Instant::now();
-    let written = write_probe(disk, root);
-    let elapsed = begun.elapsed();
-    // A file that stays is removed by the next probe.
-    let _ = remove_probe(disk, root);
-    written.is_ok() && elapsed >= SLOW_FLUSH
-}
-
-fn write_probe(disk: &dyn Disk, root: &Path) -> Result<(), Error> {
+pub(super) fn write_probe(disk: &dyn Disk, root: &Path) -> Result<(), Error> {
     let path = root.join(NAME);
     let failed = |operation| move |error| Error::io(operation, &root.join(NAME), error);
     // An interrupted earlier probe may have left its file.
@@ -125,7 +88,7 @@ fn write_probe(disk: &dyn Disk, root: &Path) -> Result<(), Error> {
     disk.sync_dir(root).map_err(failed("sync"))
 }
 
-fn remove_probe(disk: &dyn Disk, root: &Path) -> Result<(), Error> {
+pub(super) fn remove_probe(disk: &dyn Disk, root: &Path) -> Result<(), Error> {
     let path = root.join(NAME);
     disk.remove(&path).map_err(|error| Error::io("remove", &path, error))
 }

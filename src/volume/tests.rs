@@ -151,7 +151,7 @@ fn part_files_work_on_a_real_disk() {
 }
 
 #[test]
-fn a_disk_that_hangs_counts_as_slow_and_a_fast_one_does_not() {
+fn a_disk_that_hangs_counts_as_slow_until_a_flush_is_fast() {
     let disk = SimDisk::default();
     let mut volume = volume_on(&disk);
     let files = disk.paths();
@@ -161,7 +161,14 @@ fn a_disk_that_hangs_counts_as_slow_and_a_fast_one_does_not() {
     disk.hang_root(Path::new(ROOT));
     volume.measure_flushes();
     assert!(volume.slow_flushes.as_ref().is_some_and(|slow| !slow.syncs_entries_with_files));
+    assert!(!volume.new_file(None).direct);
     disk.repair();
+    let begun = std::time::Instant::now();
+    while !volume.new_file(None).direct {
+        assert!(begun.elapsed().as_secs() < 60, "the disk still counts as slow");
+        std::thread::sleep(std::time::Duration::from_millis(10));
+    }
+    assert_eq!(disk.paths(), files);
 }
 
 #[test]
