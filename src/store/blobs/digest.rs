@@ -73,12 +73,12 @@ impl BodyHasher {
     }
 }
 
-/// Adds the next bytes of each body to its digests and to the block checksums of its part file.
-pub(in crate::store) fn update_many<'a>(bodies: impl Iterator<Item = (&'a mut BodyHasher, &'a [u8])>) {
-    let mut bodies: Vec<_> = bodies.collect();
+/// Adds the next bytes of each body to its digests and to the block checksums of its part file. `next` returns the digests and
+/// the bytes of a body; it is called twice.
+pub(in crate::store) fn update_many<T>(bodies: &mut [T], next: impl Fn(&mut T) -> (&mut BodyHasher, &[u8])) {
     // MD5 is first: it is so slow that the bytes arrive from the memory meanwhile. The CRCs would wait for them.
-    md5::update_many(bodies.iter_mut().map(|(hasher, bytes)| (&mut hasher.md5, *bytes)));
-    for (hasher, bytes) in bodies {
+    md5::update_many(bodies.iter_mut().map(&next).map(|(hasher, bytes)| (&mut hasher.md5, bytes)));
+    for (hasher, bytes) in bodies.iter_mut().map(next) {
         hasher.update_sha256_and_checksum(bytes);
         hasher.blocks.update(bytes);
     }

@@ -241,7 +241,7 @@ fn run_tasks(queue: &Mutex<Queue>) {
     // A buffer that arrives while the last thread stops is noticed here.
     while let Some(mut worker) = Worker::new(queue) {
         while worker.take_tasks() {
-            digest::update_many(worker.tasks.iter_mut().map(HashTask::next_piece));
+            digest::update_many(&mut worker.tasks, HashTask::next_piece);
             worker.tasks.extract_if(.., HashTask::advance).for_each(HashTask::finish);
         }
     }
