@@ -1,12 +1,13 @@
 //! MD5 in the eight lanes of AVX2.
 
+use std::arch::x86_64::__m128i;
 use std::arch::x86_64::__m256i;
 use std::arch::x86_64::_mm_cvtsi32_si128;
 use std::arch::x86_64::_mm256_add_epi32;
 use std::arch::x86_64::_mm256_and_si256;
 use std::arch::x86_64::_mm256_andnot_si256;
 use std::arch::x86_64::_mm256_or_si256;
-use std::arch::x86_64::_mm256_permute2x128_si256;
+use std::arch::x86_64::_mm256_set_m128i;
 use std::arch::x86_64::_mm256_set1_epi32;
 use std::arch::x86_64::_mm256_sll_epi32;
 use std::arch::x86_64::_mm256_srl_epi32;
@@ -76,35 +77,29 @@ pub(super) const fn word(words: &Words<'_>, at: usize) -> Vector {
 /// one would take longer than the compression.
 #[inline]
 #[target_feature(enable = "avx2")]
-pub(super) fn words(blocks: &[&Block; 8]) -> [__m256i; 16] {
-    // SAFETY: both types have 64 bytes, and all bit patterns are valid.
-    let rows: [[__m256i; 2]; 8] = std::array::from_fn(|lane| unsafe { std::mem::transmute(*blocks[lane]) });
-    let (first, second) = (transpose_half(rows.map(|row| row[0])), transpose_half(rows.map(|row| row[1])));
-    std::array::from_fn(|word| if word < 8 { first[word] } else { second[word - 8] })
+pub(super) fn words(blocks: &[&Block; LANES]) -> [Vector; 16] {
+    let mut words = [splat(0); 16];
+    for (quarter, words) in words.as_chunks_mut().0.iter_mut().enumerate() {
+        // Each row has four words of two lanes.
+        let mut rows = [splat(0); 4];
+        for (lane, row) in rows.iter_mut().enumerate() {
+            *row = _mm256_set_m128i(four_words(blocks[lane + 4], quarter), four_words(blocks[lane], quarter));
+        }
+        let low = (_mm256_unpacklo_epi32(rows[0], rows[1]), _mm256_unpacklo_epi32(rows[2], rows[3]));
+        let high = (_mm256_unpackhi_epi32(rows[0], rows[1]), _mm256_unpackhi_epi32(rows[2], rows[3]));
+        *words = [
+            _mm256_unpacklo_epi64(low.0, low.1),
+            _mm256_unpackhi_epi64(low.0, low.1),
+            _mm256_unpacklo_epi64(high.0, high.1),
+            _mm256_unpackhi_epi64(high.0, high.1),
+        ];
+    }
+    words
 }
 
-/// Transposes eight words of each block.
-#[inline]
-#[target_feature(enable = "avx2")]
-fn transpose_half(rows: [__m256i; 8]) -> [__m256i; 8] {
-    let pairs: [__m256i; 8] = std::array::from_fn(|at| {
-        let (first, second) = (rows[at & !1], rows[at | 1]);
-        match at % 2 {
-            0 => _mm256_unpacklo_epi32(first, second),
-            _ => _mm256_unpackhi_epi32(first, second),
-        }
-    });
-    // Each vector contains every fourth word of four rows.
-    let fours: [__m256i; 8] = std::array::from_fn(|at| {
-        let (rows, word) = (at & !3, at % 4);
-        let (first, second) = (pairs[rows + word / 2], pairs[rows + word / 2 + 2]);
-        match word % 2 {
-            0 => _mm256_unpacklo_epi64(first, second),
-            _ => _mm256_unpackhi_epi64(first, second),
-        }
-    });
-    std::array::from_fn(|word| match word / 4 {
-        0 => _mm256_permute2x128_si256::<0x20>(fours[word], fours[word + 4]),
-        _ => _mm256_permute2x128_si256::<0x31>(fours[word - 4], fours[word]),
-    })
+#[inline(always)]
+pub(super) const fn four_words(block: &Block, quarter: usize) -> __m128i {
+    // SAFETY: both types have 64 bytes, and all bit patterns are valid.
+    let quarters: [__m128i; 4] = unsafe { std::mem::transmute(*block) };
+    quarters[quarter]
 }

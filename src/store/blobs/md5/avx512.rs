@@ -70,43 +70,39 @@ pub(super) mod sixteen {
     /// one would take longer than the compression.
     #[inline]
     #[target_feature(enable = "avx512f")]
-    fn words(blocks: &[&Block; 16]) -> [__m512i; 16] {
-        // `blocks.map` would copy the blocks first, which makes the whole compression take half as long again.
+    fn words(blocks: &[&Block; LANES]) -> [Vector; 16] {
+        // Each vector contains every fourth word of four lanes.
+        let mut fours = [[splat(0); 4]; 4];
+        for (four, [a, b, c, d]) in fours.iter_mut().zip(blocks.as_chunks().0) {
+            let (a, b, c, d) = (load(a), load(b), load(c), load(d));
+            let low = (_mm512_unpacklo_epi32(a, b), _mm512_unpacklo_epi32(c, d));
+            let high = (_mm512_unpackhi_epi32(a, b), _mm512_unpackhi_epi32(c, d));
+            *four = [
+                _mm512_unpacklo_epi64(low.0, low.1),
+                _mm512_unpackhi_epi64(low.0, low.1),
+                _mm512_unpacklo_epi64(high.0, high.1),
+                _mm512_unpackhi_epi64(high.0, high.1),
+            ];
+        }
+        let mut words = [splat(0); 16];
+        for word in 0..4 {
+            let (a, b, c, d) = (fours[0][word], fours[1][word], fours[2][word], fours[3][word]);
+            let low =
+                (_mm512_shuffle_i32x4::<0b01_00_01_00>(a, b), _mm512_shuffle_i32x4::<0b01_00_01_00>(c, d));
+            let high =
+                (_mm512_shuffle_i32x4::<0b11_10_11_10>(a, b), _mm512_shuffle_i32x4::<0b11_10_11_10>(c, d));
+            words[word] = _mm512_shuffle_i32x4::<0b10_00_10_00>(low.0, low.1);
+            words[word + 4] = _mm512_shuffle_i32x4::<0b11_01_11_01>(low.0, low.1);
+            words[word + 8] = _mm512_shuffle_i32x4::<0b10_00_10_00>(high.0, high.1);
+            words[word + 12] = _mm512_shuffle_i32x4::<0b11_01_11_01>(high.0, high.1);
+        }
+        words
+    }
+
+    #[inline(always)]
+    const fn load(block: &Block) -> Vector {
         // SAFETY: both types have 64 bytes, and all bit patterns are valid.
-        let rows: [__m512i; 16] = std::array::from_fn(|lane| unsafe { std::mem::transmute(*blocks[lane]) });
-        let pairs: [__m512i; 16] = std::array::from_fn(|at| {
-            let (first, second) = (rows[at & !1], rows[at | 1]);
-            match at % 2 {
-                0 => _mm512_unpacklo_epi32(first, second),
-                _ => _mm512_unpackhi_epi32(first, second),
-            }
-        });
-        // Each vector contains every fourth word of four rows.
-        let fours: [__m512i; 16] = std::array::from_fn(|at| {
-            let (rows, word) = (at & !3, at % 4);
-            let (first, second) = (pairs[rows + word / 2], pairs[rows + word / 2 + 2]);
-            match word % 2 {
-                0 => _mm512_unpacklo_epi64(first, second),
-                _ => _mm512_unpackhi_epi64(first, second),
-            }
-        });
-        std::array::from_fn(|word| {
-            let (quarter, word) = (word / 4, word % 4);
-            let (upper, lower) = match quarter / 2 {
-                0 => (
-                    _mm512_shuffle_i32x4::<0b01_00_01_00>(fours[word], fours[4 + word]),
-                    _mm512_shuffle_i32x4::<0b01_00_01_00>(fours[8 + word], fours[12 + word]),
-                ),
-                _ => (
-                    _mm512_shuffle_i32x4::<0b11_10_11_10>(fours[word], fours[4 + word]),
-                    _mm512_shuffle_i32x4::<0b11_10_11_10>(fours[8 + word], fours[12 + word]),
-                ),
-            };
-            match quarter % 2 {
-                0 => _mm512_shuffle_i32x4::<0b10_00_10_00>(upper, lower),
-                _ => _mm512_shuffle_i32x4::<0b11_01_11_01>(upper, lower),
-            }
-        })
+        unsafe { std::mem::transmute(*block) }
     }
 }
 

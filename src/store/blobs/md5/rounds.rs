@@ -101,8 +101,18 @@ macro_rules! define_advance {
             let input: [[&[Block]; LANES]; N] = from_fn(|set| from_fn(|lane| &message(set, lane).blocks[..blocks]));
             let mut states: [[Vector; 4]; N] =
                 from_fn(|set| from_fn(|word| vector_of(from_fn(|lane| message(set, lane).state[word]))));
+            // No closures in this loop and in what it calls: without link-time optimisation, as in `make run`, the compiler does
+            // not inline those that have processor features, and the loop takes three times as long.
             for block in 0..blocks {
-                compress(&mut states, &from_fn(|set| words(&from_fn(|lane| &input[set][lane][block]))));
+                let mut all_words = [words(&[&[0; 64]; LANES]); N];
+                for set in 0..N {
+                    let mut rows = [&input[set][0][block]; LANES];
+                    for lane in 0..LANES {
+                        rows[lane] = &input[set][lane][block];
+                    }
+                    all_words[set] = words(&rows);
+                }
+                compress(&mut states, &all_words);
             }
             for (messages, state) in messages.chunks_mut(LANES).zip(states) {
                 for (lane, message) in messages.iter_mut().enumerate() {
@@ -130,7 +140,11 @@ macro_rules! define_advance {
             round::<1, N>(states, words);
             round::<2, N>(states, words);
             round::<3, N>(states, words);
-            *states = std::array::from_fn(|set| std::array::from_fn(|at| add(before[set][at], states[set][at])));
+            for set in 0..N {
+                for at in 0..4 {
+                    states[set][at] = add(before[set][at], states[set][at]);
+                }
+            }
         }
 
         #[inline]
