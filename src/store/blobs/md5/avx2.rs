@@ -43,7 +43,7 @@ pub(super) fn splat(word: u32) -> Vector {
 /// for the addition. That makes a step as short as with a rotate instruction.
 #[inline]
 #[target_feature(enable = "avx2")]
-fn add_rotated(b: Vector, (early, late): (Vector, Vector), by: u32) -> Vector {
+pub(super) fn add_rotated(b: Vector, (early, late): (Vector, Vector), by: u32) -> Vector {
     let (left, right) = (_mm_cvtsi32_si128(by.cast_signed()), _mm_cvtsi32_si128(32 - by.cast_signed()));
     let sum = add(early, late);
     let low = _mm256_srl_epi32(sum, right);
@@ -98,7 +98,7 @@ pub(super) fn words(blocks: &[&Block; LANES]) -> [Vector; 16] {
 }
 
 #[inline(always)]
-pub(super) const fn four_words(block: &Block, quarter: usize) -> __m128i {
+const fn four_words(block: &Block, quarter: usize) -> __m128i {
     // SAFETY: both types have 64 bytes, and all bit patterns are valid.
     let quarters: [__m128i; 4] = unsafe { std::mem::transmute(*block) };
     quarters[quarter]

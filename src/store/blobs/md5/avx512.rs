@@ -1,19 +1,25 @@
 //! MD5 with AVX-512, which has one instruction for a rotation and one for the function of a round.
 
-/// Defines `add_mixed` and `rotate`. The binary numbers are the truth tables of the functions F, G, H and I of RFC 1321, for the
-/// inputs 111 down to 000.
+/// Returns the function F, G, H or I of a round (RFC 1321). The binary numbers are their truth tables, for the inputs 111 down
+/// to 000.
+macro_rules! mix {
+    ($ternary:ident, $round:expr, $b:expr, $c:expr, $d:expr) => {
+        match $round {
+            0 => $ternary::<0b1100_1010>($b, $c, $d),
+            1 => $ternary::<0b1110_0100>($b, $c, $d),
+            2 => $ternary::<0b1001_0110>($b, $c, $d),
+            _ => $ternary::<0b0011_1001>($b, $c, $d),
+        }
+    };
+}
+
+/// Defines `add_mixed` and `add_rotated`.
 macro_rules! mix_and_rotate {
     ($feature:literal, $class:ident, $ternary:ident, $rotate:ident) => {
         #[inline]
         #[target_feature(enable = $feature)]
         fn add_mixed<const ROUND: usize>(sum: Vector, b: Vector, c: Vector, d: Vector) -> Vector {
-            let mixed = match ROUND {
-                0 => $ternary::<0b1100_1010>(b, c, d),
-                1 => $ternary::<0b1110_0100>(b, c, d),
-                2 => $ternary::<0b1001_0110>(b, c, d),
-                _ => $ternary::<0b0011_1001>(b, c, d),
-            };
-            add(opaque!($class, sum), mixed)
+            add(opaque!($class, sum), mix!($ternary, ROUND, b, c, d))
         }
 
         #[inline]
@@ -73,11 +79,11 @@ pub(super) mod sixteen {
     fn words(blocks: &[&Block; LANES]) -> [Vector; 16] {
         // Each vector contains every fourth word of four lanes.
         let mut fours = [[splat(0); 4]; 4];
-        for (four, [a, b, c, d]) in fours.iter_mut().zip(blocks.as_chunks().0) {
+        for (four, [a, b, c, d]) in blocks.as_chunks().0.iter().enumerate() {
             let (a, b, c, d) = (load(a), load(b), load(c), load(d));
             let low = (_mm512_unpacklo_epi32(a, b), _mm512_unpacklo_epi32(c, d));
             let high = (_mm512_unpackhi_epi32(a, b), _mm512_unpackhi_epi32(c, d));
-            *four = [
+            fours[four] = [
                 _mm512_unpacklo_epi64(low.0, low.1),
                 _mm512_unpackhi_epi64(low.0, low.1),
                 _mm512_unpacklo_epi64(high.0, high.1),
@@ -124,4 +130,35 @@ pub(super) mod eight {
 
     define_advance!("avx2,avx512f,avx512vl");
     mix_and_rotate!("avx2,avx512f,avx512vl", ymm_reg, _mm256_ternarylogic_epi32, _mm256_rolv_epi32);
+}
+
+/// Eight lanes that rotate with the shifts of AVX2. On processors of AMD, a rotation takes two cycles and a shift one.
+pub(super) mod eight_with_shifts {
+    use std::arch::x86_64::__cpuid;
+    use std::arch::x86_64::_mm256_ternarylogic_epi32;
+    use std::sync::LazyLock;
+
+    use crate::store::blobs::md5::Block;
+    use crate::store::blobs::md5::avx2::LANES;
+    use crate::store::blobs::md5::avx2::Vector;
+    use crate::store::blobs::md5::avx2::Words;
+    use crate::store::blobs::md5::avx2::add;
+    use crate::store::blobs::md5::avx2::add_rotated;
+    use crate::store::blobs::md5::avx2::splat;
+    use crate::store::blobs::md5::avx2::word;
+    use crate::store::blobs::md5::avx2::words;
+    use crate::store::blobs::md5::rounds::define_advance;
+    use crate::store::blobs::md5::rounds::opaque;
+
+    /// `true` if the name of the vendor begins like `AuthenticAMD`. It is read once, because this is slow in a virtual machine.
+    pub(in crate::store::blobs::md5) static IS_FASTER: LazyLock<bool> =
+        LazyLock::new(|| __cpuid(0).ebx.to_le_bytes() == *b"Auth");
+
+    define_advance!("avx2,avx512f,avx512vl");
+
+    #[inline]
+    #[target_feature(enable = "avx2,avx512f,avx512vl")]
+    fn add_mixed<const ROUND: usize>(sum: Vector, b: Vector, c: Vector, d: Vector) -> (Vector, Vector) {
+        (opaque!(ymm_reg, sum), mix!(_mm256_ternarylogic_epi32, ROUND, b, c, d))
+    }
 }

@@ -74,11 +74,17 @@ pub(super) static KERNELS: &[Kernel] = &[
     Kernel {
         messages_min: 2,
         lanes: 8,
-        is_supported: || {
-            is_x86_feature_detected!("avx512f")
-                && is_x86_feature_detected!("avx512vl")
-                && is_x86_feature_detected!("avx2")
+        is_supported: || has_narrow_avx512() && *super::avx512::eight_with_shifts::IS_FASTER,
+        // SAFETY: `is_supported` is checked before this is called.
+        advance: |messages, blocks| unsafe {
+            super::avx512::eight_with_shifts::advance::<1>(messages, blocks)
         },
+    },
+    #[cfg(target_arch = "x86_64")]
+    Kernel {
+        messages_min: 2,
+        lanes: 8,
+        is_supported: has_narrow_avx512,
         // SAFETY: `is_supported` is checked before this is called.
         advance: |messages, blocks| unsafe { super::avx512::eight::advance::<1>(messages, blocks) },
     },
@@ -118,6 +124,14 @@ pub(super) static KERNELS: &[Kernel] = &[
     Kernel { messages_min: 2, lanes: 2, is_supported: || true, advance: scalar::advance::<2> },
     Kernel { messages_min: 1, lanes: 1, is_supported: || true, advance: scalar::advance::<1> },
 ];
+
+/// Returns whether the instructions of AVX-512 work on the registers of AVX2.
+#[cfg(target_arch = "x86_64")]
+fn has_narrow_avx512() -> bool {
+    is_x86_feature_detected!("avx512f")
+        && is_x86_feature_detected!("avx512vl")
+        && is_x86_feature_detected!("avx2")
+}
 
 /// Returns the fastest kernel for this number of messages, or `None` if there are none.
 fn best_kernel(messages: usize) -> Option<&'static Kernel> {

@@ -79,6 +79,18 @@ pub(super) const ROTATIONS: [[u32; 4]; 4] =
 /// Order in which each round reads the words of a block: the distance between two words, and the first word.
 pub(super) const WORDS: [(usize, usize); 4] = [(1, 0), (5, 1), (3, 5), (7, 0)];
 
+/// Loads the eighth block after this one into the cache. The processor does not foresee the reads of many messages, and
+/// sixteen lanes then wait for the memory for a seventh of their time.
+#[cfg(target_arch = "x86_64")]
+#[inline(always)]
+pub(super) fn prefetch_after(block: &super::Block) {
+    use std::arch::x86_64::_MM_HINT_T0;
+    use std::arch::x86_64::_mm_prefetch;
+
+    // SAFETY: every x86-64 processor has the instruction, and it accepts any address.
+    unsafe { _mm_prefetch::<_MM_HINT_T0>(std::ptr::from_ref(block).wrapping_add(8).cast()) }
+}
+
 /// Defines `advance` for registers of one type. A generic function is not possible, because vector instructions can only be
 /// used in functions that are compiled for them. The module that uses the macro defines:
 ///
@@ -109,6 +121,8 @@ macro_rules! define_advance {
                     let mut rows = [&input[set][0][block]; LANES];
                     for lane in 0..LANES {
                         rows[lane] = &input[set][lane][block];
+                        #[cfg(target_arch = "x86_64")]
+                        $crate::store::blobs::md5::rounds::prefetch_after(rows[lane]);
                     }
                     all_words[set] = words(&rows);
                 }
