@@ -1,5 +1,7 @@
 //! MD5 in the four lanes of NEON.
 
+#![expect(asm_sub_register, reason = "`opaque!` names its register only in a comment")]
+
 use std::arch::aarch64::uint32x4_t;
 use std::arch::aarch64::vaddq_u32;
 use std::arch::aarch64::vbslq_u32;
