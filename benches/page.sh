@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Prints docs/performance.md from the tables of a run.   page.sh DIRECTORY HOLDALL
+# Prints docs/performance.md from the tables of a run.   page.sh TABLES HOLDALL DATA
 set -euo pipefail
 
 tables=$1
 holdall=$2
 processor=$(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -1)
 memory=$(awk '/^MemTotal/ { printf "%.0f GiB", $2 / 1048576 }' /proc/meminfo)
-filesystem=$(df --output=fstype "$tables" | tail -1)
+filesystem=$(df --output=fstype "$3" | tail -1)
 
 cat <<END
 # Performance
@@ -30,8 +30,7 @@ Notes:
   Each connection sends its parts of 8 MiB one after the other: two connections for 64 MiB, and eight for 32 MiB.
 - Ratios compare Holdall with the best of the other servers in that row: the fastest server for the rate, and the server
   with the lowest CPU time for CPU.
-- The disk accepts $(sort -n "$tables/disk" | head -1) to $(sort -n "$tables/disk" | tail -1) MiB/s: four \`dd\` write random bytes past the page cache and sync them, three
-  times before and three times after the first table. For uploads with such a rate, the disk is the limit.
+- Virtual disks limit their rate at times. If a server uses less than a core during large uploads, the disk is the limit.
 END
 
 section() { # section TITLE FILE
@@ -41,6 +40,16 @@ section() { # section TITLE FILE
     fi
 }
 section "Comparison with other servers" servers
+section "Large uploads beside MinIO" uploads
+if [ -f "$tables/uploads.md" ]; then
+    cat <<END
+
+The disk accepts $(sort -n "$tables/uploads.disk" | head -1) to $(sort -n "$tables/uploads.disk" | tail -1) MiB/s for a short time: four \`dd\` write 1 GiB of random bytes past the page cache and
+sync them, three times before and three times after this table. With two connections, MD5 is the limit
+([hardware.md](hardware.md#cpu)).
+END
+fi
 section "Three volumes, three copies" volumes
 section "A disk that needs 10 ms for each flush" syncing
 section "Upper limit for reads: a static file server" reading
+section "The same without the read cache: every request reads and verifies" uncached
