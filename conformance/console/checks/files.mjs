@@ -122,6 +122,24 @@ async function renameMoveCopy(visitor) {
   assert.equal(String((await server.call("GET", "moves", "to/a.txt")).body), "b");
 }
 
+/** A selection that comes later would replace what was typed until then. @param {Visitor} visitor */
+async function selectedName(visitor) {
+  const { page, server } = visitor;
+  await server.bucket("selections", { "report.txt": "" });
+  await visitor.go("files/selections/");
+  await page.evaluate(() => {
+    new MutationObserver(() => {
+      const input = /** @type {HTMLInputElement | null} */ (document.querySelector("dialog[open] input"));
+      if (input) input.dataset.firstSelection ??= `${input.selectionStart}-${input.selectionEnd}`;
+    }).observe(document.body, { childList: true, subtree: true });
+  });
+  await visitor.act("report.txt", "Rename");
+  assert.equal(await page.getByLabel("New name").getAttribute("data-first-selection"), "0-6");
+  await page.keyboard.type("summary");
+  await page.keyboard.press("Enter");
+  await visitor.lists("summary.txt");
+}
+
 /** @param {Visitor} visitor */
 async function deletion(visitor) {
   const { page, server } = visitor;
@@ -245,6 +263,7 @@ export const checks = [
   ["names with any characters can be opened and downloaded", oddNames],
   ["names that browsers cannot open are explained, and can be renamed", dotSegments],
   ["files and folders are renamed, moved and copied, and replace nothing by themselves", renameMoveCopy],
+  ["the name without its ending is selected as soon as the dialog opens", selectedName],
   ["what is deleted is named and counted first", deletion],
   ["older versions and deleted files are restored", versions],
   ["a long folder is loaded page by page", longFolder],

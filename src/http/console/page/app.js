@@ -1,7 +1,7 @@
 /**
  * Start of the page: chooses what to show by the part of the address after `#`. Nothing secret is ever in the address.
  */
-import { html, render, useEffect, useState } from './vendor/preact.js';
+import { html, render, useEffect, useLayoutEffect, useState } from './vendor/preact.js';
 import { findSession, onSession, session, setSession } from './session.js';
 import { loadSettings } from './settings.js';
 import { LANGUAGES, language, loadLanguage, setLanguage, t } from './text.js';
@@ -124,7 +124,7 @@ function useSession() {
   const [, setRound] = useState(0);
   const update = () => setRound(round => round + 1);
   const expires = session()?.expires;
-  useEffect(() => onSession(update), []);
+  useLayoutEffect(() => onSession(update), []);
   useEffect(() => {
     // Timers cannot be longer than 24 days.
     const timer = expires && setTimeout(update, Math.min(Date.parse(expires) - Date.now() + 1000, 2 ** 31 - 1));
@@ -148,7 +148,7 @@ function App() {
   const [first, ...rest] = path;
   const known = first in PAGES ? first : START;
   const name = useSession() || PAGES[known].isPublic ? known : 'sign-in';
-  useEffect(() => {
+  useLayoutEffect(() => {
     const update = () => setPath(route());
     addEventListener('hashchange', update);
     return () => removeEventListener('hashchange', update);

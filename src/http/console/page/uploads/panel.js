@@ -1,5 +1,5 @@
 /** Progress of all uploads in one place, with what needs a decision. */
-import { html, useEffect, useRef, useState } from '../vendor/preact.js';
+import { html, useLayoutEffect, useRef, useState } from '../vendor/preact.js';
 import { count, duration, size } from '../format.js';
 import { session } from '../session.js';
 import { t } from '../text.js';
@@ -12,7 +12,7 @@ const LISTED = 50;
 export function Panel() {
   const [, setRound] = useState(0);
   const [closed, close] = useState(/** @type {object | null} */ (null));
-  useEffect(() => onChange(() => setRound(round => round + 1)), []);
+  useLayoutEffect(() => onChange(() => setRound(round => round + 1)), []);
   const isRunning = isActive();
 
   const { meter, failed, existing } = uploads;

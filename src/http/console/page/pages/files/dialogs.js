@@ -1,5 +1,5 @@
 /** Dialogs that change files and folders. Each one does its work itself, and shows how far it is. */
-import { html, useEffect, useRef, useState } from '../../vendor/preact.js';
+import { html, useEffect, useLayoutEffect, useRef, useState } from '../../vendor/preact.js';
 import { size } from '../../format.js';
 import { t } from '../../text.js';
 import { Dialog, Field, Form, Icon, notify, Problem, useLoad } from '../../ui.js';
@@ -55,7 +55,8 @@ const titleFor = (name, entries) => t(`files.${name}`, { name: entries.length ==
 export function Renaming({ entries: [entry], place, close }) {
   const work = useWork();
   const form = useRef(/** @type {HTMLElement | null} */ (null));
-  useEffect(() => {
+  // Before the page is painted: a later selection would replace what was typed until then.
+  useLayoutEffect(() => {
     // The ending of a file usually stays.
     const input = form.current?.querySelector('input');
     const dot = entry.isFolder ? -1 : entry.name.lastIndexOf('.');

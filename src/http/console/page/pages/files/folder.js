@@ -1,5 +1,5 @@
 /** A folder: its files and folders, and what people can do with them. */
-import { html, useEffect, useMemo, useRef, useState } from '../../vendor/preact.js';
+import { html, useLayoutEffect, useMemo, useRef, useState } from '../../vendor/preact.js';
 import { size } from '../../format.js';
 import { t } from '../../text.js';
 import { Empty, Icon, Menu, openDialog, Page, Problem, Time, useLoad } from '../../ui.js';
@@ -52,8 +52,8 @@ export default function Folder({ bucket, prefix }) {
     listing.reload();
   } };
 
-  useEffect(() => setSelected(new Set()), [bucket, prefix, showsDeleted]);
-  useEffect(() => onUploaded((toBucket, key) => toBucket === bucket && key.startsWith(folder) && listing.reload()), [listing]);
+  useLayoutEffect(() => setSelected(new Set()), [bucket, prefix, showsDeleted]);
+  useLayoutEffect(() => onUploaded((toBucket, key) => toBucket === bucket && key.startsWith(folder) && listing.reload()), [listing]);
   const isOver = useDrop(transfer => collectFiles(transfer).then(files => enqueue(bucket, folder, files)));
 
   /** @param {KeyboardEvent} event */
@@ -205,7 +205,7 @@ function useDrop(onDrop) {
   const [isOver, setOver] = useState(false);
   const drop = useRef(onDrop);
   drop.current = onDrop;
-  useEffect(() => {
+  useLayoutEffect(() => {
     const over = (/** @type {DragEvent} */ event) => {
       if (!event.dataTransfer?.types.includes('Files')) return;
       event.preventDefault();

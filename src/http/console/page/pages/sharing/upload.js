@@ -1,5 +1,5 @@
 /** Lets visitors upload files into a shared folder. They do not see what is there. */
-import { html, useEffect, useState } from '../../vendor/preact.js';
+import { html, useLayoutEffect, useState } from '../../vendor/preact.js';
 import { t } from '../../text.js';
 import { Icon } from '../../ui.js';
 import { collectFiles, filesOf } from '../../uploads/collect.js';
@@ -10,7 +10,7 @@ import { nameOf } from './links.js';
 export function Upload({ visit }) {
   const [, setRound] = useState(0);
   const [isOver, setOver] = useState(false);
-  useEffect(
+  useLayoutEffect(
     () =>
       onChange(() => {
         // Nothing is replaced, and visitors cannot choose because they do not see the old file.
