@@ -30,7 +30,7 @@ Notes:
   Each connection sends its parts of 8 MiB one after the other: two connections for 64 MiB, and eight for 32 MiB.
 - Ratios compare Holdall with the best of the other servers in that row: the fastest server for the rate, and the server
   with the lowest CPU time for CPU.
-- Virtual disks limit their rate at times. If a server uses less than a core during large uploads, the disk is the limit.
+- Virtual disks limit their rate at times. Large uploads are then slower, with about the same CPU time per operation.
 END
 
 section() { # section TITLE FILE
@@ -45,7 +45,7 @@ if [ -f "$tables/uploads.md" ]; then
     cat <<END
 
 The disk accepts $(sort -n "$tables/uploads.disk" | head -1) to $(sort -n "$tables/uploads.disk" | tail -1) MiB/s for a short time: four \`dd\` write 1 GiB of random bytes past the page cache and
-sync them, three times before and three times after this table. With two connections, MD5 is the limit
+sync them, three times before and three times after this table. With two connections, MD5 has only two lanes
 ([hardware.md](hardware.md#cpu)).
 END
 fi

@@ -5,7 +5,7 @@
 #                                                     [--only TABLES] [--rounds N] [--duration SPAN] [--settle SPAN]
 #
 # --only measures some of the tables servers, uploads, volumes, syncing, reading and uncached. The page then has the
-# other tables from the last run on this machine.
+# other tables from the last run on this machine, and lacks those that were never measured on it.
 #
 # `make bench` builds a release and runs this script. --quick only tests the script: its results have no
 # meaning. The other servers come from public registries and are installed in

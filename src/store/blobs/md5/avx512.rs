@@ -132,7 +132,7 @@ pub(super) mod eight {
     mix_and_rotate!("avx2,avx512f,avx512vl", ymm_reg, _mm256_ternarylogic_epi32, _mm256_rolv_epi32);
 }
 
-/// Eight lanes that rotate with the shifts of AVX2. On processors of AMD, a rotation takes two cycles and a shift one.
+/// Eight lanes that rotate with the shifts of AVX2. On AMD's Zen 4, a rotation takes two cycles and a shift one.
 pub(super) mod eight_with_shifts {
     use std::arch::x86_64::__cpuid;
     use std::arch::x86_64::_mm256_ternarylogic_epi32;
