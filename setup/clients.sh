@@ -88,22 +88,14 @@ go_sdk() {
     remember "$cache/sdk-go.stamp" conformance/sdk-go/{go.mod,go.sum,*.go}
 }
 
-js_sdk() {
-    [ -d "$cache/sdk-js/node_modules" ] && unchanged "$cache/sdk-js.stamp" conformance/sdk-js/package-lock.json && return
-    say "installing the AWS SDK for JavaScript"
-    mkdir -p "$cache/sdk-js"
-    cp conformance/sdk-js/package.json conformance/sdk-js/package-lock.json "$cache/sdk-js/"
-    (cd "$cache/sdk-js" && nice npm ci --silent --no-audit --no-fund)
-    remember "$cache/sdk-js.stamp" conformance/sdk-js/package-lock.json
-}
-
-console_packages() { # the browser's driver, and the tools of conformance/console/lint
-    [ -d "$cache/console/node_modules" ] && unchanged "$cache/console.stamp" conformance/console/package-lock.json && return
-    say "installing the packages of the console's tests"
-    mkdir -p "$cache/console"
-    cp conformance/console/package.json conformance/console/package-lock.json "$cache/console/"
-    (cd "$cache/console" && nice npm ci --silent --no-audit --no-fund)
-    remember "$cache/console.stamp" conformance/console/package-lock.json
+node_packages() { # node_packages NAME FOLDER: the packages in the lock file of the folder
+    node_toolchain
+    [ -d "$cache/$1/node_modules" ] && unchanged "$cache/$1.stamp" "$2/package-lock.json" && return
+    say "installing $2/package.json"
+    mkdir -p "$cache/$1"
+    cp "$2/package.json" "$2/package-lock.json" "$cache/$1/"
+    (cd "$cache/$1" && nice npm ci --silent --no-audit --no-fund)
+    remember "$cache/$1.stamp" "$2/package-lock.json"
 }
 
 browser() { # not called chromium, which `command -v` would find
@@ -173,9 +165,10 @@ need() { # need SUITE: what the suite of this name calls
     import) python_clients; moto_server; minio_server ;;
     minio-client) python_clients; minio_client; minio_server ;;
     restic) python_clients; go_toolchain; restic_client ;;
-    console) node_toolchain; console_packages; browser ;;
-    console-lint) node_toolchain; console_packages ;;
-    sdk-js) node_toolchain; js_sdk ;;
+    console) node_packages console conformance/console; browser ;;
+    console-lint) node_packages console conformance/console ;;
+    sdk-js) node_packages sdk-js conformance/sdk-js ;;
+    azurite) node_packages azurite setup/azurite ;;
     sdk-go) go_toolchain; go_sdk ;;
     sdk-java) java_sdk ;;
     sdk-rust) rust_sdk ;;

@@ -1,9 +1,11 @@
 """The server under test, as a process that a drill can start and kill."""
 
 import contextlib
+import errno
 import http.client
 import os
 import pathlib
+import random
 import signal
 import socket
 import subprocess
@@ -11,6 +13,8 @@ import time
 
 ACCESS_KEY = "drill"
 SECRET_KEY = "drill-secret-key"
+
+_reservations: list[socket.socket] = []
 
 
 def binary():
@@ -27,10 +31,25 @@ def binary():
 
 
 def free_port():
-    """Returns a free loopback port."""
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
+    """Returns a loopback port that stays free for this process, also while its server restarts.
+
+    The port is below the range from which Linux chooses by itself. Other tests skip it, because this process holds an
+    abstract socket with its number.
+    """
+    while True:
+        port = random.SystemRandom().randrange(10_000, 30_000)
+        reservation = socket.socket(socket.AF_UNIX)
+        try:
+            reservation.bind(f"\0holdall-port-{port}")
+            with socket.socket() as probe:
+                probe.bind(("127.0.0.1", port))
+        except OSError as error:
+            reservation.close()
+            if error.errno != errno.EADDRINUSE:
+                raise
+        else:
+            _reservations.append(reservation)
+            return port
 
 
 def environment():

@@ -1,4 +1,4 @@
-"""A Ceph cluster for part files: one monitor, three OSDs, and a pool with three copies."""
+"""A Ceph cluster for part files: one monitor, some OSDs, and a pool with a copy on each of them."""
 
 import pathlib
 import uuid
@@ -11,7 +11,6 @@ from process import until
 from server import free_port
 
 POOL = "holdall"
-OSDS = 3
 
 # All daemons are on one machine, so copies are placed on different OSDs and not on different hosts.
 CONFIGURATION = """
@@ -32,8 +31,8 @@ plugin dir = {libraries}/ceph
 osd class dir = {libraries}/rados-classes
 erasure code dir = {libraries}/ceph/erasure-code
 osd crush chooseleaf type = 0
-osd pool default size = 3
-osd pool default min size = 2
+osd pool default size = {osds}
+osd pool default min size = {majority}
 osd pool default pg autoscale mode = off
 [mon]
 mon data = {home}/mon
@@ -48,7 +47,7 @@ osd memory target = 939524096
 class Ceph:
     """A cluster. `strike` kills one of its OSDs."""
 
-    def __init__(self, folder: pathlib.Path, _program: str):
+    def __init__(self, folder: pathlib.Path, _program: str, osds: int = 3):
         # AF_UNIX paths are short, so the folder has a short name.
         self.home = folder / "ceph"
         self.home.mkdir()
@@ -58,10 +57,11 @@ class Ceph:
         self.port = free_port()
         libraries = self._libraries()
         (self.home / "ceph.conf").write_text(
-            CONFIGURATION.format(fsid=self.fsid, port=self.port, old_port=free_port(), home=self.home, libraries=libraries),
+            CONFIGURATION.format(fsid=self.fsid, port=self.port, old_port=free_port(), home=self.home, libraries=libraries,
+                                 osds=osds, majority=osds // 2 + 1),
             encoding="utf-8")
         self.monitor = self._daemon("ceph-mon", "a")
-        self.osds = [self._daemon("ceph-osd", str(number)) for number in range(OSDS)]
+        self.osds = [self._daemon("ceph-osd", str(number)) for number in range(osds)]
         self.turn = 0
 
     def start(self) -> None:
@@ -99,7 +99,7 @@ class Ceph:
 
     def strike(self) -> str:
         """Kills the next OSD."""
-        self.turn = (self.turn + 1) % OSDS
+        self.turn = (self.turn + 1) % len(self.osds)
         self.osds[self.turn].kill()
         return f"OSD {self.turn}"
 
@@ -109,7 +109,7 @@ class Ceph:
         self._until_complete()
 
     def _until_complete(self) -> None:
-        until(f"{OSDS} OSDs", lambda: f"{OSDS} up" in self._run("ceph", "osd", "stat"))
+        until("all OSDs", lambda: f"{len(self.osds)} up" in self._run("ceph", "osd", "stat"))
         # The pool works when it accepts an object.
         self._run("rados", "-p", POOL, "put", "probe", "/dev/null")
         self._run("rados", "-p", POOL, "rm", "probe")
@@ -119,7 +119,7 @@ class Ceph:
         ring = str(self.home / "keyring")
         everything = ["--cap", "mon", "allow *", "--cap", "osd", "allow *"]
         self._run("ceph-authtool", "--create-keyring", ring, "--gen-key", "-n", "mon.", *everything)
-        for name in ("client.admin", *(f"osd.{number}" for number in range(OSDS))):
+        for name in ("client.admin", *(f"osd.{number}" for number in range(len(self.osds)))):
             self._run("ceph-authtool", ring, "--gen-key", "-n", name, *everything)
 
     def _libraries(self) -> pathlib.Path:
