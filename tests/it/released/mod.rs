@@ -4,6 +4,7 @@
 
 mod candidates;
 mod data;
+mod library;
 mod program;
 mod rows;
 mod surface;
