@@ -22,8 +22,9 @@ impl EventSender for Stuck {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn the_lease_of_a_target_is_renewed_while_a_message_is_sent() {
-    let Some(servers) = Servers::start("event_lease") else { return };
+    let servers = Servers::start("event_lease");
     let (first, second) = (&servers.first, servers.second.job_state());
     let test = async {
         let definition = EventTarget::parse("one", "http://localhost/").unwrap();

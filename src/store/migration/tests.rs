@@ -72,8 +72,8 @@ struct Engines {
 }
 
 impl Engines {
-    fn create(name: &str) -> Option<Self> {
-        Some(Self { database: TestDatabase::create(name)?, storage: Arc::default() })
+    fn create(name: &str) -> Self {
+        Self { database: TestDatabase::create(name), storage: Arc::default() }
     }
 
     fn target(&self) -> MigrationTarget {
@@ -128,8 +128,9 @@ async fn finish(migration: &mut Migration, old: &Fixture, mut between: impl Asyn
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn a_deployment_moves_while_clients_write() {
-    let Some(engines) = Engines::create("migration_moves") else { return };
+    let engines = Engines::create("migration_moves");
     let queue = engines.database.run(async {
         let old = Fixture::new(2, 2);
         let mut contents = fill(&old).await;
@@ -181,8 +182,9 @@ fn a_deployment_moves_while_clients_write() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn keys_of_changed_rows_need_limited_memory_and_a_comparison_finds_the_rows() {
-    let Some(engines) = Engines::create("migration_many_changes") else { return };
+    let engines = Engines::create("migration_many_changes");
     engines.database.run(async {
         let old = Fixture::new(1, 1);
         let change = async |content: u8| {
@@ -225,8 +227,9 @@ impl Throttle for Slow {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn clients_that_write_faster_than_the_copy_are_slowed_down() {
-    let Some(engines) = Engines::create("migration_slows") else { return };
+    let engines = Engines::create("migration_slows");
     engines.database.run(async {
         let old = Fixture::new(1, 1);
         let bucket = old.bucket("bucket").await;
@@ -258,8 +261,9 @@ fn clients_that_write_faster_than_the_copy_are_slowed_down() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn an_interrupted_migration_continues() {
-    let Some(engines) = Engines::create("migration_continues") else { return };
+    let engines = Engines::create("migration_continues");
     engines.database.run(async {
         let mut old = Fixture::new(1, 1);
         let contents = fill(&old).await;
@@ -297,8 +301,9 @@ fn an_interrupted_migration_continues() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn the_second_comparison_repairs_rows_that_were_changed_by_hand() {
-    let Some(engines) = Engines::create("migration_repairs") else { return };
+    let engines = Engines::create("migration_repairs");
     let old = Fixture::new(1, 1);
     let (contents, mut migration) = engines.database.run(async {
         let contents = fill(&old).await;
@@ -325,8 +330,9 @@ fn the_second_comparison_repairs_rows_that_were_changed_by_hand() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn rows_of_many_pages_are_copied() {
-    let Some(engines) = Engines::create("migration_pages") else { return };
+    let engines = Engines::create("migration_pages");
     let old = Fixture::new(1, 1);
     const ROWS: usize = 40_000;
     engines.database.run(async {
@@ -365,7 +371,7 @@ fn rows_of_many_pages_are_copied() {
 #[test]
 #[expect(clippy::disallowed_methods, reason = "a killed run has left the file")]
 fn a_deployment_moves_back_while_clients_write() {
-    let Some(engines) = Engines::create("migration_back") else { return };
+    let engines = Engines::create("migration_back");
     engines.database.run(async {
         let mut shared = Fixture::new(1, 1);
         let mut contents = fill(&shared).await;
@@ -418,8 +424,9 @@ fn a_deployment_moves_back_while_clients_write() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn events_that_wait_move_back_in_their_order() {
-    let Some(engines) = Engines::create("migration_events") else { return };
+    let engines = Engines::create("migration_events");
     engines.database.run(async {
         let mut shared = Fixture::new(1, 1);
         let bucket = shared.bucket("bucket").await;
@@ -445,12 +452,10 @@ fn events_that_wait_move_back_in_their_order() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn engines_of_another_deployment_are_refused() {
-    let (Some(engines), Some(empty)) =
-        (Engines::create("migration_refuses"), Engines::create("migration_refuses_parts"))
-    else {
-        return;
-    };
+    let engines = Engines::create("migration_refuses");
+    let empty = Engines::create("migration_refuses_parts");
     engines.database.run(async {
         let old = Fixture::new(1, 1);
         engines.open().check_shared_engines().await.unwrap();
@@ -470,12 +475,10 @@ fn engines_of_another_deployment_are_refused() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn an_interrupted_copy_continues_with_the_same_engines_only() {
-    let (Some(engines), Some(other)) =
-        (Engines::create("migration_repeats"), Engines::create("migration_repeats_parts"))
-    else {
-        return;
-    };
+    let engines = Engines::create("migration_repeats");
+    let other = Engines::create("migration_repeats_parts");
     engines.database.run(async {
         let old = Fixture::new(1, 1);
         let contents = fill(&old).await;

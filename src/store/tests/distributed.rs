@@ -35,16 +35,15 @@ fn server(database: &TestDatabase, parts: &Arc<Memory>) -> Store {
 }
 
 impl Servers {
-    /// Returns `None` if there is no database for tests.
-    pub(crate) fn start(name: &str) -> Option<Self> {
-        let database = TestDatabase::create(name)?;
+    pub(crate) fn start(name: &str) -> Self {
+        let database = TestDatabase::create(name);
         let parts = Arc::new(Memory::default());
         let [first, second] = [(); 2].map(|()| Arc::new(server(&database, &parts)));
         database.run(async {
             first.check_shared_engines().await.unwrap();
             second.check_shared_engines().await.unwrap();
         });
-        Some(Self { first, second, parts, database })
+        Self { first, second, parts, database }
     }
 
     /// Creates a bucket through the first server.
@@ -94,8 +93,9 @@ async fn reclaim(store: &Store) -> usize {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn each_server_serves_what_the_other_has_written() {
-    let Some(servers) = Servers::start("both") else { return };
+    let servers = Servers::start("both");
     servers.database.run(async {
         let bucket = servers.bucket().await;
         for (key, length) in [("inline", 1000), ("part", LARGE), ("pieces", 9_000_001)] {
@@ -110,8 +110,9 @@ fn each_server_serves_what_the_other_has_written() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn the_part_of_a_crashed_upload_is_deleted() {
-    let Some(servers) = Servers::start("crashed") else { return };
+    let servers = Servers::start("crashed");
     servers.database.run(async {
         // The server is killed between the last byte and the commit, so nothing is dropped.
         std::mem::forget(stage(&servers.first, &body(1, 9_000_001)).await);
@@ -125,8 +126,9 @@ fn the_part_of_a_crashed_upload_is_deleted() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn a_deleted_part_is_never_referenced() {
-    let Some(servers) = Servers::start("late") else { return };
+    let servers = Servers::start("late");
     servers.database.run(async {
         let bucket = servers.bucket().await;
         let staged = stage(&servers.first, &body(1, LARGE)).await;
@@ -141,8 +143,9 @@ fn a_deleted_part_is_never_referenced() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn slow_uploads_and_downloads_keep_their_parts() {
-    let Some(servers) = Servers::start("slow") else { return };
+    let servers = Servers::start("slow");
     let Servers { first, second, .. } = &servers;
     servers.database.run(async {
         let bucket = servers.bucket().await;
@@ -171,8 +174,9 @@ fn slow_uploads_and_downloads_keep_their_parts() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn a_change_binds_the_other_server_from_its_next_request_on() {
-    let Some(servers) = Servers::start("truth") else { return };
+    let servers = Servers::start("truth");
     servers.database.run(async {
         let bucket = servers.bucket().await;
         let name = BucketName::new("shared").unwrap();
@@ -193,8 +197,9 @@ fn a_change_binds_the_other_server_from_its_next_request_on() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn one_server_at_a_time_has_the_lease_of_a_job() {
-    let Some(servers) = Servers::start("lease") else { return };
+    let servers = Servers::start("lease");
     let (first, second) = (servers.first.job_state(), servers.second.job_state());
     servers.database.run(async {
         assert_eq!(first.hold_lease("job").await.unwrap(), LeaseOutcome::Acquired);
@@ -209,8 +214,9 @@ fn one_server_at_a_time_has_the_lease_of_a_job() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn servers_divide_the_tasks_of_a_job() {
-    let Some(servers) = Servers::start("shards") else { return };
+    let servers = Servers::start("shards");
     let (first, second) = (servers.first.job_state(), servers.second.job_state());
     // Returns how many shards contain each byte.
     let covered = |shards: &[Shard]| -> Vec<usize> {
@@ -232,8 +238,9 @@ fn servers_divide_the_tasks_of_a_job() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn each_part_is_reclaimed_by_one_server() {
-    let Some(servers) = Servers::start("reclaimed") else { return };
+    let servers = Servers::start("reclaimed");
     servers.database.run(async {
         // 64 parts are reserved at once.
         drop(stage(&servers.first, &body(1, LARGE)).await);
@@ -254,10 +261,11 @@ fn each_part_is_reclaimed_by_one_server() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn a_server_with_the_wrong_part_store_does_not_start() {
-    let Some(servers) = Servers::start("wrong") else { return };
-    let Some(other) = Servers::start("other") else { return };
-    let Some(empty) = TestDatabase::create("empty") else { return };
+    let servers = Servers::start("wrong");
+    let other = Servers::start("other");
+    let empty = TestDatabase::create("empty");
     for (database, part) in [(&other.database, "different deployments"), (&empty, "the database is empty")] {
         let server = server(database, &servers.parts);
         let error = database.run(server.check_shared_engines()).unwrap_err().to_string();

@@ -1,8 +1,9 @@
 use super::*;
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn rows_are_written_read_and_deleted() {
-    let Some(database) = TestDatabase::create("rows") else { return };
+    let database = TestDatabase::create("rows");
     let meta = database.connect();
     database.run(async {
         let first = meta.commit(put("a", 1)).await.unwrap();
@@ -34,8 +35,9 @@ fn rows_are_written_read_and_deleted() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn a_small_object_is_read_with_one_statement() {
-    let Some(database) = TestDatabase::create("bodies") else { return };
+    let database = TestDatabase::create("bodies");
     let meta = database.connect();
     database.run(async {
         let (id, body) = (BlobId::from_bytes([0; 16]), Bytes::from_static(b"body"));
@@ -55,8 +57,9 @@ fn a_small_object_is_read_with_one_statement() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn counters_are_exact_and_a_commit_checks_its_bucket() {
-    let Some(database) = TestDatabase::create("counters") else { return };
+    let database = TestDatabase::create("counters");
     let meta = database.connect();
     database.run(async {
         let exists = || Expect::BucketExists(BUCKET);
@@ -78,8 +81,9 @@ fn counters_are_exact_and_a_commit_checks_its_bucket() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn a_refresh_shows_changes_of_other_servers() {
-    let Some(database) = TestDatabase::create("refresh") else { return };
+    let database = TestDatabase::create("refresh");
     let (one, other) = (database.connect(), database.connect());
     database.run(async {
         one.refresh().await.unwrap();
@@ -96,8 +100,9 @@ fn a_refresh_shows_changes_of_other_servers() {
 
 /// pgbouncer may forget what was prepared. Then each statement after a failed `BEGIN` would commit by itself.
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn a_commit_does_not_depend_on_a_prepared_begin() {
-    let Some(database) = TestDatabase::create("begin") else { return };
+    let database = TestDatabase::create("begin");
     let meta = database.connect();
     database.run(async {
         meta.commit(put("a", 1)).await.unwrap();
@@ -113,8 +118,9 @@ fn a_commit_does_not_depend_on_a_prepared_begin() {
 
 /// The library gives statements the same names in all servers.
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn a_new_connection_has_no_prepared_statements_unless_pgbouncer_mixes_them_up() {
-    let Some(database) = TestDatabase::create("names") else { return };
+    let database = TestDatabase::create("names");
     let meta = database.connect();
     database.run(async {
         let link = meta.engine.committing().await.unwrap();
@@ -125,8 +131,9 @@ fn a_new_connection_has_no_prepared_statements_unless_pgbouncer_mixes_them_up() 
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn the_role_has_timeouts_even_if_the_tables_are_older() {
-    let Some(database) = TestDatabase::create("settings") else { return };
+    let database = TestDatabase::create("settings");
     drop(database.connect());
     let name = database.sql("SELECT current_database()").concat().concat();
     database.sql(&format!("ALTER ROLE CURRENT_USER IN DATABASE {name} RESET lock_timeout"));

@@ -11,12 +11,11 @@ pub(crate) struct TestDatabase {
 }
 
 impl TestDatabase {
-    /// Creates a database. Returns `None` if there is no server for tests.
-    pub(crate) fn create(name: &str) -> Option<Self> {
-        let Ok(server) = std::env::var("HOLDALL_TEST_POSTGRES") else {
-            eprintln!("skipped: HOLDALL_TEST_POSTGRES is not set");
-            return None;
-        };
+    /// Creates a database. Panics if there is no server for tests, so a test that calls this has the attribute
+    /// `#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]`. `make test` starts a server and runs these tests.
+    pub(crate) fn create(name: &str) -> Self {
+        let server =
+            std::env::var("HOLDALL_TEST_POSTGRES").expect("setup/postgres.sh sets HOLDALL_TEST_POSTGRES");
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
         let name = format!("test_{name}_{}", std::process::id());
@@ -25,7 +24,7 @@ impl TestDatabase {
         let database = Self { url, name, runtime };
         database.admin(&format!("DROP DATABASE IF EXISTS {}", database.name));
         database.admin(&format!("CREATE DATABASE {}", database.name));
-        Some(database)
+        database
     }
 
     pub(crate) fn connect(&self) -> SqlMetadataStore {

@@ -12,8 +12,9 @@ use tokio::net::TcpStream;
 use super::*;
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn no_acknowledged_commit_is_lost_when_connections_break() {
-    let Some(database) = TestDatabase::create("restart") else { return };
+    let database = TestDatabase::create("restart");
     let meta = database.connect();
     let is_over = Arc::new(AtomicBool::new(false));
     let writer = |number: usize| {
@@ -68,10 +69,13 @@ async fn forward(listener: TcpListener, target: String) {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn a_database_that_is_away_causes_errors_in_time_and_is_used_again_later() {
-    let Some(database) = TestDatabase::create("away") else { return };
+    let database = TestDatabase::create("away");
     let config: tokio_postgres::Config = database.url.parse().unwrap();
-    let tokio_postgres::config::Host::Tcp(host) = &config.get_hosts()[0] else { return };
+    let tokio_postgres::config::Host::Tcp(host) = &config.get_hosts()[0] else {
+        panic!("this test needs a database with a TCP address")
+    };
     let target = format!("{host}:{}", config.get_ports()[0]);
     let proxy =
         || tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
@@ -120,8 +124,9 @@ fn silent_listener(address: impl std::net::ToSocketAddrs) -> std::net::TcpListen
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn hosts_that_do_not_answer_do_not_hide_the_primary() {
-    let Some(database) = TestDatabase::create("hosts") else { return };
+    let database = TestDatabase::create("hosts");
     let silent = [(); 2].map(|()| silent_listener("127.0.0.1:0"));
     let [first, second] = silent.each_ref().map(|listener| listener.local_addr().unwrap());
     let (head, tail) = database.url.rsplit_once('@').unwrap();
@@ -132,8 +137,9 @@ fn hosts_that_do_not_answer_do_not_hide_the_primary() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn a_session_that_still_waits_counts_as_a_connection() {
-    let Some(database) = TestDatabase::create("sessions") else { return };
+    let database = TestDatabase::create("sessions");
     let meta = database.connect();
     database.run(async {
         for _ in 0..16 {
@@ -148,8 +154,9 @@ fn a_session_that_still_waits_counts_as_a_connection() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn changed_keys_that_may_be_lost_with_their_connection_are_an_error() {
-    let Some(database) = TestDatabase::create("changes") else { return };
+    let database = TestDatabase::create("changes");
     let meta = database.connect();
     database.run(async {
         meta.record_changes().await.unwrap();
@@ -171,8 +178,9 @@ fn changed_keys_that_may_be_lost_with_their_connection_are_an_error() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn connections_are_encrypted_if_the_url_requires_it() {
-    let Some(database) = TestDatabase::create("tls") else { return };
+    let database = TestDatabase::create("tls");
     let connect = |mode: &str| {
         let separator = if database.url.contains('?') { '&' } else { '?' };
         SqlMetadataStore::connect(&format!("{}{separator}sslmode={mode}", database.url))

@@ -40,8 +40,9 @@ fn statements() -> Vec<Statement> {
 
 /// A plan may be made while a table is empty, and is used when it has a million rows.
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn no_statement_reads_a_complete_table_even_if_it_was_planned_for_an_empty_one() {
-    let Some(database) = TestDatabase::create("plans") else { return };
+    let database = TestDatabase::create("plans");
     drop(database.connect());
     database.sql("VACUUM ANALYZE");
     for statement in statements() {

@@ -24,8 +24,9 @@ fn first(round: usize, written: RowKey) -> Transaction {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn an_object_and_a_delete_marker_are_never_both_the_latest() {
-    let Some(database) = TestDatabase::create("skew") else { return };
+    let database = TestDatabase::create("skew");
     let (one, other) = (database.connect(), database.connect());
     database.run(async {
         for round in 0..ROUNDS {
@@ -47,8 +48,9 @@ fn an_object_and_a_delete_marker_are_never_both_the_latest() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn a_bucket_is_deleted_or_gets_an_object() {
-    let Some(database) = TestDatabase::create("delete") else { return };
+    let database = TestDatabase::create("delete");
     let (one, other) = (database.connect(), database.connect());
     database.run(async {
         for round in 0..ROUNDS {
@@ -68,8 +70,9 @@ fn a_bucket_is_deleted_or_gets_an_object() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn no_commit_uses_an_old_versioning_state() {
-    let Some(database) = TestDatabase::create("versioning") else { return };
+    let database = TestDatabase::create("versioning");
     let (one, other) = (database.connect(), database.connect());
     database.run(async {
         one.commit(counted(0, 0)).await.unwrap();
@@ -97,8 +100,9 @@ fn no_commit_uses_an_old_versioning_state() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn a_quota_is_never_exceeded() {
-    let Some(database) = TestDatabase::create("quota") else { return };
+    let database = TestDatabase::create("quota");
     let servers = [database.connect(), database.connect()];
     database.run(async {
         servers[0].commit(counted(0, 0)).await.unwrap();
@@ -128,8 +132,9 @@ fn a_quota_is_never_exceeded() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn several_servers_start_on_an_empty_database() {
-    let Some(database) = TestDatabase::create("start") else { return };
+    let database = TestDatabase::create("start");
     std::thread::scope(|scope| {
         for index in 0..6 {
             let database = &database;

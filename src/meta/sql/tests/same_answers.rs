@@ -259,8 +259,9 @@ impl Both {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn random_transactions_and_listings_have_the_same_results() {
-    let Some(database) = TestDatabase::create("same") else { return };
+    let database = TestDatabase::create("same");
     let sql = database.connect();
     let config = ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(40) };
     proptest!(config, |(changes in transactions(), questions in questions())| {
