@@ -64,11 +64,11 @@ fn a_deleted_directory_becomes_a_new_deployment() {
 /// The volume is a directory on the disk, so it is missing when the disk is. A link to a file system in memory
 /// stands for the mount.
 #[test]
+#[ignore = "needs a directory on the root file system, and a separate /dev/shm: HOLDALL_TEST_ON_ROOT"]
 fn a_missing_directory_is_only_created_on_a_mounted_disk() {
-    let (mounts, disk) = (tempfile::tempdir().unwrap(), tempfile::tempdir_in("/dev/shm").unwrap());
-    if !is_on_root(mounts.path()) || is_on_root(disk.path()) {
-        return;
-    }
+    let mounts = tempfile::tempdir_in(std::env::var("HOLDALL_TEST_ON_ROOT").unwrap()).unwrap();
+    let disk = tempfile::tempdir_in("/dev/shm").unwrap();
+    assert!(is_on_root(mounts.path()) && !is_on_root(disk.path()));
     let mount_point = mounts.path().join("disk");
     let volume = mount_point.join("data");
     symlink(disk.path(), &mount_point).unwrap();

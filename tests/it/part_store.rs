@@ -1,8 +1,9 @@
-//! Parts in the storage of another system. The S3 endpoint is another Holdall. Other storage needs a URL in the environment:
+//! Parts in the storage of another system. The S3 endpoint is another Holdall. Other storage needs a URL in the
+//! environment, which these commands provide:
 //!
-//!     HOLDALL_TEST_RADOS=rados:/etc/ceph/ceph.conf#pool cargo test --test it ceph_pool -- --ignored
-//!     HOLDALL_TEST_AZURE=az+http://tester@127.0.0.1:10000/parts cargo test --test it azure -- --ignored
-//!     HOLDALL_TEST_HDFS=hdfs://127.0.0.1:8020/parts cargo test --features hdfs --test it hdfs -- --ignored
+//!     setup/ceph.sh cargo test --test it ceph_pool -- --ignored
+//!     conformance/fleet/store.py azure cargo test --test it azure -- --ignored
+//!     conformance/fleet/store.py hdfs cargo test --features hdfs --test it hdfs -- --ignored
 
 use std::sync::Arc;
 

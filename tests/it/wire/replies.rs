@@ -1,6 +1,10 @@
 //! Replies: framing of their bodies, and panics of handlers.
 
+use std::net::TcpStream;
+use std::os::fd::BorrowedFd;
 use std::time::Duration;
+
+use socket2::SockRef;
 
 use super::echo_server::EchoServer;
 use crate::harness::raw::RawConnection;
@@ -67,15 +71,30 @@ fn a_panic_within_a_reply_closes_only_its_connection() {
     assert_eq!(neighbour.reply().status, 204);
 }
 
+/// Without `TCP_NODELAY`, the kernel holds a small piece of a reply back until the client has acknowledged the
+/// previous piece, which takes 40 ms.
 #[test]
 fn small_replies_do_not_wait_for_an_acknowledgement() {
     let echo_server = EchoServer::start();
     let mut raw = RawConnection::connect(echo_server.address);
-    let begun = std::time::Instant::now();
     for _ in 0..50 {
         raw.send("GET /large/4096 HTTP/1.1\r\nhost: h\r\n\r\n");
         assert_eq!(raw.reply().body.len(), 4096);
+        assert!(server_side_has_nodelay(raw.socket()));
     }
-    // Each delayed acknowledgement would take 40 ms.
-    assert!(begun.elapsed() < Duration::from_millis(50 * 20), "{:?}", begun.elapsed());
+}
+
+/// Finds the other end of a connection among the files of this process, and returns its option `TCP_NODELAY`.
+#[expect(unsafe_code, reason = "the server owns the socket, and only its number is known here")]
+fn server_side_has_nodelay(client: &TcpStream) -> bool {
+    let ends = (client.peer_addr().ok(), client.local_addr().ok());
+    let option = std::fs::read_dir("/proc/self/fd").unwrap().find_map(|entry| {
+        let number = entry.ok()?.file_name().to_str()?.parse().ok()?;
+        // SAFETY: only addresses and an option are read. If another thread closes the file, these calls fail.
+        let file = unsafe { BorrowedFd::borrow_raw(number) };
+        let socket = SockRef::from(&file);
+        let found = (socket.local_addr().ok()?.as_socket(), socket.peer_addr().ok()?.as_socket());
+        (found == ends).then(|| socket.tcp_nodelay().unwrap())
+    });
+    option.expect("the server runs in this process")
 }

@@ -95,14 +95,14 @@ fn a_database_that_is_away_causes_errors_in_time_and_is_used_again_later() {
     assert!(database.run(meta.list(BUCKET, ListQuery { limit: 1, ..ListQuery::default() })).is_err());
     assert!(start.elapsed() < Duration::from_secs(20), "{:?}", start.elapsed());
     assert!(!meta.is_reachable() && meta.has_stopped());
-    let start = Instant::now();
-    assert!(database.run(meta.refresh()).is_err());
-    assert!(start.elapsed() < Duration::from_secs(1), "a known outage is reported at once");
+    assert_not_attempted(&database.run(meta.refresh()).unwrap_err());
+    // The same holds if the database accepts connections and does not answer.
     let silent = silent_listener(address);
-    let start = Instant::now();
-    assert!(database.run(meta.get::<Object>(&key)).is_err());
-    assert!(matches!(database.run(meta.commit(put("b", 1))), Err(CommitError::Unavailable(_))));
-    assert!(start.elapsed() < Duration::from_secs(1), "even if the database accepts connections");
+    assert_not_attempted(&database.run(meta.get::<Object>(&key)).unwrap_err());
+    match database.run(meta.commit(put("b", 1))) {
+        Err(CommitError::Unavailable(error)) => assert_not_attempted(&error),
+        other => panic!("{other:?}"),
+    }
     drop(silent);
 
     let running = proxy();
@@ -116,6 +116,11 @@ fn a_database_that_is_away_causes_errors_in_time_and_is_used_again_later() {
     assert!(database.run(meta.get::<Object>(&key)).unwrap().is_some());
     database.run(meta.commit(put("b", 1))).unwrap();
     running.shutdown_background();
+}
+
+/// Asserts that a known outage caused the error at once. An attempt to connect, or a wait, has another error.
+fn assert_not_attempted(error: &Error) {
+    assert!(error.to_string().contains("it does not answer"), "{error}");
 }
 
 /// Returns a socket that accepts connections but never answers.
