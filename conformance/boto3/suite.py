@@ -150,6 +150,24 @@ def buckets(s3):
     refused("NoSuchBucket", 404, s3.client.delete_bucket, Bucket="absent-" + s3.bucket)
 
 
+@check("the server's own MD5 and CRC64NVME code gives the right digests, for one upload and for 16 at once")
+def own_digests(s3):
+    # The sizes are around the blocks of both algorithms, the shortest folded message, and the pieces of a hashing thread.
+    bodies = [random_bytes(size) for size in (55, 56, 63, 64, 65, 1023, 1024, 1025, 4095, 4096, 4097, 4352, 32_769, 300_001)]
+    large = [random_bytes(MIB + 4097 * number) for number in range(16)]
+
+    def upload(body):
+        reply = s3.client.put_object(Bucket=s3.bucket, Key=f"digests/{len(body)}", Body=body, ChecksumCRC64NVME=crcs[len(body)])
+        equal((reply["ETag"], reply["ChecksumCRC64NVME"]), (f'"{md5(body)}"', crcs[len(body)]), f"digests of {len(body)} bytes")
+        s3.client.delete_object(Bucket=s3.bucket, Key=f"digests/{len(body)}")
+
+    crcs = {len(body): base64_of(reflected_crc(body, 0x9A6C9329AC4BC9B5, 64), 8) for body in bodies + large}
+    for body in [*bodies, large[0]]:
+        upload(body)
+    with concurrent.futures.ThreadPoolExecutor(16) as pool:
+        list(pool.map(upload, large))
+
+
 @check("put, get and head, with the ETag as MD5")
 def put_get(s3):
     for size in (0, 1, 1000, 32 * 1024, 32 * 1024 + 1, MIB, 5 * MIB + 7):

@@ -23,9 +23,9 @@ type Vectors = [__m256i; 8];
 const FIRST_FACTOR: i64 = CRC64_NVME.power_of_x(8 * BLOCK_BYTES as u128 + 63).cast_signed();
 const SECOND_FACTOR: i64 = CRC64_NVME.power_of_x(8 * BLOCK_BYTES as u128 - 1).cast_signed();
 
-/// Returns whether [`update`] is faster than the crate. Debug builds optimise only the crate.
+/// Returns whether [`update`] is faster than the crate.
 pub(super) fn is_faster(bytes: &[u8]) -> bool {
-    bytes.len() >= 16 * BLOCK_BYTES && !cfg!(debug_assertions) && !is_x86_feature_detected!("avx512vl")
+    bytes.len() >= 16 * BLOCK_BYTES && !is_x86_feature_detected!("avx512vl")
 }
 
 /// Adds the complete blocks to the digest, if the processor has the instructions. Returns the bytes that are not added.

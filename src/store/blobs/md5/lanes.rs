@@ -29,14 +29,18 @@ pub(super) fn compress_many(mut messages: Vec<PendingBlocks<'_>>) {
     messages.into_iter().for_each(compress_one);
 }
 
+/// Number of blocks at the start of each call that a debug build compresses with our kernel, as a release build
+/// does with all of them. Every test that checks an ETag therefore checks the kernel. The crate compresses the
+/// rest, because debug builds optimise only the dependencies, and tests upload gigabytes.
+const DEBUG_BLOCKS: usize = 16;
+
 /// Compresses all blocks of a single message.
-pub(super) fn compress_one(message: PendingBlocks<'_>) {
-    // Debug builds optimise only the dependencies, and tests upload gigabytes.
-    if cfg!(debug_assertions) {
-        return md5::block_api::compress(message.state, message.blocks);
+pub(super) fn compress_one(PendingBlocks { state, blocks }: PendingBlocks<'_>) {
+    let count = if cfg!(debug_assertions) { blocks.len().min(DEBUG_BLOCKS) } else { blocks.len() };
+    scalar::advance::<1>(&mut [PendingBlocks { state, blocks }], count);
+    if count < blocks.len() {
+        md5::block_api::compress(state, &blocks[count..]);
     }
-    let blocks = message.blocks.len();
-    scalar::advance::<1>(&mut [message], blocks);
 }
 
 /// Compression function for several messages at once.
