@@ -51,7 +51,7 @@ class Layers(unittest.TestCase):
     def test_modules_are_recognized_with_and_without_debug_information(self):
         """Modules are recognized by source file or by function name."""
         self.assertEqual(layer_of([frame("x", "src/http/guard/head.rs")]), "holdall::http::guard")
-        self.assertEqual(layer_of([frame("x", "src/http/pipeline.rs")]), "holdall::http")
+        self.assertEqual(layer_of([frame("x", "src/api/s3/pipeline.rs")]), "holdall::api")
         self.assertEqual(layer_of([frame("<holdall::store::local::X as holdall::store::engine::Metadata>::get")]), "holdall::store")
 
 

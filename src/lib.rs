@@ -1,22 +1,36 @@
 //! Holdall: an S3-compatible object storage server. An acknowledged write is durable.
 //!
 //! The modules are listed by rank. A module imports only modules of lower rank; `tests/tidy.rs` checks this. A request passes
-//! through `http → iam → auth → policy → ops → store → meta and volume`.
+//! through `http → api → gateway → ops → store → meta and volume`.
 
-/// Rank 10: command line, with one file for each subcommand.
+/// Released paths of items that have moved.
+mod compat;
+
+#[doc(hidden)]
+pub use crate::compat::root::*;
+
+/// Rank 14: command line, with one file for each subcommand.
 pub mod cli;
 
-/// Rank 9: moves the data of another server here.
+/// Rank 13: checks and rebuilds the volumes of a stopped server.
+mod check;
+
+/// Rank 12: moves the data of another server here.
 pub mod import;
-/// Rank 9: starts all parts of the server in order, and stops them in reverse order.
+/// Rank 12: starts all parts of the server in order, and stops them in reverse order.
 pub mod server;
 
-/// Rank 8: admin API, health checks and metrics, on a listener of their own.
-pub mod admin;
+/// Rank 11: the console: a page for people, its calls, and share links.
+mod console;
+
+/// Rank 10: the APIs: S3, IAM and STS, the admin calls of MinIO, and the admin API.
+mod api;
+
+/// Rank 9: HTTP: the listener, and the bodies of requests and replies.
+pub mod http;
+
 /// Rank 8: clients of message brokers, which receive event notifications.
 pub mod brokers;
-/// Rank 8: S3 and IAM over HTTP: limits, routing, bodies and replies.
-pub mod http;
 
 /// Rank 7: background jobs.
 pub mod jobs;
@@ -29,6 +43,8 @@ pub mod iam;
 /// Rank 5: objects and their versions, in transactions over metadata and part files.
 pub mod store;
 
+/// Rank 4: outgoing HTTP, and the clients on it.
+mod client;
 /// Rank 4: metadata in RocksDB: rows, commits and listings.
 pub mod meta;
 /// Rank 4: part files on local disks.
@@ -47,6 +63,8 @@ pub mod tls;
 
 /// Rank 2: settings, with their types and checks.
 pub mod config;
+/// Rank 2: encryption of stored secrets and objects.
+mod crypto;
 /// Rank 2: names, documents and error codes of the S3 protocol.
 pub mod s3;
 

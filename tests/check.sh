@@ -30,5 +30,5 @@ else
     echo "check: npm is not installed, the JavaScript of the console is not checked" >&2
 fi
 python3 -m unittest discover -s benches -p '*_test.py' 2>&1
-monitoring/check.sh
+deploy/monitoring/check.sh
 deploy/helm/check.sh

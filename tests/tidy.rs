@@ -17,23 +17,29 @@ use std::path::PathBuf;
 use home_list::HOMES;
 
 /// Rank of each module. A module can only import modules of a lower rank.
-const RANKS: [(&str, u8); 19] = [
-    ("cli", 10),
-    ("import", 9),
-    ("server", 9),
-    ("http", 8),
-    ("admin", 8),
+const RANKS: &[(&str, u8)] = &[
+    ("compat", 15),
+    ("cli", 14),
+    ("check", 13),
+    ("import", 12),
+    ("server", 12),
+    ("console", 11),
+    ("api", 10),
+    ("http", 9),
+    ("gateway", 8),
     ("brokers", 8),
     ("ops", 7),
     ("jobs", 7),
     ("iam", 6),
     ("store", 5),
+    ("client", 4),
     ("meta", 4),
     ("volume", 4),
     ("auth", 3),
     ("policy", 3),
     ("select", 3),
     ("tls", 3),
+    ("crypto", 2),
     ("s3", 2),
     ("config", 2),
     ("sys", 1),
@@ -43,12 +49,16 @@ const RANKS: [(&str, u8); 19] = [
 const BASE: &str = "base";
 
 /// Forbidden imports in spite of a lower rank: importing module, imported module.
-const FORBIDDEN_IMPORTS: [(&str, &str); 9] = [
+const FORBIDDEN_IMPORTS: &[(&str, &str)] = &[
     ("volume", "s3"),
     ("http", "meta"),
     ("http", "volume"),
-    ("admin", "meta"),
-    ("admin", "volume"),
+    ("api", "meta"),
+    ("api", "volume"),
+    ("console", "meta"),
+    ("console", "volume"),
+    ("gateway", "meta"),
+    ("gateway", "volume"),
     ("ops", "volume"),
     ("iam", "volume"),
     ("auth", "config"),
@@ -56,10 +66,14 @@ const FORBIDDEN_IMPORTS: [(&str, &str); 9] = [
 ];
 
 /// Modules with blocking code only, which tests can run without an async runtime.
-const SYNCHRONOUS: [&str; 9] = ["base", "sys", "s3", "config", "auth", "policy", "select", "meta", "volume"];
+const SYNCHRONOUS: [&str; 10] =
+    ["base", "sys", "s3", "config", "crypto", "auth", "policy", "select", "meta", "volume"];
 
 /// Asynchronous code in these modules: the client of a database on other machines.
 const ASYNCHRONOUS: &str = "meta/sql/";
+
+/// Folder of the released paths. A module re-exports its own with one glob, which the other rules do not see.
+const COMPAT: &str = "src/compat/";
 
 /// Maximum number of lines in a source file.
 const FILE_LINES: usize = 600;
@@ -175,10 +189,9 @@ fn the_image_has_every_file_that_the_program_contains() {
     let recipe = fs::read_to_string(root().join("docker/Dockerfile")).unwrap();
     let copied = fs::read_to_string(root().join(".dockerignore")).unwrap();
     let mut problems = Vec::new();
-    // Below a module's own folder, these paths stay within `src/`, or belong to tests.
-    let sources = tree(&root().join("src"), &["rs"]);
-    for (path, text) in sources.into_iter().filter(|(path, _)| path.matches('/').count() < 3) {
-        for rest in text.split("include_str!(\"").skip(1).filter_map(|rest| rest.strip_prefix("../../")) {
+    for (path, text) in sources() {
+        let to_root = "../".repeat(path.matches('/').count());
+        for rest in text.split("include_str!(\"").skip(1).filter_map(|rest| rest.strip_prefix(&to_root)) {
             let file = rest.split('"').next().unwrap_or_default();
             if !recipe.contains(&format!("COPY {file}")) || !copied.contains(&format!("!{file}")) {
                 problems.push(format!("{path}: the image lacks {file}"));
@@ -285,7 +298,7 @@ fn imports(path: &str, code: &str) -> Vec<String> {
     };
     ban(code.contains("use crate::{"), "braces after crate:: hide an import: write one `use` per line");
     ban(code.contains("super::super"), "super::super hides an import: write crate::…");
-    ban(code.contains("::*;"), "a glob hides an import: list the used names");
+    ban(code.contains("::*;") && !path.starts_with(COMPAT), "a glob hides an import: list the used names");
     ban(code.contains("[allow("), "write exceptions as #[expect(…, reason = \"…\")]");
     ban(code.contains("mod tests {"), "tests belong in a separate file: #[path = \"x_tests.rs\"] mod tests;");
     let is_module = path.matches('/').count() == 2 && path.ends_with("/mod.rs");
@@ -349,19 +362,8 @@ fn machine_paths(path: &str, text: &str) -> Vec<String> {
 /// Finds paths in backquotes and relative links to files that do not exist.
 fn dead_names(path: &str, text: &str) -> Vec<String> {
     let folder = Path::new(path).parent().unwrap_or_else(|| Path::new(""));
-    let tops = [
-        "src/",
-        "tests/",
-        "docs/",
-        "setup/",
-        "conformance/",
-        "s3-tests/",
-        "fuzz/",
-        "benches/",
-        "docker/",
-        "deploy/",
-        "monitoring/",
-    ];
+    let tops =
+        ["src/", "tests/", "docs/", "setup/", "conformance/", "s3-tests/", "benches/", "docker/", "deploy/"];
     let quoted =
         text.split('`').skip(1).step_by(2).filter(|name| tops.iter().any(|top| name.starts_with(top)));
     // Shell commands and patterns are no paths.
@@ -509,7 +511,12 @@ fn sources() -> Vec<(String, String)> {
 }
 
 fn each_source(rule: impl Fn(&str, &str) -> Vec<String>) -> Vec<String> {
-    sources().iter().flat_map(|(path, text)| rule(path, &blank(text))).collect()
+    sources().iter().flat_map(|(path, text)| rule(path, &without_released_paths(&blank(text)))).collect()
+}
+
+fn without_released_paths(code: &str) -> String {
+    let is_glob = |line: &str| line.starts_with("pub use crate::compat::") && line.ends_with("::*;");
+    code.lines().filter(|line| !is_glob(line)).collect::<Vec<_>>().join("\n")
 }
 
 /// Returns the text files below `directory` with one of these extensions, or with any: path from the root, and text.

@@ -90,7 +90,7 @@ class Chart(unittest.TestCase):
 
     def test_the_alerts_are_those_of_the_repository(self):
         rule = render("monitoring.enabled=true")["PrometheusRule", "holdall"]
-        self.assertEqual(rule["spec"], yaml.safe_load((ROOT / "monitoring/alerts.yml").read_text()))
+        self.assertEqual(rule["spec"], yaml.safe_load((ROOT / "deploy/monitoring/alerts.yml").read_text()))
 
     def test_variables_and_version_are_those_of_the_server(self):
         settings = (ROOT / "docs/settings.md").read_text()

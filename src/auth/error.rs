@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 
 /// An authentication error, with all elements of the error document that AWS sends.
@@ -40,3 +41,9 @@ impl std::fmt::Display for AuthError {
 }
 
 impl std::error::Error for AuthError {}
+
+impl From<AuthError> for Error {
+    fn from(error: AuthError) -> Self {
+        Self { code: error.code, message: error.message, extra: error.extra, headers: Vec::new() }
+    }
+}

@@ -6,8 +6,6 @@
 //! declares about its payload. Signatures and secrets are compared in constant time. Secrets have no `Debug`.
 //! The module is pure: no I/O, no clock, no HTTP types. Callers pass the time and the credentials.
 //!
-//! Encryption is here too: [`MasterKey`] for secrets, [`DataKey`] for the bytes of objects.
-//!
 //! `http` calls [`Verifier`], `ops` implements [`CredentialProvider`], `cli` and tests sign with [`sign`].
 //! The module does not depend on the operation of a request or on permissions
 //! (<https://docs.aws.amazon.com/AmazonS3/latest/API/sig-v4-authenticating-requests.html>).
@@ -16,12 +14,10 @@ pub mod azure;
 mod canonical;
 mod chunk;
 mod credential;
-mod data_key;
 mod error;
 mod form;
 mod form_policy;
 mod head;
-mod master_key;
 mod oidc;
 mod password;
 mod password_cipher;
@@ -29,7 +25,6 @@ mod payload;
 mod presigned;
 mod query_api;
 mod refusal;
-mod sealed_body;
 mod secret;
 mod session_token;
 pub mod sign;
@@ -41,13 +36,10 @@ mod version2;
 pub use crate::base::Identity;
 pub use chunk::ChunkSigner;
 pub use chunk::SignatureMismatch;
-pub use data_key::DataKey;
 pub use error::AuthError;
 pub use form::AuthenticatedForm;
 pub use form::FormFields;
 pub use head::RequestHead;
-pub use master_key::MasterKey;
-pub use master_key::UnsealError;
 pub use oidc::Claims;
 pub use oidc::IdToken;
 pub use oidc::IdTokenError;
@@ -60,13 +52,6 @@ pub use password_cipher::decrypt_segments;
 pub use password_cipher::encrypt_document;
 pub use payload::AwsChunked;
 pub use payload::PayloadVerification;
-pub use sealed_body::BodyKey;
-pub use sealed_body::Sealing;
-pub use sealed_body::Tampered;
-pub use sealed_body::Window;
-pub use sealed_body::opened_bytes;
-pub use sealed_body::sealed_bytes;
-pub use sealed_body::windows;
 pub use secret::Secret;
 pub use session_token::SessionSource;
 pub use session_token::SessionToken;
@@ -75,6 +60,9 @@ pub use unverified_credentials::UnverifiedCredentials;
 pub use verifier::AuthenticatedRequest;
 pub use verifier::Settings;
 pub use verifier::Verifier;
+
+#[doc(hidden)]
+pub use crate::compat::auth::*;
 
 /// Source of secret keys and identities. It is called for every request and must not block.
 pub trait CredentialProvider {

@@ -10,11 +10,11 @@ use serde::Serialize;
 use zeroize::Zeroizing;
 
 use super::CredentialError;
-use super::MasterKey;
 use super::Secret;
 use crate::base::AccountId;
 use crate::base::SignIn;
 use crate::base::Timestamp;
+use crate::crypto::MasterKey;
 use crate::sys::entropy::Entropy;
 
 /// Contents of a session token.

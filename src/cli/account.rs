@@ -7,9 +7,9 @@ use super::human;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
 use super::volume::print_json;
-use crate::admin::identity::wire::Account;
-use crate::admin::identity::wire::AccountNames;
-use crate::admin::identity::wire::Accounts;
+use crate::api::admin::identity::wire::Account;
+use crate::api::admin::identity::wire::AccountNames;
+use crate::api::admin::identity::wire::Accounts;
 use crate::auth::sign::encoded;
 
 /// Manage the accounts of a running server

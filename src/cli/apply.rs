@@ -7,7 +7,7 @@ use clap::Args;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
 use super::volume::print_json;
-use crate::admin::identity::wire::Applied;
+use crate::api::admin::identity::wire::Applied;
 use crate::config::read_setup;
 
 /// Create or update accounts, policies, groups, users, keys, buckets and event targets from a file

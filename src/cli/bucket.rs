@@ -12,12 +12,12 @@ use super::human;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
 use super::volume::print_json;
-use crate::admin::wire::Bucket;
-use crate::admin::wire::Buckets;
-use crate::admin::wire::LifecyclePreview;
-use crate::admin::wire::LifecyclePreviewRequest;
-use crate::admin::wire::PreviewedLifecycleAction;
-use crate::admin::wire::Quota;
+use crate::api::admin::wire::Bucket;
+use crate::api::admin::wire::Buckets;
+use crate::api::admin::wire::LifecyclePreview;
+use crate::api::admin::wire::LifecyclePreviewRequest;
+use crate::api::admin::wire::PreviewedLifecycleAction;
+use crate::api::admin::wire::Quota;
 use crate::auth::sign::encoded;
 use crate::sys::disk::read_text_file;
 

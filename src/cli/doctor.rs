@@ -13,7 +13,7 @@ use super::human;
 use super::remote::AdminClient;
 use super::serve::ServeArgs;
 use super::volume::print_json;
-use crate::admin::wire::Status;
+use crate::api::admin::wire::Status;
 use crate::cli::bench::client::Credentials;
 use crate::config;
 use crate::config::Config;

@@ -11,10 +11,10 @@ use super::human;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
 use super::volume::print_json;
-use crate::admin::identity::wire::AccessKey;
-use crate::admin::identity::wire::AccessKeys;
-use crate::admin::identity::wire::KeyState;
-use crate::admin::identity::wire::NewAccessKey;
+use crate::api::admin::identity::wire::AccessKey;
+use crate::api::admin::identity::wire::AccessKeys;
+use crate::api::admin::identity::wire::KeyState;
+use crate::api::admin::identity::wire::NewAccessKey;
 use crate::auth::sign::encoded;
 use crate::sys::disk::read_text_file;
 

@@ -7,9 +7,9 @@ use super::human;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
 use super::volume::print_json;
-use crate::admin::identity::wire::NewUser;
-use crate::admin::identity::wire::User;
-use crate::admin::identity::wire::Users;
+use crate::api::admin::identity::wire::NewUser;
+use crate::api::admin::identity::wire::User;
+use crate::api::admin::identity::wire::Users;
 use crate::auth::sign::encoded;
 
 /// Manage the users of a running server

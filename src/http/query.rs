@@ -4,8 +4,8 @@ use std::borrow::Cow;
 
 use percent_encoding::percent_decode_str;
 
-use super::error::Error;
 use super::read_marks::ReadMarks;
+use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 
 /// Query parameters in the order sent, with decoded names and values. As on AWS, a parameter without `=` has

@@ -5,11 +5,11 @@ use std::borrow::Cow;
 use actix_web::HttpRequest;
 
 use super::client::ClientInfo;
-use super::error::Error;
 use super::query::Query;
 use super::read_marks::ReadMarks;
 use crate::auth::RequestHead;
 use crate::policy;
+use crate::s3::error::Error;
 use crate::s3::host::name_of_host;
 
 /// Head of a request, as the client sent it.

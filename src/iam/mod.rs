@@ -2,7 +2,7 @@
 //! (<https://docs.aws.amazon.com/IAM/latest/APIReference/API_Operations.html>,
 //! <https://docs.aws.amazon.com/STS/latest/APIReference/API_Operations.html>).
 //!
-//! There is one file for each kind of entity, with one function for each action. The query API (`http::iam`), the admin API
+//! There is one file for each kind of entity, with one function for each action. The query API (`api::iam`), the admin API
 //! and setup files call the same functions. `ops` uses the callers and their policies from here.
 //!
 //! Invariants:
@@ -31,7 +31,6 @@ pub mod console_session;
 mod context;
 mod document;
 pub mod entity;
-mod error;
 pub mod federation_token;
 pub mod group;
 pub mod home;
@@ -65,9 +64,9 @@ pub mod web_identity;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use crate::auth::MasterKey;
 use crate::auth::Secret;
 use crate::base::RequestId;
+use crate::crypto::MasterKey;
 use crate::policy::NoRequestValues;
 use crate::store::Machine;
 use crate::store::Store;
@@ -82,10 +81,10 @@ use provider_keys::NoFetcher;
 use provider_keys::ProviderKeyCache;
 use share_link::PasswordChecks;
 
+pub use crate::s3::error::Error;
 pub use assumable_role::AssumedRole;
 pub use caller_cache::ClaimedCaller;
 pub use context::IamContext;
-pub use error::Error;
 pub use name::Name;
 pub use name::Path;
 pub use page::Page;

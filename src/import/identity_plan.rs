@@ -11,7 +11,7 @@ use serde_json::json;
 use super::identities::Identities;
 use super::identities::PolicyMapping;
 use super::identities::ServiceAccount;
-use crate::admin::identity::wire::NewAccessKey;
+use crate::api::admin::identity::wire::NewAccessKey;
 use crate::iam::Name;
 use crate::iam::aws_managed::EVERYTHING;
 use crate::policy::PolicyDocument;

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use super::*;
-use crate::auth::MasterKey;
 use crate::auth::Secret;
 use crate::config::setup::Setup;
+use crate::crypto::MasterKey;
 use crate::ops::RootCredentials;
 use crate::ops::Settings;
 use crate::ops::setup;

@@ -1,8 +1,8 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "tests")]
 
 use super::*;
-use crate::auth::MasterKey;
 use crate::auth::Secret;
+use crate::crypto::MasterKey;
 use crate::s3::operation::Operation;
 use crate::store::tests::Fixture;
 use crate::sys::clock::SystemClock;

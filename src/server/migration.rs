@@ -10,7 +10,9 @@ use super::credentials;
 use super::open_store;
 use super::storage;
 use super::storage::SharedEngines;
-use crate::admin::wire;
+use crate::api::admin::AdminError;
+use crate::api::admin::AdminErrorKind;
+use crate::api::admin::wire;
 use crate::config::Config;
 use crate::config::Engines;
 use crate::meta::MetadataStore;
@@ -25,7 +27,7 @@ use crate::sys::entropy::SystemEntropy;
 use crate::sys::metrics::Metrics;
 
 /// Connects to the engines in a request of an operator. Blocks the thread.
-pub(super) fn connect(engines: wire::Engines) -> Result<MigrationTarget, Error> {
+pub(super) fn connect(engines: wire::Engines) -> Result<MigrationTarget, AdminError> {
     let wire::Engines { metadata, parts, access_key, secret_key, region } = engines;
     let mut engines = Engines {
         metadata: Some(Zeroizing::new(metadata)),
@@ -37,9 +39,15 @@ pub(super) fn connect(engines: wire::Engines) -> Result<MigrationTarget, Error> 
     engines.region = region.unwrap_or(engines.region);
     let name =
         format!("postgresql://{} and {}", engines.database(), engines.parts.as_deref().unwrap_or_default());
-    match storage::connect(&engines, Arc::new(SystemClock))? {
-        Some(SharedEngines { metadata, parts }) => Ok(MigrationTarget { name, metadata, parts }),
-        None => Err(Error::Other("the database or the part store is missing".to_owned())),
+    match storage::connect(&engines, Arc::new(SystemClock)) {
+        Ok(Some(SharedEngines { metadata, parts })) => Ok(MigrationTarget { name, metadata, parts }),
+        Ok(None) => {
+            Err(AdminError::new(AdminErrorKind::Invalid, "the database or the part store is missing"))
+        }
+        Err(error @ Error::Metadata(_)) => {
+            Err(AdminError::new(AdminErrorKind::Unavailable, error.to_string()))
+        }
+        Err(error) => Err(AdminError::new(AdminErrorKind::Invalid, error.to_string())),
     }
 }
 

@@ -16,8 +16,6 @@
 
 mod audit_file;
 mod banner;
-pub mod check;
-mod control;
 mod credentials;
 pub mod doctor;
 mod error;
@@ -27,13 +25,11 @@ mod live_settings;
 mod master_key;
 mod migration;
 mod new_deployment;
-mod observe;
+pub(crate) mod observe;
 pub mod part_store;
-mod plan;
+pub(crate) mod plan;
 mod reload;
 mod remembered;
-mod remote_targets;
-mod replication;
 mod reports;
 mod roster;
 mod services;
@@ -53,19 +49,25 @@ use std::time::Duration;
 use opentelemetry::trace::TracerProvider as _;
 use opentelemetry_sdk::trace::SdkTracerProvider;
 
-use crate::admin;
-use crate::admin::Admin;
-use crate::admin::AdminAuthenticator;
+use crate::api;
+use crate::api::admin;
+use crate::api::admin::Admin;
+use crate::api::admin::AdminAuthenticator;
+use crate::api::admin::ReplicationControl;
+use crate::api::admin::RootKey;
+use crate::api::admin::ServerControl;
+use crate::api::admin::ServerTargets;
+use crate::api::s3::pipeline::Pipeline;
+use crate::api::s3::website::Websites;
 use crate::auth;
 use crate::auth::Secret;
 use crate::auth::Verifier;
 use crate::base::Timestamp;
 use crate::config;
 use crate::config::Config;
+use crate::console;
+use crate::console::Console;
 use crate::http;
-use crate::http::console::Console;
-use crate::http::pipeline::Pipeline;
-use crate::http::website::Websites;
 use crate::jobs::AccessLogJob;
 use crate::jobs::ArchiveJob;
 use crate::jobs::Command;
@@ -102,13 +104,8 @@ use crate::sys::metrics::Metrics;
 use crate::tls::Acceptor;
 use crate::tls::ListenerTls;
 
-use control::AdminOfConsole;
-use control::RootKey;
-use control::ServerControl;
 use credentials::LoadedCredentials;
 use listeners::Listeners;
-use remote_targets::ServerTargets;
-use replication::ReplicationControl;
 use reports::ReportEncryptor;
 use services::CertificateJob;
 use services::IdentityProviderJob;
@@ -123,6 +120,9 @@ use live_settings::LiveSettings;
 pub use migration::migrate_to_volumes;
 pub use reload::SettingsReloader;
 pub use waiting::wait_for_migration;
+
+#[doc(hidden)]
+pub use crate::compat::server::*;
 
 /// File descriptors reserved for part files and RocksDB's tables and logs.
 const OTHER_FILES: u64 = 512;
@@ -214,11 +214,11 @@ pub fn start(config: &Config) -> Result<(RunningServer, StartupBanner), Error> {
     let http = start_http(config, &pipeline, &machine, (s3_listener, tls.clone()))?;
     let access_logs = access_logs(&live_settings, &service, &store, &machine);
     let readiness = readiness_check(&store, &is_stopping);
-    let backend = Arc::new(ServerControl::new(&store, &service, jobs.registry(), targets, replication));
+    let (registry, connect) = (jobs.registry(), migration::connect);
+    let backend = Arc::new(ServerControl::new(&store, &service, registry, targets, replication, connect));
     let metrics = Arc::clone(&machine.metrics);
     let state = Arc::new(admin::AdminState::new(metrics, readiness, authenticator, backend));
-    let console = Console::new(Arc::clone(&pipeline), config.console.clone())
-        .with_admin_api(Arc::new(AdminOfConsole(Arc::clone(&state))));
+    let console = Console::new(Arc::clone(&pipeline), config.console.clone()).with_admin_api(state.clone());
     let listeners = (website, console_listener.map(|listener| (listener, Arc::new(console))));
     let (websites, console) = start_pages(config, &pipeline, &machine, listeners, tls.as_ref())?;
     let admin = admin::start(admin_listener, tls.filter(|_| config.tls.admin), state);
@@ -486,7 +486,7 @@ fn start_http(
     let (pipeline, metrics) = (Arc::clone(pipeline), Arc::clone(&machine.metrics));
     let limits = http::limits::Limits::new(&config.listen, &config.limits);
     let listener = (listener, Acceptor::public(tls, limits.header_timeout));
-    let started = http::server::serve(listener, limits, metrics, move || http::app(Arc::clone(&pipeline)));
+    let started = http::server::serve(listener, limits, metrics, move || api::s3::app(Arc::clone(&pipeline)));
     started.map_err(|error| Error::Listener { which: "S3", address: config.listen.address, error })
 }
 
@@ -504,13 +504,13 @@ fn start_pages(
     let start_websites = |listener: TcpListener| {
         let address = local_address(&listener)?;
         let websites = Arc::new(Websites::new(Arc::clone(pipeline), &config.website.domains));
-        let app = move || http::website::app(Arc::clone(&websites));
+        let app = move || api::s3::website::app(Arc::clone(&websites));
         let started = http::server::serve(public(listener), limits.clone(), metrics(), app);
         started.map_err(|error| Error::Listener { which: "website", address, error })
     };
     let start_console = |(listener, console): (TcpListener, Arc<Console>)| {
         let address = local_address(&listener)?;
-        let app = move || http::console::app(Arc::clone(&console));
+        let app = move || console::app(Arc::clone(&console));
         let started = http::server::serve(public(listener), limits.clone(), metrics(), app);
         started.map_err(|error| Error::Listener { which: "console", address, error })
     };

@@ -1,8 +1,10 @@
 //! Errors of the store, grouped by the reaction that the caller needs.
 
 use crate::base::BlobId;
+use crate::s3;
+use crate::s3::error_code::ErrorCode;
 
-/// Error of a store operation. `iam::error` converts it to an S3 error code.
+/// Error of a store operation.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// Fewer volumes than the quorum respond, or metadata accepts no commits. The client can try again later.
@@ -47,3 +49,22 @@ impl Error {
         Self::Unavailable { reason: reason.into() }
     }
 }
+
+/// Logs the cause. The client receives only the code.
+impl From<Error> for s3::error::Error {
+    fn from(error: Error) -> Self {
+        let code = match &error {
+            Error::Unavailable { .. } => ErrorCode::ServiceUnavailable,
+            Error::Metadata(error) if error.may_pass() => ErrorCode::ServiceUnavailable,
+            Error::Overloaded => ErrorCode::SlowDown,
+            Error::NoSpace => ErrorCode::InsufficientStorage,
+            Error::Damaged { .. } | Error::Metadata(_) | Error::Internal { .. } => ErrorCode::InternalError,
+        };
+        tracing::error!(code = code.as_str(), %error, "the store failed");
+        Self::new(code)
+    }
+}
+
+#[cfg(test)]
+#[path = "error_tests.rs"]
+mod tests;

@@ -89,6 +89,10 @@ pub use crate::meta::VersionItem;
 pub use crate::meta::VersionPage;
 pub use crate::meta::keys::identity as identity_keys;
 pub use crate::meta::records;
+
+pub(crate) use crate::meta::ReplicaStatus;
+pub(crate) use crate::meta::Role;
+pub(crate) use crate::volume::VOTERS_MAX;
 pub use archive::ArchiveQueue;
 pub use archive::ArchiveTier;
 pub use archive::DueArchiveTask;

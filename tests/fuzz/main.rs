@@ -1,10 +1,10 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "tests")]
-//! The fuzz targets of `fuzz/` on a stable compiler: every seed, then mutations of the seeds.
+//! The fuzz targets of this folder on a stable compiler: every seed, then mutations of the seeds.
 //!
 //! The mutations are the same in every run, so that a failure can be repeated. `HOLDALL_FUZZ_INPUTS=1000000 cargo test
 //! --test fuzz policy` tries more of them. An input that fails is written to a file, whose name is printed.
 
-#[path = "../../fuzz/src/lib.rs"]
+#[path = "src/lib.rs"]
 mod targets;
 
 use std::panic::catch_unwind;
@@ -63,7 +63,7 @@ fn values() {
 }
 
 fn fuzz(name: &str, target: Target) {
-    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/seeds").join(name);
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fuzz/seeds").join(name);
     let mut files: Vec<_> = directory.read_dir().unwrap().map(|entry| entry.unwrap().path()).collect();
     files.sort();
     let seeds: Vec<Vec<u8>> = files.iter().map(|file| std::fs::read(file).unwrap()).collect();

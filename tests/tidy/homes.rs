@@ -1,10 +1,10 @@
 //! Home of each dependency.
 
 /// Dependencies and functions that only some paths below `src/` can use.
-pub const HOMES: [(&str, &[&str]); 56] = [
-    ("actix_web", &["http/", "admin/"]),
-    ("actix_http", &["http/", "admin/"]),
-    ("actix_service", &["http/", "admin/"]),
+pub const HOMES: &[(&str, &[&str])] = &[
+    ("actix_web", &["http/", "api/", "console/", "compat/"]),
+    ("actix_http", &["http/", "api/", "console/", "compat/"]),
+    ("actix_service", &["http/", "api/", "console/", "compat/"]),
     ("awc", &["http/fetch.rs"]),
     ("rustls", &["tls/", "http/fetch.rs", "meta/sql/tls.rs", "brokers/"]),
     ("x509_cert", &["tls/"]),
@@ -13,8 +13,14 @@ pub const HOMES: [(&str, &[&str]); 56] = [
     ("amqprs", &["brokers/amqp.rs"]),
     ("rumqttc", &["brokers/mqtt.rs"]),
     ("redis", &["brokers/"]),
-    ("opentelemetry", &["sys/trace.rs", "server/", "http/request_log.rs", "http/trace_transport.rs"]),
-    ("opentelemetry_sdk", &["sys/trace.rs", "server/", "http/request_log.rs", "http/pipeline.rs"]),
+    (
+        "opentelemetry",
+        &["sys/trace.rs", "server/", "gateway/", "http/request_log.rs", "http/trace_transport.rs"],
+    ),
+    (
+        "opentelemetry_sdk",
+        &["sys/trace.rs", "server/", "gateway/", "http/request_log.rs", "api/s3/pipeline.rs"],
+    ),
     ("listenfd", &["server/listeners.rs"]),
     ("opentelemetry_otlp", &["server/traces.rs"]),
     ("jsonwebtoken", &["auth/"]),
@@ -33,7 +39,7 @@ pub const HOMES: [(&str, &[&str]); 56] = [
     ("parquet", &["select/", "jobs/inventory/"]),
     ("rust_decimal", &["select/"]),
     // Request bodies are never decompressed (docs/decisions/http.md), only objects that a query reads.
-    ("flate2", &["select/", "jobs/inventory/", "http/console/files.rs"]),
+    ("flate2", &["select/", "jobs/inventory/", "console/files.rs"]),
     ("bzip2", &["select/"]),
     ("toml", &["config/"]),
     ("prometheus", &["sys/metrics.rs"]),
@@ -50,7 +56,7 @@ pub const HOMES: [(&str, &[&str]); 56] = [
     ("ZipArchive", &["import/"]),
     ("hdrhistogram", &["cli/"]),
     ("tracing_subscriber", &["server/"]),
-    ("hmac", &["auth/", "cli/bench/client/signer.rs", "import/disks/encryption.rs"]),
+    ("hmac", &["auth/", "crypto/", "cli/bench/client/signer.rs", "import/disks/encryption.rs"]),
     ("subtle", &["auth/"]),
     // The disks of a MinIO server are only read.
     ("std::fs", &["sys/", "config/load.rs", "cli/", "import/disks/"]),

@@ -108,7 +108,7 @@ const ATTACKS: [Attack; 25] = [
         description: "a route without authentication returns the root secret",
         tests: &[
             ("tests/it/security/signatures.rs", &["replies_contain_no_secret_key"]),
-            ("src/admin/tests/refusals.rs", &["nothing_but_the_open_pages_answers_without_a_signature"]),
+            ("src/api/admin/tests/refusals.rs", &["nothing_but_the_open_pages_answers_without_a_signature"]),
             ("tests/it/security/matrix.rs", &["every_operation_is_authenticated_with_all_signature_types"]),
         ],
         not_tested: "",
@@ -220,7 +220,7 @@ const ATTACKS: [Attack; 25] = [
         tests: &[
             ("tests/it/security/attacks.rs", &["s20_a_private_bucket_does_not_reveal_which_objects_exist"]),
             (
-                "src/http/tests/access.rs",
+                "src/api/tests/access.rs",
                 &["a_public_policy_opens_a_bucket_unless_that_is_blocked", "public_lists_open_what_they_say"],
             ),
         ],

@@ -15,12 +15,12 @@ use clap::ArgGroup;
 use clap::Args;
 
 use super::settings;
+use crate::check;
+use crate::check::rebuild;
+use crate::check::rebuild::RebuildOptions;
+use crate::check::vote;
 use crate::config;
 use crate::config::Config;
-use crate::server::check;
-use crate::server::check::rebuild;
-use crate::server::check::rebuild::RebuildOptions;
-use crate::server::check::vote;
 use crate::sys::machine;
 use crate::sys::machine::Machine;
 

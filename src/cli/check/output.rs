@@ -2,11 +2,11 @@
 
 use std::fmt::Write as _;
 
-use crate::server::check::Report;
-use crate::server::check::rebuild::MISSING;
-use crate::server::check::rebuild::Plan;
-use crate::server::check::rebuild::Rebuilt;
-use crate::server::check::vote::SoleVoter;
+use crate::check::Report;
+use crate::check::rebuild::MISSING;
+use crate::check::rebuild::Plan;
+use crate::check::rebuild::Rebuilt;
+use crate::check::vote::SoleVoter;
 
 /// Formats a size in the largest unit that gives at least 1.
 pub(super) fn show_bytes(bytes: u64) -> String {

@@ -10,7 +10,7 @@ use indicatif::ProgressBar;
 use indicatif::ProgressStyle;
 
 use super::output::show_bytes;
-use crate::server::check::ProgressReporter;
+use crate::check::ProgressReporter;
 
 /// The progress bar of a check.
 pub(super) struct Bar {

@@ -17,7 +17,7 @@ use clap::Args;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::admin::wire;
+use crate::api::admin::wire;
 use crate::cli::bench::client::Body;
 use crate::cli::bench::client::Call;
 use crate::cli::bench::client::Connection;

@@ -1,7 +1,7 @@
 //! Table of volumes.
 
-use crate::admin::wire::Replica;
-use crate::admin::wire::Volume;
+use crate::api::admin::wire::Replica;
+use crate::api::admin::wire::Volume;
 use crate::cli::human;
 
 /// Returns a table with one line per volume.

@@ -13,9 +13,9 @@ use clap::Subcommand;
 use super::remote::AdminClient;
 use super::remote::NOTHING;
 use super::remote::RemoteArgs;
-use crate::admin::wire::Place;
-use crate::admin::wire::Volume;
-use crate::admin::wire::Volumes;
+use crate::api::admin::wire::Place;
+use crate::api::admin::wire::Volume;
+use crate::api::admin::wire::Volumes;
 
 /// Manage the volumes of a running server
 #[derive(Debug, Args)]

@@ -1,7 +1,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "tests")]
 
 use super::*;
-use crate::admin::wire::Replica;
+use crate::api::admin::wire::Replica;
 
 fn volume(id: &str, path: &str) -> Volume {
     Volume {

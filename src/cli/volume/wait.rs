@@ -7,8 +7,8 @@ use std::time::Instant;
 use indicatif::ProgressBar;
 use indicatif::ProgressStyle;
 
-use crate::admin::wire::Progress;
-use crate::admin::wire::Volume;
+use crate::api::admin::wire::Progress;
+use crate::api::admin::wire::Volume;
 use crate::cli::human;
 use crate::cli::remote::AdminClient;
 

@@ -5,8 +5,8 @@ use std::future::poll_fn;
 use sha2::Digest as _;
 
 use super::DecodedBody;
-use crate::http::error::Error;
 use crate::s3::checksum::Hasher;
+use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 use crate::store::ByteSource as _;
 use crate::store::ExpectedDigests;

@@ -7,9 +7,9 @@ use super::document;
 use super::headers;
 use super::headers::BodyHeaders;
 use crate::auth;
-use crate::http::error::Error;
 use crate::http::guard::SocketBody;
 use crate::http::request::Request;
+use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 
 /// Unread body of a request. It is read only after the request is authenticated and authorized.

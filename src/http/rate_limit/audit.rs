@@ -4,14 +4,14 @@
 use super::LIMIT_ELEMENT;
 use crate::auth::UnverifiedCredentials;
 use crate::base::Identity;
-use crate::http::error::Error;
 use crate::http::request::Request;
 use crate::http::request_log::RequestLog;
-use crate::http::route::Route;
 use crate::iam::audit;
 use crate::iam::audit::AuditEntry;
 use crate::policy::RequiredPermission;
+use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
+use crate::s3::target::Route;
 
 /// Writes the audit log entry of a denied request.
 pub(super) fn log_denial(request: &Request<'_>, route: &Route, request_log: &RequestLog, error: &Error) {

@@ -23,17 +23,17 @@ use parking_lot::RwLock;
 
 use super::client::ClientInfo;
 use super::client::UsesTls;
-use super::error::Error;
 use super::request::Request;
 use super::request::latin1;
 use super::request_log::RequestLog;
-use super::route::Route;
 use crate::base::Caller;
 use crate::base::Identity;
 use crate::base::Network;
 use crate::base::Principal;
 use crate::config;
+use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
+use crate::s3::target::Route;
 use crate::sys::metrics::Metrics;
 use crate::sys::token_bucket::Rate;
 

@@ -1,17 +1,5 @@
-//! Builds replies from the outputs of operations. There is one file for each kind of target.
-//!
-//! `pipeline` adds what all replies have: the request id, the `Server` header, and the closing of the
-//! connection.
+//! Reply to a request: status, headers and body.
 
-pub mod access;
-pub mod bucket;
-pub mod configuration;
-mod list;
-pub mod multipart;
-mod not_arrived;
-pub mod object;
-#[cfg(feature = "select")]
-pub mod select;
 pub mod stream;
 
 use std::pin::Pin;
@@ -24,10 +12,13 @@ use actix_web::http::header::HeaderValue;
 use bytes::Bytes;
 use futures_util::Stream;
 
-use super::error::Error;
 use super::request::latin1_bytes;
 use crate::base::VersionId;
+use crate::s3::error::Error;
 use crate::store::ObjectReader;
+
+#[doc(hidden)]
+pub use crate::compat::http_reply::*;
 
 /// Reply to a request.
 pub struct Reply {
@@ -106,7 +97,3 @@ impl Reply {
         }
     }
 }
-
-#[cfg(test)]
-#[path = "tests.rs"]
-mod tests;

@@ -72,7 +72,7 @@ use super::identities::Identities;
 use super::source::SourceBucket;
 use super::source::SourceObject;
 use super::source::SourceVersion;
-use crate::http::minio::canned_policies;
+use crate::api::minio::canned_policies;
 
 /// Bucket with the server's own data.
 const SYSTEM: &str = ".minio.sys";

@@ -1,8 +1,8 @@
 //! Data keys of objects: created for new objects, opened to read, and sealed again if the key holder changes.
 
-use crate::auth::DataKey;
-use crate::auth::MasterKey;
-use crate::auth::UnsealError;
+use crate::crypto::DataKey;
+use crate::crypto::MasterKey;
+use crate::crypto::UnsealError;
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::Service;

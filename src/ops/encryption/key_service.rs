@@ -2,7 +2,7 @@
 
 use std::pin::Pin;
 
-use crate::auth::DataKey;
+use crate::crypto::DataKey;
 use crate::ops::Error;
 use crate::s3::error_code::ErrorCode;
 

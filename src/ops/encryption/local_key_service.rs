@@ -7,8 +7,8 @@ use super::KeyError;
 use super::KeyFuture;
 use super::KeyId;
 use super::KeyService;
-use crate::auth::DataKey;
-use crate::auth::MasterKey;
+use crate::crypto::DataKey;
+use crate::crypto::MasterKey;
 use crate::sys::entropy::Entropy;
 
 /// Derives every key from the master key of the deployment. Every key name is therefore valid, and no single

@@ -1,8 +1,8 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 use super::*;
-use crate::auth::DataKey;
-use crate::auth::MasterKey;
+use crate::crypto::DataKey;
+use crate::crypto::MasterKey;
 use crate::sys::entropy::SeededEntropy;
 
 fn key_service(master: u8) -> LocalKeyService {

@@ -25,7 +25,7 @@ use super::vault_lease::TokenLease;
 use super::vault_lease::TokenStatus;
 use super::vault_lease::unexpected;
 use super::vault_token::VaultToken;
-use crate::auth::DataKey;
+use crate::crypto::DataKey;
 
 /// Response of a Vault.
 pub struct VaultResponse {

@@ -5,9 +5,9 @@
 //! source does not have, if the copy needs another encryption of the content, if the source is archived, or if
 //! it is a small multipart object.
 
-use crate::auth::DataKey;
 use crate::base::Timestamp;
 use crate::base::VersionId;
+use crate::crypto::DataKey;
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::authorization::RequestedChange;

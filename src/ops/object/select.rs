@@ -22,7 +22,7 @@ use futures_util::StreamExt as _;
 use tokio::sync::mpsc;
 
 use super::ObjectRef;
-use crate::auth::DataKey;
+use crate::crypto::DataKey;
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::s3::encryption::CustomerKey;

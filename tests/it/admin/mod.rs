@@ -4,6 +4,6 @@ mod api;
 mod command;
 mod doctor;
 mod event_targets;
-#[path = "../../../src/admin/tests/schema.rs"]
+#[path = "../../../src/api/admin/tests/schema.rs"]
 mod schema;
 mod settings;

@@ -1,0 +1,68 @@
+//! Replication targets for MinIO's client, which adds them through the S3 listener.
+
+use std::sync::Arc;
+
+use super::replication_control::ReplicationControl;
+use super::server_control::store_error;
+use crate::api::admin::AdminError;
+use crate::api::admin::AdminErrorKind;
+use crate::api::admin::ReplicationCommand;
+use crate::api::admin::wire;
+use crate::api::minio::NewRemoteTarget;
+use crate::api::minio::RemoteTargets;
+use crate::api::minio::TargetFuture;
+use crate::ops::Error;
+use crate::ops::Service;
+use crate::s3::error_code::ErrorCode;
+use crate::store::Store;
+use crate::store::records::ReplicationTarget;
+
+/// The replication targets of a running server.
+pub(crate) struct ServerTargets {
+    pub(crate) store: Arc<Store>,
+    pub(crate) service: Arc<Service>,
+    pub(crate) control: ReplicationControl,
+}
+
+impl RemoteTargets for ServerTargets {
+    fn list(&self) -> TargetFuture<'_, Vec<ReplicationTarget>> {
+        Box::pin(async {
+            let targets = self.store.job_state().replication_targets().await;
+            let targets = targets.map_err(|error| error_of(&store_error(&error)))?;
+            Ok(targets.into_iter().map(|target| target.record).collect())
+        })
+    }
+
+    fn add(&self, new: NewRemoteTarget) -> TargetFuture<'_, ReplicationTarget> {
+        let new = wire::NewReplicationTarget {
+            bucket: new.bucket.to_string(),
+            url: new.url,
+            access_key: new.access_key,
+            secret_key: new.secret_key.expose().to_owned(),
+            region: new.region,
+            prefix: None,
+            deletes: false,
+            new_only: false,
+        };
+        Box::pin(async move {
+            let added = self.control.add_target(&self.store, &self.service, &new).await;
+            added.map_err(|error| error_of(&error))
+        })
+    }
+
+    fn remove(&self, id: String) -> TargetFuture<'_, ()> {
+        Box::pin(async move {
+            let command = ReplicationCommand::Remove(id, false);
+            let removed = self.control.run(&self.store, &self.service, command).await;
+            removed.map(drop).map_err(|error| error_of(&error))
+        })
+    }
+}
+
+/// Clients repeat a request after a status such as 503, although the other server will not answer then either.
+fn error_of(error: &AdminError) -> Error {
+    match error.kind() {
+        AdminErrorKind::Internal => Error::new(ErrorCode::InternalError),
+        _ => Error::with(ErrorCode::InvalidRequest, error.message().to_owned()),
+    }
+}

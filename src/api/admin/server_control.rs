@@ -1,0 +1,338 @@
+//! Implements the admin API's view of the server: converts the status of store and jobs to documents, and
+//! passes on changes.
+
+use std::sync::Arc;
+use std::sync::Weak;
+
+use super::replication_control::ReplicationControl;
+use crate::api::admin;
+use crate::api::admin::AdminError;
+use crate::api::admin::AdminErrorKind;
+use crate::api::admin::BackendFuture;
+use crate::api::admin::MembershipChange;
+use crate::api::admin::ReplicationCommand;
+use crate::api::admin::wire;
+use crate::auth::CredentialError;
+use crate::auth::CredentialProvider;
+use crate::auth::ResolvedCredentials;
+use crate::auth::Secret;
+use crate::base::Caller;
+use crate::base::Identity;
+use crate::base::Timestamp;
+use crate::base::VolumeId;
+use crate::jobs::Command;
+use crate::jobs::EventTargetStatus;
+use crate::jobs::EventTargets;
+use crate::jobs::JobRegistry;
+use crate::jobs::JobStatus;
+use crate::jobs::lifecycle;
+use crate::ops::Service;
+use crate::s3::date;
+use crate::s3::name::BucketName;
+use crate::store;
+use crate::store::MembershipError;
+use crate::store::ReplicaStatus;
+use crate::store::Role;
+use crate::store::Store;
+use crate::store::ThreadPool;
+use crate::store::VOTERS_MAX;
+use crate::store::VolumeStatus;
+use crate::store::migration::MigrationError;
+use crate::store::migration::MigrationTarget;
+
+/// The store and the jobs of a running server.
+pub(crate) struct ServerControl {
+    /// A weak reference, because the threads of the admin listener end after the store is closed.
+    store: Weak<Store>,
+    service: Weak<Service>,
+    jobs: Arc<JobRegistry>,
+    event_targets: Arc<EventTargets>,
+    replication: ReplicationControl,
+    connect: ConnectEngines,
+}
+
+/// Connects to the engines that a deployment moves to. Blocks the thread.
+type ConnectEngines = fn(wire::Engines) -> Result<MigrationTarget, AdminError>;
+
+impl ServerControl {
+    pub(crate) fn new(
+        store: &Arc<Store>,
+        service: &Arc<Service>,
+        jobs: Arc<JobRegistry>,
+        event_targets: Arc<EventTargets>,
+        replication: ReplicationControl,
+        connect: ConnectEngines,
+    ) -> Self {
+        Self {
+            store: Arc::downgrade(store),
+            service: Arc::downgrade(service),
+            jobs,
+            event_targets,
+            replication,
+            connect,
+        }
+    }
+
+    fn store(&self) -> Result<Arc<Store>, AdminError> {
+        self.store.upgrade().ok_or_else(stopping)
+    }
+}
+
+fn stopping() -> AdminError {
+    AdminError::new(AdminErrorKind::Unavailable, "the server is stopping")
+}
+
+impl admin::AdminBackend for ServerControl {
+    fn volumes(&self) -> BackendFuture<'_, Vec<wire::Volume>> {
+        Box::pin(async { Ok(self.store()?.volumes().list().into_iter().map(volume_document).collect()) })
+    }
+
+    fn redundancy(&self) -> BackendFuture<'_, wire::Redundancy> {
+        Box::pin(async {
+            let redundancy = self.store()?.maintenance().redundancy().await;
+            redundancy.map(redundancy_document).map_err(|error| store_error(&error))
+        })
+    }
+
+    fn metadata_replicas_max(&self) -> usize {
+        VOTERS_MAX
+    }
+
+    fn jobs(&self) -> Result<Vec<wire::Job>, AdminError> {
+        Ok(self.jobs.list().into_iter().map(job_document).collect())
+    }
+
+    fn command(&self, job: &str, command: Command) -> Result<(), AdminError> {
+        self.jobs
+            .command(job, command)
+            .map_err(|error| AdminError::new(AdminErrorKind::Unknown, error.to_string()))
+    }
+
+    fn event_targets(&self) -> BackendFuture<'_, Vec<wire::EventTarget>> {
+        Box::pin(async {
+            let (store, service) = (self.store()?, self.identities()?);
+            let added = service.added_event_targets().await.map_err(|error| store_error(&error))?;
+            self.event_targets.update(added);
+            let mut targets = Vec::new();
+            for status in self.event_targets.status() {
+                let target = event_target_document(&store, status).await;
+                targets.push(target.map_err(|error| store_error(&error))?);
+            }
+            Ok(targets)
+        })
+    }
+
+    fn send_test_event(&self, arn: String) -> BackendFuture<'_, ()> {
+        Box::pin(async move {
+            let sent = self.store()?.job_state().send_test_event(&arn).await;
+            sent.map_err(|error| store_error(&error))
+        })
+    }
+
+    fn replication(&self, command: ReplicationCommand) -> BackendFuture<'_, Vec<wire::ReplicationTarget>> {
+        Box::pin(async move { self.replication.run(&*self.store()?, &self.identities()?, command).await })
+    }
+
+    fn migrate(&self, engines: wire::Engines) -> BackendFuture<'_, ()> {
+        Box::pin(async move {
+            let store = self.store()?;
+            let connect = self.connect;
+            // The connection waits for the database, and this thread also answers health checks.
+            let connected = ThreadPool::new("migrate", 1).run(move || connect(engines)).await;
+            let target = connected.map_err(|error| store_error(&error))??;
+            store.migrate(target).await.map_err(|error| match error {
+                MigrationError::Refused(reason) => AdminError::new(AdminErrorKind::Conflict, reason),
+                MigrationError::Store(error) => store_error(&error),
+            })?;
+            self.command("migrate", Command::Start)
+        })
+    }
+
+    fn identities(&self) -> Result<Arc<Service>, AdminError> {
+        self.service.upgrade().ok_or_else(stopping)
+    }
+
+    fn preview_lifecycle(
+        &self,
+        bucket: BucketName,
+        options: lifecycle::PreviewOptions,
+    ) -> BackendFuture<'_, Option<lifecycle::Preview>> {
+        Box::pin(async move {
+            let preview = lifecycle::preview(&*self.store()?, &bucket, options).await;
+            preview.map_err(|error| store_error(&error))
+        })
+    }
+
+    fn change(&self, change: MembershipChange) -> BackendFuture<'_, VolumeId> {
+        Box::pin(async move {
+            let store = self.store()?;
+            let changed = match change {
+                MembershipChange::Add(path) => store.volumes().add(&path).await,
+                MembershipChange::Drain(id, force) => store.volumes().drain(id, force).await.map(|()| id),
+                MembershipChange::Undrain(id) => store.volumes().undrain(id).await.map(|()| id),
+                MembershipChange::Remove(id, force) => store.volumes().remove(id, force).await.map(|()| id),
+                MembershipChange::Replace(id, path) => store.volumes().replace(id, &path).await,
+            };
+            changed.map_err(|error| membership_error(&error))
+        })
+    }
+}
+
+async fn event_target_document(
+    store: &Store,
+    status: EventTargetStatus,
+) -> Result<wire::EventTarget, store::Error> {
+    let EventTargetStatus { definition, delivery, is_elsewhere } = status;
+    let (waiting, oldest) = store.job_state().waiting_events(&definition.arns()).await?;
+    let delivery = match is_elsewhere {
+        true => store.job_state().event_delivery(&definition.arn()).await?.unwrap_or_default(),
+        false => delivery,
+    };
+    Ok(wire::EventTarget {
+        arn: definition.arn(),
+        id: definition.id,
+        hosts: definition.hosts,
+        setting: definition.setting,
+        waiting: waiting as u64,
+        oldest: oldest.map(date::iso),
+        delivered: delivery.delivered,
+        rate: delivery.last_minute as f64 / 60.0,
+        last_delivered: delivery.last_delivered.map(date::iso),
+        last_error: delivery.last_error,
+    })
+}
+
+fn membership_error(error: &MembershipError) -> AdminError {
+    let kind = match error {
+        MembershipError::Unknown(_) => AdminErrorKind::Unknown,
+        MembershipError::Path { .. }
+        | MembershipError::Needed { .. }
+        | MembershipError::NoVolumes
+        | MembershipError::Active(_)
+        | MembershipError::Silent(_)
+        | MembershipError::Answers(_)
+        | MembershipError::TooFewLeft { .. }
+        | MembershipError::FewerCopies { .. }
+        | MembershipError::Metadata(_)
+        | MembershipError::TooFew { .. } => AdminErrorKind::Conflict,
+        MembershipError::Store(error) => return store_error(error),
+    };
+    AdminError::new(kind, error.to_string())
+}
+
+pub(crate) fn store_error(error: &store::Error) -> AdminError {
+    let kind = match error {
+        store::Error::Unavailable { .. } | store::Error::Overloaded | store::Error::NoSpace => {
+            AdminErrorKind::Unavailable
+        }
+        _ => AdminErrorKind::Internal,
+    };
+    AdminError::new(kind, error.to_string())
+}
+
+fn optional_date(at: Option<Timestamp>) -> Option<String> {
+    at.map(date::iso)
+}
+
+fn volume_document(status: VolumeStatus) -> wire::Volume {
+    wire::Volume {
+        id: status.id.to_string(),
+        path: status.path.display().to_string(),
+        state: status.state.name().to_owned(),
+        health: status.health.name().to_owned(),
+        since: Some(date::iso(status.since)),
+        reason: status.reason,
+        replaced_elsewhere: status.is_out,
+        capacity_bytes: status.capacity_bytes,
+        available_bytes: status.available_bytes,
+        metadata: status.metadata.map(replica_document),
+        progress: None,
+    }
+}
+
+fn replica_document(status: ReplicaStatus) -> wire::Replica {
+    let mut replica = wire::Replica {
+        role: String::new(),
+        voter: status.voter,
+        commit: status.commit,
+        behind: None,
+        done_bytes: None,
+        total_bytes: None,
+        reason: None,
+    };
+    let role = match status.role {
+        Role::Leader => "leader",
+        Role::Follower => "follower",
+        Role::Lagging { behind } => {
+            replica.behind = Some(behind);
+            "lagging"
+        }
+        Role::Rebuilding { done_bytes, total_bytes } => {
+            (replica.done_bytes, replica.total_bytes) = (Some(done_bytes), Some(total_bytes));
+            "rebuilding"
+        }
+        Role::Failed { reason } => {
+            replica.reason = Some(reason);
+            "failed"
+        }
+        Role::Absent => "absent",
+    };
+    role.clone_into(&mut replica.role);
+    replica
+}
+
+fn job_document(status: JobStatus) -> wire::Job {
+    wire::Job {
+        name: status.name.to_owned(),
+        state: status.state.name().to_owned(),
+        rate_bytes_per_second: status.rate_bytes_per_second,
+        done_bytes: status.done_bytes,
+        total_bytes: status.total_bytes,
+        done_items: status.done_items,
+        total_items: status.total_items,
+        started: optional_date(status.started),
+        eta_seconds: status.eta_seconds,
+        last_finished: optional_date(status.last_finished),
+        last_error: status.last_error,
+    }
+}
+
+fn redundancy_document(redundancy: store::Redundancy) -> wire::Redundancy {
+    wire::Redundancy {
+        replicas: redundancy.replicas as u64,
+        queued: redundancy.queued(),
+        blobs_by_copies: redundancy.blobs_by_copies,
+        queue_by_missing: redundancy.queue_by_missing,
+        lost: redundancy.lost,
+        misplaced_copies: redundancy.misplaced_copies,
+        quarantined_files: redundancy.quarantined_files,
+        last_census: optional_date(redundancy.last_census),
+        last_scrub: redundancy.last_scrub.map(|scrub| wire::Scrub {
+            began: date::iso(scrub.began),
+            ended: date::iso(scrub.ended),
+            files: scrub.files,
+            bytes: scrub.bytes,
+            bad: scrub.bad,
+            unread: scrub.unread,
+        }),
+    }
+}
+
+/// The root credentials, which are the only ones that the admin API accepts.
+pub(crate) struct RootKey {
+    pub(crate) access_key: String,
+    pub(crate) secret_key: Secret,
+}
+
+impl CredentialProvider for RootKey {
+    fn find(&self, access_key: &str, token: Option<&str>) -> Result<ResolvedCredentials, CredentialError> {
+        match (access_key == self.access_key, token) {
+            (false, _) => Err(CredentialError::InvalidAccessKeyId),
+            (true, Some(_)) => Err(CredentialError::InvalidToken),
+            (true, None) => Ok(ResolvedCredentials {
+                secret: self.secret_key.clone(),
+                identity: Identity::Authenticated(Arc::new(Caller::main_root(self.access_key.as_str()))),
+            }),
+        }
+    }
+}

@@ -1,0 +1,183 @@
+//! An authenticated call of MinIO's admin API: its parameters, its documents, and the permissions that it needs.
+//!
+//! Documents with secrets are encrypted with the secret key of the caller, in both directions.
+
+use std::time::Instant;
+
+use actix_web::http::StatusCode;
+use actix_web::http::header;
+use actix_web::http::header::HeaderValue;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use super::dispatch;
+use super::error::CallError;
+use super::remote_targets::RemoteTargets;
+use crate::api::s3::pipeline::Pipeline;
+use crate::auth::Secret;
+use crate::auth::UnverifiedCredentials;
+use crate::base::MAIN_CANONICAL_ID;
+use crate::base::Timestamp;
+use crate::http::body::request_body::RequestBody;
+use crate::http::reply::Reply;
+use crate::http::reply::ReplyBody;
+use crate::http::request::Request;
+use crate::http::request_log::RequestLog;
+use crate::iam::IamContext;
+use crate::iam::Name;
+use crate::ops::RequestContext;
+use crate::ops::Service;
+use crate::policy::RequiredPermission;
+use crate::s3::error::Error;
+use crate::s3::error_code::ErrorCode;
+use crate::s3::name::BucketName;
+use crate::s3::operation::Operation;
+
+/// Largest document of a call in bytes. It has room for the longest policy that IAM accepts.
+const BODY_BYTES_MAX: usize = 256 << 10;
+
+/// An authenticated call with its body.
+pub(super) struct Call<'a> {
+    pub service: &'a Service,
+    pub context: RequestContext<'a>,
+    pub request: &'a Request<'a>,
+    /// Time at which the server started.
+    pub started: Timestamp,
+    pub remote_targets: Option<&'a dyn RemoteTargets>,
+    secret: &'a Secret,
+    body: Vec<u8>,
+}
+
+/// Result of a call.
+pub(super) type Answer = Result<Reply, CallError>;
+
+/// Answers a call of the admin API. The steps are those of `pipeline`.
+pub async fn serve(
+    pipeline: &Pipeline,
+    request: &Request<'_>,
+    body: &mut RequestBody,
+    log: &mut RequestLog,
+) -> Result<Reply, Error> {
+    let (service, now) = (pipeline.service.as_ref(), Instant::now());
+    pipeline.admission.check_address(&log.client, &mut log.bill, now)?;
+    // Cached callers are outdated if another server has changed something since.
+    service.request_buckets(None).await?;
+    let claimed_caller = service.look_up_caller(request.with_head(UnverifiedCredentials::of)).await?;
+    let authenticated = pipeline.authenticate(request, &claimed_caller, &log.client)?;
+    let signed = authenticated.signed();
+    let (identity, payload) = authenticated.into_parts();
+    let (Some(secret), Some(_)) = (claimed_caller.secret(), identity.caller()) else {
+        return Err(Error::new(ErrorCode::AccessDenied));
+    };
+    log.identity = Some(identity.clone());
+    pipeline.admission.admit(&identity, &mut log.bill, now)?;
+    service.record_key_use(&claimed_caller, "iam", service.region());
+    let body = body.document(request, payload, BODY_BYTES_MAX).await?;
+    let path = request.path.strip_prefix("/minio/").unwrap_or_default();
+    let context = RequestContext {
+        identity: &identity,
+        permissions: claimed_caller.permissions(&identity),
+        request,
+        source_ip: log.client.address,
+        is_secure: log.client.is_secure,
+        signed,
+        request_id: log.id(),
+        operation: path,
+    };
+    let (started, remote_targets) = (pipeline.started, pipeline.remote_targets.as_deref());
+    let call = Call { service, context, request, started, remote_targets, secret, body };
+    let answer = dispatch::answer(&call, path).await;
+    log.operation = Some(Operation::Iam);
+    Ok(answer.unwrap_or_else(|error| {
+        log.code = Some(error.error.code);
+        error.reply(log.id())
+    }))
+}
+
+impl<'a> Call<'a> {
+    /// Returns the context for functions of `iam`, which require this action of MinIO.
+    pub fn iam(&'a self, action: &'a str) -> Result<IamContext<'a>, CallError> {
+        Ok(IamContext::new(self.service.iam(), &self.context, action)?)
+    }
+
+    /// Requires an action about the whole deployment, or about a bucket.
+    pub fn authorize(&self, action: &str, bucket: Option<&BucketName>) -> Result<(), CallError> {
+        let permission = RequiredPermission::new(action, bucket, None);
+        Ok(self.service.authorize_administration(&self.context, &permission, MAIN_CANONICAL_ID)?)
+    }
+
+    /// Returns whether an action about the caller's own account is allowed.
+    pub fn allows(&self, action: &str) -> bool {
+        let permission = RequiredPermission::new(action, None, None);
+        let owner = self.context.identity.caller().map(|caller| &*caller.canonical_id).unwrap_or_default();
+        self.service.may_administer(&self.context, &permission, owner)
+    }
+
+    /// Returns a query parameter; empty if it was not sent.
+    pub fn parameter(&self, name: &str) -> &str {
+        self.request.query.get(name).unwrap_or_default()
+    }
+
+    /// Reads a query parameter that is the name of a user, group or policy.
+    pub fn name(&self, parameter: &str) -> Result<Name, CallError> {
+        name(self.parameter(parameter))
+    }
+
+    /// Reads the query parameter that names a bucket.
+    pub fn bucket(&self) -> Result<BucketName, CallError> {
+        BucketName::new(self.parameter("bucket")).map_err(|error| CallError::invalid(error.to_string()))
+    }
+
+    /// The body as text.
+    pub fn text(&self) -> Result<&str, CallError> {
+        std::str::from_utf8(&self.body).map_err(|_| CallError::invalid("The document is not UTF-8."))
+    }
+
+    /// Reads a document that is not encrypted.
+    pub fn plain_document<T: DeserializeOwned>(&self) -> Result<T, CallError> {
+        parse(&self.body)
+    }
+
+    /// Reads an encrypted document.
+    pub async fn document<T: DeserializeOwned>(&self) -> Result<T, CallError> {
+        parse(&self.service.iam().decrypt_document(self.secret, self.body.clone()).await?)
+    }
+
+    /// Builds a reply with an encrypted document.
+    pub async fn encrypted(&self, document: &impl Serialize) -> Answer {
+        // Serialization into memory fails only for types that cannot be serialized at all.
+        let plain = serde_json::to_vec(document).unwrap_or_default();
+        let mut reply = Reply::empty(StatusCode::OK);
+        reply.headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/octet-stream"));
+        reply.body = ReplyBody::Bytes(self.service.iam().encrypt_document(self.secret, plain).await?);
+        Ok(reply)
+    }
+}
+
+fn parse<T: DeserializeOwned>(document: &[u8]) -> Result<T, CallError> {
+    serde_json::from_slice(document)
+        .map_err(|error| CallError::invalid(format!("The document is not valid: {error}")))
+}
+
+/// Checks the name of a user, group or policy.
+pub(super) fn name(text: &str) -> Result<Name, CallError> {
+    Name::new(text, Name::LONG).ok_or_else(|| {
+        let message = format!(
+            "{text:?} is not a valid name: it must have 1 to 128 letters, digits and characters of _+=,.@-"
+        );
+        CallError::invalid(message)
+    })
+}
+
+/// Builds a reply with a document that is not encrypted.
+pub(super) fn json(document: &impl Serialize) -> Reply {
+    let mut reply = Reply::empty(StatusCode::OK);
+    reply.headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
+    reply.body = ReplyBody::Bytes(serde_json::to_vec(document).unwrap_or_default());
+    reply
+}
+
+/// Builds the reply to a change.
+pub(super) fn done() -> Reply {
+    Reply::empty(StatusCode::OK)
+}

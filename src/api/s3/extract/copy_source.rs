@@ -1,0 +1,51 @@
+//! Source object of a copy: `x-amz-copy-source`.
+
+use crate::api::s3::extract::conditions;
+use crate::api::s3::extract::encryption;
+use crate::api::s3::extract::version;
+use crate::api::s3::route::bucket_name;
+use crate::api::s3::route::key_too_long;
+use crate::http::query::decoded;
+use crate::http::request::Request;
+use crate::ops::object::ObjectRef;
+use crate::ops::object::copy::CopySource;
+use crate::s3::error::Error;
+use crate::s3::name::InvalidKey;
+use crate::s3::name::ObjectKey;
+
+/// Parses the source of a copy with its conditions and its SSE-C key.
+pub fn source(request: &Request<'_>) -> Result<CopySource, Error> {
+    let customer_key = encryption::source_key(request)?;
+    Ok(CopySource { name: name(request)?, conditions: conditions::copy_source(request)?, customer_key })
+}
+
+/// Parses the source of a copy.
+pub fn name(request: &Request<'_>) -> Result<ObjectRef, Error> {
+    parse(request.text("x-amz-copy-source")?.unwrap_or_default())
+}
+
+/// Parses `[/]bucket/key[?versionId=…]`. Bucket and key are decoded once, like a path. Clients that do not
+/// encode the key can send only keys without percent signs, which decode to themselves.
+fn parse(text: &str) -> Result<ObjectRef, Error> {
+    let invalid = |message: &'static str| Error::invalid_argument("x-amz-copy-source", text, message);
+    let (path, query) = match text.split_once("?versionId=") {
+        Some((path, version)) => (path, Some(version)),
+        None => (text, None),
+    };
+    if path.starts_with("arn:") {
+        return Err(super::not_implemented("Header", "x-amz-copy-source"));
+    }
+    let version = query.map(version).transpose()?;
+    let path = decoded(path).map_err(|_| invalid("Invalid copy source encoding."))?;
+    let path = path.strip_prefix('/').unwrap_or(&path);
+    let (bucket, key) = path.split_once('/').ok_or_else(|| invalid("Invalid copy source object key"))?;
+    let key = ObjectKey::new(key).map_err(|error| match error {
+        InvalidKey::Empty => invalid("Invalid copy source object key"),
+        InvalidKey::TooLong => key_too_long(key.len()),
+    })?;
+    Ok(ObjectRef { bucket: bucket_name(bucket)?, key, version })
+}
+
+#[cfg(test)]
+#[path = "copy_source_tests.rs"]
+mod tests;

@@ -1,0 +1,34 @@
+//! Denies requests with headers that Holdall does not support. Nothing that changes the meaning of a request is ignored.
+
+use super::not_implemented;
+use crate::http::request::Request;
+use crate::s3::error::Error;
+use crate::s3::operation::Operation;
+
+/// Headers of features that Holdall does not have. Requests with them are denied, whatever the value.
+const REFUSED: &[&str] =
+    &["x-amz-if-match-initiated-time", "x-amz-if-match-last-modified-time", "x-amz-if-match-size"];
+
+/// Returns 501 if a request has a header that would change its meaning and that Holdall does not support. As on AWS,
+/// unknown headers are ignored; `conformance/model` finds new ones of AWS.
+pub fn refuse_unsupported(request: &Request<'_>, operation: Operation) -> Result<(), Error> {
+    if let Some(name) = request.names().find(|name| REFUSED.contains(name)) {
+        return Err(not_implemented("Header", name));
+    }
+    if takes_no_conditions(operation)
+        && let Some(name) = ["if-match", "if-none-match"].into_iter().find(|name| request.has(name))
+    {
+        return Err(not_implemented("Header", name));
+    }
+    Ok(())
+}
+
+/// Returns whether an operation accepts no conditions. The conditions of a multipart upload are checked when
+/// it is completed; before that they would have no effect.
+const fn takes_no_conditions(operation: Operation) -> bool {
+    matches!(operation, Operation::CreateMultipartUpload | Operation::UploadPart | Operation::UploadPartCopy)
+}
+
+#[cfg(test)]
+#[path = "unsupported_tests.rs"]
+mod tests;

@@ -1,0 +1,192 @@
+//! Finds the object of a website request, or the redirect
+//! (<https://docs.aws.amazon.com/AmazonS3/latest/userguide/how-to-page-redirect.html>).
+
+use actix_web::http::StatusCode;
+
+use super::error_page::WebsiteError;
+use crate::api::s3::extract;
+use crate::api::s3::route::key_too_long;
+use crate::base::Identity;
+use crate::http::query::decoded;
+use crate::http::reply;
+use crate::http::reply::Reply;
+use crate::http::request::Request;
+use crate::http::request::latin1;
+use crate::http::request_log::RequestLog;
+use crate::ops::OperationRequest;
+use crate::ops::RequestBuckets;
+use crate::ops::RequestContext;
+use crate::ops::Service;
+use crate::ops::bucket::request_payment::check_requester_pays;
+use crate::ops::bucket::website::website;
+use crate::ops::object;
+use crate::ops::object::ObjectRef;
+use crate::ops::object::get::Input;
+use crate::ops::object::get::Selection;
+use crate::policy::PrincipalPolicies;
+use crate::s3::condition::Conditions;
+use crate::s3::error::Error;
+use crate::s3::error_code::ErrorCode;
+use crate::s3::name::BucketName;
+use crate::s3::name::ObjectKey;
+use crate::s3::name::in_url;
+use crate::s3::operation::Operation;
+use crate::s3::target::Target;
+use crate::s3::website::Host;
+use crate::s3::website::RoutingRule;
+use crate::s3::website::Website;
+
+/// GET or HEAD request to a website.
+pub struct WebsiteRequest<'a> {
+    pub service: &'a Service,
+    pub request: &'a Request<'a>,
+    pub request_log: &'a RequestLog,
+    pub bucket: &'a BucketName,
+    /// Row of the bucket.
+    pub buckets: &'a RequestBuckets,
+    /// GetObject or HeadObject.
+    pub operation: Operation,
+}
+
+impl WebsiteRequest<'_> {
+    /// Returns the page or a redirect.
+    pub async fn run(&self) -> Result<Reply, WebsiteError> {
+        let path = self.request.path;
+        let path = decoded(path.strip_prefix('/').unwrap_or(path))?.into_owned();
+        let missing = || Error::new(ErrorCode::NoSuchBucket).element("BucketName", self.bucket.as_str());
+        let bucket = self.buckets.target().ok_or_else(missing)?;
+        match website(&bucket.record)? {
+            Website::RedirectAllRequests(host) => {
+                Ok(redirect(StatusCode::MOVED_PERMANENTLY, &self.location(&host, &path)))
+            }
+            Website::Pages { index, error: error_document, rules } => {
+                // Rules without an error code match the requested key. The root has no key.
+                if !path.is_empty()
+                    && let Some(rule) = rules.iter().find(|rule| rule.applies(&path, None))
+                {
+                    return Ok(self.apply_rule(rule, &path));
+                }
+                match self.page(&path, &index).await {
+                    Ok(reply) => Ok(reply),
+                    Err(error) => self.error_response(error, &path, error_document.as_deref(), &rules).await,
+                }
+            }
+        }
+    }
+
+    /// Returns the requested object. For a folder, this is its index document.
+    async fn page(&self, path: &str, index: &str) -> Result<Reply, Error> {
+        let is_folder = path.is_empty() || path.ends_with('/');
+        let key = object_key(&if is_folder { format!("{path}{index}") } else { path.to_owned() })?;
+        let target = Target { bucket: Some(self.bucket.clone()), key: Some(key) };
+        let (input, _) = extract::object::get(self.request, &target, false)?;
+        let error = match self.read(self.operation, &input).await {
+            Err(error) if !is_folder && is_client_error(&error) => error,
+            result => return result,
+        };
+        // The slash after a folder may be missing.
+        let folder = object_key(&format!("{path}/{index}")).map(|key| self.read_input(key));
+        match folder {
+            Ok(input) if self.read(Operation::HeadObject, &input).await.is_ok() => {
+                Ok(redirect(StatusCode::FOUND, &format!("/{}/", in_url(path))))
+            }
+            _ => Err(error),
+        }
+    }
+
+    /// Returns the reply to a request that failed: a redirect, the custom error document, or the error.
+    async fn error_response(
+        &self,
+        error: Error,
+        path: &str,
+        document: Option<&str>,
+        rules: &[RoutingRule],
+    ) -> Result<Reply, WebsiteError> {
+        let status = error.code.status();
+        if let Some(rule) = rules.iter().find(|rule| rule.applies(path, Some(status))) {
+            return Ok(self.apply_rule(rule, path));
+        }
+        let Some(document) = document.filter(|_| is_client_error(&error)) else { return Err(error.into()) };
+        match self.read(self.operation, &self.read_input(object_key(document)?)).await {
+            Ok(mut reply) => {
+                if reply.status == StatusCode::OK {
+                    reply.status = StatusCode::from_u16(status).unwrap_or(StatusCode::NOT_FOUND);
+                }
+                Ok(reply)
+            }
+            Err(document_error) => Err(WebsiteError { error, of_error_document: Some(document_error) }),
+        }
+    }
+
+    fn read_input(&self, key: ObjectKey) -> Input {
+        let conditions = Conditions::default();
+        let name = ObjectRef { bucket: self.bucket.clone(), key, version: None };
+        Input { name, selection: Selection::Whole, conditions, customer_key: None }
+    }
+
+    /// Returns a public object, or the redirect that is stored in its metadata.
+    async fn read(&self, operation: Operation, input: &Input) -> Result<Reply, Error> {
+        let context = RequestContext {
+            identity: &Identity::Anonymous,
+            permissions: &PrincipalPolicies::default(),
+            request: self.request,
+            source_ip: self.request_log.client.address,
+            is_secure: self.request_log.client.is_secure,
+            signed: None,
+            request_id: self.request_log.id(),
+            operation: operation.name(),
+        };
+        let operation_request = OperationRequest {
+            operation,
+            bucket: Some(&input.name.bucket),
+            key: Some(&input.name.key),
+            source: None,
+        };
+        let call = self.service.call(&context, operation_request, self.buckets.clone()).await?;
+        for bucket in self.buckets.iter() {
+            check_requester_pays(&Identity::Anonymous, bucket, false)?;
+        }
+        let options = reply::object::ReplyOptions::default();
+        let mut reply = match operation {
+            Operation::HeadObject => reply::object::head(&object::head::run(&call, input).await?, &options),
+            _ => reply::object::get(object::get::run(&call, input).await?, &options),
+        };
+        let redirect_location = reply.headers.remove("x-amz-website-redirect-location").next();
+        Ok(match redirect_location {
+            Some(location) => redirect(StatusCode::MOVED_PERMANENTLY, &latin1(location.as_bytes())),
+            None => reply,
+        })
+    }
+
+    fn apply_rule(&self, rule: &RoutingRule, path: &str) -> Reply {
+        let status = rule.status.and_then(|status| StatusCode::from_u16(status).ok());
+        let location = self.location(&rule.host, &rule.new_key(path));
+        redirect(status.unwrap_or(StatusCode::MOVED_PERMANENTLY), &location)
+    }
+
+    /// Returns the URL of a key on the given host, or on the requested host.
+    fn location(&self, host: &Host, key: &str) -> String {
+        let own_protocol = if self.request_log.client.is_secure { "https" } else { "http" };
+        let protocol = host.protocol.as_deref().unwrap_or(own_protocol);
+        let requested_host = || self.request.bytes("host").map(latin1).unwrap_or_default().into_owned();
+        let name = host.name.clone().unwrap_or_else(requested_host);
+        let query = self.request.raw_query;
+        let separator = if query.is_empty() { "" } else { "?" };
+        format!("{protocol}://{name}/{}{separator}{query}", in_url(key))
+    }
+}
+
+fn object_key(text: &str) -> Result<ObjectKey, Error> {
+    ObjectKey::new(text).map_err(|_| key_too_long(text.len()))
+}
+
+/// Returns whether the custom error document is used for an error. This holds for 4xx errors.
+const fn is_client_error(error: &Error) -> bool {
+    matches!(error.code.status(), 400..500)
+}
+
+fn redirect(status: StatusCode, location: &str) -> Reply {
+    let mut reply = Reply::empty(status);
+    reply.set("location", location);
+    reply
+}

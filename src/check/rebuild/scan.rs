@@ -1,0 +1,103 @@
+//! Reads the owner sections of all part files, one directory at a time on all volumes in parallel.
+
+use std::sync::Arc;
+use std::sync::mpsc::SyncSender;
+
+use crate::base::BlobId;
+use crate::base::Md5Digest;
+use crate::base::Timestamp;
+use crate::check::files;
+use crate::check::files::Copy;
+use crate::crypto::opened_bytes;
+use crate::meta::records::BlobOwner;
+use crate::volume::Error;
+use crate::volume::Volume;
+
+/// A blob with a valid copy and a readable owner section.
+pub(super) struct FoundBlob {
+    pub(super) blob: BlobId,
+    /// Length of the content that the client sent.
+    pub(super) length: u64,
+    pub(super) md5: Md5Digest,
+    pub(super) created: Timestamp,
+    pub(super) owner: BlobOwner,
+    /// Number of valid copies.
+    pub(super) copies: usize,
+}
+
+/// Part files of one directory.
+#[derive(Default)]
+pub(super) struct Shard {
+    pub(super) files: u64,
+    pub(super) blobs: Vec<FoundBlob>,
+    /// Damaged or unreadable part files and directories.
+    pub(super) bad: Vec<String>,
+    /// Blobs without a readable owner section in any copy.
+    pub(super) unknown: Vec<String>,
+}
+
+struct ScannedCopy {
+    length: u64,
+    md5: Md5Digest,
+    created: Timestamp,
+    owner: Option<BlobOwner>,
+}
+
+/// Reads all directories in order. Stops if the receiver is closed.
+pub(super) fn run(volumes: &[Arc<Volume>], shards: SyncSender<Shard>) {
+    for first in 0..=u8::MAX {
+        if shards.send(read(volumes, first)).is_err() {
+            return;
+        }
+    }
+}
+
+fn read(volumes: &[Arc<Volume>], first: u8) -> Shard {
+    let directory = files::read_directory(volumes, first, false, &inspect);
+    let mut shard = Shard { files: directory.copies.len() as u64, ..Shard::default() };
+    shard.bad.extend(directory.unreadable.iter().map(|(_, error)| error.to_string()));
+    let mut copies = directory.copies.into_iter().peekable();
+    while let Some(copy) = copies.next() {
+        let blob = copy.blob;
+        let mut of_blob = vec![copy];
+        while let Some(next) = copies.next_if(|next| next.blob == blob) {
+            of_blob.push(next);
+        }
+        shard.add(volumes, blob, of_blob);
+    }
+    shard
+}
+
+impl Shard {
+    fn add(&mut self, volumes: &[Arc<Volume>], blob: BlobId, copies: Vec<Copy<ScannedCopy>>) {
+        let mut valid: Vec<(usize, ScannedCopy)> = Vec::with_capacity(copies.len());
+        for copy in copies {
+            match copy.summary {
+                Ok(summary) => valid.push((copy.volume, summary)),
+                Err(why) => self.bad.push(why),
+            }
+        }
+        let count = valid.len();
+        let Some(volume) = valid.first().map(|(volume, _)| *volume) else { return };
+        match valid
+            .into_iter()
+            .find_map(|(_, summary)| Some((summary.owner?, summary.length, summary.md5, summary.created)))
+        {
+            Some((owner, length, md5, created)) => {
+                let length = if owner.encryption.is_some() { opened_bytes(length) } else { length };
+                self.blobs.push(FoundBlob { blob, length, md5, created, owner, copies: count });
+            }
+            None => {
+                let path = files::path_of(&volumes[volume], blob);
+                self.unknown.push(format!("{path} has no readable owner section"));
+            }
+        }
+    }
+}
+
+fn inspect(volume: &Volume, blob: BlobId) -> Result<ScannedCopy, Error> {
+    let part = volume.open_part(blob)?;
+    let owner = BlobOwner::decode(&part.owner()?);
+    let footer = part.footer();
+    Ok(ScannedCopy { length: footer.length, md5: footer.md5, created: footer.created, owner })
+}

@@ -1,0 +1,203 @@
+//! Blobs and inline values that a row references, with the content that the row expects.
+
+use md5::Digest as _;
+
+use crate::base::BlobId;
+use crate::base::Md5Digest;
+use crate::base::VersionId;
+use crate::crypto::sealed_bytes;
+use crate::meta::ColumnFamily;
+use crate::meta::Error;
+use crate::meta::OfflineDatabase;
+use crate::meta::ParsedKey;
+use crate::meta::Row;
+use crate::meta::RowKey;
+use crate::meta::keys;
+use crate::meta::records::Layout;
+use crate::meta::records::Object;
+use crate::meta::records::Part;
+use crate::meta::records::PartBody;
+use crate::meta::records::PartEntry;
+use crate::meta::records::decode_manifest;
+use crate::s3::etag::ETag;
+use crate::store::Cipher;
+
+/// Referenced bytes, with the expected length and MD5.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct ReferencedBytes {
+    pub(super) id: BlobId,
+    pub(super) size: u64,
+    /// `None` for encrypted inline bodies: the row only contains the MD5 of the decrypted body.
+    pub(super) md5: Option<Md5Digest>,
+}
+
+/// All references of one row.
+#[derive(Debug, Default)]
+pub(super) struct RowReferences {
+    /// Blobs in part files, without duplicates.
+    pub(super) blobs: Vec<ReferencedBytes>,
+    /// Inline values in the metadata.
+    pub(super) inline: Vec<ReferencedBytes>,
+}
+
+impl RowReferences {
+    /// Returns the references of an object, and its parts in order. Instead of the parts it returns `None` if
+    /// the list of parts is missing.
+    ///
+    /// # Errors
+    /// The list of parts cannot be read.
+    pub(super) fn of_object(
+        meta: &OfflineDatabase,
+        object: &Object,
+    ) -> Result<(Self, Option<Vec<PartEntry>>), Error> {
+        let mut names = Self::default();
+        let is_encrypted = object.body.encryption.is_some();
+        let content = (object.head.size, object.head.etag.md5());
+        let parts = match &object.body.layout {
+            Layout::Empty => Some(Vec::new()),
+            Layout::Inline(id) => {
+                names.add_part(PartBody::Inline(*id), content, is_encrypted);
+                Some(Vec::new())
+            }
+            Layout::Blob(id) => {
+                names.add_part(PartBody::Blob(*id), content, is_encrypted);
+                Some(Vec::new())
+            }
+            Layout::Parts(parts) => Some(parts.clone()),
+            Layout::Manifest { id, .. } => {
+                let manifest = meta.inline(*id)?;
+                // The row contains neither length nor MD5 of the list, so those of the list itself are used.
+                let (size, md5) = manifest.as_ref().map_or_else(Default::default, |bytes| {
+                    (bytes.len() as u64, Some(md5::Md5::digest(bytes).into()))
+                });
+                names.inline.push(ReferencedBytes { id: *id, size, md5 });
+                manifest.map(|manifest| decode_manifest(&manifest)).transpose()?
+            }
+        };
+        for part in parts.iter().flatten() {
+            names.add_part(part.body, (part.size, part.md5), is_encrypted);
+        }
+        if !object.body.is_on_volumes() {
+            // The parts are in the archive.
+            names.blobs.clear();
+        }
+        names.blobs.sort_unstable_by_key(|bytes| bytes.id);
+        names.blobs.dedup_by_key(|bytes| bytes.id);
+        Ok((names, parts))
+    }
+
+    /// Returns the references of a part of an open upload.
+    pub(super) fn of_part(part: &Part) -> Self {
+        let mut names = Self::default();
+        names.add_part(part.body, (part.size, part.md5), part.is_encrypted);
+        names
+    }
+
+    /// Returns the references of any row, with the owner key that blob references use. Returns `None` for
+    /// unreadable rows, which the row check reports.
+    fn of_row(meta: &OfflineDatabase, row: &Row) -> Option<(RowKey, Self)> {
+        match row.parse()? {
+            ParsedKey::Current(bucket, key)
+            | ParsedKey::DeleteMarker(bucket, key)
+            | ParsedKey::Version(bucket, key, _) => {
+                let object = row.decode::<Object>().ok()?.record;
+                let owner = keys::owner(bucket, &key, object.head.version);
+                Some((owner, Self::of_object(meta, &object).ok()?.0))
+            }
+            ParsedKey::Part(..) => Some((row.key.clone(), Self::of_part(&row.decode::<Part>().ok()?.record))),
+            _ => None,
+        }
+    }
+
+    /// Returns the references of the row that owns a blob reference. There are none if the row does not
+    /// exist.
+    pub(super) fn of_owner(meta: &OfflineDatabase, owner: &RowKey) -> Result<Self, Error> {
+        let (bucket, key, id) = match owner.parse() {
+            Some(ParsedKey::Current(bucket, key)) => (bucket, key, VersionId::NULL),
+            Some(ParsedKey::Version(bucket, key, id)) => (bucket, key, id),
+            Some(ParsedKey::Part(..)) => {
+                return Ok(meta
+                    .get::<Part>(owner)?
+                    .map_or_else(Self::default, |row| Self::of_part(&row.record)));
+            }
+            _ => return Ok(Self::default()),
+        };
+        for row in [keys::current(bucket, &key), keys::version(bucket, &key, id)] {
+            if let Some(found) = meta.get::<Object>(&row)?
+                && found.record.head.version.is_same(id)
+            {
+                return Ok(Self::of_object(meta, &found.record)?.0);
+            }
+        }
+        Ok(Self::default())
+    }
+
+    fn add_part(&mut self, body: PartBody, (size, md5): (u64, Md5Digest), is_encrypted: bool) {
+        match body {
+            PartBody::Empty => {}
+            PartBody::Inline(id) if is_encrypted => {
+                self.inline.push(ReferencedBytes { id, size: Cipher::inline_bytes(size), md5: None });
+            }
+            PartBody::Inline(id) => self.inline.push(ReferencedBytes { id, size, md5: Some(md5) }),
+            PartBody::Blob(id) => {
+                let size = if is_encrypted { sealed_bytes(size) } else { size };
+                self.blobs.push(ReferencedBytes { id, size, md5: Some(md5) });
+            }
+        }
+    }
+}
+
+/// Calls `visit` for every row that can have references, with its owner key and its references.
+pub(super) fn each(
+    meta: &OfflineDatabase,
+    mut visit: impl FnMut(&RowKey, RowReferences),
+) -> Result<(), Error> {
+    for family in [ColumnFamily::Current, ColumnFamily::Version, ColumnFamily::Part] {
+        let mut rows = meta.rows(&keys::all(family))?;
+        while let Some(row) = rows.next_row()? {
+            if let Some((owner, names)) = RowReferences::of_row(meta, &row) {
+                visit(&owner, names);
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Returns a contradiction within the row of an object, if there is one.
+pub(super) fn contradiction(object: &Object, parts: &[PartEntry]) -> Option<&'static str> {
+    let Object { head, body } = object;
+    let kept = body.checksum.as_ref().map(|checksum| (checksum.checksum.algorithm(), checksum.kind));
+    if head.checksum != kept {
+        return Some("head and body contain different checksums");
+    }
+    let is_plain = head.etag == ETag::plain(head.etag.md5());
+    match &body.layout {
+        Layout::Empty if head.size != 0 => Some("it has a length, but no content"),
+        Layout::Empty | Layout::Inline(_) | Layout::Blob(_) if !is_plain => {
+            Some("it has the ETag of a multipart object, but no parts")
+        }
+        Layout::Inline(_) | Layout::Blob(_) if head.size == 0 => Some("it has content, but the length 0"),
+        Layout::Empty | Layout::Inline(_) | Layout::Blob(_) => None,
+        Layout::Manifest { count, .. } if usize::from(*count) != parts.len() => {
+            Some("its list of parts has another length than its row contains")
+        }
+        Layout::Parts(_) | Layout::Manifest { .. } => contradiction_of_parts(object, parts),
+    }
+}
+
+fn contradiction_of_parts(object: &Object, parts: &[PartEntry]) -> Option<&'static str> {
+    let in_order = parts.windows(2).all(|pair| pair[0].number < pair[1].number);
+    let size = parts.iter().try_fold(0_u64, |sum, part| sum.checked_add(part.size));
+    let is_empty = |part: &PartEntry| matches!(part.body, PartBody::Empty) == (part.size == 0);
+    if !in_order {
+        Some("its parts are not in order")
+    } else if size != Some(object.head.size) {
+        Some("the total length of its parts differs from its length")
+    } else if !parts.iter().all(is_empty) {
+        Some("a part has a length but no content, or content but the length 0")
+    } else if object.head.etag != ETag::multipart(parts.iter().map(|part| part.md5)) {
+        Some("its ETag does not match its parts")
+    } else {
+        None
+    }
+}

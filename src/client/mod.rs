@@ -1,0 +1,1 @@
+//! Outgoing connections: one HTTP layer, and the clients on it.

@@ -1,0 +1,136 @@
+//! Files of the page. They are part of the binary.
+//!
+//! The page is made of plain ES modules, so nothing has to be built. Debug builds read the files from the source tree: save, and
+//! reload the page.
+
+use std::borrow::Cow;
+use std::io::Write as _;
+
+use actix_web::HttpRequest;
+use actix_web::HttpResponse;
+use actix_web::http::header;
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use sha2::Digest as _;
+use sha2::Sha256;
+
+use crate::sys::entropy::Entropy;
+
+/// Place in `index.html` of the value that permits its script.
+const NONCE: &str = "{nonce}";
+
+/// A file with its path below `page/` and its content.
+type File = (&'static str, &'static [u8]);
+
+macro_rules! files {
+    ($($name:literal)*) => { &[$(($name, include_bytes!(concat!("page/", $name)))),*] };
+}
+
+/// All files of the page.
+#[rustfmt::skip] // One line for each folder.
+const FILES: &[File] = files![
+    "index.html" "style.css" "icon.svg"
+    "app.js" "client.js" "format.js" "icons.js" "session.js" "sigv4.js" "text.js" "theme.js" "ui.js"
+    "vendor/preact.js"
+    "texts/en.js" "texts/zh.js"
+    "pages/files.js" "pages/sign-in.js"
+    "pages/files/actions.js" "pages/files/buckets.js" "pages/files/changes.js" "pages/files/dialogs.js" "pages/files/download.js"
+    "pages/files/entries.js" "pages/files/folder.js" "pages/files/listing.js" "pages/files/preview.js" "pages/files/restoration.js"
+    "pages/files/rows.js" "pages/files/versions.js" "pages/files/work.js"
+    "uploads/checksum.js" "uploads/collect.js" "uploads/crc32.js" "uploads/meter.js" "uploads/multipart.js" "uploads/panel.js"
+    "uploads/persist.js" "uploads/queue.js" "uploads/records.js" "uploads/worker.js"
+    "settings.js" "pages/account.js" "pages/register.js"
+    "people/api.js" "people/groups.js" "people/invitations.js" "people/keys.js" "people/parts.js" "people/policies.js"
+    "people/provider.js" "people/simulator.js" "people/users.js"
+    "pages/administration/accounts.js" "pages/administration/api.js" "pages/administration/bucket.js" "pages/administration/buckets.js"
+    "pages/administration/chart.js" "pages/administration/delete-bucket.js" "pages/administration/documents.js"
+    "pages/administration/editor.js" "pages/administration/events.js" "pages/administration/jobs.js" "pages/administration/overview.js"
+    "pages/administration/replication.js" "pages/administration/settings.js" "pages/administration/volumes.js"
+    "pages/shares.js" "pages/visit.js"
+    "pages/sharing/dialog.js" "pages/sharing/links.js" "pages/sharing/shared.js" "pages/sharing/upload.js"
+];
+
+/// Returns the page, with a security policy that permits only its own scripts.
+pub fn page(entropy: &dyn Entropy) -> HttpResponse {
+    let mut nonce = [0; 16];
+    entropy.fill(&mut nonce);
+    let nonce = hex::encode(nonce);
+    let policy = format!(
+        "default-src 'self'; script-src 'nonce-{nonce}' 'strict-dynamic'; img-src 'self' blob: data:; media-src 'self' blob:; \
+         frame-src 'self' blob:; connect-src *; object-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+    );
+    let page = content("index.html").map(|page| String::from_utf8_lossy(&page).replace(NONCE, &nonce));
+    HttpResponse::Ok()
+        .insert_header((header::CONTENT_TYPE, "text/html; charset=utf-8"))
+        .insert_header((header::CONTENT_SECURITY_POLICY, policy))
+        .insert_header((header::X_CONTENT_TYPE_OPTIONS, "nosniff"))
+        .insert_header((header::REFERRER_POLICY, "no-referrer"))
+        .insert_header((header::CACHE_CONTROL, "no-store"))
+        .body(page.unwrap_or_default())
+}
+
+/// Returns a file of the page. Browsers keep it, and ask whether it has changed. So a file is compressed only for the first visit.
+pub fn file(name: &str, request: &HttpRequest) -> HttpResponse {
+    let Some(content) = content(name).filter(|_| name != "index.html") else {
+        return HttpResponse::NotFound().body(format!("the console has no file {name:?}\n"));
+    };
+    let tag = format!("\"{}\"", hex::encode(&Sha256::digest(&content)[..8]));
+    let has = |name, text: &str| {
+        let value = request.headers().get(name).and_then(|value| value.to_str().ok());
+        value.is_some_and(|value| value.split(',').any(|part| part.trim().trim_start_matches("W/") == text))
+    };
+    if has(header::IF_NONE_MATCH, &tag) {
+        return HttpResponse::NotModified().insert_header((header::ETAG, tag)).finish();
+    }
+    let mut reply = HttpResponse::Ok();
+    let content = match has(header::ACCEPT_ENCODING, "gzip") {
+        true => {
+            reply.insert_header((header::CONTENT_ENCODING, "gzip"));
+            compressed(&content)
+        }
+        false => content.into_owned(),
+    };
+    reply
+        .insert_header((header::ETAG, tag))
+        .insert_header((header::VARY, "accept-encoding"))
+        .insert_header((header::CACHE_CONTROL, "no-cache"))
+        .insert_header((header::CONTENT_TYPE, content_type(name)))
+        .insert_header((header::X_CONTENT_TYPE_OPTIONS, "nosniff"))
+        .body(content)
+}
+
+fn compressed(content: &[u8]) -> Vec<u8> {
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
+    // Writing into memory does not fail.
+    let _ = encoder.write_all(content);
+    encoder.finish().unwrap_or_default()
+}
+
+fn content_type(name: &str) -> &'static str {
+    match name.rsplit('.').next() {
+        Some("js") => "text/javascript; charset=utf-8",
+        Some("css") => "text/css; charset=utf-8",
+        Some("svg") => "image/svg+xml",
+        Some("html") => "text/html; charset=utf-8",
+        _ => "application/octet-stream",
+    }
+}
+
+/// Returns the content of a file, or `None` if there is no such file. A debug build also has new files that are not in the list yet.
+fn content(name: &str) -> Option<Cow<'static, [u8]>> {
+    #[cfg(debug_assertions)]
+    if let Some(source) = source(name) {
+        return Some(source.into());
+    }
+    FILES.iter().find(|(known, _)| *known == name).map(|(_, embedded)| Cow::Borrowed(*embedded))
+}
+
+#[cfg(debug_assertions)]
+fn source(name: &str) -> Option<Vec<u8>> {
+    let is_below = name.split('/').all(|part| !matches!(part, "" | "." | ".."));
+    is_below.then(|| crate::sys::source_tree::read(&format!("src/console/page/{name}"))).flatten()
+}
+
+#[cfg(test)]
+#[path = "files_tests.rs"]
+mod tests;

@@ -1,0 +1,123 @@
+//! Listener of the console: a page for people, and the same API that other clients use.
+//!
+//! ```text
+//!   GET /           the page
+//!   /-/api/…        calls of the page that are neither S3 nor IAM (`calls`), and the admin API (`administration`)
+//!   /-/s/TOKEN      a share link: the page for visitors, or the file itself (`share_download`)
+//!   /-/zip/…        folders as ZIP archives (`zip`)
+//!   /-/…            files of the page (`files`)
+//!   anything else   S3, IAM and STS (`pipeline`)
+//! ```
+//! The browser signs its requests like any other client. So the page needs no cookies and no CORS, and has no way to the data but
+//! the one that policies control. No bucket can be called `-`.
+//!
+//! Invariants:
+//! - Objects have the same origin as the page, so [`confine`] forbids the browser to run anything in them. Otherwise an uploaded HTML
+//!   file could use the session of the person who opens it.
+//! - The page only runs its own scripts: the security policy of the page names a new random value for each reply.
+
+mod administration;
+mod calls;
+mod files;
+mod people;
+mod sessions;
+mod share_download;
+mod share_links;
+mod zip;
+
+use std::sync::Arc;
+
+use actix_web::App;
+use actix_web::HttpRequest;
+use actix_web::HttpResponse;
+use actix_web::body::BoxBody;
+use actix_web::dev;
+use actix_web::dev::ServiceFactory;
+use actix_web::dev::ServiceRequest;
+use actix_web::dev::ServiceResponse;
+use actix_web::http::header;
+use actix_web::http::header::HeaderValue;
+use actix_web::web;
+
+use crate::api::s3::pipeline::Pipeline;
+use crate::config;
+
+pub use administration::AdminApi;
+pub use administration::AdminReply;
+pub use administration::AdminRequest;
+
+/// Security policy of everything that is not a file of the page.
+const CONFINED: &str =
+    "sandbox; default-src 'none'; img-src 'self' data:; media-src 'self'; style-src 'unsafe-inline'";
+
+/// The console.
+pub struct Console {
+    pipeline: Arc<Pipeline>,
+    admin: Option<Arc<dyn AdminApi>>,
+    settings: config::Console,
+}
+
+/// Builds the application of one worker.
+pub fn app(
+    console: Arc<Console>,
+) -> App<
+    impl ServiceFactory<
+        ServiceRequest,
+        Config = (),
+        Response = ServiceResponse<BoxBody>,
+        Error = actix_web::Error,
+        InitError = (),
+    >,
+> {
+    App::new().app_data(web::Data::from(console)).default_service(web::to(serve))
+}
+
+async fn serve(request: HttpRequest, payload: web::Payload, console: web::Data<Console>) -> HttpResponse {
+    console.serve(request, payload.into_inner()).await
+}
+
+impl Console {
+    /// Creates the console of the server with this pipeline.
+    pub const fn new(pipeline: Arc<Pipeline>, settings: config::Console) -> Self {
+        Self { pipeline, admin: None, settings }
+    }
+
+    /// Sets the admin API. Without it, the console has no administration.
+    #[must_use]
+    pub fn with_admin_api(self, admin: Arc<dyn AdminApi>) -> Self {
+        Self { admin: Some(admin), ..self }
+    }
+
+    /// Answers a request.
+    pub async fn serve(&self, head: HttpRequest, payload: dev::Payload) -> HttpResponse {
+        let path = head.uri().path();
+        let is_read = matches!(head.method().as_str(), "GET" | "HEAD");
+        if let Some(name) = path.strip_prefix("/-/") {
+            return match name.split_once('/') {
+                Some(("api", _)) => calls::serve(self, &head, payload).await,
+                Some(("s", token)) => share_download::serve(&self.pipeline, &head, payload, token).await,
+                Some(("zip", _)) => zip::serve(&self.pipeline, &head, payload).await,
+                _ => files::file(name, &head),
+            };
+        }
+        if path == "/" && is_read && !is_signed(&head) {
+            return files::page(self.pipeline.entropy.as_ref());
+        }
+        let mut response = self.pipeline.serve(head, payload).await;
+        confine(&mut response);
+        response
+    }
+}
+
+/// Returns whether a request has a signature. Without one, `GET /` is the page and not the list of buckets.
+fn is_signed(head: &HttpRequest) -> bool {
+    let query = head.uri().query().unwrap_or_default();
+    head.headers().contains_key(header::AUTHORIZATION) || query.contains("Signature=")
+}
+
+/// Forbids the browser to run scripts of an object, and to guess that it has some.
+fn confine(response: &mut HttpResponse) {
+    let headers = response.headers_mut();
+    headers.insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(CONFINED));
+    headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
+}

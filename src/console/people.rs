@@ -1,0 +1,205 @@
+//! Calls about people: invitations, registration, and the logins and home folders of users. Users themselves, their groups and
+//! their policies have IAM.
+
+use std::time::Duration;
+
+use serde::Deserialize;
+use serde_json::Value;
+use serde_json::json;
+
+use super::calls::Call;
+use super::calls::json as reply;
+use super::sessions;
+use crate::auth::Secret;
+use crate::http::reply::Reply;
+use crate::iam::IamContext;
+use crate::iam::Name;
+use crate::iam::home;
+use crate::iam::invitation;
+use crate::iam::invitation::InvitationInput;
+use crate::iam::invitation::Registration;
+use crate::iam::login_profile;
+use crate::iam::sign_in;
+use crate::iam::user;
+use crate::s3::date::iso;
+use crate::s3::error::Error;
+use crate::s3::error_code::ErrorCode;
+use crate::store::records::Invitation;
+
+/// Days for which an invitation is valid if the request does not say it.
+const DAYS: u32 = 7;
+
+fn context<'a>(call: &'a Call<'_>, action: &'a str) -> Result<IamContext<'a>, Error> {
+    IamContext::new(call.pipeline.service.iam(), &call.context, action)
+}
+
+fn name(text: &str, longest: usize) -> Result<Name, Error> {
+    Name::new(text, longest).ok_or_else(|| {
+        let message =
+            format!("{text:?} is not a name: up to {longest} letters, digits, and characters of _+=,.@-");
+        Error::with(ErrorCode::ValidationError, message)
+    })
+}
+
+/// Document of a new invitation.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewInvitation {
+    name: Option<String>,
+    days: Option<u32>,
+    #[serde(default)]
+    groups: Vec<String>,
+    #[serde(default)]
+    policies: Vec<String>,
+    /// `true` if the user gets a home folder.
+    home: bool,
+    /// Quota of the home folder in bytes.
+    quota: Option<u64>,
+}
+
+/// Creates an invitation.
+pub async fn invite(call: &Call<'_>) -> Result<Reply, Error> {
+    let new: NewInvitation = call.document()?;
+    let input = InvitationInput {
+        name: new.name.as_deref().map(|text| name(text, Name::SHORT)).transpose()?,
+        validity: Duration::from_secs(u64::from(new.days.unwrap_or(DAYS)) * 24 * 60 * 60),
+        groups: new.groups.iter().map(|text| name(text, Name::LONG)).collect::<Result<_, _>>()?,
+        policies: new.policies,
+        home: new.home.then_some(new.quota),
+    };
+    let (code, invitation) = invitation::create(&context(call, "iam:CreateUser")?, &input).await?;
+    Ok(reply(&json!({ "code": code, "expires": iso(invitation.expires) })))
+}
+
+/// Lists the invitations of the account.
+pub async fn list_invitations(call: &Call<'_>) -> Result<Reply, Error> {
+    let invitations = invitation::list(&context(call, "iam:ListUsers")?).await?;
+    let entry = |invitation: &invitation::ListedInvitation| {
+        let mut entry = describe(&invitation.record);
+        entry["id"] = invitation.id.as_str().into();
+        entry
+    };
+    Ok(reply(&invitations.iter().map(entry).collect::<Vec<Value>>()))
+}
+
+fn describe(invitation: &Invitation) -> Value {
+    json!({
+        "name": invitation.name,
+        "created": iso(invitation.created),
+        "expires": iso(invitation.expires),
+        "creator": invitation.creator,
+        "groups": invitation.groups,
+        "policies": invitation.policies,
+        "home": invitation.has_home,
+        "quota": invitation.quota,
+    })
+}
+
+/// Document that names an invitation.
+#[derive(Deserialize)]
+struct InvitationId {
+    id: String,
+}
+
+/// Revokes an invitation.
+pub async fn revoke_invitation(call: &Call<'_>) -> Result<Reply, Error> {
+    let InvitationId { id } = call.document()?;
+    invitation::revoke(&context(call, "iam:CreateUser")?, &id).await?;
+    Ok(reply(&json!({})))
+}
+
+/// Document with the code of an invitation.
+#[derive(Deserialize)]
+struct InvitationCode {
+    code: String,
+}
+
+/// Returns what the invited person needs to know. This does not use up the invitation.
+pub async fn read_invitation(call: &Call<'_>) -> Result<Reply, Error> {
+    let InvitationCode { code } = call.document()?;
+    let invitation = invitation::read(call.pipeline.service.iam(), &code).await?;
+    Ok(reply(&json!({ "name": invitation.name, "expires": iso(invitation.expires) })))
+}
+
+/// Document of a registration.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewUser {
+    code: Option<String>,
+    name: Option<String>,
+    password: String,
+}
+
+/// Creates the user of a person with an invitation, or without one if the settings allow it, and signs in.
+pub async fn register(call: &Call<'_>) -> Result<Reply, Error> {
+    let NewUser { code, name, password } = call.document()?;
+    if code.is_none() && !call.settings.registration {
+        return Err(Error::with(ErrorCode::AccessDenied, "A new user needs an invitation."));
+    }
+    let (iam, password) = (call.pipeline.service.iam(), Secret::new(password));
+    let registration = Registration {
+        code: code.as_deref(),
+        name: name.as_deref(),
+        password: &password,
+        quota: call.settings.home_quota,
+    };
+    let (account, user) = invitation::register(iam, &call.context, &registration).await?;
+    let (account, user) = (Some(account.to_string()), user.to_string());
+    let credentials = sign_in::Credentials { account, user, password, new_password: None };
+    sessions::reply(call, &sign_in::sign_in(iam, &call.context, &credentials).await?).await
+}
+
+/// Returns the state, the password and the home folder of the user that the query names.
+pub async fn login(call: &Call<'_>) -> Result<Reply, Error> {
+    let user = name(call.context.request.parameter("user").unwrap_or_default(), Name::LONG)?;
+    let (user, login) = login_profile::user_and_login(&context(call, "iam:GetLoginProfile")?, &user).await?;
+    let password = login.password.map(|password| {
+        json!({
+            "created": iso(password.created),
+            "changed": iso(password.changed),
+            "must_change": password.must_change,
+        })
+    });
+    let home = match login.home {
+        Some(home) => {
+            let usage = call.pipeline.service.holding(&home.bucket).await.ok();
+            let quota = usage.as_ref().map_or(home.quota, |usage| usage.quota.bytes);
+            let bytes = usage.map_or(0, |usage| usage.bytes);
+            Some(json!({ "bucket": home.bucket, "quota": quota, "bytes": bytes }))
+        }
+        None => None,
+    };
+    Ok(reply(&json!({ "disabled": user.is_disabled, "password": password, "home": home })))
+}
+
+/// Document that disables a user, or enables it again.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct UserState {
+    user: String,
+    disabled: bool,
+}
+
+/// Disables a user with all of its credentials, or enables it again.
+pub async fn set_disabled(call: &Call<'_>) -> Result<Reply, Error> {
+    let UserState { user, disabled } = call.document()?;
+    user::set_disabled(&context(call, "iam:UpdateUser")?, &name(&user, Name::LONG)?, disabled).await?;
+    Ok(reply(&json!({})))
+}
+
+/// Document of a home folder.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Home {
+    user: String,
+    quota: Option<u64>,
+}
+
+/// Gives a user a home folder, or changes its quota.
+pub async fn set_home(call: &Call<'_>) -> Result<Reply, Error> {
+    let Home { user, quota } = call.document()?;
+    let context = context(call, "iam:PutUserPolicy")?;
+    let user = home::set(&context, &name(&user, Name::LONG)?, quota).await?;
+    let bucket = call.pipeline.service.home_folder(&user).await?;
+    Ok(reply(&json!({ "bucket": bucket, "quota": quota })))
+}

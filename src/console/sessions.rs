@@ -1,0 +1,68 @@
+//! Sessions of the people who use the page: [`console_session`].
+
+use serde::Deserialize;
+
+use super::calls::Call;
+use super::calls::json;
+use crate::auth::Secret;
+use crate::http::reply::Reply;
+use crate::iam::IamContext;
+use crate::iam::console_session;
+use crate::iam::console_session::ConsoleSession;
+use crate::iam::sign_in;
+use crate::s3::date::iso;
+use crate::s3::error::Error;
+
+/// Document of a sign-in with a password.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct SignIn {
+    user: String,
+    password: String,
+    account: Option<String>,
+    new_password: Option<String>,
+}
+
+/// Signs in a user with a password.
+pub async fn sign_in(call: &Call<'_>) -> Result<Reply, Error> {
+    let SignIn { user, password, account, new_password } = call.document()?;
+    let (password, new_password) = (Secret::new(password), new_password.map(Secret::new));
+    let credentials = sign_in::Credentials { account, user, password, new_password };
+    let session = sign_in::sign_in(call.pipeline.service.iam(), &call.context, &credentials).await?;
+    reply(call, &session).await
+}
+
+/// Starts or renews a session.
+pub async fn start(call: &Call<'_>) -> Result<Reply, Error> {
+    let session = console_session::start(call.pipeline.service.iam(), &call.context).await?;
+    reply(call, &session).await
+}
+
+/// Ends all sessions of the caller.
+pub async fn end_all(call: &Call<'_>) -> Result<Reply, Error> {
+    let context = IamContext::new(call.pipeline.service.iam(), &call.context, "console:EndSessions")?;
+    console_session::end_all(&context).await?;
+    Ok(json(&serde_json::json!({})))
+}
+
+/// Returns the reply with a new session. The page measures `seconds` with its own clock, which can be wrong.
+pub async fn reply(call: &Call<'_>, session: &ConsoleSession) -> Result<Reply, Error> {
+    let ConsoleSession { credentials, lifetime, caller, is_administrator } = session;
+    // A person can work without the home folder, for example when the disks are full.
+    let home = call.pipeline.service.home_folder(caller).await.unwrap_or_else(|error| {
+        tracing::warn!(arn = caller.arn, %error, "cannot create a home folder");
+        None
+    });
+    Ok(json(&serde_json::json!({
+        "access_key": credentials.access_key,
+        "secret_key": credentials.secret.expose(),
+        "session_token": credentials.token,
+        "expires": iso(credentials.expires),
+        "seconds": lifetime.as_secs(),
+        "name": caller.arn.rsplit(['/', ':']).next(),
+        "arn": caller.arn,
+        "account": caller.account.to_string(),
+        "home": home,
+        "administrator": is_administrator,
+    })))
+}

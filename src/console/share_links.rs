@@ -1,0 +1,236 @@
+//! Calls about share links: those of their owners and of administrators, and those of visitors.
+//!
+//! ```text
+//!   GET    share-links            own links
+//!   POST   share-links            creates a link
+//!   PUT    share-links/ID         changes end, password and limit
+//!   DELETE share-links/ID         deletes a link; with a permission also that of another person
+//!   GET    share-links-of-all     links of all people in the account, for administrators
+//!   POST   share-links-open       a visitor gets temporary credentials for a token and a password
+//!   POST   share-links-download   a visitor gets credentials for one download, which is counted
+//! ```
+
+use serde::Deserialize;
+use serde_json::Value;
+use serde_json::json;
+
+use super::calls::Call;
+use super::calls::json as reply;
+use crate::http::reply::Reply;
+use crate::iam::IamContext;
+use crate::iam::IamService;
+use crate::iam::session::TemporaryCredentials;
+use crate::iam::share_link;
+use crate::iam::share_link::ShareLinkInfo;
+use crate::iam::share_link::ShareLinkSettings;
+use crate::iam::share_link::SharedResource;
+use crate::s3::date::iso;
+use crate::s3::date::parse_iso;
+use crate::s3::error::Error;
+use crate::s3::error_code::ErrorCode;
+use crate::s3::name::BucketName;
+use crate::store::records::ShareLinkOwner;
+use crate::store::records::SharedAccess;
+
+/// A new link.
+#[derive(Deserialize)]
+struct NewLink {
+    bucket: String,
+    /// Key of a file, or prefix of a folder: empty or with a slash at its end.
+    key: String,
+    access: Access,
+    #[serde(flatten)]
+    settings: Settings,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Access {
+    Read,
+    Upload,
+}
+
+/// Properties that can be changed.
+#[derive(Deserialize)]
+struct Settings {
+    expires: Option<String>,
+    downloads_max: Option<u64>,
+    /// An empty password removes the old one. Without this field, it stays.
+    password: Option<String>,
+}
+
+/// Input of a visitor.
+#[derive(Deserialize)]
+struct Visit {
+    token: String,
+    password: Option<String>,
+    /// File or folder to download.
+    key: Option<String>,
+}
+
+/// Answers a call.
+pub async fn answer(call: &Call<'_>, method: &str, name: &str) -> Result<Reply, Error> {
+    let service = call.pipeline.service.iam();
+    let context = |action| IamContext::new(service, &call.context, action);
+    let id = name.strip_prefix("share-links/");
+    match (method, name, id) {
+        ("GET", "share-links", _) => {
+            let links = share_link::list_own(service, &call.context).await?;
+            Ok(reply(&json!({ "links": links.iter().map(describe).collect::<Vec<_>>() })))
+        }
+        ("POST", "share-links", _) => create(call).await,
+        ("PUT", _, Some(id)) => {
+            let settings = settings(service, call.document()?).await?;
+            share_link::change(service, &call.context, id, settings).await?;
+            Ok(reply(&json!({})))
+        }
+        ("DELETE", _, Some(id)) => {
+            share_link::revoke(&context("holdall:DeleteShareLink")?, id).await?;
+            Ok(reply(&json!({})))
+        }
+        ("GET", "share-links-of-all", _) => {
+            let after = call.context.request.parameter("after");
+            let page = share_link::list_all(&context("holdall:ListShareLinks")?, after).await?;
+            let links: Vec<_> = page.links.iter().map(describe).collect();
+            Ok(reply(&json!({ "links": links, "next": page.next })))
+        }
+        ("POST", "share-links-open", _) => open(call).await,
+        ("POST", "share-links-download", _) => download(call).await,
+        _ => {
+            Err(Error::with(ErrorCode::MethodNotAllowed, format!("The console has no call {method} {name}.")))
+        }
+    }
+}
+
+async fn settings(service: &IamService, input: Settings) -> Result<ShareLinkSettings, Error> {
+    let invalid = || Error::with(ErrorCode::InvalidRequest, "The date cannot be read.");
+    let expires = input.expires.map(|text| parse_iso(&text).ok_or_else(invalid)).transpose()?;
+    if input.downloads_max == Some(0) {
+        return Err(Error::with(ErrorCode::InvalidRequest, "A link must allow at least one download."));
+    }
+    let password = match input.password {
+        None => None,
+        Some(password) if password.is_empty() => Some(None),
+        Some(password) => Some(Some(service.hash_link_password(password).await?)),
+    };
+    Ok(ShareLinkSettings { expires, downloads_max: input.downloads_max, password })
+}
+
+async fn create(call: &Call<'_>) -> Result<Reply, Error> {
+    let new: NewLink = call.document()?;
+    let no_bucket = |_| Error::new(ErrorCode::NoSuchBucket).element("BucketName", new.bucket.as_str());
+    let bucket = BucketName::new(new.bucket.as_str()).map_err(no_bucket)?;
+    let access = match new.access {
+        Access::Read => SharedAccess::Read,
+        Access::Upload => SharedAccess::Upload,
+    };
+    let service = &call.pipeline.service;
+    service.check_shareable(&call.context, &bucket, &new.key, access).await?;
+    let resource = SharedResource { bucket: new.bucket, key: new.key, access };
+    let settings = settings(service.iam(), new.settings).await?;
+    let created = share_link::create(service.iam(), &call.context, resource, settings).await?;
+    Ok(reply(&describe(&created)))
+}
+
+/// Returns a link for its owner or an administrator.
+fn describe(info: &ShareLinkInfo) -> Value {
+    let ShareLinkInfo { id, token, link, used } = info;
+    let owner = match &link.owner {
+        ShareLinkOwner::Root => "root",
+        ShareLinkOwner::User { name, .. } | ShareLinkOwner::Role { session: name, .. } => name,
+    };
+    json!({
+        "id": id,
+        "token": token,
+        "owner": owner,
+        "bucket": link.bucket,
+        "key": link.key,
+        "access": access_name(link.access),
+        "created": iso(link.created),
+        "expires": link.expires.map(iso),
+        "has_password": link.password.is_some(),
+        "downloads_max": link.downloads_max,
+        "uses": used.count,
+        "last_use": (used.count > 0).then(|| iso(used.last)),
+    })
+}
+
+const fn access_name(access: SharedAccess) -> &'static str {
+    match access {
+        SharedAccess::Read => "read",
+        SharedAccess::Upload => "upload",
+    }
+}
+
+/// Returns the link that a visitor names, after a check of its password. `None` if the password is missing.
+async fn visited(call: &Call<'_>, visit: &Visit) -> Result<Option<ShareLinkInfo>, Error> {
+    let service = call.pipeline.service.iam();
+    let info = service.open_share_link(&visit.token).await?.ok_or_else(ended)?;
+    let Some(hash) = &info.link.password else { return Ok(Some(info)) };
+    let Some(password) = visit.password.clone().filter(|password| !password.is_empty()) else {
+        return Ok(None);
+    };
+    service.check_link_password(&info.id, hash, password, call.address).await?;
+    Ok(Some(info))
+}
+
+/// Returns the error for a link that cannot be used any more, or never existed.
+pub(super) fn ended() -> Error {
+    Error::with(ErrorCode::NoSuchEntity, "This link has ended, or it never existed.")
+}
+
+/// Starts a visit.
+async fn open(call: &Call<'_>) -> Result<Reply, Error> {
+    let visit: Visit = call.document()?;
+    // Without the password, a visitor does not even learn a name.
+    let Some(info) = visited(call, &visit).await? else {
+        return Ok(reply(&json!({ "needs_password": true })));
+    };
+    let service = call.pipeline.service.iam();
+    let (link, used) = (&info.link, info.used.count);
+    let downloads_left = link.downloads_max.map(|max| max.saturating_sub(used));
+    if downloads_left == Some(0) {
+        return Err(ended());
+    }
+    if link.access == SharedAccess::Upload {
+        service.count_share_link_use(&info.id, None, false).await?;
+    }
+    let credentials = service.issue_for_visitor(&info, None)?;
+    Ok(reply(&json!({
+        "bucket": link.bucket,
+        "key": link.key,
+        "access": access_name(link.access),
+        "expires": link.expires.map(iso),
+        "downloads_left": downloads_left,
+        "credentials": describe_credentials(&credentials),
+    })))
+}
+
+/// Counts a download and returns credentials for it. They can continue the download, so a range is not counted again.
+async fn download(call: &Call<'_>) -> Result<Reply, Error> {
+    let visit: Visit = call.document()?;
+    let info = visited(call, &visit).await?.ok_or_else(|| Error::new(ErrorCode::AccessDenied))?;
+    let key = visit.key.as_deref().unwrap_or(&info.link.key);
+    let is_shared = match info.link.is_folder() {
+        true => key.starts_with(&info.link.key),
+        false => key == info.link.key,
+    };
+    if !is_shared || info.link.access != SharedAccess::Read {
+        return Err(Error::new(ErrorCode::AccessDenied));
+    }
+    let service = call.pipeline.service.iam();
+    if !service.count_share_link_use(&info.id, None, false).await? {
+        return Err(ended());
+    }
+    let credentials = service.issue_for_visitor(&info, Some(key))?;
+    Ok(reply(&json!({ "credentials": describe_credentials(&credentials) })))
+}
+
+fn describe_credentials(credentials: &TemporaryCredentials) -> Value {
+    json!({
+        "id": credentials.access_key,
+        "secret": credentials.secret.expose(),
+        "token": credentials.token,
+        "expires": iso(credentials.expires),
+    })
+}
