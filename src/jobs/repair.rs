@@ -26,6 +26,7 @@ use crate::store::Redundancy;
 use crate::store::RepairOutcome;
 use crate::store::RepairSummary;
 use crate::store::Store;
+use crate::sys::backoff::Backoff;
 
 /// Rows read in one step.
 const BATCH: usize = 256;
@@ -63,7 +64,7 @@ pub struct RepairJob {
 #[derive(Clone, Copy)]
 struct Retry {
     at: Instant,
-    delay: Duration,
+    backoff: Backoff,
 }
 
 struct Counted {
@@ -207,9 +208,9 @@ impl RepairJob {
             RepairOutcome::Degraded(_) | RepairOutcome::Lost => {
                 pass.failed += 1;
                 if self.postponed.len() < POSTPONED_MAX {
-                    let before = self.postponed.get(&blob).map_or(RETRY_MIN / 2, |retry| retry.delay);
-                    let delay = RETRY_MAX.min(before * 2);
-                    self.postponed.insert(blob, Retry { at: Instant::now() + delay, delay });
+                    let first = Backoff::new(RETRY_MIN, RETRY_MAX);
+                    let mut backoff = self.postponed.get(&blob).map_or(first, |retry| retry.backoff);
+                    self.postponed.insert(blob, Retry { at: Instant::now() + backoff.next_delay(), backoff });
                 }
             }
         }

@@ -4,6 +4,7 @@
 //! stands still, or a disk that loses unsynced data.
 
 pub mod allocator;
+pub(crate) mod backoff;
 pub mod clock;
 pub mod disk;
 pub mod entropy;
