@@ -7,7 +7,7 @@
 # `make profile` builds a release and runs this script. It starts a server, puts load on it with `holdall
 # bench`, and samples it with `perf record`. benches/profile_report.py prints the results by layer and
 # function. If perf is not permitted, valgrind's callgrind counts instructions instead: the server is then
-# fifty times slower, and the kernel is not included. docs/performance-profile.md explains how to read the
+# fifty times slower, and the kernel is not included. benches/results/profile.md explains how to read the
 # results.
 set -euo pipefail
 

@@ -5,7 +5,7 @@
     profile_report.py page --version TEXT PROFILE.json…
 
 `show` reads the output of `perf script --fields comm,ip,sym,dso` or of callgrind. `page` prints
-docs/performance-profile.md.
+benches/results/profile.md.
 """
 
 import argparse
@@ -125,7 +125,7 @@ READING = """
 Notes:
 
 - The table contains the CPU time of the server only, in user space and in the kernel. Waiting uses no CPU time, so it is
-  not shown. The load generator runs on the same machine, as in [performance.md](performance.md).
+  not shown. The load generator runs on the same machine, as in [performance.md](../../docs/performance.md).
 - A sample counts for the layer of the innermost function that has a layer, including inlined functions. The time of
   general libraries (`core`, `bytes`, `hashbrown`, `serde`, the C library) counts for their caller. Copies, the allocator
   and digests have their own layers. `holdall::meta` is the metadata code of Holdall, and `rocksdb` the database below it.
@@ -153,7 +153,7 @@ def page(options):
     profiles.sort(key=lambda one: order.index(one["name"]) if one["name"] in order else len(order))
     today = datetime.datetime.now(datetime.UTC).date()
     print("# CPU profile\n")
-    print(f"Measured with `make profile ARGS=\"--markdown docs/performance-profile.md\"` on {today}: {options.version},\n"
+    print(f"Measured with `make profile ARGS=\"--markdown benches/results/profile.md\"` on {today}: {options.version},\n"
           f"{os.cpu_count()} cores ({processor()}), Linux {platform.release()}.")
     print(READING)
     print("Microseconds of CPU time per operation; one volume, durability strict, 16 connections (list: one).\n")

@@ -5,7 +5,7 @@
 #                                                     [--only TABLES] [--rounds N] [--duration SPAN] [--settle SPAN]
 #
 # --only measures some of the tables servers, uploads, volumes, syncing, reading and uncached. The page then has the
-# other tables from the last run on this machine, and lacks those that were never measured on it.
+# other tables from the results in benches/results, each with its date and machine.
 #
 # `make bench` builds a release and runs this script. --quick only tests the script: its results have no
 # meaning. The other servers come from public registries and are installed in
@@ -32,7 +32,6 @@ slow_duration=10s
 settle=2s
 output=$repository/docs/performance.md
 results=$repository/benches/results
-tables=$cache/tables
 
 while [ $# -gt 0 ]; do
     case $1 in
@@ -41,7 +40,7 @@ while [ $# -gt 0 ]; do
             workloads_volumes=put:4KiB:16 workloads_reading=get:4KiB:16:500 workloads_syncing=put:4KiB:16
             workloads_uploads=put:1MiB:16 workloads_uncached=get:4KiB:16:500
             rounds=1 duration=1s slow_duration=1s
-            output=$cache/quick/performance.md results=$cache/quick tables=$cache/quick/tables
+            output=$cache/quick/performance.md results=$cache/quick
             shift
             ;;
         --peers) peers=$2 && shift 2 ;;
@@ -57,7 +56,6 @@ done
 for table in ${only//,/ }; do
     [[ ,$all_tables, = *,$table,* ]] || { echo "unknown table: $table (there are $all_tables)" >&2 && exit 2; }
 done
-for table in ${only//,/ }; do rm -f "$tables/$table".*; done
 
 holdall=${HOLDALL_BIN:-}
 if [ -z "$holdall" ]; then
@@ -65,7 +63,7 @@ if [ -z "$holdall" ]; then
     (cd "$repository" && cargo build --release --locked --features select)
     holdall=${CARGO_TARGET_DIR:-$repository/target}/release/holdall
 fi
-mkdir -p "$cache" "$results" "$tables" "$(dirname "$output")"
+mkdir -p "$cache" "$results" "$(dirname "$output")"
 # Directory of the servers' data, except on the slow disk.
 scratch=$(mktemp -d "${HOLDALL_BENCH_DIR:-$cache}/run.XXXXXX")
 data=$scratch
@@ -144,10 +142,19 @@ compare() { # compare FILE WORKLOADS [OPTIONS…]: measures all targets in turn
     local file=$1 set=$2
     shift 2
     "$holdall" bench compare "${targets[@]}" "${descriptions[@]}" --workloads "$set" --rounds "$rounds" \
-        --duration "$duration" --settle "$settle" --json "$results/$file.json" --markdown "$tables/$file.md" "$@" >/dev/null
+        --duration "$duration" --settle "$settle" --json "$results/$file.json" "$@" >/dev/null
+    describe_machine >"$results/$file.machine"
 }
 
-# Writes the rate in MiB/s at which the disk itself accepts data, past the page cache, to $tables/uploads.disk.
+describe_machine() {
+    local processor memory
+    processor=$(sed -n '/^model name/ { s/^[^:]*: //p; q; }' /proc/cpuinfo)
+    memory=$(awk '/^MemTotal/ { printf "%.0f GiB", $2 / 1048576 }' /proc/meminfo)
+    echo "$(date -u +%Y-%m-%d) with $("$holdall" --version), $(nproc) cores ($processor), $memory, Linux $(uname -r)," \
+        "$(df --output=fstype "$scratch" | tail -1)"
+}
+
+# Writes the rate in MiB/s at which the disk itself accepts data, past the page cache, to $results/uploads.disk.
 measure_disk() {
     local begun number
     # Virtual disks can skip zeros.
@@ -158,7 +165,7 @@ measure_disk() {
             dd if="$data/random" of="$data/written-$number" bs=2M oflag=direct conv=fsync status=none &
         done
         wait
-        echo $((1024 * 1000000000 / ($(date +%s%N) - begun))) >>"$tables/uploads.disk"
+        echo $((1024 * 1000000000 / ($(date +%s%N) - begun))) >>"$results/uploads.disk"
         rm -f "$data"/written-*
     done
     rm "$data/random"
@@ -179,6 +186,7 @@ if wanted servers; then
 fi
 
 if wanted uploads && selected minio && install_minio; then
+    rm -f "$results/uploads.disk"
     measure_disk
     start_holdall holdall 1 18900
     start_minio
@@ -220,5 +228,6 @@ if wanted uncached && selected nginx && install_nginx; then
     stop_servers
 fi
 
-"$repository/benches/page.sh" "$tables" "$holdall" "$scratch" >"$output"
+python3 "$repository/benches/page.py" "$results" >"$scratch/page.md"
+cp "$scratch/page.md" "$output"
 echo "written: $output"

@@ -1,0 +1,68 @@
+"""Tests of page.py: python3 -m unittest discover -s benches -p '*_test.py'"""
+
+import json
+import pathlib
+import tempfile
+import unittest
+
+import page
+
+BENCHES = pathlib.Path(__file__).resolve().parent
+
+
+def measured(target, rate, workload="put 1MiB", **fields):
+    return {"target": target, "workload": workload, "size": 1 << 20, "concurrency": 16, "objects": 0, "seconds": 2.0,
+            "errors": {}, "ops_per_second": rate, "latency_ms": {"p99": 5.0}, "server_cpu_us": 1000 / rate,
+            "others_percent": 1.0} | fields
+
+
+class Page(unittest.TestCase):
+    """The page for given results."""
+
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def write(self, name, runs, machine="a machine"):
+        targets = list(dict.fromkeys(run["target"] for run in runs))
+        document = {"targets": targets, "descriptions": dict.fromkeys(targets, "1.0"), "rounds": 1, "runs": runs}
+        (self.folder / f"{name}.json").write_text(json.dumps(document))
+        (self.folder / f"{name}.machine").write_text(machine)
+
+    def rows(self, workload="put 1MiB"):
+        return [line for line in page.page(self.folder).splitlines() if line.startswith(f"| {workload}")]
+
+    def test_the_page_in_the_repository_has_the_recorded_results(self):
+        self.assertEqual((BENCHES.parent / "docs/performance.md").read_text(encoding="utf-8"), page.page(BENCHES / "results"))
+
+    def test_a_row_has_medians_and_ratios_to_the_best_other_server(self):
+        ours = [measured("holdall", rate) for rate in (100, 400, 4000)]
+        self.write("servers", [*ours, measured("minio", 100), measured("garage", 200)])
+        self.assertEqual(self.rows(), ["| put 1MiB | 16 | 400 | 5.00 | 2.50 | 2.00x | 0.50x | garage | 1.0 % |"])
+
+    def test_a_workload_of_two_runs_has_one_row_and_the_other_run_is_mentioned(self):
+        self.write("servers", [measured("holdall", 120), measured("minio", 100)])
+        self.write("uploads", [measured("holdall", 400), measured("minio", 100)])
+        self.assertEqual(self.rows(), ["| put 1MiB | 16 | 400 | 5.00 | 2.50 | 4.00x | 0.25x | met | 1.0 % |"])
+        self.assertIn("1.20x", page.page(self.folder))
+
+    def test_missed_targets_are_named(self):
+        for ours, expected in [(measured("holdall", 200), "rate, CPU"), (measured("holdall", 400, server_cpu_us=9), "CPU")]:
+            self.write("uploads", [ours, measured("minio", 100)])
+            self.assertIn(f"**not met: {expected}**", self.rows()[0])
+
+    def test_foreign_load_and_errors_of_any_server_are_marked(self):
+        self.write("servers", [measured("holdall", 400), measured("minio", 100, others_percent=12.0, errors={"503": 7})])
+        self.assertIn("12.0 % †", self.rows()[0])
+        self.assertIn("**7 errors** of minio", self.rows()[0])
+        self.assertIn("1 of the 1 rows", page.page(self.folder))
+
+    def test_tables_from_different_machines_name_their_own(self):
+        self.write("servers", [measured("holdall", 400)], machine="first")
+        self.write("volumes", [measured("holdall-3-volumes", 200), measured("holdall", 400)], machine="second")
+        text = " ".join(page.page(self.folder).split())
+        self.assertNotIn("Measured on", text)
+        self.assertRegex(text, r"of 2 s, first\..*of 2 s, second\.")
+
+    def test_figures_that_were_not_measured_are_left_out(self):
+        self.write("servers", [measured("holdall", 400, server_cpu_us=None, others_percent=None)])
+        self.assertEqual(self.rows(), ["| put 1MiB | 16 | 400 | 5.00 | – | – | – | – | – |"])
