@@ -9,6 +9,7 @@ mod kafka;
 mod mqtt;
 mod nats;
 mod redis;
+pub(crate) mod webhook;
 
 use std::sync::Arc;
 

@@ -37,6 +37,33 @@ pub mod http {
     pub mod console {
         pub use crate::console::*;
     }
+
+    pub mod azure_client {
+        pub use crate::client::storage::azure::AzureClient;
+    }
+
+    pub mod bucket_client {
+        pub use crate::client::storage::s3::Bucket;
+        pub use crate::client::storage::s3::BucketClient;
+    }
+
+    pub mod fetch {
+        pub use crate::client::http::Fetcher;
+    }
+
+    pub mod s3_client {
+        pub use crate::client::s3::S3Client;
+        pub use crate::client::s3::StreamedResponse;
+    }
+
+    pub mod trace_transport {
+        pub use crate::client::trace_transport::TraceTransport;
+    }
+
+    pub mod webhook {
+        pub use crate::brokers::webhook::Webhook;
+        pub use crate::brokers::webhook::url;
+    }
 }
 
 pub mod http_reply {

@@ -6,11 +6,8 @@
 //!
 //! `api` and `console` give the listener their applications. This module knows no routes and no operations.
 
-pub mod azure_client;
 pub mod body;
-pub mod bucket_client;
 pub mod client;
-pub mod fetch;
 pub mod guard;
 pub mod limits;
 pub mod old_server;
@@ -21,13 +18,9 @@ pub mod replication_transport;
 pub mod reply;
 pub mod request;
 pub mod request_log;
-pub mod s3_client;
 pub mod server;
 pub mod server_access_log;
 pub mod signed_host;
-mod storage_requests;
-pub mod trace_transport;
-pub mod webhook;
 
 #[doc(hidden)]
 pub use crate::compat::http::*;

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::s3_client::S3Client;
 use crate::auth::sign::encoded;
+use crate::client::s3::S3Client;
 use crate::jobs::Connection;
 use crate::jobs::TargetBody;
 use crate::jobs::TargetRequest;

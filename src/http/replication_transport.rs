@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::s3_client::S3Client;
+use crate::client::s3::S3Client;
 use crate::jobs::Connection;
 use crate::jobs::TargetRequest;
 use crate::jobs::TargetTransport;

@@ -19,6 +19,8 @@ use tokio::sync::Mutex as AsyncMutex;
 use crate::auth::KeySet;
 use crate::base::AccountId;
 use crate::base::Timestamp;
+use crate::client::http::Fetcher;
+use crate::client::http::TIMEOUT;
 use crate::store::records::OidcProvider;
 use crate::sys::clock::Clock;
 
@@ -30,6 +32,17 @@ pub type FetchFuture<'a> = Pin<Box<dyn Future<Output = Result<Vec<u8>, String>> 
 pub trait DocumentFetcher: Send + Sync {
     /// Returns the document at this URL.
     fn fetch<'a>(&'a self, url: &'a str) -> FetchFuture<'a>;
+}
+
+impl DocumentFetcher for Fetcher {
+    fn fetch<'a>(&'a self, url: &'a str) -> FetchFuture<'a> {
+        Box::pin(async move {
+            let response = tokio::time::timeout(TIMEOUT, self.get(url)).await;
+            response
+                .unwrap_or_else(|_| Err("no response in time".to_owned()))
+                .map_err(|reason| format!("{url}: {reason}"))
+        })
+    }
 }
 
 /// Fetcher that always fails. It is used until a real one is set.

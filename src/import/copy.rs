@@ -20,7 +20,7 @@ use crate::auth::sign::encoded;
 use crate::base::Md5Digest;
 use crate::base::Timestamp;
 use crate::base::VersionId;
-use crate::http::s3_client::StreamedResponse;
+use crate::client::s3::StreamedResponse;
 use crate::jobs::Bandwidth;
 use crate::jobs::BodyStream;
 use crate::jobs::TargetBody;

@@ -7,8 +7,8 @@ use std::time::Instant;
 use bytes::Bytes;
 
 use crate::auth::sign::encoded;
-use crate::http::s3_client::S3Client;
-use crate::http::s3_client::StreamedResponse;
+use crate::client::s3::S3Client;
+use crate::client::s3::StreamedResponse;
 use crate::jobs::Connection;
 use crate::jobs::TargetBody;
 use crate::jobs::TargetRequest;

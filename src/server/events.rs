@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use crate::brokers;
+use crate::brokers::webhook;
+use crate::brokers::webhook::Webhook;
+use crate::client::http::Fetcher;
 use crate::config::EventTarget;
 use crate::config::LiveSetting;
-use crate::http::fetch::Fetcher;
-use crate::http::webhook;
-use crate::http::webhook::Webhook;
 use crate::jobs::Connect;
 use crate::jobs::EventDeliveryJob;
 use crate::jobs::EventLimits;

@@ -63,6 +63,7 @@ use crate::auth;
 use crate::auth::Secret;
 use crate::auth::Verifier;
 use crate::base::Timestamp;
+use crate::client;
 use crate::config;
 use crate::config::Config;
 use crate::console;
@@ -344,8 +345,8 @@ fn archive(config: &config::Archive, machine: &Machine) -> Option<store::Archive
         secret: Secret::new(secret_key?.to_string()),
         region,
     };
-    let bucket = http::bucket_client::Bucket { endpoint: endpoint?, bucket: bucket?, prefix, credentials };
-    let remote = Arc::new(http::bucket_client::BucketClient::new(bucket, Arc::clone(&machine.clock)));
+    let bucket = client::storage::s3::Bucket { endpoint: endpoint?, bucket: bucket?, prefix, credentials };
+    let remote = Arc::new(client::storage::s3::BucketClient::new(bucket, Arc::clone(&machine.clock)));
     Some(store::ArchiveTier { remote, storage_classes })
 }
 
@@ -425,7 +426,7 @@ fn service(config: &Config, root: RootCredentials, store: &Arc<Store>, machine: 
         encryption: encryption(&config.encryption),
         event_targets: config.events.targets.clone(),
     };
-    let fetcher = Arc::new(http::fetch::Fetcher::default());
+    let fetcher = Arc::new(client::http::Fetcher::default());
     let fetcher_of_targets = Arc::clone(&fetcher);
     let service = Service::new(Arc::clone(store), machine, root, settings)
         .fetching(Arc::clone(&fetcher) as _)

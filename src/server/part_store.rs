@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use crate::auth::azure::AzureAccount;
 use crate::auth::sign::Credentials;
-use crate::http::azure_client::AzureClient;
-use crate::http::bucket_client::Bucket;
-use crate::http::bucket_client::BucketClient;
+use crate::client::storage::azure::AzureClient;
+use crate::client::storage::s3::Bucket;
+use crate::client::storage::s3::BucketClient;
 use crate::s3::name::BucketName;
 use crate::store::CephPool;
 use crate::store::CephStorage;

@@ -12,8 +12,8 @@ use opentelemetry_sdk::trace::Sampler;
 use opentelemetry_sdk::trace::SdkTracerProvider;
 
 use super::Error;
+use crate::client::trace_transport::TraceTransport;
 use crate::config::Traces;
-use crate::http::trace_transport::TraceTransport;
 
 /// Path of the receiver for traces.
 const PATH: &str = "/v1/traces";

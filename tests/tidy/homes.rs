@@ -2,11 +2,11 @@
 
 /// Dependencies and functions that only some paths below `src/` can use.
 pub const HOMES: &[(&str, &[&str])] = &[
-    ("actix_web", &["http/", "api/", "console/", "compat/"]),
+    ("actix_web", &["http/", "client/", "brokers/webhook.rs", "api/", "console/", "compat/"]),
     ("actix_http", &["http/", "api/", "console/", "compat/"]),
     ("actix_service", &["http/", "api/", "console/", "compat/"]),
-    ("awc", &["http/fetch.rs"]),
-    ("rustls", &["tls/", "http/fetch.rs", "meta/sql/tls.rs", "brokers/"]),
+    ("awc", &["client/http.rs"]),
+    ("rustls", &["tls/", "client/http.rs", "meta/sql/tls.rs", "brokers/"]),
     ("x509_cert", &["tls/"]),
     ("async_nats", &["brokers/nats.rs"]),
     ("rskafka", &["brokers/kafka.rs"]),
@@ -15,7 +15,7 @@ pub const HOMES: &[(&str, &[&str])] = &[
     ("redis", &["brokers/"]),
     (
         "opentelemetry",
-        &["sys/trace.rs", "server/", "gateway/", "http/request_log.rs", "http/trace_transport.rs"],
+        &["sys/trace.rs", "server/", "gateway/", "http/request_log.rs", "client/trace_transport.rs"],
     ),
     (
         "opentelemetry_sdk",

@@ -2,55 +2,11 @@
 
 use std::pin::Pin;
 
-use bytes::Bytes;
-use futures_util::Stream;
-
-use crate::auth::sign::Credentials;
-
-/// Server of a replication target, and the credentials for it.
-#[derive(Clone)]
-pub struct Connection {
-    /// Scheme and host, optionally with a port.
-    pub endpoint: String,
-    /// Credentials that sign the requests.
-    pub credentials: Credentials,
-}
-
-/// An S3 request without its signature.
-pub struct TargetRequest {
-    /// HTTP method.
-    pub method: &'static str,
-    /// Encoded path.
-    pub path: String,
-    /// Encoded query, with its parameters in the order of their names.
-    pub query: String,
-    /// Names in lower case, and values.
-    pub headers: Vec<(String, Vec<u8>)>,
-    /// Body.
-    pub body: TargetBody,
-}
-
-/// Body of a request.
-pub enum TargetBody {
-    /// In memory.
-    Bytes(Bytes),
-    /// Length and content of an object or a part.
-    Stream(u64, BodyStream),
-}
-
-/// Content of an object. An error breaks off the request.
-pub type BodyStream = Pin<Box<dyn Stream<Item = Result<Bytes, String>>>>;
-
-/// Response to a request.
-#[derive(Debug, Clone, Default)]
-pub struct TargetResponse {
-    /// HTTP status.
-    pub status: u16,
-    /// Names in lower case, and values.
-    pub headers: Vec<(String, String)>,
-    /// Body.
-    pub body: Bytes,
-}
+pub use crate::client::message::BodyStream;
+pub use crate::client::message::Connection;
+pub use crate::client::message::TargetBody;
+pub use crate::client::message::TargetRequest;
+pub use crate::client::message::TargetResponse;
 
 /// Boxed future of [`TargetTransport::send`].
 pub type TransportFuture<'a> = Pin<Box<dyn Future<Output = Result<TargetResponse, String>> + 'a>>;
@@ -59,11 +15,4 @@ pub type TransportFuture<'a> = Pin<Box<dyn Future<Output = Result<TargetResponse
 pub trait TargetTransport: Send + Sync {
     /// Sends a request once. It has no total time limit, but ends with an error if nothing moves for a while.
     fn send<'a>(&'a self, connection: &'a Connection, request: TargetRequest) -> TransportFuture<'a>;
-}
-
-impl TargetResponse {
-    /// Returns a header.
-    pub fn header(&self, name: &str) -> Option<&str> {
-        self.headers.iter().find(|(other, _)| other == name).map(|(_, value)| value.as_str())
-    }
 }

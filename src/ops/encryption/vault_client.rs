@@ -2,12 +2,18 @@
 
 use std::sync::Arc;
 
+use bytes::Bytes;
 use serde_json::Value;
 use zeroize::Zeroizing;
 
 use super::KeyError;
+use super::VaultFuture;
+use super::VaultResponse;
 use super::vault_token::VaultToken;
 use crate::auth::Secret;
+use crate::client::http::DOCUMENT_BYTES_MAX;
+use crate::client::http::Fetcher;
+use crate::client::http::TIMEOUT;
 use crate::ops::encryption::VaultTransport;
 
 /// Maximum number of redirects of one request. The leader can change after the first one.
@@ -82,6 +88,44 @@ impl VaultClient {
             Some(leader) => Ok(leader.to_owned()),
             None => refused("but names no leader"),
         }
+    }
+}
+
+/// Requests to a key service.
+impl VaultTransport for Fetcher {
+    fn send<'a>(
+        &'a self,
+        url: &'a str,
+        token: Option<&'a str>,
+        body: Option<Zeroizing<Vec<u8>>>,
+    ) -> VaultFuture<'a> {
+        Box::pin(async move {
+            let response = async {
+                let client = self.thread_client()?;
+                let request = if body.is_some() { client.post(url) } else { client.get(url) };
+                let mut request = request.insert_header(("user-agent", "Holdall"));
+                if let Some(token) = token {
+                    request = request.insert_header(("x-vault-token", token));
+                }
+                let response = match body {
+                    Some(body) => request.content_type("application/json").send_body(Bytes::from_owner(body)),
+                    None => request.send(),
+                };
+                let mut response = response.await.map_err(|error| error.to_string())?;
+                let body =
+                    response.body().limit(DOCUMENT_BYTES_MAX).await.map_err(|error| error.to_string())?;
+                let location = response.headers().get("location");
+                Ok(VaultResponse {
+                    status: response.status().as_u16(),
+                    location: location.and_then(|location| location.to_str().ok()).map(str::to_owned),
+                    body: Zeroizing::new(body.to_vec()),
+                })
+            };
+            let response = tokio::time::timeout(TIMEOUT, response).await;
+            response
+                .unwrap_or_else(|_| Err("no response in time".to_owned()))
+                .map_err(|reason| format!("{url}: {reason}"))
+        })
     }
 }
 

@@ -11,7 +11,7 @@ use opentelemetry_http::HttpError;
 use opentelemetry_http::Request;
 use opentelemetry_http::Response;
 
-use super::fetch::Fetcher;
+use super::http::Fetcher;
 
 /// Maximum time for a request. Spans wait meanwhile, and some are dropped if there are many.
 const TIMEOUT: Duration = Duration::from_secs(10);

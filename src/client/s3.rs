@@ -16,16 +16,16 @@ use bytes::Bytes;
 use bytes::BytesMut;
 use futures_util::StreamExt as _;
 
-use super::fetch::Client;
-use super::fetch::Fetcher;
+use super::http::Client;
+use super::http::Fetcher;
 use crate::auth::RequestHead;
 use crate::auth::sign::SignedPayload;
 use crate::auth::sign::sign_head;
-use crate::jobs::BodyStream;
-use crate::jobs::Connection;
-use crate::jobs::TargetBody;
-use crate::jobs::TargetRequest;
-use crate::jobs::TargetResponse;
+use crate::client::message::BodyStream;
+use crate::client::message::Connection;
+use crate::client::message::TargetBody;
+use crate::client::message::TargetRequest;
+use crate::client::message::TargetResponse;
 use crate::sys::clock::Clock;
 
 /// Time after which a request in which nothing moves ends. A request has no other time limit, because objects can be large and

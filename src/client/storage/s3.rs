@@ -10,23 +10,23 @@ use bytes::Bytes;
 use sha2::Digest as _;
 use sha2::Sha256;
 
-use super::fetch::Fetcher;
-use super::storage_requests::StorageRequest;
-use super::storage_requests::StorageRequests;
-use super::storage_requests::TimeLimit;
-use super::storage_requests::content_md5;
-use super::storage_requests::delete_object;
-use super::storage_requests::read_object;
-use super::storage_requests::unexpected_status;
+use super::http::StorageRequest;
+use super::http::StorageRequests;
+use super::http::TimeLimit;
+use super::http::content_md5;
+use super::http::delete_object;
+use super::http::read_object;
+use super::http::unexpected_status;
 use crate::auth::RequestHead;
 use crate::auth::sign::Credentials;
 use crate::auth::sign::SignedPayload;
 use crate::auth::sign::encoded;
 use crate::auth::sign::sign_head;
 use crate::base::Sha256Digest;
+use crate::client::http::Fetcher;
+use crate::client::storage::RemoteFuture;
+use crate::client::storage::RemoteStorage;
 use crate::s3::xml::read::parse;
-use crate::store::RemoteFuture;
-use crate::store::RemoteStorage;
 use crate::sys::clock::Clock;
 
 /// Time limit of requests to an archive, which may be slow and far away.
@@ -207,5 +207,5 @@ impl RemoteStorage for BucketClient {
 }
 
 #[cfg(test)]
-#[path = "bucket_client_tests.rs"]
+#[path = "s3_tests.rs"]
 mod tests;

@@ -9,9 +9,9 @@ use actix_web::http::uri::InvalidUri;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 
-use super::fetch::Client;
-use super::fetch::Fetcher;
 use crate::auth::Secret;
+use crate::client::http::Client;
+use crate::client::http::Fetcher;
 use crate::config::EventTarget;
 use crate::jobs::EventSender;
 use crate::jobs::Message;

@@ -22,8 +22,8 @@ use futures_util::StreamExt as _;
 use md5::Digest as _;
 use md5::Md5;
 
-use super::fetch::Client;
-use super::fetch::Fetcher;
+use crate::client::http::Client;
+use crate::client::http::Fetcher;
 use crate::s3::xml::read::parse;
 
 /// Maximum size of a response in bytes. The largest are a slice of an archived part file, the end of a 5 GiB part file, and a
@@ -219,5 +219,5 @@ fn has_code(body: &[u8], code: &str) -> bool {
 }
 
 #[cfg(test)]
-#[path = "storage_requests_tests.rs"]
+#[path = "http_tests.rs"]
 mod tests;

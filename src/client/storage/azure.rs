@@ -7,20 +7,20 @@ use actix_web::http::Method;
 use actix_web::http::StatusCode;
 use bytes::Bytes;
 
-use super::bucket_client::PARTS_LIMIT;
-use super::fetch::Fetcher;
-use super::storage_requests::StorageRequest;
-use super::storage_requests::StorageRequests;
-use super::storage_requests::content_md5;
-use super::storage_requests::delete_object;
-use super::storage_requests::length;
-use super::storage_requests::read_object;
-use super::storage_requests::unexpected_status;
+use super::http::StorageRequest;
+use super::http::StorageRequests;
+use super::http::content_md5;
+use super::http::delete_object;
+use super::http::length;
+use super::http::read_object;
+use super::http::unexpected_status;
+use super::s3::PARTS_LIMIT;
 use crate::auth::azure::AzureAccount;
 use crate::auth::azure::AzureRequest;
+use crate::client::http::Fetcher;
+use crate::client::storage::RemoteFuture;
+use crate::client::storage::RemoteStorage;
 use crate::s3::date;
-use crate::store::RemoteFuture;
-use crate::store::RemoteStorage;
 use crate::sys::clock::Clock;
 
 /// Version of the protocol.

@@ -10,78 +10,21 @@ use std::time::Duration;
 
 use actix_web::http::StatusCode;
 use actix_web::http::header;
-pub(super) use awc::Client;
+pub(crate) use awc::Client;
 use awc::Connector;
-use bytes::Bytes;
 use rustls::ClientConfig;
 use rustls::RootCertStore;
-use zeroize::Zeroizing;
-
-use crate::iam::DocumentFetcher;
-use crate::iam::FetchFuture;
-use crate::ops::encryption::VaultFuture;
-use crate::ops::encryption::VaultResponse;
-use crate::ops::encryption::VaultTransport;
 
 /// Maximum time for a response, from the DNS lookup to the last byte.
-const TIMEOUT: Duration = Duration::from_secs(5);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Maximum size of a document in bytes. The keys of an OIDC provider take a few thousand.
-const DOCUMENT_BYTES_MAX: usize = 256 << 10;
+pub(crate) const DOCUMENT_BYTES_MAX: usize = 256 << 10;
 
 /// HTTP client for OIDC providers and key services. It trusts the CA certificates of the system.
 #[derive(Default)]
 pub struct Fetcher {
     tls: OnceLock<Result<Arc<ClientConfig>, String>>,
-}
-
-impl DocumentFetcher for Fetcher {
-    fn fetch<'a>(&'a self, url: &'a str) -> FetchFuture<'a> {
-        Box::pin(async move {
-            let response = tokio::time::timeout(TIMEOUT, self.get(url)).await;
-            response
-                .unwrap_or_else(|_| Err("no response in time".to_owned()))
-                .map_err(|reason| format!("{url}: {reason}"))
-        })
-    }
-}
-
-/// Requests to a key service.
-impl VaultTransport for Fetcher {
-    fn send<'a>(
-        &'a self,
-        url: &'a str,
-        token: Option<&'a str>,
-        body: Option<Zeroizing<Vec<u8>>>,
-    ) -> VaultFuture<'a> {
-        Box::pin(async move {
-            let response = async {
-                let client = self.thread_client()?;
-                let request = if body.is_some() { client.post(url) } else { client.get(url) };
-                let mut request = request.insert_header((header::USER_AGENT, "Holdall"));
-                if let Some(token) = token {
-                    request = request.insert_header(("x-vault-token", token));
-                }
-                let response = match body {
-                    Some(body) => request.content_type("application/json").send_body(Bytes::from_owner(body)),
-                    None => request.send(),
-                };
-                let mut response = response.await.map_err(|error| error.to_string())?;
-                let body =
-                    response.body().limit(DOCUMENT_BYTES_MAX).await.map_err(|error| error.to_string())?;
-                let location = response.headers().get(header::LOCATION);
-                Ok(VaultResponse {
-                    status: response.status().as_u16(),
-                    location: location.and_then(|location| location.to_str().ok()).map(str::to_owned),
-                    body: Zeroizing::new(body.to_vec()),
-                })
-            };
-            let response = tokio::time::timeout(TIMEOUT, response).await;
-            response
-                .unwrap_or_else(|_| Err("no response in time".to_owned()))
-                .map_err(|reason| format!("{url}: {reason}"))
-        })
-    }
 }
 
 impl Fetcher {
@@ -94,7 +37,7 @@ impl Fetcher {
     }
 
     /// Returns the client of this thread. It keeps connections open, because key services get many requests.
-    fn thread_client(&self) -> Result<Client, String> {
+    pub(crate) fn thread_client(&self) -> Result<Client, String> {
         thread_local!(static CLIENT: RefCell<Option<Client>> = const { RefCell::new(None) });
         CLIENT.with_borrow_mut(|client| match client {
             Some(client) => Ok(client.clone()),
@@ -104,7 +47,7 @@ impl Fetcher {
 
     /// Creates a client that waits at most `timeout` for a response to begin. With `None`, the caller must
     /// set its own timeout.
-    pub(super) fn client(&self, timeout: Option<Duration>) -> Result<Client, String> {
+    pub(crate) fn client(&self, timeout: Option<Duration>) -> Result<Client, String> {
         let connector = Connector::new().rustls_0_23(self.tls()?);
         let builder = Client::builder().connector(connector).disable_redirects();
         Ok(match timeout {
@@ -113,7 +56,7 @@ impl Fetcher {
         })
     }
 
-    async fn get(&self, url: &str) -> Result<Vec<u8>, String> {
+    pub(crate) async fn get(&self, url: &str) -> Result<Vec<u8>, String> {
         let request = self.client(Some(TIMEOUT))?.get(url).insert_header((header::USER_AGENT, "Holdall"));
         let mut response = request.send().await.map_err(|error| error.to_string())?;
         if response.status() != StatusCode::OK {
