@@ -7,7 +7,7 @@
 # They go into ${HOLDALL_CACHE:-~/.cache/holdall}/clients; every version is pinned in this file, in
 # conformance/clients.txt or in a lock file. What is there already is left alone, so a second run takes
 # a second. Compilers and runtimes of the machine are used when they are new enough; missing ones are
-# installed, with a line that says so.
+# installed, with a line that says so. The exit code is 77 if a package of the system cannot be installed.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -16,15 +16,6 @@ jobs=${HOLDALL_JOBS:-$(nproc)}
 restic_version=v0.18.1
 
 say() { echo "setup: $*" >&2; }
-
-system() { # installs Debian packages, if this is a Debian and we may
-    command -v apt-get >/dev/null || { say "please install: $*"; return 1; }
-    local root=()
-    [ "$(id -u)" = 0 ] || root=(sudo)
-    say "installing the system's packages $*"
-    "${root[@]}" apt-get update -qq
-    DEBIAN_FRONTEND=noninteractive "${root[@]}" apt-get install -y -qq --no-install-recommends "$@" >/dev/null
-}
 
 at_least() { # at_least 1.24 1.26.8: is the second version the first, or newer?
     [ "$(printf '%s\n%s\n' "$1" "$2" | sort -V | head -1)" = "$1" ]
@@ -40,9 +31,8 @@ venv() { # venv NAME REQUIREMENTS: a Python environment with exactly these packa
     local stamp=$cache/$1.stamp
     [ -d "$cache/$1" ] && unchanged "$stamp" "$2" && return
     say "installing $2"
-    command -v python3 >/dev/null || system python3
     rm -rf "${cache:?}/$1"
-    python3 -m venv "$cache/$1" 2>/dev/null || { system python3-venv && python3 -m venv "$cache/$1"; }
+    python3 -m venv "$cache/$1" 2>/dev/null || { setup/install.sh '/usr/lib/python3*/ensurepip:python3-venv' && python3 -m venv "$cache/$1"; }
     "$cache/$1/bin/pip" install --quiet --disable-pip-version-check --no-deps -r "$2"
     remember "$stamp" "$2"
 }
@@ -50,11 +40,11 @@ venv() { # venv NAME REQUIREMENTS: a Python environment with exactly these packa
 python_clients() { venv python conformance/clients.txt; }
 
 fuse() { # rclone mounts with its help
-    command -v fusermount3 >/dev/null || system fuse3 || say "going on without mounts"
+    setup/install.sh fusermount3:fuse3 || say "going on without mounts"
 }
 
 aws_cli_2() { # version 2 is not on the package index of Python; Debian has it
-    [ -x /usr/bin/aws ] || [ -x /usr/local/bin/aws ] || system awscli || say "going on without aws-cli 2"
+    [ -x /usr/local/bin/aws ] || setup/install.sh /usr/bin/aws:awscli || say "going on without aws-cli 2"
 }
 
 # Debian 12 has Go 1.19 and Node 18; both are too old for the current SDKs. The same releases that
@@ -101,14 +91,13 @@ node_packages() { # node_packages NAME FOLDER: the packages in the lock file of 
 browser() { # not called chromium, which `command -v` would find
     local name
     for name in chromium chromium-browser google-chrome; do command -v "$name" >/dev/null && return; done
-    system chromium
+    setup/install.sh chromium:chromium
 }
 
 java_sdk() {
     local sources=(conformance/sdk-java/pom.xml conformance/sdk-java/src/main/java/*.java)
     [ -d "$cache/sdk-java/lib" ] && unchanged "$cache/sdk-java.stamp" "${sources[@]}" && return
-    command -v javac >/dev/null || system default-jdk-headless
-    command -v mvn >/dev/null || system maven
+    setup/install.sh javac:default-jdk-headless mvn:maven
     say "compiling the suite of the AWS SDK for Java"
     rm -rf "$cache/sdk-java"
     nice mvn --quiet --batch-mode -f conformance/sdk-java/pom.xml "-Dconformance.output=$cache/sdk-java" package
@@ -127,8 +116,7 @@ rust_sdk() {
 spark_client() {
     local sources=(conformance/spark/requirements.txt conformance/spark/pom.xml)
     [ -d "$cache/spark/jars" ] && unchanged "$cache/spark.jars.stamp" "${sources[@]}" && return
-    command -v java >/dev/null || system default-jre-headless
-    command -v mvn >/dev/null || system maven
+    setup/install.sh java:default-jre-headless mvn:maven
     venv spark conformance/spark/requirements.txt
     say "fetching what Spark needs for S3"
     nice mvn --quiet --batch-mode -f conformance/spark/pom.xml dependency:copy-dependencies \
@@ -173,12 +161,16 @@ need() { # need SUITE: what the suite of this name calls
     sdk-java) java_sdk ;;
     sdk-rust) rust_sdk ;;
     spark) python_clients; spark_client ;;
-    races) command -v python3 >/dev/null || system python3 ;;
+    races) setup/install.sh python3:python3 ;;
+    go) go_toolchain ;;
     *) say "there is no client of the name $1"; exit 2 ;;
     esac
 }
 
 mkdir -p "$cache"
+# Steps of a test run call this at the same time.
+exec 9>"$cache/lock"
+flock 9
 export PATH=$cache/go/bin:$cache/toolchain/bin:$PATH
 [ $# -gt 0 ] || set -- boto3 aws-cli features identity model s3cmd s5cmd rclone minio-py minio-client races events replication import tls console restic terraform sdk-js sdk-go sdk-java sdk-rust spark
 for suite in "$@"; do

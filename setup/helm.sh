@@ -9,11 +9,8 @@ if [ ! -x "$helm" ]; then
     echo "holdall: installing Helm, once" >&2
     if command -v micromamba >/dev/null; then
         micromamba create -qy -p "${helm%/bin/helm}" -c conda-forge "kubernetes-helm=$version" >&2
-    elif command -v go >/dev/null; then
-        GOBIN=${helm%/helm} go install "helm.sh/helm/v4/cmd/helm@v$version" >&2
     else
-        echo "holdall: Helm is missing, see https://helm.sh/docs/intro/install" >&2
-        exit 1
+        GOBIN=${helm%/helm} "$(dirname "$0")/go.sh" install "helm.sh/helm/v4/cmd/helm@v$version" >&2
     fi
 fi
 echo "$helm"

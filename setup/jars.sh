@@ -8,9 +8,7 @@ cd "$(dirname "$0")/.."
 pom=$1
 folder=${HOLDALL_CACHE:-$HOME/.cache/holdall}/jars-$(sha256sum "$pom" | cut -c1-12)
 if [ ! -d "$folder" ]; then
-    for program in javac mvn; do
-        command -v $program >/dev/null || { echo "holdall: $pom needs Debian's packages default-jdk-headless and maven" >&2; exit 1; }
-    done
+    setup/install.sh javac:default-jdk-headless mvn:maven
     echo "holdall: fetching the libraries of $pom, once" >&2
     mvn --quiet --batch-mode -f "$pom" dependency:copy-dependencies "-DoutputDirectory=$folder.new" >&2
     mv -T "$folder.new" "$folder"

@@ -6,8 +6,7 @@ command -v nfpm && exit
 version=2.46.3
 nfpm=${HOLDALL_CACHE:-$HOME/.cache/holdall}/programs/nfpm-$version/nfpm
 if [ ! -x "$nfpm" ]; then
-    command -v go >/dev/null || { echo "holdall: nfpm is missing, see https://nfpm.goreleaser.com/docs/install" >&2; exit 1; }
     echo "holdall: installing nfpm, once" >&2
-    GOBIN=${nfpm%/nfpm} go install "github.com/goreleaser/nfpm/v2/cmd/nfpm@v$version" >&2
+    GOBIN=${nfpm%/nfpm} "$(dirname "$0")/go.sh" install "github.com/goreleaser/nfpm/v2/cmd/nfpm@v$version" >&2
 fi
 echo "$nfpm"

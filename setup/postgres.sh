@@ -30,7 +30,7 @@ programs() { # prints the environment; the newest version wins
         found=$cache/programs/postgresql-conda/bin
         [ -x "$found/initdb" ] || micromamba create -qy -p "${found%/bin}" -c conda-forge postgresql >&2
     fi
-    [ -n "$found" ] || { echo "holdall: there is no PostgreSQL; install Debian's package postgresql" >&2; return 1; }
+    [ -n "$found" ] || { echo "holdall: there is no PostgreSQL; install Debian's package postgresql" >&2; return 77; }
     printf 'export PATH=%q:$PATH\n' "$found"
 }
 

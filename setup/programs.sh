@@ -4,7 +4,8 @@
 #   eval "$(setup/programs.sh haproxy)"
 #
 # Nothing is installed: no service starts, no user is created, and no permission is needed. Only packages that the system
-# lacks are fetched, once. The folder is in HOLDALL_CACHE (default ~/.cache/holdall).
+# lacks are fetched, once. The folder is in HOLDALL_CACHE (default ~/.cache/holdall). The exit code is 77
+# on a system without apt-get.
 set -euo pipefail
 
 cache=$("$(dirname "$0")/reachable.sh")
@@ -12,7 +13,7 @@ folder=$cache/programs/$(IFS=_; echo "$*")
 work=$folder.new.$$
 
 fetch() {
-    command -v apt-get >/dev/null || { echo "holdall: $* must be installed, and there is no apt-get" >&2; exit 1; }
+    command -v apt-get >/dev/null || { echo "holdall: $* must be installed, and there is no apt-get" >&2; exit 77; }
     local deb
     trap 'rm -rf "$work"' EXIT
     mkdir -p "$work"/apt/{lists,archives}/partial "$work/tree"

@@ -13,13 +13,9 @@ venv=$cache/venv-$key
 build() {
     echo "holdall: installing the Python packages of the test suites, once" >&2
     rm -rf "$venv"
-    mkdir -p "$cache"
     if ! "$python" -m venv "$venv" >&2; then
         # Debian keeps ensurepip in a package of its own.
-        local root=()
-        [ "$(id -u)" = 0 ] || root=(sudo)
-        "${root[@]}" apt-get update >&2 || true
-        "${root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends python3-venv >&2
+        ./install.sh '/usr/lib/python3*/ensurepip:python3-venv'
         rm -rf "$venv"
         "$python" -m venv "$venv" >&2
     fi
@@ -27,5 +23,9 @@ build() {
     touch "$venv/complete"
 }
 
+# Steps of a test run call this at the same time.
+mkdir -p "$cache"
+exec 9>"$venv.lock"
+flock 9
 [ -f "$venv/complete" ] || build
 echo "$venv/bin"

@@ -17,6 +17,7 @@ import struct
 import subprocess
 import tempfile
 import time
+import unittest
 
 PREFIX = "holdall-torture-"
 # _IOR('X', 125, __u32), and the flag "do not flush the log" (fs/ext4/ext4.h).
@@ -27,8 +28,8 @@ FROZEN_AT_MOST = 60
 BLKIO = pathlib.Path("/sys/fs/cgroup/blkio")
 
 
-class Unavailable(Exception):
-    """Raised if this machine does not support a recipe."""
+class Unavailable(unittest.SkipTest):
+    """Raised if this machine does not support a test."""
 
 
 def call(*command, patience=60):

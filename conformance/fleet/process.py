@@ -7,6 +7,7 @@ import signal
 import subprocess
 import sys
 import time
+import typing
 from collections.abc import Callable
 from collections.abc import Mapping
 from collections.abc import Sequence
@@ -14,7 +15,11 @@ from collections.abc import Sequence
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(1, str(ROOT / "conformance/drills"))
 
+from ground import Unavailable
 from ground import die_with_parent
+
+# Exit code of a script that cannot get its programs on this machine.
+UNAVAILABLE = 77
 
 # PostgreSQL refuses to run as root.
 UNPRIVILEGED = "nobody" if os.geteuid() == 0 else None
@@ -24,10 +29,25 @@ def environment_of(script: str, *arguments: str, environment: Mapping[str, str] 
     """Returns the environment that a script in `setup/` prints, added to that of this process or to another one."""
     command = 'set -e; found=$("$0" "$@"); eval "$found"; env -0'
     done = subprocess.run(["bash", "-c", command, str(ROOT / "setup" / script), *arguments],
-                          env=environment, stdout=subprocess.PIPE, check=True)
+                          env=environment, capture_output=True, check=False)
+    errors = done.stderr.decode(errors="replace").strip()
+    if done.returncode == UNAVAILABLE:
+        raise Unavailable(errors.rpartition("\n")[2])
+    if done.returncode != 0:
+        raise AssertionError(f"setup/{script} {' '.join(arguments)}: {errors[-2000:]}")
     pairs = (line.partition("=") for line in done.stdout.decode().split("\0") if line)
     found = {name: value for name, _, value in pairs}
     return {name: value for name, value in found.items() if name != "_"}
+
+
+def exit_with(main: Callable[[], int]) -> typing.NoReturn:
+    """Runs a program that starts servers. SIGTERM lets it delete their folders, and missing programs have their own exit code."""
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    try:
+        sys.exit(main())
+    except Unavailable as reason:
+        print(reason, file=sys.stderr)
+        sys.exit(UNAVAILABLE)
 
 
 def folder_of_server(path: pathlib.Path) -> pathlib.Path:

@@ -15,11 +15,11 @@ import os
 import pathlib
 import signal
 import subprocess
-import sys
 
 from fleet import METADATA
 from fleet import PARTS
 from fleet import Fleet
+from process import exit_with
 
 
 def options() -> argparse.Namespace:
@@ -39,8 +39,6 @@ def main() -> int:
     chosen = options()
     lines = pathlib.Path(chosen.settings).read_text(encoding="utf-8").splitlines() if chosen.settings else []
     settings = dict(line.partition("=")[::2] for line in [*lines, *chosen.set] if "=" in line and not line.startswith("#"))
-    # Without this, `kill` would leave the folder of the fleet.
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     with Fleet(chosen.servers, chosen.metadata, chosen.parts, settings) as fleet:
         found = fleet.environment()
         print("".join(f"{name}={value}\n" for name, value in found.items()), end="", flush=True)
@@ -55,4 +53,4 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    exit_with(main)

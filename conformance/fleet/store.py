@@ -14,13 +14,13 @@ import pathlib
 import shlex
 import signal
 import subprocess
-import sys
 import tempfile
 from collections.abc import Callable
 
 from azurite import Azurite
 from ceph import Ceph
 from hdfs import Hdfs
+from process import exit_with
 
 # The variable for the URL of each store, and its constructor.
 STORES: dict[str, tuple[str, Callable[[pathlib.Path], Azurite | Ceph | Hdfs]]] = {
@@ -37,8 +37,6 @@ def main() -> int:
     parser.add_argument("command", nargs=argparse.REMAINDER)
     chosen = parser.parse_args()
     variable, create = STORES[chosen.store]
-    # Without this, `kill` would leave the folder of the store.
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     with tempfile.TemporaryDirectory(prefix="holdall-store-") as folder, contextlib.ExitStack() as ends:
         store = create(pathlib.Path(folder))
         ends.callback(store.stop)
@@ -54,4 +52,4 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    exit_with(main)
