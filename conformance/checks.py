@@ -17,11 +17,13 @@ import io
 import os
 import random
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
 import time
 import traceback
+import unittest
 import uuid
 from urllib import error as urllib_error
 from urllib import request as urllib_request
@@ -57,11 +59,18 @@ ODD_KEYS = [
     "k" * 1024,
 ]
 
+# Seconds for one check.
+CHECK_LIMIT = int(os.environ.get("CONFORMANCE_CHECK_LIMIT", "3600"))
+
 _checks = []
 
 
-class Skipped(Exception):
+class Skipped(unittest.SkipTest):
     """Raised by a check that cannot run here. The reason is printed."""
+
+
+class Overdue(BaseException):
+    """Raised in a check that takes too long. Clients that retry after any `Exception` do not catch it."""
 
 
 def check(title):
@@ -192,22 +201,29 @@ class Command:
 def main(suite, environment):
     """Runs all registered checks with `environment`, the shared object of the suite, and exits."""
     failed = 0
+    signal.signal(signal.SIGALRM, _overdue)
     for title, function in _checks:
+        signal.alarm(CHECK_LIMIT)
         started = time.monotonic()
         captured = io.StringIO()
         try:
             with contextlib.redirect_stdout(captured):
                 function(environment)
             word, detail = "ok", ""
-        except Skipped as reason:
+        except unittest.SkipTest as reason:  # Skipped, or Unavailable of the drills
             word, detail = "skipped", str(reason)
-        except Exception:  # whatever went wrong is the result of the check
+        except (Exception, Overdue):  # whatever went wrong is the result of the check
             word, detail = "FAILED", captured.getvalue() + _trace()
             failed += 1
+        signal.alarm(0)
         print(f"{word:<8}{suite}: {title} ({time.monotonic() - started:.1f} s)", flush=True)
         for line in detail.splitlines():
             print(f"        | {line}", flush=True)
     sys.exit(1 if failed else 0)
+
+
+def _overdue(*_):
+    raise Overdue(f"the check did not end within {CHECK_LIMIT} s")
 
 
 def _trace():

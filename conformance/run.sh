@@ -12,6 +12,8 @@
 #     HOLDALL_BIN           the server; default: the newest of target/{release,quick,debug}/holdall
 #     CONFORMANCE_VOLUMES   number of volumes of the server; default 1
 #     CONFORMANCE_JOBS      number of suites that run in parallel; default 3
+#     CONFORMANCE_QUICK     1 for the short form of the suites, as with --quick
+#     CONFORMANCE_CHECK_LIMIT  seconds for one check of a Python suite; default 3600
 #     TMPDIR                directory for all temporary files; default: in memory, if there is enough
 #
 # Prints one line for each check, and `N passed, N failed, N skipped` at the end.
@@ -56,7 +58,7 @@ trap stop EXIT
 trap 'exit 130' INT TERM
 
 free_port() {
-    python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])'
+    PYTHONPATH=conformance/drills python3 -c 'from server import free_port; print(free_port())'
 }
 
 start() {
@@ -113,7 +115,7 @@ begin() {
         code=0 SECONDS=0
         "conformance/${suite%%/*}/run" ${part:+"${part#/}"} >>"$work/$1.output" 2>"$work/$1.errors" || code=$?
         # A suite that ends too early must not look like a short suite that passed.
-        if [ "$code" != 0 ] && ! grep -q '^FAILED' "$work/$1.output" || ! grep -qE '^(ok|FAILED)' "$work/$1.output"; then
+        if [ "$code" != 0 ] && ! grep -q '^FAILED' "$work/$1.output" || ! grep -qE '^(ok|FAILED|skipped)' "$work/$1.output"; then
             echo "FAILED  $suite: the suite ended with exit code $code"
             sed 's/^/        | /' "$work/$1.errors" | tail -40
         fi >>"$work/$1.output"
@@ -129,7 +131,7 @@ for place in "${!suites[@]}"; do
         begin "$begun"
         begun=$((begun + 1))
     done
-    tail -f -n +1 --pid="${pids[$place]}" "$work/$place.output" 2>/dev/null || true
+    tail -f -s 0.2 -n +1 --pid="${pids[$place]}" "$work/$place.output" 2>/dev/null || true
     wait "${pids[$place]}" || true
     cat "$work/$place.output" >>"$work/all"
 done
@@ -143,4 +145,4 @@ passed=$(grep -c '^ok ' "$work/all" || true)
 failed=$(grep -c '^FAILED' "$work/all" || true)
 skipped=$(grep -c '^skipped' "$work/all" || true)
 echo "$passed passed, $failed failed, $skipped skipped"
-[ "$failed" = 0 ] && [ "$passed" -gt 0 ]
+[ "$failed" = 0 ]

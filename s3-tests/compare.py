@@ -1,4 +1,4 @@
-"""Holds the results of a run against expectations.txt and says every difference.
+"""Holds the results of a run against expectations.txt and prints the verdict on each case.
 
     compare.py EXPECTATIONS COLLECTED RESULTS [--some]
 
@@ -45,33 +45,21 @@ def main():
         results = json.load(file)
     cases = results["cases"]
 
-    unclassified = sorted(collected - expected.keys())
-    gone = sorted(expected.keys() - collected)
-    not_run = sorted(name for name in expected.keys() & collected if name not in cases and not_s3(expected[name]) is None)
-    if "--some" in sys.argv[4:]:
-        not_run = []
-    lost, gained = [], []
-    for name, case in sorted(cases.items()):
-        kind = expected.get(name)
-        passed = case["outcome"] == "passed"
-        if kind and kind.startswith("pass-with:"):
-            kind = None if lacks(case, kind.split(":")[1]) else "pass"
-        if kind and kind.split(":")[0] in ("pass", "empty") and not passed:
-            lost.append(f"{name}  {case.get('reason', '')}")
-        elif kind and kind.startswith("waits:") and passed:
-            gained.append(f"{name}  was {kind}")
-
-    for title, names in [
-        ("should pass and did not", lost),
-        ("should wait and passed (make the line say so)", gained),
-        ("collected, without a line in the expectations", unclassified),
-        ("in the expectations, not collected", gone),
-        ("not run", not_run),
-    ]:
-        if names:
-            print(f"{title}: {len(names)}")
-            for name in names:
-                print(f"  {name}")
+    verdicts = collections.Counter()
+    for name in sorted(expected.keys() | collected):
+        if name not in expected:
+            verdict = "FAILED", "collected, without a line in the expectations"
+        elif name not in collected:
+            verdict = "FAILED", "in the expectations, not collected"
+        elif name in cases:
+            verdict = judge(expected[name], cases[name])
+        elif expected[name].startswith("not-s3:") or "--some" in sys.argv[4:]:
+            continue
+        else:
+            verdict = "FAILED", "not run"
+        word, reason = verdict
+        verdicts[word] += 1
+        print(f"{word:<8}s3-tests: {name}", *(f"        | {line}" for line in reason.splitlines()), sep="\n")
 
     kinds = collections.Counter(kind for kind in expected.values())
     built_in = sum(count for kind, count in kinds.items() if kind.startswith("pass-with:"))
@@ -83,26 +71,26 @@ def main():
     print(f"  {waits} wait ({by_feature}), {foreign} are not S3")
     if results["unclean"]:
         print(f"{results['unclean']} tests left buckets behind")
-    unexpected = len(lost) + len(gained) + len(unclassified) + len(gone) + len(not_run)
-    as_expected = sum(1 for name, case in cases.items() if counts(expected.get(name), case) and case["outcome"] == "passed")
-    print(f"s3-tests: {unexpected} unexpected")
-    print(f"{as_expected} passed, {unexpected} failed")
-    sys.exit(1 if unexpected else 0)
+    print(f"{verdicts['ok']} passed, {verdicts['FAILED']} failed, {verdicts['skipped']} skipped")
+    sys.exit(1 if verdicts["FAILED"] else 0)
+
+
+def judge(kind: str, case: dict) -> tuple[str, str]:
+    """Returns `ok`, `FAILED` or `skipped` for a case that has run, and the reason. Only a pass that proves something is `ok`."""
+    kind, _, feature = kind.partition(":")
+    passed = case["outcome"] == "passed"
+    if kind == "pass-with" and lacks(case, feature):
+        return "skipped", f"the server was built without the feature {feature}"
+    if kind == "waits":
+        return ("FAILED", "should wait and passed: make its line say so") if passed else ("skipped", f"waits for {feature}")
+    if not passed:
+        return "FAILED", f"should pass and did not: {case.get('reason', '')}"
+    return ("skipped", f"proves nothing without {feature}") if kind == "empty" else ("ok", "")
 
 
 def lacks(case, feature):
     """Whether the server said that it was built without a feature, which is named as the query is that asks for it."""
     return any(missing.endswith(f"?{feature}") for missing in case.get("missing", []))
-
-
-def counts(kind, case):
-    """Whether a pass proves something."""
-    return kind == "pass" or (kind or "").startswith("pass-with:") and not lacks(case, kind.split(":")[1])
-
-
-def not_s3(kind):
-    """The reason, when a case is not S3."""
-    return kind.split(":", 1)[1] if kind.startswith("not-s3:") else None
 
 
 if __name__ == "__main__":

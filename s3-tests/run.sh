@@ -10,7 +10,7 @@
 #   HOLDALL_ADMIN_ENDPOINT the admin listener of that server: HOLDALL_BIN creates the accounts of the suite there; without it,
 #                          the main one is used alone
 #   HOLDALL_S3TESTS_DIR    a checkout of the suite; default: cloned once into the cache
-#   HOLDALL_S3TESTS_URL    where to clone it from, for machines that cannot reach GitHub: a mirror or a bundle of Git
+#   HOLDALL_S3TESTS_URL    where to clone it from, for machines that cannot reach GitHub: a mirror
 #   HOLDALL_RECORD         1 to update docs/compatibility.md; otherwise the run only compares it
 #   HOLDALL_S3TESTS_KEEP   a directory for results.json, collected.txt and logs (classify.py reads them)
 set -euo pipefail
@@ -21,7 +21,7 @@ suite_commit=8f0ae7b404a3a2fcf7038bf1e6bf29544fe9b6a3
 workers=${HOLDALL_S3TESTS_WORKERS:-2}
 # The longest takes 40 s beside other work.
 case_limit_seconds=120
-# The exit code for "not run": `make test` goes on without the suite where it cannot be had, and says so.
+# The exit code for "not run": `make test` counts the suite as skipped where it cannot be had.
 cannot_run=77
 # They look at every bucket of the account, so nothing else may make one meanwhile; or they change the policies of one user,
 # under the same names; or they create access keys of the account's own user, who may have two.
@@ -70,11 +70,7 @@ if [ -n "${HOLDALL_ENDPOINT:-}" ]; then
     admin=${admin%/}
 else
     [ -x "${HOLDALL_BIN:-}" ] || { echo "s3-tests: set HOLDALL_BIN or HOLDALL_ENDPOINT (see make s3-tests)" >&2; exit 2; }
-    read -r port admin_port < <("$bin/python" -c '
-import socket
-taken = [socket.socket() for _ in range(2)]
-for one in taken: one.bind(("127.0.0.1", 0))
-print(*(one.getsockname()[1] for one in taken))')
+    read -r port admin_port < <(PYTHONPATH=../conformance/drills "$bin/python" -c 'from server import free_port; print(free_port(), free_port())')
     address=127.0.0.1:$port
     admin=127.0.0.1:$admin_port
     set -a
@@ -105,7 +101,9 @@ if [ -n "$admin" ]; then
 fi
 "$bin/python" accounts.py s3tests.conf.in "$address" "${made[@]}" >"$scratch/s3tests.conf"
 
-export S3TEST_CONF=$scratch/s3tests.conf PYTHONPATH=$here PYTHONDONTWRITEBYTECODE=1
+# Each worker would need seconds to compile the suite again. The checkout of the suite stays unchanged.
+unset PYTHONDONTWRITEBYTECODE
+export S3TEST_CONF=$scratch/s3tests.conf PYTHONPATH=$here PYTHONPYCACHEPREFIX=$cache/pycache
 pytest() { (cd "$suite" && "$bin/python" -m pytest -p suite_plugin -p no:cacheprovider -q "$@"); }
 
 # test_utils.py tests the suite itself.
@@ -145,7 +143,7 @@ fi
 status=0
 some=()
 if [ $# -gt 0 ] || [ -z "$server" ]; then some=(--some); fi
-"$bin/python" compare.py expectations.txt "$keep/collected.txt" "$keep/results.json" "${some[@]}" || status=1
 "$bin/python" report.py expectations.txt "$keep/collected.txt" ../docs/compatibility.md $([ -z "${HOLDALL_RECORD:-}" ] || echo --record) ||
     status=1
+"$bin/python" compare.py expectations.txt "$keep/collected.txt" "$keep/results.json" "${some[@]}" || status=1
 exit "$status"

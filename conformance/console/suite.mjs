@@ -27,8 +27,12 @@ try {
     const name = file.replace(".mjs", "");
     const { checks } = await import(`./checks/${file}`);
     for (const [title, run, { long } = {}] of checks) {
-      if ((long && isQuick) || !title.includes(process.env.CONSOLE_CHECK ?? "")) continue;
+      if (!title.includes(process.env.CONSOLE_CHECK ?? "")) continue;
       const started = performance.now();
+      if (long && isQuick) {
+        report("skipped", name, title, started, "needs minutes or an optimised server; make conformance runs it");
+        continue;
+      }
       const visitor = await browser.visit();
       try {
         await run(visitor);

@@ -2,8 +2,8 @@
 
 import collections
 import dataclasses
-import datetime
 import pathlib
+import textwrap
 
 DAMAGE = ("lost", "torn", "resurrected")
 
@@ -32,7 +32,6 @@ class Outcome:
     faults: list = dataclasses.field(default_factory=list)
     check: dict = dataclasses.field(default_factory=dict)
     log: str = ""
-    run: dict = dataclasses.field(default_factory=dict)  # date, commit, build, file system
 
     def fail(self, text):
         """Records a violation."""
@@ -86,17 +85,29 @@ class Outcome:
 
     @property
     def verdict(self):
-        return "not run" if self.not_run else "passed" if not self.faults else "**failed**"
+        return "**failed**" if self.faults else "skipped" if self.not_run else "passed"
 
     def line(self):
         """Formats the result as one line for the terminal."""
-        if self.not_run:
-            return f"skipped {self.name}: {self.not_run}"
+        if self.not_run and not self.faults:
+            return f"skipped {self.name}\n        | {self.not_run}"
         repaired = f", repaired in {self.repaired_seconds:.1f} s" if self.repaired_seconds is not None else ""
         return (f"{'ok' if self.passed else 'FAILED'}  {self.name}: {self.acknowledged} acknowledged, errors "
                 f"{self.errors_first}/{self.errors_second}, lost/torn/resurrected "
                 f"{self.lost}/{self.torn}/{self.resurrected}, wrong bytes {self.wrong_bytes}{repaired}, "
                 f"{self.seconds:.1f} s; {'; '.join(self.figures)}")
+
+
+def conclude(outcomes: list[Outcome], seed: int) -> int:
+    """Prints the last lines of a run, and returns its exit code."""
+    print(f"seed {seed}\n{counts(outcomes)}")
+    return 1 if not outcomes or any(outcome.faults for outcome in outcomes) else 0
+
+
+def counts(outcomes: list[Outcome]) -> str:
+    """Returns the numbers of passed, failed and skipped tests."""
+    failed, skipped = sum(bool(o.faults) for o in outcomes), sum(bool(o.not_run) and not o.faults for o in outcomes)
+    return f"{len(outcomes) - failed - skipped} passed, {failed} failed, {skipped} skipped"
 
 
 def cell(text):
@@ -106,8 +117,8 @@ def cell(text):
 
 def row(outcome):
     """Returns a row of the table."""
-    if outcome.not_run:
-        return f"| {outcome.name} | {cell(outcome.did)} | | | | | | | not run: {cell(outcome.not_run)} |"
+    if outcome.not_run and not outcome.faults:
+        return f"| {outcome.name} | {cell(outcome.did)} | | | | | | | skipped: {cell(outcome.not_run)} |"
     repaired = "–" if outcome.repaired_seconds is None else f"{outcome.repaired_seconds:.1f} s"
     copies = outcome.census_after.partition(";")[0]
     verdict = outcome.verdict + (f": {cell('; '.join(outcome.faults[:3]))[:400]}" if outcome.faults else "")
@@ -117,14 +128,16 @@ def row(outcome):
 
 
 METHOD = """
-Each test breaks a running server while clients write, read and delete. A ledger has every request and its answer. After the test, every
-object is read and compared with the ledger, every copy on every volume is read and counted, and `holdall check --deep` verifies the
-stopped deployment.
+Each test breaks a running server while clients write, read and delete. A ledger has every request and its answer. Afterwards every
+object is read and compared with the ledger. Tests with a figure under "copies" also read and count every copy on every volume, and
+run `holdall check --deep` on the stopped deployment. The tests `killed` and `power lost` check only what clients read.
 
-    make drill                                 # all tests; writes this page
+    make test-all ARGS=drill                   # the short form of all tests, on a debug build
+    make drill                                 # the full form, on a release build; writes this page
     make drill ARGS="--only frozen --seed 7"   # some tests
 
-Most tests need root, for loop devices and mounts. `make test` runs a short form of each.
+The short form causes each fault a few times on little data. The full form repeats many faults 20 to 50 times, and also has bounds
+for latencies and the rate of a refill. Most tests need root, for loop devices and mounts.
 
 - **Requests that failed**: at the first attempt / also after one retry. A client with one retry sees only the second number.
 - **Lost / torn / resurrected**: acknowledged writes that are missing, objects that are only partly there, and deleted objects that are back.
@@ -137,21 +150,10 @@ TITLES = ["test", "fault", "acknowledged writes", "requests that failed", "lost 
           "repaired in", "result"]
 
 
-def write_report(path, outcomes):
-    """Writes docs/durability.md."""
-    machines, commits = ([*dict.fromkeys(outcome.run[field] for outcome in outcomes)] for field in ("machine", "commit"))
-    failed, skipped = sum(bool(o.faults) for o in outcomes), sum(bool(o.not_run) for o in outcomes)
+def write_report(path: str, outcomes: list[Outcome], run: str) -> None:
+    """Writes docs/durability.md. `run` is a sentence that says how and where all the outcomes were measured."""
     lines = [
-        "# Durability tests", "", "<!-- Written by `make drill`. Change conformance/drills/outcome.py instead. -->", "",
-        f"{sum(o.passed for o in outcomes)} tests passed, {failed} failed, {skipped} were not run. Measured with commits "
-        f"{', '.join(commits)} on", f"{'; '.join(machines)}.", METHOD,
-        f"| {' | '.join(TITLES)} |", "|---|---|---:|---:|---:|---:|---|---:|---|"]
-    lines += [row(outcome) for outcome in outcomes]
-    lines += ["", "## Measured during the tests", "", "| test | figures |", "|---|---|"]
-    lines += [f"| {o.name} | {cell('; '.join(dict.fromkeys(o.figures)))} |" for o in outcomes if o.figures]
+        "# Durability tests", "", "<!-- Written by conformance/drills/torture.py. Change conformance/drills/outcome.py instead. -->", "",
+        f"{counts(outcomes)}.", textwrap.fill(run, 130), METHOD,
+        f"| {' | '.join(TITLES)} |", "|---|---|---:|---:|---:|---:|---|---:|---|", *map(row, outcomes)]
     pathlib.Path(path).write_text("\n".join(lines) + "\n", encoding="utf-8")
-
-
-def today():
-    """Returns the current date in UTC."""
-    return datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%d")

@@ -6,27 +6,27 @@
     conformance/drills/torture.py --only frozen       those whose name contains the word; writes nothing
     conformance/drills/torture.py --list
 
-With --results FILE the outcomes are also kept as JSON, those of earlier runs included, and the report is made of all.
+With --report FILE a run of all recipes writes the page there. A page never mixes runs, and never lacks a recipe.
 """
 
 import argparse
 import concurrent.futures
-import dataclasses
-import json
+import datetime
 import multiprocessing
 import os
 import pathlib
 import platform
 import random
+import signal
 import subprocess
 import sys
+import tempfile
 import time
 import traceback
 
 import outcome as results
 from ground import Unavailable
 from ground import janitor
-from outcome import Outcome
 from recipes import RECIPES
 from rig import Trial
 
@@ -34,6 +34,9 @@ from server import binary
 
 FRESH = multiprocessing.get_context("spawn")
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+
+# Seconds for one recipe, in the short and in the full form.
+SHORT_LIMIT, FULL_LIMIT = 600, 4 * 3600
 
 
 def options():
@@ -44,28 +47,44 @@ def options():
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(10**9))
     parser.add_argument("--jobs", type=int, help="recipes at once (default 1, so that figures are right; short: 3)")
     parser.add_argument("--list", action="store_true", help="name the recipes")
-    parser.add_argument("--results", metavar="FILE", help="keep outcomes here, and report on all that are in it")
+    parser.add_argument("--clean", action="store_true", help="only remove what killed runs have left")
     parser.add_argument("--report", metavar="FILE", help="where the table goes (default docs/durability.md when all run)")
-    return parser.parse_args()
+    arguments = parser.parse_args()
+    if arguments.report and arguments.only:
+        parser.error("a report needs all recipes")
+    arguments.jobs = arguments.jobs or (3 if arguments.short else 1)
+    return arguments
 
 
-def describe(program, seed, short):
-    """What a result must say of where it comes from."""
-    commit = subprocess.run(["git", "-C", str(ROOT), "describe", "--always", "--dirty", "--exclude=*"],
-                            capture_output=True, check=False).stdout.decode().strip()
-    kind = subprocess.run(["findmnt", "-n", "-o", "FSTYPE", "-T", "/tmp"], capture_output=True, check=False).stdout.decode().strip()
-    return {"date": results.today(), "commit": commit or "unknown", "build": pathlib.Path(program).parent.name,
-            "machine": f"{os.cpu_count()} cores, Linux {platform.release().split('-')[0]}, {kind} and loop devices with ext4",
-            "form": "short" if short else "full", "seed": seed}
+def describe(program: str, arguments: argparse.Namespace) -> str:
+    """Returns how and where this run measures."""
+
+    def output(*command: str) -> str:
+        return subprocess.run(command, capture_output=True, text=True, check=False).stdout.strip() or "unknown"
+
+    commit = output("git", "-C", str(ROOT), "describe", "--always", "--dirty", "--exclude=*")
+    company = "one test at a time" if arguments.jobs == 1 else f"{arguments.jobs} tests at a time, so the times are no benchmark"
+    return (f"The table is one run of the {'short' if arguments.short else 'full'} form with a {pathlib.Path(program).parent.name} build of "
+            f"commit {commit}, on {datetime.datetime.now(datetime.UTC):%Y-%m-%d}, with the seed {arguments.seed}. The machine had "
+            f"{os.cpu_count()} cores, Linux {platform.release().split('-')[0]} and "
+            f"{output('findmnt', '-n', '-o', 'FSTYPE', '-T', tempfile.gettempdir())}, and ran {company}.")
+
+
+def overdue(*_: object) -> None:
+    """Ends a recipe that takes too long."""
+    raise RuntimeError("the recipe did not end within its time limit")
 
 
 def attempt(name, program, arguments):
     """Runs one recipe; never raises."""
     recipe = next(recipe for recipe in RECIPES if recipe.name == name)
     begun = time.monotonic()
-    with Trial(recipe.name, recipe.did, program, arguments.seed, arguments.short) as trial:
+    did = recipe.did_in_short if arguments.short and recipe.did_in_short else recipe.did
+    signal.signal(signal.SIGALRM, overdue)
+    with Trial(recipe.name, did, program, arguments.seed, arguments.short) as trial:
         outcome = trial.outcome
         try:
+            signal.alarm(SHORT_LIMIT if arguments.short else FULL_LIMIT)
             recipe.run(trial)
         except Unavailable as reason:
             outcome.not_run = str(reason)
@@ -78,8 +97,8 @@ def attempt(name, program, arguments):
             if trial.load:
                 trial.load.stop.set()
                 outcome.take(trial.load)
+        signal.alarm(0)
     outcome.seconds = time.monotonic() - begun
-    outcome.run = describe(program, arguments.seed, arguments.short)
     return outcome
 
 
@@ -100,39 +119,24 @@ def main():
         for recipe in chosen:
             print(f"{recipe.name:32} {recipe.did}")
         return 0
-    program = binary()
     janitor()
-    names = [recipe.name for recipe in chosen if recipe.in_short or not arguments.short]
-    outcomes = []
-    with concurrent.futures.ProcessPoolExecutor(arguments.jobs or (3 if arguments.short else 1),
-                                                max_tasks_per_child=1, mp_context=FRESH) as pool:
-        running = [pool.submit(attempt, name, program, arguments) for name in names]
-        for done in concurrent.futures.as_completed(running):
-            outcome = done.result()
-            show(outcome)
-            outcomes.append(outcome)
-            if arguments.results:
-                outcomes = keep(arguments.results, outcomes)
-    outcomes.sort(key=lambda outcome: names.index(outcome.name) if outcome.name in names else -1)
-    report = arguments.report or (str(ROOT / "docs/durability.md")
-                                  if not arguments.short and (not arguments.only or arguments.results) else None)
+    if arguments.clean:
+        return 0
+    program = binary()
+    run = describe(program, arguments)
+    with concurrent.futures.ProcessPoolExecutor(arguments.jobs, max_tasks_per_child=1, mp_context=FRESH) as pool:
+        running = [pool.submit(attempt, recipe.name, program, arguments) for recipe in chosen]
+        try:
+            for done in concurrent.futures.as_completed(running):
+                show(done.result())
+        finally:
+            pool.shutdown(cancel_futures=True)
+    outcomes = [done.result() for done in running]
+    report = arguments.report or (None if arguments.short or arguments.only else str(ROOT / "docs/durability.md"))
     if report:
-        results.write_report(report, outcomes)
+        results.write_report(report, outcomes, run)
         print(f"written: {report}")
-    failed, skipped = sum(bool(o.faults) for o in outcomes), sum(bool(o.not_run) for o in outcomes)
-    print(f"seed {arguments.seed}\n{sum(o.passed for o in outcomes)} passed, {failed} failed, {skipped} skipped")
-    return 1 if failed else 0
-
-
-def keep(path, outcomes):
-    """Puts outcomes into the file, in the place of older ones of the same recipe; gives all, in the order of recipes."""
-    file = pathlib.Path(path)
-    kept = {fields["name"]: Outcome(**fields) for fields in json.loads(file.read_text())} if file.exists() else {}
-    kept |= {outcome.name: outcome for outcome in outcomes}
-    order = [recipe.name for recipe in RECIPES]
-    ordered = sorted((o for o in kept.values() if o.name in order), key=lambda o: order.index(o.name))
-    file.write_text(json.dumps([dataclasses.asdict(outcome) for outcome in ordered], indent=1))
-    return ordered
+    return results.conclude(outcomes, arguments.seed)
 
 
 if __name__ == "__main__":

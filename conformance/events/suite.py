@@ -123,7 +123,7 @@ class Rig:
 def examine(kind: str) -> None:
     """Tests one target."""
     if kind in SLOW and QUICK:
-        raise Skipped("takes long to start")
+        raise Skipped("takes long to start; make test-all runs it")
     with tempfile.TemporaryDirectory() as folder, Rig(kind, pathlib.Path(folder)) as rig:
         command = [holdall.binary(), "event-target", "test", "target"]
         address = {"HOLDALL_ADMIN_ADDRESS": f"127.0.0.1:{rig.server.admin_port}"}
@@ -143,7 +143,7 @@ def register(kind: str) -> None:
     check(f"{kind}: every change arrives, in the order of its object")(lambda _: examine(kind))
 
 
-for name in BROKERS:
+for name in sys.argv[1:] or BROKERS:
     register(name)
 
 if __name__ == "__main__":

@@ -33,7 +33,7 @@ class Fault:
     strike: Callable[[Fleet, random.Random], str]
     mend: Callable[[Fleet], object]
     cycles: int = 20
-    short: int = 0  # cycles in the short form
+    short: int = 1  # cycles in the short form
     unnoticed: bool = False  # a client that tries twice gets no error
 
 

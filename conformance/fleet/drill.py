@@ -2,7 +2,7 @@
 """Breaks parts of a fleet under load: no acknowledged change may be lost, torn or undone, and no garbage may stay.
 
     conformance/fleet/drill.py                        all faults, 20 cycles each
-    conformance/fleet/drill.py --short                a few cycles, as in `make test`
+    conformance/fleet/drill.py --short                a few cycles, as in `make test-all`
     conformance/fleet/drill.py --only leader --cycles 5
 
 After the last cycle, the reclaim delay passes and all data is read again: a part that was deleted too early is missing then.
@@ -17,18 +17,20 @@ import traceback
 
 from cycles import Drill
 from cycles import Fault
+from ground import Unavailable
 from migration import MIGRATION
 from migration import MigrationDrill
 from outcome import Outcome
+from outcome import conclude
 
 # The load balancer needs a moment to notice a killed server, so the second attempt can fail, too. SDKs make more.
 FAULTS = [
     Fault("server", "`kill -9` of one of three Holdall servers", "postgres", "s3",
           lambda fleet, choice: fleet.strike(choice), lambda fleet: fleet.mend(), short=2),
     Fault("upgrade", "restart of one of three Holdall servers with SIGTERM", "postgres", "s3",
-          lambda fleet, choice: fleet.shut_down(choice), lambda fleet: fleet.mend(), unnoticed=True),
+          lambda fleet, choice: fleet.shut_down(choice), lambda fleet: fleet.mend(), short=2, unnoticed=True),
     Fault("leader", "`kill -9` of the leading PostgreSQL and its Patroni", "patroni", "s3",
-          lambda fleet, _: fleet.metadata.strike(), lambda fleet: fleet.metadata.mend(), short=1),
+          lambda fleet, _: fleet.metadata.strike(), lambda fleet: fleet.metadata.mend()),
     Fault("osd", "`kill -9` of one of three OSDs of Ceph", "postgres", "ceph",
           lambda fleet, _: fleet.parts.strike(), lambda fleet: fleet.parts.mend()),
     Fault("parts", "`kill -9` of the S3 endpoint with the part files", "postgres", "s3",
@@ -44,6 +46,8 @@ def attempt(fault: Fault, seed: int, cycles: int) -> Outcome:
     outcome = drill.outcome
     try:
         drill.run()
+    except Unavailable as reason:
+        outcome.not_run = str(reason)
     except Exception as reason:  # the other faults are still tried
         outcome.fail(f"{type(reason).__name__}: {reason}")
         outcome.log = "" if isinstance(reason, AssertionError) else traceback.format_exc()[-2000:]
@@ -61,7 +65,7 @@ def options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--only", action="append", choices=[fault.name for fault in FAULTS], help="one fault")
     parser.add_argument("--cycles", type=int, help="how often each fault happens")
-    parser.add_argument("--short", action="store_true", help="a few cycles of the most important faults")
+    parser.add_argument("--short", action="store_true", help="one or two cycles of each fault")
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(10**9))
     return parser.parse_args()
 
@@ -72,11 +76,9 @@ def main() -> int:
     outcomes = []
     for fault in FAULTS:
         cycles = chosen.cycles or (fault.short if chosen.short else fault.cycles)
-        if cycles and (not chosen.only or fault.name in chosen.only):
+        if not chosen.only or fault.name in chosen.only:
             outcomes.append(attempt(fault, chosen.seed, cycles))
-    failed = sum(bool(outcome.faults) for outcome in outcomes)
-    print(f"seed {chosen.seed}\n{len(outcomes) - failed} passed, {failed} failed")
-    return 1 if failed else 0
+    return conclude(outcomes, chosen.seed)
 
 
 if __name__ == "__main__":

@@ -54,8 +54,8 @@ class Clients:
             other = Minio(self.folder)
             atexit.register(other.__exit__)
             self.ports["theirs"] = other.__enter__().port
-        except Skipped:
-            print("MinIO is not installed")
+        except Skipped as reason:
+            print(f"skipped minio-client: MinIO prints the same outputs\n        | {reason}")
         for alias, port in self.ports.items() if MC.exists() else ():
             self.mc("alias", "set", alias, f"http://127.0.0.1:{port}", holdall.ACCESS_KEY, holdall.SECRET_KEY)
             self.mc("mb", f"{alias}/photos", "--ignore-existing")

@@ -156,8 +156,9 @@ def mounted(rclone, remote, directory):
     try:
         end = time.monotonic() + 30
         while not os.path.ismount(directory):
-            if process.poll() is not None or time.monotonic() > end:
-                raise Skipped(f"cannot mount: {process.stderr.read().decode()[-300:]}" if process.poll() else "no mount")
+            if process.poll() is not None:
+                raise Skipped(f"cannot mount: {process.stderr.read().decode()[-300:]}")
+            true(time.monotonic() < end, "the mount did not appear")
             time.sleep(0.1)
         yield
     finally:

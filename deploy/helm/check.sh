@@ -3,13 +3,8 @@
 set -euo pipefail
 cd "$(dirname "$0")"
 
-HELM=$(../../setup/helm.sh) || {
-    echo "helm: SKIPPED, Helm is missing"
-    # The machines of GitHub can get it, so there it must not be skipped.
-    [ -z "${GITHUB_ACTIONS:-}" ]
-    exit
-}
+HELM=$(../../setup/helm.sh)
 export HELM
 python=$(../../setup/python.sh)/python
 "$HELM" lint --strict --quiet holdall 2>&1 | { grep -v "symbolic link" || true; }
-"$python" chart_test.py --quiet
+"$python" ../../tests/runner/unittests.py .

@@ -4,12 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")"
 
 if ! command -v promtool >/dev/null; then
-    programs=$(../../setup/programs.sh prometheus) || {
-        echo "monitoring: SKIPPED, promtool is missing: install Debian's package prometheus"
-        # The machines of GitHub can get it, so there it must not be skipped.
-        [ -z "${GITHUB_ACTIONS:-}" ]
-        exit
-    }
+    programs=$(../../setup/programs.sh prometheus)
     eval "$programs"
 fi
 work=$(mktemp -d)

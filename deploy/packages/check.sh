@@ -12,14 +12,12 @@ server=
 trap '[ -z "$server" ] || kill "$server"; rm -rf "$work"' EXIT
 
 fail() { echo "packages: $*" >&2; exit 1; }
-skip() { # The machines of GitHub can get all tools, so there nothing must be skipped.
-    echo "packages: SKIPPED $*"
-    [ -z "${GITHUB_ACTIONS:-}" ] || exit 1
-}
 
-"$setup/nfpm.sh" >/dev/null || { skip "all, nfpm is missing"; exit; }
-# Debian 12 has dpkg and systemd; other systems may lack them.
-command -v dpkg-deb systemd-analyze >/dev/null || { skip "all, dpkg or systemd is missing"; exit; }
+# The exit code is 77 if one of these tools is missing.
+for tool in dpkg-deb systemd-analyze; do
+    command -v $tool >/dev/null || { echo "packages: needs $tool" >&2; exit 77; }
+done
+command -v rpm >/dev/null || rpm_environment=$("$setup/programs.sh" rpm)
 ./build.sh "$program" "$work/packages"
 cd "$work/packages"
 sha256sum --check --quiet SHA256SUMS
@@ -37,14 +35,11 @@ for path in etc/holdall/holdall.toml usr/bin/holdall usr/lib/systemd/system/hold
     grep -qx "$path" "$work/files" || fail "$deb lacks $path"
 done
 tar --list --file "$tarball" | sed 's,^[^/]*/,,' | files | diff "$work/files" - || fail "$tarball has other files than $deb"
-if command -v rpm >/dev/null || { programs=$("$setup/programs.sh" rpm) && eval "$programs"; }; then
-    # An rpm that is not installed finds its own configuration here.
-    configuration=$(dirname "$(dirname "$(command -v rpm)")")/lib/rpm
-    RPM_CONFIGDIR=$configuration rpm --dbpath "$work/rpm" --query --package --queryformat '[%{FILEMODES:perms} %{FILENAMES}\n]' "$rpm" |
-        grep -v '^d' | cut -d' ' -f2 | files | diff "$work/files" - || fail "$rpm has other files than $deb"
-else
-    skip "$rpm, the program rpm is missing"
-fi
+eval "${rpm_environment:-}"
+# An rpm that is not installed finds its own configuration here.
+configuration=$(dirname "$(dirname "$(command -v rpm)")")/lib/rpm
+RPM_CONFIGDIR=$configuration rpm --dbpath "$work/rpm" --query --package --queryformat '[%{FILEMODES:perms} %{FILENAMES}\n]' "$rpm" |
+    grep -v '^d' | cut -d' ' -f2 | files | diff "$work/files" - || fail "$rpm has other files than $deb"
 
 # Configuration that the operator changed survives an upgrade.
 grep -qx /etc/holdall/holdall.toml "$work/control/conffiles" || fail "holdall.toml is no conffile"

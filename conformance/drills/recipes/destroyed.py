@@ -88,4 +88,5 @@ def _plain_copy(trial, source, octets):
 
 
 RECIPES = [Recipe("volume destroyed", "each of 3 volumes in turn: directory deleted under mixed load (R = 3), then "
-                  "`holdall volume replace`; refill compared with cp and sync of the same bytes", destroy_each)]
+                  "`holdall volume replace`; refill compared with cp and sync of the same bytes", destroy_each,
+                  "the directory of one of 3 volumes deleted under mixed load (R = 3), then `holdall volume replace`")]

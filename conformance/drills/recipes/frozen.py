@@ -103,7 +103,7 @@ def _set(path, text):
 
 RECIPES = [
     Recipe("frozen volume", "fsfreeze of one of 4 volumes under load (R = 3): one without metadata, one with a "
-           "follower, the one with the leader; p99 after 10 s, then thawed", freeze_each),
-    Recipe("slow volume", "one of 3 volumes throttled to 1 MiB/s and 50 I/Os per second (blkio control group)", throttle,
-           in_short=False),
+           "follower, the one with the leader; p99 after 10 s, then thawed", freeze_each,
+           "fsfreeze of the volume with the metadata leader, one of 4, under load (R = 3); then thawed"),
+    Recipe("slow volume", "one of 3 volumes throttled to 1 MiB/s and 50 I/Os per second (blkio control group)", throttle),
 ]

@@ -187,7 +187,7 @@ def _skewed(trial, skew):
 
 RECIPES = [
     Recipe("memory limit", "2,000 PUTs of 1 MiB at once, a budget of 128 MiB, and a control group with a limit of 640 MiB",
-           memory),
+           memory, "60 PUTs of 1 MiB at once, a budget of 128 MiB, and a control group with a limit of 512 MiB"),
     Recipe("out of memory", "the kernel kills the server, whose control group has no more memory, under load", out_of_memory),
     Recipe("clock jumps",
            "the clock of the server jumps under load (libfaketime)",

@@ -166,7 +166,8 @@ RECIPES = [
     Recipe("metadata replica destroyed", "meta/ deleted under load: of a follower, of the leader; and once "
            "while the server is stopped", destroy),
     Recipe("metadata bit flips by class", "one bit in one file of one replica: SST, blob file, log, MANIFEST, CURRENT, "
-           "OPTIONS, IDENTITY; while running and while stopped, of leader and follower", flip_each_class),
-    Recipe("metadata of a million objects", "one of three replicas deleted, and rebuilt under light load", rebuild_a_million,
-           in_short=False),
+           "OPTIONS, IDENTITY; while running and while stopped, of leader and follower", flip_each_class,
+           "one bit in one file of one replica: an SST and the MANIFEST while running, the log while stopped"),
+    Recipe("metadata of many objects", "one of three replicas with a million objects deleted, and rebuilt under light load",
+           rebuild_a_million, "one of three replicas with 5,000 objects deleted, and rebuilt under light load"),
 ]

@@ -11,4 +11,4 @@ class Recipe:
     name: str
     did: str
     run: typing.Callable
-    in_short: bool = True
+    did_in_short: str = ""  # if the short form does something else than `did` says

@@ -148,10 +148,12 @@ RECIPES = [
     Recipe("Nth call fails with EIO",
            "strace lets the Nth call of `pwrite64`, `fsync`, `fdatasync`, `rename`, `openat` and `unlink` of "
            "each thread fail, from the start and while running, for N = 1, 2, 3, …",
-           fail_calls),
+           fail_calls,
+           "strace lets the first, third or fifth call of `pwrite64`, `fsync`, `fdatasync`, `rename`, `openat` and `unlink` "
+           "of each thread fail in a running server"),
     Recipe("Nth call fails with ENOSPC",
            "the same with ENOSPC, for `pwrite64`, `fdatasync` and `fsync`",
-           no_space, in_short=False),
+           no_space),
     Recipe("killed at the Nth call",
            "the same, with SIGKILL instead of an error",
            kill_calls),
