@@ -1,10 +1,10 @@
-# `make run` and `make test` prepare a Debian 12 with Rust and Python by themselves (setup/). Everything that they build or
+# `make run`, `make test` and `make test-all` prepare a Debian 12 with Rust and Python by themselves (setup/). Everything that they build or
 # download is outside the checkout, in ~/.cache/holdall or HOLDALL_CACHE.
 
 SHELL := /usr/bin/env bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help run build check test select conformance s3-tests model bench profile instructions drill fleet races image package
+.PHONY: help run build check test test-all select conformance s3-tests model bench profile instructions drill fleet races image package
 
 # Installs and builds what the machine lacks, and sets the environment of a build in the recipe.
 environment := environment=$$(setup/env.sh) && eval "$$environment"
@@ -17,8 +17,9 @@ help:
 	@echo "make run          build the server quickly and start it on ./data (ARGS=\"--address 0.0.0.0:9000 /mnt/disk1\")"
 	@echo "make build        build the server as it is shipped, and print its path"
 	@echo "make check        formatting, lints, the rules of tests/tidy.rs, the alerts and the Helm chart"
-	@echo "make test         everything that must pass before a change is merged"
-	@echo "make select       the tests of SQL over objects, which \`make test\` is built without"
+	@echo "make test         everything that must pass before a change is merged (ARGS=\"cargo boto3\" for some steps, ARGS=--list)"
+	@echo "make test-all     the same and the slow suites, before a release (ARGS=extra for the slow ones only)"
+	@echo "make select       only the Rust tests of SQL over objects"
 	@echo "make conformance  real clients against a server"
 	@echo "make s3-tests     the public ceph/s3-tests suite against a server"
 	@echo "make model        a million steps on the store and on its model; a power cut or an error at every point"
@@ -38,14 +39,16 @@ build:
 	@$(release) && echo "$$HOLDALL_BIN"
 
 check:
-	@$(environment) && tests/check.sh
+	@$(environment) && tests/run.sh check
 
 test:
-	@$(environment) && tests/run.sh
+	@$(environment) && tests/run.sh $(or $(ARGS),test)
+
+test-all:
+	@$(environment) && tests/run.sh $(or $(ARGS),test extra)
 
 select:
-	@$(environment) && cargo clippy --locked --all-targets --features select --quiet -- -D warnings && \
-	    cargo test --locked --features select --lib --test it -- select $(ARGS)
+	@$(environment) && cargo test --locked --features failpoints,select,hdfs --lib --test it -- select $(ARGS)
 
 conformance:
 	@$(quick) && conformance/run.sh $(ARGS)
@@ -64,7 +67,7 @@ races:
 
 model:
 	@$(environment) && HOLDALL_MODEL_OPERATIONS=$${HOLDALL_MODEL_OPERATIONS:-1000000} HOLDALL_SWEEP=long \
-	    cargo test --locked --features failpoints --test model --test sweep -- --nocapture $(ARGS)
+	    cargo test --locked --features failpoints,select,hdfs --test model --test sweep -- --nocapture $(ARGS)
 
 bench:
 	@$(release) && benches/run.sh $(ARGS)

@@ -16,7 +16,7 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
       - uses: actions/cache@v4
@@ -24,9 +24,14 @@ jobs:
           path: |
             ~/.cache/holdall
             ~/.cargo/registry
-          key: holdall-${{ runner.os }}-${{ hashFiles('Cargo.lock', 'setup/*', 's3-tests/run.sh') }}
+          key: holdall-${{ runner.os }}-${{ hashFiles('Cargo.lock', 'setup/**', 's3-tests/run.sh') }}
           restore-keys: holdall-${{ runner.os }}-
+      # On these machines a step whose tool is missing fails.
+      - run: |
+          cargo install --locked --root ~/.cache/holdall/cargo-deny cargo-deny@0.19.0
+          echo ~/.cache/holdall/cargo-deny/bin >>"$GITHUB_PATH"
       - run: make test
+      - run: make test-all ARGS=extra
 
   conformance:
     needs: test
@@ -41,7 +46,6 @@ jobs:
             ~/.cargo/registry
           key: holdall-release-${{ runner.os }}-${{ hashFiles('Cargo.lock', 'setup/*', 'conformance/**') }}
           restore-keys: holdall-release-${{ runner.os }}-
-      - run: make select
       - run: make conformance
       - run: make drill
 

@@ -1,0 +1,148 @@
+"""Runs each Rust test in a process of its own, with a time limit, and reports in the format of results.py.
+
+    rust.py ARTIFACTS                  all tests; ARTIFACTS is the output of `cargo test --no-run --message-format=json`
+    rust.py ARTIFACTS --needing NAME   only those that need this variable
+
+A test that needs a server has `#[ignore = "needs a Ceph pool: HOLDALL_TEST_RADOS"]`. It runs if the variable is set. All
+other ignored tests are skipped, with the text of the attribute as their reason.
+"""
+
+import argparse
+import concurrent.futures
+import contextlib
+import dataclasses
+import json
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+import tomllib
+from collections.abc import Sequence
+
+import results
+from results import Result
+from results import Verdict
+
+VARIABLE = re.compile(r"HOLDALL_TEST_\w+")
+PASSED = re.compile(r"^test result: ok\. (\d+) passed; 0 failed", re.MULTILINE)
+
+# Seconds for one test. The longest ones need a quarter of this beside other steps.
+LIMIT = 600
+
+
+@dataclasses.dataclass(frozen=True)
+class Test:
+    """A test, or a whole program without the standard harness."""
+
+    name: str
+    command: tuple[str, ...]
+    ignored: str | None = None  # the reason
+
+    def variables(self) -> list[str]:
+        """Returns the variables that the test needs."""
+        return VARIABLE.findall(self.ignored or "")
+
+
+def execute(command: Sequence[str], limit: float) -> tuple[int | None, str]:
+    """Runs a program and then kills its process group. Returns its exit code, or None at the limit, and its output."""
+    with tempfile.TemporaryFile() as output:
+        process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output, process_group=0)
+        try:
+            code: int | None = process.wait(limit)
+        except subprocess.TimeoutExpired:
+            code = None
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(process.pid, signal.SIGKILL)
+        process.wait()
+        output.seek(0)
+        return code, output.read().decode(errors="replace")
+
+
+def ask(program: str, *arguments: str) -> str:
+    """Returns the output of a test program that runs no test."""
+    return subprocess.run([program, *arguments], stdout=subprocess.PIPE, text=True, check=True, timeout=LIMIT).stdout
+
+
+def tests_of(title: str, program: str) -> list[Test]:
+    """Returns the tests of a program with the standard harness."""
+    names, ignored = (re.findall(r"^(.+): test$", ask(program, "--list", *more), re.MULTILINE) for more in ([], ["--ignored"]))
+    # Only a run prints the reasons.
+    printed = ask(program, "--exact", *ignored) if ignored else ""
+    reasons = dict(re.findall(r"^test (\S+) .*?\.\.\. ignored, (.+)$", printed, re.MULTILINE))
+    return [Test(f"{title}: {name}", (program, "--exact", name, "--include-ignored", "--nocapture"),
+                 reasons.get(name, "") if name in ignored else None) for name in names]
+
+
+def discover(artifacts: str, manifest: str) -> list[Test]:
+    """Returns the tests of all programs. The small programs come first, because their tests take longest."""
+    without_harness = {test["name"] for test in tomllib.loads(manifest).get("test", []) if not test.get("harness", True)}
+    programs = []
+    for line in artifacts.splitlines():
+        artifact = json.loads(line)
+        if artifact.get("executable") and artifact["profile"]["test"]:
+            target, program = artifact["target"], artifact["executable"]
+            title = target["name"] if target["kind"] == ["test"] else target["kind"][0]
+            programs.append([Test(title, (program,))] if title in without_harness else tests_of(title, program))
+    return [test for tests in sorted(programs, key=len) for test in tests]
+
+
+def attempt(test: Test, limit: float) -> list[Result]:
+    """Runs a test, unless it lacks something. A program without the harness has one result for each of its cases."""
+    if test.ignored is not None and not (test.variables() and all(map(os.environ.get, test.variables()))):
+        return [Result(Verdict.SKIPPED, test.name, test.ignored.splitlines())]
+    code, output = execute(test.command, limit)
+    # A test may start its own program again, so the last summary counts.
+    passed = int(([0, *PASSED.findall(output)])[-1])
+    if code == 0 and passed == 1:
+        return [Result(Verdict.PASSED, test.name)]
+    if code == 0 and passed > 1:
+        return [Result(Verdict.PASSED, f"{test.name}: case {number + 1}") for number in range(passed)]
+    problem = f"it did not end within {limit:g} s" if code is None else f"exit code {code}" if code else "it ran no test"
+    return [Result(Verdict.FAILED, test.name, [*filter(None, output.splitlines()[-200:]), problem])]
+
+
+def run(tests: Sequence[Test], jobs: int, limit: float) -> int:
+    """Runs the tests, prints their results, and returns the exit code."""
+
+    def timed(test: Test) -> tuple[list[Result], float]:
+        begun = time.monotonic()
+        return attempt(test, limit), time.monotonic() - begun
+
+    found: list[Result] = []
+    pool = concurrent.futures.ThreadPoolExecutor(jobs)
+    try:
+        for done in concurrent.futures.as_completed([pool.submit(timed, test) for test in tests]):
+            cases, seconds = done.result()
+            print(*(case.text(seconds / len(cases)) for case in cases), sep="\n", flush=True)
+            found += cases
+    finally:
+        pool.shutdown(cancel_futures=True)
+    return results.finish(found)
+
+
+def directory_on_root() -> str:
+    """Returns the value of HOLDALL_TEST_ON_ROOT, or "" if this machine has other mounts than the test needs."""
+    usable = [path for path in ("/dev/shm", "/tmp", "/var/tmp") if os.access(path, os.W_OK)]
+    on_root = [path for path in usable if os.stat(path).st_dev == os.stat("/").st_dev]
+    return on_root[0] if on_root and "/dev/shm" in usable and "/dev/shm" not in on_root else ""
+
+
+def main() -> int:
+    """Runs the tests that the command line selects."""
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("artifacts", type=pathlib.Path)
+    parser.add_argument("--needing", metavar="NAME")
+    chosen = parser.parse_args()
+    os.environ.setdefault("HOLDALL_TEST_ON_ROOT", directory_on_root())
+    tests = discover(chosen.artifacts.read_text(encoding="utf-8"), pathlib.Path("Cargo.toml").read_text(encoding="utf-8"))
+    # Many tests wait for timers and disks, so there are more of them than processors.
+    jobs = 2 * len(os.sched_getaffinity(0))
+    return run([test for test in tests if not chosen.needing or chosen.needing in test.variables()], jobs, LIMIT)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,126 @@
+"""The steps of `make check` (the group `check`) and `make test` (`test`), and those that `make test-all` adds (`extra`).
+
+Commands run in the root of the repository. HOLDALL_BIN is the server, and TEST_LOGS a folder for files of the run. A step
+that is earlier in the list starts earlier, so the long ones come first.
+"""
+
+from schedule import Kind
+from schedule import Step
+
+CHECK, TEST, EXTRA = ("check", "test"), ("test",), ("extra",)
+
+# All steps of `make test` use the same features, so that everything is compiled once.
+FEATURES = "--locked --features failpoints,select,hdfs"
+LINT = "--quiet -- -D warnings"
+# Seconds for a build on a new machine, with all dependencies.
+BUILD_LIMIT = 5400
+
+ARTIFACTS = '"$TEST_LOGS/artifacts.json"'
+RUST = f"python3 tests/runner/rust.py {ARTIFACTS}"
+UNITTESTS = "python3 tests/runner/unittests.py"
+
+JAVA = ("javac:default-jdk-headless", "mvn:maven")
+DISK_TOOLS = ("mkfs.ext4:e2fsprogs", "mkfs.btrfs:btrfs-progs", "mkfs.xfs:xfsprogs", "strace:strace", "/usr/lib/*/faketime:libfaketime")
+
+# Without a PostgreSQL on this machine (exit code 77), its tests are skipped one by one.
+WITH_POSTGRES = """
+trap 'setup/postgres.sh stop' EXIT
+postgres=$(setup/postgres.sh) || [ $? = 77 ]
+eval "$postgres"
+"""
+
+# tidy.rs needs only std, so `make check` compiles it without the dependencies. In `make test` it is one of the Rust tests.
+TIDY = """
+CARGO_MANIFEST_DIR=$PWD rustc --edition 2024 --test -o "$TEST_LOGS/tidy" tests/tidy.rs
+"$TEST_LOGS/tidy" --quiet
+"""
+
+ESLINT = """
+setup/clients.sh console-lint
+export CONFORMANCE_CLIENTS=${HOLDALL_CACHE:-$HOME/.cache/holdall}/clients
+PATH=$CONFORMANCE_CLIENTS/toolchain/bin:$PATH conformance/console/lint
+"""
+
+QUICK = "CONFORMANCE_QUICK=1"
+
+
+def check(name: str, command: str, groups: tuple[str, ...] = CHECK) -> Step:
+    """Returns a check that needs no build and a few seconds."""
+    return Step(name, command, groups, Kind.CHECK, load=0.5)
+
+
+def lint(name: str, command: str, groups: tuple[str, ...], after: tuple[str, ...], kind: Kind = Kind.CHECK) -> Step:
+    """Returns a step of cargo that no other step needs. It has the lowest priority, so it takes only idle processors."""
+    return Step(name, f"nice -n 19 cargo {command}", groups, kind, load=0, after=("server", "build", *after), limit=BUILD_LIMIT)
+
+
+def clients(name: str, groups: tuple[str, ...], settings: str = QUICK, suites: str = "", load: float = 1,
+            packages: tuple[str, ...] = ()) -> Step:
+    """Returns a step with suites of conformance/, by default the one with this name."""
+    command = f"CONFORMANCE_CHECK_LIMIT=600 {settings} conformance/run.sh {suites or name}"
+    return Step(name, command, (*groups, "conformance"), load=load, needs=("server",), packages=packages)
+
+
+def part_store(name: str, variable: str, groups: tuple[str, ...], packages: tuple[str, ...] = ()) -> Step:
+    """Returns a step with the Rust tests that need this store."""
+    command = f"conformance/fleet/store.py {name} {RUST} --needing {variable}"
+    return Step(name, command, groups, load=0.5, needs=("build",), packages=packages)
+
+
+def fault(name: str) -> Step:
+    """Returns a step with a fault of the fleet. Most of the time it waits for a failover or for the reclaim delay."""
+    return Step(f"fleet-{name}", f"conformance/fleet/drill.py --short --only {name}", (*EXTRA, "fleet"), needs=("server",), after=("build",))
+
+
+STEPS = [
+    # Any integration test needs the server. `cargo build` would give some dependencies other features than the tests do.
+    Step("server", f"cargo test {FEATURES} --no-run --test tidy", kind=Kind.BUILD, limit=BUILD_LIMIT),
+    Step("build", f"cargo test {FEATURES} --no-run --message-format=json-render-diagnostics >{ARTIFACTS}", kind=Kind.BUILD,
+         load=1.5, needs=("server",), limit=BUILD_LIMIT),
+    Step("cargo", WITH_POSTGRES + RUST, TEST, load=2, needs=("build",), limit=3600),
+    Step("s3-tests", "s3-tests/run.sh", TEST, needs=("server",), packages=("git:git",)),
+    # The drills drop the page cache of the whole machine, which some Rust tests observe.
+    Step("drill", 'conformance/drills/torture.py --short --report "$TEST_LOGS/durability.md"', EXTRA, load=2.5, needs=("server",),
+         after=("build", "cargo"), packages=DISK_TOOLS, cleanup="conformance/drills/torture.py --clean"),
+    clients("features", TEST),
+    clients("console", TEST, packages=("chromium:chromium",)),
+    clients("boto3", TEST),
+    clients("identity", TEST, load=0.5),
+    clients("model", TEST),
+    clients("events", TEST, load=0.5),
+    clients("minio-client", TEST, load=0.5),
+    clients("races", TEST),
+    clients("tls", TEST, load=0.5),
+    part_store("ceph", "HOLDALL_TEST_RADOS", TEST),
+    Step("fleet-races", "RACES_SECONDS=5 conformance/fleet/run.py conformance/run.sh races", (*TEST, "fleet"), needs=("server",)),
+    # These have the sizes of the quick run, but also start Ceph's gateway, RabbitMQ and Kafka.
+    clients("replication", EXTRA, "REPLICATION_CHANGES=400 REPLICATION_KILLS=1"),
+    clients("brokers", EXTRA, "EVENTS_CHANGES=600 EVENTS_KILLS=1 CONFORMANCE_JOBS=1", "events/amqp events/kafka", packages=JAVA),
+    clients("import", EXTRA),
+    *map(fault, ("leader", "migration", "osd", "server", "upgrade", "parts")),
+    clients("aws-cli", EXTRA),
+    clients("rclone", EXTRA, packages=("fusermount3:fuse3",)),
+    clients("s3cmd", EXTRA),
+    clients("s5cmd", EXTRA),
+    clients("minio-py", EXTRA),
+    part_store("hdfs", "HOLDALL_TEST_HDFS", EXTRA, JAVA),
+    part_store("azure", "HOLDALL_TEST_AZURE", EXTRA),
+    Step("packages", 'deploy/packages/check.sh "$HOLDALL_BIN"', EXTRA, Kind.CHECK, needs=("server",), packages=("systemd-analyze:systemd",)),
+    check("format", "cargo fmt --check"),
+    check("tidy", TIDY, ("check",)),
+    check("ruff", 'python=$(setup/python.sh); "$python/ruff" check --no-cache --quiet .'),
+    check("mypy", 'python=$(setup/python.sh); "$python/mypy" --cache-dir "$CARGO_TARGET_DIR/mypy"'),
+    check("eslint", ESLINT),
+    check("licences", 'deny=$(setup/cargo-deny.sh); "$deny" --log-level error check licenses bans sources'),
+    check("alerts", "deploy/monitoring/check.sh"),
+    Step("helm", "deploy/helm/check.sh", CHECK, load=0.5),
+    Step("runner-tests", f"{UNITTESTS} tests/runner", CHECK, load=0.5),
+    Step("drill-tests", f"{UNITTESTS} conformance/drills", CHECK, load=0.5),
+    Step("bench-tests", f"{UNITTESTS} benches", CHECK, load=0.5),
+    lint("clippy", f"clippy {FEATURES} --all-targets {LINT}", CHECK, ()),
+    lint("clippy-disk", f"clippy --locked --manifest-path benches/slow_disk/Cargo.toml {LINT}", CHECK, ("clippy",)),
+    # The product as it is released, and as a plain `cargo build` makes it.
+    lint("clippy-release", f"clippy --locked --features select,hdfs --lib --bins {LINT}", EXTRA, ("clippy-disk",)),
+    lint("clippy-plain", f"clippy --locked --all-targets {LINT}", EXTRA, ("clippy-release",)),
+    lint("doc-tests", f"test {FEATURES} --doc", EXTRA, ("clippy-plain",), Kind.BUILD),
+]
