@@ -4,6 +4,7 @@ Both sides must be equal in the end, by `holdall replication verify` and by a co
 and the network between them is cut. REPLICATION_CHANGES is the number of changes, REPLICATION_KILLS how often each server is killed.
 """
 
+import base64
 import hashlib
 import json
 import os
@@ -15,6 +16,7 @@ import sys
 import tempfile
 import threading
 import time
+import zlib
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 
@@ -373,6 +375,33 @@ def _(_) -> None:
         headers = minio.client().request("HEAD", "/photos/old")[1]
         equal((headers["x-amz-meta-colour"], headers["x-amz-tagging-count"]), ("blue", "1"), "metadata")
         one.command("verify", one.command("list")["targets"][0]["id"])
+
+    to_other(Minio, test)
+
+
+def upload_with_checksums(site: Site, key: str, algorithm: str, kind: str) -> bytes:
+    """Uploads 9 MiB in two parts with checksums, as boto3 does by default. Returns the content."""
+    headers = {"x-amz-checksum-algorithm": algorithm, "x-amz-checksum-type": kind}
+    begun = without_namespace(site.ask("POST", f"/photos/{key}", {"uploads": ""}, headers=headers)[1])
+    upload, parts, bodies = begun.findtext("UploadId") or "", "", [os.urandom(8 << 20), os.urandom(1 << 20)]
+    for number, body in enumerate(bodies, 1):
+        digest = zlib.crc32(body).to_bytes(4, "big") if algorithm == "CRC32" else hashlib.new(algorithm, body).digest()
+        checksum, query = base64.b64encode(digest).decode(), {"partNumber": str(number), "uploadId": upload}
+        etag = site.ask("PUT", f"/photos/{key}", query, body, {f"x-amz-checksum-{algorithm.lower()}": checksum})[0]["etag"]
+        parts += f"<Part><PartNumber>{number}</PartNumber><ETag>{etag}</ETag><Checksum{algorithm}>{checksum}</Checksum{algorithm}></Part>"
+    site.ask("POST", f"/photos/{key}", {"uploadId": upload}, f"<CompleteMultipartUpload>{parts}</CompleteMultipartUpload>".encode())
+    return b"".join(bodies)
+
+
+@check("MinIO gets multipart uploads with checksums")
+def _(_) -> None:
+    def test(one: Site, minio: Other) -> None:
+        one.copy_to(minio.port)
+        kinds = [("CRC32", "COMPOSITE"), ("CRC32", "FULL_OBJECT"), ("SHA256", "COMPOSITE")]
+        contents = {"-".join(kind): upload_with_checksums(one, "-".join(kind), *kind) for kind in kinds}
+        one.settle()
+        for key, content in contents.items():
+            true(minio.client().request("GET", f"/photos/{key}")[2] == content, f"the content of {key}")
 
     to_other(Minio, test)
 

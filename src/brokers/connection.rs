@@ -10,6 +10,7 @@ use crate::jobs::EventSender;
 use crate::jobs::Message;
 use crate::jobs::SendError;
 use crate::jobs::SendFuture;
+use crate::tls::with_advice;
 
 /// Maximum time to connect, and for the confirmation of some messages.
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -58,7 +59,8 @@ impl<B: Broker> Connected<B> {
                 Err(SendError::Unavailable(_)) => {}
             }
         }
-        let mut connection = self.broker.connect().await.map_err(SendError::Unavailable)?;
+        let connected = self.broker.connect().await;
+        let mut connection = connected.map_err(|reason| SendError::Unavailable(with_advice(&reason)))?;
         self.broker.publish(&mut connection, messages).await?;
         *kept = Some(connection);
         Ok(())

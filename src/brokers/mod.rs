@@ -11,16 +11,14 @@ mod nats;
 mod redis;
 pub(crate) mod webhook;
 
-use std::sync::Arc;
-
 use crate::config::EventTarget;
 use crate::config::TargetKind;
 use crate::jobs::EventSender;
 
 use connection::Connected;
 
-/// Settings of TLS connections: the certificate authorities of the system.
-pub type Tls = Arc<rustls::ClientConfig>;
+/// Settings of TLS connections.
+pub type Tls = crate::tls::ClientTls;
 
 /// Creates the client of a broker. It connects when it sends the first message. Returns `None` if the target is no broker.
 ///
@@ -34,7 +32,7 @@ pub fn client(target: &EventTarget, tls: Tls) -> Result<Option<Box<dyn EventSend
         TargetKind::Amqp => Box::new(Connected::new(amqp::Amqp::new(target, tls)?)),
         TargetKind::Nats => Box::new(Connected::new(nats::Nats::new(target, tls))),
         TargetKind::Mqtt => Box::new(Connected::new(mqtt::Mqtt::new(target, tls)?)),
-        TargetKind::Redis => Box::new(Connected::new(redis::Redis::new(target)?)),
+        TargetKind::Redis => Box::new(Connected::new(redis::Redis::new(target, tls)?)),
     }))
 }
 

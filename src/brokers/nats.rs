@@ -113,9 +113,8 @@ impl Broker for Nats {
             (false, false) => options.user_and_password(user, password),
             _ => options.token(user + &password),
         };
-        if self.target.uses_tls {
-            options = options.require_tls(true).tls_client_config(self.tls.as_ref().clone());
-        }
+        // A server can demand TLS although the URL does not.
+        options = options.require_tls(self.target.uses_tls).tls_client_config(self.tls.as_ref().clone());
         let hosts: Vec<String> = self.target.hosts.iter().map(|host| format!("nats://{host}")).collect();
         let client = options.connect(hosts).await.map_err(|error| error.to_string())?;
         Ok(Connection { client, errors })

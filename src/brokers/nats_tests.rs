@@ -48,11 +48,9 @@ fn start(denied: &'static [&'static str]) -> String {
     address
 }
 
-#[expect(deprecated, reason = "the connections of these tests have no TLS")]
 fn client(address: &str) -> Connected<Nats> {
     let target = EventTarget::parse("id", &format!("nats://{address}/photos?jetstream=false")).unwrap();
-    let tls = rustls::ClientConfig::builder().with_root_certificates(rustls::RootCertStore::empty());
-    Connected::new(Nats::new(target, tls.with_no_client_auth().into()))
+    Connected::new(Nats::new(target, crate::tls::Connector::outgoing().unwrap().0))
 }
 
 fn message() -> Message {

@@ -3,60 +3,78 @@
 use std::time::Duration;
 
 use redis::AsyncConnectionConfig;
-use redis::Client;
+use redis::RedisConnectionInfo;
 use redis::aio::MultiplexedConnection;
+use tokio::net::TcpStream;
+use tokio::task::JoinSet;
 
+use super::Tls;
 use super::connection::Broker;
 use crate::config::EventTarget;
 use crate::jobs::Message;
 use crate::jobs::SendError;
+use crate::tls::Connector;
+use crate::tls::Socket;
 
 /// Maximum time for the reply to some entries.
 const REPLY_MAX: Duration = Duration::from_secs(15);
 
 /// Client of a Redis server.
 pub(super) struct Redis {
-    client: Client,
+    host: String,
+    port: u16,
+    tls: Option<Connector>,
+    login: RedisConnectionInfo,
     stream: String,
     /// Approximate length to which the stream is cut.
     length_max: Option<usize>,
 }
 
 impl Redis {
-    pub(super) fn new(target: EventTarget) -> Result<Self, String> {
+    pub(super) fn new(target: EventTarget, tls: Tls) -> Result<Self, String> {
         let length_max = match target.parameter("maxlen").map(|text| text.parse()) {
             Some(Err(_)) => return Err("maxlen is not a number".to_owned()),
             Some(Ok(length)) => Some(length),
             None => None,
         };
-        let encode = |text: &str| {
-            percent_encoding::utf8_percent_encode(text, percent_encoding::NON_ALPHANUMERIC).to_string()
-        };
-        let scheme = if target.uses_tls { "rediss" } else { "redis" };
-        let account = match (target.user.is_empty(), target.password.is_empty()) {
-            (true, true) => String::new(),
-            _ => format!("{}:{}@", encode(&target.user), encode(&target.password)),
-        };
-        let database = target.parameter("db").unwrap_or_default();
-        let url = format!("{scheme}://{account}{}/{database}", target.hosts.join(","));
-        let client = Client::open(url).map_err(|error| error.to_string())?;
-        Ok(Self { client, stream: target.path, length_max })
+        let [address] = target.hosts.as_slice() else { return Err("Redis takes one host".to_owned()) };
+        let (host, port) = super::host_and_port(address, 6379)?;
+        let database =
+            target.parameter("db").filter(|text| !text.is_empty()).map_or(Ok(0), |text| text.parse());
+        let mut login = RedisConnectionInfo::default().set_db(database.map_err(|_| "db is not a number")?);
+        if !target.user.is_empty() {
+            login = login.set_username(&target.user);
+        }
+        if !target.password.is_empty() {
+            login = login.set_password(target.password.as_str());
+        }
+        let tls = target.uses_tls.then_some(Connector(tls));
+        Ok(Self { host, port, tls, login, stream: target.path, length_max })
     }
 }
 
 impl Broker for Redis {
-    type Connection = MultiplexedConnection;
+    /// The connection, and the task that serves its socket.
+    type Connection = (MultiplexedConnection, JoinSet<()>);
 
-    async fn connect(&self) -> Result<MultiplexedConnection, String> {
+    /// Opens the socket itself, because the library takes no TLS configuration.
+    async fn connect(&self) -> Result<Self::Connection, String> {
+        let stream =
+            TcpStream::connect((self.host.as_str(), self.port)).await.map_err(|error| error.to_string())?;
+        let socket = match &self.tls {
+            Some(tls) => tls.connect(&self.host, stream).await.map_err(|error| error.to_string())?,
+            None => Socket::Plain(stream),
+        };
         // The library gives up after half a second, when the entries may be stored already.
         let config = AsyncConnectionConfig::new().set_response_timeout(Some(REPLY_MAX));
-        let connected = self.client.get_multiplexed_async_connection_with_config(&config).await;
-        connected.map_err(|error| error.to_string())
+        let connected = MultiplexedConnection::new_with_config(&self.login, socket, config).await;
+        let (connection, driver) = connected.map_err(|error| error.to_string())?;
+        Ok((connection, JoinSet::from_iter([driver])))
     }
 
     async fn publish(
         &self,
-        connection: &mut MultiplexedConnection,
+        (connection, _): &mut Self::Connection,
         messages: &[Message],
     ) -> Result<(), SendError> {
         let mut pipe = redis::pipe();

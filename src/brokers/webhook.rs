@@ -2,39 +2,40 @@
 
 use std::time::Duration;
 
-use actix_web::http::StatusCode;
-use actix_web::http::Uri;
-use actix_web::http::header;
-use actix_web::http::uri::InvalidUri;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 
 use crate::auth::Secret;
-use crate::client::http::Client;
-use crate::client::http::Fetcher;
+use crate::client::BufferedResponse;
+use crate::client::ClientError;
+use crate::client::ErrorReply;
+use crate::client::HttpClient;
+use crate::client::OutgoingRequest;
+use crate::client::StatusCode;
+use crate::client::Uri;
+use crate::client::text_header;
+use crate::client::within;
 use crate::config::EventTarget;
 use crate::jobs::EventSender;
 use crate::jobs::Message;
 use crate::jobs::SendError;
 use crate::jobs::SendFuture;
+use crate::tls::Connector;
 
 /// Maximum time for a request, from the connection to the status of the reply.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Maximum time for the body of the reply.
+/// Maximum time for the body of the reply. It has no meaning, but the connection can be used again after it.
 const BODY_TIMEOUT: Duration = Duration::from_secs(1);
-
-/// Maximum length of a reply in bytes. Its body has no meaning, but must be read before the connection can be used again.
-const REPLY_BYTES_MAX: usize = 64 << 10;
 
 /// Number of requests that run at the same time.
 const PARALLEL: usize = 16;
 
 /// Client of a webhook.
 pub struct Webhook {
-    url: Uri,
+    url: String,
     authorization: Option<Secret>,
-    client: Client,
+    client: HttpClient,
 }
 
 /// Returns the URL of a webhook, without user and password.
@@ -45,15 +46,15 @@ pub fn url(target: &EventTarget) -> Result<Uri, String> {
     let scheme = if target.uses_tls { "https" } else { "http" };
     let query = if target.query.is_empty() { String::new() } else { format!("?{}", target.query) };
     let url = format!("{scheme}://{}/{}{query}", target.hosts.join(","), target.path);
-    url.parse().map_err(|error: InvalidUri| error.to_string())
+    url.parse::<Uri>().map_err(|error| format!("{error}"))
 }
 
 impl Webhook {
-    /// Creates the client. It belongs to the thread that creates it.
+    /// Creates the client. It has the settings of `client`, and connections of its own.
     ///
     /// # Errors
     /// The URL is not valid, or TLS cannot be set up.
-    pub fn new(target: &EventTarget, fetcher: &Fetcher) -> Result<Self, String> {
+    pub fn new(target: &EventTarget, client: &HttpClient) -> Result<Self, String> {
         let (user, password) = (target.user.as_str(), target.password.as_str());
         let authorization = match (user.is_empty(), password.is_empty()) {
             (true, true) => None,
@@ -62,38 +63,33 @@ impl Webhook {
             _ if format!("{user}{password}").trim().contains(' ') => Some(format!("{user}{password}")),
             _ => Some(format!("Bearer {user}{password}")),
         };
-        Ok(Self {
-            url: url(target)?,
-            authorization: authorization.map(Secret::new),
-            client: fetcher.client(Some(TIMEOUT))?,
-        })
+        let client = HttpClient::new(Connector(client.tls()?)).map_err(|error| error.to_string())?;
+        Ok(Self { url: url(target)?.to_string(), authorization: authorization.map(Secret::new), client })
     }
 
     async fn post(&self, message: &Message) -> Result<(), SendError> {
-        let unavailable = |error: String| SendError::Unavailable(error);
-        let mut request = self.client.post(&self.url);
-        request = request.insert_header((header::USER_AGENT, "Holdall"));
-        request = request.insert_header(("idempotency-key", message.id.as_str()));
-        if let Some(authorization) = &self.authorization {
-            request = request.insert_header((header::AUTHORIZATION, authorization.expose()));
-        }
-        let reply = request.content_type("application/json").send_body(message.body.clone());
-        let reply = tokio::time::timeout(TIMEOUT, reply).await;
-        let reply = reply.map_err(|_| unavailable("the webhook did not reply in time".to_owned()))?;
-        let mut reply = reply.map_err(|error| unavailable(error.to_string()))?;
-        let status = reply.status();
+        let mut headers = vec![
+            text_header("content-type", "application/json"),
+            text_header("idempotency-key", &message.id),
+        ];
+        headers.extend(self.authorization.as_ref().map(|value| text_header("authorization", value.expose())));
+        let sent =
+            self.client.request(&self.url, OutgoingRequest::new("POST", headers, message.body.clone()));
+        let reply = within(TIMEOUT, sent).await.map_err(|error| SendError::Unavailable(error.to_string()))?;
+        let status = reply.status;
         // The status counts. A body that is too long or does not end only costs the connection.
-        let _ = tokio::time::timeout(BODY_TIMEOUT, reply.body().limit(REPLY_BYTES_MAX)).await;
-        match status {
-            _ if status.is_success() => Ok(()),
-            StatusCode::BAD_REQUEST
-            | StatusCode::PAYLOAD_TOO_LARGE
-            | StatusCode::UNPROCESSABLE_ENTITY
-            | StatusCode::INTERNAL_SERVER_ERROR => {
-                Err(SendError::Refused(format!("the webhook returned {status} for {}", message.key)))
-            }
-            _ => Err(unavailable(format!("the webhook returned {status}"))),
+        let reply = within(BODY_TIMEOUT, reply.document()).await.unwrap_or_default();
+        if (200..300).contains(&status) {
+            return Ok(());
         }
+        ClientError::from(ErrorReply::new(BufferedResponse { status, ..reply })).after_pause().await;
+        let status = StatusCode::from_u16(status).unwrap_or_default();
+        Err(match status.as_u16() {
+            400 | 413 | 422 | 500 => {
+                SendError::Refused(format!("the webhook returned {status} for {}", message.key))
+            }
+            _ => SendError::Unavailable(format!("the webhook returned {status}")),
+        })
     }
 }
 

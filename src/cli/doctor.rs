@@ -12,9 +12,10 @@ use serde::Serialize;
 use super::human;
 use super::remote::AdminClient;
 use super::serve::ServeArgs;
+use super::settings;
 use super::volume::print_json;
 use crate::api::admin::wire::Status;
-use crate::cli::bench::client::Credentials;
+use crate::auth::sign::Credentials;
 use crate::config;
 use crate::config::Config;
 use crate::server::doctor;
@@ -82,9 +83,16 @@ fn examine(args: &ServeArgs) -> Document {
     };
     let state_directories = config::default_state_directories(|name| std::env::var(name).ok());
     loaded.config.storage.state_directories.extend(state_directories);
+    let outgoing = settings::apply_outgoing(&loaded).err().map(|error| Diagnosis {
+        urgency: Urgency::Error,
+        area: "settings",
+        problem: error.to_string(),
+        change: "correct the settings outgoing.* or the proxy variables (docs/outgoing.md)".to_owned(),
+    });
     let listening = network::listening();
     let server = ask_server(&loaded.config, &listening);
-    let findings = doctor::examine((&loaded, &report), &listening, server.as_ref());
+    let found = doctor::examine((&loaded, &report), &listening, server.as_ref());
+    let findings = outgoing.into_iter().chain(found).collect();
     Document { server_is_running: server.is_some(), findings }
 }
 
@@ -94,9 +102,11 @@ fn ask_server(config: &Config, listening: &[SocketAddr]) -> Option<ServerState> 
     if !doctor::answers_at(address, listening) {
         return None;
     }
-    let credentials = doctor::root_credentials(config).map(|(access_key, secret_key)| Credentials {
+    let region = config.s3.region.clone();
+    let credentials = doctor::root_credentials(config).map(|(access_key, secret)| Credentials {
         access_key,
-        secret_key: secret_key.expose().to_owned(),
+        secret,
+        region,
     });
     let mut client = AdminClient::local(local(address), config, None).ok()?;
     let metrics = client.text("/metrics").map(|(_, text)| text).filter(|text| text.contains("\nholdall_"));

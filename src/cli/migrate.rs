@@ -96,6 +96,7 @@ fn move_back(args: &MigrateArgs) -> anyhow::Result<()> {
     let state_directories = config::default_state_directories(|name| std::env::var(name).ok());
     loaded.config.storage.state_directories.extend(state_directories);
     loaded.config.check(&machine)?;
+    settings::apply_outgoing(&loaded)?;
     machine::keep_files_private();
     println!("Copying all data. The servers can be used meanwhile.");
     let copied = server::migrate_to_volumes(&loaded.config, args.to_volumes.clone());

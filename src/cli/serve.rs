@@ -140,6 +140,7 @@ pub(super) fn run(args: &ServeArgs) -> anyhow::Result<()> {
     let log = log.map_err(anyhow::Error::msg).context("the log cannot be started")?;
     report.calibrated.iter().chain(&loaded.notes).for_each(|line| tracing::info!("{line}"));
     loaded.warnings.iter().chain(&report.warnings).for_each(|line| tracing::warn!("{line}"));
+    settings::apply_outgoing(&loaded).context("the server could not start")?;
     machine::keep_files_private();
     serve((sources, machine, loaded), &log.filters)
 }

@@ -1,87 +1,242 @@
-//! HTTP client for other servers, with limits on time and size.
-//!
-//! An administrator configures all URLs. Redirects are not followed, because they could lead to other
-//! servers. The client of the Vault gets them, and decides.
+//! The HTTP client. awc keeps its connections and speaks the protocol.
 
+use std::cell::Cell;
 use std::cell::RefCell;
+use std::io;
+use std::rc::Rc;
 use std::sync::Arc;
-use std::sync::OnceLock;
+use std::sync::Weak;
 use std::time::Duration;
+use std::time::Instant;
 
-use actix_web::http::StatusCode;
-use actix_web::http::header;
-pub(crate) use awc::Client;
-use awc::Connector;
-use rustls::ClientConfig;
-use rustls::RootCertStore;
+use actix_tls::connect::ConnectInfo;
+use actix_tls::connect::Connection;
+use awc::ClientResponse;
+use awc::body::SizedStream;
+use awc::error::ConnectError;
+use awc::error::PayloadError;
+use awc::error::SendRequestError;
+use awc::http::Method;
+use awc::http::Uri;
+use awc::http::Version;
+use futures_util::StreamExt as _;
+use futures_util::stream;
 
-/// Maximum time for a response, from the DNS lookup to the last byte.
-pub(crate) const TIMEOUT: Duration = Duration::from_secs(5);
+use super::BodyStream;
+use super::BufferedResponse;
+use super::ClientError;
+use super::OutgoingBody;
+use super::OutgoingRequest;
+use super::Retries;
+use super::StreamedResponse;
+use super::dialer::Dialer;
+use super::dialer::refusal;
+use super::proxy::Proxies;
+use super::proxy::Proxy;
+use super::within;
+use crate::tls;
+use crate::tls::ClientTls;
+use crate::tls::Connector;
 
-/// Maximum size of a document in bytes. The keys of an OIDC provider take a few thousand.
-pub(crate) const DOCUMENT_BYTES_MAX: usize = 256 << 10;
+/// Maximum time for a new connection: DNS, TCP, the proxy and TLS.
+const CONNECT_MAX: Duration = Duration::from_secs(10);
 
-/// HTTP client for OIDC providers and key services. It trusts the CA certificates of the system.
-#[derive(Default)]
-pub struct Fetcher {
-    tls: OnceLock<Result<Arc<ClientConfig>, String>>,
+/// Time after which a request in which nothing moves ends. There is no other limit, because objects can be
+/// large and networks slow.
+const IDLE_MAX: Duration = Duration::from_secs(120);
+
+/// Maximum time for a small document, with all attempts. A client of this server waits for it.
+const FETCH_MAX: Duration = Duration::from_secs(5);
+
+/// HTTP client for other servers. Each client has connections of its own on each thread, so that one kind of
+/// requests cannot delay another.
+#[derive(Clone)]
+pub struct HttpClient(Result<Arc<Dialer>, ClientError>);
+
+/// Uses the outgoing settings of the process. If they are not valid, each request fails with the reason.
+impl Default for HttpClient {
+    fn default() -> Self {
+        let tls = Connector::outgoing().map_err(|error| ClientError::Setup(error.to_string()));
+        tls.and_then(Self::new).unwrap_or_else(|error| Self(Err(error)))
+    }
 }
 
-impl Fetcher {
+impl HttpClient {
+    /// Returns a client that uses the proxies in the environment.
+    pub(crate) fn new(tls: Connector) -> Result<Self, ClientError> {
+        let proxies = Proxies::read(|name| Some(std::env::var_os(name)?.to_string_lossy().into_owned()))?;
+        Ok(Self(Ok(Arc::new(Dialer { tls, proxies }))))
+    }
+
     /// Returns the settings of TLS connections.
     ///
     /// # Errors
-    /// TLS cannot be set up.
-    pub fn tls(&self) -> Result<Arc<ClientConfig>, String> {
-        self.tls.get_or_init(tls).clone()
+    /// The outgoing settings are not valid.
+    pub fn tls(&self) -> Result<ClientTls, String> {
+        self.0.as_ref().map(|dialer| Arc::clone(&dialer.tls.0)).map_err(ToString::to_string)
     }
 
-    /// Returns the client of this thread. It keeps connections open, because key services get many requests.
-    pub(crate) fn thread_client(&self) -> Result<Client, String> {
-        thread_local!(static CLIENT: RefCell<Option<Client>> = const { RefCell::new(None) });
-        CLIENT.with_borrow_mut(|client| match client {
-            Some(client) => Ok(client.clone()),
-            None => Ok(client.insert(self.client(Some(TIMEOUT))?).clone()),
-        })
+    /// Returns a small document, with a second attempt after a transient error.
+    pub(crate) async fn fetch_document(
+        &self,
+        url: &str,
+        request: impl Fn() -> OutgoingRequest,
+    ) -> Result<BufferedResponse, ClientError> {
+        let attempt = async || self.request(url, request()).await?.success().await?.document().await;
+        within(FETCH_MAX, Retries::QUICK.run(attempt)).await
     }
 
-    /// Creates a client that waits at most `timeout` for a response to begin. With `None`, the caller must
-    /// set its own timeout.
-    pub(crate) fn client(&self, timeout: Option<Duration>) -> Result<Client, String> {
-        let connector = Connector::new().rustls_0_23(self.tls()?);
-        let builder = Client::builder().connector(connector).disable_redirects();
-        Ok(match timeout {
-            Some(timeout) => builder.timeout(timeout).finish(),
-            None => builder.disable_timeout().finish(),
-        })
-    }
-
-    pub(crate) async fn get(&self, url: &str) -> Result<Vec<u8>, String> {
-        let request = self.client(Some(TIMEOUT))?.get(url).insert_header((header::USER_AGENT, "Holdall"));
-        let mut response = request.send().await.map_err(|error| error.to_string())?;
-        if response.status() != StatusCode::OK {
-            return Err(format!("the server returned {}", response.status()));
+    /// Sends a request once, and returns the response, whatever its status is.
+    pub(crate) async fn request(
+        &self,
+        url: &str,
+        request: OutgoingRequest,
+    ) -> Result<StreamedResponse, ClientError> {
+        let OutgoingRequest { method, path, query, headers, body } = request;
+        let dialer = self.0.as_ref().map_err(Clone::clone)?;
+        let separator = if query.is_empty() { "" } else { "?" };
+        let started = start(dialer, method, &format!("{url}{path}{separator}{query}"));
+        let (mut sent, proxy) =
+            started.ok_or_else(|| ClientError::Setup("the URL is not valid".to_owned()))?;
+        for (name, value) in &headers {
+            sent = match name == "connection" {
+                true => sent.force_close(),
+                false => sent.insert_header((name.as_str(), value.as_slice())),
+            };
         }
-        let body = response.body().limit(DOCUMENT_BYTES_MAX).await.map_err(|error| error.to_string())?;
-        Ok(body.to_vec())
+        let progress = Rc::new(Cell::new(Instant::now()));
+        let sending = match body {
+            OutgoingBody::Bytes(bytes) => sent.send_body(bytes),
+            OutgoingBody::Stream(length, content) => {
+                sent.send_body(SizedStream::new(length, watched(content, length, Rc::clone(&progress))))
+            }
+        };
+        let idle = async {
+            while let Some(rest) = IDLE_MAX.checked_sub(progress.get().elapsed()) {
+                tokio::time::sleep(rest).await;
+            }
+        };
+        let response = tokio::select! {
+            response = sending => response.map_err(classify)?,
+            () = idle => return Err(ClientError::Unavailable("the server did not answer".to_owned())),
+        };
+        let status = response.status().as_u16();
+        if let Some(proxy) = proxy.filter(|_| status == 407) {
+            return Err(ClientError::Setup(proxy.failure(&refusal(status)).to_string()));
+        }
+        let headers = response.headers().iter();
+        let headers = headers.map(|(name, value)| (name.as_str().to_owned(), value.as_bytes().to_vec()));
+        Ok(StreamedResponse { status, headers: headers.collect(), body: response_body(method, response) })
     }
 }
 
-/// Loads the CA certificates of the system. If there are none, no server is trusted.
-#[expect(
-    deprecated,
-    reason = "what is read is public: it needs no key exchange that outlasts quantum computers"
-)]
-fn tls() -> Result<Arc<ClientConfig>, String> {
-    let mut roots = RootCertStore::empty();
-    roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-    if roots.is_empty() {
-        tracing::warn!(
-            "no CA certificates found (package ca-certificates): TLS connections to other servers will fail"
-        );
+/// Returns the head of a request, and the proxy if it gets the request itself. `None` if the URL is not valid.
+fn start<'a>(
+    dialer: &'a Arc<Dialer>,
+    method: &str,
+    url: &str,
+) -> Option<(awc::ClientRequest, Option<&'a Proxy>)> {
+    let uri: Uri = url.parse().ok()?;
+    let uses_tls = uri.scheme_str().filter(|scheme| ["http", "https"].contains(scheme))? == "https";
+    let (host, authority) = (uri.host()?, uri.authority()?.as_str().rsplit('@').next()?);
+    let default_port = (authority == host).then_some(if uses_tls { 443 } else { 80 });
+    let port = uri.port_u16().or(default_port)?;
+    let proxy = dialer.proxies.choose(uses_tls, host, port).filter(|_| !uses_tls);
+    // A proxy needs the whole URL in the request line.
+    let origin = proxy.map(|_| format!("http://{authority}")).unwrap_or_default();
+    let query = uri.query().map(|query| format!("?{query}")).unwrap_or_default();
+    // The scheme is always http, because the dialer does the handshake.
+    let target = Uri::builder().scheme("http").authority(format!("{host}:{port}"));
+    let target = target.path_and_query(format!("{origin}{}{query}", uri.path())).build().ok()?;
+    let request = pool(dialer, uses_tls).request(Method::from_bytes(method.as_bytes()).ok()?, target);
+    let mut request = request.no_decompress().insert_header(("host", authority));
+    if let Some(authorization) = proxy.and_then(|proxy| proxy.authorization.as_ref()) {
+        request = request.insert_header(("proxy-authorization", authorization.expose()));
     }
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let config = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
-    let config = config.map_err(|error| error.to_string())?;
-    Ok(Arc::new(config.with_root_certificates(roots).with_no_client_auth()))
+    Some((request.insert_header(("user-agent", "Holdall")), proxy))
 }
+
+/// Returns the connections of a client on this thread, either those with TLS or those without.
+fn pool(dialer: &Arc<Dialer>, uses_tls: bool) -> awc::Client {
+    thread_local!(static POOLS: RefCell<Vec<(Weak<Dialer>, bool, awc::Client)>> = RefCell::default());
+    POOLS.with_borrow_mut(|pools| {
+        let owner = Arc::downgrade(dialer);
+        pools.retain(|(other, ..)| other.strong_count() > 0);
+        if let Some((.., pool)) =
+            pools.iter().find(|(other, tls, _)| other.ptr_eq(&owner) && *tls == uses_tls)
+        {
+            return pool.clone();
+        }
+        let connect = actix_service::fn_service(move |target: ConnectInfo<Uri>| {
+            let dialer = owner.upgrade().ok_or_else(|| io::Error::other("the client was closed"));
+            async move {
+                let socket = async { dialer?.connect(uses_tls, target.hostname(), target.port()).await };
+                let socket = socket.await.map_err(actix_tls::connect::ConnectError::Io)?;
+                Ok(Connection::new(target.request().clone(), socket))
+            }
+        });
+        let connector = awc::Connector::new().connector(connect).timeout(CONNECT_MAX);
+        let pool = awc::Client::builder().connector(connector).disable_redirects().disable_timeout().finish();
+        pools.push((Arc::downgrade(dialer), uses_tls, pool.clone()));
+        pool
+    })
+}
+
+/// Notes the time of each chunk of a request body, and breaks off a body that exceeds its length. awc breaks
+/// off one that is too short.
+fn watched(content: BodyStream, mut length: u64, progress: Rc<Cell<Instant>>) -> BodyStream {
+    Box::pin(content.map(move |chunk| {
+        progress.set(Instant::now());
+        let chunk = chunk?;
+        length = length.checked_sub(chunk.len() as u64).ok_or("the content exceeds its length")?;
+        Ok(chunk)
+    }))
+}
+
+/// Returns the body of a response, which ends with an error if it is not complete.
+fn response_body(method: &str, response: ClientResponse) -> BodyStream {
+    let (status, length) = (response.status().as_u16(), response.headers().get("content-length"));
+    if method == "HEAD" || matches!(status, 204 | 304) || length.is_some_and(|length| length == "0") {
+        return Box::pin(stream::empty());
+    }
+    let ends_by_closing = length.is_none() && !response.headers().contains_key("transfer-encoding");
+    if ends_by_closing && response.version() != Version::HTTP_10 && method == "GET" && status < 300 {
+        // awc would return an empty body.
+        return Box::pin(stream::iter([Err("the response has neither a length nor chunks".to_owned())]));
+    }
+    Box::pin(stream::try_unfold(response, move |mut response| async move {
+        match tokio::time::timeout(IDLE_MAX, response.next()).await.map_err(|_| "the server sends nothing")? {
+            None => Ok(None),
+            Some(Ok(chunk)) => Ok(Some((chunk, response))),
+            Some(Err(PayloadError::Incomplete(Some(error)) | PayloadError::Io(error))) => {
+                match error.kind() {
+                    io::ErrorKind::UnexpectedEof if ends_by_closing => Ok(None),
+                    _ => Err(error.to_string()),
+                }
+            }
+            Some(Err(error)) => Err(error.to_string()),
+        }
+    }))
+}
+
+fn classify(error: SendRequestError) -> ClientError {
+    match error {
+        SendRequestError::Connect(ConnectError::Io(error))
+        | SendRequestError::Send(error)
+        | SendRequestError::Response(actix_http::error::ParseError::Io(error)) => match error.kind() {
+            io::ErrorKind::InvalidData | io::ErrorKind::PermissionDenied => {
+                ClientError::Setup(tls::with_advice(&error.to_string()))
+            }
+            _ => ClientError::Unavailable(error.to_string()),
+        },
+        SendRequestError::Http(error) => ClientError::Setup(format!("the request is not valid: {error}")),
+        SendRequestError::Response(error) => {
+            ClientError::Unavailable(format!("the reply is not HTTP: {error}"))
+        }
+        error => ClientError::Unavailable(error.to_string()),
+    }
+}
+
+#[cfg(test)]
+#[path = "http_tests.rs"]
+mod tests;

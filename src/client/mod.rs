@@ -1,7 +1,48 @@
-//! Outgoing connections: one HTTP layer, and the clients on it.
+//! Outgoing HTTP: one client for all requests to other servers, and one S3 client on it.
+//!
+//! ```text
+//!   S3Request ─▶ S3Client (signs) ─▶ HttpClient (keeps connections) ─▶ Dialer (proxy, TLS) ─▶ server
+//! ```
+//!
+//! Invariants:
+//! - A body that ends early is an error, never a shorter body.
+//! - A [`ClientError`] tells whether another attempt can succeed.
+//! - Redirects are not followed, because they could lead to a server that no administrator has named.
+//! - Errors contain no URL, because the URLs of webhooks and proxies contain secrets. Callers add the place.
+//!
+//! This module knows nothing about the store, or about the purpose of a request.
 
-pub(crate) mod http;
-pub(crate) mod message;
-pub(crate) mod s3;
+mod dialer;
+mod error;
+mod http;
+mod message;
+mod proxy;
+mod retry;
+mod s3;
+pub(crate) mod s3_documents;
+mod s3_request;
 pub(crate) mod storage;
-pub(crate) mod trace_transport;
+mod trace_transport;
+
+pub(crate) use awc::http::StatusCode;
+pub(crate) use awc::http::Uri;
+pub(crate) use error::ClientError;
+pub(crate) use error::ErrorReply;
+pub(crate) use error::is_transient;
+pub use http::HttpClient;
+pub use message::BodyStream;
+pub use message::BufferedResponse;
+pub(crate) use message::HeaderList;
+pub use message::OutgoingBody;
+pub use message::OutgoingRequest;
+pub use message::StreamedResponse;
+pub(crate) use message::byte_range;
+pub use message::header;
+pub(crate) use message::text_header;
+pub(crate) use retry::Retries;
+pub(crate) use retry::within;
+pub use s3::S3Client;
+pub use s3::S3Endpoint;
+pub use s3_request::S3Request;
+pub(crate) use s3_request::UploadedPart;
+pub use trace_transport::TraceTransport;

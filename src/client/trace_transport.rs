@@ -1,4 +1,4 @@
-//! Sends traces to their receiver, with the OTLP exporter of OpenTelemetry.
+//! Sends traces to their receiver, for the OTLP exporter of OpenTelemetry.
 
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering;
@@ -6,60 +6,45 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use opentelemetry_http::Bytes;
-use opentelemetry_http::HttpClient;
 use opentelemetry_http::HttpError;
 use opentelemetry_http::Request;
 use opentelemetry_http::Response;
 
-use super::http::Fetcher;
+use super::HttpClient;
+use super::OutgoingRequest;
+use super::Retries;
+use super::within;
 
 /// Maximum time for a request. Spans wait meanwhile, and some are dropped if there are many.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// HTTP client of the exporter.
-#[derive(Default)]
+#[derive(Debug, Default)]
 pub struct TraceTransport {
-    fetcher: Fetcher,
     /// `true` if the last request failed. Only changes are logged.
     is_failing: AtomicBool,
 }
 
-impl std::fmt::Debug for TraceTransport {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("TraceTransport")
-    }
-}
-
 #[async_trait]
-impl HttpClient for TraceTransport {
+impl opentelemetry_http::HttpClient for TraceTransport {
     /// Blocks the thread, which belongs to the exporter.
     async fn send_bytes(&self, request: Request<Bytes>) -> Result<Response<Bytes>, HttpError> {
-        let url = request.uri().to_string();
-        let result = actix_rt::System::new().block_on(self.send(request));
-        let failure = match &result {
-            Ok(response) if response.status().is_success() => None,
-            Ok(response) => Some(format!("the receiver returned {}", response.status())),
-            Err(error) => Some(error.clone()),
+        // Connections end with the runtime of this call, so each call has a client of its own.
+        let (url, client) = (request.uri().to_string(), HttpClient::default());
+        let attempt = async || {
+            let headers = request.headers().iter();
+            let headers = headers.map(|(name, value)| (name.to_string(), value.as_bytes().to_vec()));
+            let sent = OutgoingRequest::new("POST", headers.collect(), request.body().clone());
+            client.request(&url, sent).await?.success().await?.document().await
         };
-        if self.is_failing.swap(failure.is_some(), Ordering::Relaxed) != failure.is_some() {
-            match failure {
-                Some(reason) => tracing::warn!(url, reason, "traces cannot be sent and are lost"),
-                None => tracing::info!(url, "traces can be sent again"),
+        let result = actix_rt::System::new().block_on(within(TIMEOUT, Retries::QUICK.run(attempt)));
+        if self.is_failing.swap(result.is_err(), Ordering::Relaxed) != result.is_err() {
+            match &result {
+                Err(reason) => tracing::warn!(url, %reason, "traces cannot be sent and are lost"),
+                Ok(_) => tracing::info!(url, "traces can be sent again"),
             }
         }
-        result.map_err(HttpError::from)
-    }
-}
-
-impl TraceTransport {
-    async fn send(&self, request: Request<Bytes>) -> Result<Response<Bytes>, String> {
-        let (head, body) = request.into_parts();
-        let mut sent = self.fetcher.client(Some(TIMEOUT))?.post(head.uri.to_string());
-        for (name, value) in &head.headers {
-            sent = sent.insert_header((name.as_str(), value.as_bytes()));
-        }
-        let mut response = sent.send_body(body).await.map_err(|error| error.to_string())?;
-        let body = response.body().await.map_err(|error| error.to_string())?;
-        Response::builder().status(response.status().as_u16()).body(body).map_err(|error| error.to_string())
+        let response = result.or_else(super::ClientError::into_response)?;
+        Ok(Response::builder().status(response.status).body(response.body)?)
     }
 }

@@ -4,6 +4,8 @@
 //! re-exports it, hidden from the documentation. The server itself never uses these paths.
 #![expect(missing_docs, reason = "the items are documented where they are defined")]
 
+mod client;
+
 pub mod root {
     pub use crate::api::admin;
 }
@@ -43,21 +45,29 @@ pub mod http {
     }
 
     pub mod bucket_client {
-        pub use crate::client::storage::s3::Bucket;
         pub use crate::client::storage::s3::BucketClient;
+        pub use crate::client::storage::s3::RemoteBucket as Bucket;
     }
 
     pub mod fetch {
-        pub use crate::client::http::Fetcher;
+        pub use crate::client::HttpClient as Fetcher;
+    }
+
+    pub mod old_server {
+        pub use crate::ops::old_server::OldServerTransport;
+    }
+
+    pub mod replication_transport {
+        pub use crate::compat::client::ReplicationTransport;
     }
 
     pub mod s3_client {
-        pub use crate::client::s3::S3Client;
-        pub use crate::client::s3::StreamedResponse;
+        pub use crate::client::S3Client;
+        pub use crate::client::StreamedResponse;
     }
 
     pub mod trace_transport {
-        pub use crate::client::trace_transport::TraceTransport;
+        pub use crate::client::TraceTransport;
     }
 
     pub mod webhook {

@@ -10,6 +10,7 @@ use super::SETTINGS;
 use super::Setting;
 use super::given::Given;
 use super::origin::Origin;
+use super::outgoing::OUTGOING;
 use super::units::show_size;
 use crate::sys::machine::Machine;
 
@@ -63,6 +64,11 @@ impl Loaded {
         self.values.get(key).map(|value| &value.origin)
     }
 
+    /// Returns the text that a source has for a setting with one value.
+    pub(super) fn text(&self, key: &str) -> Option<&str> {
+        self.values.get(key)?.texts.first().map(String::as_str)
+    }
+
     /// Notes the text that a source has for a setting. A later source replaces an earlier one.
     pub(super) fn note(&mut self, setting: &Setting, given: &Given, origin: Origin, is_valid: bool) {
         let texts = Zeroizing::new(given.list().to_vec());
@@ -106,7 +112,8 @@ impl Loaded {
                 // The value was valid when it was loaded.
                 let _ = (setting.apply)(&mut config, &Given::new(value.texts.to_vec()));
             }
-            config
+            // The outgoing settings are not a part of `Config`.
+            (config, loaded.text(setting.key).filter(|_| OUTGOING.contains(setting)).map(str::to_owned))
         };
         SETTINGS.iter().filter(|setting| alone(self, setting) != alone(newer, setting)).collect()
     }

@@ -19,8 +19,8 @@ use tokio::sync::Mutex as AsyncMutex;
 use crate::auth::KeySet;
 use crate::base::AccountId;
 use crate::base::Timestamp;
-use crate::client::http::Fetcher;
-use crate::client::http::TIMEOUT;
+use crate::client::HttpClient;
+use crate::client::OutgoingRequest;
 use crate::store::records::OidcProvider;
 use crate::sys::clock::Clock;
 
@@ -34,13 +34,11 @@ pub trait DocumentFetcher: Send + Sync {
     fn fetch<'a>(&'a self, url: &'a str) -> FetchFuture<'a>;
 }
 
-impl DocumentFetcher for Fetcher {
+impl DocumentFetcher for HttpClient {
     fn fetch<'a>(&'a self, url: &'a str) -> FetchFuture<'a> {
         Box::pin(async move {
-            let response = tokio::time::timeout(TIMEOUT, self.get(url)).await;
-            response
-                .unwrap_or_else(|_| Err("no response in time".to_owned()))
-                .map_err(|reason| format!("{url}: {reason}"))
+            let response = self.fetch_document(url, || OutgoingRequest::new("GET", Vec::new(), "")).await;
+            response.map(|response| response.body.into()).map_err(|error| format!("{url}: {error}"))
         })
     }
 }

@@ -1,14 +1,10 @@
 //! Creates the buckets of the source at the target, with their settings.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
-
 use super::server::Request;
 use super::server::RequestError;
 use super::server::Server;
 use super::server::persist;
 use super::source::SourceBucket;
-use crate::jobs::TargetBody;
 use crate::policy::PolicyDocument;
 use crate::policy::PolicyType;
 use crate::s3::cors;
@@ -120,14 +116,9 @@ impl SourceBucket {
         let mut refused = Vec::new();
         for (setting, document) in settings.iter().filter_map(|name| Some((*name, self.setting(name)?))) {
             let document = accepted(setting, document);
-            let put = async || {
-                use md5::Digest as _;
-                let md5 = BASE64.encode(md5::Md5::digest(&document)).into_bytes();
-                let mut request = Request::new("PUT", &self.name, "").with(setting, "");
-                request = request.with_headers([("content-md5".to_owned(), md5)]);
-                request.body = TargetBody::Bytes(document.clone().into());
-                target.send(request).await
-            };
+            let request =
+                || Request::new("PUT", &self.name, "").with(setting, "").with_document(document.clone());
+            let put = async || target.send(request()).await;
             match persist(put).await {
                 Err(RequestError::Refused { code, message, .. }) => {
                     refused.push(format!("{}: {setting}: {code}: {message}", self.name));

@@ -16,19 +16,20 @@ use super::source::Part;
 use super::source::SourceObject;
 use super::source::SourceVersion;
 use super::sources::Source;
-use crate::auth::sign::encoded;
 use crate::base::Md5Digest;
 use crate::base::Timestamp;
 use crate::base::VersionId;
-use crate::client::s3::StreamedResponse;
+use crate::client::BodyStream;
+use crate::client::HeaderList;
+use crate::client::OutgoingBody;
+use crate::client::StreamedResponse;
+use crate::client::UploadedPart;
+use crate::client::s3_documents;
+use crate::client::text_header;
 use crate::jobs::Bandwidth;
-use crate::jobs::BodyStream;
-use crate::jobs::TargetBody;
 use crate::s3::date;
 use crate::s3::etag::ETag;
 use crate::s3::replication::ORIGINAL_HEADER;
-use crate::s3::xml::read::Element;
-use crate::s3::xml::write::Writer;
 use crate::store::Original;
 use crate::sys::clock::Clock;
 
@@ -60,8 +61,6 @@ const BODY_BYTES_MAX: u64 = 5 << 30;
 /// Size of the parts of an object if the source does not tell them.
 const PART_BYTES: u64 = 64 << 20;
 
-type Headers = Vec<(String, Vec<u8>)>;
-
 /// Copies versions from the source to the target.
 pub struct Copier {
     /// Server or disks with the originals.
@@ -85,10 +84,6 @@ pub enum DeletionOutcome {
     NotImported,
     /// A retention or a legal hold protects it.
     Locked,
-}
-
-fn text_header(name: &str, value: impl Into<String>) -> (String, Vec<u8>) {
-    (name.to_owned(), value.into().into_bytes())
 }
 
 /// Returns the header that gives a copy the identity of its original.
@@ -135,7 +130,7 @@ impl Copier {
         }
         let content = self.source.open(bucket, version, None).await?;
         let object = &content.object;
-        let mut headers = self.new_headers(object);
+        let mut headers = new_headers(object, self.clock.now());
         let md5 = hex::decode(&version.etag).ok().filter(|md5| md5.len() == 16 && has_plain_etag(object));
         headers.extend(md5.map(|md5| text_header("content-md5", BASE64.encode(md5))));
         headers.push(identity(version, id, version.etag.parse().ok()));
@@ -156,26 +151,33 @@ impl Copier {
         let object = self.source.metadata(bucket, version).await?;
         let etag = version.etag.parse::<ETag>().ok();
         let upload_of = identity(version, id, etag);
-        let headers = self.new_headers(&object).into_iter().chain([upload_of]);
+        let headers = new_headers(&object, self.clock.now()).into_iter().chain([upload_of]);
         let request = Request::new("POST", bucket, key).with("uploads", "").with_headers(headers);
         let created = self.target.document(request).await?;
         let upload = created.text_of("UploadId").unwrap_or_default();
-        let mut parts = self.uploaded(bucket, key, upload).await?;
+        let mut parts =
+            UploadedPart::list(bucket, key, upload, async |page| self.target.document(page).await).await?;
         let mut start = 0;
         for ((number, index), size) in (1_u16..).zip(0..).zip(sizes) {
-            if !parts.iter().any(|(other, _)| *other == number) {
+            if !parts.iter().any(|part| part.number == number) {
                 let part = Part { index, range: start..start + size };
-                parts.push((number, self.copy_part(bucket, version, (upload, number), &part).await?));
+                parts.push(self.copy_part(bucket, version, upload, number, &part).await?);
             }
             start += size;
         }
-        parts.sort_unstable();
+        parts.sort_unstable_by_key(|part| part.number);
         // Without an ETag, the target computes it from the content.
         let given = etag.filter(|_| !has_plain_etag(&object));
         if given.is_none() && has_parts(&version.etag, sizes.len()) {
             self.check_parts(bucket, version, upload, &parts).await?;
         }
-        self.complete(bucket, (version, id), upload, &parts, given).await
+        let request = Request::complete_upload(bucket, key, upload, &parts);
+        let answer = self.target.document(request.with_headers([identity(version, id, given)])).await?;
+        match answer.text_of("ETag") {
+            Some(_) => Ok(()),
+            // The status is 200 before the server knows the result.
+            None => Err(RequestError::Unavailable(answer.text_of("Message").unwrap_or_default().to_owned())),
+        }
     }
 
     /// Checks that the parts have the ETag of the original. If they do not, the upload is aborted, so that the next attempt reads all parts
@@ -185,9 +187,9 @@ impl Copier {
         bucket: &str,
         version: &SourceVersion,
         upload: &str,
-        parts: &[(u16, String)],
+        parts: &[UploadedPart],
     ) -> Result<(), RequestError> {
-        let digest = |(_, etag): &(u16, String)| etag.parse::<ETag>().map(|etag| etag.md5()).ok();
+        let digest = |part: &UploadedPart| part.etag.parse::<ETag>().map(|etag| etag.md5()).ok();
         let digests: Vec<Md5Digest> = parts.iter().filter_map(digest).collect();
         let found = ETag::multipart(digests.into_iter()).to_string();
         if found == version.etag {
@@ -198,43 +200,21 @@ impl Copier {
         Err(RequestError::Damaged { expected: version.etag.clone(), found })
     }
 
-    /// Returns numbers and ETags of the parts that an upload already has.
-    async fn uploaded(
-        &self,
-        bucket: &str,
-        key: &str,
-        upload: &str,
-    ) -> Result<Vec<(u16, String)>, RequestError> {
-        let (mut parts, mut marker) = (Vec::new(), String::new());
-        loop {
-            let request =
-                Request::new("GET", bucket, key).with("uploadId", upload).with("part-number-marker", &marker);
-            let page = self.target.document(request).await?;
-            let part = |part: &Element| {
-                let number = part.text_of("PartNumber")?.trim().parse().ok()?;
-                Some((number, part.text_of("ETag")?.trim_matches('"').to_owned()))
-            };
-            parts.extend(page.all("Part").filter_map(part));
-            match page.text_of("NextPartNumberMarker") {
-                Some(next) if page.text_of("IsTruncated") == Some("true") => marker = next.to_owned(),
-                _ => return Ok(parts),
-            }
-        }
-    }
-
     async fn copy_part(
         &self,
         bucket: &str,
         version: &SourceVersion,
-        (upload, number): (&str, u16),
+        upload: &str,
+        number: u16,
         part: &Part,
-    ) -> Result<String, RequestError> {
+    ) -> Result<UploadedPart, RequestError> {
         let content = self.source.open(bucket, version, Some(part)).await?;
-        let number = number.to_string();
-        let request =
-            Request::new("PUT", bucket, &version.key).with("partNumber", &number).with("uploadId", upload);
+        let number_text = number.to_string();
+        let request = Request::new("PUT", bucket, &version.key)
+            .with("partNumber", &number_text)
+            .with("uploadId", upload);
         let response = self.send_content(request, content).await?;
-        let etag = header(&response.headers, "etag").map(|etag| etag.trim_matches('"').to_owned());
+        let etag = response.header("etag").map(|etag| UploadedPart::new(number, etag));
         etag.ok_or_else(|| RequestError::Unavailable("the response has no ETag".to_owned()))
     }
 
@@ -244,35 +224,9 @@ impl Copier {
         mut request: Request<'_>,
         content: Content,
     ) -> Result<StreamedResponse, RequestError> {
-        request.body = TargetBody::Stream(content.length, self.limited(content.body));
+        request.body = OutgoingBody::Stream(content.length, self.limited(content.body));
         let result = self.target.send(request).await;
         content.error.take().map_or(result, |reason| Err(RequestError::Disk(reason)))
-    }
-
-    /// Completes an upload.
-    async fn complete(
-        &self,
-        bucket: &str,
-        (version, id): (&SourceVersion, VersionId),
-        upload: &str,
-        parts: &[(u16, String)],
-        etag: Option<ETag>,
-    ) -> Result<(), RequestError> {
-        let mut writer = Writer::document("CompleteMultipartUpload", 128 * parts.len());
-        for (number, etag) in parts {
-            let etag = format!("\"{etag}\"");
-            writer.open("Part").number("PartNumber", u64::from(*number)).text("ETag", &etag).close("Part");
-        }
-        let mut request = Request::new("POST", bucket, &version.key)
-            .with("uploadId", upload)
-            .with_headers([identity(version, id, etag)]);
-        request.body = TargetBody::Bytes(writer.finish("CompleteMultipartUpload").into());
-        let answer = self.target.document(request).await?;
-        match answer.text_of("ETag") {
-            Some(_) => Ok(()),
-            // The status is 200 before the server knows the result.
-            None => Err(RequestError::Unavailable(answer.text_of("Message").unwrap_or_default().to_owned())),
-        }
     }
 
     /// Sets the tags of a copy to those of the source.
@@ -285,13 +239,7 @@ impl Copier {
         version: &SourceVersion,
         id: VersionId,
     ) -> Result<(), RequestError> {
-        let mut writer = Writer::document("Tagging", 256);
-        writer.open("TagSet");
-        for (name, value) in &version.tags {
-            writer.open("Tag").text("Key", name).text("Value", value).close("Tag");
-        }
-        writer.close("TagSet");
-        self.put_document(bucket, (version, id), "tagging", writer.finish("Tagging")).await
+        self.put_document(bucket, version, id, "tagging", s3_documents::tagging(&version.tags)).await
     }
 
     /// Sets retention and legal hold of a copy to those of the source, if they have changed there.
@@ -311,16 +259,12 @@ impl Copier {
         let there = Locks::of(&self.source.metadata(bucket, version).await?.headers, now);
         let here = self.locks_here(bucket, &version.key, &id.to_string(), now).await?;
         if there.retention != here.retention {
-            let mut writer = Writer::document("Retention", 256);
-            if let Some((mode, until)) = &there.retention {
-                writer.text("Mode", mode).date("RetainUntilDate", *until);
-            }
-            self.put_document(bucket, (version, id), "retention", writer.finish("Retention")).await?;
+            let retention = there.retention.as_ref().map(|(mode, until)| (mode.as_str(), *until));
+            self.put_document(bucket, version, id, "retention", s3_documents::retention(retention)).await?;
         }
         if there.has_hold != here.has_hold {
-            let mut writer = Writer::document("LegalHold", 128);
-            writer.text("Status", if there.has_hold { "ON" } else { "OFF" });
-            self.put_document(bucket, (version, id), "legal-hold", writer.finish("LegalHold")).await?;
+            let document = s3_documents::legal_hold(there.has_hold);
+            self.put_document(bucket, version, id, "legal-hold", document).await?;
         }
         Ok(there != here)
     }
@@ -340,23 +284,16 @@ impl Copier {
     async fn put_document(
         &self,
         bucket: &str,
-        (version, id): (&SourceVersion, VersionId),
+        version: &SourceVersion,
+        id: VersionId,
         setting: &'static str,
         document: Vec<u8>,
     ) -> Result<(), RequestError> {
-        use md5::Digest as _;
-        let id_text = id.to_string();
-        let mut request = Request::new("PUT", bucket, &version.key)
-            .with(setting, "")
-            .with("versionId", &id_text)
-            .with_headers([
-                identity(version, id, None),
-                text_header("content-md5", BASE64.encode(md5::Md5::digest(&document))),
-                // The retention may be shorter than before.
-                text_header("x-amz-bypass-governance-retention", "true"),
-            ]);
-        request.body = TargetBody::Bytes(document.into());
-        self.target.send(request).await.map(drop)
+        // The retention may be shorter than before.
+        let headers = [identity(version, id, None), text_header("x-amz-bypass-governance-retention", "true")];
+        let id = id.to_string();
+        let request = Request::new("PUT", bucket, &version.key).with(setting, "").with("versionId", &id);
+        self.target.send(request.with_headers(headers).with_document(document)).await.map(drop)
     }
 
     /// Deletes a version that the source no longer has, if it was imported. Retention is never bypassed.
@@ -380,11 +317,6 @@ impl Copier {
             }
             Err(error) => Err(error),
         }
-    }
-
-    /// Returns the headers of a new copy.
-    fn new_headers(&self, object: &SourceObject) -> Headers {
-        new_headers(object, self.clock.now())
     }
 
     /// Returns a stream that waits for the bandwidth limit.
@@ -443,10 +375,10 @@ fn even_parts(size: u64) -> Vec<u64> {
 }
 
 /// Returns the headers of a copy: metadata, tags and locks. It is encrypted with keys of the target if the original is encrypted.
-fn new_headers(object: &SourceObject, now: Timestamp) -> Headers {
+fn new_headers(object: &SourceObject, now: Timestamp) -> HeaderList {
     let is_kept = |name: &str| KEPT_HEADERS.contains(&name) || name.starts_with("x-amz-meta-");
     let is_class = |class: &&str| STORAGE_CLASSES.contains(class);
-    let mut headers: Headers = object.headers.iter().filter(|(name, _)| is_kept(name)).cloned().collect();
+    let mut headers: HeaderList = object.headers.iter().filter(|(name, _)| is_kept(name)).cloned().collect();
     let class = header(&object.headers, "x-amz-storage-class").filter(is_class);
     headers.extend(class.map(|class| text_header("x-amz-storage-class", class)));
     let locks = Locks::of(&object.headers, now);
@@ -460,10 +392,7 @@ fn new_headers(object: &SourceObject, now: Timestamp) -> Headers {
     if header(&object.headers, "x-amz-server-side-encryption").is_some() {
         headers.push(text_header("x-amz-server-side-encryption", "AES256"));
     }
-    if !object.tags.is_empty() {
-        let tag = |(name, value): &(String, String)| format!("{}={}", encoded(name), encoded(value));
-        headers.push(text_header("x-amz-tagging", object.tags.iter().map(tag).collect::<Vec<_>>().join("&")));
-    }
+    headers.extend(s3_documents::tagging_header(&object.tags));
     headers
 }
 

@@ -16,6 +16,8 @@ use super::source::Part;
 use super::source::SourceBucket;
 use super::source::SourceObject;
 use super::source::SourceVersion;
+use crate::client::byte_range;
+use crate::client::text_header;
 use crate::s3::tagging::Tags;
 use crate::s3::version_list;
 use crate::s3::version_list::Marker;
@@ -170,12 +172,9 @@ impl S3Source {
         version: &SourceVersion,
         part: Option<&Part>,
     ) -> Result<Content, RequestError> {
-        let mut request = Request::new("GET", bucket, &version.key).with("versionId", &version.id);
-        if let Some(Part { range, .. }) = part {
-            let bytes = format!("bytes={}-{}", range.start, range.end.saturating_sub(1));
-            request = request.with_headers([("range".to_owned(), bytes.into_bytes())]);
-        }
-        let response = self.server.send(request).await?;
+        let request = Request::new("GET", bucket, &version.key).with("versionId", &version.id);
+        let range = part.map(|part| text_header("range", byte_range(&part.range)));
+        let response = self.server.send(request.with_headers(range)).await?;
         let length = part.map_or(version.size, |part| part.range.end - part.range.start);
         let said = header(&response.headers, "content-length").and_then(|length| length.parse().ok());
         if said.is_some_and(|said: u64| said != length) {
@@ -266,16 +265,8 @@ pub async fn list_versions(
     after: Option<&Marker>,
     has_metadata: bool,
 ) -> Result<(Vec<SourceVersion>, Option<Marker>), RequestError> {
-    let mut request = Request::new("GET", bucket, "").with("encoding-type", "url").with("versions", "");
-    if has_metadata {
-        request = request.with("metadata", "true");
-    }
-    if let Some((key, version)) = after {
-        request = request.with("key-marker", key);
-        if !version.is_empty() {
-            request = request.with("version-id-marker", version);
-        }
-    }
+    let request = Request::list_versions(bucket, after);
+    let request = if has_metadata { request.with("metadata", "true") } else { request };
     Ok(version_list::read(&server.document(request).await?))
 }
 

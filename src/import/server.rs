@@ -6,16 +6,19 @@ use std::time::Instant;
 
 use bytes::Bytes;
 
-use crate::auth::sign::encoded;
-use crate::client::s3::S3Client;
-use crate::client::s3::StreamedResponse;
-use crate::jobs::Connection;
-use crate::jobs::TargetBody;
-use crate::jobs::TargetRequest;
+use crate::client::ClientError;
+use crate::client::S3Client;
+use crate::client::S3Endpoint;
+pub use crate::client::S3Request as Request;
+use crate::client::StreamedResponse;
+pub use crate::client::header;
+use crate::client::is_transient;
+use crate::client::text_header;
 use crate::ops::old_server::OFF;
 use crate::ops::old_server::READ_THROUGH_HEADER;
 use crate::s3::xml::read::Element;
 use crate::s3::xml::read::parse;
+use crate::sys::backoff::Backoff;
 use crate::sys::clock::Clock;
 
 /// Time for which requests are repeated while a server is away. An operator can restart it in the meantime.
@@ -75,13 +78,9 @@ pub enum RequestError {
 
 impl RequestError {
     /// Returns whether a later attempt may have success.
-    fn can_pass(&self) -> bool {
+    fn is_transient(&self) -> bool {
         match self {
-            Self::Refused { status, code, .. } => {
-                matches!(status, 408 | 429 | 500 | 502..=504)
-                    || code == "SlowDown"
-                    || code == "RequestTimeout"
-            }
+            Self::Refused { status, code, .. } => is_transient(*status, code),
             Self::Damaged { .. } | Self::Disk(_) | Self::Broken(_) | Self::Unordered { .. } => false,
             Self::Unavailable(_) => true,
         }
@@ -93,66 +92,15 @@ impl RequestError {
     }
 }
 
-/// A request to an S3 server.
-pub struct Request<'a> {
-    /// HTTP method.
-    pub method: &'static str,
-    /// Name of the bucket; empty for requests about the server.
-    pub bucket: &'a str,
-    /// Key of the object; empty for requests about the bucket.
-    pub key: &'a str,
-    /// Parameters, not encoded.
-    pub query: Vec<(&'static str, &'a str)>,
-    /// Names in lower case, and values.
-    pub headers: Vec<(String, Vec<u8>)>,
-    /// Body.
-    pub body: TargetBody,
-}
-
-impl<'a> Request<'a> {
-    /// Returns a request without headers and body.
-    pub fn new(method: &'static str, bucket: &'a str, key: &'a str) -> Self {
-        let (query, headers) = (Vec::new(), Vec::new());
-        Self { method, bucket, key, query, headers, body: TargetBody::Bytes(Bytes::new()) }
-    }
-
-    /// Adds a parameter.
-    #[must_use]
-    pub fn with(mut self, name: &'static str, value: &'a str) -> Self {
-        self.query.push((name, value));
-        self
-    }
-
-    /// Adds headers.
-    #[must_use]
-    pub fn with_headers(mut self, headers: impl IntoIterator<Item = (String, Vec<u8>)>) -> Self {
-        self.headers.extend(headers);
-        self
-    }
-
-    /// Returns the path and the query as they are signed.
-    fn target(&self) -> (String, String) {
-        let path = match (self.bucket, self.key) {
-            ("", path) => format!("/{path}"),
-            (bucket, "") => format!("/{bucket}"),
-            (bucket, key) => format!("/{bucket}/{}", encoded(key).replace("%2F", "/")),
-        };
-        let mut query = self.query.clone();
-        query.sort_unstable();
-        let parameter = |(name, value): &(&str, &str)| format!("{name}={}", encoded(value));
-        (path, query.iter().map(parameter).collect::<Vec<_>>().join("&"))
-    }
-}
-
 /// An S3 server on one of the two sides.
 pub struct Server {
     client: S3Client,
-    connection: Connection,
+    connection: S3Endpoint,
 }
 
 impl Server {
     /// Returns the server of a connection. This sends no request.
-    pub fn new(connection: Connection, clock: Arc<dyn Clock>) -> Self {
+    pub fn new(connection: S3Endpoint, clock: Arc<dyn Clock>) -> Self {
         Self { client: S3Client::new(clock), connection }
     }
 
@@ -166,20 +114,19 @@ impl Server {
     /// # Errors
     /// The server cannot be reached, or refuses the request.
     pub async fn send(&self, request: Request<'_>) -> Result<StreamedResponse, RequestError> {
-        let method = request.method;
-        let (path, query) = request.target();
-        let (mut headers, body) = (request.headers, request.body);
         // A Holdall must neither show what it has not got yet, nor delete anything on the source.
-        headers.push((READ_THROUGH_HEADER.to_owned(), OFF.into()));
-        let sent = TargetRequest { method, path: path.clone(), query, headers, body };
-        let response = self.client.send(&self.connection, sent).await.map_err(RequestError::Unavailable)?;
-        let status = response.status;
-        if (200..300).contains(&status) {
-            return Ok(response);
-        }
-        let error = response.read().await.ok().and_then(|response| parse(&response.body).ok());
-        let text = |name| error.as_ref().and_then(|error| error.text_of(name)).unwrap_or_default().to_owned();
-        Err(RequestError::Refused { method, path, status, code: text("Code"), message: text("Message") })
+        let request = request.with_headers([text_header(READ_THROUGH_HEADER, OFF)]).encode();
+        let (method, path) = (request.method, request.path.clone());
+        let sent = async { self.client.request(&self.connection, request).await?.success().await };
+        let error = match sent.await {
+            Ok(response) => return Ok(response),
+            Err(error) => error.after_pause().await,
+        };
+        let ClientError::Status(reply) = error else {
+            return Err(RequestError::Unavailable(self.connection.describe(error)));
+        };
+        let (status, code, message) = (reply.response.status, reply.code, reply.message);
+        Err(RequestError::Refused { method, path, status, code, message })
     }
 
     /// Sends a request, and reads the response into memory.
@@ -188,7 +135,7 @@ impl Server {
     /// The server cannot be reached, or refuses the request.
     pub async fn read(&self, request: Request<'_>) -> Result<Bytes, RequestError> {
         let response = self.send(request).await?.read().await;
-        let away = |reason| RequestError::Unavailable(format!("{}: {reason}", self.endpoint()));
+        let away = |reason| RequestError::Unavailable(self.connection.describe(reason));
         response.map(|response| response.body).map_err(away)
     }
 
@@ -203,23 +150,16 @@ impl Server {
     }
 }
 
-/// Returns a header of a response.
-pub fn header<'a>(headers: &'a [(String, Vec<u8>)], name: &str) -> Option<&'a str> {
-    let found = headers.iter().find(|(other, _)| other == name);
-    found.and_then(|(_, value)| std::str::from_utf8(value).ok())
-}
-
 /// Repeats an attempt while a server is away or busy.
 ///
 /// # Errors
 /// The server refuses the request, or is away for too long.
 pub async fn persist<T>(attempt: impl AsyncFn() -> Result<T, RequestError>) -> Result<T, RequestError> {
-    let (began, mut pause) = (Instant::now(), Duration::from_millis(100));
+    let (began, mut backoff) = (Instant::now(), Backoff::new(Duration::from_millis(100), PAUSE_MAX));
     loop {
         match attempt().await {
-            Err(error) if error.can_pass() && began.elapsed() < AWAY_MAX => {
-                tokio::time::sleep(pause).await;
-                pause = (pause * 2).min(PAUSE_MAX);
+            Err(error) if error.is_transient() && began.elapsed() < AWAY_MAX => {
+                tokio::time::sleep(backoff.next_delay()).await;
             }
             result => return result,
         }
@@ -235,16 +175,15 @@ pub async fn repeat<T>(
     attempt: impl AsyncFn() -> Result<T, RequestError>,
     wait: impl AsyncFn() -> Result<(), RequestError>,
 ) -> Result<T, RequestError> {
-    let mut pause = Duration::from_millis(50);
+    let mut backoff = Backoff::new(Duration::from_millis(50), PAUSE_MAX);
     for _ in 1..ATTEMPTS_MAX {
         match attempt().await {
-            Err(error) if error.can_pass() => wait().await?,
+            Err(error) if error.is_transient() => wait().await?,
             result => return result,
         }
-        tokio::time::sleep(pause).await;
-        pause *= 2;
+        tokio::time::sleep(backoff.next_delay()).await;
     }
-    let broken = |error: RequestError| match error.can_pass() {
+    let broken = |error: RequestError| match error.is_transient() {
         true => RequestError::Broken(error.to_string()),
         false => error,
     };

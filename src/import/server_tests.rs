@@ -9,17 +9,6 @@ fn refused(status: u16, code: &str) -> RequestError {
     RequestError::Refused { method: "PUT", path, status, code: code.to_owned(), message }
 }
 
-#[test]
-fn names_and_parameters_are_encoded_and_sorted() {
-    let request = Request::new("GET", "b", "a b/ä?").with("versions", "").with("key-marker", "x y/+");
-    assert_eq!(
-        request.target(),
-        ("/b/a%20b/%C3%A4%3F".to_owned(), "key-marker=x%20y%2F%2B&versions=".to_owned())
-    );
-    assert_eq!(Request::new("GET", "", "minio/admin/v3/info").target().0, "/minio/admin/v3/info");
-    assert_eq!(Request::new("GET", "", "").target().0, "/");
-}
-
 #[tokio::test]
 async fn requests_are_repeated_until_the_server_is_back() {
     let left = Cell::new(3);

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::ops::Range;
 use std::rc::Rc;
 
-use crate::jobs::BodyStream;
+use crate::client::BodyStream;
 pub use crate::s3::version_list::ListedVersion as SourceVersion;
 
 /// A bucket of the source.

@@ -2,29 +2,38 @@
 //!
 //! After the switch to Holdall, clients see both servers as one: what does not exist here is read from the old server, and what is
 //! deleted is deleted there too, so that the next pass of the import does not bring it back. `object::not_arrived` has these
-//! operations. `http` sends the requests.
+//! operations.
 
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::Context;
 use std::task::Poll;
+use std::time::Duration;
 
 use bytes::Bytes;
-use bytes::BytesMut;
-use futures_util::Stream;
-use futures_util::StreamExt as _;
 
 use super::Error;
 use super::RequestContext;
 use super::Service;
 use super::object::ObjectRef;
+pub use crate::client::BodyStream as ResponseBody;
+use crate::client::ErrorReply;
+use crate::client::OutgoingRequest;
+use crate::client::Retries;
+use crate::client::S3Client;
+use crate::client::S3Endpoint;
+use crate::client::S3Request;
+pub use crate::client::StreamedResponse as OldServerResponse;
+use crate::client::is_transient;
+use crate::client::text_header;
+use crate::client::within;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::replication::ORIGINAL_HEADER;
-use crate::s3::xml::read::parse;
 use crate::store::BodyError;
 use crate::store::Bucket;
 use crate::store::ByteSource;
 use crate::store::ExpectedDigests;
+use crate::sys::clock::Clock;
 use crate::sys::metrics::Metrics;
 
 /// Header that all requests to the old server have, with [`FORWARDED`]. A server that has an old server itself refuses them.
@@ -37,8 +46,8 @@ pub const FORWARDED: &str = "forwarded";
 /// Value of [`READ_THROUGH_HEADER`] in requests that are only about what exists on the server that gets them.
 pub const OFF: &str = "off";
 
-/// Maximum size of an error document in bytes.
-const DOCUMENT_BYTES_MAX: usize = 64 << 10;
+/// Maximum time until a response begins, with all attempts.
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A request to the old server.
 pub struct OldServerRequest<'a> {
@@ -46,24 +55,11 @@ pub struct OldServerRequest<'a> {
     pub method: &'static str,
     /// The object, possibly with a version. `None` lists the buckets.
     pub object: Option<&'a ObjectRef>,
-    /// A query parameter, such as `tagging`. Its name precedes `versionId` in the alphabet.
+    /// A query parameter, such as `tagging`.
     pub parameter: Option<(&'static str, String)>,
     /// Names in lower case, and values.
     pub headers: Vec<(&'static str, String)>,
 }
-
-/// Response of the old server.
-pub struct OldServerResponse {
-    /// HTTP status.
-    pub status: u16,
-    /// Names in lower case, and values.
-    pub headers: Vec<(String, Vec<u8>)>,
-    /// Body. It ends with an error if the connection breaks off.
-    pub body: ResponseBody,
-}
-
-/// Body of a response.
-pub type ResponseBody = Pin<Box<dyn Stream<Item = Result<Bytes, String>>>>;
 
 /// Boxed future of [`OldServerClient::send`].
 pub type OldServerFuture<'a> = Pin<Box<dyn Future<Output = Result<OldServerResponse, String>> + 'a>>;
@@ -72,6 +68,47 @@ pub type OldServerFuture<'a> = Pin<Box<dyn Future<Output = Result<OldServerRespo
 pub trait OldServerClient: Send + Sync {
     /// Sends a request. It ends with an error if the server does not answer in time.
     fn send<'a>(&'a self, request: OldServerRequest<'a>) -> OldServerFuture<'a>;
+}
+
+/// Client of the old server.
+pub struct OldServerTransport {
+    client: S3Client,
+    server: S3Endpoint,
+}
+
+impl OldServerTransport {
+    /// Creates the client. It sends no request.
+    pub fn new(server: S3Endpoint, clock: Arc<dyn Clock>) -> Self {
+        Self { client: S3Client::new(clock), server }
+    }
+
+    fn request(&self, request: &OldServerRequest<'_>) -> OutgoingRequest {
+        let (bucket, key) =
+            request.object.map_or(("", ""), |object| (object.bucket.as_str(), object.key.as_str()));
+        let version = request.object.and_then(|object| Some(("versionId", object.version?.to_string())));
+        let mut sent = S3Request::new(request.method, bucket, key);
+        sent.query
+            .extend(request.parameter.iter().chain(&version).map(|(name, value)| (*name, value.as_str())));
+        // Keys of clients must not cross the network in plain text.
+        let is_secure = self.server.endpoint.starts_with("https://");
+        let is_allowed =
+            |name: &str| is_secure || !name.starts_with("x-amz-server-side-encryption-customer-");
+        let headers = request.headers.iter().filter(|(name, _)| is_allowed(name));
+        let sent = sent.with_headers(headers.map(|(name, value)| text_header(name, value)));
+        sent.with_headers([text_header(READ_THROUGH_HEADER, FORWARDED)]).encode()
+    }
+}
+
+impl OldServerClient for OldServerTransport {
+    fn send<'a>(&'a self, request: OldServerRequest<'a>) -> OldServerFuture<'a> {
+        Box::pin(async move {
+            let attempt = async || match self.client.request(&self.server, self.request(&request)).await? {
+                response if is_transient(response.status, "") => response.success().await,
+                response => Ok(response),
+            };
+            within(TIMEOUT, Retries::QUICK.run(attempt)).await.map_err(|error| self.server.describe(error))
+        })
+    }
 }
 
 /// Content of an object that is copied from the old server.
@@ -111,72 +148,28 @@ pub(super) enum Answer {
     /// The object, the version or the bucket does not exist there.
     Missing,
     /// The object exists, but not in the way that the request needs.
-    Refused(Refusal),
-}
-
-/// A refused request.
-pub(super) struct Refusal {
-    pub(super) status: u16,
-    pub(super) headers: Vec<(String, Vec<u8>)>,
-    /// Error code of S3; empty if the response has no document.
-    code: String,
-    pub(super) message: String,
+    Refused(ErrorReply),
 }
 
 /// Reason why the old server cannot be used.
+#[derive(Debug, thiserror::Error)]
 enum Failure {
     /// It reads from another server itself.
+    #[error(
+        "import.source names this server, or one that has an import.source itself; it must name the old server"
+    )]
     Loop,
+    #[error("{0}")]
     Other(String),
 }
 
-impl OldServerResponse {
-    /// Returns a header.
-    pub fn header(&self, name: &str) -> Option<&str> {
-        text_of(&self.headers, name)
+/// Returns whether the credentials or their permissions are the reason of an error, and not the object. A
+/// locked version is `AccessDenied` too, which only matters for deletes.
+fn is_about_credentials(reply: &ErrorReply, method: &str) -> bool {
+    match reply.response.status {
+        403 => method != "DELETE" || reply.code != ErrorCode::AccessDenied.as_str(),
+        status => !matches!(status, 400 | 405 | 409 | 412 | 416),
     }
-
-    /// Reads a document.
-    pub(super) async fn document(mut self) -> Result<Bytes, String> {
-        let mut document = BytesMut::new();
-        while let Some(chunk) = self.body.next().await {
-            document.extend_from_slice(&chunk?);
-            if document.len() > DOCUMENT_BYTES_MAX {
-                return Err("the response is too long".to_owned());
-            }
-        }
-        Ok(document.freeze())
-    }
-}
-
-impl Refusal {
-    async fn of(mut response: OldServerResponse) -> Result<Self, String> {
-        let (status, headers) = (response.status, std::mem::take(&mut response.headers));
-        let document = response.document().await?;
-        // Responses to HEAD have no document.
-        let root = parse(&document).ok();
-        let text = |name| root.as_ref().and_then(|root| root.text_of(name)).unwrap_or_default().to_owned();
-        Ok(Self { status, headers, code: text("Code"), message: text("Message") })
-    }
-
-    /// Returns a header.
-    pub(super) fn header(&self, name: &str) -> Option<&str> {
-        text_of(&self.headers, name)
-    }
-
-    /// Returns whether the credentials or their permissions are the reason, and not the object. A locked version is
-    /// `AccessDenied` too, which only matters for deletes.
-    fn is_about_credentials(&self, method: &str) -> bool {
-        match self.status {
-            403 => method != "DELETE" || self.code != ErrorCode::AccessDenied.as_str(),
-            status => !matches!(status, 400 | 405 | 409 | 412 | 416),
-        }
-    }
-}
-
-fn text_of<'a>(headers: &'a [(String, Vec<u8>)], name: &str) -> Option<&'a str> {
-    let (_, value) = headers.iter().find(|(other, _)| other == name)?;
-    std::str::from_utf8(value).ok()
 }
 
 impl OldServer {
@@ -222,30 +215,17 @@ impl OldServer {
             status if status == ErrorCode::LoopDetected.status() => return Err(Failure::Loop),
             _ => {}
         }
-        let refusal = Refusal::of(response).await.map_err(Failure::Other)?;
+        let refusal = response.document().await.map_err(|error| Failure::Other(error.to_string()))?;
+        let refusal = ErrorReply::new(refusal);
         // AWS calls version ids invalid that it has not created itself.
         let is_named = object.is_some_and(|object| object.version.is_some());
-        if is_named && refusal.status == 400 && refusal.code == ErrorCode::InvalidArgument.as_str() {
+        if is_named && refusal.response.status == 400 && refusal.code == ErrorCode::InvalidArgument.as_str() {
             return Ok(Answer::Missing);
         }
-        if refusal.is_about_credentials(method) {
-            let Refusal { status, code, message, .. } = refusal;
-            return Err(Failure::Other(
-                format!("it answers {status} {code} {message}").trim_end().to_owned(),
-            ));
+        if is_about_credentials(&refusal, method) {
+            return Err(Failure::Other(format!("it answers {refusal}")));
         }
         Ok(Answer::Refused(refusal))
-    }
-}
-
-impl std::fmt::Display for Failure {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Self::Loop => f.write_str(
-                "import.source names this server, or one that has an import.source itself; it must name the old server",
-            ),
-            Self::Other(reason) => f.write_str(reason),
-        }
     }
 }
 
@@ -303,3 +283,7 @@ impl Service {
         Ok((!is_hidden).then_some(old_server))
     }
 }
+
+#[cfg(test)]
+#[path = "old_server_tests.rs"]
+mod tests;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::brokers;
 use crate::brokers::webhook;
 use crate::brokers::webhook::Webhook;
-use crate::client::http::Fetcher;
+use crate::client::HttpClient;
 use crate::config::EventTarget;
 use crate::config::LiveSetting;
 use crate::jobs::Connect;
@@ -32,8 +32,8 @@ pub(super) fn jobs(
     let (targets, service) = (Arc::clone(targets), Arc::clone(service));
     let (store, clock) = (Arc::clone(store), Arc::clone(clock));
     move || {
-        let fetcher = Fetcher::default();
-        let connect: Connect = Box::new(move |target| connect(target, &fetcher));
+        let http_client = HttpClient::default();
+        let connect: Connect = Box::new(move |target| connect(target, &http_client));
         let read_targets: ReadEventTargets = Box::new(move || {
             let service = Arc::clone(&service);
             Box::pin(async move { service.added_event_targets().await })
@@ -44,16 +44,16 @@ pub(super) fn jobs(
 }
 
 /// Checks that there is a client for a target, without a connection.
-pub(super) fn check(target: &EventTarget, fetcher: &Fetcher) -> Result<(), String> {
-    match brokers::client(target, fetcher.tls()?)? {
+pub(super) fn check(target: &EventTarget, http_client: &HttpClient) -> Result<(), String> {
+    match brokers::client(target, http_client.tls()?)? {
         Some(_) => Ok(()),
         None => webhook::url(target).map(drop),
     }
 }
 
-fn connect(target: &EventTarget, fetcher: &Fetcher) -> Result<Box<dyn EventSender>, String> {
-    match brokers::client(target, fetcher.tls()?)? {
+fn connect(target: &EventTarget, http_client: &HttpClient) -> Result<Box<dyn EventSender>, String> {
+    match brokers::client(target, http_client.tls()?)? {
         Some(client) => Ok(client),
-        None => Ok(Box::new(Webhook::new(target, fetcher)?)),
+        None => Ok(Box::new(Webhook::new(target, http_client)?)),
     }
 }

@@ -345,7 +345,8 @@ fn archive(config: &config::Archive, machine: &Machine) -> Option<store::Archive
         secret: Secret::new(secret_key?.to_string()),
         region,
     };
-    let bucket = client::storage::s3::Bucket { endpoint: endpoint?, bucket: bucket?, prefix, credentials };
+    let bucket =
+        client::storage::s3::RemoteBucket { endpoint: endpoint?, bucket: bucket?, prefix, credentials };
     let remote = Arc::new(client::storage::s3::BucketClient::new(bucket, Arc::clone(&machine.clock)));
     Some(store::ArchiveTier { remote, storage_classes })
 }
@@ -426,11 +427,11 @@ fn service(config: &Config, root: RootCredentials, store: &Arc<Store>, machine: 
         encryption: encryption(&config.encryption),
         event_targets: config.events.targets.clone(),
     };
-    let fetcher = Arc::new(client::http::Fetcher::default());
-    let fetcher_of_targets = Arc::clone(&fetcher);
+    let http_client = Arc::new(client::HttpClient::default());
+    let http_client_of_targets = Arc::clone(&http_client);
     let service = Service::new(Arc::clone(store), machine, root, settings)
-        .fetching(Arc::clone(&fetcher) as _)
-        .checking_event_targets(Box::new(move |target| events::check(target, &fetcher_of_targets)));
+        .fetching(Arc::clone(&http_client) as _)
+        .checking_event_targets(Box::new(move |target| events::check(target, &http_client_of_targets)));
     let service = match services::old_server(&config.import, machine) {
         Some(client) => service.importing_from(client, Arc::clone(&machine.metrics)),
         None => service,
@@ -443,7 +444,7 @@ fn service(config: &Config, root: RootCredentials, store: &Arc<Store>, machine: 
         (None, Some(token)) => VaultToken::Fixed(Secret::new(token.to_string())),
         (None, None) => VaultToken::AddedByAgent,
     };
-    Arc::new(service.sealing_with(Arc::new(Vault::new(fetcher, address, vault_mount, token))))
+    Arc::new(service.sealing_with(Arc::new(Vault::new(http_client, address, vault_mount, token))))
 }
 
 fn encryption(config: &config::Encryption) -> ops::encryption::Settings {

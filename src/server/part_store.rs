@@ -5,8 +5,8 @@ use std::sync::Arc;
 use crate::auth::azure::AzureAccount;
 use crate::auth::sign::Credentials;
 use crate::client::storage::azure::AzureClient;
-use crate::client::storage::s3::Bucket;
 use crate::client::storage::s3::BucketClient;
+use crate::client::storage::s3::RemoteBucket;
 use crate::s3::name::BucketName;
 use crate::store::CephPool;
 use crate::store::CephStorage;
@@ -54,7 +54,7 @@ fn s3(
         .ok_or("it has no @ between bucket and endpoint, as in s3://bucket@s3.example.com")?;
     let (host, prefix) = place.split_once('/').unwrap_or((place, ""));
     let credentials = credentials.ok_or("an access key and a secret key are needed for an S3 endpoint")?;
-    let bucket = Bucket {
+    let bucket = RemoteBucket {
         endpoint: format!("{scheme}://{}", endpoint(host)?),
         bucket: bucket_name(bucket)?,
         prefix: prefix_of(prefix)?,
@@ -68,7 +68,7 @@ fn google(rest: &str, credentials: Option<Credentials>, clock: Arc<dyn Clock>) -
     let (bucket, prefix) = rest.split_once('/').unwrap_or((rest, ""));
     let credentials =
         credentials.ok_or("an HMAC key of a service account is needed as access key and secret key")?;
-    let bucket = Bucket {
+    let bucket = RemoteBucket {
         endpoint: "https://storage.googleapis.com".to_owned(),
         bucket: bucket_name(bucket)?,
         prefix: prefix_of(prefix)?,

@@ -6,15 +6,15 @@ use std::time::Duration;
 
 use crate::auth::Secret;
 use crate::auth::sign::Credentials;
+use crate::client::S3Endpoint;
 use crate::config;
-use crate::http::old_server::OldServerTransport;
-use crate::jobs::Connection;
 use crate::jobs::JobControl;
 use crate::jobs::worker::Job;
 use crate::jobs::worker::Step;
 use crate::jobs::worker::StepFuture;
 use crate::ops::Service;
 use crate::ops::old_server::OldServerClient;
+use crate::ops::old_server::OldServerTransport;
 use crate::s3::date;
 use crate::store::Error;
 use crate::store::Machine;
@@ -73,7 +73,7 @@ pub(super) fn old_server(settings: &config::Import, machine: &Machine) -> Option
     let config::Import { source, region, access_key, secret_key } = settings.clone();
     let secret = Secret::new(secret_key?.to_string());
     let credentials = Credentials { access_key: access_key?, secret, region };
-    let connection = Connection { endpoint: source?, credentials };
+    let connection = S3Endpoint { endpoint: source?, credentials };
     Some(Arc::new(OldServerTransport::new(connection, Arc::clone(&machine.clock))))
 }
 

@@ -12,7 +12,7 @@ use opentelemetry_sdk::trace::Sampler;
 use opentelemetry_sdk::trace::SdkTracerProvider;
 
 use super::Error;
-use crate::client::trace_transport::TraceTransport;
+use crate::client::TraceTransport;
 use crate::config::Traces;
 
 /// Path of the receiver for traces.

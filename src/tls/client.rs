@@ -1,21 +1,12 @@
-//! TLS for clients of the listeners: the command line and the benchmark.
+//! TLS of all outgoing connections. No other file builds the configuration of a TLS client.
 
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::OnceLock;
 
 use rustls::ClientConfig;
-use rustls::DigitallySignedStruct;
-use rustls::Error as TlsError;
-use rustls::RootCertStore;
-use rustls::SignatureScheme;
-use rustls::client::WebPkiServerVerifier;
-use rustls::client::danger::HandshakeSignatureValid;
-use rustls::client::danger::ServerCertVerified;
-use rustls::client::danger::ServerCertVerifier;
-use rustls::pki_types::CertificateDer;
 use rustls::pki_types::ServerName;
-use rustls::pki_types::UnixTime;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
@@ -25,13 +16,23 @@ use super::certificate::LoadedCertificate;
 use super::listeners::roots;
 use super::pem::PemFile;
 use super::provider;
+use super::verifier::ServerVerifier;
+use super::verifier::TrustRule;
+use crate::config;
+
+/// Files in the settings `outgoing.*`. They apply to the whole process, like the CAs of the system.
+static OUTGOING_FILES: OnceLock<ClientFiles> = OnceLock::new();
+
+/// Configuration of a TLS client, in the form that libraries take.
+pub type ClientTls = Arc<ClientConfig>;
 
 /// Files of a client.
 #[derive(Debug, Clone, Default)]
 pub struct ClientFiles {
-    /// CA certificates to trust instead of those of the system. The certificate of the server itself can be here, too.
+    /// CA certificates to trust instead of those of the system and of `outgoing.ca`. The certificate of the
+    /// server itself can be here, too.
     pub ca: Option<PathBuf>,
-    /// Certificate of the client.
+    /// Certificate of the client, instead of `outgoing.certificate`.
     pub certificate: Option<PathBuf>,
     /// Key of this certificate; `None` if it is in the same file.
     pub key: Option<PathBuf>,
@@ -39,44 +40,68 @@ pub struct ClientFiles {
 
 /// Opens TLS connections.
 #[derive(Clone)]
-pub struct Connector(TlsConnector);
+pub struct Connector(pub(crate) ClientTls);
+
+/// Returns the outgoing files. The first call decides: with the loaded settings, or else from the environment.
+fn outgoing_files(settings: Option<&config::Loaded>) -> &'static ClientFiles {
+    OUTGOING_FILES.get_or_init(|| {
+        let [ca, certificate, key] = config::outgoing_paths(settings);
+        ClientFiles { ca, certificate, key }
+    })
+}
 
 impl Connector {
     /// Reads the files.
     ///
     /// # Errors
-    /// A file cannot be used, or no CA certificate is known.
+    /// A file cannot be used.
     pub fn new(files: &ClientFiles) -> Result<Self, Error> {
-        let provider = provider();
-        let (roots, pinned) = match &files.ca {
-            Some(path) => {
-                let file = PemFile::read(path)?;
-                (roots(&file)?, file.certificates()?)
-            }
-            None => {
-                let mut roots = RootCertStore::empty();
-                roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-                (roots, Vec::new())
-            }
-        };
-        if roots.is_empty() {
-            let reason = "the system has no CA certificates (package ca-certificates); name a file with them";
-            return Err(Error::Setup(reason.to_owned()));
+        let rule = if files.ca.is_some() { TrustRule::FileOnly } else { TrustRule::SystemAndFile };
+        Self::build(files, rule)
+    }
+
+    /// Makes these settings those of all outgoing connections. It must precede the first connection.
+    pub(crate) fn configure(settings: &config::Loaded) -> Result<Self, Error> {
+        outgoing_files(Some(settings));
+        Self::outgoing()
+    }
+
+    /// Returns the connector with the outgoing settings. The files are read once.
+    pub(crate) fn outgoing() -> Result<Self, Error> {
+        static CONNECTOR: OnceLock<Connector> = OnceLock::new();
+        match CONNECTOR.get() {
+            Some(connector) => Ok(connector.clone()),
+            None => Self::new(&ClientFiles::default()).map(|new| CONNECTOR.get_or_init(|| new).clone()),
         }
-        let verifier = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::clone(&provider));
-        let by_ca = verifier.build().map_err(|error| Error::Setup(error.to_string()))?;
+    }
+
+    /// Returns a connector that only encrypts, and accepts every certificate whose key the server has.
+    pub(crate) fn unverified() -> Result<Self, Error> {
+        Self::build(&ClientFiles::default(), TrustRule::Any)
+    }
+
+    fn build(files: &ClientFiles, rule: TrustRule) -> Result<Self, Error> {
+        let (provider, outgoing) = (provider(), outgoing_files(None));
+        let trusted = match files.ca.as_ref().or(outgoing.ca.as_ref()) {
+            Some(path) => PemFile::read(path).and_then(|file| roots(&file).and(file.certificates()))?,
+            None => Vec::new(),
+        };
         let config = ClientConfig::builder_with_provider(Arc::clone(&provider));
         let config = config.with_safe_default_protocol_versions()?.dangerous();
-        let config = config.with_custom_certificate_verifier(Arc::new(PinnedOrByCa { pinned, by_ca }));
-        let config = match &files.certificate {
-            Some(path) => {
-                let key = PemFile::read(files.key.as_ref().unwrap_or(path))?;
+        let config = config.with_custom_certificate_verifier(Arc::new(ServerVerifier::new(rule, trusted)));
+        let identity = if files.certificate.is_some() { files } else { outgoing };
+        let config = match (&identity.certificate, &identity.key) {
+            (Some(path), key) => {
+                let key = PemFile::read(key.as_ref().unwrap_or(path))?;
                 let own = LoadedCertificate::load(&PemFile::read(path)?, &key, &provider)?;
                 config.with_client_auth_cert(own.key.cert.clone(), key.key()?)?
             }
-            None => config.with_no_client_auth(),
+            (None, Some(_)) => {
+                return Err(Error::Setup("outgoing.key needs outgoing.certificate".to_owned()));
+            }
+            (None, None) => config.with_no_client_auth(),
         };
-        Ok(Self(TlsConnector::from(Arc::new(config))))
+        Ok(Self(Arc::new(config)))
     }
 
     /// Does the handshake with the server `host`, which is a name or an IP address.
@@ -84,54 +109,24 @@ impl Connector {
     /// # Errors
     /// The handshake failed, or the certificate of the server is not trusted.
     pub async fn connect(&self, host: &str, stream: TcpStream) -> io::Result<Socket> {
-        let host = host.trim_start_matches('[').trim_end_matches(']').to_owned();
-        let name = ServerName::try_from(host).map_err(io::Error::other)?;
-        Ok(Socket::Tls(Box::new(self.0.connect(name, stream).await?.into())))
+        let name =
+            ServerName::try_from(host.trim_matches(['[', ']']).to_owned()).map_err(io::Error::other)?;
+        let stream = TlsConnector::from(Arc::clone(&self.0)).connect(name, stream).await?;
+        Ok(Socket::Tls(Box::new(stream.into())))
     }
 }
 
-/// Accepts the certificates of the CA file themselves, whatever their names are, and those that they have issued. So a client
-/// can trust a self-signed certificate, and can use the loopback address of a server with a certificate for its public name.
-#[derive(Debug)]
-struct PinnedOrByCa {
-    pinned: Vec<CertificateDer<'static>>,
-    by_ca: Arc<WebPkiServerVerifier>,
-}
-
-impl ServerCertVerifier for PinnedOrByCa {
-    fn verify_server_cert(
-        &self,
-        certificate: &CertificateDer<'_>,
-        intermediates: &[CertificateDer<'_>],
-        name: &ServerName<'_>,
-        ocsp_response: &[u8],
-        now: UnixTime,
-    ) -> Result<ServerCertVerified, TlsError> {
-        if self.pinned.iter().any(|pinned| pinned == certificate) {
-            return Ok(ServerCertVerified::assertion());
+/// Adds advice to the message of a failed connection, if the server has refused the client certificate. It
+/// takes text, because the clients of brokers do not pass on the errors of TLS in any other form.
+pub(crate) fn with_advice(message: &str) -> String {
+    let alerts =
+        ["CertificateRequired", "BadCertificate", "UnknownCA", "CertificateUnknown", "CertificateExpired"];
+    let advice = match alerts.iter().any(|alert| message.contains(alert)) {
+        true => {
+            "; set outgoing.certificate (HOLDALL_OUTGOING_CERTIFICATE) to a client certificate that the server accepts"
         }
-        self.by_ca.verify_server_cert(certificate, intermediates, name, ocsp_response, now)
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, TlsError> {
-        self.by_ca.verify_tls12_signature(message, certificate, signature)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, TlsError> {
-        self.by_ca.verify_tls13_signature(message, certificate, signature)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.by_ca.supported_verify_schemes()
-    }
+        false => "",
+    };
+    // rustls puts these words in front of the errors of our verifier.
+    format!("{}{advice}", message.replace("other error: ", ""))
 }

@@ -1,4 +1,4 @@
-//! TLS for the listeners, and for the command line as a client of them. No other module of these reads certificates.
+//! TLS for the listeners and for all outgoing connections. No other module reads certificates.
 //!
 //! Invariants:
 //! - The files of a listener are replaced as a whole: a connection gets a certificate with its own key. If the new files are
@@ -7,7 +7,7 @@
 //! - Messages name the file and the solution, never the content of a key.
 //!
 //! `http` and `admin` accept connections through an [`Acceptor`], and read and write a [`Socket`]. `server` loads the files
-//! and looks at them again regularly.
+//! and looks at them again regularly. Clients get their TLS from a [`Connector`].
 
 mod accept;
 mod certificate;
@@ -16,6 +16,7 @@ mod error;
 mod listeners;
 mod pem;
 mod socket;
+mod verifier;
 
 use std::sync::Arc;
 
@@ -23,7 +24,9 @@ use rustls::crypto::CryptoProvider;
 
 pub use accept::Acceptor;
 pub use client::ClientFiles;
+pub(crate) use client::ClientTls;
 pub use client::Connector;
+pub(crate) use client::with_advice;
 pub use error::Error;
 pub use listeners::CertificateExpiry;
 pub use listeners::ListenerTls;

@@ -2,11 +2,17 @@
 
 /// Dependencies and functions that only some paths below `src/` can use.
 pub const HOMES: &[(&str, &[&str])] = &[
-    ("actix_web", &["http/", "client/", "brokers/webhook.rs", "api/", "console/", "compat/"]),
-    ("actix_http", &["http/", "api/", "console/", "compat/"]),
-    ("actix_service", &["http/", "api/", "console/", "compat/"]),
-    ("awc", &["client/http.rs"]),
-    ("rustls", &["tls/", "client/http.rs", "meta/sql/tls.rs", "brokers/"]),
+    ("actix_web", &["http/", "api/", "console/", "compat/"]),
+    ("actix_http", &["http/", "client/http.rs", "api/", "console/", "compat/"]),
+    ("actix_service", &["http/", "client/http.rs", "api/", "console/", "compat/"]),
+    ("awc", &["client/"]),
+    ("actix_tls", &["client/http.rs"]),
+    // One file builds the TLS configuration of all outgoing connections.
+    ("ClientConfig", &["tls/client.rs"]),
+    ("ServerCertVerifier", &["tls/verifier.rs"]),
+    ("rustls_native_certs", &["tls/verifier.rs"]),
+    ("rustls", &["tls/"]),
+    ("tokio_rustls", &["tls/", "brokers/amqp.rs"]),
     ("x509_cert", &["tls/"]),
     ("async_nats", &["brokers/nats.rs"]),
     ("rskafka", &["brokers/kafka.rs"]),

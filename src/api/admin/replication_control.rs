@@ -8,7 +8,7 @@ use crate::api::admin::AdminErrorKind;
 use crate::api::admin::ReplicationCommand;
 use crate::api::admin::wire;
 use crate::auth::Secret;
-use crate::http::replication_transport::ReplicationTransport;
+use crate::client::S3Client;
 use crate::jobs::ContentKeys;
 use crate::jobs::CopyError;
 use crate::jobs::DataKeyFuture;
@@ -62,7 +62,7 @@ pub(crate) struct ReplicationControl {
 
 impl ReplicationControl {
     pub(crate) fn new(clock: &Arc<dyn Clock>) -> Self {
-        let transport = Arc::new(ReplicationTransport::new(Arc::clone(clock)));
+        let transport = Arc::new(S3Client::new(Arc::clone(clock)));
         Self { transport, results: Arc::default(), clock: Arc::clone(clock) }
     }
 

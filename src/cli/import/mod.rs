@@ -26,6 +26,7 @@ use crate::api::admin::wire::Quota;
 use crate::auth::Secret;
 use crate::auth::sign::Credentials;
 use crate::auth::sign::encoded;
+use crate::client::S3Endpoint;
 use crate::config;
 use crate::import::copy::Copier;
 use crate::import::disk_source::DiskSource;
@@ -35,7 +36,6 @@ use crate::import::server::Server;
 use crate::import::source::SourceBucket;
 use crate::import::sources::Source;
 use crate::jobs::Bandwidth;
-use crate::jobs::Connection;
 use crate::sys::clock::SystemClock;
 use crate::sys::disk::read_text_file;
 
@@ -176,9 +176,7 @@ impl Sides {
     /// Connects to both sides.
     async fn connect(&self, remote: &RemoteArgs, limit: u64, deletes: bool) -> anyhow::Result<Rc<Copier>> {
         let clock = Arc::new(SystemClock);
-        let own = remote.root_credentials()?;
-        let (secret, region) = (Secret::new(own.secret_key), remote.region().to_owned());
-        let credentials = Credentials { access_key: own.access_key, secret, region };
+        let credentials = remote.root_credentials()?;
         let here = Rc::new(Server::new(connection(&self.to, credentials)?, Arc::clone(&clock) as _));
         if !S3Source::connect(Rc::clone(&here)).await?.is_holdall() {
             bail!("{} is not a Holdall server; set its address for S3 requests with --to", self.to);
@@ -216,11 +214,11 @@ fn disks(folders: &[String]) -> anyhow::Result<DiskSource> {
     Ok(DiskSource::new(&folders, key.as_deref())?)
 }
 
-fn connection(url: &str, credentials: Credentials) -> anyhow::Result<Connection> {
+fn connection(url: &str, credentials: Credentials) -> anyhow::Result<S3Endpoint> {
     let endpoint = url.trim_end_matches('/').to_owned();
     match endpoint.split_once("://") {
         Some(("http" | "https", host)) if !host.is_empty() && !host.contains('/') => {
-            Ok(Connection { endpoint, credentials })
+            Ok(S3Endpoint { endpoint, credentials })
         }
         _ => bail!("{url} is not the URL of a server, such as http://minio:9000"),
     }

@@ -6,23 +6,26 @@ use anyhow::Context as _;
 use anyhow::bail;
 use zeroize::Zeroizing;
 
-use crate::cli::bench::client::Credentials;
+use crate::auth::Secret;
 use crate::cli::settings::sources;
 use crate::config;
 use crate::sys::disk::read_private_file;
+
+/// Access key and secret key of the root user.
+type RootKeys = (String, Secret);
 
 /// File in which `holdall serve` without arguments stores generated credentials.
 const DEFAULT_FILE: &str = "./data/credentials.toml";
 
 /// Returns the root credentials: from the given file, from the environment, or from the file of a server that
 /// was started in this directory without arguments.
-pub(super) fn find(file: Option<&Path>) -> anyhow::Result<Credentials> {
+pub(super) fn find(file: Option<&Path>) -> anyhow::Result<RootKeys> {
     if let Some(file) = file {
         return read(file)?.with_context(|| format!("there is no file {}", file.display()));
     }
     let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
     match (variable("HOLDALL_ACCESS_KEY"), variable("HOLDALL_SECRET_KEY")) {
-        (Some(access_key), Some(secret_key)) => Ok(Credentials { access_key, secret_key }),
+        (Some(access_key), Some(secret_key)) => Ok((access_key, Secret::new(secret_key))),
         (None, None) => of_minio().map_or_else(|| read(Path::new(DEFAULT_FILE)), |found| Ok(Some(found)))?.context(
             "there are no credentials: set HOLDALL_ACCESS_KEY and HOLDALL_SECRET_KEY to those of the root user, or pass \
              the file credentials.toml on the server's first volume with --credentials",
@@ -32,14 +35,14 @@ pub(super) fn find(file: Option<&Path>) -> anyhow::Result<Credentials> {
 }
 
 /// Returns the credentials in the variables of MinIO, which the server uses too.
-fn of_minio() -> Option<Credentials> {
+fn of_minio() -> Option<RootKeys> {
     let (access_key, secret_key) = config::minio_root_credentials(&sources(None, Vec::new()).environment)?;
-    Some(Credentials { access_key, secret_key: secret_key.to_string() })
+    Some((access_key, Secret::new(secret_key.to_string())))
 }
 
-fn read(file: &Path) -> anyhow::Result<Option<Credentials>> {
+fn read(file: &Path) -> anyhow::Result<Option<RootKeys>> {
     let text = read_private_file(file).with_context(|| format!("cannot read {}", file.display()))?;
     let Some(text) = text.map(Zeroizing::new) else { return Ok(None) };
     let (access_key, secret_key) = config::read_credentials_file(file, &text)?;
-    Ok(Some(Credentials { access_key, secret_key: secret_key.to_string() }))
+    Ok(Some((access_key, Secret::new(secret_key.to_string()))))
 }

@@ -7,7 +7,7 @@ mod credentials;
 use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
@@ -18,17 +18,20 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::api::admin::wire;
-use crate::cli::bench::client::Body;
-use crate::cli::bench::client::Call;
-use crate::cli::bench::client::Connection;
-use crate::cli::bench::client::Credentials;
-use crate::cli::bench::client::Endpoint;
-use crate::cli::bench::client::Failure;
-use crate::cli::bench::client::Keep;
-use crate::cli::bench::client::Options;
-use crate::cli::bench::client::Signer;
+use crate::auth::sign::Credentials;
+use crate::client::BufferedResponse;
+use crate::client::ClientError;
+use crate::client::HttpClient;
+use crate::client::OutgoingRequest;
+use crate::client::Retries;
+use crate::client::S3Client;
+use crate::client::S3Endpoint;
+use crate::client::Uri;
+use crate::client::text_header;
+use crate::client::within;
 use crate::config::Config;
 use crate::config::unquoted;
+use crate::sys::clock::SystemClock;
 use crate::tls::ClientFiles;
 use crate::tls::Connector;
 
@@ -53,10 +56,10 @@ pub(super) struct RemoteArgs {
     )]
     admin_address: String,
     /// PEM file with the CA certificate of an https:// address, or with the server's own certificate, which is then accepted for
-    /// every host name [default: the CA certificates of the system]
+    /// every host name [default: the CA certificates of the system and of HOLDALL_OUTGOING_CA]
     #[arg(long, value_name = "FILE", env = "HOLDALL_ADMIN_CA", global = true)]
     admin_ca: Option<PathBuf>,
-    /// PEM file with the client certificate, if the admin listener requires one
+    /// PEM file with the client certificate, if the admin listener requires one [default: HOLDALL_OUTGOING_CERTIFICATE]
     #[arg(long, value_name = "FILE", env = "HOLDALL_CLIENT_CERTIFICATE", global = true)]
     client_certificate: Option<PathBuf>,
     /// PEM file with the private key of the client certificate [default: the file of the certificate]
@@ -87,12 +90,8 @@ impl RemoteArgs {
     /// # Errors
     /// There are none, or their file cannot be read.
     pub(super) fn root_credentials(&self) -> anyhow::Result<Credentials> {
-        credentials::find(self.credentials.as_deref())
-    }
-
-    /// Returns the region for signatures.
-    pub(super) fn region(&self) -> &str {
-        &self.region
+        let (access_key, secret) = credentials::find(self.credentials.as_deref())?;
+        Ok(Credentials { access_key, secret, region: self.region.clone() })
     }
 }
 
@@ -104,8 +103,10 @@ fn without_quotes(text: &str) -> Result<String, Infallible> {
 
 /// Connection to a running server.
 pub(super) struct AdminClient {
-    runtime: tokio::runtime::Runtime,
-    connection: Connection,
+    runtime: actix_rt::Runtime,
+    client: S3Client,
+    url: String,
+    credentials: Option<Credentials>,
     address: String,
     timeout: Duration,
 }
@@ -119,32 +120,19 @@ impl AdminClient {
     /// # Errors
     /// There are no credentials, or the address is not valid.
     pub(super) fn new(args: &RemoteArgs) -> anyhow::Result<Self> {
-        let credentials = credentials::find(args.credentials.as_deref())?;
-        let address = &args.admin_address;
+        let (credentials, address) = (args.root_credentials()?, &args.admin_address);
         let url = if address.contains("://") { address.clone() } else { format!("http://{address}") };
-        let endpoint = Endpoint::parse(&url)
-            .map_err(|_| anyhow!("--admin-address: not an address with a port: {address}"))?;
+        let url = url.trim_end_matches('/');
+        let is_server = |uri: Uri| uri.path_and_query().is_some_and(|path| path == "/") && !url.contains('@');
+        if !url.parse().is_ok_and(is_server) {
+            bail!("--admin-address: not an address with a port: {address}");
+        }
         let files = ClientFiles {
             ca: args.admin_ca.clone(),
             certificate: args.client_certificate.clone(),
             key: args.client_key.clone(),
         };
-        let tls = endpoint.uses_tls.then(|| Connector::new(&files)).transpose()?;
-        let options = Options {
-            endpoint: Rc::new(endpoint),
-            sign_payload: true,
-            quickack: false,
-            content_type: Some("application/json"),
-            tls,
-        };
-        let signer = Signer::new(credentials, &args.region);
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        Ok(Self {
-            runtime: runtime.context("no runtime")?,
-            connection: Connection::new(options, Some(signer), 0),
-            address: args.admin_address.clone(),
-            timeout: REPLY_TIMEOUT,
-        })
+        Ok(Self { address: address.clone(), ..Self::open(url.to_owned(), files, Some(credentials))? })
     }
 
     /// Returns a client for a server on this machine with these settings. Without credentials, only [`Self::text`] works.
@@ -157,24 +145,20 @@ impl AdminClient {
         credentials: Option<Credentials>,
     ) -> anyhow::Result<Self> {
         let scheme = if config.tls.is_used_by_admin() { "https" } else { "http" };
-        let endpoint = Endpoint::parse(&format!("{scheme}://{address}")).map_err(anyhow::Error::msg)?;
         // The server's own certificate is enough to know it.
         let files = ClientFiles { ca: config.tls.certificates.first().cloned(), ..ClientFiles::default() };
-        let tls = endpoint.uses_tls.then(|| Connector::new(&files)).transpose()?;
-        let options = Options {
-            endpoint: Rc::new(endpoint),
-            sign_payload: true,
-            quickack: false,
-            content_type: Some("application/json"),
-            tls,
-        };
-        let signer = credentials.map(|credentials| Signer::new(credentials, &config.s3.region));
         Ok(Self {
-            runtime: tokio::runtime::Builder::new_current_thread().enable_all().build()?,
-            connection: Connection::new(options, signer, 0),
-            address: address.to_string(),
             timeout: LOCAL_TIMEOUT,
+            ..Self::open(format!("{scheme}://{address}"), files, credentials)?
         })
+    }
+
+    fn open(url: String, files: ClientFiles, credentials: Option<Credentials>) -> anyhow::Result<Self> {
+        let files = if url.starts_with("https://") { files } else { ClientFiles::default() };
+        let client =
+            S3Client { http: HttpClient::new(Connector::new(&files)?)?, clock: Arc::new(SystemClock) };
+        let runtime = actix_rt::Runtime::new().context("no runtime")?;
+        Ok(Self { runtime, client, address: url.clone(), url, credentials, timeout: REPLY_TIMEOUT })
     }
 
     /// Sends a GET request and returns the document at `target`, which is a path with an optional query.
@@ -182,19 +166,14 @@ impl AdminClient {
     /// # Errors
     /// The server cannot be reached, or it rejects the request.
     pub(super) fn get<T: DeserializeOwned>(&mut self, target: &str) -> anyhow::Result<T> {
-        self.send("GET", split(target), NOTHING)?;
-        self.reply()
+        self.change("GET", target, NOTHING)
     }
 
     /// Sends a GET request, and returns the status and the text of the reply; `None` if there is no valid reply.
     pub(super) fn text(&mut self, path: &str) -> Option<(u16, String)> {
-        let call = Call { method: "GET", path, query: "", body: Body::Empty, keep: Keep::Body };
-        let status = match self.send_once(&call).ok()? {
-            Ok(()) => 200,
-            Err(Failure::Status(status, _)) => status,
-            Err(_) => return None,
-        };
-        Some((status, String::from_utf8_lossy(self.connection.body()).into_owned()))
+        let sent = self.runtime.block_on(within(self.timeout, self.send_once("GET", path, &[])));
+        let reply = sent.or_else(ClientError::into_response).ok()?;
+        Some((reply.status, String::from_utf8_lossy(&reply.body).into_owned()))
     }
 
     /// Sends a request that changes something, and returns the document of the reply.
@@ -203,21 +182,12 @@ impl AdminClient {
     /// The server cannot be reached, or it rejects the request.
     pub(super) fn change<T: DeserializeOwned>(
         &mut self,
-        method: &str,
+        method: &'static str,
         target: &str,
         body: Option<&impl Serialize>,
     ) -> anyhow::Result<T> {
-        self.send(method, split(target), body)?;
-        self.reply()
-    }
-
-    /// Sends a POST request without a body, and returns the document of the reply.
-    ///
-    /// # Errors
-    /// The server cannot be reached, or it rejects the request.
-    pub(super) fn act<T: DeserializeOwned>(&mut self, path: &str, query: &str) -> anyhow::Result<T> {
-        self.send("POST", (path, query), NOTHING)?;
-        self.reply()
+        serde_json::from_slice(&self.send(method, target, body)?.body)
+            .with_context(|| format!("the reply of {} does not match this release of holdall", self.address))
     }
 
     /// Sends a DELETE request.
@@ -225,60 +195,62 @@ impl AdminClient {
     /// # Errors
     /// The server cannot be reached, or it rejects the request.
     pub(super) fn delete(&mut self, path: &str, query: &str) -> anyhow::Result<()> {
-        self.send("DELETE", (path, query), NOTHING)
+        self.send("DELETE", &format!("{path}?{query}"), NOTHING).map(drop)
     }
 
     fn send(
-        &mut self,
-        method: &str,
-        (path, query): (&str, &str),
+        &self,
+        method: &'static str,
+        target: &str,
         body: Option<&impl Serialize>,
-    ) -> anyhow::Result<()> {
+    ) -> anyhow::Result<BufferedResponse> {
         let body =
             body.map(serde_json::to_vec).transpose().context("the request cannot be written as JSON")?;
-        let body = body.as_deref().map_or(Body::Empty, Body::Bytes);
-        let call = Call { method, path, query, body, keep: Keep::Body };
-        let mut sent = self.send_once(&call);
-        // The server closes idle connections. Only GET requests are repeated, because they change nothing.
-        if method == "GET" && matches!(sent, Ok(Err(Failure::Connection(_)))) {
-            sent = self.send_once(&call);
-        }
+        let attempt = async || self.send_once(method, target, body.as_deref().unwrap_or_default()).await;
+        // Only GET requests are repeated, because they change nothing.
+        let sent =
+            async { if method == "GET" { Retries::QUICK.run(attempt).await } else { attempt().await } };
         let address = &self.address;
-        match sent {
-            Ok(Ok(())) => Ok(()),
-            Ok(Err(Failure::Status(status, _))) => Err(self.error(status)),
-            Ok(Err(Failure::Connection(kind))) => bail!(
-                "the server's admin listener cannot be reached at {address}: {kind}. Is the server running? Set its address \
+        self.runtime.block_on(within(self.timeout, sent)).map_err(|error| match error {
+            ClientError::Status(reply) => self.error(&reply.response),
+            ClientError::Unavailable(reason) => anyhow!(
+                "the server's admin listener cannot be reached at {address}: {reason}. Is the server running? Set its address \
                  with --admin-address"
             ),
-            Ok(Err(Failure::Tls(reason))) => bail!(
+            ClientError::Setup(reason) if self.url.starts_with("https://") => anyhow!(
                 "no TLS connection to {address}: {reason}. --admin-ca names the file with the server's certificate or its CA, and \
                  --client-certificate the one that the server may require"
             ),
-            Ok(Err(failure)) => {
-                bail!("{address} is not a Holdall admin listener: {failure}")
-            }
-            Err(_) => bail!("no reply from {address} within {} seconds", self.timeout.as_secs()),
-        }
-    }
-
-    fn send_once(&mut self, call: &Call<'_>) -> Result<Result<(), Failure>, tokio::time::error::Elapsed> {
-        let Self { runtime, connection, timeout, .. } = self;
-        runtime.block_on(async {
-            let sent = tokio::time::timeout(*timeout, connection.send(call)).await?;
-            Ok(sent.map(drop))
+            ClientError::Setup(reason) => anyhow!("no connection to {address}: {reason}"),
         })
     }
 
-    fn reply<T: DeserializeOwned>(&self) -> anyhow::Result<T> {
-        serde_json::from_slice(self.connection.body())
-            .with_context(|| format!("the reply of {} does not match this release of holdall", self.address))
+    async fn send_once(
+        &self,
+        method: &'static str,
+        target: &str,
+        body: &[u8],
+    ) -> Result<BufferedResponse, ClientError> {
+        // The runtime stands still between two requests, so it would not notice that an idle connection ends.
+        let headers =
+            vec![text_header("content-type", "application/json"), text_header("connection", "close")];
+        let (path, query) = target.split_once('?').unwrap_or((target, ""));
+        let (path, query) = (path.to_owned(), query.to_owned());
+        let request = OutgoingRequest { path, query, ..OutgoingRequest::new(method, headers, body.to_vec()) };
+        let response = match self.credentials.clone() {
+            Some(credentials) => {
+                self.client.request(&S3Endpoint { endpoint: self.url.clone(), credentials }, request).await
+            }
+            None => self.client.http.request(&self.url, request).await,
+        };
+        // Lists of the admin API have no pages, so their length has no bound.
+        response?.success().await?.read_up_to(usize::MAX).await.map_err(ClientError::Unavailable)
     }
 
     /// Returns the error message of the server. For problems with the credentials, it adds a solution.
-    fn error(&self, status: u16) -> anyhow::Error {
-        let Ok(error) = serde_json::from_slice::<wire::Error>(self.connection.body()) else {
-            if String::from_utf8_lossy(self.connection.body()).contains("https://") {
+    fn error(&self, BufferedResponse { status, body, .. }: &BufferedResponse) -> anyhow::Error {
+        let Ok(error) = serde_json::from_slice::<wire::Error>(body) else {
+            if String::from_utf8_lossy(body).contains("https://") {
                 return anyhow!(
                     "the admin listener uses TLS: use --admin-address https://{}, and --admin-ca with the file of its certificate",
                     self.address
@@ -299,9 +271,4 @@ impl AdminClient {
             _ => anyhow!("{}", error.message),
         }
     }
-}
-
-/// Splits a target into path and query.
-fn split(target: &str) -> (&str, &str) {
-    target.split_once('?').unwrap_or((target, ""))
 }

@@ -149,7 +149,8 @@ pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
         }
         Command::Drain { selector, force, waiting } => {
             let id = find(&mut remote, &selector.volume)?.id;
-            let volume = remote.act(&format!("/admin/v1/volumes/{id}/drain"), query(*force))?;
+            let volume =
+                remote.change("POST", &format!("/admin/v1/volumes/{id}/drain?{}", query(*force)), NOTHING)?;
             let volume = finish(&mut remote, volume, *waiting, is_json)?;
             let is_done = volume.progress.as_ref().is_some_and(|progress| progress.done);
             done(&volume, drained(&volume.health, is_done))

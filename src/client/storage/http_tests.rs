@@ -3,59 +3,58 @@
 use std::net::TcpListener;
 
 use super::*;
+use crate::client::HttpClient;
+use crate::client::OutgoingRequest;
 
-#[test]
-fn a_range_is_cut_out_if_the_server_ignores_it() {
-    let read = |status, range| read_object((status, Bytes::from_static(b"0123456789")), range, "NoSuchKey");
-    assert_eq!(read(StatusCode::OK, None), Ok(Some(Bytes::from_static(b"0123456789"))));
-    assert_eq!(read(StatusCode::OK, Some(3..5)), Ok(Some(Bytes::from_static(b"34"))));
-    assert_eq!(read(StatusCode::OK, Some(8..20)), Ok(Some(Bytes::from_static(b"89"))));
-    assert_eq!(read(StatusCode::OK, Some(15..20)), Ok(Some(Bytes::new())));
-    assert_eq!(read(StatusCode::RANGE_NOT_SATISFIABLE, Some(15..20)), Ok(Some(Bytes::new())));
-    assert!(read(StatusCode::NOT_FOUND, None).is_err(), "another error code");
+fn response(status: u16, body: &'static str) -> BufferedResponse {
+    BufferedResponse { status, headers: Vec::new(), body: body.into() }
+}
+
+fn error(status: u16, body: &'static str) -> ClientError {
+    ErrorReply::new(response(status, body)).into()
 }
 
 #[test]
-fn requests_are_repeated_if_the_server_was_busy_or_the_connection_idle() {
-    let idle = b"<Error><Code>RequestTimeout</Code></Error>";
-    for (status, body, expected) in [
-        (StatusCode::SERVICE_UNAVAILABLE, &b""[..], true),
-        (StatusCode::TOO_MANY_REQUESTS, b"", true),
-        (StatusCode::BAD_REQUEST, idle, true),
-        (StatusCode::BAD_REQUEST, b"<Error><Code>BadDigest</Code></Error>", false),
-        (StatusCode::FORBIDDEN, b"", false),
-    ] {
-        assert_eq!(is_temporary(status, body), expected, "{status}");
-    }
+fn a_range_is_cut_out_if_the_server_ignores_it() {
+    let read = |range| read_object(Ok(response(200, "0123456789")), range, "NoSuchKey").unwrap().unwrap();
+    assert_eq!(read(None), "0123456789");
+    assert_eq!(read(Some(3..5)), "34");
+    assert_eq!(read(Some(8..20)), "89");
+    assert_eq!(read(Some(15..20)), "");
+    assert_eq!(read_object(Err(error(416, "")), Some(15..20), "NoSuchKey").unwrap().unwrap(), "");
+    assert!(read_object(Err(error(404, "")), None, "NoSuchKey").is_err(), "another error code");
 }
 
 #[test]
 fn only_a_missing_object_counts_as_deleted() {
     for (status, body, expected) in [
-        (StatusCode::NO_CONTENT, "", true),
-        (StatusCode::ACCEPTED, "", true),
-        (StatusCode::NOT_FOUND, "<Error><Code>NoSuchKey</Code></Error>", true),
-        (StatusCode::NOT_FOUND, "<Error><Code>NoSuchBucket</Code></Error>", false),
-        (StatusCode::NOT_FOUND, "", false),
-        (StatusCode::FORBIDDEN, "", false),
+        (404, "<Error><Code>NoSuchKey</Code></Error>", true),
+        (404, "\u{feff}<?xml version=\"1.0\"?><Error><Code>NoSuchKey</Code></Error>", true),
+        (404, "<Error><Code>NoSuchBucket</Code></Error>", false),
+        (404, "", false),
+        (403, "", false),
     ] {
-        let deleted = delete_object((status, Bytes::from_static(body.as_bytes())), "NoSuchKey");
-        assert_eq!(deleted.is_ok(), expected, "{status} {body}");
+        assert_eq!(if_missing(error(status, body), "NoSuchKey").is_ok(), expected, "{status} {body}");
     }
 }
 
+#[test]
+fn an_object_that_is_only_accepted_is_not_stored() {
+    assert!(stored(response(200, ""), 200).is_ok() && stored(response(202, ""), 200).is_err());
+}
+
 #[actix_rt::test]
-async fn a_server_that_never_answers_is_an_error_with_its_address() {
+async fn a_server_that_never_answers_is_an_error() {
     // The system accepts connections for a listener that nobody reads from.
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let endpoint = format!("http://{}", listener.local_addr().unwrap());
-    let limit = TimeLimit { base: Duration::from_millis(50), bytes_per_second_min: 1 << 30 };
-    let requests = StorageRequests { endpoint: endpoint.clone(), fetcher: Fetcher::default(), limit };
-    for (method, length) in [(Method::GET, 0), (Method::PUT, 4 << 20), (Method::DELETE, 0)] {
-        let body = [Bytes::from(vec![0; length])];
-        let request = StorageRequest { method, target: "/parts/name", body: &body, response_bytes: 0 };
-        let sent = tokio::time::timeout(Duration::from_secs(20), requests.send(request, Vec::new));
-        let error = sent.await.unwrap().unwrap_err();
-        assert!(error.contains(&endpoint) && error.contains("no response in time"), "{error}");
+    let (client, url) = (HttpClient::default(), format!("http://{}", listener.local_addr().unwrap()));
+    let sent = [("GET", 0), ("PUT", 4 << 20), ("DELETE", 0)].map(async |(method, length)| {
+        send(0, async || {
+            client.request(&url, OutgoingRequest::new(method, Vec::new(), vec![0; length])).await
+        })
+        .await
+    });
+    for result in futures_util::future::join_all(sent).await {
+        assert_eq!(result.unwrap_err().to_string(), "no response in time");
     }
 }

@@ -1,43 +1,38 @@
-//! Client of a bucket on any S3-compatible server, for the archive and for part files.
+//! A bucket of any S3-compatible server, for the archive and for part files.
 
 use std::ops::Range;
 use std::sync::Arc;
-use std::time::Duration;
 
-use actix_web::http::Method;
-use actix_web::http::StatusCode;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
 use bytes::Bytes;
-use sha2::Digest as _;
+use md5::Md5;
 use sha2::Sha256;
 
-use super::http::StorageRequest;
-use super::http::StorageRequests;
-use super::http::TimeLimit;
-use super::http::content_md5;
-use super::http::delete_object;
-use super::http::read_object;
-use super::http::unexpected_status;
-use crate::auth::RequestHead;
+use super::RemoteFuture;
+use super::RemoteStorage;
+use super::http;
+use super::http::digest;
 use crate::auth::sign::Credentials;
 use crate::auth::sign::SignedPayload;
-use crate::auth::sign::encoded;
-use crate::auth::sign::sign_head;
-use crate::base::Sha256Digest;
-use crate::client::http::Fetcher;
-use crate::client::storage::RemoteFuture;
-use crate::client::storage::RemoteStorage;
+use crate::client::BufferedResponse;
+use crate::client::ClientError;
+use crate::client::S3Client;
+use crate::client::S3Endpoint;
+use crate::client::S3Request;
+use crate::client::byte_range;
+use crate::client::text_header;
 use crate::s3::xml::read::parse;
 use crate::sys::clock::Clock;
 
-/// Time limit of requests to an archive, which may be slow and far away.
-const ARCHIVE_LIMIT: TimeLimit = TimeLimit { base: Duration::from_secs(10), bytes_per_second_min: 128 << 10 };
+/// Minimum transfer rate of an archive in bytes per second. It may be slow and far away.
+const ARCHIVE_RATE_MIN: u64 = 128 << 10;
 
-/// Time limit of requests for part files. Clients wait for them.
-pub(super) const PARTS_LIMIT: TimeLimit =
-    TimeLimit { base: Duration::from_secs(10), bytes_per_second_min: 1 << 20 };
+/// Error code for an object that does not exist.
+const MISSING: &str = "NoSuchKey";
 
-/// Bucket and the credentials for it.
-pub struct Bucket {
+/// A bucket of another server, and the credentials for it.
+pub struct RemoteBucket {
     /// Scheme and host, optionally with a port: `https://s3.example.com`.
     pub endpoint: String,
     /// Name of the bucket.
@@ -48,40 +43,29 @@ pub struct Bucket {
     pub credentials: Credentials,
 }
 
-/// S3 client of one bucket.
+/// Storage in a bucket.
 pub struct BucketClient {
+    client: S3Client,
+    server: S3Endpoint,
     bucket: String,
     prefix: String,
-    credentials: Credentials,
-    requests: StorageRequests,
-    clock: Arc<dyn Clock>,
-    /// `true` if objects are sent with their MD5. Buckets with a default retention require it, and some servers do not verify the
-    /// SHA-256 in the signature.
+    rate_min: u64,
+    /// `true` if objects are sent with their MD5. Buckets with a default retention require it, and some
+    /// servers do not verify the SHA-256 in the signature.
     sends_md5: bool,
-}
-
-/// Request to the bucket, with everything that its signature covers.
-struct BucketRequest<'a> {
-    method: Method,
-    path: String,
-    query: String,
-    range: Option<Range<u64>>,
-    body: &'a [Bytes],
 }
 
 impl BucketClient {
     /// Creates the client of an archive. It sends no request.
-    pub fn new(bucket: Bucket, clock: Arc<dyn Clock>) -> Self {
-        let Bucket { endpoint, bucket, prefix, credentials } = bucket;
-        let requests = StorageRequests { endpoint, fetcher: Fetcher::default(), limit: ARCHIVE_LIMIT };
-        Self { bucket, prefix, credentials, requests, clock, sends_md5: true }
+    pub fn new(bucket: RemoteBucket, clock: Arc<dyn Clock>) -> Self {
+        let RemoteBucket { endpoint, bucket, prefix, credentials } = bucket;
+        let (client, server) = (S3Client::new(clock), S3Endpoint { endpoint, credentials });
+        Self { client, server, bucket, prefix, rate_min: ARCHIVE_RATE_MIN, sends_md5: true }
     }
 
     /// Creates the client of a bucket for part files, which has no retention. It sends no request.
-    pub fn for_parts(bucket: Bucket, clock: Arc<dyn Clock>) -> Self {
-        let mut client = Self { sends_md5: false, ..Self::new(bucket, clock) };
-        client.requests.limit = PARTS_LIMIT;
-        client
+    pub fn for_parts(bucket: RemoteBucket, clock: Arc<dyn Clock>) -> Self {
+        Self { rate_min: http::PARTS_RATE_MIN, sends_md5: false, ..Self::new(bucket, clock) }
     }
 
     /// Sends objects with their MD5.
@@ -90,118 +74,75 @@ impl BucketClient {
         Self { sends_md5: true, ..self }
     }
 
-    fn object(&self, name: &str) -> String {
-        format!("/{}/{}{name}", self.bucket, self.prefix)
+    /// Sends a request for an object.
+    async fn send(
+        &self,
+        method: &'static str,
+        name: &str,
+        range: Option<&Range<u64>>,
+        body: &[Bytes],
+    ) -> Result<BufferedResponse, ClientError> {
+        let key = format!("{}{name}", self.prefix);
+        let payload = SignedPayload::Sha256(digest::<Sha256>(body).await.into());
+        let mut headers = Vec::from_iter(range.map(|range| text_header("range", byte_range(range))));
+        if method == "PUT" && self.sends_md5 {
+            headers.push(text_header("content-md5", BASE64.encode(digest::<Md5>(body).await)));
+        }
+        let attempt = async || {
+            let mut request = S3Request::new(method, &self.bucket, &key).with_headers(headers.clone());
+            request.body = http::segments(body);
+            self.client.request_with_digest(&self.server, request.encode(), payload).await
+        };
+        http::send(http::transferred(body, range) / self.rate_min, attempt).await
     }
 
-    /// Signs and sends a request. Returns status and body of the response.
-    async fn send(&self, request: BucketRequest<'_>) -> Result<(StatusCode, Bytes), String> {
-        let BucketRequest { method, path, query, range, body } = request;
-        let digest = sha256(body).await;
-        let md5 = match method == Method::PUT && self.sends_md5 {
-            true => Some(("content-md5", content_md5(body).await)),
-            false => None,
-        };
-        let bytes = range
-            .as_ref()
-            .map(|range| ("range", format!("bytes={}-{}", range.start, range.end.saturating_sub(1))));
-        let sign = || {
-            let headers = [("host", self.requests.host().as_bytes())];
-            let head = RequestHead { method: method.as_str(), path: &path, query: &query, headers: &headers };
-            let payload = SignedPayload::Sha256(digest);
-            let signed = sign_head(&self.credentials, &head, payload, self.clock.now());
-            signed.headers.into_iter().chain(md5.clone()).chain(bytes.clone()).collect()
-        };
-        let separator = if query.is_empty() { "" } else { "?" };
-        let target = &format!("{path}{separator}{query}");
-        let response_bytes = range.map_or(0, |range| range.end - range.start);
-        let request = StorageRequest { method: method.clone(), target, body, response_bytes };
-        self.requests.send(request, sign).await
-    }
-
-    /// Lists the page with this token, or the first one.
-    async fn list_page(&self, prefix: &str, token: Option<&str>) -> Result<Page, String> {
-        let base_prefix = &self.prefix;
-        // The signature needs the parameters in the order of their names.
-        let token = token.map(|token| format!("continuation-token={}&", encoded(token))).unwrap_or_default();
-        let query = format!("{token}list-type=2&prefix={}", encoded(&format!("{base_prefix}{prefix}")));
-        let path = format!("/{}", self.bucket);
-        match self.send(BucketRequest { method: Method::GET, path, query, range: None, body: &[] }).await? {
-            (StatusCode::OK, body) => {
-                let listing = parse(&body).map_err(|error| error.to_string())?;
-                let keys = listing.all("Contents").filter_map(|object| object.text_of("Key"));
-                let names = keys.filter_map(|key| key.strip_prefix(base_prefix.as_str())).map(str::to_owned);
-                let is_truncated = listing.text_of("IsTruncated") == Some("true");
-                let next = listing.text_of("NextContinuationToken").filter(|_| is_truncated);
-                match (is_truncated, next) {
-                    (true, None) => Err("the server returned an incomplete listing".to_owned()),
-                    _ => Ok((names.collect(), next.map(str::to_owned))),
-                }
+    /// Returns the names on the first page that has any.
+    async fn list_names(&self, prefix: &str) -> Result<Vec<String>, ClientError> {
+        let (prefix, mut token) = (format!("{}{prefix}", self.prefix), String::new());
+        loop {
+            let attempt = async || {
+                let request = S3Request::new("GET", &self.bucket, "").with("list-type", "2");
+                let request = request.with("prefix", &prefix).with_optional("continuation-token", &token);
+                self.client.request(&self.server, request.encode()).await
+            };
+            let page = parse(&http::send(0, attempt).await?.body);
+            let page = page.map_err(|error| ClientError::Unavailable(error.to_string()))?;
+            let keys = page.all("Contents").filter_map(|object| object.text_of("Key"));
+            let names: Vec<_> =
+                keys.filter_map(|key| Some(key.strip_prefix(&self.prefix)?.to_owned())).collect();
+            if !names.is_empty() || page.text_of("IsTruncated") != Some("true") {
+                return Ok(names);
             }
-            (status, body) => unexpected_status(status, &body),
+            let next = page.text_of("NextContinuationToken").filter(|next| *next != token);
+            let stuck = || ClientError::Unavailable("the listing does not reach its end".to_owned());
+            next.ok_or_else(stuck)?.clone_into(&mut token);
         }
     }
 }
 
-/// Returns the SHA-256 of a body. Other requests of this thread continue between the segments.
-async fn sha256(body: &[Bytes]) -> Sha256Digest {
-    let mut digest = Sha256::new();
-    for segment in body {
-        digest.update(segment);
-        tokio::task::yield_now().await;
-    }
-    digest.finalize().into()
-}
-
-/// Names of objects, and the token of the next page if there is one.
-type Page = (Vec<String>, Option<String>);
-
 impl RemoteStorage for BucketClient {
     fn put<'a>(&'a self, name: &'a str, body: Vec<Bytes>) -> RemoteFuture<'a, ()> {
-        Box::pin(async move {
-            let (path, query) = (self.object(name), String::new());
-            let request = BucketRequest { method: Method::PUT, path, query, range: None, body: &body };
-            match self.send(request).await? {
-                (StatusCode::OK, _) => Ok(()),
-                (status, body) => unexpected_status(status, &body),
-            }
-        })
+        http::described(self, async move { http::stored(self.send("PUT", name, None, &body).await?, 200) })
     }
 
     fn get<'a>(&'a self, name: &'a str, range: Option<Range<u64>>) -> RemoteFuture<'a, Option<Bytes>> {
-        Box::pin(async move {
-            let (path, query) = (self.object(name), String::new());
-            let request = BucketRequest { method: Method::GET, path, query, range: range.clone(), body: &[] };
-            read_object(self.send(request).await?, range, "NoSuchKey")
+        http::described(self, async move {
+            http::read_object(self.send("GET", name, range.as_ref(), &[]).await, range, MISSING)
         })
     }
 
     fn list<'a>(&'a self, prefix: &'a str) -> RemoteFuture<'a, Vec<String>> {
-        Box::pin(async move {
-            let mut token = None;
-            loop {
-                let (names, next) = self.list_page(prefix, token.as_deref()).await?;
-                // A page without names is not the end if another one follows.
-                if !names.is_empty() || next.is_none() {
-                    return Ok(names);
-                }
-                if next == token {
-                    return Err("the server lists the same page again and again".to_owned());
-                }
-                token = next;
-            }
-        })
+        http::described(self, self.list_names(prefix))
     }
 
     fn place(&self) -> String {
-        self.requests.endpoint.clone()
+        self.server.endpoint.clone()
     }
 
     fn delete<'a>(&'a self, name: &'a str) -> RemoteFuture<'a, ()> {
-        Box::pin(async move {
-            let (path, query) = (self.object(name), String::new());
-            let request = BucketRequest { method: Method::DELETE, path, query, range: None, body: &[] };
-            delete_object(self.send(request).await?, "NoSuchKey")
+        http::described(self, async move {
+            let deleted = self.send("DELETE", name, None, &[]).await;
+            deleted.map(drop).or_else(|error| http::if_missing(error, MISSING))
         })
     }
 }

@@ -22,7 +22,8 @@ fn start(answers: &'static [&'static str]) -> (BucketClient, JoinHandle<Vec<Stri
         secret: Secret::new("secret".to_owned()),
         region: "us-east-1".to_owned(),
     };
-    let bucket = Bucket { endpoint, bucket: "cold".to_owned(), prefix: "deep/".to_owned(), credentials };
+    let bucket =
+        RemoteBucket { endpoint, bucket: "cold".to_owned(), prefix: "deep/".to_owned(), credentials };
     (BucketClient::new(bucket, Arc::new(SystemClock)), server)
 }
 

@@ -4,12 +4,14 @@ mod background;
 mod machine;
 mod service;
 
+use super::outgoing::OUTGOING;
 use super::setting::PLAIN;
 use super::setting::Setting;
 
-const TABLES: [&[Setting]; 3] = [machine::MACHINE, service::SERVICE, background::BACKGROUND];
+const TABLES: [&[Setting]; 4] = [machine::MACHINE, service::SERVICE, background::BACKGROUND, &OUTGOING];
 
-const COUNT: usize = machine::MACHINE.len() + service::SERVICE.len() + background::BACKGROUND.len();
+const COUNT: usize =
+    machine::MACHINE.len() + service::SERVICE.len() + background::BACKGROUND.len() + OUTGOING.len();
 
 /// All settings, in the order of [`Config`](super::Config).
 pub const SETTINGS: &[Setting] = &{

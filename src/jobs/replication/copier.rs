@@ -12,14 +12,18 @@ use bytes::Bytes;
 
 use super::bandwidth::Bandwidth;
 use super::remote::CopyError;
-use super::remote::Headers;
 use super::remote::Remote;
-use super::remote::header;
-use super::transport::BodyStream;
-use super::transport::TargetBody;
+use super::remote::is_missing;
+use super::remote::unless_refused;
+use super::remote::version_id;
 use crate::auth::Secret;
-use crate::auth::sign::encoded;
 use crate::base::Timestamp;
+use crate::client::ClientError;
+use crate::client::HeaderList;
+use crate::client::OutgoingBody;
+use crate::client::UploadedPart;
+use crate::client::s3_documents;
+use crate::client::text_header;
 use crate::crypto::DataKey;
 use crate::meta::RowKey;
 use crate::meta::records::BucketReplication;
@@ -30,12 +34,12 @@ use crate::meta::records::PartEntry;
 use crate::meta::records::TargetKind;
 use crate::s3::checksum::ChecksumAlgorithm;
 use crate::s3::checksum::ChecksumType;
+use crate::s3::checksum::ObjectChecksum;
 use crate::s3::date;
 use crate::s3::event::EventType;
 use crate::s3::name::BucketName;
 use crate::s3::name::ObjectKey;
 use crate::s3::replication::ReplicationRule;
-use crate::s3::xml::write::Writer;
 use crate::store::Bucket;
 use crate::store::EXISTING;
 use crate::store::Error;
@@ -107,8 +111,14 @@ struct Source<'a> {
     original: Original,
 }
 
-fn unavailable(error: &Error) -> CopyError {
-    CopyError::Unavailable(error.to_string())
+impl From<Error> for CopyError {
+    fn from(error: Error) -> Self {
+        Self::Unavailable(error.to_string())
+    }
+}
+
+fn changed_meanwhile() -> CopyError {
+    CopyError::Unavailable("the object changes while it is copied".to_owned())
 }
 
 impl Copier {
@@ -116,14 +126,14 @@ impl Copier {
     pub(super) async fn copy(&self, change: &Change) -> Result<u64, CopyError> {
         let event = &change.event;
         let (Ok(name), Ok(key)) = (BucketName::new(&event.bucket), ObjectKey::new(&event.key)) else {
-            let forgotten = self.store.job_state().forget_events(change.rows.clone()).await;
-            return forgotten.map(|()| 0).map_err(|error| unavailable(&error));
+            self.store.job_state().forget_events(change.rows.clone()).await?;
+            return Ok(0);
         };
         if event.kind == EventType::Delete {
             self.delete_copy(event).await?;
             return self.finish(change, &key, None, None).await.map(|_| 0);
         }
-        let bucket = self.store.buckets().get(&name).await.map_err(|error| unavailable(&error))?;
+        let bucket = self.store.buckets().get(&name).await?;
         let object = match &bucket {
             Some(bucket) => self.version(bucket, &key, event).await?,
             None => None,
@@ -144,8 +154,8 @@ impl Copier {
                 key = event.key,
                 "an old version is not copied, because a later one was"
             );
-            let forgotten = self.store.job_state().forget_events(change.rows.clone()).await;
-            return forgotten.map(|()| 0).map_err(|error| unavailable(&error));
+            self.store.job_state().forget_events(change.rows.clone()).await?;
+            return Ok(0);
         }
         let (bytes, copy) = self.copy_version(change, &source).await.map_err(|error| match error {
             CopyError::Refused(reason) => CopyError::Refused(format!("{}: {reason}", event.key)),
@@ -154,8 +164,7 @@ impl Copier {
         let exists = self.finish(change, &key, Some(&source.object), copy.clone()).await?;
         if let Some(copy) = copy.filter(|_| !exists) {
             // The version was deleted while it was copied, and nobody else knows the id of its copy.
-            let query = format!("versionId={}", encoded(&copy));
-            self.remote.delete(key.as_str(), query, Vec::new()).await?;
+            self.remote.delete(key.as_str(), &copy, Vec::new()).await?;
         }
         Ok(bytes)
     }
@@ -166,7 +175,7 @@ impl Copier {
         let (Ok(name), Ok(key)) = (BucketName::new(&event.bucket), ObjectKey::new(&event.key)) else {
             return Ok(());
         };
-        let bucket = self.store.buckets().get(&name).await.map_err(|error| unavailable(&error))?;
+        let bucket = self.store.buckets().get(&name).await?;
         let object = match &bucket {
             Some(bucket) => self.version(bucket, &key, event).await?,
             None => None,
@@ -177,8 +186,7 @@ impl Copier {
         // Changes were joined: the content may be missing, although the first one was about metadata.
         let kind = if change.has_content { EventType::Put } else { event.kind };
         let event = Event { kind, copy: change.upload.borrow().clone(), ..event.clone() };
-        let refused = self.store.job_state().refuse_copy(processed, &event).await;
-        refused.map_err(|error| unavailable(&error))
+        Ok(self.store.job_state().refuse_copy(processed, &event).await?)
     }
 
     async fn version(
@@ -188,8 +196,7 @@ impl Copier {
         event: &Event,
     ) -> Result<Option<Object>, CopyError> {
         let Some(version) = event.version else { return Ok(None) };
-        let found = self.store.objects().version(bucket.record.id, key, version).await;
-        found.map_err(|error| unavailable(&error))
+        Ok(self.store.objects().version(bucket.record.id, key, version).await?)
     }
 
     async fn finish(
@@ -200,7 +207,7 @@ impl Copier {
         copy: Option<String>,
     ) -> Result<bool, CopyError> {
         let processed = ProcessedChange { target: &self.arn, rows: change.rows.clone(), key, object, copy };
-        self.store.job_state().finish_copy(processed).await.map_err(|error| unavailable(&error))
+        Ok(self.store.job_state().finish_copy(processed).await?)
     }
 
     /// Copies a version, or only its metadata. Returns the number of bytes that were sent, and the version id of the copy if the
@@ -218,8 +225,8 @@ impl Copier {
         if !change.has_content {
             match self.copy_metadata(source, self.copy_id(source)).await {
                 // The copy was deleted at the target.
-                Err(CopyError::Refused(reason)) if is_missing(&reason) => {}
-                result => return result.map(|()| (0, None)),
+                Err(error) if is_missing(&error) => {}
+                result => return Ok(result.map(|()| (0, None))?),
             }
         }
         let replication = source.object.record.body.replication.as_ref();
@@ -244,10 +251,10 @@ impl Copier {
 
     async fn is_latest(&self, source: &Source<'_>) -> Result<bool, CopyError> {
         let (objects, bucket) = (self.store.objects(), source.bucket.record.id);
-        let current = objects.get(bucket, source.key).await.map_err(|error| unavailable(&error))?;
+        let current = objects.get(bucket, source.key).await?;
         let latest = match current {
             Some(current) => Some(current),
-            None => objects.delete_marker(bucket, source.key).await.map_err(|error| unavailable(&error))?,
+            None => objects.delete_marker(bucket, source.key).await?,
         };
         Ok(latest.is_some_and(|latest| latest.record.head.version == source.original.version))
     }
@@ -266,21 +273,15 @@ impl Copier {
     async fn find(&self, source: &Source<'_>) -> Result<Option<String>, CopyError> {
         let keeps_versions = self.remote.kind.keeps_versions();
         let id = self.remote.version_text(source.original.version);
-        let query = if keeps_versions { format!("versionId={}", encoded(&id)) } else { String::new() };
-        let sent =
-            self.remote.send("HEAD", source.key.as_str(), query, Vec::new(), TargetBody::Bytes(Bytes::new()));
-        let found = match sent.await {
-            Ok(found) => found,
-            // There is no such version, or nobody may look for it.
-            Err(CopyError::Refused(_)) => return Ok(None),
-            Err(error) => return Err(error),
-        };
-        let version = found.header("x-amz-version-id").unwrap_or_default().to_owned();
+        let request = self.remote.request("HEAD", source.key.as_str());
+        let request = if keeps_versions { request.with("versionId", &id) } else { request };
+        // A refusal means that there is no such version, or that the credentials may not look for it.
+        let Some(found) = unless_refused(self.remote.send(request).await)? else { return Ok(None) };
         let is_same = match keeps_versions {
             true => found.header("etag").map(|etag| etag.parse().ok()) == Some(source.original.etag),
             false => found.header(ORIGINAL_VERSION) == Some(id.as_str()),
         };
-        Ok(is_same.then_some(version))
+        Ok(is_same.then(|| version_id(&found).unwrap_or_default()))
     }
 
     async fn copy_marker(&self, change: &Change, source: &Source<'_>) -> Result<Option<String>, CopyError> {
@@ -291,14 +292,11 @@ impl Copier {
         {
             return Ok(Some(marker));
         }
-        let (query, mut headers) = self.remote.identity(&source.original);
-        if self.remote.kind == TargetKind::Minio {
-            headers.push(header("x-minio-source-deletemarker", "true"));
-        }
-        let body = TargetBody::Bytes(Bytes::new());
-        let response = self.remote.send("DELETE", source.key.as_str(), query, headers, body).await?;
-        let version = response.header("x-amz-version-id").map(str::to_owned);
-        Ok(version.filter(|_| !self.remote.kind.keeps_versions()))
+        let is_minio = self.remote.kind == TargetKind::Minio;
+        let header = is_minio.then(|| text_header("x-minio-source-deletemarker", "true"));
+        let request = self.remote.request("DELETE", source.key.as_str()).with_headers(header);
+        let response = self.remote.create(request, &source.original).await?;
+        Ok(version_id(&response).filter(|_| !self.remote.kind.keeps_versions()))
     }
 
     /// Deletes the copy of a version that was deleted permanently.
@@ -307,68 +305,54 @@ impl Copier {
         let etag = event.content.as_ref().map(|(_, etag)| *etag);
         let original = Original { version, modified: event.at, etag, is_import: false };
         let (id, mut headers) = match (self.remote.kind.keeps_versions(), &event.copy) {
-            (true, _) => (self.remote.version_text(original.version), self.remote.identity(&original).1),
+            (true, _) => (self.remote.version_text(original.version), self.remote.identity(&original)),
             (false, Some(copy)) => (copy.clone(), Vec::new()),
             // It was never copied.
             (false, None) => return Ok(()),
         };
-        headers.push(header("x-amz-bypass-governance-retention", "true"));
-        self.remote.delete(&event.key, format!("versionId={}", encoded(&id)), headers).await
+        headers.push(text_header("x-amz-bypass-governance-retention", "true"));
+        Ok(self.remote.delete(&event.key, &id, headers).await?)
     }
 
     /// Ends the upload of an object that no longer exists.
     async fn abort_upload(&self, change: &Change) -> Result<(), CopyError> {
         let Some(upload) = change.upload.borrow().clone() else { return Ok(()) };
-        let query = format!("uploadId={}", encoded(&upload));
-        let body = TargetBody::Bytes(Bytes::new());
-        match self.remote.send("DELETE", &change.event.key, query, Vec::new(), body).await {
-            Err(CopyError::Refused(_)) => Ok(()),
-            result => result.map(drop),
-        }
+        let request = self.remote.request("DELETE", &change.event.key).with("uploadId", &upload);
+        Ok(unless_refused(self.remote.send(request).await).map(drop)?)
     }
 
     /// Sends what has changed since the version was written: tags, retention and legal hold.
-    async fn copy_metadata(&self, source: &Source<'_>, version: String) -> Result<(), CopyError> {
-        let (body, key) = (&source.object.record.body, source.key.as_str());
+    async fn copy_metadata(&self, source: &Source<'_>, version: String) -> Result<(), ClientError> {
+        let body = &source.object.record.body;
         let Some(replication) = &body.replication else { return Ok(()) };
-        let changed = |at: Timestamp| {
-            let original = Original { modified: at, ..source.original.clone() };
-            (at != Timestamp::default()).then(|| self.remote.identity(&original).1)
+        let put = async |resource, changed: Timestamp, document| {
+            if changed == Timestamp::default() {
+                return Ok(());
+            }
+            let mut headers =
+                self.remote.identity(&Original { modified: changed, ..source.original.clone() });
+            if resource == "retention" {
+                // It may be shorter than before.
+                headers.push(text_header("x-amz-bypass-governance-retention", "true"));
+            }
+            let request = self.remote.request("PUT", source.key.as_str()).with(resource, "");
+            let request = request.with_optional("versionId", &version).with_headers(headers);
+            self.remote.send(request.with_document(document)).await.map(drop)
         };
-        if let Some(headers) = changed(replication.tags_changed) {
-            let mut writer = Writer::document("Tagging", 256);
-            writer.open("TagSet");
-            for (name, value) in &body.tags {
-                writer.open("Tag").text("Key", name).text("Value", value).close("Tag");
-            }
-            writer.close("TagSet");
-            let document = writer.finish("Tagging");
-            self.remote.put_metadata(key, ("tagging", &version), headers, document).await?;
-        }
-        if let Some(mut headers) = changed(replication.retention_changed) {
-            // It may be shorter than before.
-            headers.push(header("x-amz-bypass-governance-retention", "true"));
-            let mut writer = Writer::document("Retention", 256);
-            if let Some(retention) = body.retention.filter(|retention| retention.until > self.clock.now()) {
-                writer.text("Mode", retention.mode.name()).date("RetainUntilDate", retention.until);
-            }
-            let document = writer.finish("Retention");
-            self.remote.put_metadata(key, ("retention", &version), headers, document).await?;
-        }
-        if let (Some(headers), Some(hold)) = (changed(replication.legal_hold_changed), body.legal_hold) {
-            let mut writer = Writer::document("LegalHold", 128);
-            writer.text("Status", if hold { "ON" } else { "OFF" });
-            let document = writer.finish("LegalHold");
-            self.remote.put_metadata(key, ("legal-hold", &version), headers, document).await?;
-        }
-        Ok(())
+        put("tagging", replication.tags_changed, s3_documents::tagging(&body.tags)).await?;
+        let retention = body.retention.filter(|retention| retention.until > self.clock.now());
+        let retention =
+            s3_documents::retention(retention.map(|retention| (retention.mode.name(), retention.until)));
+        put("retention", replication.retention_changed, retention).await?;
+        let Some(is_on) = body.legal_hold else { return Ok(()) };
+        put("legal-hold", replication.legal_hold_changed, s3_documents::legal_hold(is_on)).await
     }
 
     /// Returns the headers with the metadata of a new copy.
-    fn headers(&self, source: &Source<'_>) -> Headers {
+    fn headers(&self, source: &Source<'_>) -> HeaderList {
         let body = &source.object.record.body;
         let content = &body.headers;
-        let mut headers: Headers = Vec::new();
+        let mut headers: HeaderList = Vec::new();
         for (name, value) in [
             ("content-type", &content.content_type),
             ("cache-control", &content.cache_control),
@@ -383,20 +367,17 @@ impl Copier {
         for (name, value) in &body.user_metadata {
             headers.push((format!("x-amz-meta-{name}"), latin1(value)));
         }
-        if !body.tags.is_empty() {
-            let tag = |(name, value): &(String, String)| format!("{}={}", encoded(name), encoded(value));
-            headers.push(header("x-amz-tagging", body.tags.iter().map(tag).collect::<Vec<_>>().join("&")));
-        }
+        headers.extend(s3_documents::tagging_header(&body.tags));
         // A retention that has ended would be refused.
         if let Some(retention) = body.retention.filter(|retention| retention.until > self.clock.now()) {
-            headers.push(header("x-amz-object-lock-mode", retention.mode.name()));
-            headers.push(header("x-amz-object-lock-retain-until-date", date::iso(retention.until)));
+            headers.push(text_header("x-amz-object-lock-mode", retention.mode.name()));
+            headers.push(text_header("x-amz-object-lock-retain-until-date", date::iso(retention.until)));
         }
         if body.legal_hold == Some(true) {
-            headers.push(header("x-amz-object-lock-legal-hold", "ON"));
+            headers.push(text_header("x-amz-object-lock-legal-hold", "ON"));
         }
         if self.remote.kind == TargetKind::Other {
-            headers.push(header(ORIGINAL_VERSION, source.original.version.to_string()));
+            headers.push(text_header(ORIGINAL_VERSION, source.original.version.to_string()));
         }
         let rules = source.bucket.record.shared::<BucketReplication>().ok().flatten();
         let matching = rules.as_ref().map(|rules| rules.0.matching(source.key.as_str(), &body.tags));
@@ -406,21 +387,21 @@ impl Copier {
     }
 
     /// Adds storage class and encryption, which a rule can choose.
-    fn add_settings(&self, headers: &mut Headers, source: &Source<'_>, rule: Option<&ReplicationRule>) {
+    fn add_settings(&self, headers: &mut HeaderList, source: &Source<'_>, rule: Option<&ReplicationRule>) {
         let own_class = Some(&source.object.record.head.storage_class)
             .filter(|class| !class.is_empty() && self.remote.kind == TargetKind::Holdall);
         let class = rule.and_then(|rule| rule.storage_class.as_ref()).or(own_class);
-        headers.extend(class.map(|class| header("x-amz-storage-class", class.as_str())));
+        headers.extend(class.map(|class| text_header("x-amz-storage-class", class.as_str())));
         // The target encrypts copies with keys of its own.
         match source.object.record.body.encryption.as_ref().map(|encryption| &encryption.holder) {
             Some(KeyHolder::Deployment { .. }) => {
-                headers.push(header("x-amz-server-side-encryption", "AES256"));
+                headers.push(text_header("x-amz-server-side-encryption", "AES256"));
             }
             Some(KeyHolder::KeyService { .. }) => {
-                headers.push(header("x-amz-server-side-encryption", "aws:kms"));
+                headers.push(text_header("x-amz-server-side-encryption", "aws:kms"));
                 let key = rule.and_then(|rule| rule.kms_key.as_ref());
                 headers.extend(
-                    key.map(|key| header("x-amz-server-side-encryption-aws-kms-key-id", key.as_str())),
+                    key.map(|key| text_header("x-amz-server-side-encryption-aws-kms-key-id", key.as_str())),
                 );
             }
             Some(KeyHolder::Customer) | None => {}
@@ -428,7 +409,11 @@ impl Copier {
     }
 
     /// Returns the content of a range of the object.
-    async fn open(&self, source: &Source<'_>, range: std::ops::Range<u64>) -> Result<TargetBody, CopyError> {
+    async fn open(
+        &self,
+        source: &Source<'_>,
+        range: std::ops::Range<u64>,
+    ) -> Result<OutgoingBody, CopyError> {
         let encryption = source.object.record.body.encryption.as_deref();
         let data_key = match encryption {
             Some(encryption) => Some(self.keys.data_key(encryption).await.map_err(CopyError::Refused)?),
@@ -438,23 +423,36 @@ impl Copier {
         for _ in 0..OPEN_ATTEMPTS {
             match self.store.blobs().open_with(&object, range.clone(), data_key.as_ref()).await {
                 Ok(reader) => return Ok(self.body(reader)),
-                Err(OpenError::Store(error)) => return Err(unavailable(&error)),
+                Err(OpenError::Store(error)) => return Err(error.into()),
                 // A newer version has moved the row.
                 Err(OpenError::Changed) => {
-                    let id = (source.bucket.record.id, source.key, source.original.version);
-                    let found = self.store.objects().version(id.0, id.1, id.2).await;
-                    let Some(found) = found.map_err(|error| unavailable(&error))? else { break };
+                    let (bucket, version) = (source.bucket.record.id, source.original.version);
+                    let Some(found) = self.store.objects().version(bucket, source.key, version).await? else {
+                        break;
+                    };
                     object = found;
                 }
             }
         }
-        Err(CopyError::Unavailable("the object changes while it is copied".to_owned()))
+        Err(changed_meanwhile())
     }
 
-    fn body(&self, mut reader: ObjectReader) -> TargetBody {
-        let (length, bandwidth) = (reader.length(), Rc::clone(&self.bandwidth));
-        let stream = async_stream_of(move |cx| reader.poll_next(cx), bandwidth);
-        TargetBody::Stream(length, stream)
+    /// Returns the content of a reader as a stream that waits for the bandwidth limit.
+    fn body(&self, reader: ObjectReader) -> OutgoingBody {
+        let (length, begin) = (reader.length(), (reader, Rc::clone(&self.bandwidth), Bytes::new()));
+        let stream = futures_util::stream::try_unfold(begin, async |(mut reader, bandwidth, mut rest)| {
+            if rest.is_empty() {
+                let Some(chunk) = std::future::poll_fn(|cx| reader.poll_next(cx)).await else {
+                    return Ok(None);
+                };
+                rest = chunk.map_err(|error| error.to_string())?;
+            }
+            // Small pieces, so that a low limit does not look like a connection that has died.
+            let piece = rest.split_to(rest.len().min(PIECE_BYTES));
+            bandwidth.take(piece.len() as u64).await;
+            Ok(Some((piece, (reader, bandwidth, rest))))
+        });
+        OutgoingBody::Stream(length, Box::pin(stream))
     }
 
     /// Returns the headers that let the target verify the content.
@@ -463,7 +461,7 @@ impl Copier {
         source: &Source<'_>,
         md5: [u8; 16],
         checksum: Option<&crate::s3::checksum::Checksum>,
-    ) -> Headers {
+    ) -> HeaderList {
         let body = &source.object.record.body;
         let is_hidden = matches!(
             body.encryption.as_ref().map(|encryption| &encryption.holder),
@@ -472,10 +470,10 @@ impl Copier {
         let is_replica = body.replication.as_ref().is_some_and(|replication| replication.is_replica);
         let mut headers = Vec::new();
         if !is_hidden && !is_replica {
-            headers.push(header("content-md5", BASE64.encode(md5)));
+            headers.push(text_header("content-md5", BASE64.encode(md5)));
         }
         if let Some(checksum) = checksum.filter(|checksum| self.knows(checksum.algorithm())) {
-            headers.push(header(checksum.algorithm().header(), checksum.to_base64()));
+            headers.push(text_header(checksum.algorithm().header(), checksum.to_base64()));
         }
         headers
     }
@@ -489,14 +487,11 @@ impl Copier {
 
     async fn copy_whole(&self, source: &Source<'_>) -> Result<Option<String>, CopyError> {
         let object = &source.object.record;
-        let (query, identity) = self.remote.identity(&source.original);
-        let mut headers = self.headers(source);
-        headers.extend(identity);
+        let mut request = self.remote.request("PUT", source.key.as_str()).with_headers(self.headers(source));
         let checksum = object.body.checksum.as_ref().map(|checksum| &checksum.checksum);
-        headers.extend(self.digests(source, object.head.etag.md5(), checksum));
-        let body = self.open(source, 0..object.head.size).await?;
-        let response = self.remote.send("PUT", source.key.as_str(), query, headers, body).await?;
-        Ok(response.header("x-amz-version-id").map(str::to_owned))
+        request.headers.extend(self.digests(source, object.head.etag.md5(), checksum));
+        request.body = self.open(source, 0..object.head.size).await?;
+        Ok(version_id(&self.remote.create(request, &source.original).await?))
     }
 
     /// Copies a multipart object with the same parts, so that its ETag stays the same. After an interruption it continues with the
@@ -505,51 +500,53 @@ impl Copier {
         let key = source.key.as_str();
         let parts =
             self.store.blobs().parts_of(&source.object.record).await.map_err(|error| match error {
-                OpenError::Store(error) => unavailable(&error),
-                OpenError::Changed => {
-                    CopyError::Unavailable("the object changes while it is copied".to_owned())
-                }
+                OpenError::Store(error) => error.into(),
+                OpenError::Changed => changed_meanwhile(),
             })?;
         let upload = change.upload.borrow().clone();
         let earlier = match upload {
             Some(upload) => self.remote.parts(key, &upload).await?.map(|parts| (upload, parts)),
             None => None,
         };
-        let (upload, mut done) = match earlier {
+        let (upload, done) = match earlier {
             Some(earlier) => earlier,
             None => (self.begin_upload(change, source).await?, Vec::new()),
         };
-        let mut start = 0;
+        let algorithm = self.announced_checksum(source).map(|checksum| checksum.checksum.algorithm());
+        let (mut listed, mut start) = (Vec::new(), 0);
         for part in &parts {
-            if !done.iter().any(|(number, _)| *number == part.number) {
-                let etag = self.copy_part(source, (&upload, part), start).await?;
-                done.push((part.number, etag));
-            }
+            let etag = match done.iter().find(|done| done.number == part.number) {
+                Some(done) => done.etag.clone(),
+                None => self.copy_part(source, &upload, part, start).await?,
+            };
+            let checksum = part.checksum.clone().filter(|checksum| Some(checksum.algorithm()) == algorithm);
+            listed.push(UploadedPart { checksum, ..UploadedPart::new(part.number, &etag) });
             start += part.size;
         }
-        done.sort_unstable();
-        let identity = self.remote.identity(&source.original).1;
-        let response = self.remote.complete_upload(key, &upload, identity, &done).await?;
-        Ok(response.header("x-amz-version-id").map(str::to_owned))
+        Ok(self.remote.complete_upload(key, &upload, &source.original, &listed).await?)
+    }
+
+    /// Returns the checksum whose algorithm and type an upload names at its beginning.
+    fn announced_checksum<'a>(&self, source: &'a Source<'_>) -> Option<&'a ObjectChecksum> {
+        let checksum = source.object.record.body.checksum.as_ref()?;
+        let algorithm = checksum.checksum.algorithm();
+        // The target computes the default by itself.
+        let is_default =
+            (algorithm, checksum.kind) == (ChecksumAlgorithm::Crc64Nvme, ChecksumType::FullObject);
+        (!is_default && self.knows(algorithm)).then_some(checksum)
     }
 
     async fn begin_upload(&self, change: &Change, source: &Source<'_>) -> Result<String, CopyError> {
         let mut headers = self.headers(source);
-        if let Some(checksum) = &source.object.record.body.checksum {
-            let (algorithm, kind) = (checksum.checksum.algorithm(), checksum.kind);
-            // Without these headers, the target computes the default.
-            let is_default = (algorithm, kind) == (ChecksumAlgorithm::Crc64Nvme, ChecksumType::FullObject);
-            if !is_default && self.knows(algorithm) {
-                headers.push(header("x-amz-checksum-algorithm", algorithm.name()));
-                headers.push(header("x-amz-checksum-type", kind.name()));
-            }
+        if let Some(checksum) = self.announced_checksum(source) {
+            headers.push(text_header("x-amz-checksum-algorithm", checksum.checksum.algorithm().name()));
+            headers.push(text_header("x-amz-checksum-type", checksum.kind.name()));
         }
         let upload = self.remote.create_upload(source.key.as_str(), &source.original, headers).await?;
         if let Some(row) = change.rows.first() {
             change.upload.replace(Some(upload.clone()));
             let event = Event { copy: Some(upload.clone()), ..change.event.clone() };
-            let noted = self.store.job_state().note_upload(row, &event).await;
-            noted.map_err(|error| unavailable(&error))?;
+            self.store.job_state().note_upload(row, &event).await?;
         }
         Ok(upload)
     }
@@ -557,41 +554,18 @@ impl Copier {
     async fn copy_part(
         &self,
         source: &Source<'_>,
-        (upload, part): (&str, &PartEntry),
+        upload: &str,
+        part: &PartEntry,
         start: u64,
     ) -> Result<String, CopyError> {
-        let query = format!("partNumber={}&uploadId={}", part.number, encoded(upload));
-        let headers = self.digests(source, part.md5, part.checksum.as_ref());
-        let body = self.open(source, start..start + part.size).await?;
-        let response = self.remote.send("PUT", source.key.as_str(), query, headers, body).await?;
-        let etag = response.header("etag").map(|etag| etag.trim_matches('"').to_owned());
+        let number = part.number.to_string();
+        let request = self.remote.request("PUT", source.key.as_str()).with("partNumber", &number);
+        let mut request = request.with("uploadId", upload);
+        request.headers = self.digests(source, part.md5, part.checksum.as_ref());
+        request.body = self.open(source, start..start + part.size).await?;
+        let etag = self.remote.send(request).await?.header("etag").map(str::to_owned);
         etag.ok_or_else(|| CopyError::Unavailable("the response has no ETag".to_owned()))
     }
-}
-
-/// Returns the stream of a reader, which waits for the bandwidth limit.
-fn async_stream_of(
-    read: impl FnMut(&mut std::task::Context<'_>) -> std::task::Poll<Option<Result<Bytes, Error>>> + 'static,
-    bandwidth: Rc<Bandwidth>,
-) -> BodyStream {
-    let begin = (read, bandwidth, Bytes::new());
-    Box::pin(futures_util::stream::unfold(begin, async |(mut read, bandwidth, mut rest)| {
-        if rest.is_empty() {
-            match std::future::poll_fn(&mut read).await? {
-                Ok(chunk) => rest = chunk,
-                Err(error) => return Some((Err(error.to_string()), (read, bandwidth, rest))),
-            }
-        }
-        // Small pieces, so that a low limit does not look like a connection that has died.
-        let piece = rest.split_to(rest.len().min(PIECE_BYTES));
-        bandwidth.take(piece.len() as u64).await;
-        Some((Ok(piece), (read, bandwidth, rest)))
-    }))
-}
-
-/// Returns whether the target has refused a request because it does not have the version.
-fn is_missing(reason: &str) -> bool {
-    ["NoSuchVersion", "NoSuchKey"].iter().any(|code| reason.contains(code))
 }
 
 /// Returns the bytes of a header value, which has one `char` for each byte.

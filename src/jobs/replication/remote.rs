@@ -2,17 +2,16 @@
 
 use std::sync::Arc;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
-use bytes::Bytes;
-
-use super::transport::Connection;
-use super::transport::TargetBody;
-use super::transport::TargetRequest;
-use super::transport::TargetResponse;
 use super::transport::TargetTransport;
-use crate::auth::sign::encoded;
 use crate::base::VersionId;
+use crate::client::BufferedResponse;
+use crate::client::ClientError;
+use crate::client::ErrorReply;
+use crate::client::HeaderList;
+use crate::client::S3Endpoint;
+use crate::client::S3Request;
+use crate::client::UploadedPart;
+use crate::client::text_header;
 use crate::meta::records::TargetKind;
 use crate::s3::date;
 use crate::s3::replication::ORIGINAL_HEADER;
@@ -21,7 +20,6 @@ use crate::s3::version_list::ListedVersion;
 use crate::s3::version_list::Marker;
 use crate::s3::xml::read::Element;
 use crate::s3::xml::read::parse;
-use crate::s3::xml::write::Writer;
 use crate::store::Original;
 
 /// Reason why a copy was not made.
@@ -30,96 +28,104 @@ pub enum CopyError {
     /// The target refuses this object. Others may work.
     #[error("{0}")]
     Refused(String),
-    /// The target or this server is in trouble. All copies wait.
+    /// The target or this server cannot make any copy now. All copies wait.
     #[error("{0}")]
     Unavailable(String),
 }
 
 /// Codes of errors that are about the credentials or the bucket, and not about an object.
-const GENERAL_ERRORS: [&str; 8] = [
+const GENERAL_ERRORS: [&str; 6] = [
     "InvalidAccessKeyId",
     "SignatureDoesNotMatch",
     "RequestTimeTooSkewed",
     "ExpiredToken",
     "NoSuchBucket",
-    "SlowDown",
-    "RequestTimeout",
     "QuotaExceeded",
 ];
 
-/// Names and values of headers.
-pub(super) type Headers = Vec<(String, Vec<u8>)>;
+/// Returns whether the target refuses only this request, so that others can succeed.
+pub(super) fn is_refusal(error: &ClientError) -> bool {
+    error.reply().is_some_and(|ErrorReply { code, response, .. }| {
+        let is_general =
+            matches!(response.status, 301 | 307 | 500..) || GENERAL_ERRORS.contains(&code.as_str());
+        code == "NotImplemented" || !is_general && !error.is_transient()
+    })
+}
+
+/// Returns whether the target has refused a request because it does not have the version.
+pub(super) fn is_missing(error: &ClientError) -> bool {
+    matches!(error.code(), "NoSuchVersion" | "NoSuchKey")
+}
+
+/// Turns a refusal into `None`.
+pub(super) fn unless_refused<T>(result: Result<T, ClientError>) -> Result<Option<T>, ClientError> {
+    result.map(Some).or_else(|error| if is_refusal(&error) { Ok(None) } else { Err(error) })
+}
+
+impl From<ClientError> for CopyError {
+    fn from(error: ClientError) -> Self {
+        if is_refusal(&error) {
+            Self::Refused(error.to_string())
+        } else {
+            Self::Unavailable(error.to_string())
+        }
+    }
+}
 
 /// Bucket of another server.
 #[derive(Clone)]
 pub(super) struct Remote {
-    pub(super) connection: Connection,
+    pub(super) connection: S3Endpoint,
     pub(super) bucket: String,
     pub(super) kind: TargetKind,
     pub(super) transport: Arc<dyn TargetTransport>,
 }
 
 impl Remote {
-    /// Sends a request for an object of the bucket, or for the bucket if `key` is empty. Answers that are no success are errors.
-    pub(super) async fn send(
-        &self,
-        method: &'static str,
-        key: &str,
-        query: String,
-        headers: Headers,
-        body: TargetBody,
-    ) -> Result<TargetResponse, CopyError> {
-        let path = match key {
-            "" => format!("/{}", self.bucket),
-            key => format!("/{}/{}", self.bucket, encoded(key).replace("%2F", "/")),
-        };
-        let request = TargetRequest { method, path, query, headers, body };
-        let response =
-            self.transport.send(&self.connection, request).await.map_err(CopyError::Unavailable)?;
-        match response.status {
-            200..300 => Ok(response),
-            _ => Err(refusal(method, &response)),
+    /// Returns a request for an object of the bucket, or for the bucket if `key` is empty.
+    pub(super) fn request<'a>(&'a self, method: &'static str, key: &'a str) -> S3Request<'a> {
+        S3Request::new(method, &self.bucket, key)
+    }
+
+    /// Sends a request once. Answers that are no success are errors, and the queue repeats the copy.
+    pub(super) async fn send(&self, request: S3Request<'_>) -> Result<BufferedResponse, ClientError> {
+        let response = self.transport.send(&self.connection, request.encode()).await;
+        match response.map_err(ClientError::Unavailable)? {
+            response if (200..300).contains(&response.status) => Ok(response),
+            response => Err(ClientError::from(ErrorReply::new(response)).after_pause().await),
         }
     }
 
-    /// Returns the version id of a delete marker that is the latest version of an object.
-    pub(super) async fn latest_marker(&self, key: &str) -> Result<Option<String>, CopyError> {
-        let path = format!("/{}/{}", self.bucket, encoded(key).replace("%2F", "/"));
-        let (query, headers, body) = (String::new(), Vec::new(), TargetBody::Bytes(Bytes::new()));
-        let request = TargetRequest { method: "HEAD", path, query, headers, body };
-        let response =
-            self.transport.send(&self.connection, request).await.map_err(CopyError::Unavailable)?;
-        let is_marker = response.status == 404 && response.header("x-amz-delete-marker") == Some("true");
-        Ok(response.header("x-amz-version-id").filter(|_| is_marker).map(str::to_owned))
+    async fn document(&self, request: S3Request<'_>) -> Result<Element, ClientError> {
+        document(&self.send(request).await?)
     }
 
-    async fn send_document(
+    /// Sends a request that creates a copy. It gets the identity of its original, if the target can do that.
+    pub(super) async fn create(
         &self,
-        method: &'static str,
-        key: &str,
-        query: String,
-        mut headers: Headers,
-        document: Vec<u8>,
-    ) -> Result<TargetResponse, CopyError> {
-        headers.push(("content-md5".to_owned(), md5_of(&document).into_bytes()));
-        self.send(method, key, query, headers, TargetBody::Bytes(document.into())).await
+        request: S3Request<'_>,
+        original: &Original,
+    ) -> Result<BufferedResponse, ClientError> {
+        let version = (self.kind == TargetKind::Minio).then(|| self.version_text(original.version));
+        let request = request.with_optional("versionId", version.as_deref().unwrap_or_default());
+        self.send(request.with_headers(self.identity(original))).await
     }
 
-    /// Returns the parameter and the headers that give a copy the identity of its original, if the target can do that.
-    pub(super) fn identity(&self, original: &Original) -> (String, Headers) {
-        let header = |name: &str, value: String| (name.to_owned(), value.into_bytes());
+    /// Returns the headers that describe the original of a copy.
+    pub(super) fn identity(&self, original: &Original) -> HeaderList {
         match self.kind {
-            TargetKind::Holdall => (String::new(), vec![header(ORIGINAL_HEADER, original.to_string())]),
+            TargetKind::Holdall => vec![text_header(ORIGINAL_HEADER, original.to_string())],
             TargetKind::Minio => {
                 let mut headers = vec![
-                    header("x-minio-source-mtime", date::iso(original.modified)),
-                    header("x-minio-source-replication-request", "true".to_owned()),
-                    header("x-amz-replication-status", "REPLICA".to_owned()),
+                    text_header("x-minio-source-mtime", date::iso(original.modified)),
+                    text_header("x-minio-source-replication-request", "true"),
+                    text_header("x-amz-replication-status", "REPLICA"),
                 ];
-                headers.extend(original.etag.map(|etag| header("x-minio-source-etag", etag.to_string())));
-                (format!("versionId={}", self.version_text(original.version)), headers)
+                headers
+                    .extend(original.etag.map(|etag| text_header("x-minio-source-etag", etag.to_string())));
+                headers
             }
-            TargetKind::Other => (String::new(), Vec::new()),
+            TargetKind::Other => Vec::new(),
         }
     }
 
@@ -135,30 +141,24 @@ impl Remote {
         }
     }
 
-    /// Deletes an object or a version.
-    pub(super) async fn delete(&self, key: &str, query: String, headers: Headers) -> Result<(), CopyError> {
-        match self.send("DELETE", key, query, headers, TargetBody::Bytes(Bytes::new())).await {
-            Err(CopyError::Refused(reason))
-                if reason.contains("NoSuchVersion") || reason.contains("NoSuchKey") =>
-            {
-                Ok(())
-            }
-            result => result.map(drop),
-        }
+    /// Returns the version id of a delete marker that is the latest version of an object.
+    pub(super) async fn latest_marker(&self, key: &str) -> Result<Option<String>, ClientError> {
+        let response = self.send(self.request("HEAD", key)).await.or_else(ClientError::into_response)?;
+        let is_marker = response.status == 404 && response.header("x-amz-delete-marker") == Some("true");
+        Ok(version_id(&response).filter(|_| is_marker))
     }
 
-    /// Replaces the tags, the retention or the legal hold of a version.
-    pub(super) async fn put_metadata(
+    /// Deletes a version, if it exists.
+    pub(super) async fn delete(
         &self,
         key: &str,
-        (resource, version): (&str, &str),
-        headers: Headers,
-        document: Vec<u8>,
-    ) -> Result<(), CopyError> {
-        let version =
-            if version.is_empty() { String::new() } else { format!("&versionId={}", encoded(version)) };
-        let query = format!("{resource}={version}");
-        self.send_document("PUT", key, query, headers, document).await.map(drop)
+        version: &str,
+        headers: HeaderList,
+    ) -> Result<(), ClientError> {
+        match self.send(self.request("DELETE", key).with("versionId", version).with_headers(headers)).await {
+            Err(error) if is_missing(&error) => Ok(()),
+            result => result.map(drop),
+        }
     }
 
     /// Starts a multipart upload of an original, and returns its id.
@@ -166,75 +166,51 @@ impl Remote {
         &self,
         key: &str,
         original: &Original,
-        mut headers: Headers,
-    ) -> Result<String, CopyError> {
-        let (version, identity) = self.identity(original);
-        headers.extend(identity);
-        let separator = if version.is_empty() { "" } else { "&" };
-        let query = format!("uploads={separator}{version}");
-        let response = self.send("POST", key, query, headers, TargetBody::Bytes(Bytes::new())).await?;
-        text_in(&response, "UploadId")
+        headers: HeaderList,
+    ) -> Result<String, ClientError> {
+        let request = self.request("POST", key).with("uploads", "").with_headers(headers);
+        let created = document(&self.create(request, original).await?)?;
+        let upload = created.text_of("UploadId").map(|upload| upload.trim().to_owned());
+        upload.ok_or_else(|| ClientError::Unavailable("the response has no UploadId".to_owned()))
     }
 
-    /// Returns numbers and ETags of the parts that an upload already has. The list is empty if the upload no longer exists.
+    /// Returns the parts that an upload already has; `None` if the upload no longer exists.
     pub(super) async fn parts(
         &self,
         key: &str,
         upload: &str,
-    ) -> Result<Option<Vec<(u16, String)>>, CopyError> {
-        let (mut parts, mut marker) = (Vec::new(), String::new());
-        loop {
-            let query = format!("part-number-marker={marker}&uploadId={}", encoded(upload));
-            let sent = self.send("GET", key, query, Vec::new(), TargetBody::Bytes(Bytes::new())).await;
-            let page = match sent {
-                Err(CopyError::Refused(_)) => return Ok(None),
-                response => document(&response?)?,
-            };
-            let part = |part: &Element| {
-                let number = part.text_of("PartNumber")?.trim().parse().ok()?;
-                Some((number, part.text_of("ETag")?.trim_matches('"').to_owned()))
-            };
-            parts.extend(page.all("Part").filter_map(part));
-            match page.text_of("NextPartNumberMarker").filter(|_| page.text_of("IsTruncated") == Some("true"))
-            {
-                Some(next) if next != marker => next.clone_into(&mut marker),
-                _ => return Ok(Some(parts)),
-            }
-        }
+    ) -> Result<Option<Vec<UploadedPart>>, ClientError> {
+        unless_refused(
+            UploadedPart::list(&self.bucket, key, upload, async |page| self.document(page).await).await,
+        )
     }
 
-    /// Completes an upload from its parts. Returns the response, which has the version id.
+    /// Completes an upload from its parts. Returns the version id of the copy.
     pub(super) async fn complete_upload(
         &self,
         key: &str,
         upload: &str,
-        headers: Headers,
-        parts: &[(u16, String)],
-    ) -> Result<TargetResponse, CopyError> {
-        let mut writer = Writer::document("CompleteMultipartUpload", 128 * parts.len());
-        for (number, etag) in parts {
-            let etag = format!("\"{etag}\"");
-            writer.open("Part").number("PartNumber", u64::from(*number)).text("ETag", &etag).close("Part");
-        }
-        let list = writer.finish("CompleteMultipartUpload");
-        let query = format!("uploadId={}", encoded(upload));
-        let response = self.send_document("POST", key, query, headers, list).await?;
+        original: &Original,
+        parts: &[UploadedPart],
+    ) -> Result<Option<String>, ClientError> {
+        let request = S3Request::complete_upload(&self.bucket, key, upload, parts);
+        let response = self.send(request.with_headers(self.identity(original))).await?;
         // The status is 200 before the server knows the result.
-        match document(&response)? {
-            error if error.name == "Error" => {
-                Err(refusal("POST", &TargetResponse { status: 500, ..response }))
-            }
-            _ => Ok(response),
+        match document(&response)?.name == "Error" {
+            true => Err(ErrorReply::new(BufferedResponse { status: 500, ..response }).into()),
+            false => Ok(version_id(&response)),
         }
     }
 
     /// Returns the state of a setting of the bucket, such as `Enabled` for `versioning`.
-    pub(super) async fn setting(&self, resource: &str, name: &str) -> Result<Option<String>, CopyError> {
-        let sent =
-            self.send("GET", "", format!("{resource}="), Vec::new(), TargetBody::Bytes(Bytes::new())).await;
-        match sent {
-            Err(CopyError::Refused(reason)) if reason.contains("NotFound") => Ok(None),
-            response => Ok(document(&response?)?.text_of(name).map(str::to_owned)),
+    pub(super) async fn setting(
+        &self,
+        resource: &'static str,
+        name: &str,
+    ) -> Result<Option<String>, CopyError> {
+        match self.document(self.request("GET", "").with(resource, "")).await {
+            Err(error) if error.code().contains("NotFound") => Ok(None),
+            document => Ok(document?.text_of(name).map(str::to_owned)),
         }
     }
 
@@ -242,57 +218,19 @@ impl Remote {
     pub(super) async fn list_versions(
         &self,
         after: Option<&Marker>,
-    ) -> Result<(Vec<ListedVersion>, Option<Marker>), CopyError> {
-        let markers = after.map(|(key, version)| {
-            let version = if version.is_empty() {
-                String::new()
-            } else {
-                format!("&version-id-marker={}", encoded(version))
-            };
-            (format!("&key-marker={}", encoded(key)), version)
-        });
-        let (key, version) = markers.unwrap_or_default();
-        let query = format!("encoding-type=url{key}{version}&versions=");
-        let response = self.send("GET", "", query, Vec::new(), TargetBody::Bytes(Bytes::new())).await?;
-        Ok(version_list::read(&document(&response)?))
+    ) -> Result<(Vec<ListedVersion>, Option<Marker>), ClientError> {
+        Ok(version_list::read(&self.document(S3Request::list_versions(&self.bucket, after)).await?))
     }
 }
 
-fn document(response: &TargetResponse) -> Result<Element, CopyError> {
+/// Returns the version id in a response.
+pub(super) fn version_id(response: &BufferedResponse) -> Option<String> {
+    response.header("x-amz-version-id").map(str::to_owned)
+}
+
+fn document(response: &BufferedResponse) -> Result<Element, ClientError> {
     parse(&response.body)
-        .map_err(|error| CopyError::Unavailable(format!("the response is not valid: {error}")))
-}
-
-fn text_in(response: &TargetResponse, name: &str) -> Result<String, CopyError> {
-    let text = document(response)?.text_of(name).map(|text| text.trim().to_owned());
-    text.ok_or_else(|| CopyError::Unavailable(format!("the response has no {name}")))
-}
-
-/// Returns the error for an answer that is no success.
-fn refusal(method: &str, response: &TargetResponse) -> CopyError {
-    let error = parse(&response.body).unwrap_or_default();
-    let (code, message) =
-        (error.text_of("Code").unwrap_or_default(), error.text_of("Message").unwrap_or_default());
-    let reason =
-        format!("{method} was refused with {} {code} {message}", response.status).trim_end().to_owned();
-    let is_general = response.status >= 500
-        || matches!(response.status, 301 | 307 | 408 | 429)
-        || GENERAL_ERRORS.contains(&code);
-    match is_general && code != "NotImplemented" {
-        true => CopyError::Unavailable(reason),
-        false => CopyError::Refused(reason),
-    }
-}
-
-/// Returns the value of `Content-MD5`.
-pub(super) fn md5_of(body: &[u8]) -> String {
-    use md5::Digest as _;
-    BASE64.encode(md5::Md5::digest(body))
-}
-
-/// Returns a header.
-pub(super) fn header(name: &str, value: impl Into<String>) -> (String, Vec<u8>) {
-    (name.to_owned(), value.into().into_bytes())
+        .map_err(|error| ClientError::Unavailable(format!("the response is not valid: {error}")))
 }
 
 #[cfg(test)]

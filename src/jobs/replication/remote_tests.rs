@@ -4,29 +4,26 @@ use super::*;
 use crate::base::Timestamp;
 use crate::base::VersionId;
 
-fn response(status: u16, code: &str) -> TargetResponse {
+fn refusal(status: u16, code: &str) -> CopyError {
     let body = format!("<Error><Code>{code}</Code><Message>text</Message></Error>").into();
-    TargetResponse { status, headers: Vec::new(), body }
+    ClientError::from(ErrorReply::new(BufferedResponse { status, headers: Vec::new(), body })).into()
 }
 
-/// A refusal of one object must not stop the others, and trouble of the target must not mark objects as failed.
+/// A refusal of one object must not stop the others, and a failure of the target must not mark objects as failed.
 #[test]
 fn answers_about_an_object_differ_from_those_about_the_target() {
     for (status, code) in
         [(403, "AccessDenied"), (400, "InvalidTag"), (501, "NotImplemented"), (409, "Conflict")]
     {
-        assert!(matches!(refusal("PUT", &response(status, code)), CopyError::Refused(_)), "{status} {code}");
+        assert!(matches!(refusal(status, code), CopyError::Refused(_)), "{status} {code}");
     }
     for (status, code) in
         [(503, "SlowDown"), (403, "InvalidAccessKeyId"), (404, "NoSuchBucket"), (500, ""), (429, "")]
     {
-        assert!(
-            matches!(refusal("PUT", &response(status, code)), CopyError::Unavailable(_)),
-            "{status} {code}"
-        );
+        assert!(matches!(refusal(status, code), CopyError::Unavailable(_)), "{status} {code}");
     }
-    let CopyError::Refused(reason) = refusal("PUT", &response(403, "AccessDenied")) else { panic!() };
-    assert_eq!(reason, "PUT was refused with 403 AccessDenied text");
+    let CopyError::Refused(reason) = refusal(403, "AccessDenied") else { panic!() };
+    assert_eq!(reason, "the server returned 403 AccessDenied text");
 }
 
 #[test]

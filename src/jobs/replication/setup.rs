@@ -3,18 +3,16 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::Bytes;
-
 use super::remote::CopyError;
 use super::remote::Remote;
-use super::remote::header;
-use super::transport::Connection;
-use super::transport::TargetBody;
+use super::remote::is_refusal;
+use super::remote::version_id;
 use super::transport::TargetTransport;
-use crate::auth::sign::encoded;
 use crate::base::BucketId;
 use crate::base::Timestamp;
 use crate::base::VersionId;
+use crate::client::S3Endpoint;
+use crate::client::text_header;
 use crate::meta::records::TargetKind;
 use crate::s3::date;
 use crate::s3::etag::ETag;
@@ -46,7 +44,7 @@ pub struct ProbeSource<'a> {
 /// The server does not answer, refuses the credentials, or has no versioning or object lock in this bucket.
 pub async fn probe_target(
     transport: &Arc<dyn TargetTransport>,
-    connection: Connection,
+    connection: S3Endpoint,
     bucket: &str,
     source: ProbeSource<'_>,
 ) -> Result<TargetKind, CopyError> {
@@ -78,22 +76,22 @@ impl Remote {
         let now = source.now;
         let version = VersionId::new(now.as_millis() * 1000, 0);
         let original = Original { version, modified: now, etag: None::<ETag>, is_import: false };
-        let (query, mut headers) = self.identity(&original);
+        let mut headers = Vec::new();
         if has_lock {
             let until = now.plus(PROBE_RETENTION);
-            headers.push(header("x-amz-object-lock-mode", "GOVERNANCE"));
-            headers.push(header("x-amz-object-lock-retain-until-date", date::iso(until)));
+            headers.push(text_header("x-amz-object-lock-mode", "GOVERNANCE"));
+            headers.push(text_header("x-amz-object-lock-retain-until-date", date::iso(until)));
         }
-        let response = match self.send("PUT", PROBE, query, headers, TargetBody::Bytes(Bytes::new())).await {
+        let response = match self.create(self.request("PUT", PROBE).with_headers(headers), &original).await {
             Ok(response) => response,
+            Err(error) if !is_refusal(&error) => return Err(error.into()),
             // AWS refuses a PUT with a version id. A missing permission is a refusal, too, and the next attempt shows it.
-            Err(CopyError::Refused(reason)) if self.kind == TargetKind::Holdall => {
+            Err(reason) if self.kind == TargetKind::Holdall => {
                 return Err(CopyError::Refused(format!("the target takes no copies: {reason}")));
             }
-            Err(CopyError::Refused(_)) => return Ok(false),
-            Err(error) => return Err(error),
+            Err(_) => return Ok(false),
         };
-        let created = response.header("x-amz-version-id").unwrap_or_default().to_owned();
+        let created = version_id(&response).unwrap_or_default();
         let is_own = match ObjectKey::new(PROBE) {
             Ok(key) => source.store.objects().version(source.bucket, &key, version).await,
             Err(_) => Ok(None),
@@ -101,7 +99,7 @@ impl Remote {
         if has_lock {
             tokio::time::sleep(PROBE_RETENTION + Duration::from_secs(1)).await;
         }
-        self.delete(PROBE, format!("versionId={}", encoded(&created)), Vec::new()).await?;
+        self.delete(PROBE, &created, Vec::new()).await?;
         match is_own {
             Ok(Some(_)) => Err(CopyError::Refused("a bucket cannot be copied to itself".to_owned())),
             Ok(None) => Ok(created == self.version_text(version)),

@@ -11,9 +11,10 @@ use super::VaultFuture;
 use super::VaultResponse;
 use super::vault_token::VaultToken;
 use crate::auth::Secret;
-use crate::client::http::DOCUMENT_BYTES_MAX;
-use crate::client::http::Fetcher;
-use crate::client::http::TIMEOUT;
+use crate::client::ClientError;
+use crate::client::HttpClient;
+use crate::client::OutgoingRequest;
+use crate::client::text_header;
 use crate::ops::encryption::VaultTransport;
 
 /// Maximum number of redirects of one request. The leader can change after the first one.
@@ -91,40 +92,26 @@ impl VaultClient {
     }
 }
 
-/// Requests to a key service.
-impl VaultTransport for Fetcher {
+impl VaultTransport for HttpClient {
     fn send<'a>(
         &'a self,
         url: &'a str,
         token: Option<&'a str>,
         body: Option<Zeroizing<Vec<u8>>>,
     ) -> VaultFuture<'a> {
+        let mut headers = Vec::from_iter(token.map(|token| text_header("x-vault-token", token)));
+        headers.extend(body.is_some().then(|| text_header("content-type", "application/json")));
+        let (method, body) = body.map_or(("GET", Bytes::new()), |body| ("POST", Bytes::from_owner(body)));
         Box::pin(async move {
-            let response = async {
-                let client = self.thread_client()?;
-                let request = if body.is_some() { client.post(url) } else { client.get(url) };
-                let mut request = request.insert_header(("user-agent", "Holdall"));
-                if let Some(token) = token {
-                    request = request.insert_header(("x-vault-token", token));
-                }
-                let response = match body {
-                    Some(body) => request.content_type("application/json").send_body(Bytes::from_owner(body)),
-                    None => request.send(),
-                };
-                let mut response = response.await.map_err(|error| error.to_string())?;
-                let body =
-                    response.body().limit(DOCUMENT_BYTES_MAX).await.map_err(|error| error.to_string())?;
-                let location = response.headers().get("location");
-                Ok(VaultResponse {
-                    status: response.status().as_u16(),
-                    location: location.and_then(|location| location.to_str().ok()).map(str::to_owned),
-                    body: Zeroizing::new(body.to_vec()),
-                })
-            };
-            let response = tokio::time::timeout(TIMEOUT, response).await;
-            response
-                .unwrap_or_else(|_| Err("no response in time".to_owned()))
-                .map_err(|reason| format!("{url}: {reason}"))
+            let request = || OutgoingRequest::new(method, headers.clone(), body.clone());
+            let response = self.fetch_document(url, request).await.or_else(ClientError::into_response);
+            let response = response.map_err(|error| format!("{url}: {error}"))?;
+            let location = response.header("location").map(str::to_owned);
+            Ok(VaultResponse {
+                status: response.status,
+                location,
+                body: Zeroizing::new(response.body.into()),
+            })
         })
     }
 }

@@ -9,6 +9,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 
 use crate::base::VersionId;
+use crate::client::ErrorReply;
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::RequestContext;
@@ -17,7 +18,6 @@ use crate::ops::old_server::Answer;
 use crate::ops::old_server::OldServer;
 use crate::ops::old_server::OldServerRequest;
 use crate::ops::old_server::OldServerResponse;
-use crate::ops::old_server::Refusal;
 use crate::s3::condition::WriteConditions;
 use crate::s3::date;
 use crate::s3::document;
@@ -130,18 +130,19 @@ pub(super) fn key_headers(key: &CustomerKey) -> [(&'static str, String); 3] {
 }
 
 /// Returns the error of a read that the old server refuses.
-fn read_error(refusal: &Refusal) -> Error {
-    match refusal.status {
+fn read_error(refusal: &ErrorReply) -> Error {
+    match refusal.response.status {
         405 => ["allow", "last-modified", "x-amz-delete-marker", "x-amz-version-id"].into_iter().fold(
             Error::new(ErrorCode::MethodNotAllowed),
-            |error, name| match refusal.header(name) {
+            |error, name| match refusal.response.header(name) {
                 Some(value) => error.header(name, value),
                 None => error,
             },
         ),
         412 => Error::new(ErrorCode::PreconditionFailed),
         416 => {
-            let size = refusal.header("content-range").and_then(|range| range.strip_prefix("bytes */"));
+            let size =
+                refusal.response.header("content-range").and_then(|range| range.strip_prefix("bytes */"));
             let error = Error::new(ErrorCode::InvalidRange);
             size.map_or(error.clone(), |size| error.element("ActualObjectSize", size))
         }
@@ -169,8 +170,9 @@ async fn read_tags(
     match old_server.send(request).await? {
         Answer::Done(response) => {
             let version = response.header("x-amz-version-id").and_then(|version| version.parse().ok());
-            let document = response.document().await.map_err(|reason| old_server.unreadable(reason))?;
-            let tags = document::tagging(&document);
+            let document =
+                response.document().await.map_err(|reason| old_server.unreadable(reason.to_string()))?;
+            let tags = document::tagging(&document.body);
             let tags = tags.map_err(|_| old_server.unreadable("its tags are not a valid document"))?;
             Ok(Some((tags, version)))
         }
@@ -221,7 +223,7 @@ async fn etag(old_server: &OldServer, name: &ObjectRef) -> Result<Option<ETag>, 
             Ok(Some(response.header("etag").and_then(|etag| etag.parse().ok()).unwrap_or(UNKNOWN_ETAG)))
         }
         // The request names the version of a delete marker.
-        Answer::Refused(refusal) if refusal.status == 405 => Ok(None),
+        Answer::Refused(refusal) if refusal.response.status == 405 => Ok(None),
         // The object is encrypted with a key of the client.
         Answer::Refused(_) => Ok(Some(UNKNOWN_ETAG)),
         Answer::Missing => Ok(None),

@@ -45,11 +45,7 @@ impl Authority {
 
     /// Issues a certificate that began 100 days ago and ends in `days`.
     pub fn issue_for_days(&self, name: &str, days: i32) -> Pair {
-        let now = time::OffsetDateTime::from(SystemTime::now());
-        let mut params = CertificateParams::new([name.to_owned()]).unwrap();
-        params.distinguished_name.push(DnType::CommonName, name);
-        params.not_before = now - time::Duration::days(100);
-        params.not_after = now + time::Duration::days(days.into());
+        let params = valid_for(name, days);
         let key = KeyPair::generate().unwrap();
         let certificate = params.signed_by(&key, &self.issuer).unwrap();
         Pair { certificate: certificate.pem(), key: key.serialize_pem() }
@@ -64,6 +60,22 @@ impl Pair {
         std::fs::write(&paths.1, &self.key).unwrap();
         paths
     }
+}
+
+/// Returns a certificate as `openssl req -x509` makes it: self-signed, and marked as a CA.
+pub fn self_signed(name: &str, days: i32) -> Pair {
+    let (mut params, key) = (valid_for(name, days), KeyPair::generate().unwrap());
+    params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    Pair { certificate: params.self_signed(&key).unwrap().pem(), key: key.serialize_pem() }
+}
+
+fn valid_for(name: &str, days: i32) -> CertificateParams {
+    let now = time::OffsetDateTime::from(SystemTime::now());
+    let mut params = CertificateParams::new([name.to_owned()]).unwrap();
+    params.distinguished_name.push(DnType::CommonName, name);
+    params.not_before = now - time::Duration::days(100);
+    params.not_after = now + time::Duration::days(days.into());
+    params
 }
 
 fn authority(name: &str) -> (CertificateParams, KeyPair) {

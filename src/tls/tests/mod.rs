@@ -218,3 +218,17 @@ async fn a_client_without_tls_gets_an_answer_and_a_silent_one_no_time() {
         }
     }
 }
+
+/// The option `--admin-ca` names the server's certificate, which is then accepted for every name.
+#[tokio::test]
+async fn a_certificate_in_the_file_of_a_command_is_accepted_as_it_is() {
+    let directory = tempfile::tempdir().unwrap();
+    let (certificate, key) = authority::self_signed("s3.example.com", -1).write(directory.path(), "server");
+    let settings =
+        crate::config::Tls { certificates: vec![certificate.clone()], keys: vec![key], ..Default::default() };
+    let acceptor =
+        Acceptor::public(ListenerTls::load(&settings).unwrap(), std::time::Duration::from_secs(60));
+    let files = ClientFiles { ca: Some(certificate), ..ClientFiles::default() };
+    assert_eq!(greet(&acceptor, &files, "127.0.0.1").await.unwrap(), "hello");
+    assert!(greet(&acceptor, &ClientFiles::default(), "s3.example.com").await.is_err());
+}

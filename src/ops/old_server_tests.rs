@@ -11,7 +11,7 @@ use crate::sys::clock::SystemClock;
 fn transport(endpoint: &str) -> OldServerTransport {
     let (access_key, secret) = ("old".to_owned(), Secret::new("secret".to_owned()));
     let credentials = Credentials { access_key, secret, region: "us-east-1".to_owned() };
-    let connection = Connection { endpoint: endpoint.to_owned(), credentials };
+    let connection = S3Endpoint { endpoint: endpoint.to_owned(), credentials };
     OldServerTransport::new(connection, Arc::new(SystemClock))
 }
 

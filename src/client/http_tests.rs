@@ -1,0 +1,63 @@
+#![allow(clippy::unwrap_used, reason = "tests")]
+
+use std::io::Read as _;
+use std::io::Write as _;
+use std::net::TcpListener;
+
+use bytes::Bytes;
+
+use super::*;
+
+/// Starts a server for one connection, which sends `reply` after each read. Returns its URL.
+fn start_server(reply: &'static str) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}", listener.local_addr().unwrap());
+    std::thread::spawn(move || {
+        let (mut stream, _) = listener.accept().unwrap();
+        drop(listener);
+        while stream.read(&mut [0; 4096]).is_ok_and(|length| length > 0) {
+            let _ = stream.write_all(reply.as_bytes());
+        }
+    });
+    url
+}
+
+fn get() -> OutgoingRequest {
+    OutgoingRequest::new("GET", Vec::new(), "")
+}
+
+#[actix_rt::test]
+async fn a_connection_serves_many_requests() {
+    let (client, url) =
+        (HttpClient::default(), start_server("HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\nok"));
+    for _ in 0..3 {
+        assert_eq!(client.fetch_document(&url, get).await.unwrap().body, "ok");
+    }
+}
+
+#[actix_rt::test]
+async fn a_body_without_a_length_is_not_taken_for_an_empty_one() {
+    let response = HttpClient::default().request(&start_server("HTTP/1.1 200 OK\r\n\r\nsome"), get()).await;
+    assert_eq!(response.unwrap().read().await.unwrap_err(), "the response has neither a length nor chunks");
+}
+
+#[actix_rt::test]
+async fn content_must_have_the_length_of_its_request() {
+    for content in ["123", "12345"] {
+        let body = OutgoingBody::Stream(4, Box::pin(stream::iter([Ok(Bytes::from(content))])));
+        let url = start_server("HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n");
+        let sent =
+            HttpClient::default().request(&url, OutgoingRequest { method: "PUT", body, ..get() }).await;
+        assert!(sent.is_err(), "{content}");
+    }
+}
+
+#[actix_rt::test]
+async fn an_invalid_url_is_final() {
+    for url in ["ftp://127.0.0.1:1", "127.0.0.1:1", "http://127.0.0.1:port", "http://127.0.0.1:1/a b"] {
+        assert!(
+            matches!(HttpClient::default().request(url, get()).await, Err(ClientError::Setup(_))),
+            "{url}"
+        );
+    }
+}

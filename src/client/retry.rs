@@ -1,0 +1,68 @@
+//! Time limits and further attempts.
+
+use std::time::Duration;
+
+use super::ClientError;
+use crate::sys::backoff::Backoff;
+
+/// Longest `Retry-After` for which a background job holds a request. The job has its own backoff after that.
+const BACKGROUND_PAUSE_MAX: Duration = Duration::from_secs(30);
+
+/// Rule for the attempts of a request that can be repeated safely.
+pub(crate) struct Retries {
+    attempts: u32,
+    first_pause: Duration,
+    /// If the server demands a longer pause, the request fails at once.
+    pause_max: Duration,
+}
+
+impl Retries {
+    /// For requests that a client or an operator waits for. The second attempt also covers a connection that
+    /// the server has closed while the request was on its way.
+    pub(crate) const QUICK: Self =
+        Self { attempts: 2, first_pause: Duration::from_millis(50), pause_max: Duration::from_secs(2) };
+
+    /// For part files and the archive, where one failed request fails a whole transfer.
+    pub(crate) const STORAGE: Self =
+        Self { attempts: 3, first_pause: Duration::from_millis(200), pause_max: Duration::from_secs(5) };
+
+    /// Repeats `attempt` after transient errors. Returns the result of the last one.
+    pub(crate) async fn run<T>(
+        &self,
+        attempt: impl AsyncFn() -> Result<T, ClientError>,
+    ) -> Result<T, ClientError> {
+        let mut backoff = Backoff::new(self.first_pause, self.pause_max);
+        for _ in 1..self.attempts {
+            match attempt().await {
+                Err(error) if error.is_transient() && error.retry_after() <= Some(self.pause_max) => {
+                    tokio::time::sleep(error.retry_after().unwrap_or_default() + backoff.next_delay()).await;
+                }
+                result => return result,
+            }
+        }
+        attempt().await
+    }
+}
+
+impl ClientError {
+    /// Returns the error after the pause that the server demands. For jobs that repeat a request themselves.
+    pub(crate) async fn after_pause(self) -> Self {
+        if let Some(pause) = self.retry_after() {
+            tokio::time::sleep(pause.min(BACKGROUND_PAUSE_MAX)).await;
+        }
+        self
+    }
+}
+
+/// Waits for a request, but no longer than `limit`.
+pub(crate) async fn within<T>(
+    limit: Duration,
+    request: impl Future<Output = Result<T, ClientError>>,
+) -> Result<T, ClientError> {
+    let late = |_| Err(ClientError::Unavailable("no response in time".to_owned()));
+    tokio::time::timeout(limit, request).await.unwrap_or_else(late)
+}
+
+#[cfg(test)]
+#[path = "retry_tests.rs"]
+mod tests;
