@@ -11,6 +11,8 @@ mod harness;
 mod identity;
 mod mounts;
 mod old_server;
+#[allow(clippy::disallowed_methods, reason = "the certificates of these tests are files")]
+mod outgoing;
 mod part_store;
 mod released;
 #[path = "../rig/mod.rs"]

@@ -2,7 +2,7 @@
 
 #[path = "../../../src/tls/tests/authority.rs"]
 #[allow(dead_code, reason = "the unit tests use more of it")]
-mod authority;
+pub mod authority;
 mod tunnel;
 
 use std::fs;
