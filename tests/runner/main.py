@@ -26,8 +26,15 @@ from steps import STEPS
 # Load for each processor. Above 1, steps that wait leave no processor idle. Far above it, tests miss their deadlines.
 LOAD_PER_PROCESSOR = 1.5
 
-# Lines of each failure that the summary repeats. The log has all of them.
-DETAIL_LINES = 40
+# Lines from the start and from the end of each failure that the summary repeats. The log has all of them.
+DETAIL_LINES = 25
+
+
+def shortened(detail: list[str]) -> list[str]:
+    """Returns the start and the end of a long error. A backtrace can come before its message or after it."""
+    if len(detail) > 2 * DETAIL_LINES:
+        detail = [*detail[:DETAIL_LINES], "…", *detail[-DETAIL_LINES:]]
+    return [line[:600] for line in detail]
 
 
 def summarize(reports: Sequence[Report], logs: pathlib.Path, seconds: float) -> int:
@@ -39,7 +46,7 @@ def summarize(reports: Sequence[Report], logs: pathlib.Path, seconds: float) -> 
         if failures:
             print(f"\n== failures of {report.step.name}, from {logs / report.step.name}.log")
         for failure in failures:
-            print(results.Result(failure.verdict, failure.name, [line[:600] for line in failure.detail[-DETAIL_LINES:]]).text())
+            print(results.Result(failure.verdict, failure.name, shortened(failure.detail)).text())
     total = results.without_needless_skips([result for report in reports for result in report.results])
     print()
     for result in total:
