@@ -43,6 +43,11 @@ fn documents() {
 }
 
 #[test]
+fn minio_disk() {
+    fuzz("minio_disk", targets::minio_disk::run);
+}
+
+#[test]
 fn part_file() {
     fuzz("part_file", targets::part_file::run);
 }
@@ -53,8 +58,19 @@ fn policy() {
 }
 
 #[test]
+fn post_form() {
+    fuzz("post_form", targets::post_form::run);
+}
+
+#[test]
 fn signature() {
     fuzz("signature", targets::signature::run);
+}
+
+#[cfg(feature = "select")]
+#[test]
+fn sql() {
+    fuzz("sql", targets::sql::run);
 }
 
 #[test]
@@ -97,6 +113,21 @@ struct Mutator {
 impl Mutator {
     fn next(&mut self) -> Vec<u8> {
         let mut input = self.seed();
+        // A binary format has lengths before its values, and a change that moves bytes makes them wrong.
+        if str::from_utf8(&input).is_err() && self.below(2) == 0 {
+            for _ in 0..=self.below(4) {
+                let at = self.below(input.len());
+                input[at] = [0, 0x7f, 0xff, input[at] ^ 1, self.below(256) as u8][self.below(5)];
+            }
+            return input;
+        }
+        // Thousands of copies of some words reach the limits of nesting and of lengths.
+        if self.below(20) == 0 {
+            let from = word_at(&input, self.below(input.len())).start;
+            let to = (word_at(&input, (from + self.below(8)).min(input.len())).end + 1).min(input.len());
+            input.splice(from..to, input[from..to].repeat(1 + self.below(5000)));
+            return input;
+        }
         for _ in 0..=self.below(4) {
             let from = self.below(input.len() + 1);
             let to = (from + self.below(8)).min(input.len());

@@ -6,9 +6,13 @@
 
 pub mod chunks;
 pub mod documents;
+pub mod minio_disk;
 pub mod part_file;
 pub mod policy;
+pub mod post_form;
 pub mod signature;
+#[cfg(feature = "select")]
+pub mod sql;
 pub mod values;
 
 use std::str::from_utf8;
