@@ -19,8 +19,8 @@ cd "$(dirname "$0")"
 suite_url=${HOLDALL_S3TESTS_URL:-https://github.com/ceph/s3-tests}
 suite_commit=8f0ae7b404a3a2fcf7038bf1e6bf29544fe9b6a3
 workers=${HOLDALL_S3TESTS_WORKERS:-2}
-# The longest takes 40 s beside other work.
-case_limit_seconds=120
+# It only ends a case that hangs. The longest takes 40 s beside other work.
+case_limit_seconds=300
 # The exit code for "not run": `make test` counts the suite as skipped where it cannot be had.
 cannot_run=77
 # They look at every bucket of the account, so nothing else may make one meanwhile; or they change the policies of one user,

@@ -248,7 +248,9 @@ class Kafka(Program):
         self.configuration.write_text(
             f"process.roles=broker,controller\nnode.id=1\ncontroller.quorum.voters=1@127.0.0.1:{controller}\n"
             f"listeners=PLAINTEXT://127.0.0.1:{port},CONTROLLER://127.0.0.1:{controller}\ncontroller.listener.names=CONTROLLER\n"
-            f"log.dirs={folder / 'data'}\noffsets.topic.replication.factor=1\n", encoding="utf-8")
+            f"log.dirs={folder / 'data'}\noffsets.topic.replication.factor=1\n"
+            # By default a consumer waits three seconds for others, and for the creation of 50 partitions.
+            "group.initial.rebalance.delay.ms=0\noffsets.topic.num.partitions=1\n", encoding="utf-8")
         super().__init__(["java", "-Xmx512m", "kafka.Kafka", str(self.configuration)], folder / "kafka.log", self.environment, port)
         self.url = f"kafka://127.0.0.1:{port}/{NAME}"
         self.is_new = True
@@ -267,7 +269,7 @@ class Kafka(Program):
         """Returns the messages of all partitions."""
         done = subprocess.run(
             ["java", "org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", f"127.0.0.1:{self.port}", "--topic", NAME,
-             "--from-beginning", "--timeout-ms", "4000"], env=self.environment, capture_output=True, check=False, timeout=300)
+             "--from-beginning", "--timeout-ms", "15000"], env=self.environment, capture_output=True, check=False, timeout=300)
         return [json.loads(line) for line in done.stdout.decode().splitlines() if line.startswith("{")]
 
     def _tool(self, *words: str) -> None:
