@@ -8,10 +8,10 @@
 
 mod access_logs;
 mod archive;
+mod consumer;
 mod control;
 mod events;
 mod inventory;
-mod job_lease;
 pub mod lifecycle;
 mod metadata;
 mod migrate;

@@ -3,6 +3,9 @@
 //! A job is a loop of short steps. A step can be interrupted between two of its commits, by a crash or by a
 //! normal stop, so every step is safe to repeat. The cursor of the current pass, the rate limit and the pause
 //! are saved in the row `system/job/<name>` and restored after a restart.
+//!
+//! In shared mode, the server with the lease of a job runs it. The others write the commands of operators to
+//! this row, which the running server reads every few seconds.
 
 use std::future::Future;
 use std::pin::Pin;
@@ -13,13 +16,13 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::control::JobControl;
-use super::job_lease::JobLease;
 use super::registry::Command;
 use super::registry::JobRegistry;
 use super::registry::State;
 use crate::meta::records;
 use crate::store::Error;
 use crate::store::LEASE;
+use crate::store::LeaseHolder;
 use crate::store::LeaseOutcome;
 use crate::store::Store;
 use crate::sys::clock::Clock;
@@ -115,10 +118,13 @@ impl JobRunner {
                     JobControl::new(job.name(), job.yields(), store.client_activity(), Arc::clone(&clock));
                 let control = Arc::new(control);
                 started_jobs.add(Arc::clone(&control));
-                let state_writer =
-                    JobStateWriter { store: Arc::clone(&store), saved: None, at: Instant::now() };
-                let lease = JobLease::new(&store, &control, job.sharing());
-                running.push(tasks.spawn_local(run(job, control, (state_writer, lease), stopped.clone())));
+                let lease = match job.sharing() {
+                    Sharing::None => None,
+                    Sharing::OneServer => store.lease(job.name()),
+                    Sharing::Shards => store.shard_lease(job.name()),
+                };
+                let state_writer = JobStateWriter::new(Arc::clone(&store), lease.is_some());
+                running.push(tasks.spawn_local(run(job, control, state_writer, lease, stopped.clone())));
             }
             drop(store);
             // `start` waits for this message, so the receiver exists.
@@ -154,7 +160,8 @@ impl JobRunner {
 async fn run(
     mut job: Box<dyn Job>,
     control: Arc<JobControl>,
-    (mut state_writer, mut lease): (JobStateWriter, Option<JobLease>),
+    mut state_writer: JobStateWriter,
+    mut lease: Option<LeaseHolder>,
     mut stopped: watch::Receiver<bool>,
 ) {
     tokio::select! {
@@ -165,7 +172,7 @@ async fn run(
         let mut changes = control.changes();
         let step = async {
             if let Some(lease) = &mut lease {
-                return run_shared(job.as_mut(), &control, (&mut state_writer, lease)).await;
+                return run_shared(job.as_mut(), &control, &mut state_writer, lease).await;
             }
             control.while_paused().await;
             job.step(&control).await
@@ -182,7 +189,7 @@ async fn run(
         {
             tracing::warn!(job = control.name(), %error, "a step of the job failed; it will retry in 10 seconds");
         }
-        let is_running = lease.as_ref().is_none_or(JobLease::is_held);
+        let is_running = lease.as_ref().is_none_or(LeaseHolder::is_held);
         if was_requested && is_running {
             // The step has seen the request, even if it did not start a pass.
             control.clear_request();
@@ -194,7 +201,7 @@ async fn run(
         let rest = control.finish_step(outcome, pause);
         state_writer.update_metrics(&control);
         if is_running {
-            state_writer.save(job.as_ref(), &control, (rest > Duration::ZERO, lease.is_some())).await;
+            state_writer.save(job.as_ref(), &control, rest > Duration::ZERO).await;
         }
         let until = Instant::now() + rest;
         tokio::task::yield_now().await;
@@ -214,25 +221,26 @@ async fn run(
                         // The next round passes the command on.
                         break;
                     }
-                    state_writer.save(job.as_ref(), &control, (true, lease.is_some())).await;
+                    state_writer.save(job.as_ref(), &control, true).await;
                 }
                 _ = stopped.changed() => {}
             }
         }
     }
-    if lease.as_ref().is_none_or(JobLease::is_held) {
-        state_writer.save(job.as_ref(), &control, (true, lease.is_some())).await;
+    if lease.as_ref().is_none_or(LeaseHolder::is_held) {
+        state_writer.save(job.as_ref(), &control, true).await;
     }
     if let Some(lease) = &mut lease {
         lease.release().await;
     }
 }
 
-/// Runs a step of a job that several servers share, if this server has its lease.
+/// Runs a step of a shared job, if this server has its lease.
 async fn run_shared(
     job: &mut dyn Job,
     control: &JobControl,
-    (state_writer, lease): (&mut JobStateWriter, &mut JobLease),
+    state_writer: &mut JobStateWriter,
+    lease: &mut LeaseHolder,
 ) -> Result<Step, Error> {
     match lease.hold().await? {
         LeaseOutcome::Taken => {
@@ -244,26 +252,44 @@ async fn run_shared(
             job.reset();
             state_writer.resume(job, control).await;
         }
-        LeaseOutcome::Held => {}
+        LeaseOutcome::Held => state_writer.store.refresh().await?,
     }
     state_writer.exchange(control, true, None).await?;
-    if !lease.is_sharded() && state_writer.store.job_state().take_request(control.name()).await? {
-        control.command(Command::Start);
+    match lease.shard() {
+        Some(shard) => control.set_shard(shard),
+        None if state_writer.store.job_state().take_request(control.name()).await? => {
+            control.command(Command::Start);
+        }
+        None => {}
     }
-    match control.status().state {
-        State::Paused => Ok(Step::Idle),
-        _ => lease.run(job.step(control)).await,
+    if control.status().state == State::Paused {
+        return Ok(Step::Idle);
+    }
+    let mut step = job.step(control);
+    loop {
+        tokio::select! {
+            outcome = &mut step => return outcome,
+            () = tokio::time::sleep(LEASE / 3) => if lease.hold().await? == LeaseOutcome::Taken {
+                return Err(Error::Unavailable { reason: "another server has taken over the job".to_owned() });
+            }
+        }
     }
 }
 
 /// Saves the state of a job in its row when it has changed.
 struct JobStateWriter {
     store: Arc<Store>,
+    /// `true` if other servers write the row too.
+    is_shared: bool,
     saved: Option<records::Job>,
     at: Instant,
 }
 
 impl JobStateWriter {
+    fn new(store: Arc<Store>, is_shared: bool) -> Self {
+        Self { store, is_shared, saved: None, at: Instant::now() }
+    }
+
     async fn load(&mut self, name: &'static str) -> Option<records::Job> {
         match self.store.job_state().load(name).await {
             Ok(row) => self.saved = row,
@@ -327,7 +353,7 @@ impl JobStateWriter {
 
     /// Saves the state if it has changed: settings at once, the cursor when the job sleeps and every
     /// [`SAVE_INTERVAL`].
-    async fn save(&mut self, job: &dyn Job, control: &JobControl, (rests, is_shared): (bool, bool)) {
+    async fn save(&mut self, job: &dyn Job, control: &JobControl, rests: bool) {
         let row = control.state_row(job.cursor());
         let saved = self.saved.get_or_insert_default();
         let due = settings(saved) != settings(&row) || self.at.elapsed() >= SAVE_INTERVAL;
@@ -338,15 +364,12 @@ impl JobStateWriter {
             return;
         }
         self.at = Instant::now();
-        let written = match is_shared {
+        let written = match self.is_shared {
             true => self.exchange(control, true, Some(row.cursor)).await,
             false => self.store.job_state().save(control.name(), &row).await.map(|()| *saved = row),
         };
-        match written {
-            Ok(()) => {}
-            Err(error) => {
-                tracing::debug!(job = control.name(), %error, "the state of the job could not be saved")
-            }
+        if let Err(error) = written {
+            tracing::debug!(job = control.name(), %error, "the state of the job could not be saved");
         }
     }
 }

@@ -17,18 +17,14 @@ mod retention;
 mod sender;
 mod status;
 
-use std::cell::Cell;
-use std::collections::BTreeMap;
 use std::future::Future;
 use std::pin::Pin;
-use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 use std::time::Instant;
 
-use tokio::task::JoinHandle;
-
 use super::JobControl;
+use super::consumer::TargetTasks;
 use super::worker::Job;
 use super::worker::Sharing;
 use super::worker::Step;
@@ -66,38 +62,13 @@ const PAUSE: Duration = Duration::from_secs(1);
 /// Time between two reports about the targets.
 const REPORT_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Time after the last step at which the tasks rest, because an operator has paused the job, or the database does not answer.
-const STEPS_MISSING: Duration = Duration::from_secs(5);
-
-/// Time of the last step, which the tasks of the targets look at.
-#[derive(Clone)]
-pub(super) struct Heartbeat(Rc<Cell<Instant>>);
-
-impl Default for Heartbeat {
-    fn default() -> Self {
-        Self(Rc::new(Cell::new(Instant::now())))
-    }
-}
-
-impl Heartbeat {
-    pub(super) fn beat(&self) {
-        self.0.set(Instant::now());
-    }
-
-    pub(super) fn is_recent(&self) -> bool {
-        self.0.get().elapsed() < STEPS_MISSING
-    }
-}
-
 /// Runs a task for each target.
 pub struct EventDeliveryJob {
     store: Arc<Store>,
     targets: Arc<EventTargets>,
     read_targets: ReadEventTargets,
     connect: Connect,
-    heartbeat: Heartbeat,
-    /// Tasks by the ARN of their target.
-    tasks: BTreeMap<String, (Arc<Target>, JoinHandle<()>)>,
+    tasks: TargetTasks<Arc<Target>>,
     /// Time of the last report about the targets. At the start, it is not known yet which server delivers to them.
     reported: Instant,
     /// `true` if events of an earlier release may be without a queue.
@@ -117,8 +88,7 @@ impl EventDeliveryJob {
             targets,
             read_targets,
             connect,
-            heartbeat: Heartbeat::default(),
-            tasks: BTreeMap::new(),
+            tasks: TargetTasks::new(),
             reported: Instant::now(),
             has_old_events: true,
         }
@@ -131,37 +101,27 @@ impl EventDeliveryJob {
         }
         self.store.job_state().write_read_events().await?;
         self.targets.update((self.read_targets)().await?);
-        self.heartbeat.beat();
+        self.tasks.beat();
         let targets = self.targets.all();
-        self.end_tasks(&targets);
+        self.tasks.retain(|target| targets.iter().any(|other| Arc::ptr_eq(other, target)));
         for target in targets {
-            let arn = target.definition.arn();
-            if self.tasks.contains_key(&arn) {
-                continue;
-            }
-            let delivery =
-                Delivery::new(Arc::clone(&self.store), Arc::clone(&target), self.heartbeat.clone());
-            match (self.connect)(&target.definition) {
-                Ok(sender) => {
-                    let task = tokio::task::spawn_local(delivery.run(sender));
-                    self.tasks.insert(arn, (target, task));
-                }
-                Err(reason) => target.fail(reason),
+            if !self.tasks.contains(&target.definition.arn()) {
+                self.start(&target).unwrap_or_else(|reason| target.fail(reason));
             }
         }
         self.report().await?;
         Ok(Step::Idle)
     }
 
-    /// Ends the tasks of targets that were removed or changed, and forgets those that have panicked.
-    fn end_tasks(&mut self, targets: &[Arc<Target>]) {
-        self.tasks.retain(|_, (target, task)| {
-            let stays = targets.iter().any(|other| Arc::ptr_eq(other, target)) && !task.is_finished();
-            if !stays {
-                task.abort();
-            }
-            stays
-        });
+    fn start(&mut self, target: &Arc<Target>) -> Result<(), String> {
+        let sender = (self.connect)(&target.definition)?;
+        let (arn, status) = (target.definition.arn(), Arc::clone(target));
+        let on_lease = move |is_held: bool| status.set_elsewhere(!is_held);
+        let consumer = self.tasks.consumer(&self.store, &format!("event-target/{arn}"), on_lease);
+        let delivery =
+            Delivery { store: Arc::clone(&self.store), target: Arc::clone(target), consumer, sender };
+        self.tasks.spawn(arn, Arc::clone(target), delivery.run());
+        Ok(())
     }
 
     /// Updates the metrics, and saves the state for the other servers.
@@ -170,7 +130,7 @@ impl EventDeliveryJob {
             return Ok(());
         }
         let mut figures = Vec::new();
-        // Of several servers, the one that delivers to a target reports it.
+        // In shared mode, the server that delivers to a target reports it.
         for status in self.targets.status().into_iter().filter(|status| !status.is_elsewhere) {
             let (target, delivery) = (status.definition.arn(), status.delivery);
             let (waiting, oldest) = self.store.job_state().waiting_events(&status.definition.arns()).await?;
@@ -187,12 +147,6 @@ impl EventDeliveryJob {
         self.store.metrics().event_targets(&figures);
         self.reported = Instant::now();
         Ok(())
-    }
-}
-
-impl Drop for EventDeliveryJob {
-    fn drop(&mut self) {
-        self.tasks.values().for_each(|(_, task)| task.abort());
     }
 }
 

@@ -5,7 +5,9 @@ mod lease;
 #[path = "reads_tests.rs"]
 mod reads;
 
+use std::cell::Cell;
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
@@ -205,11 +207,13 @@ fn added_targets_are_served_replaced_and_ended_while_the_job_runs() {
         let (store, targets) = (Arc::clone(&fixture.store), Arc::new(EventTargets::new(&[])));
         let mut job = EventDeliveryJob::new(store, targets, read_targets, connect);
         let got = |host: &str| clients.borrow().get(host).map(|client| keys(client)).unwrap_or_default();
+        let arn = EventTarget::parse("one", "http://first/").unwrap().arn();
         put(&fixture, &["a"]).await;
         job.advance().await.unwrap();
-        assert!(job.tasks.is_empty());
+        assert!(!job.tasks.contains(&arn));
         added.replace(vec!["http://first/"]);
         job.advance().await.unwrap();
+        assert!(job.tasks.contains(&arn));
         until(|| got("first") == ["bucket/a"]).await;
         added.replace(vec!["http://second/"]);
         job.advance().await.unwrap();
@@ -218,6 +222,6 @@ fn added_targets_are_served_replaced_and_ended_while_the_job_runs() {
         assert!(!got("first").contains(&"bucket/b".to_owned()));
         added.replace(Vec::new());
         job.advance().await.unwrap();
-        assert!(job.tasks.is_empty() && job.targets.status().is_empty());
+        assert!(!job.tasks.contains(&arn) && job.targets.status().is_empty());
     });
 }

@@ -18,16 +18,13 @@ mod status;
 mod transport;
 
 use std::cell::Cell;
-use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 use std::time::Instant;
 
-use tokio::task::JoinHandle;
-
 use super::JobControl;
-use super::events::Heartbeat;
+use super::consumer::TargetTasks;
 use super::worker::Job;
 use super::worker::Sharing;
 use super::worker::Step;
@@ -85,10 +82,8 @@ pub struct ReplicationJob {
     clock: Arc<dyn Clock>,
     services: ReplicationServices,
     bandwidth: Rc<Bandwidth>,
-    heartbeat: Heartbeat,
     wants_retry: Rc<Cell<bool>>,
-    /// Tasks by the ARN of their target, with the definition that they use.
-    tasks: BTreeMap<String, (ReplicationTarget, JoinHandle<()>)>,
+    tasks: TargetTasks<ReplicationTarget>,
     /// Time at which the metrics were updated.
     measured: Option<Instant>,
 }
@@ -101,15 +96,14 @@ impl ReplicationJob {
             clock,
             services,
             bandwidth: Rc::default(),
-            heartbeat: Heartbeat::default(),
             wants_retry: Rc::default(),
-            tasks: BTreeMap::new(),
+            tasks: TargetTasks::new(),
             measured: None,
         }
     }
 
     async fn advance(&mut self, control: &JobControl) -> Result<Step, Error> {
-        self.heartbeat.beat();
+        self.tasks.beat();
         self.bandwidth.limit(control.status().rate_bytes_per_second);
         if control.take_request() {
             self.wants_retry.set(true);
@@ -125,21 +119,12 @@ impl ReplicationJob {
             self.measure(&targets).await?;
             self.measured = Some(Instant::now());
         }
-        self.tasks.retain(|_, (target, task)| {
-            let is_current = targets.contains(target) && !task.is_finished();
-            if !is_current {
-                task.abort();
-            }
-            is_current
-        });
+        self.tasks.retain(|target| targets.contains(target));
         for target in targets {
-            if !self.tasks.contains_key(&target.arn()) {
-                match self.start(&target) {
-                    Ok(task) => drop(self.tasks.insert(target.arn(), (target, task))),
-                    Err(reason) => {
-                        TargetStatus::new(target.arn(), Arc::clone(&self.services.results)).fail(reason);
-                    }
-                }
+            if !self.tasks.contains(&target.arn())
+                && let Err(reason) = self.start(&target)
+            {
+                TargetStatus::new(target.arn(), Arc::clone(&self.services.results)).fail(reason);
             }
         }
         Ok(Step::Idle)
@@ -165,7 +150,7 @@ impl ReplicationJob {
         Ok(bucket.is_some_and(|bucket| bucket.record.created <= target.added))
     }
 
-    fn start(&self, target: &ReplicationTarget) -> Result<JoinHandle<()>, String> {
+    fn start(&mut self, target: &ReplicationTarget) -> Result<(), String> {
         let bucket = BucketName::new(&target.bucket).map_err(|error| error.to_string())?;
         let secret = self.services.keys.secret(&target.secret, &target.arn())?;
         let remote = Remote {
@@ -183,12 +168,16 @@ impl ReplicationJob {
             arn: target.arn(),
         };
         let status = TargetStatus::new(target.arn(), Arc::clone(&self.services.results));
-        let serves = Rc::clone(&status.serves);
-        let scanner = Scanner { copier: copier.clone(), id: target.id.clone(), bucket, serves };
-        let queue = Queue::new(copier, status, self.heartbeat.clone(), Rc::clone(&self.wants_retry));
-        Ok(tokio::task::spawn_local(async move {
-            tokio::join!(queue.run(), queue.run_refused(), scanner.run());
-        }))
+        let serves = Rc::new(Cell::new(true));
+        let scanner =
+            Scanner { copier: copier.clone(), id: target.id.clone(), bucket, serves: Rc::clone(&serves) };
+        let consumer = self.tasks.consumer(&self.store, &target.arn(), move |is_held| serves.set(is_held));
+        let queue = Queue::new(copier, status, consumer);
+        let wants_retry = Rc::clone(&self.wants_retry);
+        self.tasks.spawn(target.arn(), target.clone(), async move {
+            tokio::join!(queue.run(), queue.run_refused(&wants_retry), scanner.run());
+        });
+        Ok(())
     }
 }
 
@@ -197,12 +186,6 @@ pub fn connection(target: &ReplicationTarget, secret: Secret) -> Connection {
     let credentials =
         Credentials { access_key: target.access_key.clone(), secret, region: target.region.clone() };
     Connection { endpoint: target.endpoint.clone(), credentials }
-}
-
-impl Drop for ReplicationJob {
-    fn drop(&mut self) {
-        self.tasks.values().for_each(|(_, task)| task.abort());
-    }
 }
 
 impl Job for ReplicationJob {

@@ -1,10 +1,9 @@
-//! Works off the queue of a target: several objects at a time, the changes of one object in their order.
+//! Copies the changes in the queues of a target: several objects at a time, the changes of one in order.
 
 use std::cell::Cell;
 use std::cell::RefCell;
 use std::collections::HashSet;
 use std::collections::VecDeque;
-use std::rc::Rc;
 use std::time::Duration;
 use std::time::Instant;
 
@@ -15,12 +14,13 @@ use super::copier::Change;
 use super::copier::Copier;
 use super::remote::CopyError;
 use super::status::TargetStatus;
-use crate::jobs::events::Heartbeat;
+use crate::jobs::consumer::PassError;
+use crate::jobs::consumer::QueueConsumer;
+use crate::jobs::consumer::TARGET_BACKOFF;
 use crate::meta::RowKey;
 use crate::meta::records::Event;
 use crate::s3::event::EventType;
-use crate::store::LEASE;
-use crate::store::LeaseOutcome;
+use crate::store::QueueCursor;
 use crate::store::refused_queue;
 
 /// Number of objects that are copied at the same time.
@@ -32,181 +32,127 @@ const PARALLEL_REFUSED: usize = 4;
 /// Number of changes that are read ahead.
 const WINDOW: usize = 1000;
 
-/// Time between two looks into an empty queue.
-const IDLE: Duration = Duration::from_millis(200);
+/// Longest time until running copies are joined by new changes, or dropped because the job is paused.
+const TICK: Duration = Duration::from_secs(1);
 
-/// The same for a database that many servers share.
-const IDLE_SHARED: Duration = Duration::from_secs(1);
+/// Number of retries of a change after transient errors.
+const RETRIES: usize = 3;
 
-/// First and longest time between two attempts after an error.
-const RETRY: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(30));
+/// Number of such retries for all changes in [`RETRY_REFUSED`]. If many fail, others must not wait for them.
+const RETRY_BUDGET: usize = 32;
 
-/// Number of further attempts after which an error is more than a short trouble.
-const ATTEMPTS: usize = 3;
-
-/// Maximum number of waits for the end of a trouble in [`RETRY_REFUSED`].
-const WAITS_MAX: usize = 32;
-
-/// Time between two attempts to copy what the target has refused.
+/// Time between two passes over the changes that the target has refused.
 const RETRY_REFUSED: Duration = Duration::from_secs(60);
 
-/// Queue of one target.
+/// Queues of one target: that of new changes, and that of refused ones.
 pub(super) struct Queue {
     copier: Copier,
     status: TargetStatus,
-    heartbeat: Heartbeat,
-    /// Time of the last renewal, if several servers share the target.
-    lease_renewed: Cell<Option<Instant>>,
-    /// `true` until everything that an earlier process may have sent is done.
+    consumer: QueueConsumer,
+    /// `true` until a pass is complete. The target may have changes that an interrupted pass has sent.
     is_repeated: Cell<bool>,
-    /// Last change up to which everything is copied. Reads begin here, because RocksDB would have to skip the deleted rows.
-    done_until: RefCell<Option<RowKey>>,
-    /// Number of waits for the end of a trouble since this time.
-    waits: Cell<(Instant, usize)>,
-    wants_retry: Rc<Cell<bool>>,
-}
-
-/// A change that waits in memory.
-struct Waiting {
-    row: RowKey,
-    event: Event,
+    /// Start of the current period of [`RETRY_BUDGET`], and the number of retries in it.
+    retries: Cell<(Instant, usize)>,
 }
 
 /// Changes that were read, in the order of the queue.
 #[derive(Default)]
 struct Window {
-    waiting: VecDeque<Waiting>,
-    /// Rows that are waiting or being copied, if reads begin at the first row again.
-    known: HashSet<RowKey>,
+    waiting: VecDeque<(RowKey, Event)>,
     /// Keys of the objects that are being copied.
     busy: HashSet<String>,
-    last: Option<RowKey>,
 }
 
 impl Queue {
-    pub(super) fn new(
-        copier: Copier,
-        status: TargetStatus,
-        heartbeat: Heartbeat,
-        wants_retry: Rc<Cell<bool>>,
-    ) -> Self {
-        Self {
-            copier,
-            status,
-            heartbeat,
-            lease_renewed: Cell::new(None),
-            is_repeated: Cell::new(true),
-            done_until: RefCell::default(),
-            waits: Cell::new((Instant::now(), 0)),
-            wants_retry,
-        }
+    pub(super) fn new(copier: Copier, status: TargetStatus, consumer: QueueConsumer) -> Self {
+        let retries = Cell::new((Instant::now(), 0));
+        Self { copier, status, consumer, is_repeated: Cell::new(true), retries }
     }
 
-    /// Copies changes until the task is aborted.
+    /// Copies new changes until the task is aborted.
     pub(super) async fn run(&self) {
-        let mut retry = RETRY.0;
-        let is_distributed = self.copier.store.is_distributed();
-        let idle = if is_distributed { IDLE_SHARED } else { IDLE };
-        loop {
-            match self.drain(&self.copier.arn, false).await {
-                Ok(is_done) => {
-                    if is_done {
-                        self.is_repeated.set(false);
-                        self.status.recover();
-                    }
-                    retry = RETRY.0;
-                    tokio::time::sleep(idle).await;
-                }
-                Err(reason) => {
-                    self.status.fail(reason);
-                    // An attempt without an answer may have succeeded.
-                    self.is_repeated.set(true);
-                    tokio::time::sleep(retry).await;
-                    retry = (retry * 2).min(RETRY.1);
-                }
+        let mut cursor = QueueCursor::new(self.copier.arn.clone());
+        let pass = async || {
+            let outcome = self.pass(&mut cursor, false).await;
+            self.is_repeated.set(outcome.is_err());
+            match &outcome {
+                Ok(()) => self.status.recover(),
+                Err(PassError::Failed(reason)) => self.status.fail(reason.clone()),
+                Err(PassError::Suspended) => {}
             }
-        }
+            outcome
+        };
+        self.consumer.run(pass).await;
     }
 
-    /// Tries the changes again that the target has refused, beside the others.
-    pub(super) async fn run_refused(&self) {
+    /// Retries refused changes, in parallel with the main queue: every minute, and when an operator asks.
+    pub(super) async fn run_refused(&self, wants_retry: &Cell<bool>) {
+        let mut cursor = QueueCursor::new(refused_queue(&self.copier.arn));
         loop {
             let before = self.status.refusals();
-            match self.drain(&refused_queue(&self.copier.arn), true).await {
-                Ok(_) => self.status.forget_refusals(before),
-                Err(reason) => self.status.fail(reason),
+            match self.pass(&mut cursor, true).await {
+                Err(PassError::Failed(reason)) => self.status.fail(reason),
+                Ok(()) | Err(PassError::Suspended) => self.status.forget_refusals(before),
             }
             let begun = Instant::now();
-            while begun.elapsed() < RETRY_REFUSED && !self.wants_retry.take() {
-                tokio::time::sleep(IDLE_SHARED).await;
+            while begun.elapsed() < RETRY_REFUSED && !wants_retry.take() {
+                tokio::time::sleep(TICK).await;
             }
         }
     }
 
-    /// Copies the changes of a queue until it is empty. With `is_late`, each is tried once and stays if it is refused again.
-    /// Returns `false` if this server must not copy now.
-    async fn drain(&self, queue: &str, is_late: bool) -> Result<bool, String> {
-        let last = if is_late { None } else { self.done_until.borrow().clone() };
-        let mut window = Window { last, ..Window::default() };
-        let mut running = FuturesUnordered::new();
-        let parallel = if is_late { PARALLEL_REFUSED } else { PARALLEL };
+    /// Copies the changes of a queue. A change that the target refuses moves to the queue of refused ones, or
+    /// stays there. After an error, the running copies are dropped, and their changes stay in the queue.
+    async fn pass(&self, cursor: &mut QueueCursor, were_refused: bool) -> Result<(), PassError> {
+        let (mut window, mut running) = (Window::default(), FuturesUnordered::new());
+        let parallel = if were_refused { PARALLEL_REFUSED } else { PARALLEL };
+        cursor.rewind();
         loop {
-            if !self.may_copy().await? {
-                // Copies that were begun are dropped. Their changes stay in the queue.
-                return Ok(false);
-            }
-            if window.waiting.len() < WINDOW / 2 {
-                self.read(queue, is_late, &mut window).await?;
+            self.consumer.check().await?;
+            if window.first_ready().is_none() && window.waiting.len() < WINDOW / 2 {
+                window.waiting.extend(self.consumer.read(cursor, WINDOW).await?);
             }
             while running.len() < parallel
-                && let Some(change) = window.next(self.is_repeated.get(), is_late)
+                && let Some(change) = window.next(self.is_repeated.get(), were_refused)
             {
-                running.push(async {
-                    let result = self.copy(&change).await;
-                    (change, result)
-                });
-            }
-            if running.is_empty() {
-                if !is_late {
-                    self.done_until.replace(window.last);
-                }
-                return Ok(true);
+                running.push(async { (self.copy(&change).await, change) });
             }
             // New changes are read meanwhile, because a large object can take hours.
-            let Ok(Some((change, result))) = tokio::time::timeout(IDLE_SHARED, running.next()).await else {
-                continue;
-            };
+            let Ok(ended) = tokio::time::timeout(TICK, running.next()).await else { continue };
+            let Some((result, change)) = ended else { return Ok(()) };
             match result {
                 Ok(bytes) => {
+                    cursor.acknowledge(&change.rows);
                     let metrics = self.copier.store.metrics();
                     metrics.replicated_changes.inc_by(change.rows.len() as u64);
                     metrics.replicated_bytes.inc_by(bytes);
                     self.status.succeed(change.rows.len(), bytes, self.copier.store.shared_time());
                 }
-                Err(CopyError::Unavailable(reason)) => return Err(reason),
+                Err(CopyError::Unavailable(reason)) => return Err(PassError::Failed(reason)),
                 Err(CopyError::Refused(reason)) => {
-                    if !is_late {
-                        self.copier.refuse(&change).await.map_err(|error| error.to_string())?;
+                    if !were_refused {
+                        let moved = self.copier.refuse(&change).await;
+                        moved.map_err(|error| PassError::Failed(error.to_string()))?;
+                        cursor.acknowledge(&change.rows);
                     }
-                    // After the change is in the queue of the refused ones, so that the next pass over it includes this refusal.
+                    // This follows the move, so that a pass that counts this refusal also finds its change.
                     self.status.refuse(reason);
                 }
             }
-            window.finish(&change);
+            window.busy.remove(&change.event.key);
         }
     }
 
-    /// Copies a change. Short troubles of the target are waited out, so that the changes of the object stay in order. If only this
-    /// object is in trouble, it counts as refused.
+    /// Copies a change. It is retried after transient errors, so that the changes of its object stay in order.
+    /// If it still fails although the target answers other requests, it counts as refused.
     async fn copy(&self, change: &Change) -> Result<u64, CopyError> {
-        let mut pause = RETRY.0;
+        let mut backoff = TARGET_BACKOFF;
         let mut result = self.copier.copy(change).await;
-        for _ in 0..ATTEMPTS {
-            if !matches!(result, Err(CopyError::Unavailable(_))) || change.is_late || !self.may_wait() {
+        for _ in 0..RETRIES {
+            if !matches!(result, Err(CopyError::Unavailable(_))) || change.is_late || !self.take_retry() {
                 break;
             }
-            tokio::time::sleep(pause).await;
-            pause *= 2;
+            tokio::time::sleep(backoff.next_delay()).await;
             // The attempt may have succeeded although its answer is lost.
             change.is_repeated.set(true);
             result = self.copier.copy(change).await;
@@ -222,96 +168,40 @@ impl Queue {
         }
     }
 
-    /// Returns whether a change may wait for the end of a trouble. If many are in trouble, the others must not wait for them.
-    fn may_wait(&self) -> bool {
-        let (since, count) = self.waits.get();
+    /// Takes one retry from the budget of this minute. Returns `false` if none is left.
+    fn take_retry(&self) -> bool {
+        let (since, count) = self.retries.get();
         let (since, count) =
             if since.elapsed() > RETRY_REFUSED { (Instant::now(), 0) } else { (since, count) };
-        self.waits.set((since, count + 1));
-        count < WAITS_MAX
-    }
-
-    /// Reads the next changes.
-    async fn read(&self, queue: &str, is_late: bool, window: &mut Window) -> Result<(), String> {
-        let store = &self.copier.store;
-        // In a shared database, an earlier change can appear after a later one.
-        let begins_again = store.is_distributed() && !is_late;
-        let (after, limit) = match begins_again {
-            true => (None, WINDOW + window.known.len()),
-            false => (window.last.clone(), WINDOW),
-        };
-        let events = store.job_state().events_for(queue, after, limit).await;
-        for (row, event) in events.map_err(|error| error.to_string())? {
-            window.last = Some(row.clone());
-            if !begins_again || window.known.insert(row.clone()) {
-                window.waiting.push_back(Waiting { row, event: event.record });
-            }
-        }
-        Ok(())
-    }
-
-    /// Returns whether this server serves the target now: the job is not paused, and no other server has the target.
-    async fn may_copy(&self) -> Result<bool, String> {
-        if !self.heartbeat.is_recent() {
-            return Ok(false);
-        }
-        let store = &self.copier.store;
-        if !store.is_distributed() || self.lease_renewed.get().is_some_and(|at| at.elapsed() < LEASE / 3) {
-            return Ok(true);
-        }
-        let begun = Instant::now();
-        let outcome =
-            store.job_state().hold_lease(&self.copier.arn).await.map_err(|error| error.to_string())?;
-        let has_lease = outcome != LeaseOutcome::Taken;
-        self.lease_renewed.set(has_lease.then_some(begun));
-        self.status.serves.set(has_lease);
-        Ok(has_lease)
+        self.retries.set((since, count + 1));
+        count < RETRY_BUDGET
     }
 }
 
 impl Window {
-    /// Takes the next change of an object that is not being copied, together with the changes of the same version behind it.
-    fn next(&mut self, is_repeated: bool, is_late: bool) -> Option<Change> {
-        let index = self.waiting.iter().position(|waiting| !self.busy.contains(&waiting.event.key))?;
-        let first = self.waiting.remove(index)?;
-        let is_content = |event: &Event| event.kind == EventType::Put;
-        let mut change = Change {
-            rows: vec![first.row],
-            has_content: is_content(&first.event),
-            is_repeated: Cell::new(is_repeated),
-            is_late,
-            upload: RefCell::new(first.event.copy.clone()),
-            event: first.event,
-        };
-        self.busy.insert(change.event.key.clone());
-        if change.event.kind == EventType::Delete {
-            return Some(change);
-        }
-        let mut index = index;
-        while let Some(waiting) = self.waiting.get(index) {
-            let is_same_key = waiting.event.key == change.event.key;
-            if is_same_key
-                && (waiting.event.version != change.event.version || waiting.event.kind == EventType::Delete)
-            {
-                break;
-            }
-            if !is_same_key {
-                index += 1;
-                continue;
-            }
-            let Some(other) = self.waiting.remove(index) else { break };
-            change.has_content |= is_content(&other.event);
-            change.rows.push(other.row);
-        }
-        Some(change)
+    /// Returns the position of the first change of an object that is not being copied.
+    fn first_ready(&self) -> Option<usize> {
+        self.waiting.iter().position(|(_, event)| !self.busy.contains(&event.key))
     }
 
-    /// Forgets a change that was processed.
-    fn finish(&mut self, change: &Change) {
-        self.busy.remove(&change.event.key);
-        for row in &change.rows {
-            self.known.remove(row);
+    /// Takes the first change that is ready, together with the next changes of the same version.
+    fn next(&mut self, is_repeated: bool, was_refused: bool) -> Option<Change> {
+        let mut index = self.first_ready()?;
+        let (row, event) = self.waiting.remove(index)?;
+        self.busy.insert(event.key.clone());
+        let (mut rows, mut has_content) = (vec![row], event.kind == EventType::Put);
+        while let Some((_, other)) = self.waiting.get(index).filter(|_| event.kind != EventType::Delete) {
+            if other.key != event.key {
+                index += 1;
+            } else if other.version == event.version && other.kind != EventType::Delete {
+                has_content |= other.kind == EventType::Put;
+                rows.extend(self.waiting.remove(index).map(|(row, _)| row));
+            } else {
+                break;
+            }
         }
+        let (is_repeated, upload) = (Cell::new(is_repeated), RefCell::new(event.copy.clone()));
+        Some(Change { rows, event, has_content, is_repeated, is_late: was_refused, upload })
     }
 }
 

@@ -6,9 +6,8 @@ use crate::base::VersionId;
 use crate::meta::keys;
 
 fn window(changes: &[(&str, u64, EventType)]) -> Window {
-    let waiting = |(number, (key, version, kind)): (usize, &(&str, u64, EventType))| Waiting {
-        row: keys::event(1, number as u64, 0),
-        event: Event {
+    let waiting = |(number, (key, version, kind)): (usize, &(&str, u64, EventType))| {
+        let event = Event {
             kind: *kind,
             at: Timestamp::default(),
             bucket: "bucket".to_owned(),
@@ -25,7 +24,8 @@ fn window(changes: &[(&str, u64, EventType)]) -> Window {
             content_type: None,
             user_metadata: Vec::new(),
             copy: None,
-        },
+        };
+        (keys::event(1, number as u64, 0), event)
     };
     Window { waiting: changes.iter().enumerate().map(waiting).collect(), ..Window::default() }
 }

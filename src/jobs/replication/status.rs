@@ -2,7 +2,6 @@
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
-use std::rc::Rc;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
@@ -37,8 +36,6 @@ impl ReplicationResults {
 pub(super) struct TargetStatus {
     arn: String,
     results: Arc<ReplicationResults>,
-    /// `false` if another server has the target.
-    pub(super) serves: Rc<Cell<bool>>,
     /// Number of refusals.
     refused: Cell<u64>,
     /// Number of refusals up to which all were tried again. Those that were refused again count again.
@@ -47,8 +44,7 @@ pub(super) struct TargetStatus {
 
 impl TargetStatus {
     pub(super) fn new(arn: String, results: Arc<ReplicationResults>) -> Self {
-        let serves = Rc::new(Cell::new(true));
-        Self { arn, results, serves, refused: Cell::new(0), retried: Cell::new(0) }
+        Self { arn, results, refused: Cell::new(0), retried: Cell::new(0) }
     }
 
     fn change(&self, change: impl FnOnce(&mut TargetResults)) {

@@ -25,12 +25,16 @@ use super::usage::Counted;
 use crate::meta::CommitError;
 use crate::meta::Error;
 use crate::meta::transaction::Transaction;
+use crate::sys::backoff::Backoff;
 
 /// Time limit for a commit.
 const COMMIT_MAX: Duration = Duration::from_secs(30);
 
 /// Number of attempts if transactions block each other.
 const ATTEMPTS: u32 = 8;
+
+/// Delays between these attempts. The other transaction ends within milliseconds.
+const RETRY: Backoff = Backoff::new(Duration::from_millis(1), Duration::from_millis(128));
 
 /// Result of an attempt that was not committed.
 enum Refusal {
@@ -47,6 +51,7 @@ impl Engine {
     pub(super) async fn commit(&self, transaction: Transaction) -> Result<u64, CommitError> {
         let changes = Changes::new(transaction).map_err(|which| CommitError::Conflict { which })?;
         let deadline = Instant::now() + COMMIT_MAX;
+        let mut backoff = RETRY;
         for attempt in 0..ATTEMPTS {
             let result = self.attempt(&changes, deadline).await;
             self.health.committed(!matches!(result, Err(Refusal::Failed(_))));
@@ -57,7 +62,7 @@ impl Engine {
                 Err(Refusal::Failed(error)) => return Err(CommitError::Unavailable(error)),
                 Err(Refusal::Again(error)) => {
                     tracing::debug!(%error, attempt, "a commit is repeated");
-                    sleep(Duration::from_millis(u64::from(attempt * attempt))).await;
+                    sleep(backoff.next_delay()).await;
                 }
             }
         }

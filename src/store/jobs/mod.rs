@@ -3,7 +3,9 @@
 pub(super) mod access_logs;
 pub(super) mod events;
 pub(super) mod lease;
+pub(super) mod lease_holder;
 pub(super) mod lifecycle;
+pub(super) mod queue_cursor;
 pub(super) mod replication;
 pub(super) mod state;
 pub(super) mod throttle;
