@@ -92,9 +92,6 @@ pub(super) trait PartFiles {
 
     /// Creates a blob of about `length` bytes.
     async fn create(&self, blob: BlobId, length: Option<u64>) -> Result<Self::Sink, Error>;
-    /// Returns the first bytes of a range if an earlier read left them in memory. The blob needs no opening
-    /// for this.
-    fn recall(&self, blob: BlobId, range: &Range<u64>) -> Option<Bytes>;
     /// Opens a blob for verified reads. Returns `None` if no copy exists.
     async fn open(&self, blob: BlobId) -> Result<Option<Self::Part>, Error>;
     /// Reads and verifies a range.

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use super::Error;
+use super::blobs::read_cache::ReadCache;
 use super::blobs::upload_buffers::SharedBuffer;
 use super::commit::StagedBlobs;
 use super::engine::BlobReader;
@@ -223,13 +224,6 @@ impl PartFiles for PartEngine {
         }
     }
 
-    fn recall(&self, blob: BlobId, range: &Range<u64>) -> Option<Bytes> {
-        match self {
-            Self::Local(local) => local.recall(blob, range),
-            Self::Remote(_) => None,
-        }
-    }
-
     async fn open(&self, blob: BlobId) -> Result<Option<OpenPart>, Error> {
         match self {
             Self::Local(local) => Ok(local.open(blob).await?.map(OpenPart::Local)),
@@ -336,6 +330,15 @@ impl BlobWriter for Sink {
         match self {
             Self::Local(local) => local.finish(tail).await,
             Self::Remote(remote) => Box::pin(remote.finish(tail)).await,
+        }
+    }
+}
+
+impl OpenPart {
+    /// Stores the blocks in `cache` that volumes are slow to read.
+    pub(super) fn cache_slow_reads(&mut self, cache: &Arc<ReadCache>) {
+        if let Self::Local(local) = self {
+            local.cache = Some(Arc::clone(cache));
         }
     }
 }

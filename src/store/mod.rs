@@ -397,7 +397,7 @@ impl Store {
             uncommitted_blobs: Arc::default(),
             active_reads: Arc::default(),
             downloads: Arc::new(Downloads::new(settings.upload_memory_bytes as u64 / 2)),
-            read_cache: Arc::new(ReadCache::new(0, Arc::clone(&metrics))),
+            read_cache: Arc::new(ReadCache::new(0, settings.hot_memory_bytes as u64, Arc::clone(&metrics))),
             row_locks: RowLocks::default(),
             version_counter,
             client_activity: Arc::default(),

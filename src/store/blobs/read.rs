@@ -22,6 +22,7 @@ use super::encryption;
 use super::encryption::Decryption;
 use super::encryption::EncryptedRange;
 use super::read_cache;
+use super::read_cache::EntryKind;
 use super::read_cache::PIECE_BYTES;
 use super::read_cache::ReadCache;
 use super::suspect_blobs::SuspectBlobs;
@@ -165,7 +166,7 @@ impl<'a> BlobStore<'a> {
             );
         }
         if let Layout::Inline(id) = object.record.body.layout {
-            let bytes = self.read_inline((id, object.record.head.size), &range, data_key).await?;
+            let bytes = self.read_inline(id, object.record.head.size, &range, data_key).await?;
             return Ok(ObjectReader { length, source: Source::Inline(Some(bytes)) });
         }
         let read_guard = self.store.active_reads.enter(self.store.metadata.newest_commit());
@@ -252,7 +253,7 @@ impl<'a> BlobStore<'a> {
     ) -> Result<ReadPlan, OpenError> {
         let mut plan = ReadPlan::default();
         if let Layout::Blob(id) = object.body.layout {
-            plan.add_blob((id, object.head.size), range, data_key);
+            plan.add_blob(id, object.head.size, range, data_key);
             return Ok(plan);
         }
         let mut part_start = 0;
@@ -261,9 +262,9 @@ impl<'a> BlobStore<'a> {
             if overlap.start < overlap.end {
                 let range = overlap.start - part_start..overlap.end - part_start;
                 match part.body {
-                    PartBody::Blob(id) => plan.add_blob((id, part.size), range, data_key),
+                    PartBody::Blob(id) => plan.add_blob(id, part.size, range, data_key),
                     PartBody::Inline(id) => {
-                        let bytes = self.read_inline((id, part.size), &range, data_key).await?;
+                        let bytes = self.read_inline(id, part.size, &range, data_key).await?;
                         plan.segments.push_back(Segment { body: SegmentBody::Inline(bytes), range });
                     }
                     // An empty part needs no segment.
@@ -291,7 +292,8 @@ impl<'a> BlobStore<'a> {
     /// Reads a range of an inline body. `size` is the length of the complete body before encryption.
     async fn read_inline(
         self,
-        (id, size): (BlobId, u64),
+        id: BlobId,
+        size: u64,
         range: &Range<u64>,
         data_key: Option<&DataKey>,
     ) -> Result<Bytes, OpenError> {
@@ -310,7 +312,7 @@ impl<'a> BlobStore<'a> {
 
 impl ReadPlan {
     /// Adds a range of a body in a part file. `size` is the length of the complete body before encryption.
-    fn add_blob(&mut self, (id, size): (BlobId, u64), range: Range<u64>, data_key: Option<&DataKey>) {
+    fn add_blob(&mut self, id: BlobId, size: u64, range: Range<u64>, data_key: Option<&DataKey>) {
         let segment = |range| Segment { body: SegmentBody::Blob(id), range };
         let Some(data_key) = data_key else {
             return self.segments.push_back(segment(range));
@@ -383,22 +385,20 @@ impl SegmentStream {
     /// Returns the next bytes of the first segment, from the fastest source that has them.
     async fn next_chunk(&mut self, id: BlobId) -> Result<Bytes, Error> {
         let chunk_bytes = self.download.chunk_bytes();
-        if let Some(bytes) = self.recall(id, chunk_bytes) {
+        if let Some(bytes) = self.read_from_cache(id, chunk_bytes) {
             return Ok(bytes);
         }
         self.open(id).await?;
-        if let Some(bytes) = self.read_cached(chunk_bytes) {
+        if let Some(bytes) = self.read_from_page_cache(chunk_bytes) {
             return Ok(bytes);
         }
         self.read_chunk(id, chunk_bytes).await
     }
 
-    /// Returns the next bytes if the server has kept them in memory, because they are read often or were slow to read. Bytes
-    /// that are already being read ahead are not taken from there.
-    fn recall(&mut self, id: BlobId, chunk_bytes: u64) -> Option<Bytes> {
+    /// Returns the next bytes if they are in the cache, unless they are already being read ahead.
+    fn read_from_cache(&mut self, id: BlobId, chunk_bytes: u64) -> Option<Bytes> {
         let segment = self.segments.front_mut().filter(|_| self.range_ahead.is_none())?;
-        let cached = self.read_cache.get(id, &segment.range, chunk_bytes);
-        let bytes = cached.or_else(|| self.parts.recall(id, &segment.range))?;
+        let bytes = self.read_cache.get(id, &segment.range, chunk_bytes)?;
         segment.range.start += bytes.len() as u64;
         Some(bytes)
     }
@@ -406,7 +406,7 @@ impl SegmentStream {
     /// Returns the next bytes if they are in the page cache. They are read on this thread and in small pieces, so that the
     /// buffer stays in the core's cache. After the first bytes that are not in the page cache, the rest of the part is read
     /// in large chunks.
-    fn read_cached(&mut self, chunk_bytes: u64) -> Option<Bytes> {
+    fn read_from_page_cache(&mut self, chunk_bytes: u64) -> Option<Bytes> {
         if self.needs_disk {
             return None;
         }
@@ -438,7 +438,7 @@ impl SegmentStream {
         let end = part.length()?.min(start + PIECE_BYTES);
         let piece = self.parts.read_at_once(part, start..end)?;
         self.read_cache.insert(*id, start, &piece);
-        let bytes = read_cache::share(&piece, &segment.range, chunk_bytes)?;
+        let bytes = read_cache::cut(&piece, EntryKind::Piece, &segment.range, chunk_bytes)?;
         segment.range.start += bytes.len() as u64;
         Some(bytes)
     }
@@ -474,7 +474,7 @@ impl SegmentStream {
             let copies = self.parts.replicas();
             self.enqueue_repair(id, copies).await;
         }
-        self.part = Some((id, part?));
+        self.part.insert((id, part?)).1.cache_slow_reads(&self.read_cache);
         self.needs_disk = false;
         Ok(())
     }
@@ -514,6 +514,7 @@ impl SegmentStream {
         let range = segment.range.start..chunk_end(&segment.range, chunk_bytes);
         if let Some((open, part)) = &mut self.part
             && *open == id
+            && !self.read_cache.has_block(id, range.start)
             && part.read_ahead(range.clone())
         {
             self.range_ahead = Some(range);

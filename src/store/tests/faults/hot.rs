@@ -3,9 +3,6 @@ use super::*;
 /// Longer than the time from which a read counts as slow, and longer than any read from memory.
 const SLOW: Duration = Duration::from_millis(300);
 
-/// Time from which a read counts as slow in tests (`SLOW_MIN` in `store::volumes::local`).
-const SLOW_MIN: Duration = Duration::from_millis(100);
-
 impl Ward {
     fn hot_blocks_kept(&self) -> u64 {
         self.fixture.store.local_volumes.metrics().hot_blocks_kept.get()
@@ -49,19 +46,18 @@ async fn a_small_range_caches_its_complete_block() {
 
 #[tokio::test]
 async fn blocks_of_a_fast_volume_are_not_cached() {
-    loop {
+    // On a busy machine any volume is slow now and then.
+    for _ in 0..TRIES {
         let ward = Ward::new(1, 1).await;
-        let mut slowest = Duration::ZERO;
         for key in ["a", "b", "c", "a", "b", "c"] {
             ward.put(key, &body_of(key)).await;
-            slowest = slowest.max(ward.get(key).await);
+            ward.get(key).await;
         }
-        // On a busy machine any volume is slow now and then.
-        if slowest < SLOW_MIN {
-            assert_eq!(ward.hot_blocks_kept(), 0);
+        if ward.hot_blocks_kept() == 0 {
             return;
         }
     }
+    panic!("blocks are cached in every try");
 }
 
 /// The first copy of some blobs is on a slow volume. Blocks that were read from the other copy are kept in

@@ -42,6 +42,9 @@ const AT_ONCE: Duration = Duration::from_millis(800);
 /// Maximum wait for something that must happen. Only a broken store takes this long, not a busy machine.
 const MAX_WAIT: Duration = Duration::from_secs(120);
 
+/// Number of tries of a test that needs an answer in time. A busy machine is too slow in some, but not in all.
+const TRIES: usize = 20;
+
 /// Durations of similar requests. A busy machine delays some of them, but a volume that requests wait for
 /// delays all.
 #[derive(Default)]

@@ -51,7 +51,7 @@ async fn a_slow_read_is_overtaken_by_another_copy() {
 #[tokio::test]
 async fn a_volume_that_was_overtaken_and_answers_in_time_is_healthy() {
     // A busy machine can be too slow in some tries, but not in all.
-    for _ in 0..20 {
+    for _ in 0..TRIES {
         let ward = Ward::new(2, 2).await;
         ward.put("key", &body_of("key")).await;
         let first = ward.first_volume();
@@ -91,7 +91,9 @@ async fn a_volume_whose_reads_hang_is_not_read_any_more() {
         ward.put(key, &body_of(key)).await;
     }
     ward.break_volume(1, On::Reads, Fault::Hang);
+    let begun = Instant::now();
     while matches!(ward.health(1), VolumeHealth::Healthy | VolumeHealth::Suspect) {
+        assert!(begun.elapsed() < MAX_WAIT);
         for key in &keys {
             ward.get(key).await;
         }
@@ -105,7 +107,7 @@ async fn a_volume_whose_reads_hang_is_not_read_any_more() {
 
 #[tokio::test]
 async fn a_slow_sync_is_waited_for() {
-    loop {
+    for _ in 0..TRIES {
         let ward = Ward::new(3, 3).await;
         ward.break_volume(1, On::Syncs, Fault::Slow(LAG / 5));
         if ward.put("key", &body_of("key")).await < LAG {
@@ -113,6 +115,7 @@ async fn a_slow_sync_is_waited_for() {
             return;
         }
     }
+    panic!("no write ends before a slow volume is given up");
 }
 
 #[tokio::test]
@@ -171,7 +174,7 @@ async fn reads_ask_a_resting_volume_last() {
     ward.slot(1).suspend();
     ward.break_volume(1, On::Reads, Fault::Slow(LAG * 2 / 5));
     // On a busy machine some reads from the other volumes are slow too, but not in every pass.
-    for _ in 0..20 {
+    for _ in 0..TRIES {
         let before = ward.hedged();
         for key in &keys {
             ward.get(key).await;
@@ -194,13 +197,14 @@ async fn a_resting_volume_that_keeps_pace_gets_copies_again() {
         ward.put("key", &body_of("key")).await;
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
-    loop {
+    for _ in 0..TRIES {
         let before = ward.missing().len();
         if ward.put("key", &body_of("key")).await < LAG {
             assert_eq!(ward.missing().len(), before);
             return;
         }
     }
+    panic!("no write ends before a slow volume is given up");
 }
 
 #[tokio::test]

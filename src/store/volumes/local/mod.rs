@@ -6,7 +6,6 @@
 mod copies;
 mod create;
 mod free_space;
-mod hot_blocks;
 mod lag;
 mod latency;
 mod metadata;

@@ -15,13 +15,13 @@ use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use tokio::time::timeout_at;
 
-use super::hot_blocks::HotBlocks;
 use super::slot::LAG_MAX;
 use super::slot::StartedCall;
 use super::slot::VolumeFailure;
 use super::slot::VolumeSlot;
 use crate::base::BlobId;
 use crate::store::Error;
+use crate::store::blobs::read_cache::ReadCache;
 use crate::store::engine::BlobReader;
 use crate::sys::metrics::Metrics;
 use crate::volume;
@@ -66,7 +66,8 @@ pub(in crate::store) struct OpenPart {
     /// to the cache, even if the other copy is fast, because the next reader would start with the slow copy
     /// again.
     was_hedged: bool,
-    hot_blocks: Arc<HotBlocks>,
+    /// Cache for blocks that are slow to read. Jobs that read each blob once have none.
+    pub(in crate::store) cache: Option<Arc<ReadCache>>,
     metrics: Arc<Metrics>,
 }
 
@@ -75,7 +76,6 @@ impl OpenPart {
     pub(super) async fn open(
         blob: BlobId,
         candidates: impl Iterator<Item = Candidate>,
-        hot_blocks: Arc<HotBlocks>,
         metrics: Arc<Metrics>,
     ) -> Result<Option<Self>, Error> {
         let mut part = Self {
@@ -87,7 +87,7 @@ impl OpenPart {
             last_error: None,
             has_unreachable_volume: false,
             was_hedged: false,
-            hot_blocks,
+            cache: None,
             metrics,
         };
         match part.read_hedged(None, None).await {
@@ -112,8 +112,8 @@ impl OpenPart {
             return None;
         }
         let within = reader.read_at_once(range, &mut buffer)?;
-        if self.was_hedged {
-            self.hot_blocks.insert(self.blob, range.start - within.start as u64, buffer.bytes());
+        if let Some(cache) = self.cache.as_ref().filter(|_| self.was_hedged) {
+            cache.insert_blocks(self.blob, range.start - within.start as u64, buffer.bytes());
         }
         Some(Bytes::from_owner(buffer).slice(within))
     }
@@ -195,7 +195,7 @@ impl OpenPart {
     ) -> Result<StartedCall<ReadBytes>, VolumeFailure> {
         let volume = candidate.slot.volume().ok_or(VolumeFailure::Absent)?;
         let operation = if range.is_some() { DiskOperation::Read } else { DiskOperation::Look };
-        let (blob, hot_blocks, was_hedged) = (self.blob, Arc::clone(&self.hot_blocks), self.was_hedged);
+        let (blob, cache, was_hedged) = (self.blob, self.cache.clone(), self.was_hedged);
         let (latencies, since) = (Arc::clone(candidate.slot.latencies()), Instant::now());
         candidate.slot.start_call(operation, move || {
             let reader = match reader {
@@ -204,10 +204,9 @@ impl OpenPart {
             };
             let Some(range) = range else { return Ok((reader, Bytes::new())) };
             let cache_if_slow = |offset, blocks: &[u8]| {
-                // The blocks are useful for the next reader, even if this one does not wait for them any
-                // more.
-                if was_hedged || latencies.is_slow(since.elapsed()) {
-                    hot_blocks.insert(blob, offset, blocks);
+                // The next reader can use the blocks, even if this one no longer waits for them.
+                if let Some(cache) = cache.filter(|_| was_hedged || latencies.is_slow(since.elapsed())) {
+                    cache.insert_blocks(blob, offset, blocks);
                 }
             };
             let bytes = read(&reader, &range, cache_if_slow)?;
@@ -261,12 +260,10 @@ impl BlobReader for OpenPart {
         bad
     }
 
-    /// Nothing is started if the cache contains the beginning of the range, or if the queue of the volume is
-    /// full.
+    /// Nothing is started if the queue of the volume is full.
     fn read_ahead(&mut self, range: Range<u64>) -> bool {
         self.read_ahead = None;
         if let Some((candidate, reader)) = self.current.clone()
-            && !self.hot_blocks.contains(self.blob, range.start)
             && let Ok(call) = self.start(&candidate, Some(reader), Some(range.clone()))
         {
             self.read_ahead = Some((range, StartedRead { candidate, was_open: true, call }));

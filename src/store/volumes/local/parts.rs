@@ -10,7 +10,6 @@ use futures_util::stream::FuturesUnordered;
 use parking_lot::RwLock;
 
 use super::create::create;
-use super::hot_blocks::HotBlocks;
 use super::open_part::OpenPart;
 use super::sink::Sink;
 use super::slot::VolumeFailure;
@@ -43,7 +42,6 @@ pub(in crate::store) struct LocalPartFiles {
     pub(super) buffers: Arc<UploadBuffers>,
     /// Buffers for data from the page cache that is sent to a client.
     page_cache_buffers: Arc<BufferPool>,
-    hot_blocks: Arc<HotBlocks>,
     metrics: Arc<Metrics>,
 }
 
@@ -82,7 +80,6 @@ impl LocalPartFiles {
             members: RwLock::new(Arc::new(members)),
             buffers,
             page_cache_buffers: BufferPool::new(AT_ONCE_BYTES, PAGE_CACHE_BUFFERS),
-            hot_blocks: Arc::new(HotBlocks::new(settings.hot_memory_bytes, Arc::clone(&metrics))?),
             metrics,
         })
     }
@@ -144,12 +141,7 @@ impl PartFiles for LocalPartFiles {
     }
 
     async fn open(&self, blob: BlobId) -> Result<Option<OpenPart>, Error> {
-        let (hot_blocks, metrics) = (Arc::clone(&self.hot_blocks), Arc::clone(&self.metrics));
-        OpenPart::open(blob, self.members().candidates(blob), hot_blocks, metrics).await
-    }
-
-    fn recall(&self, blob: BlobId, range: &Range<u64>) -> Option<Bytes> {
-        self.hot_blocks.get(blob, range)
+        OpenPart::open(blob, self.members().candidates(blob), Arc::clone(&self.metrics)).await
     }
 
     async fn read(&self, part: &mut OpenPart, range: Range<u64>) -> Result<Bytes, Error> {
