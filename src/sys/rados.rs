@@ -1,7 +1,7 @@
 //! Ceph's client library, loaded when a Ceph cluster is configured.
 //!
-//! It is not linked, so that the server starts on machines without it. All calls except [`Pool::connect`] return at once. The
-//! result arrives in a callback, on a thread of the library.
+//! It is not linked, so that the server starts on machines without it. Only connecting and dropping a [`Pool`]
+//! wait. Requests return at once, and their result arrives in a callback, on a thread of the library.
 #![expect(
     unsafe_code,
     reason = "functions of a C library that is loaded at run time can only be called in unsafe code"
@@ -13,8 +13,11 @@ use std::ffi::c_int;
 use std::ffi::c_void;
 use std::io;
 use std::ptr;
+use std::sync::Arc;
 
 use libloading::Library;
+use parking_lot::Condvar;
+use parking_lot::Mutex;
 
 /// Name of the library. All releases of Ceph since 2010 have this version of its interface.
 const LIBRARY: &str = "librados.so.2";
@@ -22,17 +25,17 @@ const LIBRARY: &str = "librados.so.2";
 /// Makes a request return an error if the pool is full. Without it, the request waits until there is space.
 const FULL_TRY: c_int = 64;
 
-/// Options that limit how long a request waits, in seconds. By default, requests wait forever while too few OSDs respond.
+/// Time limits of requests in seconds. By default, requests wait forever while too few OSDs respond.
 const TIMEOUTS: [(&str, &str); 3] =
     [("client_mount_timeout", "10"), ("rados_mon_op_timeout", "10"), ("rados_osd_op_timeout", "30")];
 
 type Handle = *mut c_void;
 type Callback = extern "C" fn(Handle, Handle);
-type Done<T> = Box<dyn FnOnce(io::Result<T>) + Send>;
 
 /// Declares the functions of the library that are used, and loads them by their names.
 macro_rules! functions {
     ($($name:ident($($argument:ty),*) $(-> $result:ty)?;)*) => {
+        #[derive(Clone)]
         struct Functions {
             $($name: unsafe extern "C" fn($($argument),*) $(-> $result)?,)*
         }
@@ -70,11 +73,10 @@ functions! {
     rados_aio_read(Handle, *const c_char, Handle, *mut c_char, usize, u64) -> c_int;
 }
 
-/// The loaded library.
+/// The loaded library. It is never unloaded, because its threads can outlive a connection.
+#[derive(Clone)]
 pub struct Rados {
     functions: Functions,
-    /// Owns the code of the functions.
-    _library: Library,
 }
 
 impl Rados {
@@ -86,18 +88,21 @@ impl Rados {
         let failed = |error| format!("Ceph's client library is needed (package librados2): {error}");
         // SAFETY: librados has no requirements on the thread or the time of its loading.
         let library = unsafe { Library::new(LIBRARY) }.map_err(failed)?;
-        // SAFETY: the library is kept together with its functions.
+        // SAFETY: this is librados, and it is not dropped.
         let functions = unsafe { Functions::load(&library) }.map_err(failed)?;
-        Ok(Self { functions, _library: library })
+        std::mem::forget(library);
+        Ok(Self { functions })
     }
 }
 
-/// Connection to a pool of a Ceph cluster.
+/// Connection to a pool of a Ceph cluster. Dropping it waits for the callbacks of all requests, at most for
+/// their time limit. So a callback must not drop it.
 pub struct Pool {
     rados: Rados,
     cluster: Handle,
     /// Handle of the pool; null until it is open.
     pool: Handle,
+    running: Arc<RunningRequests>,
 }
 
 // SAFETY: librados allows calls with the same handles from several threads.
@@ -105,31 +110,53 @@ unsafe impl Send for Pool {}
 // SAFETY: as above.
 unsafe impl Sync for Pool {}
 
-/// State of a request, which the callback gets back.
-struct Request<T> {
-    get_result: unsafe extern "C" fn(Handle) -> c_int,
-    /// Result of a successful request. For reads, this is the buffer, which must live until the request ends.
-    value: T,
-    done: Done<(c_int, T)>,
+/// Number of requests whose callback has not returned.
+#[derive(Default)]
+struct RunningRequests {
+    count: Mutex<usize>,
+    ended: Condvar,
 }
 
-extern "C" fn finish<T>(completion: Handle, request: Handle) {
+/// State of a request, which the library owns until the callback.
+struct RadosRequest {
+    get_result: unsafe extern "C" fn(Handle) -> c_int,
+    /// Memory into which the library reads. Empty for changes.
+    buffer: Vec<u8>,
+    done: Box<dyn FnOnce(io::Result<Vec<u8>>) + Send>,
+    running: Arc<RunningRequests>,
+}
+
+impl RadosRequest {
+    /// Passes on the result of the library: an error, or the number of bytes that were read.
+    fn end(self, result: c_int) {
+        let Self { mut buffer, done, running, .. } = self;
+        done(check(result).map(|length| {
+            buffer.truncate(length as usize);
+            buffer
+        }));
+        *running.count.lock() -= 1;
+        running.ended.notify_one();
+    }
+}
+
+extern "C" fn finish(completion: Handle, request: Handle) {
     // SAFETY: `request` is the box that `Pool::start` released, and librados calls this once.
-    let Request { get_result, value, done } = *unsafe { Box::from_raw(request.cast::<Request<T>>()) };
+    let request = unsafe { Box::from_raw(request.cast::<RadosRequest>()) };
     // SAFETY: the completion exists until its callback has returned.
-    let result = unsafe { get_result(completion) };
-    done(check(result).map(|result| (result, value)));
+    let result = unsafe { (request.get_result)(completion) };
+    request.end(result);
 }
 
 impl Pool {
-    /// Connects to a pool. `user` is a name without `client.`. This takes up to ten seconds if no monitor responds.
+    /// Connects to a pool. `user` is a name without `client.`. Without a monitor, this takes ten seconds.
     ///
     /// # Errors
     /// The configuration cannot be read, no monitor responds, the user is refused, or there is no such pool.
     pub fn connect(rados: Rados, configuration: &str, user: &str, pool: &str) -> Result<Self, String> {
         let text = |text: &str| CString::new(text).map_err(|_| "a name contains a zero byte".to_owned());
         let failed = |what: &str, result| check(result).map_err(|error| format!("{what}: {error}"));
-        let mut connection = Self { rados, cluster: ptr::null_mut(), pool: ptr::null_mut() };
+        let mut connection =
+            Self { rados, cluster: ptr::null_mut(), pool: ptr::null_mut(), running: Arc::default() };
         let functions = &connection.rados.functions;
         let (path, user_name, pool_name) = (text(configuration)?, text(user)?, text(pool)?);
         // SAFETY: all pointers are valid during the calls, and `cluster` was created before it is used.
@@ -149,8 +176,8 @@ impl Pool {
         Ok(connection)
     }
 
-    /// Replaces the content of an object. When `done` gets a result, the content is durable. The bytes are copied before this
-    /// returns.
+    /// Replaces the content of an object, which is durable when `done` gets a result. The bytes are copied
+    /// before this returns.
     pub fn write<B: AsRef<[u8]>>(
         &self,
         name: &str,
@@ -159,11 +186,15 @@ impl Pool {
     ) {
         let functions = &self.rados.functions;
         self.change(name, done, |operation| {
-            let mut write = functions.rados_write_op_write_full;
-            for segment in body.iter().map(AsRef::as_ref) {
-                // SAFETY: the operation exists, and the segment is valid during the call, which copies it.
-                unsafe { write(operation, segment.as_ptr().cast(), segment.len()) };
-                write = functions.rados_write_op_append;
+            let mut segments = body.iter().map(AsRef::as_ref);
+            // An operation without a write would succeed and change nothing.
+            let first = segments.next().unwrap_or_default();
+            // SAFETY: the operation exists, and each segment is valid during its call, which copies it.
+            unsafe {
+                (functions.rados_write_op_write_full)(operation, first.as_ptr().cast(), first.len());
+                for segment in segments {
+                    (functions.rados_write_op_append)(operation, segment.as_ptr().cast(), segment.len());
+                }
             }
         });
     }
@@ -184,18 +215,16 @@ impl Pool {
         length: usize,
         done: impl FnOnce(io::Result<Vec<u8>>) + Send + 'static,
     ) {
-        let done = |result: io::Result<(c_int, Vec<u8>)>| {
-            done(result.map(|(read, mut buffer)| {
-                buffer.truncate(read as usize);
-                buffer
-            }));
+        // Ceph answers a length of 0 with the whole object, and the library copies it without a check. One byte
+        // is read instead, which also shows whether the object exists.
+        let capacity = length.max(1);
+        let done = move |result: io::Result<Vec<u8>>| {
+            done(result.map(|bytes| if length == 0 { Vec::new() } else { bytes }));
         };
-        self.start(name, vec![0; length], Box::new(done), |name, completion, buffer| {
-            let buffer = buffer.as_mut_ptr().cast();
-            // SAFETY: the buffer has `length` bytes, and lives until the callback.
-            unsafe {
-                (self.rados.functions.rados_aio_read)(self.pool, name, completion, buffer, length, offset)
-            }
+        self.start(name, capacity, done, |name, completion, buffer| {
+            let read = self.rados.functions.rados_aio_read;
+            // SAFETY: the buffer has `capacity` bytes, which is not 0, and lives until the callback.
+            unsafe { read(self.pool, name, completion, buffer, capacity, offset) }
         });
     }
 
@@ -207,46 +236,49 @@ impl Pool {
         build: impl FnOnce(Handle),
     ) {
         let functions = &self.rados.functions;
-        self.start(name, (), Box::new(|result| done(result.map(|_| ()))), |name, completion, ()| {
-            // SAFETY: the operation is used and released here only. The call copies what it needs of it.
-            unsafe {
-                let operation = (functions.rados_create_write_op)();
-                build(operation);
-                let operate = functions.rados_aio_write_op_operate;
-                let started = operate(operation, self.pool, completion, name, ptr::null_mut(), FULL_TRY);
-                (functions.rados_release_write_op)(operation);
-                started
-            }
+        // SAFETY: the call has no requirements.
+        let operation = unsafe { (functions.rados_create_write_op)() };
+        build(operation);
+        let done = |result: io::Result<Vec<u8>>| done(result.map(drop));
+        self.start(name, 0, done, |name, completion, _| {
+            let operate = functions.rados_aio_write_op_operate;
+            // SAFETY: all handles exist. The call takes what it needs of the operation and the name.
+            unsafe { operate(operation, self.pool, completion, name, ptr::null_mut(), FULL_TRY) }
         });
+        // SAFETY: the operation is not used again.
+        unsafe { (functions.rados_release_write_op)(operation) };
     }
 
-    /// Starts a request. `start` returns a negative number if this fails, and then there is no callback.
-    fn start<T: Send + 'static>(
+    /// Starts a request with a buffer of `capacity` bytes. `submit` gets the name, the completion and the
+    /// buffer. If it returns a negative number, there is no callback.
+    fn start(
         &self,
         name: &str,
-        value: T,
-        done: Done<(c_int, T)>,
-        start: impl FnOnce(*const c_char, Handle, &mut T) -> c_int,
+        capacity: usize,
+        done: impl FnOnce(io::Result<Vec<u8>>) + Send + 'static,
+        submit: impl FnOnce(*const c_char, Handle, *mut c_char) -> c_int,
     ) {
         let functions = &self.rados.functions;
         let Ok(name) = CString::new(name) else { return done(Err(io::ErrorKind::InvalidInput.into())) };
-        let get_result = functions.rados_aio_get_return_value;
-        let request = Box::into_raw(Box::new(Request { get_result, value, done }));
+        let (get_result, running) = (functions.rados_aio_get_return_value, Arc::clone(&self.running));
+        let mut buffer = vec![0; capacity];
+        // The callback can free the request before `submit` returns, so no reference into it may exist then.
+        let bytes = buffer.as_mut_ptr().cast();
+        let request =
+            Box::into_raw(Box::new(RadosRequest { get_result, buffer, done: Box::new(done), running }));
+        *self.running.count.lock() += 1;
         let mut completion = ptr::null_mut();
-        // SAFETY: the request is only used here until the operation starts, and by the callback afterwards. If the operation does
-        // not start, there is no callback, and the request is taken back.
+        // SAFETY: a submitted request belongs to the callback, and the library has its own reference to the
+        // completion. Otherwise there is no callback, and the request is taken back.
         unsafe {
-            let created =
-                (functions.rados_aio_create_completion2)(request.cast(), finish::<T>, &raw mut completion);
-            let started = match created {
-                0.. => start(name.as_ptr(), completion, &mut (*request).value),
-                _ => created,
-            };
-            if !completion.is_null() {
+            let mut result =
+                (functions.rados_aio_create_completion2)(request.cast(), finish, &raw mut completion);
+            if result >= 0 {
+                result = submit(name.as_ptr(), completion, bytes);
                 (functions.rados_aio_release)(completion);
             }
-            if started < 0 {
-                (Box::from_raw(request).done)(Err(io::Error::from_raw_os_error(-started)));
+            if result < 0 {
+                Box::from_raw(request).end(result);
             }
         }
     }
@@ -254,7 +286,9 @@ impl Pool {
 
 impl Drop for Pool {
     fn drop(&mut self) {
-        // SAFETY: no other thread uses the handles, because this is the only owner.
+        // A running read has a pointer to the handle of the pool, and the library does not count it.
+        self.running.ended.wait_while(&mut self.running.count.lock(), |count| *count > 0);
+        // SAFETY: no request is running, and this is the only owner of the handles.
         unsafe {
             if !self.pool.is_null() {
                 (self.rados.functions.rados_ioctx_destroy)(self.pool);
@@ -273,3 +307,7 @@ fn check(result: c_int) -> io::Result<c_int> {
         error => Err(io::Error::from_raw_os_error(-error)),
     }
 }
+
+#[cfg(test)]
+#[path = "rados_tests.rs"]
+mod tests;

@@ -2,11 +2,9 @@
 
 use std::io;
 use std::ops::Range;
-use std::sync::Arc;
 
 use bytes::Bytes;
 use bytes::BytesMut;
-use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 use tokio::sync::oneshot;
 
@@ -32,8 +30,7 @@ pub struct CephPool {
 /// Client of a pool. It connects when it is first used, and again if this failed.
 pub struct CephStorage {
     place: CephPool,
-    /// The library, until the connection owns it.
-    rados: Arc<Mutex<Option<Rados>>>,
+    rados: Rados,
     connection: OnceCell<Pool>,
 }
 
@@ -43,8 +40,7 @@ impl CephStorage {
     /// # Errors
     /// The library is not installed.
     pub fn new(place: CephPool) -> Result<Self, String> {
-        let rados = Arc::new(Mutex::new(Some(Rados::load()?)));
-        Ok(Self { place, rados, connection: OnceCell::new() })
+        Ok(Self { place, rados: Rados::load()?, connection: OnceCell::new() })
     }
 
     /// Starts a request, and waits for its result.
@@ -67,13 +63,9 @@ impl CephStorage {
     /// Connects on a thread of its own, because this can take seconds.
     async fn connect(&self) -> Result<Pool, String> {
         let (reply, result) = oneshot::channel();
-        let (place, rados) = (self.place.clone(), Arc::clone(&self.rados));
-        let connect = move || {
-            let rados = rados.lock().take().map_or_else(Rados::load, Ok);
-            let connected =
-                rados.and_then(|rados| Pool::connect(rados, &place.configuration, &place.user, &place.pool));
-            drop(reply.send(connected));
-        };
+        let (place, rados) = (self.place.clone(), self.rados.clone());
+        let connect =
+            move || drop(reply.send(Pool::connect(rados, &place.configuration, &place.user, &place.pool)));
         let thread = std::thread::Builder::new().name("ceph-connect".to_owned());
         thread.spawn(connect).map_err(|error| error.to_string())?;
         let connected = result.await.unwrap_or_else(|_| Err("the connection failed".to_owned()));
