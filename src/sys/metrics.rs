@@ -12,8 +12,9 @@ use prometheus::IntGaugeVec;
 use prometheus::Opts;
 use prometheus::Registry;
 use prometheus::TextEncoder;
+use prometheus::core::Collector;
 
-/// All metrics of the server. `docs/operations.md` lists their names and labels.
+/// All metrics of the server. `docs/monitoring.md` lists their names and labels.
 pub struct Metrics {
     registry: Registry,
     requests: IntCounterVec,
@@ -138,8 +139,12 @@ const HEALTH: &[&str] = &["volume", "path", "state", "health"];
 /// Buckets for the number of transactions in one sync: from a single client to all connections.
 const GROUP_SIZES: &[f64] = &[1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0, 128.0, 256.0, 1024.0];
 
-fn histogram(name: &str, help: &str, buckets: &[f64]) -> Result<Histogram, prometheus::Error> {
-    Histogram::with_opts(HistogramOpts::new(name, help).buckets(buckets.to_vec()))
+/// Adds a new metric to the registry, and returns it.
+fn register<M: Collector + Clone + 'static>(
+    registry: &Registry,
+    metric: prometheus::Result<M>,
+) -> prometheus::Result<M> {
+    metric.and_then(|metric| registry.register(Box::new(metric.clone())).map(|()| metric))
 }
 
 impl Metrics {
@@ -147,6 +152,17 @@ impl Metrics {
     #[expect(clippy::too_many_lines, reason = "one entry for each metric")]
     pub fn new() -> Result<Self, prometheus::Error> {
         let registry = Registry::new();
+        let counter = |name, help| register(&registry, IntCounter::new(name, help));
+        let counters =
+            |name, help, labels| register(&registry, IntCounterVec::new(Opts::new(name, help), labels));
+        let gauge = |name, help| register(&registry, IntGauge::new(name, help));
+        let gauges =
+            |name, help, labels| register(&registry, IntGaugeVec::new(Opts::new(name, help), labels));
+        let float_gauges =
+            |name, help, labels| register(&registry, GaugeVec::new(Opts::new(name, help), labels));
+        let buckets = |name, help, bounds: &[f64]| HistogramOpts::new(name, help).buckets(bounds.to_vec());
+        let histogram =
+            |name, help, bounds| register(&registry, Histogram::with_opts(buckets(name, help, bounds)));
         let metrics = Self {
             requests: counters(
                 "holdall_requests_total",
@@ -159,34 +175,33 @@ impl Metrics {
                 "Requests with an invalid signature",
                 &["reason"],
             )?,
-            request_seconds: HistogramVec::new(
-                HistogramOpts::new("holdall_request_seconds", "Time to the end of the reply")
-                    .buckets(SECONDS.to_vec()),
-                &["operation"],
+            request_seconds: register(
+                &registry,
+                HistogramVec::new(
+                    buckets("holdall_request_seconds", "Time to the end of the reply", SECONDS),
+                    &["operation"],
+                ),
             )?,
-            received_bytes: IntCounter::new("holdall_received_bytes_total", "Bytes of request bodies")?,
-            sent_bytes: IntCounter::new("holdall_sent_bytes_total", "Bytes of reply bodies")?,
-            connections: IntGauge::new("holdall_connections", "Open connections")?,
-            panics: IntCounter::new("holdall_panics_total", "Handlers that panicked")?,
-            commits: IntCounter::new("holdall_commits_total", "Metadata transactions committed")?,
+            received_bytes: counter("holdall_received_bytes_total", "Bytes of request bodies")?,
+            sent_bytes: counter("holdall_sent_bytes_total", "Bytes of reply bodies")?,
+            connections: gauge("holdall_connections", "Open connections")?,
+            panics: counter("holdall_panics_total", "Handlers that panicked")?,
+            commits: counter("holdall_commits_total", "Metadata transactions committed")?,
             commit_group: histogram(
                 "holdall_commit_group",
                 "Transactions that shared one sync",
                 GROUP_SIZES,
             )?,
             commit_seconds: histogram("holdall_commit_seconds", "Time of a synced metadata write", SECONDS)?,
-            events_delivered: IntCounter::new(
+            events_delivered: counter(
                 "holdall_events_delivered_total",
                 "Events that their targets have confirmed",
             )?,
-            replicated_changes: IntCounter::new(
+            replicated_changes: counter(
                 "holdall_replicated_changes_total",
                 "Changes of objects that replication targets have",
             )?,
-            replicated_bytes: IntCounter::new(
-                "holdall_replicated_bytes_total",
-                "Bytes sent to replication targets",
-            )?,
+            replicated_bytes: counter("holdall_replicated_bytes_total", "Bytes sent to replication targets")?,
             replication_waiting: gauges(
                 "holdall_replication_waiting",
                 "Changes that wait for a replication target",
@@ -197,7 +212,7 @@ impl Metrics {
                 "Age of the oldest change that waits for a replication target",
                 &["bucket", "target"],
             )?,
-            events_dropped: IntCounter::new(
+            events_dropped: counter(
                 "holdall_events_dropped_total",
                 "Events dropped because no receiver accepted them",
             )?,
@@ -211,11 +226,9 @@ impl Metrics {
                 "Age of the oldest event that waits for a target",
                 TARGET,
             )?,
-            event_target_rate: GaugeVec::new(
-                Opts::new(
-                    "holdall_event_target_rate",
-                    "Events per second that a target has confirmed in the last minute",
-                ),
+            event_target_rate: float_gauges(
+                "holdall_event_target_rate",
+                "Events per second that a target has confirmed in the last minute",
                 TARGET,
             )?,
             event_target_failing: gauges(
@@ -223,11 +236,8 @@ impl Metrics {
                 "1 if a target has not taken its last event",
                 TARGET,
             )?,
-            archived_bytes: IntCounter::new("holdall_archived_bytes_total", "Bytes written to the archive")?,
-            restored_bytes: IntCounter::new(
-                "holdall_restored_bytes_total",
-                "Bytes restored from the archive",
-            )?,
+            archived_bytes: counter("holdall_archived_bytes_total", "Bytes written to the archive")?,
+            restored_bytes: counter("holdall_restored_bytes_total", "Bytes restored from the archive")?,
             old_server_requests: counters(
                 "holdall_old_server_requests_total",
                 "Requests to the old server of an import",
@@ -238,34 +248,31 @@ impl Metrics {
                 "Actions of lifecycle rules on versions and uploads",
                 &["action", "outcome"],
             )?,
-            lifecycle_lag_seconds: IntGauge::new(
+            lifecycle_lag_seconds: gauge(
                 "holdall_lifecycle_lag_seconds",
                 "Seconds since the oldest unprocessed key was due for a lifecycle rule",
             )?,
-            copies_dropped: IntCounter::new(
-                "holdall_copies_dropped_total",
-                "Copies given up during a write",
-            )?,
-            copies_bad: IntCounter::new("holdall_copies_bad_total", "Copies that a read found damaged")?,
-            reads_hedged: IntCounter::new(
+            copies_dropped: counter("holdall_copies_dropped_total", "Copies given up during a write")?,
+            copies_bad: counter("holdall_copies_bad_total", "Copies that a read found damaged")?,
+            reads_hedged: counter(
                 "holdall_reads_hedged_total",
                 "Reads that used a second copy because the first was slow",
             )?,
-            hot_blocks_kept: IntCounter::new(
+            hot_blocks_kept: counter(
                 "holdall_hot_blocks_kept_total",
                 "Blocks of slow volumes that were cached",
             )?,
-            hot_blocks_read: IntCounter::new("holdall_hot_blocks_read_total", "Reads of cached blocks")?,
-            hot_blocks_evicted: IntCounter::new(
+            hot_blocks_read: counter("holdall_hot_blocks_read_total", "Reads of cached blocks")?,
+            hot_blocks_evicted: counter(
                 "holdall_hot_blocks_evicted_total",
                 "Cached blocks that were evicted",
             )?,
-            read_cache_hits: IntCounter::new(
+            read_cache_hits: counter(
                 "holdall_read_cache_hits_total",
                 "Reads from the cache for content that is read often",
             )?,
-            repaired_blobs: IntCounter::new("holdall_repaired_blobs_total", "Blobs that got a new copy")?,
-            repaired_bytes: IntCounter::new("holdall_repaired_bytes_total", "Bytes of new copies")?,
+            repaired_blobs: counter("holdall_repaired_blobs_total", "Blobs that got a new copy")?,
+            repaired_bytes: counter("holdall_repaired_bytes_total", "Bytes of new copies")?,
             blobs: gauges(
                 "holdall_blobs",
                 "Blobs by their number of copies on available volumes",
@@ -276,15 +283,12 @@ impl Metrics {
                 "Blobs in the repair queue by their number of missing copies",
                 &["missing"],
             )?,
-            blobs_lost: IntGauge::new(
-                "holdall_blobs_lost",
-                "Blobs without a good copy on any available volume",
-            )?,
-            misplaced_copies: IntGauge::new(
+            blobs_lost: gauge("holdall_blobs_lost", "Blobs without a good copy on any available volume")?,
+            misplaced_copies: gauge(
                 "holdall_misplaced_copies",
                 "Copies on another volume than the assigned one",
             )?,
-            quarantined_files: IntGauge::new("holdall_quarantined_files", "Damaged copies in quarantine")?,
+            quarantined_files: gauge("holdall_quarantined_files", "Damaged copies in quarantine")?,
             scrub: gauges(
                 "holdall_scrub",
                 "The last scrub: age in seconds, bytes read, damaged copies",
@@ -307,85 +311,15 @@ impl Metrics {
                 "1 for the requested state and the health of a volume",
                 HEALTH,
             )?,
-            volume_seconds: GaugeVec::new(
-                Opts::new(
-                    "holdall_volume_recent_seconds",
-                    "Moving average of the time that a volume takes for a read or a sync",
-                ),
+            volume_seconds: float_gauges(
+                "holdall_volume_recent_seconds",
+                "Moving average of the time that a volume takes for a read or a sync",
                 &["volume", "path", "operation"],
             )?,
             registry,
         };
-        metrics.register()?;
         metrics.repair_queue(&[]);
         Ok(metrics)
-    }
-
-    fn register(&self) -> Result<(), prometheus::Error> {
-        let registry = &self.registry;
-        for counters in [
-            &self.requests,
-            &self.limited,
-            &self.failed_sign_ins,
-            &self.lifecycle_actions,
-            &self.old_server_requests,
-        ] {
-            registry.register(Box::new(counters.clone()))?;
-        }
-        registry.register(Box::new(self.request_seconds.clone()))?;
-        for counter in [
-            &self.received_bytes,
-            &self.sent_bytes,
-            &self.panics,
-            &self.commits,
-            &self.copies_dropped,
-            &self.copies_bad,
-            &self.reads_hedged,
-            &self.hot_blocks_kept,
-            &self.hot_blocks_read,
-            &self.hot_blocks_evicted,
-            &self.read_cache_hits,
-            &self.repaired_blobs,
-            &self.repaired_bytes,
-            &self.events_delivered,
-            &self.events_dropped,
-            &self.replicated_changes,
-            &self.replicated_bytes,
-            &self.archived_bytes,
-            &self.restored_bytes,
-        ] {
-            registry.register(Box::new(counter.clone()))?;
-        }
-        for gauge in [
-            &self.connections,
-            &self.blobs_lost,
-            &self.misplaced_copies,
-            &self.quarantined_files,
-            &self.lifecycle_lag_seconds,
-        ] {
-            registry.register(Box::new(gauge.clone()))?;
-        }
-        registry.register(Box::new(self.volume_seconds.clone()))?;
-        registry.register(Box::new(self.event_target_rate.clone()))?;
-        for gauges in [
-            &self.blobs,
-            &self.repair_queue,
-            &self.scrub,
-            &self.job_states,
-            &self.certificate_expiry,
-            &self.replication_waiting,
-            &self.replication_lag,
-            &self.volume_capacity,
-            &self.volume_available,
-            &self.volume_state,
-            &self.event_target_waiting,
-            &self.event_target_oldest,
-            &self.event_target_failing,
-        ] {
-            registry.register(Box::new(gauges.clone()))?;
-        }
-        registry.register(Box::new(self.commit_group.clone()))?;
-        registry.register(Box::new(self.commit_seconds.clone()))
     }
 
     /// Records an answered request.
@@ -515,14 +449,6 @@ impl Metrics {
         let _ = TextEncoder::new().encode(&self.registry.gather(), &mut text);
         String::from_utf8(text).unwrap_or_default()
     }
-}
-
-fn counters(name: &str, help: &str, labels: &[&str]) -> Result<IntCounterVec, prometheus::Error> {
-    IntCounterVec::new(Opts::new(name, help), labels)
-}
-
-fn gauges(name: &str, help: &str, labels: &[&str]) -> Result<IntGaugeVec, prometheus::Error> {
-    IntGaugeVec::new(Opts::new(name, help), labels)
 }
 
 /// Converts a number to the type of gauges.
