@@ -69,7 +69,7 @@ pub(super) trait Metadata {
         staged_blobs: StagedBlobs,
     ) -> Result<TransactionOutcome, Error>;
     /// Commits a transaction without waiting for the result. It may be lost.
-    fn note(&self, transaction: Transaction);
+    fn start_commit(&self, transaction: Transaction);
     /// Makes sure that the three numbers below are as new as this call.
     async fn refresh(&self) -> Result<(), Error>;
     /// Returns the revision of the newest commit that reads are known to see.

@@ -18,6 +18,7 @@ use super::engine::TransactionOutcome;
 use super::remote::RemotePart;
 use super::remote::RemotePartFiles;
 use super::remote::RemoteSink;
+use super::shared_commit;
 use super::volumes::local;
 use super::volumes::local::LocalMetadata;
 use super::volumes::local::LocalPartFiles;
@@ -102,7 +103,7 @@ impl Metadata for MetadataEngine {
         let _span = trace::span("read metadata");
         match self {
             Self::Local(local) => local.get(key).await,
-            Self::Shared(shared) => Box::pin(Metadata::get(shared, key)).await,
+            Self::Shared(shared) => Ok(Box::pin(shared.get(key)).await?),
         }
     }
 
@@ -110,7 +111,7 @@ impl Metadata for MetadataEngine {
         let _span = trace::span("read metadata");
         match self {
             Self::Local(local) => local.inline(blob).await,
-            Self::Shared(shared) => Box::pin(Metadata::inline(shared, blob)).await,
+            Self::Shared(shared) => Ok(Box::pin(shared.inline(blob)).await?),
         }
     }
 
@@ -123,7 +124,7 @@ impl Metadata for MetadataEngine {
         let _span = trace::span("list metadata");
         match self {
             Self::Local(local) => local.scan(prefix, after, limit).await,
-            Self::Shared(shared) => Box::pin(Metadata::scan(shared, prefix, after, limit)).await,
+            Self::Shared(shared) => Ok(Box::pin(shared.scan(prefix, after, limit)).await?),
         }
     }
 
@@ -131,7 +132,7 @@ impl Metadata for MetadataEngine {
         let _span = trace::span("list metadata");
         match self {
             Self::Local(local) => local.list(bucket, query).await,
-            Self::Shared(shared) => Box::pin(Metadata::list(shared, bucket, query)).await,
+            Self::Shared(shared) => Ok(Box::pin(shared.list(bucket, query)).await?),
         }
     }
 
@@ -139,7 +140,7 @@ impl Metadata for MetadataEngine {
         let _span = trace::span("list metadata");
         match self {
             Self::Local(local) => local.list_versions(bucket, query).await,
-            Self::Shared(shared) => Box::pin(Metadata::list_versions(shared, bucket, query)).await,
+            Self::Shared(shared) => Ok(Box::pin(shared.list_versions(bucket, query)).await?),
         }
     }
 
@@ -147,14 +148,14 @@ impl Metadata for MetadataEngine {
         let _span = trace::span("list metadata");
         match self {
             Self::Local(local) => local.list_uploads(bucket, query).await,
-            Self::Shared(shared) => Box::pin(Metadata::list_uploads(shared, bucket, query)).await,
+            Self::Shared(shared) => Ok(Box::pin(shared.list_uploads(bucket, query)).await?),
         }
     }
 
     async fn usage(&self, bucket: BucketId) -> Result<Option<Usage>, Error> {
         match self {
             Self::Local(local) => local.usage(bucket).await,
-            Self::Shared(shared) => Box::pin(Metadata::usage(shared, bucket)).await,
+            Self::Shared(shared) => Ok(Box::pin(shared.usage(bucket)).await?),
         }
     }
 
@@ -166,49 +167,49 @@ impl Metadata for MetadataEngine {
         let _span = trace::span("commit metadata");
         match self {
             Self::Local(local) => local.commit(transaction, staged_blobs).await,
-            Self::Shared(shared) => Box::pin(Metadata::commit(shared, transaction, staged_blobs)).await,
+            Self::Shared(shared) => Box::pin(shared_commit::commit(shared, transaction, staged_blobs)).await,
         }
     }
 
-    fn note(&self, transaction: Transaction) {
+    fn start_commit(&self, transaction: Transaction) {
         match self {
-            Self::Local(local) => local.note(transaction),
-            Self::Shared(shared) => Metadata::note(shared, transaction),
+            Self::Local(local) => local.start_commit(transaction),
+            Self::Shared(shared) => shared.start_commit(transaction),
         }
     }
 
     async fn refresh(&self) -> Result<(), Error> {
         match self {
             Self::Local(local) => local.refresh().await,
-            Self::Shared(shared) => Box::pin(Metadata::refresh(shared)).await,
+            Self::Shared(shared) => Ok(Box::pin(shared.refresh()).await?),
         }
     }
 
     fn newest_commit(&self) -> u64 {
         match self {
             Self::Local(local) => local.newest_commit(),
-            Self::Shared(shared) => Metadata::newest_commit(shared),
+            Self::Shared(shared) => shared.newest_commit(),
         }
     }
 
     fn bucket_generation(&self) -> u64 {
         match self {
             Self::Local(local) => local.bucket_generation(),
-            Self::Shared(shared) => Metadata::bucket_generation(shared),
+            Self::Shared(shared) => shared.bucket_generation(),
         }
     }
 
     fn identity_generation(&self) -> u64 {
         match self {
             Self::Local(local) => local.identity_generation(),
-            Self::Shared(shared) => Metadata::identity_generation(shared),
+            Self::Shared(shared) => shared.identity_generation(),
         }
     }
 
     fn has_stopped(&self) -> bool {
         match self {
             Self::Local(local) => local.has_stopped(),
-            Self::Shared(shared) => Metadata::has_stopped(shared),
+            Self::Shared(shared) => shared.has_stopped(),
         }
     }
 }

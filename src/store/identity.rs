@@ -40,7 +40,7 @@ impl<'a> IdentityStore<'a> {
 
     /// Commits data that may be lost, such as the last use of an access key. It returns before the commit.
     pub fn write_later(self, transaction: Transaction) {
-        self.store.metadata.note(transaction);
+        self.store.metadata.start_commit(transaction);
     }
 
     /// Commits a change of IAM rows. Returns `false` if a precondition failed and nothing changed: the caller

@@ -31,7 +31,7 @@ mod jobs;
 pub mod migration;
 mod objects;
 mod remote;
-mod sql_metadata;
+mod shared_commit;
 mod uploads;
 mod usage_history;
 mod volumes;

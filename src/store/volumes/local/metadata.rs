@@ -320,7 +320,7 @@ impl Metadata for LocalMetadata {
         Ok(self.get::<Usage>(&keys::usage(bucket)).await?.map(|row| row.record))
     }
 
-    fn note(&self, transaction: Transaction) {
+    fn start_commit(&self, transaction: Transaction) {
         self.meta.submit(transaction, |_| {});
     }
 
