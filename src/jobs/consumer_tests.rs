@@ -9,7 +9,7 @@ use crate::meta::keys;
 use crate::meta::records::Lease;
 use crate::store::LEASE;
 use crate::store::tests::Fixture;
-use crate::store::tests::distributed::Servers;
+use crate::store::tests::shared_mode::Servers;
 
 const QUEUE: &str = "arn:queue";
 const LEASE_NAME: &str = "target";

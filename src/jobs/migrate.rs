@@ -1,4 +1,4 @@
-//! Moves the deployment to engines that several servers share, when an operator has named them.
+//! Moves the deployment to shared engines, when an operator has named them.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Postpones the deletion of parts that long downloads of this server need, if several servers share the part files.
+//! Postpones the deletion of parts that long downloads of this server need, in shared mode.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -36,7 +36,7 @@ pub enum Step {
     Idle,
 }
 
-/// How servers that share their engines run a job.
+/// How servers in shared mode run a job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Sharing {
     /// Each server runs the job for itself.
@@ -65,7 +65,7 @@ pub trait Job {
         0
     }
 
-    /// Returns how servers that share their engines run the job.
+    /// Returns how servers in shared mode run the job.
     fn sharing(&self) -> Sharing {
         Sharing::None
     }

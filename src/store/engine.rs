@@ -1,7 +1,7 @@
 //! Traits that separate the store from its storage engines: one for metadata, one for part files.
 //!
 //! On one machine, [`super::volumes::local`] implements them with RocksDB and part files. Deployments that
-//! outgrow one machine use distributed engines. [`super::engines`] chooses between them with static dispatch,
+//! outgrow one machine use shared engines. [`super::engines`] chooses between them with static dispatch,
 //! so the local implementation returns data from memory without a change of thread.
 
 use std::ops::Range;

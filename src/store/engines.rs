@@ -1,5 +1,5 @@
-//! The storage engines of a deployment: metadata and part files are on this machine, or in distributed
-//! engines that many servers share.
+//! The storage engines of a deployment: metadata and part files are on this machine, or in shared
+//! engines.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -44,7 +44,7 @@ use crate::volume::Tail;
 pub(super) enum MetadataEngine {
     /// RocksDB on the volumes of this machine.
     Local(LocalMetadata),
-    /// Database that several servers share.
+    /// Shared database.
     Shared(SqlMetadataStore),
 }
 

@@ -21,7 +21,6 @@ mod blobs;
 mod blocking;
 mod buckets;
 mod commit;
-mod distributed;
 mod engine;
 mod engines;
 mod error;
@@ -32,6 +31,7 @@ pub mod migration;
 mod objects;
 mod remote;
 mod shared_commit;
+mod shared_mode;
 mod uploads;
 mod usage_history;
 mod volumes;
@@ -65,13 +65,13 @@ use blobs::uncommitted_blobs::UncommittedBlobs;
 use blobs::upload_buffers::UploadBuffers;
 use buckets::BucketCache;
 use commit::RowLocks;
-use distributed::Distributed;
 use engine::Metadata as _;
 use engine::PartFiles as _;
 use engines::MetadataEngine;
 use engines::PartEngine;
 use jobs::Outbox;
 use migration::BoundTarget;
+use shared_mode::SharedMode;
 use volumes::local::LocalMetadata;
 use volumes::local::LocalPartFiles;
 use volumes::membership::MembershipService;
@@ -210,11 +210,11 @@ pub struct Machine {
 pub struct Store {
     metadata: MetadataEngine,
     parts: Arc<PartEngine>,
-    /// Volumes of this machine. There is none if the part files are in a distributed engine.
+    /// Volumes of this machine. There is none if the part files are in a shared part store.
     local_volumes: Arc<LocalPartFiles>,
     upload_buffers: Arc<UploadBuffers>,
     /// `None` on one machine.
-    distributed: Option<Distributed>,
+    shared_mode: Option<SharedMode>,
     hashers: Hashers,
     buckets: BucketCache,
     uncommitted_blobs: Arc<UncommittedBlobs>,
@@ -254,7 +254,7 @@ struct Engines {
     local_volumes: Arc<LocalPartFiles>,
     upload_buffers: Arc<UploadBuffers>,
     membership_service: Option<MembershipService>,
-    distributed: Option<Distributed>,
+    shared_mode: Option<SharedMode>,
 }
 
 /// Parts of the store. Each is a view of the same data with the operations on one type of resource.
@@ -343,12 +343,12 @@ impl Store {
             local_volumes,
             upload_buffers,
             membership_service: Some(membership_service),
-            distributed: None,
+            shared_mode: None,
         };
         Ok(Self::with_engines(engines, machine, settings))
     }
 
-    /// Joins distributed engines that several servers share. Parts that no row references are deleted after
+    /// Joins shared engines. Parts that no row references are deleted after
     /// `reclaim_delay`.
     ///
     /// # Errors
@@ -371,14 +371,14 @@ impl Store {
             local_volumes: Arc::new(LocalPartFiles::new(&no_volumes, &settings, buffers, metrics)?),
             upload_buffers,
             membership_service: None,
-            distributed: Some(Distributed::new(server, reclaim_delay)),
+            shared_mode: Some(SharedMode::new(server, reclaim_delay)),
         };
         Ok(Self::with_engines(engines, machine, settings))
     }
 
     fn with_engines(engines: Engines, machine: Machine, settings: Settings) -> Self {
         let Machine { clock, entropy, metrics } = machine;
-        let Engines { metadata, parts, local_volumes, upload_buffers, membership_service, distributed } =
+        let Engines { metadata, parts, local_volumes, upload_buffers, membership_service, shared_mode } =
             engines;
         // Servers that copy from each other must not create two versions with the same id.
         let mut first_count = [0; 8];
@@ -391,7 +391,7 @@ impl Store {
             local_volumes,
             upload_buffers,
             membership_service,
-            distributed,
+            shared_mode,
             hashers: Hashers::new((settings.threads / 8).max(1)),
             buckets: BucketCache::default(),
             uncommitted_blobs: Arc::default(),
@@ -418,9 +418,13 @@ impl Store {
         }
     }
 
-    /// Returns whether several servers can share the data.
+    /// Returns whether the store is in shared mode.
     pub const fn is_distributed(&self) -> bool {
-        self.distributed.is_some()
+        self.is_shared()
+    }
+
+    const fn is_shared(&self) -> bool {
+        self.shared_mode.is_some()
     }
 
     /// Checks whether writes can be acknowledged now. It uses the results of recent requests and reads no
@@ -433,7 +437,7 @@ impl Store {
             local.store().check_open()?;
         }
         if self.metadata.has_stopped() {
-            return Err(Error::unavailable(match self.distributed {
+            return Err(Error::unavailable(match self.shared_mode {
                 Some(_) => "the database of the metadata does not answer",
                 None => "metadata accepts no commits: too few of its replicas can be written",
             }));

@@ -1,10 +1,10 @@
-//! Several servers with the same target.
+//! Shared mode: two servers with the same target.
 
 use super::*;
 use crate::meta::keys;
 use crate::meta::records::Lease;
 use crate::store::LeaseOutcome;
-use crate::store::tests::distributed::Servers;
+use crate::store::tests::shared_mode::Servers;
 use crate::sys::clock::SystemClock;
 
 /// A target that never confirms a message. It notes whether it got one.

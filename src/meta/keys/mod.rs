@@ -398,7 +398,7 @@ pub fn job(name: &str) -> RowKey {
     system(&format!("job/{name}"))
 }
 
-/// Returns the key of the lease of a job, which several servers share.
+/// Returns the key of the lease of a job in shared mode.
 pub fn lease(name: &str) -> RowKey {
     system(&format!("lease/{name}"))
 }

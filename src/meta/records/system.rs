@@ -135,7 +135,7 @@ pub struct EventDelivery {
 
 impl Record for EventDelivery {}
 
-/// Right of one server to run a job, if several servers share their engines.
+/// Right of one server to run a job, in shared mode.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lease {
     /// Random id of the server's process.

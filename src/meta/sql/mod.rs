@@ -1,4 +1,4 @@
-//! Metadata in a PostgreSQL database that several servers share. It has the rows of RocksDB, and the same meaning
+//! Metadata in a shared PostgreSQL database. It has the rows of RocksDB, and the same meaning
 //! of transactions.
 //!
 //! - A revision is the start of the transaction in microseconds, by the clock of the database.
@@ -62,7 +62,7 @@ use listing::Session;
 use statements::Param;
 use statements::Statement;
 
-/// The metadata of a deployment with several servers.
+/// The metadata of a deployment in shared mode.
 #[derive(Clone)]
 pub struct SqlMetadataStore {
     engine: Arc<Engine>,

@@ -171,7 +171,7 @@ impl<'a> BlobStore<'a> {
         }
         let read_guard = self.store.active_reads.enter(self.store.metadata.newest_commit());
         // The reclaim job of shared engines waits long enough for this read.
-        if !self.store.is_distributed() && self.store.objects().has_changed(object).await? {
+        if !self.store.is_shared() && self.store.objects().has_changed(object).await? {
             return Err(OpenError::Changed);
         }
         let ReadPlan { segments, encrypted_ranges } = self.plan(&object.record, range, data_key).await?;

@@ -64,8 +64,8 @@ impl<'a> BlobMaintenance<'a> {
     /// A row can only get a reference from a row that already has one. So a blob without references in committed state
     /// never gets one again.
     pub async fn reclaim(self, key: &RowKey, row: &Stored<ReclaimTask>) -> Result<bool, Error> {
-        if let Some(distributed) = &self.store.distributed {
-            return self.reclaim_shared(distributed, key, row).await;
+        if let Some(shared_mode) = &self.store.shared_mode {
+            return self.reclaim_shared(shared_mode, key, row).await;
         }
         self.commit_reclaim(self.delete_unreferenced(key, row).await?).await
     }
@@ -73,7 +73,7 @@ impl<'a> BlobMaintenance<'a> {
     /// Processes rows like [`Self::reclaim`], and returns the results in the same order. Local files are deleted one after the
     /// other, but the rows together: a sync for each would keep a slow disk busy.
     pub async fn reclaim_many(self, rows: &[(RowKey, Stored<ReclaimTask>)]) -> Vec<Result<bool, Error>> {
-        if self.store.is_distributed() {
+        if self.store.is_shared() {
             let results = stream::iter(rows).map(|(key, row)| self.reclaim(key, row));
             return results.buffered(self.reclaims_at_once()).collect().await;
         }

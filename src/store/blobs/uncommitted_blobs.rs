@@ -9,11 +9,11 @@ use super::redundancy::BlobCounters;
 use crate::base::BlobId;
 use crate::store::BlobStore;
 use crate::store::Error;
-use crate::store::distributed::Reservation;
 use crate::store::engine::BlobWriter as _;
 use crate::store::engine::PartFiles as _;
 use crate::store::engines::PartEngine;
 use crate::store::engines::Sink;
+use crate::store::shared_mode::Reservation;
 use crate::volume::Tail;
 
 /// Blobs that exist on volumes and are not referenced by a committed row yet. The sweep must not delete them as orphans.
@@ -37,7 +37,7 @@ pub(in crate::store) struct BlobGuard {
     parts: Arc<PartEngine>,
     uncommitted_blobs: Arc<UncommittedBlobs>,
     counters: Arc<BlobCounters>,
-    /// Right to create the blob, if several servers share the part files.
+    /// Right to create the blob, in shared mode.
     reservation: Option<Reservation>,
     drop_action: DropAction,
 }

@@ -322,7 +322,7 @@ impl<'a> JobState<'a> {
 
     /// Saves the state of the delivery to a target for the other servers, if there can be any.
     pub async fn save_event_delivery(self, arn: &str, delivery: &EventDelivery) -> Result<(), Error> {
-        if !self.store.is_distributed() || self.event_delivery(arn).await?.as_ref() == Some(delivery) {
+        if !self.store.is_shared() || self.event_delivery(arn).await?.as_ref() == Some(delivery) {
             return Ok(());
         }
         let mut transaction = Transaction::new();

@@ -1,4 +1,4 @@
-//! Leases: of several servers that share their engines, one at a time runs a background job.
+//! Leases: in shared mode, one server at a time runs a background job.
 //!
 //! A lease is a row with its holder and its end, by the clock of the database. A server that is killed or loses its network
 //! does not renew the lease, and another one takes over. The former holder can still be in the middle of a step then. This is
@@ -46,7 +46,7 @@ impl Shard {
     /// All tasks: no other server runs the job.
     pub const ALL: Self = Self { number: 0, of: 1 };
 
-    /// Returns whether a task belongs to this shard. `byte` is a byte of the task that is evenly distributed.
+    /// Returns whether a task belongs to this shard. `byte` is a byte of the task that has a uniform distribution.
     pub const fn contains(self, byte: u8) -> bool {
         byte as usize * self.of / 256 == self.number
     }
@@ -64,12 +64,12 @@ impl<'a> JobState<'a> {
     /// # Errors
     /// The database does not answer.
     pub async fn hold_lease(self, name: &str) -> Result<LeaseOutcome, Error> {
-        let Some(distributed) = &self.store.distributed else { return Ok(LeaseOutcome::Held) };
+        let Some(shared_mode) = &self.store.shared_mode else { return Ok(LeaseOutcome::Held) };
         self.store.refresh().await?;
         let key = keys::lease(name);
         let row = self.store.metadata.get::<Lease>(&key).await?;
         let now = self.store.shared_time();
-        let is_own = row.as_ref().is_some_and(|row| row.record.server == distributed.server);
+        let is_own = row.as_ref().is_some_and(|row| row.record.server == shared_mode.server);
         // A lease that ends later is from before the clock of the database was set back.
         let is_valid = |until: Timestamp| until > now && until <= now.plus(LEASE);
         if row.as_ref().is_some_and(|row| !is_own && is_valid(row.record.until)) {
@@ -80,7 +80,7 @@ impl<'a> JobState<'a> {
             Some(row) => Expect::Revision(key.clone(), row.revision),
             None => Expect::Absent(key.clone()),
         });
-        transaction.put(key, &Lease { server: distributed.server, until: now.plus(LEASE) });
+        transaction.put(key, &Lease { server: shared_mode.server, until: now.plus(LEASE) });
         Ok(match (self.store.try_commit(transaction).await?, is_own) {
             (true, true) => LeaseOutcome::Held,
             (true, false) => LeaseOutcome::Acquired,
@@ -93,13 +93,13 @@ impl<'a> JobState<'a> {
     /// # Errors
     /// The database does not answer.
     pub async fn hold_shard(self, job: &str) -> Result<(LeaseOutcome, Shard), Error> {
-        let Some(distributed) = &self.store.distributed else { return Ok((LeaseOutcome::Held, Shard::ALL)) };
-        let outcome = self.hold_lease(&distributed.shard_lease(job)).await?;
+        let Some(shared_mode) = &self.store.shared_mode else { return Ok((LeaseOutcome::Held, Shard::ALL)) };
+        let outcome = self.hold_lease(&shared_mode.shard_lease(job)).await?;
         let leases = keys::lease(&format!("{job}/"));
         let rows = self.store.metadata.scan::<Lease>(leases, None, SHARDS_MAX).await?;
         let (valid, ended): (Vec<_>, Vec<_>) =
             rows.into_iter().partition(|(_, row)| row.record.until > self.store.shared_time());
-        let number = valid.iter().position(|(_, row)| row.record.server == distributed.server);
+        let number = valid.iter().position(|(_, row)| row.record.server == shared_mode.server);
         if !ended.is_empty() {
             let mut transaction = Transaction::new();
             for (key, row) in ended {
@@ -118,8 +118,8 @@ impl<'a> JobState<'a> {
     /// # Errors
     /// The database does not answer.
     pub async fn release_shard(self, job: &str) -> Result<(), Error> {
-        let Some(distributed) = &self.store.distributed else { return Ok(()) };
-        self.release_lease(&distributed.shard_lease(job)).await
+        let Some(shared_mode) = &self.store.shared_mode else { return Ok(()) };
+        self.release_lease(&shared_mode.shard_lease(job)).await
     }
 
     /// Gives up the lease of a job, so that another server continues it at once.
@@ -127,10 +127,10 @@ impl<'a> JobState<'a> {
     /// # Errors
     /// The database does not answer.
     pub async fn release_lease(self, name: &str) -> Result<(), Error> {
-        let Some(distributed) = &self.store.distributed else { return Ok(()) };
+        let Some(shared_mode) = &self.store.shared_mode else { return Ok(()) };
         let key = keys::lease(name);
         let Some(row) = self.store.metadata.get::<Lease>(&key).await? else { return Ok(()) };
-        if row.record.server != distributed.server {
+        if row.record.server != shared_mode.server {
             return Ok(());
         }
         let mut transaction = Transaction::new();

@@ -26,7 +26,7 @@ impl Store {
     pub(crate) fn lease(self: &Arc<Self>, name: &str) -> Option<LeaseHolder> {
         let holder =
             || LeaseHolder { store: Arc::clone(self), name: name.to_owned(), shard: None, renewed: None };
-        self.is_distributed().then(holder)
+        self.is_shared().then(holder)
     }
 
     /// Returns the holder of this server's lease for a shard of a job, like [`Self::lease`].

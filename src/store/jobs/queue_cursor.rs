@@ -61,7 +61,7 @@ impl QueueCursor {
 impl JobState<'_> {
     /// Returns the time between two reads of an empty queue. A shared database gets the reads of all servers.
     pub(crate) const fn queue_poll_interval(self) -> Duration {
-        Duration::from_millis(if self.store.is_distributed() { 1000 } else { 200 })
+        Duration::from_millis(if self.store.is_shared() { 1000 } else { 200 })
     }
 
     /// Returns the next rows of the pass, about `limit` of them. The list is empty if there are none now.
@@ -70,7 +70,7 @@ impl JobState<'_> {
         cursor: &mut QueueCursor,
         limit: usize,
     ) -> Result<Vec<(RowKey, Event)>, Error> {
-        let rows = match self.store.is_distributed() {
+        let rows = match self.store.is_shared() {
             true => self.read_reordered(cursor, limit).await?,
             false => self.read_ordered(cursor, limit).await?,
         };

@@ -1,4 +1,4 @@
-//! Moves a deployment from the volumes of this machine to engines that several servers share, while clients use it.
+//! Moves a deployment from the volumes of this machine to shared engines, while clients use it.
 //!
 //! ```text
 //!   compare ─▶ compare again ─▶ few changes are left ─▶ pause commits, send the rest ─▶ decide ─▶ open the new engines

@@ -1,6 +1,6 @@
 //! The row of a current object that was read together with the state of the caches.
 //!
-//! If several servers share the metadata, each request must find out whether its cached rows are current. One statement answers
+//! In shared mode, each request must find out whether its cached rows are current. One statement answers
 //! this and reads the row that the operation needs. The operation takes it from here instead of reading it again.
 
 use std::sync::Arc;
@@ -56,7 +56,7 @@ impl<'a> ObjectIndex<'a> {
         key: &ObjectKey,
         reads_body: bool,
     ) -> Result<CurrentRow, Error> {
-        let bucket = self.store.is_distributed().then(|| self.store.buckets().last_known(bucket)).flatten();
+        let bucket = self.store.is_shared().then(|| self.store.buckets().last_known(bucket)).flatten();
         let Some(bucket) = bucket else {
             self.store.refresh().await?;
             return Ok(CurrentRow::default());

@@ -2,7 +2,6 @@
 //! Tests of the store with real files and a real RocksDB, with one volume and with several.
 
 mod buckets;
-pub(crate) mod distributed;
 mod events;
 mod faults;
 mod listing;
@@ -14,6 +13,7 @@ mod objects;
 mod races;
 mod repair;
 mod replication;
+pub(crate) mod shared_mode;
 mod space;
 mod versions;
 mod volumes;

@@ -9,7 +9,7 @@ use crate::store;
 /// Reason why a change of membership was refused or failed.
 #[derive(Debug, thiserror::Error)]
 pub enum MembershipError {
-    /// Distributed engines store the data.
+    /// Shared engines store the data.
     #[error("this deployment has no volumes: storage.engines says where its data is")]
     NoVolumes,
     /// The volume does not exist, or was removed.

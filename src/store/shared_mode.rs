@@ -1,4 +1,4 @@
-//! State of a server that shares distributed engines with other servers.
+//! State of a server in shared mode: its engines are a shared database and a shared part store.
 //!
 //! ```text
 //!   reserve ─▶ reclaim row ─▶ bytes of the part ─▶ commit: expects and deletes the reclaim row
@@ -43,7 +43,7 @@ use crate::sys::failpoint::failpoint;
 const RESERVED: usize = 64;
 
 /// State of a server that shares its engines.
-pub(super) struct Distributed {
+pub(super) struct SharedMode {
     /// Random id of this process, for leases.
     pub(super) server: [u8; 16],
     /// Time after which parts that no row references are deleted.
@@ -68,7 +68,7 @@ impl Reservation {
     }
 }
 
-impl Distributed {
+impl SharedMode {
     pub(super) fn new(server: [u8; 16], reclaim_delay: Duration) -> Self {
         Self { server, reclaim_delay, reserved: Mutex::default() }
     }
@@ -93,7 +93,7 @@ impl Store {
     /// Returns the time by the clock that all servers of the deployment share. It is that of the last access to the
     /// metadata.
     pub fn shared_time(&self) -> Timestamp {
-        match self.distributed {
+        match self.shared_mode {
             // Revisions of the database are times in microseconds.
             Some(_) => Timestamp::from_millis(self.metadata.newest_commit() / 1000),
             None => self.clock.now(),
@@ -106,7 +106,7 @@ impl Store {
     /// # Errors
     /// The database does not answer.
     pub async fn refresh(&self) -> Result<(), Error> {
-        match &self.distributed {
+        match &self.shared_mode {
             Some(_) => self.metadata.refresh().await,
             None => Ok(()),
         }
@@ -158,9 +158,9 @@ impl Store {
 
     /// Returns the right to create a part in shared engines. On one machine, there is none.
     pub(super) async fn reserve_blob(&self) -> Result<Option<Reservation>, Error> {
-        let Some(distributed) = &self.distributed else { return Ok(None) };
-        let mut reserved = distributed.reserved.lock().await;
-        reserved.retain(|reservation| !distributed.is_due(reservation.since));
+        let Some(shared_mode) = &self.shared_mode else { return Ok(None) };
+        let mut reserved = shared_mode.reserved.lock().await;
+        reserved.retain(|reservation| !shared_mode.is_due(reservation.since));
         if reserved.is_empty() {
             let since = Instant::now();
             let blobs: Vec<BlobId> = (0..RESERVED).map(|_| self.new_blob_id()).collect();
@@ -177,9 +177,9 @@ impl Store {
 
     /// Gives back the rights that this server has not used. Called when the server stops.
     pub async fn release_reserved_blobs(&self) {
-        let Some(distributed) = &self.distributed else { return };
+        let Some(shared_mode) = &self.shared_mode else { return };
         let mut transaction = Transaction::new();
-        for reservation in distributed.reserved.lock().await.drain(..) {
+        for reservation in shared_mode.reserved.lock().await.drain(..) {
             transaction.delete(keys::reclaim(reservation.blob));
         }
         // After an error, the reclaim job finds the rows.
@@ -190,10 +190,10 @@ impl Store {
 
     /// Postpones the reclaim row of a part that is still being uploaded, if it is due.
     pub(super) async fn keep_reserved(&self, guard: &mut BlobGuard) -> Result<(), Error> {
-        let (Some(distributed), Some(reservation)) = (&self.distributed, guard.reservation_mut()) else {
+        let (Some(shared_mode), Some(reservation)) = (&self.shared_mode, guard.reservation_mut()) else {
             return Ok(());
         };
-        if !distributed.is_due(reservation.since) {
+        if !shared_mode.is_due(reservation.since) {
             return Ok(());
         }
         let since = Instant::now();
@@ -239,20 +239,20 @@ impl Store {
 impl<'a> BlobMaintenance<'a> {
     /// Returns how often [`Self::protect_reads`] must be called, or `None` on one machine.
     pub fn read_protection_interval(self) -> Option<Duration> {
-        self.store.distributed.as_ref().map(|distributed| distributed.reclaim_delay / 3)
+        self.store.shared_mode.as_ref().map(|shared_mode| shared_mode.reclaim_delay / 3)
     }
 
     /// Returns how many reclaim rows the job processes at the same time. A shared database and a part store answer slowly, but
     /// many requests at once.
     pub fn reclaims_at_once(self) -> usize {
-        if self.store.is_distributed() { 32 } else { 1 }
+        if self.store.is_shared() { 32 } else { 1 }
     }
 
     /// Returns how long the reclaim job rests after a pass. Rows of shared engines wait for minutes anyway.
     pub fn reclaim_pause(self) -> Duration {
         const SHORTEST: Duration = Duration::from_millis(500);
-        match &self.store.distributed {
-            Some(distributed) => (distributed.reclaim_delay / 30).max(SHORTEST),
+        match &self.store.shared_mode {
+            Some(shared_mode) => (shared_mode.reclaim_delay / 30).max(SHORTEST),
             None => SHORTEST,
         }
     }
@@ -274,12 +274,12 @@ impl<'a> BlobMaintenance<'a> {
     /// Processes a reclaim row of shared engines, like [`Self::reclaim`].
     pub(super) async fn reclaim_shared(
         self,
-        distributed: &Distributed,
+        shared_mode: &SharedMode,
         key: &RowKey,
         row: &Stored<ReclaimTask>,
     ) -> Result<bool, Error> {
         let blob = row.record.blob;
-        let due = distributed.revision_before(self.store.metadata.newest_commit(), distributed.reclaim_delay);
+        let due = shared_mode.revision_before(self.store.metadata.newest_commit(), shared_mode.reclaim_delay);
         if row.revision > due {
             return Ok(false);
         }

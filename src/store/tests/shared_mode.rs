@@ -1,4 +1,4 @@
-//! Several servers with one database and one part store.
+//! Shared mode: two servers with one database and one part store.
 
 use std::time::Duration;
 
