@@ -78,14 +78,14 @@ impl SharedMode {
         format!("{job}/{:032x}", u128::from_be_bytes(self.server))
     }
 
-    /// Returns whether something that has existed since then must postpone its reclaim row.
+    /// Returns whether a reclaim row that was written at `since` must be postponed now.
     fn is_due(&self, since: Instant) -> bool {
         since.elapsed() >= self.reclaim_delay / 3
     }
 
-    /// Returns the revision that reclaim rows must have to be postponed, or to be due.
-    fn revision_before(&self, now: u64, delay: Duration) -> u64 {
-        now.saturating_sub(u64::try_from(delay.as_micros()).unwrap_or(u64::MAX))
+    /// Returns the cut-off at the revision `now`: a reclaim row at or below it is due.
+    fn cutoff(&self, now: u64) -> u64 {
+        now.saturating_sub(u64::try_from(self.reclaim_delay.as_micros()).unwrap_or(u64::MAX))
     }
 }
 
@@ -279,8 +279,7 @@ impl<'a> BlobMaintenance<'a> {
         row: &Stored<ReclaimTask>,
     ) -> Result<bool, Error> {
         let blob = row.record.blob;
-        let due = shared_mode.revision_before(self.store.metadata.newest_commit(), shared_mode.reclaim_delay);
-        if row.revision > due {
+        if row.revision > shared_mode.cutoff(self.store.metadata.newest_commit()) {
             return Ok(false);
         }
         let mut revision = row.revision;

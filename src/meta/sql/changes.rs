@@ -109,7 +109,7 @@ impl Changes {
         Ok(changes)
     }
 
-    /// Returns the statements between `BEGIN` and `COMMIT` that count, which differ between attempts.
+    /// Returns the statements that update usage counters. Each attempt builds them again.
     pub(super) fn usage_steps(&self, slots: &Slots) -> Vec<(Step, Option<Counted>)> {
         let mut steps = Vec::new();
         self.usage.steps(slots, &mut steps);

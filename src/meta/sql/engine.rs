@@ -289,14 +289,14 @@ impl Engine {
         if refreshed.number <= begun {
             let number = self.refreshes.fetch_add(1, Ordering::AcqRel) + 1;
             let rows = self.read(&Step::new(Statement::Generations, [])).await;
-            let noted = rows.and_then(|rows| self.note(rows.first(), 0));
-            *refreshed = Refreshed { number, error: noted.err() };
+            let recorded = rows.and_then(|rows| self.record_freshness(rows.first(), 0));
+            *refreshed = Refreshed { number, error: recorded.err() };
         }
         refreshed.error.clone().map_or(Ok(()), Err)
     }
 
     /// Takes over the generations and the time from these columns.
-    pub(super) fn note(&self, row: Option<&Row>, column: usize) -> Result<(), Error> {
+    pub(super) fn record_freshness(&self, row: Option<&Row>, column: usize) -> Result<(), Error> {
         let missing = || Error::corrupt("holdall.generation", "the row is missing");
         let row = row.ok_or_else(missing)?;
         let number = |index| row.try_get::<_, i64>(column + index).map_err(|error| failure("read", &error));

@@ -33,7 +33,7 @@ impl Health {
         }
     }
 
-    /// Notes that the database has answered.
+    /// Records that the database has answered.
     pub(super) fn answered(&self) {
         self.answered.store(self.start.elapsed().as_millis() as u64, Ordering::Relaxed);
         if self.is_away.swap(false, Ordering::AcqRel) {
@@ -41,7 +41,7 @@ impl Health {
         }
     }
 
-    /// Notes whether a commit was acknowledged or refused, or had no known outcome.
+    /// Records whether a commit was acknowledged or refused, or had no known outcome.
     pub(super) fn committed(&self, is_known: bool) {
         let (now, order) = (self.start.elapsed().as_millis() as u64, Ordering::AcqRel);
         match is_known {
@@ -50,7 +50,7 @@ impl Health {
         }
     }
 
-    /// Notes that the database did not answer.
+    /// Records that the database did not answer.
     pub(super) fn failed(&self, why: &str) {
         if self.silence() >= SILENT_MAX && !self.is_away.swap(true, Ordering::AcqRel) {
             tracing::error!(why, "the metadata database does not answer");

@@ -271,7 +271,7 @@ impl SqlMetadataStore {
         let step = Step::new(statement, [Param::Bytes(key.bytes().to_vec())]);
         let read = |engine: Arc<Engine>| async move {
             let rows = engine.read(&step).await?;
-            engine.note(rows.first(), 1)?;
+            engine.record_freshness(rows.first(), 1)?;
             Ok(rows)
         };
         Ok(self.run(read).await?.into_iter().next())

@@ -108,7 +108,7 @@ fn change_of(
 }
 
 impl Outbox<'_> {
-    /// Adds a new version to the queues of the targets that replication rules name, and notes in it that its copies are pending.
+    /// Adds a new version to the queues of the targets that replication rules name, and records in it that its copies are pending.
     pub(in crate::store) fn replicate(
         self,
         transaction: &mut Transaction,
@@ -350,13 +350,13 @@ impl<'a> JobState<'a> {
         }
     }
 
-    /// Deletes the rows of changes that have reached the target, and notes it in the version. Returns `false` if the version no
+    /// Deletes the rows of changes that have reached the target, and records it in the version. Returns `false` if the version no
     /// longer exists.
     pub async fn finish_copy(self, change: ProcessedChange<'_>) -> Result<bool, Error> {
         loop {
             let mut transaction = Transaction::new();
             change.rows.iter().for_each(|row| transaction.delete(row.clone()));
-            let exists = self.note_state(&mut transaction, &change, CopyState::Completed).await?;
+            let exists = self.record_state(&mut transaction, &change, CopyState::Completed).await?;
             if self.store.try_commit(transaction).await? {
                 return Ok(exists);
             }
@@ -368,7 +368,7 @@ impl<'a> JobState<'a> {
         loop {
             let mut transaction = Transaction::new();
             change.rows.iter().for_each(|row| transaction.delete(row.clone()));
-            self.note_state(&mut transaction, &change, CopyState::Failed).await?;
+            self.record_state(&mut transaction, &change, CopyState::Failed).await?;
             transaction.add_event(&Event { receiver: refused_queue(change.target), ..first.clone() });
             if self.store.try_commit(transaction).await? {
                 return Ok(());
@@ -376,7 +376,7 @@ impl<'a> JobState<'a> {
         }
     }
 
-    /// Notes the upload that copies a large object, so that another attempt continues it.
+    /// Records the upload that copies a large object, so that another attempt continues it.
     pub async fn note_upload(self, row: &RowKey, event: &Event) -> Result<(), Error> {
         let Some(old) = self.store.metadata.get::<Event>(row).await? else { return Ok(()) };
         let mut transaction = Transaction::new();
@@ -386,7 +386,7 @@ impl<'a> JobState<'a> {
     }
 
     /// Adds the state of a copy to the row of the version. Returns `false` if the version no longer exists.
-    async fn note_state(
+    async fn record_state(
         self,
         transaction: &mut Transaction,
         change: &ProcessedChange<'_>,

@@ -27,7 +27,7 @@ use crate::store::Throttle;
 use crate::store::engine::Metadata as _;
 use crate::sys::failpoint::failpoint;
 
-/// Time to send the remaining changes, at which few enough are left for a pause.
+/// Writes are paused once a catch-up round takes less than this.
 const ROUND_MAX: Duration = Duration::from_secs(1);
 
 /// Maximum length of the pause. If it is over, clients can write again, and the pause is repeated later.

@@ -341,7 +341,8 @@ async fn apply<P: Throttle>(
     let parts = target.copy_parts(store, needed, throttle).await?;
     rows.retain(|row| referenced_part(&row.key).is_none_or(|blob| !parts.gone.contains(&blob)));
     let bytes = parts.bytes + rows.iter().map(|row| row.length() as u64).sum::<u64>();
-    // A part whose reference is deleted gets a reclaim row first. That of the old metadata, if there is one, replaces it.
+    // A part whose reference is deleted gets a reclaim row first. If the source has a reclaim row for the
+    // part, the copy below overwrites ours.
     let released: Vec<BlobId> = deleted.iter().filter_map(referenced_part).collect();
     target.put_reclaims(store, &released).await?;
     target.metadata.copy_rows(rows).await?;
