@@ -40,7 +40,11 @@ class Other:
         settings = {"MINIO_ROOT_USER": holdall.ACCESS_KEY, "MINIO_ROOT_PASSWORD": holdall.SECRET_KEY, "HOME": str(self.folder)}
         with open(self.folder / "other.log", "wb") as log:
             self.process = subprocess.Popen([self.binary, *self.command()], env={**os.environ, **settings}, stdout=log, stderr=log)
-        self.prepare()
+        try:
+            self.prepare()
+        except BaseException:
+            self.__exit__()
+            raise
         return self
 
     def wait(self) -> None:
@@ -80,7 +84,7 @@ class Minio(Other):
     """MinIO keeps the version ids of copies."""
 
     program = "minio"
-    health = "/minio/health/ready"
+    health = "/minio/health/cluster"  # "ready" answers before MinIO takes requests
 
     def command(self) -> list[str]:
         return ["server", "--address", f"127.0.0.1:{self.port}", str(self.folder / "minio")]
