@@ -30,8 +30,10 @@ from results import Verdict
 VARIABLE = re.compile(r"HOLDALL_TEST_\w+")
 PASSED = re.compile(r"^test result: ok\. (\d+) passed; 0 failed", re.MULTILINE)
 
-# Seconds for one test. The longest ones need a quarter of this beside other steps.
+# Seconds after which a test counts as hung.
 LIMIT = 600
+# A program without the standard harness runs all its cases in one process, and gets this multiple of the limit.
+PROGRAM_FACTOR = 4
 
 
 @dataclasses.dataclass(frozen=True)
@@ -41,6 +43,7 @@ class Test:
     name: str
     command: tuple[str, ...]
     ignored: str | None = None  # the reason
+    limit_factor: int = 1
 
     def variables(self) -> list[str]:
         """Returns the variables that the test needs."""
@@ -86,7 +89,7 @@ def discover(artifacts: str, manifest: str) -> list[Test]:
         if artifact.get("executable") and artifact["profile"]["test"]:
             target, program = artifact["target"], artifact["executable"]
             title = target["name"] if target["kind"] == ["test"] else target["kind"][0]
-            programs.append([Test(title, (program,))] if title in without_harness else tests_of(title, program))
+            programs.append([Test(title, (program,), None, PROGRAM_FACTOR)] if title in without_harness else tests_of(title, program))
     return [test for tests in sorted(programs, key=len) for test in tests]
 
 
@@ -94,6 +97,7 @@ def attempt(test: Test, limit: float) -> list[Result]:
     """Runs a test, unless it lacks something. A program without the harness has one result for each of its cases."""
     if test.ignored is not None and not (test.variables() and all(map(os.environ.get, test.variables()))):
         return [Result(Verdict.SKIPPED, test.name, test.ignored.splitlines())]
+    limit *= test.limit_factor
     code, output = execute(test.command, limit)
     # A test may start its own program again, so the last summary counts.
     passed = int(([0, *PASSED.findall(output)])[-1])

@@ -119,8 +119,8 @@ STEPS = [
     Step("bench-tests", f"{UNITTESTS} benches", CHECK, load=0.5),
     lint("clippy", f"clippy {FEATURES} --all-targets {LINT}", CHECK, ()),
     lint("clippy-disk", f"clippy --locked --manifest-path benches/slow_disk/Cargo.toml {LINT}", CHECK, ("clippy",)),
-    # The product as it is released, and as a plain `cargo build` makes it.
+    # The product as it is released, and without its optional parts.
     lint("clippy-release", f"clippy --locked --features select,hdfs --lib --bins {LINT}", EXTRA, ("clippy-disk",)),
-    lint("clippy-plain", f"clippy --locked --all-targets {LINT}", EXTRA, ("clippy-release",)),
+    lint("clippy-plain", f"clippy --locked --features failpoints --all-targets {LINT}", EXTRA, ("clippy-release",)),
     lint("doc-tests", f"test {FEATURES} --doc", EXTRA, ("clippy-plain",), Kind.BUILD),
 ]
