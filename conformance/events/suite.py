@@ -17,6 +17,7 @@ import time
 CONFORMANCE = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(CONFORMANCE), str(CONFORMANCE / "fleet"), str(CONFORMANCE / "drills")]
 
+from brokers import BROKERS
 from checks import Skipped
 from checks import check
 from checks import equal
@@ -24,7 +25,6 @@ from checks import main
 from checks import true
 
 import server as holdall
-from brokers import BROKERS
 from s3 import Client
 from s3 import Interrupted
 from server import Server
