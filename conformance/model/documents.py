@@ -1,5 +1,8 @@
 """Documents of S3 operations: valid examples that together contain every field that Holdall supports."""
 
+import bz2
+import gzip
+
 TAGS = {"TagSet": [{"Key": "team", "Value": "blue"}]}
 TAG = {"Key": "team", "Value": "blue"}
 BOTH = {"Prefix": "logs/", "Tags": [TAG]}
@@ -118,14 +121,26 @@ def _logging(bucket, acl):
         "TargetBucket": bucket, "TargetPrefix": "logs/", "TargetObjectKeyFormat": one, "TargetGrants": grants}}} for one in formats]
 
 
+def queried_object(serialization: dict) -> bytes:
+    """Returns an object in the format and with the compression that a query names."""
+    if "Parquet" in serialization:
+        # One column and no rows, in the compact protocol of Thrift.
+        footer = bytes.fromhex("1502 192c 48016d 1502 00 1502 2500 180161 00 1600 190c 00")
+        return b"PAR1" + footer + len(footer).to_bytes(4, "little") + b"PAR1"
+    text = b'{"a": 1}\n' if "JSON" in serialization else b"a,b\n1,2\n3,4\n"
+    return {"GZIP": gzip.compress, "BZIP2": bz2.compress}.get(serialization.get("CompressionType"), bytes)(text)
+
+
 def _select():
     csv = {"FieldDelimiter": ",", "QuoteCharacter": '"', "QuoteEscapeCharacter": '"', "RecordDelimiter": "\n"}
     asked = {"Expression": "SELECT * FROM S3Object", "ExpressionType": "SQL", "RequestProgress": {"Enabled": True}}
     plain = {"CSV": {**csv, "FileHeaderInfo": "NONE", "Comments": "#", "AllowQuotedRecordDelimiter": False},
              "CompressionType": "NONE"}
+    first = {**asked, "InputSerialization": plain, "OutputSerialization": {"CSV": {**csv, "QuoteFields": "ASNEEDED"}}}
     return [
-        {**asked, "InputSerialization": plain, "OutputSerialization": {"CSV": {**csv, "QuoteFields": "ASNEEDED"}},
-         "ScanRange": {"Start": 0, "End": 5}},
+        first,
+        # Other examples get the fields of the first one, and a compressed object cannot have a scan range.
+        {**first, "ScanRange": {"Start": 0, "End": 5}},
         {**asked, "InputSerialization": {"JSON": {"Type": "LINES"}}, "OutputSerialization": {"JSON": {"RecordDelimiter": "\n"}}},
         {**asked, "InputSerialization": {"Parquet": {}}, "OutputSerialization": {"JSON": {}}},
     ]

@@ -80,7 +80,6 @@ EMPTY = {
     "GetBucketReplication": "ReplicationConfigurationNotFoundError",
     "GetInstanceProfile": "NoSuchEntity",
     "RestoreObject": "InvalidObjectState",  # there is no archive
-    "SelectObjectContent": "NotImplemented",  # builds for tests do not have it
 }
 
 # Operations with the same request as another one, in an older form.
@@ -129,7 +128,6 @@ REFUSED_PARAMETERS = {
     "*.TokenCode=*": "devices for a second factor",
     "AssumeRole.ProvidedContexts=*": "AWS IAM Identity Center",
     "AssumeRoleWithWebIdentity.ProviderId=*": "providers with OAuth 2.0 and without OpenID Connect",
-    "SelectObjectContent.*": "builds for tests do not have this operation",
 }
 
 # Parameters that are accepted and not read, because they change nothing here.
@@ -209,7 +207,7 @@ NOT_RETURNED = {
     "*Upload*:VersionId": "an upload has no version before it is complete",
     "ListParts:VersionId": "an upload has no version before it is complete",
     "ListMultipartUploads:Uploads.VersionId": "an upload has no version before it is complete",
-    "SelectObjectContent:*": "builds for tests do not have this operation",
+    "SelectObjectContent:Payload.Cont": "it keeps the connection open while a query takes long",
     "AssumeRoleWithWebIdentity:*": "there is no identity provider here",
     "*:SessionToken[SU]*": "session tokens have one size",
     "AssumeRole:SourceIdentity": "the caller has sent it",

@@ -13,6 +13,7 @@ from urllib.parse import urlunsplit
 import boto3
 from botocore.config import Config
 from documents import documents
+from documents import queried_object
 from identity import Entities
 from model import paths
 
@@ -74,6 +75,8 @@ class World:
     def call(self, service, operation, parameters):
         """Calls an operation. Returns status, error message and the names that were not read."""
         client = self.clients[service]
+        if operation == "SelectObjectContent":
+            client.put_object(Bucket=parameters["Bucket"], Key=parameters["Key"], Body=queried_object(parameters["InputSerialization"]))
         try:
             answer = getattr(client, _method(client, operation))(**parameters)
             code = ""
