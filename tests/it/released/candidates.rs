@@ -2,7 +2,7 @@
 //! supports them.
 
 /// Queries on a bucket.
-pub const OF_BUCKETS: [&str; 43] = [
+pub const OF_BUCKETS: [&str; 45] = [
     "",
     "list-type=2",
     "abac",
@@ -11,6 +11,7 @@ pub const OF_BUCKETS: [&str; 43] = [
     "analytics",
     "analytics&id=a",
     "cors",
+    "default-storage-class",
     "delete",
     "encryption",
     "intelligent-tiering",
@@ -20,6 +21,7 @@ pub const OF_BUCKETS: [&str; 43] = [
     "lifecycle",
     "location",
     "logging",
+    "metadataAnnotationTable",
     "metadataConfiguration",
     "metadataInventoryTable",
     "metadataJournalTable",
@@ -71,7 +73,7 @@ pub const OF_OBJECTS: [&str; 18] = [
 ];
 
 /// Actions of IAM and STS.
-pub const ACTIONS: [&str; 99] = [
+pub const ACTIONS: [&str; 106] = [
     "AddClientIDToOpenIDConnectProvider",
     "AddUserToGroup",
     "AssumeRole",
@@ -79,14 +81,17 @@ pub const ACTIONS: [&str; 99] = [
     "AttachGroupPolicy",
     "AttachRolePolicy",
     "AttachUserPolicy",
+    "ChangePassword",
     "CreateAccessKey",
     "CreateGroup",
+    "CreateLoginProfile",
     "CreateOpenIDConnectProvider",
     "CreatePolicy",
     "CreatePolicyVersion",
     "CreateRole",
     "CreateUser",
     "DeleteAccessKey",
+    "DeleteAccountPasswordPolicy",
     "DeleteGroup",
     "DeleteGroupPolicy",
     "DeleteLoginProfile",
@@ -156,6 +161,8 @@ pub const ACTIONS: [&str; 99] = [
     "RemoveClientIDFromOpenIDConnectProvider",
     "RemoveUserFromGroup",
     "SetDefaultPolicyVersion",
+    "SimulateCustomPolicy",
+    "SimulatePrincipalPolicy",
     "TagOpenIDConnectProvider",
     "TagPolicy",
     "TagRole",
@@ -165,10 +172,99 @@ pub const ACTIONS: [&str; 99] = [
     "UntagRole",
     "UntagUser",
     "UpdateAccessKey",
+    "UpdateAccountPasswordPolicy",
     "UpdateAssumeRolePolicy",
     "UpdateGroup",
+    "UpdateLoginProfile",
     "UpdateOpenIDConnectProviderThumbprint",
     "UpdateRole",
     "UpdateRoleDescription",
     "UpdateUser",
 ];
+
+/// Paths of the S3 Control API, below `/v20180820/`.
+pub const OF_CONTROL: [&str; 2] = ["configuration/publicAccessBlock", "tags/arn:aws:s3:::bucket"];
+
+/// Calls of MinIO's admin API.
+pub const MINIO_CALLS: [&str; 30] = [
+    "add-canned-policy",
+    "add-service-account",
+    "add-user",
+    "delete-service-account",
+    "get-bucket-quota",
+    "group",
+    "groups",
+    "idp/builtin/policy-entities",
+    "idp/builtin/policy/attach",
+    "idp/builtin/policy/detach",
+    "info",
+    "info-access-key",
+    "info-canned-policy",
+    "info-service-account",
+    "list-access-keys-bulk",
+    "list-canned-policies",
+    "list-remote-targets",
+    "list-service-accounts",
+    "list-users",
+    "remove-canned-policy",
+    "remove-remote-target",
+    "remove-user",
+    "set-bucket-quota",
+    "set-group-status",
+    "set-remote-target",
+    "set-user-or-group-policy",
+    "set-user-status",
+    "update-group-members",
+    "update-service-account",
+    "user-info",
+];
+
+/// Health checks of MinIO, below `/minio/health/`.
+pub const MINIO_PROBES: [&str; 4] = ["cluster", "cluster/read", "live", "ready"];
+
+/// Calls of the console, below `/-/api/`.
+pub const CONSOLE_CALLS: [&str; 15] = [
+    "admin/v1/status",
+    "home",
+    "invitation",
+    "invitations",
+    "login",
+    "register",
+    "session",
+    "sessions",
+    "settings",
+    "share-links",
+    "share-links-download",
+    "share-links-of-all",
+    "share-links-open",
+    "share-links/ID",
+    "sign-in",
+];
+
+/// Addresses of the console that people keep or pass on.
+pub const CONSOLE_PAGES: [&str; 4] =
+    ["/", "/-/s/TOKEN", "/-/s/TOKEN?download", "/-/zip/a.zip?bucket=bucket&items=%5B%22key%22%5D"];
+
+/// Variables of MinIO, and those of Holdall with the same meaning. `FILE` stands for a file that contains `of-a-file`.
+pub const MINIO_VARIABLES: [(&str, &str); 14] = [
+    ("MINIO_ROOT_USER=admin MINIO_ROOT_PASSWORD=password", KEYS),
+    ("MINIO_ACCESS_KEY=admin MINIO_SECRET_KEY=password", KEYS),
+    ("MINIO_ROOT_USER_FILE=FILE MINIO_ROOT_PASSWORD_FILE=FILE", KEYS_OF_FILES),
+    ("MINIO_ACCESS_KEY_FILE=FILE MINIO_SECRET_KEY_FILE=FILE", KEYS_OF_FILES),
+    ("MINIO_VOLUMES=/mnt/disk{1...4}", "HOLDALL_VOLUMES=/mnt/disk{1...4}"),
+    ("MINIO_ADDRESS=127.0.0.1:9100", "HOLDALL_ADDRESS=127.0.0.1:9100"),
+    ("MINIO_CONSOLE_ADDRESS=127.0.0.1:9100", "HOLDALL_CONSOLE_ADDRESS=127.0.0.1:9100"),
+    ("MINIO_BROWSER=off", "HOLDALL_CONSOLE_ADDRESS=off"),
+    ("MINIO_SITE_REGION=north", "HOLDALL_REGION=north"),
+    ("MINIO_REGION=north", "HOLDALL_REGION=north"),
+    ("MINIO_REGION_NAME=north", "HOLDALL_REGION=north"),
+    ("MINIO_DOMAIN=s3.example.com", "HOLDALL_DOMAIN=s3.example.com"),
+    ("MINIO_KMS_AUTO_ENCRYPTION=on", "HOLDALL_ENCRYPTION=AES256"),
+    (
+        "MINIO_NOTIFY_WEBHOOK_ENABLE_A=on MINIO_NOTIFY_WEBHOOK_ENDPOINT_A=http://example.com/",
+        "HOLDALL_EVENT_TARGETS=A=http://example.com/",
+    ),
+];
+
+const KEYS: &str = "HOLDALL_ACCESS_KEY=admin HOLDALL_SECRET_KEY=password";
+const KEYS_OF_FILES: &str = "HOLDALL_ACCESS_KEY=of-a-file HOLDALL_SECRET_KEY=of-a-file";

@@ -27,6 +27,8 @@ pub struct Program {
     pub address: SocketAddr,
     /// Address of the admin listener.
     pub admin_address: SocketAddr,
+    /// Address of the console.
+    pub console_address: SocketAddr,
 }
 
 /// Returns the binary under test: the one of this build, unless `HOLDALL_RELEASED` names another.
@@ -44,6 +46,7 @@ impl Program {
         let mut command = Command::new(binary());
         command.args(["serve", "--address", "127.0.0.1:0", "--admin-address", "127.0.0.1:0"]);
         command.args((0..count).map(|number| directory.join(number.to_string()))).env_clear().envs(settings);
+        command.env("HOLDALL_CONSOLE_ADDRESS", "127.0.0.1:0");
         let log = File::options().create(true).append(true).open(directory.join(LOG)).unwrap();
         let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(log).spawn().unwrap();
         let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
@@ -52,8 +55,8 @@ impl Program {
             let line = line.unwrap_or_else(|| panic!("the server did not start:\n{}", log_of(directory)));
             line.split("http://").nth(1).unwrap().split(' ').next().unwrap().parse().unwrap()
         };
-        let (address, admin_address) = (address("S3"), address("admin"));
-        Self { child, address, admin_address }
+        let [address, admin_address, console_address] = ["S3", "admin", "console"].map(&mut address);
+        Self { child, address, admin_address, console_address }
     }
 
     /// Stops the server with SIGTERM and waits until it has ended.

@@ -11,12 +11,19 @@ use holdall::config::Config;
 use holdall::config::SETTINGS;
 use holdall::config::Sources;
 use holdall::sys::machine::Machine;
+use holdall::sys::metrics::EventTargetFigures;
 use holdall::sys::metrics::Metrics;
 use serde_json::Value;
 use tempfile::TempDir;
 
 use super::candidates::ACTIONS;
+use super::candidates::CONSOLE_CALLS;
+use super::candidates::CONSOLE_PAGES;
+use super::candidates::MINIO_CALLS;
+use super::candidates::MINIO_PROBES;
+use super::candidates::MINIO_VARIABLES;
 use super::candidates::OF_BUCKETS;
+use super::candidates::OF_CONTROL;
 use super::candidates::OF_OBJECTS;
 use super::program::Program;
 use super::program::log_of;
@@ -62,16 +69,20 @@ const NO_PROMISE: [&str; 15] = [
 const LEVELS: [&str; 7] =
     ["anyOf", "application/json", "content", "items", "properties", "schema", "schemas"];
 
+const METHODS: [&str; 4] = ["GET", "PUT", "POST", "DELETE"];
+
 type Lines = BTreeSet<String>;
 
 #[test]
-fn the_surface_of_644ea6e_stays() {
-    compare("644ea6e");
+fn the_surfaces_of_all_releases_stay() {
+    let found = collect();
+    for release in ["644ea6e", "ebf53def"] {
+        compare(release, &found);
+    }
 }
 
-fn compare(release: &str) {
+fn compare(release: &str, found: &Lines) {
     let recorded = std::fs::read_to_string(file(release)).unwrap();
-    let found = collect();
     let is_withdrawn = |line: &str| {
         let is_left_out = !cfg!(feature = "select") && line.contains("SelectObjectContent");
         is_left_out || WITHDRAWN.iter().any(|(withdrawn, _)| *withdrawn == line)
@@ -105,9 +116,13 @@ fn collect() -> Lines {
     let mut lines = Lines::new();
     commands(&mut lines, &[]);
     settings(&mut lines);
+    minio_variables(&mut lines);
     let server = Scene::start();
+    server.pages(&mut lines);
     server.operations(&mut lines);
     server.actions(&mut lines);
+    server.minio_api(&mut lines);
+    server.console_calls(&mut lines);
     server.admin_api(&mut lines);
     server.metrics(&mut lines);
     server.program.stop();
@@ -173,6 +188,27 @@ fn settings(lines: &mut Lines) {
     }
 }
 
+/// Adds the variables of MinIO that result in the same settings as their counterparts.
+#[expect(clippy::disallowed_methods, reason = "a file that a variable names")]
+fn minio_variables(lines: &mut Lines) {
+    let (machine, file) = (Machine::observe(), tempfile::NamedTempFile::new().unwrap());
+    std::fs::write(file.path(), "of-a-file").unwrap();
+    let load = |variables: &str| {
+        let pairs = variables.split(' ').filter_map(|pair| pair.split_once('='));
+        let value = |text: &str| text.replace("FILE", file.path().to_str().unwrap());
+        let environment = pairs.map(|(name, text)| (name.to_owned(), value(text))).collect();
+        let mut config = config::load(&Sources { environment, ..Sources::default() }, &machine).ok()?.config;
+        // A target knows the variable that defines it.
+        config.events.targets.iter_mut().for_each(|target| target.setting = None);
+        Some(config)
+    };
+    for (minio, own) in MINIO_VARIABLES {
+        if load(minio).is_some_and(|config| Some(config) == load(own)) {
+            lines.insert(format!("variable: {minio} means {own}"));
+        }
+    }
+}
+
 /// A server whose root credentials are in its data directory, as a release writes them.
 struct Scene {
     program: Program,
@@ -202,7 +238,10 @@ impl Scene {
                 .to_owned()
         };
         let (access_key, secret_key) = (value("access_key"), value("secret_key"));
-        Self { program, directory, access_key, secret_key }
+        let scene = Self { program, directory, access_key, secret_key };
+        assert_eq!(scene.client().put("/bucket", "").status, 200);
+        assert_eq!(scene.client().put("/bucket/key", vec![1; 70_000]).status, 200);
+        scene
     }
 
     fn client(&self) -> Client {
@@ -213,13 +252,14 @@ impl Scene {
     /// server does not support it.
     fn operations(&self, lines: &mut Lines) {
         let client = self.client();
-        assert_eq!(client.put("/bucket", "").status, 200);
-        assert_eq!(client.put("/bucket/key", vec![1; 70_000]).status, 200);
         let mut sent = BTreeMap::new();
         let mut send = |method: &str, resource: &str, target: &str, source: Option<&str>| {
             let mut request = client.request(method, target);
             if let Some(source) = source {
                 request = request.header("x-amz-copy-source", source);
+            }
+            if resource.starts_with("control") {
+                request = request.header("x-amz-account-id", "000000000000");
             }
             let reply = request.send();
             let is_supported = reply.status != 501 && reply.status != 405;
@@ -235,6 +275,14 @@ impl Scene {
             }
             if resource == "object" {
                 send("PUT", &format!("{resource}?{query}"), &format!("{path}?{query}"), Some("/bucket/key"));
+            }
+        }
+        // Other methods ignore these parameters. A valid name of an event would begin a reply without end.
+        send("GET", "bucket?events", "/bucket?events=none", None);
+        send("GET", "object?part&uploadId=a", "/bucket/key?part&partNumber=1&uploadId=a", None);
+        for path in OF_CONTROL {
+            for method in METHODS {
+                send(method, &format!("control/{path}"), &format!("/v20180820/{path}"), None);
             }
         }
         for line in json_lines(&log_of(self.directory.path())) {
@@ -258,6 +306,46 @@ impl Scene {
         }
     }
 
+    /// Adds the calls and health checks of MinIO that the server supports.
+    fn minio_api(&self, lines: &mut Lines) {
+        let client = self.client();
+        for path in MINIO_CALLS
+            .iter()
+            .flat_map(|call| [3, 4].map(|version| format!("/minio/admin/v{version}/{call}")))
+        {
+            let is_supported = |method: &&str| client.request(method, &path).send().status != 501;
+            lines.extend(
+                METHODS.into_iter().filter(is_supported).map(|method| format!("MinIO: {method} {path}")),
+            );
+        }
+        for path in MINIO_PROBES.map(|probe| format!("/minio/health/{probe}")) {
+            let status = client.request("GET", &path).anonymous().send().status;
+            lines.insert(format!("MinIO: GET {path} answers {status}"));
+        }
+    }
+
+    /// Adds the calls that the console has.
+    fn console_calls(&self, lines: &mut Lines) {
+        let client = self.client().at(self.program.console_address);
+        for path in CONSOLE_CALLS.map(|call| format!("/-/api/{call}")) {
+            let is_supported =
+                |method: &&str| ![405, 501].contains(&client.request(method, &path).send().status);
+            lines.extend(
+                METHODS.into_iter().filter(is_supported).map(|method| format!("console: {method} {path}")),
+            );
+        }
+    }
+
+    /// Adds the status of the console's pages. Only archives need a signature.
+    fn pages(&self, lines: &mut Lines) {
+        let client = self.client().at(self.program.console_address);
+        for path in CONSOLE_PAGES {
+            let request = client.request("GET", path);
+            let reply = if path.contains("zip") { request.send() } else { request.anonymous().send() };
+            lines.insert(format!("console: GET {path} answers {}", reply.status));
+        }
+    }
+
     /// Adds paths, parameters, replies and fields from the description that the server serves.
     fn admin_api(&self, lines: &mut Lines) {
         let document = RawConnection::request(
@@ -278,11 +366,22 @@ impl Scene {
         let text =
             RawConnection::request(self.program.admin_address, "GET /metrics HTTP/1.1\r\nhost: a\r\n\r\n")
                 .text();
-        // Jobs set these after minutes.
+        // Jobs set these after minutes, or only with further settings.
         let quiet = Metrics::new().unwrap();
         quiet.lifecycle_action("expire", true);
         quiet.blobs_by_copies(&[1]);
         quiet.scrub(1, 1, 1);
+        quiet.replication(&[("bucket", "target", 1, 1)]);
+        quiet.certificates(&[("file".to_owned(), 1)]);
+        quiet.old_server_request("done");
+        let target = "target".to_owned();
+        quiet.event_targets(&[EventTargetFigures {
+            target,
+            waiting: 1,
+            oldest_seconds: 1,
+            last_minute: 1,
+            is_failing: false,
+        }]);
         for line in text.lines().chain(quiet.render().lines()) {
             if let Some(typed) = line.strip_prefix("# TYPE ") {
                 lines.insert(format!("metric: {typed}"));
