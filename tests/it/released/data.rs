@@ -12,12 +12,16 @@ use sha2::Digest as _;
 use sha2::Sha256;
 use tempfile::TempDir;
 
+use super::engines::Engines;
+use super::imported;
+use super::people;
 use super::program::Program;
 use super::program::run;
+use super::queues;
 use crate::harness::client::Client;
 use crate::harness::raw::Reply;
 
-/// Header that the recorded release did not send: the id of IAM and STS requests, in addition to `x-amz-request-id`.
+/// Header that release 644ea6e did not send: the id of IAM and STS requests, in addition to `x-amz-request-id`.
 const NEW_HEADER: &str = "x-amzn-requestid";
 
 /// Answers of a release that were wrong and have been corrected: the release, the request as a failure prints it, and
@@ -35,6 +39,7 @@ const SHOWN_MAX: usize = 10;
 struct Answers {
     /// Environment variables of the server.
     settings: BTreeMap<String, String>,
+    /// Without volumes, the fixture has a dump of a database and the objects of a part store.
     volumes: usize,
     /// The fixture whose server is the archive of this one.
     archive: Option<String>,
@@ -44,6 +49,9 @@ struct Answers {
     ignored_headers: Vec<String>,
     ignored_elements: Vec<String>,
     requests: Vec<Recorded>,
+    /// Secrets that only clients have, and what other programs have seen.
+    #[serde(flatten)]
+    known: BTreeMap<String, Value>,
 }
 
 /// A request, and the answer of the release.
@@ -78,6 +86,7 @@ pub struct Deployment {
     answers: Answers,
     server: Option<Program>,
     archive: Option<Box<Deployment>>,
+    engines: Option<Engines>,
 }
 
 impl Deployment {
@@ -88,9 +97,11 @@ impl Deployment {
         let status = Command::new("tar").arg("-xzf").arg(archive).arg("-C").arg(directory.path()).status();
         assert!(status.unwrap().success(), "tar does not unpack the fixture {name}");
         let answers = std::fs::read(directory.path().join("answers.json")).unwrap();
-        let answers: Answers = serde_json::from_slice(&answers).unwrap();
+        let mut answers: Answers = serde_json::from_slice(&answers).unwrap();
         let archive = answers.archive.as_deref().map(|name| Box::new(Self::unpack(release, name)));
-        Self { release, directory, answers, server: None, archive }
+        let engines = (answers.volumes == 0).then(|| Engines::restore(directory.path()));
+        answers.settings.extend(engines.iter().flat_map(Engines::settings));
+        Self { release, directory, answers, server: None, archive, engines }
     }
 
     /// Returns the directory of a volume.
@@ -98,7 +109,28 @@ impl Deployment {
         self.directory.path().join(number.to_string())
     }
 
-    fn start(&mut self) {
+    /// Returns the directories of all volumes.
+    pub fn volumes(&self) -> impl Iterator<Item = PathBuf> {
+        (0..self.answers.volumes).map(|number| self.volume(number))
+    }
+
+    /// Returns the database and the part store of a fixture without volumes.
+    pub const fn engines(&self) -> Option<&Engines> {
+        self.engines.as_ref()
+    }
+
+    /// Returns an entry of `answers.json`.
+    pub fn known(&self, name: &str) -> &Value {
+        &self.answers.known[name]
+    }
+
+    /// Sets an environment variable for the next start.
+    pub fn set(&mut self, name: &str, value: &str) {
+        self.answers.settings.insert(name.to_owned(), value.to_owned());
+    }
+
+    /// Starts the server, and its archive.
+    pub fn start(&mut self) {
         let endpoint = self.archive.as_mut().map(|archive| {
             archive.start();
             format!("http://{}", archive.server().address)
@@ -109,28 +141,37 @@ impl Deployment {
         self.server = Some(Program::start(self.directory.path(), self.answers.volumes, settings));
     }
 
-    fn stop(&mut self) {
+    /// Stops the server, and its archive.
+    pub fn stop(&mut self) {
         self.server.take().unwrap().stop();
         if let Some(archive) = &mut self.archive {
             archive.stop();
         }
     }
 
-    fn server(&self) -> &Program {
+    /// Returns the server, which must run.
+    pub fn server(&self) -> &Program {
         self.server.as_ref().unwrap()
     }
 
-    fn client(&self, by: &str, service: &str) -> Client {
+    /// Returns a client with the access key of that name, for the listener of a service.
+    pub fn client(&self, by: &str, service: &str) -> Client {
         let (access_key, secret_key) = &self.answers.keys[by];
         let server = self.server();
-        let address = if service == "admin" { server.admin_address } else { server.address };
+        let address = match service {
+            "admin" => server.admin_address,
+            "console" => server.console_address,
+            _ => server.address,
+        };
         Client::new(address, access_key, secret_key)
     }
 
-    /// Runs `holdall check`, which must find nothing.
+    /// Runs `holdall check`, which must find nothing. It applies to volumes only.
     fn check(&self, when: &str) {
-        let volumes = (0..self.answers.volumes).map(|number| self.volume(number));
-        let checked = run(&["check", "--deep", "--json"], volumes);
+        if self.engines.is_some() {
+            return;
+        }
+        let checked = run(&["check", "--deep", "--json"], self.volumes());
         let report: Value =
             serde_json::from_str(&checked.out).unwrap_or_else(|_| panic!("{when}: {checked:?}"));
         // The check compares the counters of a bucket before it has counted the versions in it.
@@ -166,7 +207,8 @@ impl Deployment {
 
     fn send(&self, recorded: &Recorded) -> Reply {
         let client = self.client(&recorded.by, &recorded.service);
-        let service = if recorded.service == "admin" { "s3" } else { &recorded.service };
+        let service =
+            if ["iam", "sts"].contains(&recorded.service.as_str()) { &recorded.service } else { "s3" };
         let mut request = client.request(&recorded.method, &recorded.target).service(service);
         for (name, value) in &recorded.headers {
             request = request.header(name, value);
@@ -227,7 +269,7 @@ fn fixtures() -> PathBuf {
 }
 
 /// Returns whether `new` has everything that `old` has. Objects may have further fields.
-fn contains(new: &Value, old: &Value) -> bool {
+pub fn contains(new: &Value, old: &Value) -> bool {
     match (new, old) {
         (Value::Object(new), Value::Object(old)) => {
             old.iter().all(|(name, old)| new.get(name).is_some_and(|new| contains(new, old)))
@@ -237,6 +279,17 @@ fn contains(new: &Value, old: &Value) -> bool {
         }
         (new, old) => new == old,
     }
+}
+
+/// Returns a body that the scripts of the fixtures write.
+pub fn body(length: usize) -> Vec<u8> {
+    b"Holdall keeps what was stored. ".iter().copied().cycle().take(length).collect()
+}
+
+/// Returns the texts of all XML elements of that name.
+pub fn elements(text: &str, name: &str) -> Vec<String> {
+    let open = format!("<{name}>");
+    text.split(&open).skip(1).map(|rest| rest.split('<').next().unwrap().to_owned()).collect()
 }
 
 /// Removes the text of the first XML element of that name.
@@ -287,6 +340,19 @@ fn answers_stay(release: &'static str, name: &str) {
     deployment.stop();
 }
 
+/// Opens a fixture, and uses the people, links, imported versions and queues in it.
+fn work_goes_on(release: &'static str, name: &str) {
+    let mut deployment = Deployment::unpack(release, name);
+    deployment.start();
+    people::sign_in(&deployment);
+    people::register(&deployment);
+    people::open_links(&deployment);
+    imported::versions_stay(&deployment);
+    queues::deliver(&mut deployment);
+    deployment.stop();
+    deployment.check("after the new version has worked");
+}
+
 #[test]
 fn one_volume_of_644ea6e() {
     answers_stay("644ea6e", "one");
@@ -300,4 +366,29 @@ fn three_volumes_of_644ea6e() {
 #[test]
 fn a_killed_server_of_644ea6e() {
     answers_stay("644ea6e", "killed");
+}
+
+#[test]
+fn one_volume_of_ebf53def() {
+    answers_stay("ebf53def", "one");
+    work_goes_on("ebf53def", "one");
+}
+
+#[test]
+fn three_volumes_of_ebf53def() {
+    answers_stay("ebf53def", "three");
+    work_goes_on("ebf53def", "three");
+}
+
+#[test]
+fn a_killed_server_of_ebf53def() {
+    answers_stay("ebf53def", "killed");
+    work_goes_on("ebf53def", "killed");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
+fn postgresql_of_ebf53def() {
+    answers_stay("ebf53def", "postgres");
+    work_goes_on("ebf53def", "postgres");
 }

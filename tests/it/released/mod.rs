@@ -4,8 +4,13 @@
 
 mod candidates;
 mod data;
+mod engines;
+mod format_2;
+mod imported;
 mod library;
+mod people;
 mod program;
+mod queues;
 mod rows;
 mod surface;
 mod tokens;

@@ -1,19 +1,24 @@
-//! Rows that no API shows: events that wait for delivery, and work for background jobs.
+//! Rows that no API shows, such as work for background jobs, and the kinds of rows that the fixtures have.
 //!
 //! Jobs of a running server delete these rows, so the database is read while no server runs.
 
 use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 use holdall::meta::ColumnFamily;
 use holdall::meta::OfflineDatabase;
 use holdall::meta::ParsedKey;
+use holdall::meta::Row;
 use holdall::meta::keys;
+use holdall::meta::keys::identity::Kind;
+use holdall::meta::records;
 use holdall::meta::records::ArchiveDeleteTask;
 use holdall::meta::records::ArchiveTask;
 use holdall::meta::records::EndedUpload;
 use holdall::meta::records::Event;
 use holdall::meta::records::LifecycleTask;
 use holdall::meta::records::ReclaimTask;
+use holdall::meta::records::Record;
 use holdall::meta::records::UploadOutcome;
 
 use super::data::Deployment;
@@ -78,4 +83,121 @@ fn hidden_rows_of_644ea6e_are_read() {
         assert_eq!(events, expected, "{name}");
         println!("{name}: {counts:?}");
     }
+}
+
+/// Kinds of rows outside the column family `identity` that the fixtures of ebf53def on volumes have. Jobs delete
+/// the tasks to reclaim, repair and discard at once; `tests/format/main.rs` reads the first two.
+const KINDS: [&str; 24] = [
+    "Bucket",
+    "Current",
+    "DeleteMarker",
+    "Version",
+    "OpenUpload",
+    "EndedUpload",
+    "Part",
+    "Inline",
+    "BlobRef",
+    "Event",
+    "Move",
+    "Due",
+    "Usage",
+    "commit",
+    "deployment",
+    "epoch",
+    "event-target",
+    "format",
+    "job",
+    "master-key",
+    "replication-scan",
+    "replication-target",
+    "roster",
+    "usage-history",
+];
+
+/// Kinds in the column family `identity` that later versions have added. The fixtures of the next release need them.
+const LATER_KINDS: [Kind; 0] = [];
+
+#[test]
+fn every_kind_of_row_of_ebf53def_is_read() {
+    let mut found = BTreeSet::new();
+    for name in ["one", "three", "killed"] {
+        let deployment = Deployment::unpack("ebf53def", name);
+        let database = OfflineDatabase::open(&deployment.volume(0).join("meta"), 8 << 20).unwrap();
+        for family in ColumnFamily::ALL.iter() {
+            let mut rows = database.rows(&keys::all(*family)).unwrap();
+            while let Some(row) = rows.next_row().unwrap() {
+                found.insert(read(&row));
+            }
+        }
+    }
+    let identities =
+        Kind::ALL.iter().filter(|kind| !LATER_KINDS.contains(kind)).map(|kind| format!("{kind:?}"));
+    assert_eq!(found, identities.chain(KINDS.map(str::to_owned)).collect());
+}
+
+fn decode<R: Record>(row: &Row) {
+    row.decode::<R>().unwrap();
+}
+
+/// Decodes a row, and returns the name of its kind.
+fn read(row: &Row) -> String {
+    let key = row.parse().unwrap_or_else(|| panic!("the key of {row:?} is unknown"));
+    match &key {
+        ParsedKey::Identity(kind) => return read_identity(row, *kind),
+        ParsedKey::System(name) => return read_system(row, name.split('/').next().unwrap()),
+        ParsedKey::Bucket(_) => decode::<records::Bucket>(row),
+        ParsedKey::Current(..) | ParsedKey::DeleteMarker(..) | ParsedKey::Version(..) => {
+            decode::<records::Object>(row)
+        }
+        ParsedKey::OpenUpload(..) => decode::<records::Upload>(row),
+        ParsedKey::EndedUpload(..) => decode::<EndedUpload>(row),
+        ParsedKey::Part(..) => decode::<records::Part>(row),
+        ParsedKey::Inline(_) => drop(row.inline().unwrap()),
+        ParsedKey::BlobRef(..) => decode::<records::Empty>(row),
+        ParsedKey::Reclaim(_) => decode::<ReclaimTask>(row),
+        ParsedKey::Repair(_) => decode::<records::RepairTask>(row),
+        ParsedKey::Event(..) | ParsedKey::UnqueuedEvent(..) => decode::<Event>(row),
+        ParsedKey::Move(..) => decode::<ArchiveTask>(row),
+        ParsedKey::Discard(_) => decode::<ArchiveDeleteTask>(row),
+        ParsedKey::Due(..) => decode::<LifecycleTask>(row),
+        ParsedKey::Usage(_) => decode::<records::Usage>(row),
+    }
+    format!("{key:?}").split('(').next().unwrap().to_owned()
+}
+
+fn read_identity(row: &Row, kind: Kind) -> String {
+    match kind {
+        Kind::Account => decode::<records::Account>(row),
+        Kind::AccountName => decode::<records::AccountName>(row),
+        Kind::AccessKey => decode::<records::AccessKey>(row),
+        Kind::AccessKeyUse => decode::<records::AccessKeyUse>(row),
+        Kind::KeyOf | Kind::Member | Kind::Attachment | Kind::ShareLinkOf => decode::<records::Empty>(row),
+        Kind::User => decode::<records::User>(row),
+        Kind::Group => decode::<records::Group>(row),
+        Kind::Role => decode::<records::Role>(row),
+        Kind::Policy => decode::<records::ManagedPolicy>(row),
+        Kind::OidcProvider => decode::<records::OidcProvider>(row),
+        Kind::PublicAccess => decode::<records::AccountPublicAccess>(row),
+        Kind::Login => decode::<records::Login>(row),
+        Kind::PasswordPolicy => decode::<records::PasswordPolicy>(row),
+        Kind::Invitation => decode::<records::Invitation>(row),
+        Kind::ShareLink => decode::<records::ShareLink>(row),
+        Kind::ShareLinkUse => decode::<records::ShareLinkUse>(row),
+    }
+    format!("{kind:?}")
+}
+
+fn read_system(row: &Row, kind: &str) -> String {
+    match kind {
+        "commit" => decode::<records::Commit>(row),
+        "epoch" => decode::<records::Epoch>(row),
+        "deployment" | "format" | "master-key" | "roster" => decode::<records::Cursor>(row),
+        "event-target" => decode::<records::AddedEventTarget>(row),
+        "job" => decode::<records::Job>(row),
+        "replication-scan" => decode::<records::ReplicationScan>(row),
+        "replication-target" => decode::<records::ReplicationTarget>(row),
+        "usage-history" => decode::<records::UsageHistory>(row),
+        other => panic!("the row system/{other} is unknown"),
+    }
+    kind.to_owned()
 }

@@ -21,6 +21,7 @@ use serde_json::json;
 use sha2::Digest as _;
 use sha2::Sha256;
 
+use super::data::Deployment;
 use super::program::Program;
 use crate::harness::client::Client;
 
@@ -28,17 +29,32 @@ const ROOT: (&str, &str) = ("tester", "tester-secret-key");
 const SESSION_SECRET: &str = "secret-key-of-the-session";
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// Seals a session token as release 644ea6e does.
-fn seal(volume: &Path, access_key: &str, token: &Value, day: u32) -> String {
+/// Returns the key for the tokens of a day.
+fn key_of(volume: &Path, day: u32) -> [u8; 32] {
     let master = std::fs::read_to_string(volume.join("master-key.hex")).unwrap();
     let master = hex::decode(master.trim()).unwrap();
     let derived = <Hmac<Sha256> as hmac::KeyInit>::new_from_slice(&master).unwrap();
-    let key = derived.chain_update(format!("session-token/{day}")).finalize().into_bytes();
+    derived.chain_update(format!("session-token/{day}")).finalize().into_bytes().into()
+}
+
+/// Returns the plaintext of a session token.
+fn open(volume: &Path, access_key: &str, token: &str) -> Value {
+    let bytes = URL_SAFE_NO_PAD.decode(token).unwrap();
+    let key = key_of(volume, u32::from_be_bytes(bytes[..4].try_into().unwrap()));
+    let nonce: [u8; 12] = bytes[9..21].try_into().unwrap();
+    let payload = Payload { msg: &bytes[21..], aad: access_key.as_bytes() };
+    serde_json::from_slice(&Aes256Gcm::new(&key.into()).decrypt(&nonce.into(), payload).unwrap()).unwrap()
+}
+
+/// Seals a session token as the releases do.
+fn seal(volume: &Path, access_key: &str, token: &Value) -> String {
+    let day = u32::try_from(u128::from(token["issued"].as_u64().unwrap()) / DAY.as_millis()).unwrap();
+    let key = key_of(volume, day);
     let id = Sha256::new().chain_update(b"holdall:master-key-id:").chain_update(key).finalize();
     let token = token.to_string();
     let payload = Payload { msg: token.as_bytes(), aad: access_key.as_bytes() };
     let nonce = [7; 12];
-    let sealed = Aes256Gcm::new(&key).encrypt(&nonce.into(), payload).unwrap();
+    let sealed = Aes256Gcm::new(&key.into()).encrypt(&nonce.into(), payload).unwrap();
     URL_SAFE_NO_PAD.encode([&day.to_be_bytes()[..], &[1], &id[..4], &nonce, &sealed].concat())
 }
 
@@ -75,8 +91,7 @@ fn session_tokens_of_644ea6e_are_accepted() {
             "issued": now, "expires": now + 3_600_000,
             "policies": [], "policy_arns": [], "tags": [["team", "blue"]], "transitive_tags": ["team"], "claims": [["a:b", "c"]],
         });
-        let day = u32::try_from(u128::from(now) / DAY.as_millis()).unwrap();
-        let token = seal(&directory.path().join("0"), access_key, &token, day);
+        let token = seal(&directory.path().join("0"), access_key, &token);
         let session = Client::new(program.address, access_key, SESSION_SECRET).with_token(&token);
         let reply = session.call("sts", "Action=GetCallerIdentity&Version=2011-06-15");
         assert_eq!(reply.status, 200, "{source}: {}", reply.text());
@@ -84,4 +99,33 @@ fn session_tokens_of_644ea6e_are_accepted() {
         assert!(arn.ends_with(end_of_arn), "{source}: the session belongs to {arn}");
     }
     program.stop();
+}
+
+/// A session lasts twelve hours. So the test moves the times in the tokens of the release to the present.
+#[test]
+fn console_sessions_of_ebf53def_go_on() {
+    let mut deployment = Deployment::unpack("ebf53def", "one");
+    deployment.start();
+    for (name, end_of_arn) in [("carol", Some(":user/carol")), ("root", Some(":root")), ("ended", None)] {
+        let keys = &deployment.known("sessions")[name];
+        let [access_key, secret_key, token] = [0, 1, 2].map(|at| keys[at].as_str().unwrap());
+        let mut token = open(&deployment.volume(0), access_key, token);
+        let (issued, now) = (token["issued"].as_u64().unwrap(), SystemClock.now().as_millis());
+        for pointer in ["/issued", "/expires", "/source/SignIn/at"] {
+            let time = token.pointer_mut(pointer).unwrap();
+            *time = json!(time.as_u64().unwrap() + now - issued);
+        }
+        let token = seal(&deployment.volume(0), access_key, &token);
+        let session =
+            Client::new(deployment.server().console_address, access_key, secret_key).with_token(&token);
+        let renewed = session.request("POST", "/-/api/session").send();
+        let document: Value = serde_json::from_slice(&renewed.body).unwrap();
+        match end_of_arn {
+            Some(end) => {
+                assert!(document["arn"].as_str().is_some_and(|arn| arn.ends_with(end)), "{name}: {document}")
+            }
+            None => assert_eq!(document["code"], "InvalidToken", "{name}"),
+        }
+    }
+    deployment.stop();
 }

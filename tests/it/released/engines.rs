@@ -1,0 +1,75 @@
+//! A database and a part store with the content of a fixture: `dump.sql`, and the files in `parts`.
+
+use std::path::Path;
+
+use holdall::sys::entropy::Entropy as _;
+use holdall::sys::entropy::SystemEntropy;
+
+use crate::harness::server::ACCESS_KEY;
+use crate::harness::server::SECRET_KEY;
+use crate::harness::server::Server;
+
+/// Both are deleted when this is dropped.
+pub struct Engines {
+    /// URL of the PostgreSQL server for tests.
+    server: String,
+    /// Name and URL of the database on it.
+    name: String,
+    url: String,
+    store: Server,
+}
+
+impl Engines {
+    /// Restores the unpacked fixture in `directory`.
+    pub fn restore(directory: &Path) -> Self {
+        let server =
+            std::env::var("HOLDALL_TEST_POSTGRES").expect("setup/postgres.sh sets HOLDALL_TEST_POSTGRES");
+        let mut random = [0; 8];
+        SystemEntropy.fill(&mut random);
+        let name = format!("test_released_{}", hex::encode(random));
+        let (head, options) = server.split_at(server.find('?').unwrap_or(server.len()));
+        let url = format!("{}/{name}{options}", head.rsplit_once('/').unwrap().0);
+        execute(&server, &format!("CREATE DATABASE {name}"));
+        let engines = Self { server, name, url, store: Server::start() };
+        engines.execute(&std::fs::read_to_string(directory.join("dump.sql")).unwrap());
+        let client = engines.store.client_with_bucket("parts");
+        for file in std::fs::read_dir(directory.join("parts")).unwrap().map(Result::unwrap) {
+            let target = format!("/parts/{}", file.file_name().display());
+            assert_eq!(client.put(&target, std::fs::read(file.path()).unwrap()).status, 200);
+        }
+        engines
+    }
+
+    /// Returns the environment variables of a server that uses them.
+    pub fn settings(&self) -> [(String, String); 4] {
+        [
+            ("HOLDALL_ENGINES_METADATA", self.url.clone()),
+            ("HOLDALL_ENGINES_PARTS", format!("s3+http://parts@{}", self.store.address())),
+            ("HOLDALL_ENGINES_ACCESS_KEY", ACCESS_KEY.to_owned()),
+            ("HOLDALL_ENGINES_SECRET_KEY", SECRET_KEY.to_owned()),
+        ]
+        .map(|(name, value)| (name.to_owned(), value))
+    }
+
+    /// Runs SQL in the database.
+    pub fn execute(&self, sql: &str) {
+        execute(&self.url, sql);
+    }
+}
+
+impl Drop for Engines {
+    fn drop(&mut self) {
+        if !std::thread::panicking() {
+            execute(&self.server, &format!("DROP DATABASE {} WITH (FORCE)", self.name));
+        }
+    }
+}
+
+fn execute(url: &str, sql: &str) {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+    runtime.block_on(async {
+        let (client, connection) = tokio_postgres::connect(url, tokio_postgres::NoTls).await.unwrap();
+        tokio::spawn(connection);
+        client.batch_execute(sql).await.unwrap();
+    });
+}
