@@ -114,7 +114,8 @@ impl Broker for Nats {
             _ => options.token(user + &password),
         };
         // A server can demand TLS although the URL does not.
-        options = options.require_tls(self.target.uses_tls).tls_client_config(self.tls.as_ref().clone());
+        options = if self.target.uses_tls { options.require_tls(true) } else { options.tls_optional() };
+        options = options.tls_client_config(self.tls.as_ref().clone());
         let hosts: Vec<String> = self.target.hosts.iter().map(|host| format!("nats://{host}")).collect();
         let client = options.connect(hosts).await.map_err(|error| error.to_string())?;
         Ok(Connection { client, errors })
