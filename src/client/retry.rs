@@ -47,8 +47,13 @@ impl Retries {
 impl ClientError {
     /// Returns the error after the pause that the server demands. For jobs that repeat a request themselves.
     pub(crate) async fn after_pause(self) -> Self {
+        self.after_pause_up_to(BACKGROUND_PAUSE_MAX).await
+    }
+
+    /// Like [`Self::after_pause`], with another limit.
+    pub(crate) async fn after_pause_up_to(self, limit: Duration) -> Self {
         if let Some(pause) = self.retry_after() {
-            tokio::time::sleep(pause.min(BACKGROUND_PAUSE_MAX)).await;
+            tokio::time::sleep(pause.min(limit)).await;
         }
         self
     }

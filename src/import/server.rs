@@ -27,6 +27,10 @@ const AWAY_MAX: Duration = Duration::from_secs(600);
 /// Longest pause between two attempts.
 const PAUSE_MAX: Duration = Duration::from_secs(5);
 
+/// Longest `Retry-After` that is obeyed for one object. MinIO demands a minute for an object that it cannot
+/// read any more. A server that is busy as a whole also says so to the check between two attempts.
+const OBJECT_PAUSE_MAX: Duration = Duration::from_secs(1);
+
 /// Attempts to copy a version while both servers answer other requests.
 const ATTEMPTS_MAX: u32 = 8;
 
@@ -114,12 +118,14 @@ impl Server {
     /// # Errors
     /// The server cannot be reached, or refuses the request.
     pub async fn send(&self, request: Request<'_>) -> Result<StreamedResponse, RequestError> {
+        let is_about_object = !request.key.is_empty();
         // A Holdall must neither show what it has not got yet, nor delete anything on the source.
         let request = request.with_headers([text_header(READ_THROUGH_HEADER, OFF)]).encode();
         let (method, path) = (request.method, request.path.clone());
         let sent = async { self.client.request(&self.connection, request).await?.success().await };
         let error = match sent.await {
             Ok(response) => return Ok(response),
+            Err(error) if is_about_object => error.after_pause_up_to(OBJECT_PAUSE_MAX).await,
             Err(error) => error.after_pause().await,
         };
         let ClientError::Status(reply) = error else {

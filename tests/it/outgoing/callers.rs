@@ -126,7 +126,8 @@ fn traces(url: &str) -> Outcome {
     succeeded(response.status().as_u16()).and_then(|()| whole(response.body()))
 }
 
-fn import(url: &str) -> Outcome {
+/// Reads an object as an import does.
+pub fn import(url: &str) -> Outcome {
     let server = Server::new(connection(url), Arc::new(SystemClock));
     whole(&run(server.read(Request::new("GET", "photos", "a"))).map_err(|error| error.to_string())?)
 }

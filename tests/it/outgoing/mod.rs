@@ -251,6 +251,20 @@ fn a_busy_server_gets_its_pause_and_a_refusal_is_final() {
     });
 }
 
+/// MinIO answers like this for an object whose disks are lost. The import must go on to the other objects.
+#[test]
+fn an_import_does_not_wait_for_an_object_that_cannot_be_read() {
+    // A client that waits for as long as it would for a busy server finds this one changed.
+    let first = OnceLock::new();
+    let mock = Mock::http(None, move || match first.get_or_init(Instant::now).elapsed().as_secs() {
+        ..30 => reply(503, "retry-after: 60\r\n"),
+        _ => reply(410, ""),
+    });
+    for _ in 0..2 {
+        expect(&callers::import(&format!("http://127.0.0.1:{}", mock.port)), Some("503"), "import");
+    }
+}
+
 #[test]
 fn settings_that_cannot_be_followed_stop_the_server_and_the_commands() {
     let server = Process::start(1, &[]);
