@@ -31,6 +31,8 @@ pub mod http;
 
 /// Rank 8: clients of message brokers, which receive event notifications.
 pub mod brokers;
+/// Rank 8: admits every request: limits, authentication, audit, logs and metrics.
+mod gateway;
 
 /// Rank 7: background jobs.
 pub mod jobs;

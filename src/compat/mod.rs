@@ -5,6 +5,7 @@
 #![expect(missing_docs, reason = "the items are documented where they are defined")]
 
 mod client;
+mod admission;
 
 pub mod root {
     pub use crate::api::admin;
@@ -35,6 +36,25 @@ pub mod http {
     pub use crate::api::s3::post_object;
     pub use crate::api::s3::route;
     pub use crate::api::s3::website;
+    pub use crate::gateway::query;
+    pub use crate::gateway::rate_limit;
+    pub use crate::gateway::read_marks;
+    pub use crate::gateway::request;
+    pub use crate::gateway::request_log;
+
+    pub mod client {
+        pub use crate::gateway::ClientInfo;
+        pub use crate::http::head::UsesTls;
+    }
+
+    pub mod server_access_log {
+        pub use crate::compat::admission::begin_entry;
+        pub use crate::gateway::access_log::PendingLogEntry;
+    }
+
+    pub mod signed_host {
+        pub use crate::compat::admission::verify;
+    }
 
     pub mod console {
         pub use crate::console::*;
@@ -84,6 +104,10 @@ pub mod http_reply {
     pub use crate::api::s3::reply::object;
     #[cfg(feature = "select")]
     pub use crate::api::s3::reply::select;
+}
+
+pub mod post_object {
+    pub use crate::compat::admission::serve;
 }
 
 pub mod server {

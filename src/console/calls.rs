@@ -1,15 +1,10 @@
 //! Calls of the page that are neither S3 nor IAM. Documents are JSON in both directions.
 //!
-//! A call is signed like a request of S3, and its signature covers the body. The path of a request is that of `pipeline`: authenticate,
-//! read the body, authorize, answer. These calls belong to the page, and change with it.
+//! A call is signed like a request of S3, and its signature covers the body.
+//! These calls belong to the page, and change with it.
 
 use std::net::IpAddr;
-use std::pin::pin;
-use std::time::Instant;
 
-use actix_web::HttpRequest;
-use actix_web::HttpResponse;
-use actix_web::dev;
 use actix_web::http::StatusCode;
 use actix_web::http::header;
 use actix_web::http::header::HeaderValue;
@@ -22,22 +17,19 @@ use super::administration::AdminApi;
 use super::people;
 use super::sessions;
 use super::share_links;
-use crate::api::s3::pipeline::Pipeline;
-use crate::api::s3::pipeline::in_scope;
-use crate::api::s3::pipeline::respond;
 use crate::auth::PayloadVerification;
-use crate::auth::UnverifiedCredentials;
-use crate::base::Identity;
 use crate::config;
+use crate::gateway::Entrance;
+use crate::gateway::proof::HeadSignature;
+use crate::gateway::request::Request;
+use crate::gateway::request_log::RequestLog;
 use crate::http::body::request_body::RequestBody;
-use crate::http::rate_limit::RETRY_AFTER;
 use crate::http::reply::Reply;
 use crate::http::reply::ReplyBody;
-use crate::http::request::Request;
-use crate::http::request_log::RequestLog;
 use crate::iam::login_profile;
 use crate::iam::share_link::is_visitor;
 use crate::ops::RequestContext;
+use crate::ops::Service;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 
@@ -46,7 +38,7 @@ const BODY_BYTES_MAX: usize = 64 << 10;
 
 /// An authenticated call with its body.
 pub(super) struct Call<'a> {
-    pub pipeline: &'a Pipeline,
+    pub service: &'a Service,
     pub admin: Option<&'a dyn AdminApi>,
     pub settings: &'a config::Console,
     pub context: RequestContext<'a>,
@@ -67,77 +59,31 @@ impl<'a> Call<'a> {
     }
 }
 
-/// Answers a call.
-pub async fn serve(console: &Console, head: &HttpRequest, payload: dev::Payload) -> HttpResponse {
-    let log = console.pipeline.begin_log(head);
-    let scope = log.scope().clone();
-    let served = pin!(serve_logged(console, head, payload, log));
-    in_scope(&scope, served).await
-}
-
-async fn serve_logged(
-    console: &Console,
-    head: &HttpRequest,
-    payload: dev::Payload,
-    mut log: RequestLog,
-) -> HttpResponse {
-    let mut body = RequestBody::new(payload);
-    let request = Request::new(head);
-    let result = match &request {
-        Ok(request) => process(console, request, &mut body, &mut log).await,
-        Err(error) => Err(error.clone()),
-    };
-    let is_fully_read = request.as_ref().is_ok_and(|request| body.is_fully_read(request));
-    log.received = body.received();
-    let reply = result.unwrap_or_else(|error| {
-        log.code = Some(error.code);
-        error_reply(&error)
-    });
-    respond(reply, log, is_fully_read)
-}
-
-async fn process(
+/// Answers the call with this name.
+pub(super) async fn serve(
     console: &Console,
     request: &Request<'_>,
+    name: &str,
     body: &mut RequestBody,
     log: &mut RequestLog,
 ) -> Result<Reply, Error> {
-    let pipeline = console.pipeline.as_ref();
-    let (service, now) = (pipeline.service.as_ref(), Instant::now());
-    pipeline.admission.check_address(&log.client, &mut log.bill, now)?;
-    // Cached callers are outdated if another server has changed something since.
-    service.request_buckets(None).await?;
-    let claimed_caller = service.look_up_caller(request.with_head(UnverifiedCredentials::of)).await?;
-    let (identity, payload) = pipeline.authenticate(request, &claimed_caller, &log.client)?.into_parts();
-    log.identity = Some(identity.clone());
-    if identity != Identity::Anonymous && !matches!(payload, PayloadVerification::Sha256(_)) {
+    let gateway = &console.pipeline.gateway;
+    let (admitted, payload) = gateway.admit(Entrance::Console, request, None, HeadSignature, log).await?;
+    let caller = admitted.identity().caller();
+    if caller.is_some() && !matches!(payload, PayloadVerification::Sha256(_)) {
         let message = "x-amz-content-sha256 must be the SHA-256 of the body";
         return Err(Error::with(ErrorCode::InvalidRequest, message));
     }
-    if identity.caller().is_some_and(is_visitor) {
+    if caller.is_some_and(is_visitor) {
         return Err(Error::with(ErrorCode::AccessDenied, "Visitors of a share link cannot do this."));
     }
-    pipeline.admission.admit(&identity, &mut log.bill, now)?;
-    let body = body.document(request, payload, BODY_BYTES_MAX).await?;
-    let name = request.path.strip_prefix("/-/api/").unwrap_or_default();
-    let context = RequestContext {
-        identity: &identity,
-        permissions: claimed_caller.permissions(&identity),
-        request,
-        source_ip: log.client.address,
-        is_secure: log.client.is_secure,
-        signed: None,
-        request_id: log.id(),
-        operation: name,
-    };
-    let address = log.client.rate_limit_address();
-    let (admin, query) = (console.admin.as_deref(), request.raw_query);
-    answer(
-        &Call { pipeline, admin, settings: &console.settings, context, query, body: &body, address },
-        request.method,
-        name,
-    )
-    .await
+    let answered = admitted.call(name, async |service, context| {
+        let body = &body.document(request, payload, BODY_BYTES_MAX).await?;
+        let (admin, settings) = (console.admin.as_deref(), &console.settings);
+        let (query, address) = (request.raw_query, admitted.client().rate_limit_address());
+        answer(&Call { service, admin, settings, context, query, body, address }, request.method, name).await
+    });
+    answered.await
 }
 
 /// Answers an authenticated call. There is one line for each.
@@ -165,7 +111,7 @@ async fn answer(call: &Call<'_>, method: &str, name: &str) -> Result<Reply, Erro
 
 /// Returns what the page must know before anybody has signed in.
 async fn settings(call: &Call<'_>) -> Result<Reply, Error> {
-    let region = call.pipeline.service.region();
+    let region = call.service.region();
     let provider = call.settings.provider.as_ref().map(|provider| {
         serde_json::json!({
             "issuer": provider.issuer,
@@ -179,7 +125,7 @@ async fn settings(call: &Call<'_>) -> Result<Reply, Error> {
         "region": region,
         "registration": call.settings.registration,
         "home_quota": call.settings.home_quota,
-        "passwords": login_profile::exist(call.pipeline.service.iam()).await?,
+        "passwords": login_profile::exist(call.service.iam()).await?,
         "provider": provider,
     })))
 }
@@ -194,11 +140,8 @@ pub(super) fn json(document: &impl Serialize) -> Reply {
     reply
 }
 
+/// Returns an error as a JSON document.
 pub(super) fn error_reply(error: &Error) -> Reply {
-    let mut reply = json(&serde_json::json!({ "code": error.code.as_str(), "message": error.message }));
-    reply.status = StatusCode::from_u16(error.code.status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-    if reply.status == StatusCode::SERVICE_UNAVAILABLE {
-        reply.set("retry-after", error.element_value(RETRY_AFTER).unwrap_or("1"));
-    }
-    reply
+    let document = serde_json::json!({ "code": error.code.as_str(), "message": error.message });
+    Reply { status: Reply::of_error(error.code).status, ..json(&document) }
 }

@@ -41,6 +41,13 @@ use actix_web::web;
 
 use crate::api::s3::pipeline::Pipeline;
 use crate::config;
+use crate::gateway::request::Request;
+use crate::gateway::request_log::RequestLog;
+use crate::http::body::request_body::RequestBody;
+use crate::http::exchange;
+use crate::http::exchange::FrontEnd;
+use crate::http::reply::Reply;
+use crate::s3::error::Error;
 
 pub use administration::AdminApi;
 pub use administration::AdminReply;
@@ -49,6 +56,9 @@ pub use administration::AdminRequest;
 /// Security policy of everything that is not a file of the page.
 const CONFINED: &str =
     "sandbox; default-src 'none'; img-src 'self' data:; media-src 'self'; style-src 'unsafe-inline'";
+
+/// Path of a share link, before its token.
+const LINK_PATH: &str = "/-/s/";
 
 /// The console.
 pub struct Console {
@@ -92,20 +102,50 @@ impl Console {
     pub async fn serve(&self, head: HttpRequest, payload: dev::Payload) -> HttpResponse {
         let path = head.uri().path();
         let is_read = matches!(head.method().as_str(), "GET" | "HEAD");
+        let gateway = &self.pipeline.gateway;
         if let Some(name) = path.strip_prefix("/-/") {
             return match name.split_once('/') {
-                Some(("api", _)) => calls::serve(self, &head, payload).await,
-                Some(("s", token)) => share_download::serve(&self.pipeline, &head, payload, token).await,
-                Some(("zip", _)) => zip::serve(&self.pipeline, &head, payload).await,
+                Some(("api" | "s" | "zip", _)) => exchange::serve(gateway, self, &head, payload).await,
                 _ => files::file(name, &head),
             };
         }
         if path == "/" && is_read && !is_signed(&head) {
-            return files::page(self.pipeline.entropy.as_ref());
+            return files::page(gateway.entropy.as_ref());
         }
         let mut response = self.pipeline.serve(head, payload).await;
         confine(&mut response);
         response
+    }
+}
+
+impl FrontEnd for Console {
+    async fn handle(
+        &self,
+        request: &Request<'_>,
+        body: &mut RequestBody,
+        log: &mut RequestLog,
+    ) -> Result<Reply, Error> {
+        if let Some(token) = request.path.strip_prefix(LINK_PATH) {
+            return share_download::answer(&self.pipeline, request, token, body, log).await;
+        }
+        match request.path.strip_prefix("/-/api/") {
+            Some(name) => calls::serve(self, request, name, body, log).await,
+            None => zip::answer(&self.pipeline.gateway, request, log).await,
+        }
+    }
+
+    fn error_reply(&self, head: &HttpRequest, error: &Error, _: &RequestLog) -> Reply {
+        match head.uri().path().starts_with(LINK_PATH) {
+            true => share_download::error_reply(error),
+            false => calls::error_reply(error),
+        }
+    }
+
+    fn add_headers(&self, request: &Request<'_>, _: &RequestLog, reply: &mut Reply) {
+        reply.set("x-content-type-options", "nosniff");
+        if request.path.starts_with(LINK_PATH) {
+            reply.set("referrer-policy", "no-referrer");
+        }
     }
 }
 

@@ -1,5 +1,5 @@
-//! Calls about people: invitations, registration, and the logins and home folders of users. Users themselves, their groups and
-//! their policies have IAM.
+//! Calls about people: invitations, registration, and the logins and home folders of users.
+//! The page manages users, groups and policies through the IAM API.
 
 use std::time::Duration;
 
@@ -30,7 +30,7 @@ use crate::store::records::Invitation;
 const DAYS: u32 = 7;
 
 fn context<'a>(call: &'a Call<'_>, action: &'a str) -> Result<IamContext<'a>, Error> {
-    IamContext::new(call.pipeline.service.iam(), &call.context, action)
+    IamContext::new(call.service.iam(), &call.context, action)
 }
 
 fn name(text: &str, longest: usize) -> Result<Name, Error> {
@@ -117,7 +117,7 @@ struct InvitationCode {
 /// Returns what the invited person needs to know. This does not use up the invitation.
 pub async fn read_invitation(call: &Call<'_>) -> Result<Reply, Error> {
     let InvitationCode { code } = call.document()?;
-    let invitation = invitation::read(call.pipeline.service.iam(), &code).await?;
+    let invitation = invitation::read(call.service.iam(), &code).await?;
     Ok(reply(&json!({ "name": invitation.name, "expires": iso(invitation.expires) })))
 }
 
@@ -136,7 +136,7 @@ pub async fn register(call: &Call<'_>) -> Result<Reply, Error> {
     if code.is_none() && !call.settings.registration {
         return Err(Error::with(ErrorCode::AccessDenied, "A new user needs an invitation."));
     }
-    let (iam, password) = (call.pipeline.service.iam(), Secret::new(password));
+    let (iam, password) = (call.service.iam(), Secret::new(password));
     let registration = Registration {
         code: code.as_deref(),
         name: name.as_deref(),
@@ -162,7 +162,7 @@ pub async fn login(call: &Call<'_>) -> Result<Reply, Error> {
     });
     let home = match login.home {
         Some(home) => {
-            let usage = call.pipeline.service.holding(&home.bucket).await.ok();
+            let usage = call.service.holding(&home.bucket).await.ok();
             let quota = usage.as_ref().map_or(home.quota, |usage| usage.quota.bytes);
             let bytes = usage.map_or(0, |usage| usage.bytes);
             Some(json!({ "bucket": home.bucket, "quota": quota, "bytes": bytes }))
@@ -200,6 +200,6 @@ pub async fn set_home(call: &Call<'_>) -> Result<Reply, Error> {
     let Home { user, quota } = call.document()?;
     let context = context(call, "iam:PutUserPolicy")?;
     let user = home::set(&context, &name(&user, Name::LONG)?, quota).await?;
-    let bucket = call.pipeline.service.home_folder(&user).await?;
+    let bucket = call.service.home_folder(&user).await?;
     Ok(reply(&json!({ "bucket": bucket, "quota": quota })))
 }

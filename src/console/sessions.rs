@@ -28,19 +28,19 @@ pub async fn sign_in(call: &Call<'_>) -> Result<Reply, Error> {
     let SignIn { user, password, account, new_password } = call.document()?;
     let (password, new_password) = (Secret::new(password), new_password.map(Secret::new));
     let credentials = sign_in::Credentials { account, user, password, new_password };
-    let session = sign_in::sign_in(call.pipeline.service.iam(), &call.context, &credentials).await?;
+    let session = sign_in::sign_in(call.service.iam(), &call.context, &credentials).await?;
     reply(call, &session).await
 }
 
 /// Starts or renews a session.
 pub async fn start(call: &Call<'_>) -> Result<Reply, Error> {
-    let session = console_session::start(call.pipeline.service.iam(), &call.context).await?;
+    let session = console_session::start(call.service.iam(), &call.context).await?;
     reply(call, &session).await
 }
 
 /// Ends all sessions of the caller.
 pub async fn end_all(call: &Call<'_>) -> Result<Reply, Error> {
-    let context = IamContext::new(call.pipeline.service.iam(), &call.context, "console:EndSessions")?;
+    let context = IamContext::new(call.service.iam(), &call.context, "console:EndSessions")?;
     console_session::end_all(&context).await?;
     Ok(json(&serde_json::json!({})))
 }
@@ -49,7 +49,7 @@ pub async fn end_all(call: &Call<'_>) -> Result<Reply, Error> {
 pub async fn reply(call: &Call<'_>, session: &ConsoleSession) -> Result<Reply, Error> {
     let ConsoleSession { credentials, lifetime, caller, is_administrator } = session;
     // A person can work without the home folder, for example when the disks are full.
-    let home = call.pipeline.service.home_folder(caller).await.unwrap_or_else(|error| {
+    let home = call.service.home_folder(caller).await.unwrap_or_else(|error| {
         tracing::warn!(arn = caller.arn, %error, "cannot create a home folder");
         None
     });

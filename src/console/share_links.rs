@@ -16,6 +16,7 @@ use serde_json::json;
 
 use super::calls::Call;
 use super::calls::json as reply;
+use super::zip::bucket_name;
 use crate::http::reply::Reply;
 use crate::iam::IamContext;
 use crate::iam::IamService;
@@ -24,11 +25,11 @@ use crate::iam::share_link;
 use crate::iam::share_link::ShareLinkInfo;
 use crate::iam::share_link::ShareLinkSettings;
 use crate::iam::share_link::SharedResource;
+use crate::iam::share_link::link_ended;
 use crate::s3::date::iso;
 use crate::s3::date::parse_iso;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
-use crate::s3::name::BucketName;
 use crate::store::records::ShareLinkOwner;
 use crate::store::records::SharedAccess;
 
@@ -70,7 +71,7 @@ struct Visit {
 
 /// Answers a call.
 pub async fn answer(call: &Call<'_>, method: &str, name: &str) -> Result<Reply, Error> {
-    let service = call.pipeline.service.iam();
+    let service = call.service.iam();
     let context = |action| IamContext::new(service, &call.context, action);
     let id = name.strip_prefix("share-links/");
     match (method, name, id) {
@@ -118,13 +119,12 @@ async fn settings(service: &IamService, input: Settings) -> Result<ShareLinkSett
 
 async fn create(call: &Call<'_>) -> Result<Reply, Error> {
     let new: NewLink = call.document()?;
-    let no_bucket = |_| Error::new(ErrorCode::NoSuchBucket).element("BucketName", new.bucket.as_str());
-    let bucket = BucketName::new(new.bucket.as_str()).map_err(no_bucket)?;
+    let bucket = bucket_name(&new.bucket)?;
     let access = match new.access {
         Access::Read => SharedAccess::Read,
         Access::Upload => SharedAccess::Upload,
     };
-    let service = &call.pipeline.service;
+    let service = call.service;
     service.check_shareable(&call.context, &bucket, &new.key, access).await?;
     let resource = SharedResource { bucket: new.bucket, key: new.key, access };
     let settings = settings(service.iam(), new.settings).await?;
@@ -164,19 +164,14 @@ const fn access_name(access: SharedAccess) -> &'static str {
 
 /// Returns the link that a visitor names, after a check of its password. `None` if the password is missing.
 async fn visited(call: &Call<'_>, visit: &Visit) -> Result<Option<ShareLinkInfo>, Error> {
-    let service = call.pipeline.service.iam();
-    let info = service.open_share_link(&visit.token).await?.ok_or_else(ended)?;
+    let service = call.service.iam();
+    let info = service.open_share_link(&visit.token).await?.ok_or_else(link_ended)?;
     let Some(hash) = &info.link.password else { return Ok(Some(info)) };
     let Some(password) = visit.password.clone().filter(|password| !password.is_empty()) else {
         return Ok(None);
     };
     service.check_link_password(&info.id, hash, password, call.address).await?;
     Ok(Some(info))
-}
-
-/// Returns the error for a link that cannot be used any more, or never existed.
-pub(super) fn ended() -> Error {
-    Error::with(ErrorCode::NoSuchEntity, "This link has ended, or it never existed.")
 }
 
 /// Starts a visit.
@@ -186,11 +181,11 @@ async fn open(call: &Call<'_>) -> Result<Reply, Error> {
     let Some(info) = visited(call, &visit).await? else {
         return Ok(reply(&json!({ "needs_password": true })));
     };
-    let service = call.pipeline.service.iam();
+    let service = call.service.iam();
     let (link, used) = (&info.link, info.used.count);
     let downloads_left = link.downloads_max.map(|max| max.saturating_sub(used));
     if downloads_left == Some(0) {
-        return Err(ended());
+        return Err(link_ended());
     }
     if link.access == SharedAccess::Upload {
         service.count_share_link_use(&info.id, None, false).await?;
@@ -218,9 +213,9 @@ async fn download(call: &Call<'_>) -> Result<Reply, Error> {
     if !is_shared || info.link.access != SharedAccess::Read {
         return Err(Error::new(ErrorCode::AccessDenied));
     }
-    let service = call.pipeline.service.iam();
+    let service = call.service.iam();
     if !service.count_share_link_use(&info.id, None, false).await? {
-        return Err(ended());
+        return Err(link_ended());
     }
     let credentials = service.issue_for_visitor(&info, Some(key))?;
     Ok(reply(&json!({ "credentials": describe_credentials(&credentials) })))

@@ -7,18 +7,12 @@
 //! `api` and `console` give the listener their applications. This module knows no routes and no operations.
 
 pub mod body;
-pub mod client;
+pub(crate) mod exchange;
 pub mod guard;
+pub(crate) mod head;
 pub mod limits;
-pub mod query;
-pub mod rate_limit;
-pub mod read_marks;
 pub mod reply;
-pub mod request;
-pub mod request_log;
 pub mod server;
-pub mod server_access_log;
-pub mod signed_host;
 
 #[doc(hidden)]
 pub use crate::compat::http::*;

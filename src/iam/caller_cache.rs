@@ -104,6 +104,7 @@ impl CallerCache {
 
 /// The caller with the access key that a request names. The signature is not verified yet. Implements [`CredentialProvider`]
 /// for this one access key.
+#[derive(Clone)]
 pub struct ClaimedCaller {
     access_key: String,
     caller: Result<Arc<CachedCaller>, CredentialError>,

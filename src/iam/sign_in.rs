@@ -50,8 +50,12 @@ pub async fn sign_in(
     context: &RequestContext<'_>,
     credentials: &Credentials,
 ) -> Result<ConsoleSession, Error> {
-    let wrong = || Error::with(ErrorCode::AccessDenied, "The name or the password is wrong.");
-    let name = Name::new(&credentials.user, Name::SHORT).ok_or_else(wrong)?;
+    let wrong = |user: &str| {
+        context.entry(ACTION, user).refused(ErrorCode::AccessDenied.as_str(), None);
+        Error::with(ErrorCode::AccessDenied, "The name or the password is wrong.")
+    };
+    // A text that is no name may be a password in the wrong field, so it is not logged.
+    let name = Name::new(&credentials.user, Name::SHORT).ok_or_else(|| wrong("*"))?;
     let account = service.account_to_sign_in(credentials.account.as_deref()).await?;
     let (attempts, subject) = (&service.password_attempts, login::subject(account, &name));
     attempts.check(&subject, context.source_ip, Instant::now())?;
@@ -67,8 +71,7 @@ pub async fn sign_in(
     let Some((user, password)) = user.filter(|_| is_right) else {
         attempts.failed(&subject, context.source_ip, Instant::now());
         let arn = format!("arn:aws:iam::{}:user/{name}", account.unwrap_or(AccountId::MAIN));
-        context.entry(ACTION, &arn).refused(ErrorCode::AccessDenied.as_str(), None);
-        return Err(wrong());
+        return Err(wrong(&arn));
     };
     attempts.succeeded(&subject, context.source_ip, Instant::now());
     start_session(service, context, (user, password), credentials.new_password.as_ref()).await

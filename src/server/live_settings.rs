@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::config::Config;
 use crate::config::LiveSetting;
-use crate::http::rate_limit::RateLimiter;
+use crate::gateway::rate_limit::RateLimiter;
 use crate::jobs::EventLimits;
 use crate::jobs::SweepSettings;
 use crate::sys::metrics::Metrics;

@@ -217,8 +217,8 @@ pub fn start(config: &Config) -> Result<(RunningServer, StartupBanner), Error> {
     let readiness = readiness_check(&store, &is_stopping);
     let (registry, connect) = (jobs.registry(), migration::connect);
     let backend = Arc::new(ServerControl::new(&store, &service, registry, targets, replication, connect));
-    let metrics = Arc::clone(&machine.metrics);
-    let state = Arc::new(admin::AdminState::new(metrics, readiness, authenticator, backend));
+    let state = admin::AdminState::new(Arc::clone(&machine.metrics), readiness, authenticator, backend);
+    let state = Arc::new(state.with_pipeline(&pipeline));
     let console = Console::new(Arc::clone(&pipeline), config.console.clone()).with_admin_api(state.clone());
     let listeners = (website, console_listener.map(|listener| (listener, Arc::new(console))));
     let (websites, console) = start_pages(config, &pipeline, &machine, listeners, tls.as_ref())?;

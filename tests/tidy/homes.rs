@@ -19,14 +19,8 @@ pub const HOMES: &[(&str, &[&str])] = &[
     ("amqprs", &["brokers/amqp.rs"]),
     ("rumqttc", &["brokers/mqtt.rs"]),
     ("redis", &["brokers/"]),
-    (
-        "opentelemetry",
-        &["sys/trace.rs", "server/", "gateway/", "http/request_log.rs", "client/trace_transport.rs"],
-    ),
-    (
-        "opentelemetry_sdk",
-        &["sys/trace.rs", "server/", "gateway/", "http/request_log.rs", "api/s3/pipeline.rs"],
-    ),
+    ("opentelemetry", &["sys/trace.rs", "server/", "gateway/", "client/trace_transport.rs"]),
+    ("opentelemetry_sdk", &["sys/trace.rs", "server/", "gateway/", "api/s3/pipeline.rs", "compat/"]),
     ("listenfd", &["server/listeners.rs"]),
     ("opentelemetry_otlp", &["server/traces.rs"]),
     ("jsonwebtoken", &["auth/"]),

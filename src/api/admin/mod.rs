@@ -33,6 +33,7 @@ pub mod wire;
 use std::io;
 use std::net::TcpListener;
 use std::sync::Arc;
+use std::sync::Weak;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
@@ -49,6 +50,7 @@ use actix_web::web;
 use tokio::net::TcpStream;
 use tokio::sync::oneshot;
 
+use crate::api::s3::pipeline::Pipeline;
 use crate::sys::metrics::Metrics;
 use crate::tls::Acceptor;
 use crate::tls::ListenerTls;
@@ -87,6 +89,8 @@ pub struct AdminState {
     authenticator: AdminAuthenticator,
     backend: Arc<dyn AdminBackend>,
     changes: Changes,
+    /// Its gateway counts wrong credentials. A weak reference, because the listener ends after the store is closed.
+    pipeline: Weak<Pipeline>,
 }
 
 impl AdminState {
@@ -98,7 +102,13 @@ impl AdminState {
         authenticator: AdminAuthenticator,
         backend: Arc<dyn AdminBackend>,
     ) -> Self {
-        Self { metrics, ready, authenticator, backend, changes: Changes::default() }
+        Self { metrics, ready, authenticator, backend, changes: Changes::default(), pipeline: Weak::new() }
+    }
+
+    /// Lets the gateway of this pipeline count and audit wrong credentials. Its rate limits do not apply here,
+    /// because the operator must reach a server that is overloaded.
+    pub(crate) fn with_pipeline(self, pipeline: &Arc<Pipeline>) -> Self {
+        Self { pipeline: Arc::downgrade(pipeline), ..self }
     }
 }
 

@@ -98,7 +98,9 @@ async fn api(
     payload: Payload,
     (operation, parameter): (Operation, &str),
 ) -> Result<HttpResponse, AdminError> {
-    let digest = state.authenticator.authenticate(request)?;
+    let digest = state
+        .authenticator
+        .authenticate(request, state.pipeline.upgrade().as_ref().map(|pipeline| &pipeline.gateway))?;
     if operation.takes_body() {
         body::check_type(request)?;
     }

@@ -1,10 +1,7 @@
 //! The query API of IAM and STS: `POST /` with a form that contains an action and its parameters, answered with an XML document
 //! (<https://docs.aws.amazon.com/IAM/latest/UserGuide/programming.html>).
 //!
-//! The steps are those of `pipeline`, with two differences:
-//! - The signature covers the body, so the body is read before the caller is authenticated. Its size is limited.
-//! - The permissions that a request needs are known only while it runs, so it counts against the caller's rate limits as
-//!   soon as the caller is authenticated.
+//! The signature covers the body, so the body is read before the caller is authenticated. Its size is limited.
 //!
 //! `action` has the names of all actions, and `dispatch` the function that answers each of them. These functions read
 //! parameters and write replies; `iam` does the work.
@@ -30,25 +27,27 @@ mod tags;
 mod users;
 mod xml;
 
-use std::time::Instant;
-
 use tokio::sync::Semaphore;
 
 use super::s3::pipeline::Pipeline;
 use super::s3::pipeline::report_unread;
 use crate::auth::PayloadVerification;
 use crate::auth::UnverifiedCredentials;
-use crate::base::Identity;
+use crate::gateway::Entrance;
+use crate::gateway::proof::BodySignature;
+use crate::gateway::request::Request;
+use crate::gateway::request::latin1;
+use crate::gateway::request_log::RequestLog;
 use crate::http::body::request_body::RequestBody;
 use crate::http::reply::Reply;
-use crate::http::request::Request;
-use crate::http::request_log::RequestLog;
-use crate::http::signed_host;
 use crate::iam::IamContext;
 use crate::iam::IamService;
 use crate::iam::RequestContext;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
+use crate::s3::operation::Operation;
+use crate::s3::target::Route;
+use crate::s3::target::Target;
 use crate::s3::xml::write::Writer;
 
 use action::IamAction;
@@ -88,14 +87,6 @@ impl QueryApi {
         action.parse().map_or(Self::Iam, Self::Sts)
     }
 
-    /// The prefix of its actions in policies.
-    const fn name(self) -> &'static str {
-        match self {
-            Self::Iam => "iam",
-            Self::Sts(_) => "sts",
-        }
-    }
-
     /// The XML namespace of its documents.
     const fn namespace(self) -> &'static str {
         match self {
@@ -116,45 +107,38 @@ struct IamRequest<'a> {
 pub async fn serve(
     pipeline: &Pipeline,
     request: &Request<'_>,
-    incoming: &mut RequestBody,
-    record: &mut RequestLog,
+    body: &mut RequestBody,
+    log: &mut RequestLog,
 ) -> Result<Reply, Error> {
-    let (service, iam) = (pipeline.service.as_ref(), pipeline.service.iam());
-    let claimed = request.with_head(UnverifiedCredentials::of);
-    let length = request.text("content-length")?.and_then(|length| length.parse().ok());
-    let is_large = claimed.is_some() && length.is_none_or(|length: usize| length > BYTES_MAX_ANONYMOUS);
-    let claimed_caller = iam.look_up_caller(claimed).await?;
-    let busy = |_| Error::new(ErrorCode::SlowDown);
-    let _permit = is_large.then(|| pipeline.long_forms.0.try_acquire()).transpose().map_err(busy)?;
-    let bytes_max = if is_large { BYTES_MAX } else { BYTES_MAX_ANONYMOUS };
-    let body = incoming.document(request, PayloadVerification::Unsigned, bytes_max).await?;
-    let now = service.clock().now();
-    let identity =
-        signed_host::verify(request, &request.headers, (&record.client, &pipeline.domains), |head| {
-            pipeline.verifier.authenticate_call(head, &body, &claimed_caller, now)
-        })?;
-    record.identity = Some(identity.clone());
+    let mut _permit = None;
+    let proof = BodySignature(async {
+        let length = request.text("content-length")?.and_then(|length| length.parse().ok());
+        let is_large = request.with_head(UnverifiedCredentials::of).is_some()
+            && length.is_none_or(|length: usize| length > BYTES_MAX_ANONYMOUS);
+        let busy = |_| Error::new(ErrorCode::SlowDown);
+        _permit = is_large.then(|| pipeline.large_forms.0.try_acquire()).transpose().map_err(busy)?;
+        let bytes_max = if is_large { BYTES_MAX } else { BYTES_MAX_ANONYMOUS };
+        body.document(request, PayloadVerification::Unsigned, bytes_max).await
+    });
+    let entrance = if is_signed_for_sts(request) { Entrance::Sts } else { Entrance::Iam };
+    let route = Route { operation: Operation::Iam, target: Target::default() };
+    let (admitted, body) = pipeline.gateway.admit(entrance, request, Some(&route), proof, log).await?;
     let form = std::str::from_utf8(&body).map_err(|_| Error::new(ErrorCode::InvalidURI))?;
     let parameters = Parameters::parse(if form.is_empty() { request.raw_query } else { form })?;
     let action = parameters.text("Action").ok_or_else(|| Error::new(ErrorCode::MissingAction))?;
-    let api = QueryApi::of(action);
-    if identity != Identity::Anonymous {
-        pipeline.admission.admit(&identity, &mut record.bill, Instant::now())?;
-        iam.record_key_use(&claimed_caller, api.name(), service.region());
-    }
-    let context = RequestContext {
-        identity: &identity,
-        permissions: claimed_caller.permissions(&identity),
-        request,
-        source_ip: record.client.address,
-        is_secure: record.client.is_secure,
-        signed: None,
-        request_id: record.id(),
-        operation: action,
-    };
-    let mut reply = document(iam, &context, api, &parameters).await.map(Reply::document)?;
+    let answered = admitted.call(action, async |service, context| {
+        document(service.iam(), &context, QueryApi::of(action), &parameters).await
+    });
+    let mut reply = Reply::document(answered.await?);
     report_unread(request, || parameters.unread(), &mut reply);
     Ok(reply)
+}
+
+/// Returns whether the scope of the signature names STS. The action is not known before the body is read.
+fn is_signed_for_sts(request: &Request<'_>) -> bool {
+    let in_header = request.bytes("authorization").map(latin1);
+    let scope = in_header.as_deref().or_else(|| request.query.peek("X-Amz-Credential"));
+    scope.is_some_and(|scope| scope.contains("/sts/aws4_request"))
 }
 
 /// Returns the XML document of the reply.

@@ -5,7 +5,7 @@
 use std::ops::RangeInclusive;
 
 use crate::base::without_byte_order_mark;
-use crate::http::query::Query;
+use crate::gateway::query::Query;
 use crate::iam::Name;
 use crate::iam::Paging;
 use crate::iam::Path;

@@ -2,8 +2,6 @@
 //!
 //! Documents with secrets are encrypted with the secret key of the caller, in both directions.
 
-use std::time::Instant;
-
 use actix_web::http::StatusCode;
 use actix_web::http::header;
 use actix_web::http::header::HeaderValue;
@@ -15,21 +13,21 @@ use super::error::CallError;
 use super::remote_targets::RemoteTargets;
 use crate::api::s3::pipeline::Pipeline;
 use crate::auth::Secret;
-use crate::auth::UnverifiedCredentials;
 use crate::base::MAIN_CANONICAL_ID;
 use crate::base::Timestamp;
+use crate::gateway::Entrance;
+use crate::gateway::proof::RequiredSignature;
+use crate::gateway::request::Request;
+use crate::gateway::request_log::RequestLog;
 use crate::http::body::request_body::RequestBody;
 use crate::http::reply::Reply;
 use crate::http::reply::ReplyBody;
-use crate::http::request::Request;
-use crate::http::request_log::RequestLog;
 use crate::iam::IamContext;
 use crate::iam::Name;
 use crate::ops::RequestContext;
 use crate::ops::Service;
 use crate::policy::RequiredPermission;
 use crate::s3::error::Error;
-use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
 use crate::s3::operation::Operation;
 
@@ -51,42 +49,24 @@ pub(super) struct Call<'a> {
 /// Result of a call.
 pub(super) type Answer = Result<Reply, CallError>;
 
-/// Answers a call of the admin API. The steps are those of `pipeline`.
+/// Answers a call of the admin API.
 pub async fn serve(
     pipeline: &Pipeline,
     request: &Request<'_>,
     body: &mut RequestBody,
     log: &mut RequestLog,
 ) -> Result<Reply, Error> {
-    let (service, now) = (pipeline.service.as_ref(), Instant::now());
-    pipeline.admission.check_address(&log.client, &mut log.bill, now)?;
-    // Cached callers are outdated if another server has changed something since.
-    service.request_buckets(None).await?;
-    let claimed_caller = service.look_up_caller(request.with_head(UnverifiedCredentials::of)).await?;
-    let authenticated = pipeline.authenticate(request, &claimed_caller, &log.client)?;
-    let signed = authenticated.signed();
-    let (identity, payload) = authenticated.into_parts();
-    let (Some(secret), Some(_)) = (claimed_caller.secret(), identity.caller()) else {
-        return Err(Error::new(ErrorCode::AccessDenied));
-    };
-    log.identity = Some(identity.clone());
-    pipeline.admission.admit(&identity, &mut log.bill, now)?;
-    service.record_key_use(&claimed_caller, "iam", service.region());
-    let body = body.document(request, payload, BODY_BYTES_MAX).await?;
+    let (admitted, (payload, secret)) =
+        pipeline.gateway.admit(Entrance::MinioAdmin, request, None, RequiredSignature, log).await?;
     let path = request.path.strip_prefix("/minio/").unwrap_or_default();
-    let context = RequestContext {
-        identity: &identity,
-        permissions: claimed_caller.permissions(&identity),
-        request,
-        source_ip: log.client.address,
-        is_secure: log.client.is_secure,
-        signed,
-        request_id: log.id(),
-        operation: path,
-    };
-    let (started, remote_targets) = (pipeline.started, pipeline.remote_targets.as_deref());
-    let call = Call { service, context, request, started, remote_targets, secret, body };
-    let answer = dispatch::answer(&call, path).await;
+    let answered = admitted.call(path, async |service, context| {
+        let body = body.document(request, payload, BODY_BYTES_MAX).await?;
+        let (started, remote_targets) = (pipeline.started, pipeline.remote_targets.as_deref());
+        let call = Call { service, context, request, started, remote_targets, secret: &secret, body };
+        Ok(dispatch::answer(&call, path).await)
+    });
+    let answer = answered.await?;
+    // Errors before this line are documents of S3, which the clients of MinIO understand, and not of IAM.
     log.operation = Some(Operation::Iam);
     Ok(answer.unwrap_or_else(|error| {
         log.code = Some(error.error.code);

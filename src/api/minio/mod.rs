@@ -26,8 +26,8 @@ mod users;
 use actix_web::http::StatusCode;
 
 use crate::auth::UnverifiedCredentials;
+use crate::gateway::request::Request;
 use crate::http::reply::Reply;
-use crate::http::request::Request;
 use crate::ops::Service;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;

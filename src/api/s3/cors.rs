@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use actix_web::http::StatusCode;
 
+use crate::gateway::request::Request;
 use crate::http::reply::Reply;
-use crate::http::request::Request;
 use crate::ops::bucket::cors::rules;
 use crate::s3::cors::CorsMatch;
 use crate::s3::cors::CorsRequest;

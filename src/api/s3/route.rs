@@ -5,8 +5,8 @@
 //! is decoded once, byte for byte, and the same key is authorized and stored. `//`, `.` and `..` are ordinary
 //! parts of a key; they are never resolved.
 
-use crate::http::query::Query;
-use crate::http::query::decoded;
+use crate::gateway::query::Query;
+use crate::gateway::query::decoded;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::host::bucket_of;

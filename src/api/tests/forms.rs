@@ -5,10 +5,10 @@ use hmac::KeyInit as _;
 use hmac::Mac as _;
 use sha2::Sha256;
 
-use super::ACCESS_KEY;
 use super::HOST;
 use super::Response;
 use super::Server;
+use crate::auth::sign::Credentials;
 use crate::s3::date;
 use crate::sys::clock::Clock as _;
 use crate::sys::clock::SystemClock;
@@ -21,10 +21,20 @@ fn mac(key: &[u8], text: &str) -> Vec<u8> {
 
 /// Posts a signed form. Its policy has `conditions` in addition to those for the signature fields.
 async fn post_signed(server: &Server, conditions: &str, fields: &[(&str, &str)], file: &str) -> Response {
+    post_as(server, &super::credentials(), conditions, fields, file).await
+}
+
+pub(super) async fn post_as(
+    server: &Server,
+    signer: &Credentials,
+    conditions: &str,
+    fields: &[(&str, &str)],
+    file: &str,
+) -> Response {
     let now = SystemClock.now();
     let time = date::amz(now);
     let day = &time[..8];
-    let credential = format!("{ACCESS_KEY}/{day}/us-east-1/s3/aws4_request");
+    let credential = format!("{}/{day}/us-east-1/s3/aws4_request", signer.access_key);
     let expiration = date::iso(now.plus(std::time::Duration::from_secs(60)));
     let policy = format!(
         "{{\"expiration\":\"{expiration}\",\"conditions\":[{{\"bucket\":\"bkt\"}},\
@@ -32,7 +42,7 @@ async fn post_signed(server: &Server, conditions: &str, fields: &[(&str, &str)],
          {{\"x-amz-date\":\"{time}\"}},{conditions}]}}"
     );
     let policy = BASE64.encode(policy);
-    let secret = format!("AWS4{}", super::secret().expose());
+    let secret = format!("AWS4{}", signer.secret.expose());
     let key = ["us-east-1", "s3", "aws4_request"]
         .iter()
         .fold(mac(secret.as_bytes(), day), |key, text| mac(&key, text));

@@ -1,7 +1,7 @@
 use super::Server;
 use crate::base::Timestamp;
 
-fn status(target: &str, inside: &str) -> String {
+pub(super) fn status(target: &str, inside: &str) -> String {
     format!(
         "<BucketLoggingStatus><LoggingEnabled><TargetBucket>{target}</TargetBucket><TargetPrefix>log/</TargetPrefix>{inside}\
          </LoggingEnabled></BucketLoggingStatus>"
@@ -10,7 +10,7 @@ fn status(target: &str, inside: &str) -> String {
 
 impl Server {
     /// Returns and removes the log entries so far.
-    fn log_lines(&self) -> Vec<String> {
+    pub(super) fn log_lines(&self) -> Vec<String> {
         let Some(log) = self.fixture.store.access_logs().take(Timestamp::from_millis(u64::MAX)) else {
             return Vec::new();
         };

@@ -9,6 +9,7 @@ mod configurations;
 mod console;
 mod cors;
 mod encryption;
+mod entrances;
 mod errors;
 mod forms;
 mod identity;
@@ -40,13 +41,14 @@ use crate::auth::sign::Credentials;
 use crate::auth::sign::SignedPayload;
 use crate::config;
 use crate::crypto::MasterKey;
-use crate::http::rate_limit::RateLimiter;
+use crate::gateway::rate_limit::RateLimiter;
 use crate::ops::RootCredentials;
 use crate::ops::Service;
 use crate::s3::ownership::ObjectOwnership;
 use crate::s3::xml::read::Element;
 use crate::s3::xml::read::parse;
 use crate::store::Machine;
+use crate::store::Store;
 use crate::store::tests::Fixture;
 use crate::sys::clock::Clock as _;
 use crate::sys::clock::SystemClock;
@@ -59,6 +61,8 @@ const HOST: &str = "localhost:9000";
 /// Server with its own directory, and a client that signs requests.
 struct Server {
     pipeline: Arc<Pipeline>,
+    service: Arc<Service>,
+    metrics: Arc<Metrics>,
     fixture: Fixture,
 }
 
@@ -78,6 +82,10 @@ impl Server {
     /// Creates a server with these encryption settings.
     fn encrypting(encryption: crate::ops::encryption::Settings) -> Self {
         let fixture = Fixture::new(1, 1);
+        Self::of(Arc::clone(&fixture.store), fixture, encryption)
+    }
+
+    fn of(store: Arc<Store>, fixture: Fixture, encryption: crate::ops::encryption::Settings) -> Self {
         let master_key = MasterKey::new([7; 32]);
         let root = RootCredentials { access_key: ACCESS_KEY.to_owned(), secret_key: secret(), master_key };
         let settings = crate::ops::Settings {
@@ -93,14 +101,21 @@ impl Server {
             entropy: Arc::new(SystemEntropy),
             metrics: Arc::new(Metrics::new().unwrap()),
         };
-        let service = Service::new(Arc::clone(&fixture.store), &machine, root, settings);
+        let service = Service::new(store, &machine, root, settings);
         let verifier = Verifier::new(Settings::default());
         let domains = ["S3.example.com".to_owned()];
         let metrics = Arc::new(Metrics::new().unwrap());
         let rate_limiter = RateLimiter::new(&config::Rate::default(), &[], Arc::clone(&metrics));
         let (service, entropy) = (Arc::new(service), Arc::new(SystemEntropy));
-        let pipeline = Pipeline::new(service, verifier, &domains, metrics, entropy, rate_limiter);
-        Self { pipeline: Arc::new(pipeline), fixture }
+        let pipeline = Pipeline::new(
+            Arc::clone(&service),
+            verifier,
+            &domains,
+            Arc::clone(&metrics),
+            entropy,
+            rate_limiter,
+        );
+        Self { pipeline: Arc::new(pipeline), service, metrics, fixture }
     }
 
     /// Creates a server with the bucket `bkt`.

@@ -186,8 +186,8 @@ async fn keys_of_a_session_keep_the_policies_of_its_access_key() {
     use crate::iam::IamContext;
     use crate::iam::access_key;
     let server = Server::new();
-    let root = server.pipeline.service.operator("test", None);
-    let call = IamContext::new(server.pipeline.service.iam(), &root, "iam:CreateAccessKey").unwrap();
+    let root = server.service.operator("test", None);
+    let call = IamContext::new(server.service.iam(), &root, "iam:CreateAccessKey").unwrap();
     let policy = r#"{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"iam:*","Resource":"*"}}"#;
     let new = access_key::CreateAccessKeyInput { policy: Some(policy.to_owned()), ..Default::default() };
     let limited = access_key::create(&call, &access_key::TargetUser::Root, &new).await.unwrap();

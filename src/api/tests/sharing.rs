@@ -23,22 +23,22 @@ use crate::sys::clock::Clock as _;
 use crate::sys::clock::SystemClock;
 
 /// Credentials with their session token.
-type Caller = (Credentials, Option<String>);
+pub(super) type Caller = (Credentials, Option<String>);
 
-const CURL: (&str, &str) = ("user-agent", "curl/8.14.1");
+pub(super) const CURL: (&str, &str) = ("user-agent", "curl/8.14.1");
 
-fn root() -> Caller {
+pub(super) fn root() -> Caller {
     (credentials(), None)
 }
 
-fn caller(id: &str, secret: &str, token: Option<&str>) -> Caller {
+pub(super) fn caller(id: &str, secret: &str, token: Option<&str>) -> Caller {
     let secret = Secret::new(secret.to_owned());
     let credentials = Credentials { access_key: id.to_owned(), secret, region: "us-east-1".to_owned() };
     (credentials, token.map(str::to_owned))
 }
 
 /// Returns the text of an element at any depth.
-fn field<'a>(reply: &'a Response, name: &str) -> &'a str {
+pub(super) fn field<'a>(reply: &'a Response, name: &str) -> &'a str {
     let (_, rest) = reply.text().split_once(&format!("<{name}>")).unwrap();
     rest.split('<').next().unwrap()
 }
@@ -51,7 +51,7 @@ fn visitor(reply: &Value) -> Caller {
 
 impl Server {
     /// Sends a request to the console. Nobody signs it if `caller` is `None`.
-    async fn on_console(
+    pub(super) async fn on_console(
         &self,
         caller: Option<&Caller>,
         method: &str,
@@ -91,14 +91,20 @@ impl Server {
     }
 
     /// Calls the console's own API, and returns the status and the document of the reply.
-    async fn api(&self, caller: Option<&Caller>, method: &str, name: &str, body: &Value) -> (u16, Value) {
+    pub(super) async fn api(
+        &self,
+        caller: Option<&Caller>,
+        method: &str,
+        name: &str,
+        body: &Value,
+    ) -> (u16, Value) {
         let body = if body.is_null() { String::new() } else { body.to_string() };
         let reply = self.on_console(caller, method, &format!("/-/api/{name}"), &[], body.as_bytes()).await;
         (reply.status, serde_json::from_slice(&reply.body).unwrap())
     }
 
     /// Creates a link and returns its description.
-    async fn share(&self, caller: &Caller, link: Value) -> Value {
+    pub(super) async fn share(&self, caller: &Caller, link: Value) -> Value {
         let (status, reply) = self.api(Some(caller), "POST", "share-links", &link).await;
         assert_eq!(status, 200, "{reply}");
         reply
@@ -116,7 +122,7 @@ impl Server {
     }
 
     /// Creates a user who is allowed these actions in the bucket, and returns credentials of the user.
-    async fn user(&self, name: &str, actions: &str) -> Caller {
+    pub(super) async fn user(&self, name: &str, actions: &str) -> Caller {
         self.call("iam", &format!("Action=CreateUser&UserName={name}&Version=2010-05-08")).await;
         self.allow(name, actions).await;
         let key =

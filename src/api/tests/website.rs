@@ -6,11 +6,11 @@ use super::Response;
 use super::Server;
 use crate::api::s3::website::Websites;
 
-const PAGES: &str = "<IndexDocument><Suffix>index.html</Suffix></IndexDocument><ErrorDocument><Key>error.html</Key>\
+pub(super) const PAGES: &str = "<IndexDocument><Suffix>index.html</Suffix></IndexDocument><ErrorDocument><Key>error.html</Key>\
     </ErrorDocument>";
 
 /// Returns a server with a public website that has the pages `index.html` and `docs/index.html`.
-async fn website(inside: &str) -> Server {
+pub(super) async fn website(inside: &str) -> Server {
     let server = Server::with_bucket().await;
     let document = format!("<WebsiteConfiguration>{inside}</WebsiteConfiguration>");
     assert_eq!(server.send("PUT", "/bkt?website", &[], document.as_bytes()).await.status, 200);
@@ -37,7 +37,7 @@ impl Server {
         Response::of(method, websites.serve(&request, payload).await).await
     }
 
-    async fn get_page(&self, path: &str) -> Response {
+    pub(super) async fn get_page(&self, path: &str) -> Response {
         self.request_page("GET", "bkt.web.example.com:8080", path, &[]).await
     }
 }

@@ -7,8 +7,8 @@ use super::document;
 use super::headers;
 use super::headers::BodyHeaders;
 use crate::auth;
+use crate::gateway::request::Request;
 use crate::http::guard::SocketBody;
-use crate::http::request::Request;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 

@@ -12,9 +12,10 @@ use actix_web::http::header::HeaderValue;
 use bytes::Bytes;
 use futures_util::Stream;
 
-use super::request::latin1_bytes;
 use crate::base::VersionId;
+use crate::gateway::request::latin1_bytes;
 use crate::s3::error::Error;
+use crate::s3::error_code::ErrorCode;
 use crate::store::ObjectReader;
 
 #[doc(hidden)]
@@ -48,6 +49,11 @@ impl Reply {
     /// Creates a reply without a body.
     pub fn empty(status: StatusCode) -> Self {
         Self { status, headers: HeaderMap::with_capacity(14), body: ReplyBody::Empty }
+    }
+
+    /// Creates a reply without a body that has the status of an error code.
+    pub(crate) fn of_error(code: ErrorCode) -> Self {
+        Self::empty(StatusCode::from_u16(code.status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR))
     }
 
     /// Creates a 200 reply with an XML document.

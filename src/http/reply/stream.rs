@@ -10,7 +10,7 @@ use actix_web::body::MessageBody;
 use bytes::Bytes;
 use futures_util::Stream;
 
-use crate::http::request_log::RequestLog;
+use crate::gateway::request_log::RequestLog;
 use crate::ops;
 use crate::store::Error;
 use crate::store::ObjectReader;

@@ -42,6 +42,7 @@ pub(super) use password::PasswordChecks;
 pub(super) use policy::visitor_policy;
 pub use visitor::VISITOR_KEY;
 pub use visitor::is_visitor;
+pub(crate) use visitor::link_ended;
 
 /// Links that one person can have.
 const LINKS_MAX: usize = 1000;

@@ -41,6 +41,11 @@ pub fn is_visitor(caller: &Caller) -> bool {
     caller.session.iter().flat_map(|session| &session.claims).any(|(name, _)| name == VISITOR_KEY)
 }
 
+/// Returns the error for a link that cannot be used any more, or never existed.
+pub(crate) fn link_ended() -> Error {
+    Error::with(ErrorCode::NoSuchEntity, "This link has ended, or it never existed.")
+}
+
 impl IamService {
     /// Returns the link with this token. `None` if it does not exist or has ended. The number of downloads is not checked here,
     /// because one that has begun may continue.

@@ -12,8 +12,8 @@ pub async fn select(
 ) -> Result<Reply, Error> {
     use crate::api::s3::extract::encryption;
     use crate::api::s3::extract::name_of;
+    use crate::api::s3::reply;
     use crate::http::body::document::DOCUMENT_BYTES_MAX;
-    use crate::http::reply;
     use crate::ops::object::select;
     use crate::select::Request;
 

@@ -2,7 +2,7 @@
 
 use super::attributes::Source;
 use super::not_implemented;
-use crate::http::request::Request;
+use crate::gateway::request::Request;
 use crate::ops::bucket::acl::NewAcl;
 use crate::s3::acl::CannedAcl;
 use crate::s3::acl::Permission;

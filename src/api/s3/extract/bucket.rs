@@ -6,7 +6,7 @@ use super::not_implemented;
 use super::switch;
 use crate::api::s3::reply::bucket::Encoding;
 use crate::api::s3::reply::bucket::ListForm;
-use crate::http::request::Request;
+use crate::gateway::request::Request;
 use crate::ops::bucket::create;
 use crate::ops::bucket::list as list_buckets;
 use crate::ops::object::list;

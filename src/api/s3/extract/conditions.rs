@@ -1,7 +1,7 @@
 //! `If-…` headers.
 
 use crate::api::s3::extract::not_implemented;
-use crate::http::request::Request;
+use crate::gateway::request::Request;
 use crate::s3::condition::Conditions;
 use crate::s3::condition::WriteConditions;
 use crate::s3::date;

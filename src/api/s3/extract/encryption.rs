@@ -5,7 +5,7 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 
 use super::attributes::Source;
 use super::not_implemented;
-use crate::http::request::Request;
+use crate::gateway::request::Request;
 use crate::s3::encryption::AES256;
 use crate::s3::encryption::BucketEncryption;
 use crate::s3::encryption::CustomerKey;

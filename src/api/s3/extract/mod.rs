@@ -14,7 +14,7 @@ pub mod object;
 pub mod unsupported;
 
 use crate::base::VersionId;
-use crate::http::request::Request;
+use crate::gateway::request::Request;
 use crate::ops::object::ObjectRef;
 use crate::s3::checksum::ChecksumAlgorithm;
 use crate::s3::error::Error;

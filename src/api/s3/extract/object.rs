@@ -11,9 +11,9 @@ use super::name_of;
 use super::switch;
 use crate::api::s3::reply::object::ReplyOptions;
 use crate::api::s3::reply::object::RequestedAttributes;
-use crate::http::query::decoded;
-use crate::http::request::Request;
-use crate::http::request::number;
+use crate::gateway::query::decoded;
+use crate::gateway::request::Request;
+use crate::gateway::request::number;
 use crate::ops::object::attributes;
 use crate::ops::object::copy;
 use crate::ops::object::delete;
@@ -138,7 +138,7 @@ fn overrides(request: &Request<'_>, is_signed: bool) -> Result<Vec<(&'static str
                 "Header value cannot be represented using ISO-8859-1.",
             ));
         }
-        overrides.push((header, crate::http::request::latin1(value.as_bytes()).into_owned()));
+        overrides.push((header, crate::gateway::request::latin1(value.as_bytes()).into_owned()));
     }
     Ok(overrides)
 }

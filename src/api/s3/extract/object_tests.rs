@@ -29,7 +29,7 @@ fn only_signed_requests_override_headers() {
     let overrides = read(query, &[]).unwrap().1.overrides;
     assert!(overrides.contains(&("content-type", "text/html".to_owned())));
     let (_, disposition) = overrides.iter().find(|(name, _)| *name == "content-disposition").unwrap();
-    let bytes = crate::http::request::latin1_bytes(disposition);
+    let bytes = crate::gateway::request::latin1_bytes(disposition);
     assert_eq!(bytes.as_ref(), "attachment; filename=\"é\"".as_bytes());
     let anonymous = get(&request(query, &[]), &target(), false).unwrap_err();
     assert_eq!(anonymous.code, ErrorCode::InvalidRequest);

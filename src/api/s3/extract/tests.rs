@@ -1,8 +1,8 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "tests")]
 
 use super::*;
-use crate::http::query::Query;
-use crate::http::read_marks::ReadMarks;
+use crate::gateway::query::Query;
+use crate::gateway::read_marks::ReadMarks;
 
 /// Creates a request with this query and these headers.
 pub(super) fn request<'a>(query: &'a str, headers: &[(&'a str, &'a str)]) -> Request<'a> {

@@ -1,7 +1,7 @@
 //! Denies requests with headers that Holdall does not support. Nothing that changes the meaning of a request is ignored.
 
 use super::not_implemented;
-use crate::http::request::Request;
+use crate::gateway::request::Request;
 use crate::s3::error::Error;
 use crate::s3::operation::Operation;
 

@@ -6,10 +6,12 @@
 
 pub mod multipart_form;
 
+#[doc(hidden)]
+pub use crate::compat::post_object::*;
+
 use std::borrow::Cow;
 use std::task::Context;
 use std::task::Poll;
-use std::time::Instant;
 
 use actix_web::http::StatusCode;
 use base64::Engine as _;
@@ -19,22 +21,20 @@ use bytes::Bytes;
 use super::extract::attributes;
 use super::extract::attributes::Source;
 use super::extract::bucket_of;
-use super::pipeline::Pipeline;
 use super::route::key_too_long;
 use crate::auth::AuthenticatedForm;
-use crate::auth::FormFields;
-use crate::auth::UnverifiedCredentials;
 use crate::auth::sign::encoded;
 use crate::base::Md5Digest;
+use crate::gateway::Entrance;
+use crate::gateway::Gateway;
+use crate::gateway::proof::FormSignature;
+use crate::gateway::request::Request;
+use crate::gateway::request::latin1;
+use crate::gateway::request_log::RequestLog;
 use crate::http::body::headers;
 use crate::http::body::request_body::RequestBody;
 use crate::http::reply::Reply;
-use crate::http::request::Request;
-use crate::http::request::latin1;
-use crate::http::request_log::RequestLog;
 use crate::ops::OperationRequest;
-use crate::ops::RequestBuckets;
-use crate::ops::RequestContext;
 use crate::ops::bucket::request_payment::check_requester_pays;
 use crate::ops::object::put;
 use crate::policy;
@@ -55,48 +55,37 @@ use multipart_form::FormFile;
 use multipart_form::PostForm;
 
 /// Processes a POST form and stores its file.
-pub async fn serve(
-    pipeline: &Pipeline,
+pub(crate) async fn upload(
+    gateway: &Gateway,
     request: &Request<'_>,
-    (route, buckets): (&Route, RequestBuckets),
+    route: &Route,
     request_body: &mut RequestBody,
     request_log: &mut RequestLog,
 ) -> Result<Reply, Error> {
     let bucket = bucket_of(&route.target)?;
-    let boundary = multipart_form::boundary(request.text("content-type")?.unwrap_or_default())?;
-    let (mut form, file) = multipart_form::read(request_body.take_raw()?, &boundary).await?;
-    expand_filename(&mut form);
-    let pairs: Vec<(&str, &str)> =
-        form.fields.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
-    let fields = FormFields { bucket: bucket.as_str(), fields: &pairs };
-    let service = pipeline.service.as_ref();
-    let claimed_caller = service.look_up_caller(UnverifiedCredentials::of_form(&fields)).await?;
-    let authenticated =
-        pipeline.verifier.authenticate_form(&fields, &claimed_caller, service.clock().now())?;
+    let proof = FormSignature(async {
+        let boundary = multipart_form::boundary(request.text("content-type")?.unwrap_or_default())?;
+        let (mut form, file) = multipart_form::read(request_body.take_raw()?, &boundary).await?;
+        expand_filename(&mut form);
+        Ok((form, file))
+    });
+    let (admitted, (form, file, authenticated)) =
+        gateway.admit(Entrance::Form, request, Some(route), proof, request_log).await?;
     let key = key(&form)?;
-    let identity = authenticated.identity().clone();
-    request_log.identity = Some(identity.clone());
-    let context = RequestContext {
-        identity: &identity,
-        permissions: claimed_caller.permissions(&identity),
-        request: &form,
-        source_ip: request_log.client.address,
-        is_secure: request_log.client.is_secure,
-        signed: authenticated.signed(),
-        request_id: request_log.id(),
-        operation: route.operation.name(),
-    };
     let operation_request = OperationRequest {
         operation: Operation::PostObject,
         bucket: Some(&bucket),
         key: Some(&key),
         source: None,
     };
-    let target = buckets.target().cloned();
-    let call = service.call(&context, operation_request, buckets).await?;
-    pipeline.admission.admit(&identity, &mut request_log.bill, Instant::now())?;
-    if let Some(target) = target {
-        check_requester_pays(&identity, &target, form.get("x-amz-request-payer") == Some("requester"))?;
+    let operation = admitted.operation(Operation::PostObject, &form);
+    let (call, buckets) = operation.authorize(operation_request).await?;
+    if let Some(target) = buckets.target() {
+        check_requester_pays(
+            admitted.identity(),
+            target,
+            form.get("x-amz-request-payer") == Some("requester"),
+        )?;
     }
     let input = put::Input {
         bucket: bucket.clone(),
@@ -105,7 +94,7 @@ pub async fn serve(
         conditions: WriteConditions::default(),
         algorithm: None,
     };
-    let post_reply = PostReply::new(&request.url(&request_log.client), &input);
+    let post_reply = PostReply::new(&request.url(&admitted.client()), &input);
     let mut body =
         Upload { file, form: authenticated, received: 0, expected_digests: expected_digests(&form)? };
     let output = put::run(&call, input, &mut body).await;
@@ -116,6 +105,12 @@ pub async fn serve(
 impl PostForm {
     fn get(&self, name: &str) -> Option<&str> {
         self.fields.iter().find(|(other, _)| other == name).map(|(_, value)| value.as_str())
+    }
+}
+
+impl AsRef<[(String, String)]> for PostForm {
+    fn as_ref(&self) -> &[(String, String)] {
+        &self.fields
     }
 }
 

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use crate::auth::sign::encoded;
-use crate::http::request::latin1_bytes;
+use crate::gateway::request::latin1_bytes;
 use crate::ops::object::Restoration;
 use crate::ops::object::listed_metadata::ListedMetadata;
 use crate::s3::name::in_url;

@@ -1,12 +1,10 @@
 //! Error pages of websites, in HTML
 //! (<https://docs.aws.amazon.com/AmazonS3/latest/userguide/CustomErrorDocSupport.html>).
 
-use actix_web::http::StatusCode;
 use actix_web::http::header;
 use actix_web::http::header::HeaderValue;
 
 use crate::base::RequestId;
-use crate::http::rate_limit::RETRY_AFTER;
 use crate::http::reply::Reply;
 use crate::http::reply::ReplyBody;
 use crate::s3::HOST_ID;
@@ -27,15 +25,11 @@ impl From<Error> for WebsiteError {
 }
 
 /// Builds the HTML error page. Without `has_body`, the reply has headers only.
-pub fn reply(error: &WebsiteError, request: RequestId, has_body: bool) -> Reply {
-    let WebsiteError { error, of_error_document } = error;
-    let status = StatusCode::from_u16(error.code.status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-    let mut reply = Reply::empty(status);
+pub fn reply(error: &Error, of_error_document: Option<&Error>, request: RequestId, has_body: bool) -> Reply {
+    let mut reply = Reply::of_error(error.code);
+    let status = reply.status;
     reply.set("x-amz-error-code", error.code.as_str());
     reply.set("x-amz-error-message", &error.message);
-    if status == StatusCode::SERVICE_UNAVAILABLE {
-        reply.set("retry-after", error.element_value(RETRY_AFTER).unwrap_or("1"));
-    }
     if !has_body {
         return reply;
     }

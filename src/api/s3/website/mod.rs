@@ -11,9 +11,7 @@
 mod error_page;
 mod request;
 
-use std::pin::pin;
 use std::sync::Arc;
-use std::time::Instant;
 
 use actix_web::App;
 use actix_web::HttpRequest;
@@ -27,22 +25,21 @@ use actix_web::web;
 
 use super::cors;
 use super::pipeline::Pipeline;
-use super::pipeline::in_scope;
-use super::pipeline::respond;
-use crate::base::Identity;
+use crate::gateway::Entrance;
+use crate::gateway::proof::NoCredentials;
+use crate::gateway::request::Request;
+use crate::gateway::request_log::RequestLog;
 use crate::http::body::request_body::RequestBody;
-use crate::http::query::Query;
+use crate::http::exchange;
+use crate::http::exchange::FrontEnd;
 use crate::http::reply::Reply;
-use crate::http::request::Request;
-use crate::http::request_log::RequestLog;
-use crate::http::server_access_log::begin_entry;
-use crate::ops::RequestBuckets;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::host::bucket_of;
 use crate::s3::host::name_of_host;
 use crate::s3::name::BucketName;
 use crate::s3::operation::Operation;
+use crate::s3::target::Route;
 use crate::s3::target::Target;
 
 use error_page::WebsiteError;
@@ -83,70 +80,7 @@ impl Websites {
 
     /// Processes one request and returns the response.
     pub async fn serve(&self, head: &HttpRequest, payload: dev::Payload) -> HttpResponse {
-        let request_log = self.pipeline.begin_log(head);
-        let scope = request_log.scope().clone();
-        let served = pin!(self.serve_logged(head, payload, request_log));
-        in_scope(&scope, served).await
-    }
-
-    async fn serve_logged(
-        &self,
-        head: &HttpRequest,
-        payload: dev::Payload,
-        mut request_log: RequestLog,
-    ) -> HttpResponse {
-        request_log.identity = Some(Identity::Anonymous);
-        let request = Request::new(head);
-        let request = request.map(|sent| Request { query: Query::default(), hoisted: Vec::new(), ..sent });
-        let mut buckets = RequestBuckets::default();
-        let result = match &request {
-            Ok(request) => self.handle(request, &mut request_log, &mut buckets).await,
-            Err(error) => Err(error.clone().into()),
-        };
-        let mut reply = result.unwrap_or_else(|error| {
-            request_log.code = Some(error.error.code);
-            error_page::reply(&error, request_log.id(), head.method() != "HEAD")
-        });
-        let mut is_fully_read = false;
-        if let Ok(request) = &request {
-            is_fully_read = RequestBody::new(payload).is_fully_read(request);
-            if let Some(bucket) = buckets.target() {
-                cors::add_headers(request, bucket, &mut reply);
-            }
-        }
-        respond(reply, request_log, is_fully_read)
-    }
-
-    async fn handle(
-        &self,
-        request: &Request<'_>,
-        request_log: &mut RequestLog,
-        buckets: &mut RequestBuckets,
-    ) -> Result<Reply, WebsiteError> {
-        let operation = match request.method {
-            "GET" => Operation::GetObject,
-            "HEAD" => Operation::HeadObject,
-            "OPTIONS" => Operation::Preflight,
-            method => {
-                let error = Error::new(ErrorCode::MethodNotAllowed).element("Method", method);
-                return Err(error.element("ResourceType", "OBJECT").into());
-            }
-        };
-        request_log.operation = Some(operation);
-        let (admission, now) = (&self.pipeline.admission, Instant::now());
-        admission.check_address(&request_log.client, &mut request_log.bill, now)?;
-        admission.admit(&Identity::Anonymous, &mut request_log.bill, now)?;
-        let (service, target) = (&self.pipeline.service, self.target(request)?);
-        *buckets = service.request_buckets(target.bucket.as_ref()).await?;
-        request_log.access_log_entry = buckets
-            .target()
-            .and_then(|bucket| begin_entry(service, request, (bucket, &target), request_log, "WEBSITE"));
-        match (operation, &target.bucket) {
-            (Operation::Preflight, _) | (_, None) => Ok(cors::preflight(request, &target, buckets.target())?),
-            (_, Some(bucket)) => {
-                WebsiteRequest { service, request, request_log, bucket, buckets, operation }.run().await
-            }
-        }
+        exchange::serve(&self.pipeline.gateway, self, head, payload).await
     }
 
     /// Returns the bucket that the host names.
@@ -156,6 +90,52 @@ impl Websites {
         match BucketName::new(name.as_str()) {
             Ok(bucket) => Ok(Target { bucket: Some(bucket), key: None }),
             Err(_) => Err(Error::new(ErrorCode::NoSuchBucket).element("BucketName", name)),
+        }
+    }
+}
+
+impl FrontEnd for Websites {
+    async fn handle(
+        &self,
+        sent: &Request<'_>,
+        _: &mut RequestBody,
+        log: &mut RequestLog,
+    ) -> Result<Reply, Error> {
+        let request = Request::parse(sent.method, sent.path, "", sent.headers.clone())?;
+        let request = &Request { raw_query: sent.raw_query, ..request };
+        let operation = match request.method {
+            "GET" => Operation::GetObject,
+            "HEAD" => Operation::HeadObject,
+            "OPTIONS" => Operation::Preflight,
+            method => {
+                let error = Error::new(ErrorCode::MethodNotAllowed).element("Method", method);
+                return Err(error.element("ResourceType", "OBJECT"));
+            }
+        };
+        log.operation = Some(operation);
+        let (route, id) = (&Route { operation, target: self.target(request)? }, log.id());
+        let (admitted, ()) =
+            self.pipeline.gateway.admit(Entrance::Website, request, Some(route), NoCredentials, log).await?;
+        let Some(bucket) = route.target.bucket.as_ref().filter(|_| operation != Operation::Preflight) else {
+            return cors::preflight(request, &route.target, admitted.buckets.target());
+        };
+        match (WebsiteRequest { admitted: &admitted, request, bucket, operation }).run().await {
+            Ok(reply) => Ok(reply),
+            Err(WebsiteError { error, of_error_document: None }) => Err(error),
+            Err(WebsiteError { error, of_error_document: Some(of_document) }) => {
+                log.code = Some(error.code);
+                Ok(error_page::reply(&error, Some(&of_document), id, request.method != "HEAD"))
+            }
+        }
+    }
+
+    fn error_reply(&self, head: &HttpRequest, error: &Error, log: &RequestLog) -> Reply {
+        error_page::reply(error, None, log.id(), head.method() != "HEAD")
+    }
+
+    fn add_headers(&self, request: &Request<'_>, log: &RequestLog, reply: &mut Reply) {
+        if let Some(bucket) = &log.bucket {
+            cors::add_headers(request, bucket, reply);
         }
     }
 }

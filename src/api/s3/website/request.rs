@@ -5,25 +5,21 @@ use actix_web::http::StatusCode;
 
 use super::error_page::WebsiteError;
 use crate::api::s3::extract;
+use crate::api::s3::reply;
 use crate::api::s3::route::key_too_long;
 use crate::base::Identity;
-use crate::http::query::decoded;
-use crate::http::reply;
+use crate::gateway::Admitted;
+use crate::gateway::query::decoded;
+use crate::gateway::request::Request;
+use crate::gateway::request::latin1;
 use crate::http::reply::Reply;
-use crate::http::request::Request;
-use crate::http::request::latin1;
-use crate::http::request_log::RequestLog;
 use crate::ops::OperationRequest;
-use crate::ops::RequestBuckets;
-use crate::ops::RequestContext;
-use crate::ops::Service;
 use crate::ops::bucket::request_payment::check_requester_pays;
 use crate::ops::bucket::website::website;
 use crate::ops::object;
 use crate::ops::object::ObjectRef;
 use crate::ops::object::get::Input;
 use crate::ops::object::get::Selection;
-use crate::policy::PrincipalPolicies;
 use crate::s3::condition::Conditions;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
@@ -37,24 +33,21 @@ use crate::s3::website::RoutingRule;
 use crate::s3::website::Website;
 
 /// GET or HEAD request to a website.
-pub struct WebsiteRequest<'a> {
-    pub service: &'a Service,
+pub struct WebsiteRequest<'a, 'r> {
+    pub admitted: &'a Admitted<'r>,
     pub request: &'a Request<'a>,
-    pub request_log: &'a RequestLog,
     pub bucket: &'a BucketName,
-    /// Row of the bucket.
-    pub buckets: &'a RequestBuckets,
     /// GetObject or HeadObject.
     pub operation: Operation,
 }
 
-impl WebsiteRequest<'_> {
+impl WebsiteRequest<'_, '_> {
     /// Returns the page or a redirect.
     pub async fn run(&self) -> Result<Reply, WebsiteError> {
         let path = self.request.path;
         let path = decoded(path.strip_prefix('/').unwrap_or(path))?.into_owned();
         let missing = || Error::new(ErrorCode::NoSuchBucket).element("BucketName", self.bucket.as_str());
-        let bucket = self.buckets.target().ok_or_else(missing)?;
+        let bucket = self.admitted.buckets.target().ok_or_else(missing)?;
         match website(&bucket.record)? {
             Website::RedirectAllRequests(host) => {
                 Ok(redirect(StatusCode::MOVED_PERMANENTLY, &self.location(&host, &path)))
@@ -87,10 +80,11 @@ impl WebsiteRequest<'_> {
         // The slash after a folder may be missing.
         let folder = object_key(&format!("{path}/{index}")).map(|key| self.read_input(key));
         match folder {
-            Ok(input) if self.read(Operation::HeadObject, &input).await.is_ok() => {
-                Ok(redirect(StatusCode::FOUND, &format!("/{}/", in_url(path))))
-            }
-            _ => Err(error),
+            Ok(input) => match self.read(Operation::HeadObject, &input).await {
+                Ok(_) => Ok(redirect(StatusCode::FOUND, &format!("/{}/", in_url(path)))),
+                Err(other) => Err(if is_client_error(&other) { error } else { other }),
+            },
+            Err(_) => Err(error),
         }
     }
 
@@ -114,6 +108,8 @@ impl WebsiteRequest<'_> {
                 }
                 Ok(reply)
             }
+            // The request is over a limit.
+            Err(document_error) if document_error.code == ErrorCode::SlowDown => Err(document_error.into()),
             Err(document_error) => Err(WebsiteError { error, of_error_document: Some(document_error) }),
         }
     }
@@ -126,24 +122,15 @@ impl WebsiteRequest<'_> {
 
     /// Returns a public object, or the redirect that is stored in its metadata.
     async fn read(&self, operation: Operation, input: &Input) -> Result<Reply, Error> {
-        let context = RequestContext {
-            identity: &Identity::Anonymous,
-            permissions: &PrincipalPolicies::default(),
-            request: self.request,
-            source_ip: self.request_log.client.address,
-            is_secure: self.request_log.client.is_secure,
-            signed: None,
-            request_id: self.request_log.id(),
-            operation: operation.name(),
-        };
         let operation_request = OperationRequest {
             operation,
             bucket: Some(&input.name.bucket),
             key: Some(&input.name.key),
             source: None,
         };
-        let call = self.service.call(&context, operation_request, self.buckets.clone()).await?;
-        for bucket in self.buckets.iter() {
+        let pending = self.admitted.operation(operation, self.request);
+        let (call, buckets) = pending.authorize(operation_request).await?;
+        for bucket in buckets.iter() {
             check_requester_pays(&Identity::Anonymous, bucket, false)?;
         }
         let options = reply::object::ReplyOptions::default();
@@ -166,7 +153,7 @@ impl WebsiteRequest<'_> {
 
     /// Returns the URL of a key on the given host, or on the requested host.
     fn location(&self, host: &Host, key: &str) -> String {
-        let own_protocol = if self.request_log.client.is_secure { "https" } else { "http" };
+        let own_protocol = if self.admitted.client().is_secure { "https" } else { "http" };
         let protocol = host.protocol.as_deref().unwrap_or(own_protocol);
         let requested_host = || self.request.bytes("host").map(latin1).unwrap_or_default().into_owned();
         let name = host.name.clone().unwrap_or_else(requested_host);

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use super::request::Request;
 use super::request::latin1;
 use super::request_log::RequestLog;
+use super::request_log::logged_path;
 use crate::base::Identity;
 use crate::ops::Service;
 use crate::ops::bucket::logging::is_logged;
@@ -26,11 +27,12 @@ pub struct PendingLogEntry {
     pub logs: Arc<AccessLogs>,
 }
 
-/// Creates the entry of a request if its bucket has logging enabled. `protocol` is `REST` or `WEBSITE`.
-pub fn begin_entry(
+/// Creates the entry of a request if its bucket has logging enabled. `protocol` begins the name of the operation.
+pub(crate) fn begin_entry(
     service: &Service,
     request: &Request<'_>,
-    (bucket, target): (&Bucket, &Target),
+    bucket: &Bucket,
+    target: &Target,
     request_log: &RequestLog,
     protocol: &str,
 ) -> Option<Box<PendingLogEntry>> {
@@ -89,5 +91,5 @@ fn request_line(request: &Request<'_>) -> String {
     };
     let query: Vec<String> = request.raw_query.split('&').map(redacted).collect();
     let separator = if request.raw_query.is_empty() { "" } else { "?" };
-    format!("{} {}{separator}{} HTTP/1.1", request.method, request.path, query.join("&"))
+    format!("{} {}{separator}{} HTTP/1.1", request.method, logged_path(request.path), query.join("&"))
 }

@@ -112,10 +112,17 @@ impl Failures {
     }
 }
 
-/// Returns whether an error can result from guessing keys. A wrong clock or an expired URL is not a guess,
+/// Returns whether an error can result from guessing keys or tokens. A wrong clock or an expired URL is not a guess,
 /// and these users need to see the reason.
 const fn is_guess(code: ErrorCode) -> bool {
-    matches!(code, ErrorCode::InvalidAccessKeyId | ErrorCode::SignatureDoesNotMatch | ErrorCode::InvalidToken)
+    matches!(
+        code,
+        ErrorCode::InvalidAccessKeyId
+            | ErrorCode::SignatureDoesNotMatch
+            | ErrorCode::InvalidToken
+            | ErrorCode::InvalidIdentityToken
+            | ErrorCode::NoSuchEntity
+    )
 }
 
 #[cfg(test)]

@@ -9,31 +9,29 @@
 //!   count for the second.
 //! - The memory for senders is bounded. Without configured limits, a request needs no allocation and no lock.
 //!
-//! `pipeline` calls this module, which does not depend on the operation of a request.
+//! The gateway calls this module, which does not depend on the operation of a request.
 
-mod audit;
 mod auth_failures;
 mod limits;
 
 use std::sync::Arc;
 use std::time::Instant;
 
-use actix_web::HttpRequest;
+use parking_lot::MappedRwLockReadGuard;
 use parking_lot::RwLock;
+use parking_lot::RwLockReadGuard;
 
-use super::client::ClientInfo;
-use super::client::UsesTls;
+use super::ClientInfo;
 use super::request::Request;
 use super::request::latin1;
-use super::request_log::RequestLog;
 use crate::base::Caller;
 use crate::base::Identity;
 use crate::base::Network;
 use crate::base::Principal;
 use crate::config;
+use crate::gateway::request_log::logged_path;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
-use crate::s3::target::Route;
 use crate::sys::metrics::Metrics;
 use crate::sys::token_bucket::Rate;
 
@@ -48,9 +46,9 @@ pub use limits::ByteAccounts;
 
 /// Element of the error document with the setting that defines the limit. Users can report it to their
 /// operator.
-const LIMIT_ELEMENT: &str = "Limit";
+pub(super) const LIMIT_ELEMENT: &str = "Limit";
 
-/// Element of the error document with the time to wait. `pipeline` copies it to the `Retry-After` header.
+/// Element of the error document with the time to wait. The reply repeats it in `Retry-After`.
 pub const RETRY_AFTER: &str = "RetryAfterSeconds";
 
 /// Rate limits of the server.
@@ -98,11 +96,9 @@ impl RateLimiter {
         *self.configured.write() = ConfiguredLimits::new(rate, trusted_proxies);
     }
 
-    /// Returns address and TLS state of the client.
-    pub fn client(&self, head: &HttpRequest) -> ClientInfo {
-        let (peer, uses_tls) =
-            (head.peer_addr().map(|peer| peer.ip()), head.conn_data::<UsesTls>().is_some());
-        ClientInfo::new(peer, uses_tls, head.headers(), &self.configured.read().trusted_proxies)
+    /// Returns the proxies whose headers name the client.
+    pub(crate) fn trusted_proxies(&self) -> MappedRwLockReadGuard<'_, [Network]> {
+        RwLockReadGuard::map(self.configured.read(), |configured| configured.trusted_proxies.as_slice())
     }
 
     /// Checks the limit by address, before authentication.
@@ -139,28 +135,12 @@ impl RateLimiter {
         Ok(())
     }
 
-    /// Counts failed authentications and returns the error to send: `SlowDown` if the address failed too
-    /// often. Other errors are returned unchanged. Failed authentications and exceeded limits are written to
-    /// the audit log.
-    pub fn limit_auth_failures(
-        &self,
-        request: &Request<'_>,
-        route: &Route,
-        request_log: &RequestLog,
-        error: Error,
-    ) -> Error {
-        let limit = error.element_value(LIMIT_ELEMENT);
-        let is_auth_failure = limit.is_none() && request_log.identity.is_none() && is_denial(error.code);
-        if is_auth_failure || limit.is_some() {
-            audit::log_denial(request, route, request_log, &error);
-        }
-        if !is_auth_failure {
-            return error;
-        }
+    /// Counts a failed authentication. Returns the error to send: `SlowDown` if the address failed too often.
+    pub(super) fn count_failure(&self, request: &Request<'_>, client: &ClientInfo, error: Error) -> Error {
         self.metrics.failed_sign_in(error.code.as_str());
         let host = request.bytes("host").map(latin1).unwrap_or_default();
         let (address, seen) =
-            (request_log.client.rate_limit_address(), SeenRequest::new(&host, request.path));
+            (client.rate_limit_address(), SeenRequest::new(&host, logged_path(request.path)));
         let recorded = self.configured.read().auth_failures.record(address, error.code, seen, Instant::now());
         recorded.map_or_else(|exceeded| self.slow_down(exceeded), |()| error)
     }
@@ -183,11 +163,6 @@ fn rate_limit_key(caller: &Caller) -> &str {
         (Some(_), Principal::User { id, .. } | Principal::AssumedRole { id, .. }) => id,
         (Some(_), Principal::Root | Principal::FederatedUser { .. }) => &caller.canonical_id,
     }
-}
-
-/// Returns whether an error denies access. Before authentication this means that the authentication failed.
-fn is_denial(code: ErrorCode) -> bool {
-    code.status() == 403 || matches!(code, ErrorCode::InvalidToken | ErrorCode::ExpiredToken)
 }
 
 #[cfg(test)]

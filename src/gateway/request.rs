@@ -2,9 +2,7 @@
 
 use std::borrow::Cow;
 
-use actix_web::HttpRequest;
-
-use super::client::ClientInfo;
+use super::ClientInfo;
 use super::query::Query;
 use super::read_marks::ReadMarks;
 use crate::auth::RequestHead;
@@ -55,22 +53,21 @@ const SIGNING: [&str; 7] = [
 ];
 
 impl<'a> Request<'a> {
-    /// Creates the head from the request that actix parsed. Returns `InvalidURI` if the query cannot be
-    /// decoded.
-    pub fn new(request: &'a HttpRequest) -> Result<Self, Error> {
-        let raw_query = request.uri().query().unwrap_or_default();
+    /// Creates the head. Returns `InvalidURI` if the query cannot be decoded.
+    pub(crate) fn parse(
+        method: &'a str,
+        path: &'a str,
+        raw_query: &'a str,
+        headers: Vec<(&'a str, &'a [u8])>,
+    ) -> Result<Self, Error> {
         let query = Query::parse(raw_query)?;
         Ok(Self {
-            method: request.method().as_str(),
-            path: request.uri().path(),
+            method,
+            path,
             raw_query,
             hoisted: hoisted(&query),
             query,
-            headers: request
-                .headers()
-                .iter()
-                .map(|(name, value)| (name.as_str(), value.as_bytes()))
-                .collect(),
+            headers,
             read: ReadMarks::default(),
         })
     }

@@ -3,7 +3,7 @@
 use actix_web::test::TestRequest;
 
 use super::*;
-use crate::http::read_marks::ReadMarks;
+use crate::gateway::read_marks::ReadMarks;
 use crate::s3::error_code::ErrorCode;
 
 #[test]

@@ -12,7 +12,7 @@ fn matches(signed: &str, headers: &[(&str, &str)], may_be_proxied: bool) -> bool
     let request = Request::new(&head).unwrap();
     let client = ClientInfo { may_be_proxied, ..ClientInfo::default() };
     let domains = ["s3.example.com".to_owned()];
-    verify(&request, &request.headers, (&client, &domains), |head| match head.value("host") {
+    verify(&request, &request.headers, &client, &domains, |head| match head.value("host") {
         Some(host) if host == signed.as_bytes() => Ok(()),
         _ => Err(AuthError::of(ErrorCode::SignatureDoesNotMatch)),
     })

@@ -7,17 +7,18 @@ use std::sync::Arc;
 use std::time::Duration;
 use std::time::Instant;
 
-use actix_web::HttpRequest;
 use opentelemetry::KeyValue;
 use opentelemetry_sdk::trace::SdkTracer;
 
-use super::client::ClientInfo;
+use super::ClientInfo;
+use super::Entrance;
+use super::access_log::PendingLogEntry;
 use super::rate_limit::ByteAccounts;
-use super::server_access_log::PendingLogEntry;
 use crate::base::Identity;
 use crate::base::RequestId;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
+use crate::store::Bucket;
 use crate::sys::metrics::Metrics;
 use crate::sys::trace::CallerTrace;
 use crate::sys::trace::RequestScope;
@@ -26,6 +27,20 @@ use crate::sys::trace::RequestTrace;
 /// Status of a request whose client disconnected before there was a reply.
 const CLIENT_GONE: u16 = 499;
 
+/// Parts of a request that the log needs, even if the request cannot be parsed.
+pub(crate) trait RequestSummary {
+    /// Returns method and path as the client sent them.
+    fn method_and_path(&self) -> (&str, &str);
+
+    /// Returns the trace of the caller, if the request has one.
+    fn caller_trace(&self) -> CallerTrace<'_>;
+}
+
+/// Returns the path that logs may contain. The path of a share link gives access to files.
+pub(super) fn logged_path(path: &str) -> &str {
+    if path.starts_with("/-/s/") { "/-/s/…" } else { path }
+}
+
 /// Log data of one request. The entry is written on drop, so cancelled requests are logged too.
 pub struct RequestLog {
     metrics: Arc<Metrics>,
@@ -33,6 +48,10 @@ pub struct RequestLog {
     scope: RequestScope,
     /// Boxed, because most requests have none, and all move their entry.
     fields: Option<Box<RequestFields>>,
+    /// Entrance of the request; `None` until the gateway is asked to admit it.
+    pub(super) entrance: Option<Entrance>,
+    /// Bucket of the request, as the gateway read it. Its CORS rules also apply to errors.
+    pub(crate) bucket: Option<Arc<Bucket>>,
     /// Address and TLS state of the client.
     pub client: ClientInfo,
     /// Identity of the caller; `None` until the request is authenticated.
@@ -65,24 +84,24 @@ struct RequestFields {
 
 impl RequestLog {
     /// Starts the entry when the request arrives.
-    pub fn begin(
-        (metrics, tracer): (Arc<Metrics>, Option<&SdkTracer>),
+    pub(crate) fn start(
+        metrics: Arc<Metrics>,
+        tracer: Option<&SdkTracer>,
         id: RequestId,
         client: ClientInfo,
-        request: &HttpRequest,
+        request: &impl RequestSummary,
     ) -> Self {
-        let trace = tracer.and_then(|tracer| RequestTrace::begin(tracer, caller_trace(request)));
+        let trace = tracer.and_then(|tracer| RequestTrace::begin(tracer, request.caller_trace()));
         let is_logged = tracing::enabled!(target: "holdall::access", tracing::Level::INFO);
         let fields = (is_logged || trace.is_some()).then(|| {
+            let (method, path) = request.method_and_path();
             Box::new(RequestFields {
                 remote: client.address,
-                method: request.method().as_str().to_owned(),
-                // The path of a share link gives access to files.
-                path: match request.uri().path() {
-                    path if path.starts_with("/-/s/") => "/-/s/…".to_owned(),
-                    path => path.to_owned(),
-                },
-                trace_id: trace.as_ref().map_or_else(|| caller_trace(request).id(), |trace| Some(trace.id())),
+                method: method.to_owned(),
+                path: logged_path(path).to_owned(),
+                trace_id: trace
+                    .as_ref()
+                    .map_or_else(|| request.caller_trace().id(), |trace| Some(trace.id())),
             })
         });
         Self {
@@ -90,6 +109,8 @@ impl RequestLog {
             started_at: Instant::now(),
             scope: RequestScope { id, trace },
             fields,
+            entrance: None,
+            bucket: None,
             client,
             identity: None,
             bill: ByteAccounts::default(),
@@ -154,16 +175,11 @@ impl RequestLog {
     }
 }
 
-/// Returns the trace of the caller, if the request has one.
-fn caller_trace(request: &HttpRequest) -> CallerTrace<'_> {
-    let header = |name| request.headers().get(name).and_then(|value| value.to_str().ok());
-    CallerTrace { parent: header("traceparent"), state: header("tracestate") }
-}
-
 impl Drop for RequestLog {
     fn drop(&mut self) {
         let elapsed = self.started_at.elapsed();
-        let operation = self.operation.map_or("Unknown", Operation::name);
+        let operation = self.operation.map(Operation::name).or(self.entrance.map(Entrance::name));
+        let operation = operation.unwrap_or("Unknown");
         self.metrics.request(operation, self.status, elapsed.as_secs_f64());
         self.metrics.bytes(self.received, self.sent);
         self.bill.charge(self.received + self.sent, self.started_at + elapsed);

@@ -8,7 +8,7 @@
 //! exception, which [`forwarded_hosts`] excludes: a host name can contain the bucket. Bucket and key always come from
 //! `Host`, so a valid URL for one bucket could otherwise be used for another one.
 
-use super::client::ClientInfo;
+use super::ClientInfo;
 use super::request::Request;
 use crate::auth::AuthError;
 use crate::auth::RequestHead;
@@ -18,10 +18,11 @@ use crate::s3::host::name_of_host;
 
 /// Verifies the signature of a request with `verify`. If it does not match, tries the hosts that a proxy forwarded.
 /// Returns the first error if none matches. Bucket names are subdomains of `domains`.
-pub fn verify<T>(
+pub(crate) fn verify<T>(
     request: &Request<'_>,
     headers: &[(&str, &[u8])],
-    (client, domains): (&ClientInfo, &[String]),
+    client: &ClientInfo,
+    domains: &[String],
     verify: impl Fn(&RequestHead<'_>) -> Result<T, AuthError>,
 ) -> Result<T, AuthError> {
     let Request { method, path, raw_query: query, .. } = *request;

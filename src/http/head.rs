@@ -1,27 +1,48 @@
-//! Address of the client, also behind trusted proxies.
+//! Converts the head that actix parsed into the types of the gateway: the request, and its client, also behind
+//! trusted proxies.
 
 use std::net::IpAddr;
-use std::net::Ipv6Addr;
 use std::net::SocketAddr;
 
+use actix_web::HttpRequest;
 use actix_web::http::header::HeaderMap;
 
 use crate::base::Network;
+use crate::gateway::ClientInfo;
+use crate::gateway::rate_limit::RateLimiter;
+use crate::gateway::request::Request;
+use crate::gateway::request_log::RequestSummary;
+use crate::s3::error::Error;
+use crate::sys::trace::CallerTrace;
 
-/// Address and TLS state of the client. Policies read them as `aws:SourceIp` and `aws:SecureTransport`; rate
-/// limits use the address.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct ClientInfo {
-    /// Address of the client; `None` if a trusted proxy sent no valid address.
-    pub address: Option<IpAddr>,
-    /// True if the client used TLS, on all hops up to this server if there are proxies.
-    pub is_secure: bool,
-    /// True if the request came from a trusted proxy or a loopback address, which may be a proxy that nobody configured as
-    /// trusted. Only `signed_host` uses it.
-    pub may_be_proxied: bool,
-    /// Scheme of the URL that the client used, according to a trusted proxy; `None` if the request came from no such
-    /// proxy.
-    pub proxied_scheme: Option<&'static str>,
+impl<'a> Request<'a> {
+    /// Creates the head from the request that actix parsed. Returns `InvalidURI` if the query cannot be
+    /// decoded.
+    pub fn new(head: &'a HttpRequest) -> Result<Self, Error> {
+        let headers = head.headers().iter().map(|(name, value)| (name.as_str(), value.as_bytes()));
+        let uri = head.uri();
+        Self::parse(head.method().as_str(), uri.path(), uri.query().unwrap_or_default(), headers.collect())
+    }
+}
+
+impl RequestSummary for HttpRequest {
+    fn method_and_path(&self) -> (&str, &str) {
+        (self.method().as_str(), self.uri().path())
+    }
+
+    fn caller_trace(&self) -> CallerTrace<'_> {
+        let header = |name| self.headers().get(name).and_then(|value| value.to_str().ok());
+        CallerTrace { parent: header("traceparent"), state: header("tracestate") }
+    }
+}
+
+impl RateLimiter {
+    /// Returns address and TLS state of the client.
+    pub fn client(&self, head: &HttpRequest) -> ClientInfo {
+        let (peer, uses_tls) =
+            (head.peer_addr().map(|peer| peer.ip()), head.conn_data::<UsesTls>().is_some());
+        ClientInfo::new(peer, uses_tls, head.headers(), &self.trusted_proxies())
+    }
 }
 
 impl ClientInfo {
@@ -58,17 +79,6 @@ impl ClientInfo {
         client.proxied_scheme = Some(if used_https { "https" } else { "http" });
         client
     }
-
-    /// Returns the address that rate limits count by: an IPv4 address, or the upper 64 bits of an IPv6
-    /// address, because a subscriber can use any address below them (RFC 6177). All clients without a known
-    /// address share one value.
-    pub fn rate_limit_address(&self) -> IpAddr {
-        match self.address {
-            Some(IpAddr::V6(address)) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
-            Some(address) => address,
-            None => Ipv6Addr::UNSPECIFIED.into(),
-        }
-    }
 }
 
 /// Data of connections that use TLS.
@@ -87,5 +97,5 @@ fn parse_address(text: &str) -> Option<IpAddr> {
 }
 
 #[cfg(test)]
-#[path = "client_tests.rs"]
+#[path = "head_tests.rs"]
 mod tests;

@@ -1,0 +1,171 @@
+//! An admitted request, and its three ways to `ops` and `iam`: an operation of S3, a ZIP archive, and a call.
+//!
+//! Each way applies the limit by key and the overall limit, once for a request. Operations and archives count when
+//! they are allowed. A call finds out its permissions while it runs, so it counts if it is signed. So anonymous
+//! clients cannot use up the overall limit with requests that are denied.
+
+use std::borrow::Cow;
+use std::cell::Cell;
+use std::sync::Arc;
+use std::time::Instant;
+
+use super::Arrival;
+use super::ClientInfo;
+use super::Gateway;
+use super::proof::VerifiedSender;
+use super::rate_limit::ByteAccounts;
+use super::refusal::denies_access;
+use super::request::latin1;
+use crate::auth::UnverifiedCredentials;
+use crate::base::Identity;
+use crate::ops::OperationContext;
+use crate::ops::OperationRequest;
+use crate::ops::RequestBuckets;
+use crate::ops::RequestContext;
+use crate::ops::Service;
+use crate::ops::object::zip;
+use crate::ops::object::zip::ZipStream;
+use crate::policy::RequestValues;
+use crate::s3::error::Error;
+use crate::s3::error_code::ErrorCode;
+use crate::s3::name::BucketName;
+use crate::s3::operation::Operation;
+use crate::sys::trace;
+
+/// Anonymous calls whose `AccessDenied` is in the audit log already, with the user or role that they name.
+const AUDITED_BY_IAM: [&str; 2] = ["sign-in", "AssumeRoleWithWebIdentity"];
+
+/// A request that has passed [`Gateway::admit`].
+pub(crate) struct Admitted<'a> {
+    gateway: &'a Gateway,
+    arrival: Arrival<'a>,
+    sender: VerifiedSender,
+    /// Row of the bucket that the request is sent to.
+    pub buckets: RequestBuckets,
+    /// `None` after the request was counted against the limits.
+    byte_accounts: Cell<Option<&'a mut ByteAccounts>>,
+}
+
+/// An operation of S3 that waits for its authorization.
+pub(crate) struct PendingOperation<'a, 'r> {
+    admitted: &'a Admitted<'r>,
+    context: RequestContext<'a>,
+}
+
+impl<'r> Admitted<'r> {
+    pub(super) const fn new(
+        gateway: &'r Gateway,
+        arrival: Arrival<'r>,
+        sender: VerifiedSender,
+        buckets: RequestBuckets,
+        byte_accounts: &'r mut ByteAccounts,
+    ) -> Self {
+        Self { gateway, arrival, sender, buckets, byte_accounts: Cell::new(Some(byte_accounts)) }
+    }
+
+    /// Returns the sender of the request.
+    pub(crate) const fn identity(&self) -> &Identity {
+        &self.sender.identity
+    }
+
+    /// Returns address and TLS state of the client.
+    pub(crate) const fn client(&self) -> ClientInfo {
+        self.arrival.client
+    }
+
+    /// Prepares an operation of S3. Conditions of policies read `values`.
+    pub(crate) fn operation<'a>(
+        &'a self,
+        operation: Operation,
+        values: &'a dyn RequestValues,
+    ) -> PendingOperation<'a, 'r> {
+        PendingOperation { admitted: self, context: self.context(operation.name(), values) }
+    }
+
+    /// Runs a call of IAM, STS or an admin API. An anonymous call that is denied has sent a wrong password or token,
+    /// and counts as a failed authentication.
+    pub(crate) async fn call<T>(
+        &self,
+        name: &str,
+        run: impl AsyncFnOnce(&Service, RequestContext<'_>) -> Result<T, Error>,
+    ) -> Result<T, Error> {
+        let is_anonymous = self.identity().caller().is_none();
+        if !is_anonymous {
+            self.count()?;
+        }
+        let (limiter, arrival) = (&self.gateway.limiter, Arrival { operation: name, ..self.arrival });
+        match run(&self.gateway.service, self.context(name, arrival.request)).await {
+            Err(error) if is_anonymous && denies_access(error.code) => {
+                Err(match error.code == ErrorCode::AccessDenied && AUDITED_BY_IAM.contains(&name) {
+                    true => limiter.count_failure(arrival.request, &arrival.client, error),
+                    false => arrival.refuse(limiter, None, error),
+                })
+            }
+            result => result,
+        }
+    }
+
+    /// Starts an archive of these keys and folders. The archive authorizes each of its objects.
+    pub(crate) async fn zip(&self, bucket: BucketName, items: Vec<String>) -> Result<ZipStream, Error> {
+        let (arrival, VerifiedSender { identity, caller, signed, visit }) = (self.arrival, &self.sender);
+        let of_request = || {
+            arrival.request.with_head(UnverifiedCredentials::of).map(|credentials| UnverifiedCredentials {
+                access_key: Cow::Owned(credentials.access_key.into_owned()),
+                token: credentials.token.map(|token| Cow::Owned(token.into_owned())),
+            })
+        };
+        let header = |name: &'static str| Some((name, latin1(arrival.request.bytes(name)?).into_owned()));
+        let input = zip::Input {
+            bucket,
+            items,
+            credentials: visit.as_ref().map(|visit| visit.credentials.clone()).or_else(of_request),
+            identity: identity.clone(),
+            caller: caller.clone(),
+            source_ip: arrival.client.address,
+            is_secure: arrival.client.is_secure,
+            signed: *signed,
+            request_id: arrival.id,
+            headers: ["user-agent", "referer"].into_iter().filter_map(header).collect(),
+        };
+        let archive = zip::run(Arc::clone(&self.gateway.service), input).await?;
+        self.count()?;
+        Ok(archive)
+    }
+
+    fn context<'a>(&'a self, operation: &'a str, request: &'a dyn RequestValues) -> RequestContext<'a> {
+        let VerifiedSender { identity, caller, signed, .. } = &self.sender;
+        RequestContext {
+            identity,
+            permissions: caller.permissions(identity),
+            request,
+            source_ip: self.arrival.client.address,
+            is_secure: self.arrival.client.is_secure,
+            signed: *signed,
+            request_id: self.arrival.id,
+            operation,
+        }
+    }
+
+    /// Counts the request against the limit of its key and the overall limit, unless it was counted before.
+    fn count(&self) -> Result<(), Error> {
+        let Some(byte_accounts) = self.byte_accounts.take() else { return Ok(()) };
+        let (limiter, identity) = (&self.gateway.limiter, self.identity());
+        let counted = limiter.admit(identity, byte_accounts, Instant::now());
+        counted.map_err(|error| self.arrival.refuse(limiter, identity.caller(), error))
+    }
+}
+
+impl PendingOperation<'_, '_> {
+    /// Authorizes the operation. Returns its context, and the rows of the buckets that it names.
+    pub(crate) async fn authorize<'a>(
+        &'a self,
+        request: OperationRequest<'a>,
+    ) -> Result<(OperationContext<'a>, RequestBuckets), Error> {
+        let (admitted, _span) = (self.admitted, trace::span("authorize"));
+        let (service, source) = (&admitted.gateway.service, request.source.map(|source| source.bucket));
+        let buckets = service.with_source(admitted.buckets.clone(), source).await?;
+        let operation = service.call(&self.context, request, buckets.clone()).await?;
+        admitted.count()?;
+        Ok((operation, buckets))
+    }
+}

@@ -1,0 +1,186 @@
+//! The one way into the server. [`Gateway::admit`] admits every request, whatever its [`Entrance`]:
+//!
+//! ```text
+//!   limit by address ─▶ bucket row ─▶ authentication ─▶ access log ─▶ use of the key ─▶ Admitted
+//!          │                                │                                               │
+//!          └──▶ audit log ◀── count of failures                    limit by key ◀───────────┘
+//! ```
+//! Invariants:
+//! - A request over the limit of its address causes no read of the database, and its body is not read.
+//! - An entrance gets the context for `ops` and `iam` only from [`Admitted`], which applies the limit by key.
+//!   `tests/tidy/gateway.rs` checks that no entrance builds a context, or verifies a signature, by itself.
+//! - [`RequestLog`] writes the log line, the access log, the trace and the metrics when it is dropped, so cancelled
+//!   requests have them too.
+//!
+//! `api` and `console` call this module. It does not depend on actix, or on the format of a reply.
+
+pub mod access_log;
+mod admitted;
+mod client_info;
+mod entrance;
+pub(crate) mod proof;
+pub mod query;
+pub mod rate_limit;
+pub mod read_marks;
+mod refusal;
+pub mod request;
+pub mod request_log;
+pub(crate) mod signed_host;
+
+use std::sync::Arc;
+use std::time::Instant;
+
+use opentelemetry_sdk::trace::SdkTracer;
+
+use crate::auth::Verifier;
+use crate::base::RequestId;
+use crate::ops::RequestBuckets;
+use crate::ops::Service;
+use crate::s3::error::Error;
+use crate::s3::operation::Operation;
+use crate::s3::target::Route;
+use crate::s3::target::Target;
+use crate::sys::entropy::Entropy;
+use crate::sys::metrics::Metrics;
+use crate::sys::trace;
+use proof::Proof;
+use rate_limit::RateLimiter;
+use request::Request;
+use request_log::RequestLog;
+use request_log::RequestSummary;
+
+pub(crate) use admitted::Admitted;
+pub use client_info::ClientInfo;
+pub(crate) use entrance::Entrance;
+
+/// State that the requests of all entrances share.
+pub(crate) struct Gateway {
+    service: Arc<Service>,
+    verifier: Verifier,
+    metrics: Arc<Metrics>,
+    /// Domains whose subdomains are bucket names, in lower case.
+    pub domains: Vec<String>,
+    pub entropy: Arc<dyn Entropy>,
+    pub limiter: Arc<RateLimiter>,
+    pub tracer: Option<SdkTracer>,
+}
+
+/// A request whose sender is not authenticated yet, as the audit log describes it.
+#[derive(Clone, Copy)]
+pub(crate) struct Arrival<'a> {
+    pub id: RequestId,
+    pub client: ClientInfo,
+    pub request: &'a Request<'a>,
+    pub operation: &'a str,
+    /// Action of the operation in policies.
+    pub action: &'a str,
+    pub target: &'a Target,
+}
+
+impl<'a> Arrival<'a> {
+    /// Describes a call that is no operation of S3.
+    pub(crate) fn of_call(
+        name: &'a str,
+        request: &'a Request<'a>,
+        id: RequestId,
+        client: ClientInfo,
+    ) -> Self {
+        const NO_TARGET: &Target = &Target { bucket: None, key: None };
+        Self { id, client, request, operation: name, action: Operation::Iam.action(), target: NO_TARGET }
+    }
+
+    /// Describes an operation of S3.
+    pub(crate) const fn of_route(route: &'a Route, request: &'a Request<'a>, log: &RequestLog) -> Self {
+        let (operation, action) = (route.operation.name(), route.operation.action());
+        Self { id: log.id(), client: log.client, request, operation, action, target: &route.target }
+    }
+}
+
+impl Gateway {
+    /// Creates the gateway. The subdomains of `domains` are bucket names.
+    pub(crate) fn new(
+        service: Arc<Service>,
+        verifier: Verifier,
+        domains: &[String],
+        metrics: Arc<Metrics>,
+        entropy: Arc<dyn Entropy>,
+        limiter: Arc<RateLimiter>,
+    ) -> Self {
+        let domains = domains.iter().map(|domain| domain.to_ascii_lowercase()).collect();
+        Self { service, verifier, metrics, domains, entropy, limiter, tracer: None }
+    }
+
+    /// Returns the id of a new request.
+    pub(crate) fn new_request_id(&self) -> RequestId {
+        let mut id = [0; 8];
+        self.entropy.fill(&mut id);
+        RequestId(u64::from_be_bytes(id))
+    }
+
+    /// Starts the log entry and the trace of a request that has just arrived.
+    pub(crate) fn begin_log(&self, client: ClientInfo, request: &impl RequestSummary) -> RequestLog {
+        let metrics = Arc::clone(&self.metrics);
+        RequestLog::start(metrics, self.tracer.as_ref(), self.new_request_id(), client, request)
+    }
+
+    /// Admits a request. `route` is its operation of S3, if it has one. `proof` says where its credentials are; the
+    /// second result is what their verification has found.
+    ///
+    /// # Errors
+    /// The address is over its limit, the credentials are wrong, or the store failed.
+    pub(crate) async fn admit<'a, P: Proof>(
+        &'a self,
+        entrance: Entrance,
+        request: &'a Request<'a>,
+        route: Option<&'a Route>,
+        proof: P,
+        log: &'a mut RequestLog,
+    ) -> Result<(Admitted<'a>, P::Verified), Error> {
+        (log.entrance, log.operation) = (Some(entrance), route.map(|route| route.operation));
+        let arrival = match route {
+            Some(route) => Arrival::of_route(route, request, log),
+            None => Arrival::of_call(entrance.name(), request, log.id(), log.client),
+        };
+        let refuse = |error| arrival.refuse(&self.limiter, None, error);
+        self.limiter.check_address(&log.client, &mut log.bill, Instant::now()).map_err(refuse)?;
+        let mut buckets = self.read_buckets(log.operation, arrival.target).await?;
+        let span = trace::span("authenticate");
+        let verified = proof.verify(self, &arrival).await;
+        drop(span);
+        let sender = verified.as_ref().ok().map(|(sender, _)| sender);
+        log.identity = sender.map(|sender| sender.identity.clone());
+        let mut target = arrival.target;
+        if let Some(visit) = sender.and_then(|sender| sender.visit.as_ref()) {
+            // Only the link says which bucket the request reads.
+            target = &visit.target;
+            buckets = Box::pin(self.service.request_buckets(target.bucket.as_ref())).await?;
+        }
+        log.bucket = buckets.target().cloned();
+        log.access_log_entry = buckets.target().and_then(|bucket| {
+            access_log::begin_entry(&self.service, request, bucket, target, log, entrance.protocol())
+        });
+        let (sender, verified) = verified.map_err(refuse)?;
+        if sender.identity.caller().is_some() {
+            self.service.record_key_use(&sender.caller, entrance.service(), self.service.region());
+        }
+        Ok((Admitted::new(self, arrival, sender, buckets, &mut log.bill), verified))
+    }
+
+    /// Reads the row of the target bucket, together with the object if the operation begins with it. In shared mode,
+    /// this also discards cached callers that another server has changed.
+    async fn read_buckets(
+        &self,
+        operation: Option<Operation>,
+        target: &Target,
+    ) -> Result<RequestBuckets, Error> {
+        use Operation::GetObject;
+        use Operation::HeadObject;
+        use Operation::PutObject;
+        match (operation, &target.bucket, &target.key) {
+            (Some(operation @ (GetObject | HeadObject | PutObject)), Some(bucket), Some(key)) => {
+                self.service.request_buckets_for(bucket, key, operation == GetObject).await
+            }
+            (_, bucket, _) => self.service.request_buckets(bucket.as_ref()).await,
+        }
+    }
+}

@@ -1,0 +1,203 @@
+//! Authentication: one type for each place in which a request can have its credentials.
+//!
+//! Proofs in a body contain a future that reads the body. The gateway polls it only after the limit by address.
+
+use super::Arrival;
+use super::Gateway;
+use super::signed_host;
+use crate::auth::AuthenticatedForm;
+use crate::auth::AuthenticatedRequest;
+use crate::auth::CredentialProvider as _;
+use crate::auth::FormFields;
+use crate::auth::PayloadVerification;
+use crate::auth::Secret;
+use crate::auth::UnverifiedCredentials;
+use crate::base::Identity;
+use crate::base::SignatureInfo;
+use crate::iam::share_link::ShareLinkInfo;
+use crate::iam::share_link::link_ended;
+use crate::ops::ClaimedCaller;
+use crate::s3::error::Error;
+use crate::s3::error_code::ErrorCode;
+use crate::s3::name::BucketName;
+use crate::s3::name::ObjectKey;
+use crate::s3::target::Target;
+use crate::store::records::SharedAccess;
+
+/// Place of the credentials of a request. Only this file can implement it, because only it creates a
+/// [`VerifiedSender`].
+pub(crate) trait Proof {
+    /// Results of the verification that the entrance needs.
+    type Verified;
+
+    /// Verifies the credentials.
+    async fn verify(self, gateway: &Gateway, arrival: &Arrival<'_>) -> Verification<Self>;
+}
+
+type Verification<P> = Result<(VerifiedSender, <P as Proof>::Verified), Error>;
+
+/// Sender of a request, authenticated or anonymous.
+pub(crate) struct VerifiedSender {
+    pub(super) identity: Identity,
+    /// Contains the policies of the sender.
+    pub(super) caller: ClaimedCaller,
+    pub(super) signed: Option<SignatureInfo>,
+    pub(super) visit: Option<Box<LinkVisit>>,
+}
+
+/// The credentials that the visitor of a share link gets, and the file or folder of the link.
+pub(super) struct LinkVisit {
+    pub credentials: UnverifiedCredentials<'static>,
+    pub target: Target,
+}
+
+/// Credentials are ignored, and the sender is anonymous.
+pub(crate) struct NoCredentials;
+
+impl Proof for NoCredentials {
+    type Verified = ();
+
+    async fn verify(self, gateway: &Gateway, _: &Arrival<'_>) -> Verification<Self> {
+        let caller = gateway.service.look_up_caller(None).await?;
+        Ok((VerifiedSender { identity: Identity::Anonymous, caller, signed: None, visit: None }, ()))
+    }
+}
+
+/// A signature in the headers or in the query. A request without one is anonymous.
+pub(crate) struct HeadSignature;
+
+impl Proof for HeadSignature {
+    /// The verification of the body that the signature requires.
+    type Verified = PayloadVerification;
+
+    async fn verify(self, gateway: &Gateway, arrival: &Arrival<'_>) -> Verification<Self> {
+        let caller =
+            gateway.service.look_up_caller(arrival.request.with_head(UnverifiedCredentials::of)).await?;
+        let authenticated = verify_head(gateway, arrival, &caller)?;
+        let signed = authenticated.signed();
+        let (identity, payload) = authenticated.into_parts();
+        Ok((VerifiedSender { identity, caller, signed, visit: None }, payload))
+    }
+}
+
+fn verify_head(
+    gateway: &Gateway,
+    arrival: &Arrival<'_>,
+    caller: &ClaimedCaller,
+) -> Result<AuthenticatedRequest, Error> {
+    let request = arrival.request;
+    let verify = |headers: &[(&str, &[u8])]| {
+        signed_host::verify(request, headers, &arrival.client, &gateway.domains, |head| {
+            gateway.verifier.authenticate(head, caller, gateway.service.clock().now())
+        })
+    };
+    let error = match verify(&request.headers) {
+        Ok(authenticated) => return Ok(authenticated),
+        Err(error) => error,
+    };
+    // Python clients sign header values as UTF-8 but send them as ISO 8859-1.
+    let utf8_headers = match error.code {
+        ErrorCode::SignatureDoesNotMatch => request.headers_as_utf8(),
+        _ => None,
+    };
+    let Some(utf8_headers) = utf8_headers else { return Err(error.into()) };
+    let utf8_headers: Vec<(&str, &[u8])> =
+        utf8_headers.iter().map(|(name, value)| (*name, value.as_bytes())).collect();
+    Ok(verify(&utf8_headers)?)
+}
+
+/// Like [`HeadSignature`], but anonymous requests are refused.
+pub(crate) struct RequiredSignature;
+
+impl Proof for RequiredSignature {
+    /// The verification of the body, and the secret key of the sender.
+    type Verified = (PayloadVerification, Secret);
+
+    async fn verify(self, gateway: &Gateway, arrival: &Arrival<'_>) -> Verification<Self> {
+        let (sender, payload) = HeadSignature.verify(gateway, arrival).await?;
+        let secret = sender.identity.caller().and(sender.caller.secret()).cloned();
+        Ok((sender, (payload, secret.ok_or_else(|| Error::new(ErrorCode::AccessDenied))?)))
+    }
+}
+
+/// A signature that covers the body, as in IAM and STS. A request without one is anonymous.
+pub(crate) struct BodySignature<F>(pub F);
+
+impl<F: Future<Output = Result<Vec<u8>, Error>>> Proof for BodySignature<F> {
+    /// The body.
+    type Verified = Vec<u8>;
+
+    async fn verify(self, gateway: &Gateway, arrival: &Arrival<'_>) -> Verification<Self> {
+        let (request, body) = (arrival.request, self.0.await?);
+        let caller = gateway.service.look_up_caller(request.with_head(UnverifiedCredentials::of)).await?;
+        let now = gateway.service.clock().now();
+        let identity =
+            signed_host::verify(request, &request.headers, &arrival.client, &gateway.domains, |head| {
+                gateway.verifier.authenticate_call(head, &body, &caller, now)
+            })?;
+        Ok((VerifiedSender { identity, caller, signed: None, visit: None }, body))
+    }
+}
+
+/// A signature in the fields of a POST form. The future returns the fields, and the rest of the form.
+pub(crate) struct FormSignature<F>(pub F);
+
+impl<F, Fields, Rest> Proof for FormSignature<F>
+where
+    F: Future<Output = Result<(Fields, Rest), Error>>,
+    Fields: AsRef<[(String, String)]>,
+{
+    /// The result of the future, and the policy of the form.
+    type Verified = (Fields, Rest, AuthenticatedForm);
+
+    async fn verify(self, gateway: &Gateway, arrival: &Arrival<'_>) -> Verification<Self> {
+        let (form, rest) = self.0.await?;
+        let pairs: Vec<(&str, &str)> =
+            form.as_ref().iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
+        let bucket = arrival.target.bucket.as_ref().map(BucketName::as_str).unwrap_or_default();
+        let fields = FormFields { bucket, fields: &pairs };
+        let caller = gateway.service.look_up_caller(UnverifiedCredentials::of_form(&fields)).await?;
+        let policy = gateway.verifier.authenticate_form(&fields, &caller, gateway.service.clock().now())?;
+        let (identity, signed) = (policy.identity().clone(), policy.signed());
+        Ok((VerifiedSender { identity, caller, signed, visit: None }, (form, rest, policy)))
+    }
+}
+
+/// The token of a share link for downloads that has no password. The sender is a visitor of the link.
+pub(crate) struct LinkToken<'a>(pub &'a str);
+
+impl Proof for LinkToken<'_> {
+    /// The link.
+    type Verified = ShareLinkInfo;
+
+    async fn verify(self, gateway: &Gateway, _: &Arrival<'_>) -> Verification<Self> {
+        let iam = gateway.service.iam();
+        let info = iam.open_share_link(self.0).await?.ok_or_else(link_ended)?;
+        let link = &info.link;
+        if link.password.is_some() {
+            return Err(Error::with(
+                ErrorCode::AccessDenied,
+                "This link has a password. Open it in a browser.",
+            ));
+        }
+        if link.access != SharedAccess::Read {
+            return Err(Error::with(
+                ErrorCode::AccessDenied,
+                "This link is for uploads. Open it in a browser.",
+            ));
+        }
+        let issued = iam.issue_for_visitor(&info, Some(&link.key))?;
+        let credentials =
+            UnverifiedCredentials { access_key: issued.access_key.into(), token: Some(issued.token.into()) };
+        let caller = iam.look_up_caller(Some(credentials.clone())).await?;
+        let identity = caller.find(&credentials.access_key, None).map_err(|_| link_ended())?.identity;
+        // Policies decide as for a visitor with a browser, who downloads with a presigned URL.
+        let signed = Some(SignatureInfo::version4("REST-QUERY-STRING", gateway.service.clock().now()));
+        let target = Target {
+            bucket: BucketName::new(link.bucket.as_str()).ok(),
+            key: ObjectKey::new(link.key.as_str()).ok(),
+        };
+        let visit = Some(Box::new(LinkVisit { credentials, target }));
+        Ok((VerifiedSender { identity, caller, signed, visit }, info))
+    }
+}
