@@ -4,10 +4,14 @@
 //! after `crate::`, no globs, no `super::super`. Comments and the contents of strings are removed before the search.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "tests")]
 
+#[path = "tidy/compat.rs"]
+mod compat;
 #[path = "tidy/gateway.rs"]
 mod gateway;
 #[path = "tidy/homes.rs"]
 mod home_list;
+#[path = "tidy/names.rs"]
+mod names;
 #[path = "tidy/security.rs"]
 mod security;
 
