@@ -4,8 +4,8 @@
 //! re-exports it, hidden from the documentation. The server itself never uses these paths.
 #![expect(missing_docs, reason = "the items are documented where they are defined")]
 
-mod client;
 mod admission;
+mod client;
 
 pub mod root {
     pub use crate::api::admin;
