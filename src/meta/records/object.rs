@@ -44,8 +44,8 @@ impl Record for Object {
             0 | 1 => 7,
             // Format 2 already had these fields, but they were always absent.
             2 | 3 => 1,
-            // The last field of ObjectReplication, which earlier rows do not have.
-            4 => 1,
+            // The last two fields of ObjectReplication. Unused zeros at the end of a row are ignored.
+            4 => 2,
             _ => 0,
         }
     }

@@ -81,3 +81,13 @@ fn events_are_read() {
     assert_eq!((event.key.as_str(), event.version), ("key", Some(VersionId::new(0, 3))));
     assert_eq!(event.copy.as_deref(), Some("cp"));
 }
+
+/// `is_local` and `is_imported` were both appended after that commit.
+#[test]
+fn replicated_objects_are_read() {
+    let object: Object = read::<4, _>(&format!("{OBJECT}0101010c020101760d0e0f"));
+    let replication = object.body.replication.unwrap();
+    assert_eq!(replication.copies[0].version.as_deref(), Some("v"));
+    assert_eq!(replication.legal_hold_changed.as_millis(), 15);
+    assert!(replication.is_replica && !replication.is_local && !replication.is_imported);
+}
