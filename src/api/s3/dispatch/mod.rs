@@ -9,6 +9,7 @@ mod select;
 
 use super::extract;
 use super::extract::bucket_of;
+use super::extract::name_of;
 use super::extract::not_implemented;
 use crate::api::s3::reply;
 use crate::auth::PayloadVerification;
@@ -22,14 +23,23 @@ use crate::ops::OperationContext;
 use crate::ops::bucket;
 use crate::ops::multipart;
 use crate::ops::object;
+use crate::ops::object::ObjectRef;
 use crate::s3::document;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
+use crate::s3::name::BucketName;
 use crate::s3::operation::Operation;
 use crate::s3::target::Route;
+use crate::s3::target::Target;
 use crate::store::ByteSource as _;
 
 use actix_web::http::StatusCode;
+
+/// Maximum size of the document of a configuration in bytes: fifty bucket tags with every character escaped.
+/// PutObjectTagging is authorized after the document is read, so any client can send one.
+const CONFIGURATION_BYTES_MAX: usize = 256 << 10;
+
+type ReplyResult = Result<Reply, Error>;
 
 /// Authenticated and authorized request.
 pub struct AuthorizedRequest<'a> {
@@ -47,6 +57,34 @@ pub struct AuthorizedRequest<'a> {
     pub payload: PayloadVerification,
 }
 
+impl AuthorizedRequest<'_> {
+    fn bucket(&self) -> Result<BucketName, Error> {
+        bucket_of(&self.route.target)
+    }
+
+    fn object(&self) -> Result<ObjectRef, Error> {
+        name_of(self.request, &self.route.target)
+    }
+}
+
+/// Authorized request with its document.
+struct RequestWithDocument<'a> {
+    request: &'a Request<'a>,
+    target: &'a Target,
+    context: OperationContext<'a>,
+    document: Vec<u8>,
+}
+
+impl RequestWithDocument<'_> {
+    fn bucket(&self) -> Result<BucketName, Error> {
+        bucket_of(self.target)
+    }
+
+    fn object(&self) -> Result<ObjectRef, Error> {
+        name_of(self.request, self.target)
+    }
+}
+
 /// Runs the operation and returns its reply. The match has one line for each operation and no catch-all, so a new
 /// operation does not compile without one. Rare operations are boxed, so that frequent requests do not carry their
 /// state.
@@ -62,8 +100,8 @@ pub async fn dispatch(
         O::ListBuckets => list_buckets(&authorized).await,
         O::CreateBucket => Box::pin(create_bucket(authorized, request_body)).await,
         O::HeadBucket => head_bucket(&authorized).await,
-        O::DeleteBucket => Box::pin(delete_bucket(&authorized)).await,
-        O::GetBucketLocation => bucket_location(&authorized).await,
+        O::DeleteBucket => Box::pin(on_bucket(&authorized, bucket::delete::run, no_content)).await,
+        O::GetBucketLocation => on_bucket(&authorized, bucket::head::run, |head| reply::bucket::location(&head)).await,
         O::ListObjects => list_objects(&authorized).await,
         O::ListObjectsV2 => list_objects_v2(&authorized).await,
         O::ListObjectVersions => Box::pin(list_object_versions(&authorized)).await,
@@ -84,86 +122,86 @@ pub async fn dispatch(
         O::ListParts => Box::pin(list_parts(&authorized)).await,
         O::ListMultipartUploads => Box::pin(list_uploads(&authorized)).await,
 
-        O::GetBucketAcl => Box::pin(access_control::get_bucket_acl(&authorized)).await,
-        O::PutBucketAcl => Box::pin(access_control::put_bucket_acl(authorized, request_body)).await,
-        O::GetBucketPolicy => Box::pin(access_control::get_policy(&authorized)).await,
-        O::PutBucketPolicy => Box::pin(access_control::put_policy(authorized, request_body)).await,
-        O::DeleteBucketPolicy => Box::pin(access_control::delete_policy(&authorized)).await,
-        O::GetBucketPolicyStatus => Box::pin(access_control::policy_status(&authorized)).await,
-        O::GetPublicAccessBlock => Box::pin(access_control::get_public_access(&authorized)).await,
-        O::PutPublicAccessBlock => Box::pin(access_control::put_public_access(authorized, request_body)).await,
-        O::DeletePublicAccessBlock => Box::pin(access_control::delete_public_access(&authorized)).await,
+        O::GetBucketAcl => Box::pin(on_bucket(&authorized, bucket::acl::get, |acl| reply::access::acl(&acl))).await,
+        O::PutBucketAcl => Box::pin(with_document(authorized, request_body, access_control::put_bucket_acl)).await,
+        O::GetBucketPolicy => Box::pin(on_bucket(&authorized, bucket::policy::get, reply::access::policy)).await,
+        O::PutBucketPolicy => Box::pin(with_document(authorized, request_body, access_control::put_policy)).await,
+        O::DeleteBucketPolicy => Box::pin(on_bucket(&authorized, bucket::policy::delete, no_content)).await,
+        O::GetBucketPolicyStatus => Box::pin(on_bucket(&authorized, bucket::policy::status, reply::access::policy_status)).await,
+        O::GetPublicAccessBlock => Box::pin(on_bucket(&authorized, bucket::public_access::get, reply::access::public_access_block)).await,
+        O::PutPublicAccessBlock => Box::pin(with_document(authorized, request_body, access_control::put_public_access)).await,
+        O::DeletePublicAccessBlock => Box::pin(on_bucket(&authorized, bucket::public_access::delete, no_content)).await,
         O::GetAccountPublicAccessBlock => Box::pin(access_control::get_account_public_access(&authorized)).await,
-        O::PutAccountPublicAccessBlock => Box::pin(access_control::put_account_public_access(authorized, request_body)).await,
+        O::PutAccountPublicAccessBlock => Box::pin(with_document(authorized, request_body, access_control::put_account_public_access)).await,
         O::DeleteAccountPublicAccessBlock => Box::pin(access_control::delete_account_public_access(&authorized)).await,
-        O::GetBucketOwnershipControls => Box::pin(access_control::get_ownership(&authorized)).await,
-        O::PutBucketOwnershipControls => Box::pin(access_control::put_ownership(authorized, request_body)).await,
-        O::DeleteBucketOwnershipControls => Box::pin(access_control::delete_ownership(&authorized)).await,
-        O::GetBucketTagging => Box::pin(access_control::get_bucket_tags(&authorized)).await,
-        O::PutBucketTagging => Box::pin(access_control::put_bucket_tags(authorized, request_body)).await,
-        O::DeleteBucketTagging => Box::pin(access_control::delete_bucket_tags(&authorized)).await,
-        O::ListTagsForResource => Box::pin(access_control::list_resource_tags(&authorized)).await,
-        O::TagResource => Box::pin(access_control::tag_resource(authorized, request_body)).await,
+        O::GetBucketOwnershipControls => Box::pin(on_bucket(&authorized, bucket::ownership::get, reply::access::ownership)).await,
+        O::PutBucketOwnershipControls => Box::pin(with_document(authorized, request_body, access_control::put_ownership)).await,
+        O::DeleteBucketOwnershipControls => Box::pin(on_bucket(&authorized, bucket::ownership::delete, no_content)).await,
+        O::GetBucketTagging => Box::pin(on_bucket(&authorized, bucket::tagging::get, |tags| reply::access::tags(&tags))).await,
+        O::PutBucketTagging => Box::pin(with_document(authorized, request_body, access_control::put_bucket_tags)).await,
+        O::DeleteBucketTagging => Box::pin(on_bucket(&authorized, bucket::tagging::delete, no_content)).await,
+        O::ListTagsForResource => Box::pin(on_bucket(&authorized, bucket::tagging::list, |tags| reply::access::resource_tags(&tags))).await,
+        O::TagResource => Box::pin(with_document(authorized, request_body, access_control::tag_resource)).await,
         O::UntagResource => Box::pin(access_control::untag_resource(&authorized)).await,
         O::GetObjectAcl => Box::pin(access_control::get_object_acl(&authorized)).await,
-        O::PutObjectAcl => Box::pin(access_control::put_object_acl(authorized, request_body)).await,
+        O::PutObjectAcl => Box::pin(with_document(authorized, request_body, access_control::put_object_acl)).await,
         O::GetObjectTagging => Box::pin(access_control::get_object_tags(&authorized)).await,
-        O::PutObjectTagging => Box::pin(access_control::put_object_tags(authorized, request_body)).await,
+        O::PutObjectTagging => Box::pin(with_document(authorized, request_body, access_control::put_object_tags)).await,
         O::DeleteObjectTagging => Box::pin(access_control::delete_object_tags(&authorized)).await,
 
-        O::GetBucketCors => Box::pin(configuration::get_cors(&authorized)).await,
-        O::PutBucketCors => Box::pin(configuration::put_cors(authorized, request_body)).await,
-        O::DeleteBucketCors => Box::pin(configuration::delete_cors(&authorized)).await,
-        O::GetBucketWebsite => Box::pin(configuration::get_website(&authorized)).await,
-        O::PutBucketWebsite => Box::pin(configuration::put_website(authorized, request_body)).await,
-        O::DeleteBucketWebsite => Box::pin(configuration::delete_website(&authorized)).await,
-        O::GetBucketLogging => Box::pin(configuration::get_logging(&authorized)).await,
-        O::PutBucketLogging => Box::pin(configuration::put_logging(authorized, request_body)).await,
-        O::GetBucketNotificationConfiguration => Box::pin(configuration::get_notifications(&authorized)).await,
-        O::PutBucketNotificationConfiguration => Box::pin(configuration::put_notifications(authorized, request_body)).await,
+        O::GetBucketCors => Box::pin(on_bucket(&authorized, bucket::cors::get, |rules| reply::configuration::cors(&rules))).await,
+        O::PutBucketCors => Box::pin(with_document(authorized, request_body, configuration::put_cors)).await,
+        O::DeleteBucketCors => Box::pin(on_bucket(&authorized, bucket::cors::delete, no_content)).await,
+        O::GetBucketWebsite => Box::pin(on_bucket(&authorized, bucket::website::get, |website| reply::configuration::website(&website))).await,
+        O::PutBucketWebsite => Box::pin(with_document(authorized, request_body, configuration::put_website)).await,
+        O::DeleteBucketWebsite => Box::pin(on_bucket(&authorized, bucket::website::delete, no_content)).await,
+        O::GetBucketLogging => Box::pin(on_bucket(&authorized, bucket::logging::get, |logging| reply::configuration::logging(logging.as_ref()))).await,
+        O::PutBucketLogging => Box::pin(with_document(authorized, request_body, configuration::put_logging)).await,
+        O::GetBucketNotificationConfiguration => Box::pin(on_bucket(&authorized, bucket::notification::get, |rules| reply::configuration::notifications(&rules))).await,
+        O::PutBucketNotificationConfiguration => Box::pin(with_document(authorized, request_body, configuration::put_notifications)).await,
         O::ListenBucketNotification => Box::pin(configuration::listen(&authorized)).await,
-        O::GetBucketRequestPayment => Box::pin(configuration::get_request_payment(&authorized)).await,
-        O::PutBucketRequestPayment => Box::pin(configuration::put_request_payment(authorized, request_body)).await,
-        O::GetBucketAccelerateConfiguration => Box::pin(configuration::get_acceleration(&authorized)).await,
-        O::PutBucketAccelerateConfiguration => Box::pin(configuration::put_acceleration(authorized, request_body)).await,
+        O::GetBucketRequestPayment => Box::pin(on_bucket(&authorized, bucket::request_payment::get, reply::configuration::request_payment)).await,
+        O::PutBucketRequestPayment => Box::pin(with_document(authorized, request_body, configuration::put_request_payment)).await,
+        O::GetBucketAccelerateConfiguration => Box::pin(on_bucket(&authorized, bucket::accelerate::get, reply::configuration::acceleration)).await,
+        O::PutBucketAccelerateConfiguration => Box::pin(with_document(authorized, request_body, configuration::put_acceleration)).await,
         O::GetBucketAnalyticsConfiguration => Box::pin(configuration::get_one(&authorized)).await,
-        O::PutBucketAnalyticsConfiguration => Box::pin(configuration::put_one(authorized, request_body)).await,
+        O::PutBucketAnalyticsConfiguration => Box::pin(with_document(authorized, request_body, configuration::put_one)).await,
         O::DeleteBucketAnalyticsConfiguration => Box::pin(configuration::delete_one(&authorized)).await,
         O::ListBucketAnalyticsConfigurations => Box::pin(configuration::list(&authorized)).await,
         O::GetBucketIntelligentTieringConfiguration => Box::pin(configuration::get_one(&authorized)).await,
-        O::PutBucketIntelligentTieringConfiguration => Box::pin(configuration::put_one(authorized, request_body)).await,
+        O::PutBucketIntelligentTieringConfiguration => Box::pin(with_document(authorized, request_body, configuration::put_one)).await,
         O::DeleteBucketIntelligentTieringConfiguration => Box::pin(configuration::delete_one(&authorized)).await,
         O::ListBucketIntelligentTieringConfigurations => Box::pin(configuration::list(&authorized)).await,
         O::GetBucketInventoryConfiguration => Box::pin(configuration::get_one(&authorized)).await,
-        O::PutBucketInventoryConfiguration => Box::pin(configuration::put_one(authorized, request_body)).await,
+        O::PutBucketInventoryConfiguration => Box::pin(with_document(authorized, request_body, configuration::put_one)).await,
         O::DeleteBucketInventoryConfiguration => Box::pin(configuration::delete_one(&authorized)).await,
         O::ListBucketInventoryConfigurations => Box::pin(configuration::list(&authorized)).await,
         O::GetBucketMetricsConfiguration => Box::pin(configuration::get_one(&authorized)).await,
-        O::PutBucketMetricsConfiguration => Box::pin(configuration::put_one(authorized, request_body)).await,
+        O::PutBucketMetricsConfiguration => Box::pin(with_document(authorized, request_body, configuration::put_one)).await,
         O::DeleteBucketMetricsConfiguration => Box::pin(configuration::delete_one(&authorized)).await,
         O::ListBucketMetricsConfigurations => Box::pin(configuration::list(&authorized)).await,
 
-        O::GetBucketEncryption => Box::pin(encryption::get(&authorized)).await,
-        O::PutBucketEncryption => Box::pin(encryption::put(authorized, request_body)).await,
-        O::DeleteBucketEncryption => Box::pin(encryption::delete(&authorized)).await,
-        O::UpdateObjectEncryption => Box::pin(encryption::update(authorized, request_body)).await,
+        O::GetBucketEncryption => Box::pin(on_bucket(&authorized, bucket::encryption::get, |encryption| Reply::document(encryption.write()))).await,
+        O::PutBucketEncryption => Box::pin(with_document(authorized, request_body, encryption::put)).await,
+        O::DeleteBucketEncryption => Box::pin(on_bucket(&authorized, bucket::encryption::delete, no_content)).await,
+        O::UpdateObjectEncryption => Box::pin(with_document(authorized, request_body, encryption::update)).await,
 
         O::GetBucketVersioning => Box::pin(object_lock::get_versioning(&authorized)).await,
-        O::PutBucketVersioning => Box::pin(object_lock::put_versioning(authorized, request_body)).await,
+        O::PutBucketVersioning => Box::pin(with_document(authorized, request_body, object_lock::put_versioning)).await,
         O::GetBucketLifecycleConfiguration => Box::pin(object_lock::get_lifecycle(&authorized)).await,
-        O::PutBucketLifecycleConfiguration => Box::pin(object_lock::put_lifecycle(authorized, request_body)).await,
-        O::DeleteBucketLifecycle => Box::pin(object_lock::delete_lifecycle(&authorized)).await,
-        O::GetObjectLockConfiguration => Box::pin(object_lock::get_configuration(&authorized)).await,
-        O::PutObjectLockConfiguration => Box::pin(object_lock::put_configuration(authorized, request_body)).await,
+        O::PutBucketLifecycleConfiguration => Box::pin(with_document(authorized, request_body, object_lock::put_lifecycle)).await,
+        O::DeleteBucketLifecycle => Box::pin(on_bucket(&authorized, bucket::lifecycle::delete, no_content)).await,
+        O::GetObjectLockConfiguration => Box::pin(on_bucket(&authorized, bucket::object_lock::get, reply::bucket::object_lock)).await,
+        O::PutObjectLockConfiguration => Box::pin(with_document(authorized, request_body, object_lock::put_configuration)).await,
         O::GetObjectRetention => Box::pin(object_lock::get_retention(&authorized)).await,
-        O::PutObjectRetention => Box::pin(object_lock::put_retention(authorized, request_body)).await,
+        O::PutObjectRetention => Box::pin(with_document(authorized, request_body, object_lock::put_retention)).await,
         O::GetObjectLegalHold => Box::pin(object_lock::get_legal_hold(&authorized)).await,
-        O::PutObjectLegalHold => Box::pin(object_lock::put_legal_hold(authorized, request_body)).await,
-        O::RestoreObject => Box::pin(object_lock::restore(authorized, request_body)).await,
+        O::PutObjectLegalHold => Box::pin(with_document(authorized, request_body, object_lock::put_legal_hold)).await,
+        O::RestoreObject => Box::pin(with_document(authorized, request_body, object_lock::restore)).await,
 
-        O::GetBucketReplication => Box::pin(configuration::get_replication(&authorized)).await,
-        O::PutBucketReplication => Box::pin(configuration::put_replication(authorized, request_body)).await,
-        O::DeleteBucketReplication => Box::pin(configuration::delete_replication(&authorized)).await,
+        O::GetBucketReplication => Box::pin(on_bucket(&authorized, bucket::replication::get, |rules| reply::configuration::replication(&rules))).await,
+        O::PutBucketReplication => Box::pin(with_document(authorized, request_body, configuration::put_replication)).await,
+        O::DeleteBucketReplication => Box::pin(on_bucket(&authorized, bucket::replication::delete, no_content)).await,
 
         // `pipeline` handles forms, preflight requests and IAM calls before they get here: a form contains
         // its own signature, and a preflight request has none.
@@ -174,15 +212,36 @@ pub async fn dispatch(
     }
 }
 
-async fn list_buckets(authorized: &AuthorizedRequest<'_>) -> Result<Reply, Error> {
+/// Runs an operation whose only input is the bucket, and builds the reply from its output.
+async fn on_bucket<T>(
+    authorized: &AuthorizedRequest<'_>,
+    run: impl AsyncFnOnce(&OperationContext<'_>, &BucketName) -> Result<T, Error>,
+    reply: impl FnOnce(T) -> Reply,
+) -> ReplyResult {
+    run(&authorized.call, &authorized.bucket()?).await.map(reply)
+}
+
+fn no_content((): ()) -> Reply {
+    Reply::empty(StatusCode::NO_CONTENT)
+}
+
+/// Reads the document of a request, and passes both to the handler of the operation.
+async fn with_document<'a>(
+    authorized: AuthorizedRequest<'a>,
+    request_body: &mut RequestBody,
+    handle: impl AsyncFnOnce(RequestWithDocument<'a>) -> ReplyResult,
+) -> ReplyResult {
+    let AuthorizedRequest { request, route, call, payload, .. } = authorized;
+    let document = request_body.document(request, payload, CONFIGURATION_BYTES_MAX).await?;
+    handle(RequestWithDocument { request, target: &route.target, context: call, document }).await
+}
+
+async fn list_buckets(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
     let input = extract::bucket::list(authorized.request)?;
     Ok(reply::bucket::list(&bucket::list::run(&authorized.call, input).await?))
 }
 
-async fn create_bucket(
-    authorized: AuthorizedRequest<'_>,
-    request_body: &mut RequestBody,
-) -> Result<Reply, Error> {
+async fn create_bucket(authorized: AuthorizedRequest<'_>, request_body: &mut RequestBody) -> ReplyResult {
     let AuthorizedRequest { request, route, call, payload, .. } = authorized;
     let document = request_body.document(request, payload, DOCUMENT_BYTES_MAX).await?;
     let input = extract::bucket::create(request, &route.target, &document)?;
@@ -190,41 +249,28 @@ async fn create_bucket(
     Ok(reply::bucket::create(&bucket::create::run(&call, input).await?, &name))
 }
 
-async fn head_bucket(authorized: &AuthorizedRequest<'_>) -> Result<Reply, Error> {
-    let name = bucket_of(&authorized.route.target)?;
+async fn head_bucket(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
+    let name = authorized.bucket()?;
     Ok(reply::bucket::head(&bucket::head::run(&authorized.call, &name).await?, &name))
 }
 
-async fn delete_bucket(authorized: &AuthorizedRequest<'_>) -> Result<Reply, Error> {
-    bucket::delete::run(&authorized.call, &bucket_of(&authorized.route.target)?).await?;
-    Ok(Reply::empty(StatusCode::NO_CONTENT))
-}
-
-async fn bucket_location(authorized: &AuthorizedRequest<'_>) -> Result<Reply, Error> {
-    let name = bucket_of(&authorized.route.target)?;
-    Ok(reply::bucket::location(&bucket::head::run(&authorized.call, &name).await?))
-}
-
-async fn list_objects(authorized: &AuthorizedRequest<'_>) -> Result<Reply, Error> {
+async fn list_objects(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
     let (input, form) = extract::bucket::objects(authorized.request, &authorized.route.target)?;
     Ok(reply::bucket::objects(&object::list::run(&authorized.call, &input).await?, &input, form))
 }
 
-async fn list_objects_v2(authorized: &AuthorizedRequest<'_>) -> Result<Reply, Error> {
+async fn list_objects_v2(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
     let (input, form) = extract::bucket::objects_v2(authorized.request, &authorized.route.target)?;
     Ok(reply::bucket::objects_v2(&object::list_v2::run(&authorized.call, &input).await?, &input, form))
 }
 
-async fn list_object_versions(authorized: &AuthorizedRequest<'_>) -> Result<Reply, Error> {
+async fn list_object_versions(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
     let (input, encoding) = extract::bucket::versions(authorized.request, &authorized.route.target)?;
     let output = object::list_versions::run(&authorized.call, &input).await?;
     Ok(reply::bucket::versions(&output, &input, encoding))
 }
 
-async fn put_object(
-    authorized: AuthorizedRequest<'_>,
-    request_body: &mut RequestBody,
-) -> Result<Reply, Error> {
+async fn put_object(authorized: AuthorizedRequest<'_>, request_body: &mut RequestBody) -> ReplyResult {
     let AuthorizedRequest { request, route, call, payload, .. } = authorized;
     let input = extract::object::put(request, &route.target)?;
     let offset = extract::object::write_offset(request)?;
@@ -235,33 +281,30 @@ async fn put_object(
     Ok(reply::object::append(&Box::pin(object::append::run(&call, input, offset, body)).await?))
 }
 
-async fn rename_object(authorized: &AuthorizedRequest<'_>) -> Result<Reply, Error> {
+async fn rename_object(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
     let input = extract::object::rename(authorized.request, &authorized.route.target)?;
     let version = object::rename::run(&authorized.call, &input).await?;
     Ok(Reply::empty(StatusCode::OK).of_version(version))
 }
 
-async fn get_object(authorized: &AuthorizedRequest<'_>) -> Result<Reply, Error> {
+async fn get_object(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
     let (input, options) =
         extract::object::get(authorized.request, &authorized.route.target, authorized.is_signed)?;
     Ok(reply::object::get(object::get::run(&authorized.call, &input).await?, &options))
 }
 
-async fn head_object(authorized: &AuthorizedRequest<'_>) -> Result<Reply, Error> {
+async fn head_object(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
     let (input, options) =
         extract::object::get(authorized.request, &authorized.route.target, authorized.is_signed)?;
     Ok(reply::object::head(&object::head::run(&authorized.call, &input).await?, &options))
 }
 
-async fn delete_object(authorized: &AuthorizedRequest<'_>) -> Result<Reply, Error> {
+async fn delete_object(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
     let input = extract::object::delete(authorized.request, &authorized.route.target)?;
     Ok(reply::object::delete(&object::delete::run(&authorized.call, &input).await?))
 }
 
-async fn delete_objects(
-    authorized: AuthorizedRequest<'_>,
-    request_body: &mut RequestBody,
-) -> Result<Reply, Error> {
+async fn delete_objects(authorized: AuthorizedRequest<'_>, request_body: &mut RequestBody) -> ReplyResult {
     let AuthorizedRequest { request, route, call, payload, .. } = authorized;
     let bucket = bucket_of(&route.target)?;
     let is_covered = payload.covers_body();
@@ -278,43 +321,37 @@ async fn delete_objects(
     Ok(reply::object::delete_many(&object::delete_many::run(&call, &bucket, delete, bypass).await?, quiet))
 }
 
-async fn copy_object(authorized: &AuthorizedRequest<'_>) -> Result<Reply, Error> {
+async fn copy_object(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
     let input = extract::object::copy(authorized.request, &authorized.route.target)?;
     Ok(reply::object::copy(&object::copy::run(&authorized.call, &input).await?))
 }
 
-async fn object_attributes(authorized: &AuthorizedRequest<'_>) -> Result<Reply, Error> {
+async fn object_attributes(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
     let (input, requested_attributes) =
         extract::object::attributes(authorized.request, &authorized.route.target)?;
     let output = object::attributes::run(&authorized.call, &input).await?;
     Ok(reply::object::attributes(&output, &input, requested_attributes))
 }
 
-async fn create_upload(authorized: &AuthorizedRequest<'_>) -> Result<Reply, Error> {
+async fn create_upload(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
     let target = &authorized.route.target;
     let input = extract::multipart::create(authorized.request, target)?;
     Ok(reply::multipart::create(&multipart::create::run(&authorized.call, input).await?, target))
 }
 
-async fn upload_part(
-    authorized: AuthorizedRequest<'_>,
-    request_body: &mut RequestBody,
-) -> Result<Reply, Error> {
+async fn upload_part(authorized: AuthorizedRequest<'_>, request_body: &mut RequestBody) -> ReplyResult {
     let AuthorizedRequest { request, route, call, payload, .. } = authorized;
     let body = request_body.decode(request, payload)?;
     let input = extract::multipart::upload_part(request, &route.target, body.expected_digests().algorithm)?;
     Ok(reply::multipart::upload_part(&multipart::upload_part::run(&call, input, body).await?))
 }
 
-async fn copy_part(authorized: &AuthorizedRequest<'_>) -> Result<Reply, Error> {
+async fn copy_part(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
     let input = extract::multipart::copy_part(authorized.request, &authorized.route.target)?;
     Ok(reply::multipart::copy_part(&multipart::copy_part::run(&authorized.call, &input).await?))
 }
 
-async fn complete_upload(
-    authorized: AuthorizedRequest<'_>,
-    request_body: &mut RequestBody,
-) -> Result<Reply, Error> {
+async fn complete_upload(authorized: AuthorizedRequest<'_>, request_body: &mut RequestBody) -> ReplyResult {
     let AuthorizedRequest { request, route, call, client, payload, .. } = authorized;
     let document = request_body.list_of_parts(request, payload).await?;
     let input = extract::multipart::complete(request, &route.target, &document)?;
@@ -322,20 +359,20 @@ async fn complete_upload(
     Ok(reply::multipart::complete(&output, &route.target, &request.url(&client)))
 }
 
-async fn abort_upload(authorized: &AuthorizedRequest<'_>) -> Result<Reply, Error> {
+async fn abort_upload(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
     let target = extract::multipart::target(authorized.request, &authorized.route.target)?;
     multipart::abort::run(&authorized.call, &target).await?;
     Ok(Reply::empty(StatusCode::NO_CONTENT))
 }
 
-async fn list_parts(authorized: &AuthorizedRequest<'_>) -> Result<Reply, Error> {
+async fn list_parts(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
     let target = &authorized.route.target;
     let input = extract::multipart::list_parts(authorized.request, target)?;
     let output = multipart::list_parts::run(&authorized.call, &input).await?;
     Ok(reply::multipart::list_parts(&output, &input, target))
 }
 
-async fn list_uploads(authorized: &AuthorizedRequest<'_>) -> Result<Reply, Error> {
+async fn list_uploads(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
     let (input, encoding) = extract::multipart::list_uploads(authorized.request, &authorized.route.target)?;
     let page = multipart::list_uploads::run(&authorized.call, &input).await?;
     Ok(reply::multipart::list_uploads(&page, &input, encoding))
