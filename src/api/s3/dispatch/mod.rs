@@ -4,8 +4,12 @@
 mod access_control;
 mod configuration;
 mod encryption;
+mod lifecycle;
 mod object_lock;
+mod restore;
 mod select;
+mod tagging;
+mod versioning;
 
 use super::extract;
 use super::extract::bucket_of;
@@ -138,16 +142,16 @@ pub async fn dispatch(
         O::PutBucketOwnershipControls => Box::pin(with_document(authorized, request_body, access_control::put_ownership)).await,
         O::DeleteBucketOwnershipControls => Box::pin(on_bucket(&authorized, bucket::ownership::delete, no_content)).await,
         O::GetBucketTagging => Box::pin(on_bucket(&authorized, bucket::tagging::get, |tags| reply::access::tags(&tags))).await,
-        O::PutBucketTagging => Box::pin(with_document(authorized, request_body, access_control::put_bucket_tags)).await,
+        O::PutBucketTagging => Box::pin(with_document(authorized, request_body, tagging::put_bucket_tags)).await,
         O::DeleteBucketTagging => Box::pin(on_bucket(&authorized, bucket::tagging::delete, no_content)).await,
         O::ListTagsForResource => Box::pin(on_bucket(&authorized, bucket::tagging::list, |tags| reply::access::resource_tags(&tags))).await,
-        O::TagResource => Box::pin(with_document(authorized, request_body, access_control::tag_resource)).await,
-        O::UntagResource => Box::pin(access_control::untag_resource(&authorized)).await,
+        O::TagResource => Box::pin(with_document(authorized, request_body, tagging::tag_resource)).await,
+        O::UntagResource => Box::pin(tagging::untag_resource(&authorized)).await,
         O::GetObjectAcl => Box::pin(access_control::get_object_acl(&authorized)).await,
         O::PutObjectAcl => Box::pin(with_document(authorized, request_body, access_control::put_object_acl)).await,
-        O::GetObjectTagging => Box::pin(access_control::get_object_tags(&authorized)).await,
-        O::PutObjectTagging => Box::pin(with_document(authorized, request_body, access_control::put_object_tags)).await,
-        O::DeleteObjectTagging => Box::pin(access_control::delete_object_tags(&authorized)).await,
+        O::GetObjectTagging => Box::pin(tagging::get_object_tags(&authorized)).await,
+        O::PutObjectTagging => Box::pin(with_document(authorized, request_body, tagging::put_object_tags)).await,
+        O::DeleteObjectTagging => Box::pin(tagging::delete_object_tags(&authorized)).await,
 
         O::GetBucketCors => Box::pin(on_bucket(&authorized, bucket::cors::get, |rules| reply::configuration::cors(&rules))).await,
         O::PutBucketCors => Box::pin(with_document(authorized, request_body, configuration::put_cors)).await,
@@ -186,10 +190,10 @@ pub async fn dispatch(
         O::DeleteBucketEncryption => Box::pin(on_bucket(&authorized, bucket::encryption::delete, no_content)).await,
         O::UpdateObjectEncryption => Box::pin(with_document(authorized, request_body, encryption::update)).await,
 
-        O::GetBucketVersioning => Box::pin(object_lock::get_versioning(&authorized)).await,
-        O::PutBucketVersioning => Box::pin(with_document(authorized, request_body, object_lock::put_versioning)).await,
-        O::GetBucketLifecycleConfiguration => Box::pin(object_lock::get_lifecycle(&authorized)).await,
-        O::PutBucketLifecycleConfiguration => Box::pin(with_document(authorized, request_body, object_lock::put_lifecycle)).await,
+        O::GetBucketVersioning => Box::pin(versioning::get_versioning(&authorized)).await,
+        O::PutBucketVersioning => Box::pin(with_document(authorized, request_body, versioning::put_versioning)).await,
+        O::GetBucketLifecycleConfiguration => Box::pin(lifecycle::get_lifecycle(&authorized)).await,
+        O::PutBucketLifecycleConfiguration => Box::pin(with_document(authorized, request_body, lifecycle::put_lifecycle)).await,
         O::DeleteBucketLifecycle => Box::pin(on_bucket(&authorized, bucket::lifecycle::delete, no_content)).await,
         O::GetObjectLockConfiguration => Box::pin(on_bucket(&authorized, bucket::object_lock::get, reply::bucket::object_lock)).await,
         O::PutObjectLockConfiguration => Box::pin(with_document(authorized, request_body, object_lock::put_configuration)).await,
@@ -197,7 +201,7 @@ pub async fn dispatch(
         O::PutObjectRetention => Box::pin(with_document(authorized, request_body, object_lock::put_retention)).await,
         O::GetObjectLegalHold => Box::pin(object_lock::get_legal_hold(&authorized)).await,
         O::PutObjectLegalHold => Box::pin(with_document(authorized, request_body, object_lock::put_legal_hold)).await,
-        O::RestoreObject => Box::pin(with_document(authorized, request_body, object_lock::restore)).await,
+        O::RestoreObject => Box::pin(with_document(authorized, request_body, restore::restore)).await,
 
         O::GetBucketReplication => Box::pin(on_bucket(&authorized, bucket::replication::get, |rules| reply::configuration::replication(&rules))).await,
         O::PutBucketReplication => Box::pin(with_document(authorized, request_body, configuration::put_replication)).await,
