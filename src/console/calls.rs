@@ -5,9 +5,6 @@
 
 use std::net::IpAddr;
 
-use actix_web::http::StatusCode;
-use actix_web::http::header;
-use actix_web::http::header::HeaderValue;
 use serde::Deserialize;
 use serde::Serialize;
 
@@ -25,7 +22,6 @@ use crate::gateway::request::Request;
 use crate::gateway::request_log::RequestLog;
 use crate::http::body::request_body::RequestBody;
 use crate::http::reply::Reply;
-use crate::http::reply::ReplyBody;
 use crate::iam::login_profile;
 use crate::iam::share_link::is_visitor;
 use crate::ops::RequestContext;
@@ -130,18 +126,15 @@ async fn settings(call: &Call<'_>) -> Result<Reply, Error> {
     })))
 }
 
-/// Builds a reply with a JSON document.
+/// Builds a reply with a JSON document, which browsers must not store.
 pub(super) fn json(document: &impl Serialize) -> Reply {
-    let mut reply = Reply::empty(StatusCode::OK);
-    reply.headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
-    reply.headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    // Serialization into memory fails only for types that cannot be serialized at all.
-    reply.body = ReplyBody::Bytes(serde_json::to_vec(document).unwrap_or_default());
+    let mut reply = Reply::json(document);
+    reply.set("cache-control", "no-store");
     reply
 }
 
 /// Returns an error as a JSON document.
 pub(super) fn error_reply(error: &Error) -> Reply {
     let document = serde_json::json!({ "code": error.code.as_str(), "message": error.message });
-    Reply { status: Reply::of_error(error.code).status, ..json(&document) }
+    json(&document).with_error_status(error.code.status())
 }

@@ -61,9 +61,7 @@ pub(super) async fn answer(
     let agent = request.text("user-agent")?.unwrap_or_default();
     if !DOWNLOAD_PROGRAMS.iter().any(|program| agent.starts_with(program)) && !request.query.has("download") {
         // A relative address also works below a path that a proxy removes.
-        let mut reply = Reply::empty(StatusCode::FOUND);
-        reply.set("location", &format!("../../#/s/{}", encoded(token)));
-        return Ok(reply);
+        return Ok(Reply::located(StatusCode::FOUND, &format!("../../#/s/{}", encoded(token))));
     }
     let route = Route { operation, target: Target::default() };
     let (admitted, info) =
@@ -81,10 +79,8 @@ pub(super) async fn answer(
 
 /// Returns an error as a line of text, for people who read it in a terminal.
 pub(super) fn error_reply(error: &Error) -> Reply {
-    let mut reply = Reply::of_error(error.code);
-    reply.set("content-type", "text/plain; charset=utf-8");
-    reply.body = ReplyBody::Bytes(format!("{}\n", error.message).into_bytes());
-    reply
+    let text = format!("{}\n", error.message);
+    Reply::bytes("text/plain; charset=utf-8", text.into_bytes()).with_error_status(error.code.status())
 }
 
 /// Counts a download of a link. Returns an error if the link allows no more.

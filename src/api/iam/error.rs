@@ -1,8 +1,6 @@
 //! Error documents of IAM and STS, and error codes that differ from those of S3
 //! (<https://docs.aws.amazon.com/IAM/latest/APIReference/CommonErrors.html>).
 
-use actix_web::http::StatusCode;
-
 use crate::base::RequestId;
 use crate::http::reply::Reply;
 use crate::s3::error::Error;
@@ -12,9 +10,7 @@ use crate::s3::xml::write::Writer;
 /// Returns the reply for an error.
 pub fn reply(error: &Error, request: RequestId) -> Reply {
     let (status, document) = document(error, request);
-    let mut reply = Reply::document(document);
-    reply.status = StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-    reply
+    Reply::document(document).with_error_status(status)
 }
 
 fn document(error: &Error, request: RequestId) -> (u16, Vec<u8>) {

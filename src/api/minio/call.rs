@@ -3,8 +3,6 @@
 //! Documents with secrets are encrypted with the secret key of the caller, in both directions.
 
 use actix_web::http::StatusCode;
-use actix_web::http::header;
-use actix_web::http::header::HeaderValue;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -21,7 +19,6 @@ use crate::gateway::request::Request;
 use crate::gateway::request_log::RequestLog;
 use crate::http::body::request_body::RequestBody;
 use crate::http::reply::Reply;
-use crate::http::reply::ReplyBody;
 use crate::iam::IamContext;
 use crate::iam::Name;
 use crate::ops::RequestContext;
@@ -127,10 +124,8 @@ impl<'a> Call<'a> {
     pub async fn encrypted(&self, document: &impl Serialize) -> Answer {
         // Serialization into memory fails only for types that cannot be serialized at all.
         let plain = serde_json::to_vec(document).unwrap_or_default();
-        let mut reply = Reply::empty(StatusCode::OK);
-        reply.headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/octet-stream"));
-        reply.body = ReplyBody::Bytes(self.service.iam().encrypt_document(self.secret, plain).await?);
-        Ok(reply)
+        let encrypted = self.service.iam().encrypt_document(self.secret, plain).await?;
+        Ok(Reply::bytes("application/octet-stream", encrypted))
     }
 }
 
@@ -147,14 +142,6 @@ pub(super) fn name(text: &str) -> Result<Name, CallError> {
         );
         CallError::invalid(message)
     })
-}
-
-/// Builds a reply with a document that is not encrypted.
-pub(super) fn json(document: &impl Serialize) -> Reply {
-    let mut reply = Reply::empty(StatusCode::OK);
-    reply.headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
-    reply.body = ReplyBody::Bytes(serde_json::to_vec(document).unwrap_or_default());
-    reply
 }
 
 /// Builds the reply to a change.

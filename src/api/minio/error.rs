@@ -1,8 +1,5 @@
 //! Errors of MinIO's admin API. Its clients compare the codes, and print the messages.
 
-use actix_web::http::StatusCode;
-
-use super::call::json;
 use crate::base::RequestId;
 use crate::http::reply::Reply;
 use crate::s3::error::Error;
@@ -46,10 +43,9 @@ impl CallError {
     /// Builds the reply.
     pub fn reply(&self, id: RequestId) -> Reply {
         let Error { code, message, .. } = &self.error;
-        let mut reply =
-            json(&serde_json::json!({ "Code": self.code, "Message": message, "RequestId": id.to_string() }));
-        reply.status = StatusCode::from_u16(code.status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-        reply
+        let document =
+            serde_json::json!({ "Code": self.code, "Message": message, "RequestId": id.to_string() });
+        Reply::json(&document).with_error_status(code.status())
     }
 }
 

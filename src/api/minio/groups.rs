@@ -6,7 +6,6 @@ use serde::Serialize;
 use super::call::Answer;
 use super::call::Call;
 use super::call::done;
-use super::call::json;
 use super::call::name;
 use super::error::CallError;
 use super::error::GROUP_NOT_EMPTY;
@@ -15,6 +14,7 @@ use super::error::NO_SUCH_USER;
 use super::error::missing;
 use super::policies;
 use super::users;
+use crate::http::reply::Reply;
 use crate::iam::Error;
 use crate::iam::IamContext;
 use crate::iam::Name;
@@ -91,7 +91,7 @@ async fn remove(iam: &IamContext<'_>, group: &Name) -> Result<(), CallError> {
 
 pub(super) async fn list(call: &Call<'_>) -> Answer {
     let groups = all(&call.iam("admin:ListGroups")?).await?;
-    Ok(json(&groups.into_iter().map(|group| group.name).collect::<Vec<_>>()))
+    Ok(Reply::json(&groups.into_iter().map(|group| group.name).collect::<Vec<_>>()))
 }
 
 /// Returns all groups of the account.
@@ -119,7 +119,7 @@ pub(super) async fn info(call: &Call<'_>) -> Answer {
         }
         let policy = policies::names(&group.policies.attached).join(",");
         let status = users::status(group.is_disabled);
-        return Ok(json(&GroupInfo { name: group.name, status, members, policy }));
+        return Ok(Reply::json(&GroupInfo { name: group.name, status, members, policy }));
     }
 }
 

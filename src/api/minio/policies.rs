@@ -6,7 +6,6 @@ use serde_json::Value;
 use super::call::Answer;
 use super::call::Call;
 use super::call::done;
-use super::call::json;
 use super::call::name;
 use super::canned_policies;
 use super::error::CallError;
@@ -15,6 +14,7 @@ use super::error::NO_SUCH_GROUP;
 use super::error::NO_SUCH_POLICY;
 use super::error::NO_SUCH_USER;
 use super::error::missing;
+use crate::http::reply::Reply;
 use crate::iam::Error;
 use crate::iam::IamContext;
 use crate::iam::Name;
@@ -59,14 +59,14 @@ pub(super) async fn info(call: &Call<'_>) -> Answer {
         found.as_ref().and_then(ManagedPolicy::document).or_else(|| canned_policies::document(&name));
     let document = document.ok_or_else(|| no_such(&name))?;
     if call.parameter("v") != "2" {
-        return Ok(json(&value(document)));
+        return Ok(Reply::json(&value(document)));
     }
     let mut info = serde_json::json!({ "PolicyName": &*name, "Policy": value(document) });
     if let Some(record) = &found {
         info["CreateDate"] = date::iso(record.created).into();
         info["UpdateDate"] = date::iso(record.updated).into();
     }
-    Ok(json(&info))
+    Ok(Reply::json(&info))
 }
 
 /// Returns a stored document, which is valid JSON.
@@ -92,7 +92,7 @@ pub(super) async fn list(call: &Call<'_>) -> Answer {
         let document = value(policy.document().unwrap_or_default());
         documents.insert(policy.name, document);
     }
-    Ok(json(&documents))
+    Ok(Reply::json(&documents))
 }
 
 /// Returns all policies of the account.

@@ -6,8 +6,8 @@ use serde::Serialize;
 use super::call::Answer;
 use super::call::Call;
 use super::call::done;
-use super::call::json;
 use super::error::CallError;
+use crate::http::reply::Reply;
 use crate::store::records::Quota;
 
 /// The only type of quota: writes that exceed it are refused.
@@ -33,7 +33,7 @@ pub(super) async fn get(call: &Call<'_>) -> Answer {
     let bytes = call.service.holding(bucket.as_str()).await?.quota.bytes;
     let quotatype = if bytes.is_some() { HARD.to_owned() } else { String::new() };
     let bytes = bytes.unwrap_or_default();
-    Ok(json(&BucketQuota { quota: bytes, size: bytes, quotatype, ..BucketQuota::default() }))
+    Ok(Reply::json(&BucketQuota { quota: bytes, size: bytes, quotatype, ..BucketQuota::default() }))
 }
 
 pub(super) async fn set(call: &Call<'_>) -> Answer {

@@ -8,7 +8,6 @@ use serde::Deserialize;
 use serde_json::Value;
 use serde_json::json;
 
-use super::call;
 use super::call::Answer;
 use super::call::Call;
 use super::error::CallError;
@@ -100,14 +99,14 @@ pub(super) async fn add(call: &Call<'_>) -> Answer {
         secret_key: Secret::new(new.credentials.secret_key),
         region: Some(new.region).filter(|region| !region.is_empty()),
     });
-    Ok(call::json(&target.await?.arn()))
+    Ok(Reply::json(&target.await?.arn()))
 }
 
 pub(super) async fn list(call: &Call<'_>) -> Answer {
     let (bucket, targets) = source(call, "admin:GetBucketTarget")?;
     let targets = targets.list().await?;
     let targets = targets.iter().filter(|target| target.bucket == bucket.as_str());
-    Ok(call::json(&targets.map(document).collect::<Vec<_>>()))
+    Ok(Reply::json(&targets.map(document).collect::<Vec<_>>()))
 }
 
 fn document(target: &ReplicationTarget) -> Value {

@@ -6,9 +6,9 @@
 use serde_json::Value;
 use serde_json::json;
 
-use super::call;
 use super::call::Answer;
 use super::call::Call;
+use crate::http::reply::Reply;
 use crate::store::VolumeHealth;
 use crate::store::VolumeStatus;
 
@@ -21,7 +21,7 @@ pub(super) async fn info(call: &Call<'_>) -> Answer {
     let drives: Vec<Value> =
         info.volumes.iter().enumerate().map(|(index, volume)| drive(index, volume)).collect();
     let uptime = call.service.clock().now().since(call.started).as_secs();
-    Ok(call::json(&json!({
+    Ok(Reply::json(&json!({
         "mode": "online",
         "region": call.service.region(),
         "buckets": { "count": info.buckets },

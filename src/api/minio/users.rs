@@ -8,12 +8,12 @@ use serde::Serialize;
 use super::call::Answer;
 use super::call::Call;
 use super::call::done;
-use super::call::json;
 use super::error::CallError;
 use super::error::NO_SUCH_USER;
 use super::error::missing;
 use super::policies;
 use crate::auth::Secret;
+use crate::http::reply::Reply;
 use crate::iam::Error;
 use crate::iam::IamContext;
 use crate::iam::Name;
@@ -171,7 +171,7 @@ pub(super) async fn all(iam: &IamContext<'_>) -> Result<Vec<User>, Error> {
 pub(super) async fn info(call: &Call<'_>) -> Answer {
     let iam = call.iam("admin:GetUser")?;
     let user = user::get(&iam, &call.name("accessKey")?).await.map_err(missing(NO_SUCH_USER))?;
-    Ok(json(&UserInfo::new(&iam, &user).await?))
+    Ok(Reply::json(&UserInfo::new(&iam, &user).await?))
 }
 
 /// Enables or disables a user. As on MinIO, one action is for both.

@@ -210,7 +210,7 @@ impl FrontEnd for Pipeline {
                 true => error::control_document(error, id, HOST_ID),
                 false => error::document(error, path, id, HOST_ID),
             };
-            reply = Reply { status: reply.status, ..Reply::document(document) };
+            reply = Reply::document(document).with_error_status(error.code.status());
         }
         for (name, value) in &error.headers {
             reply.set(name, value);

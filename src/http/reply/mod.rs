@@ -11,6 +11,7 @@ use actix_web::http::header::HeaderName;
 use actix_web::http::header::HeaderValue;
 use bytes::Bytes;
 use futures_util::Stream;
+use serde::Serialize;
 
 use crate::base::VersionId;
 use crate::gateway::request::latin1_bytes;
@@ -51,17 +52,40 @@ impl Reply {
         Self { status, headers: HeaderMap::with_capacity(14), body: ReplyBody::Empty }
     }
 
-    /// Creates a reply without a body that has the status of an error code.
-    pub(crate) fn of_error(code: ErrorCode) -> Self {
-        Self::empty(StatusCode::from_u16(code.status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR))
+    /// Creates a 200 reply with a small body.
+    pub(crate) fn bytes(content_type: &'static str, body: Vec<u8>) -> Self {
+        let mut reply = Self::empty(StatusCode::OK);
+        reply.headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(content_type));
+        reply.body = ReplyBody::Bytes(body);
+        reply
     }
 
     /// Creates a 200 reply with an XML document.
     pub fn document(document: Vec<u8>) -> Self {
-        let mut reply = Self::empty(StatusCode::OK);
-        reply.headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/xml"));
-        reply.body = ReplyBody::Bytes(document);
+        Self::bytes("application/xml", document)
+    }
+
+    /// Creates a 200 reply with a JSON document.
+    pub(crate) fn json(document: &impl Serialize) -> Self {
+        // Serialization into memory fails only for types that cannot be serialized at all.
+        Self::bytes("application/json", serde_json::to_vec(document).unwrap_or_default())
+    }
+
+    /// Creates a reply that has a `Location` header and no body.
+    pub(crate) fn located(status: StatusCode, location: &str) -> Self {
+        let mut reply = Self::empty(status);
+        reply.set("location", location);
         reply
+    }
+
+    /// Sets the status of an error.
+    pub(crate) fn with_error_status(self, status: u16) -> Self {
+        Self { status: StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR), ..self }
+    }
+
+    /// Creates a reply without a body that has the status of an error code.
+    pub(crate) fn of_error(code: ErrorCode) -> Self {
+        Self::empty(StatusCode::OK).with_error_status(code.status())
     }
 
     /// Sets a header. The value is created by the server or was a header of a request, so it is valid.

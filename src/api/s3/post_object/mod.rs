@@ -259,26 +259,16 @@ impl PostReply {
         let redirect = form.get("success_action_redirect").or_else(|| form.get("redirect"));
         let mut reply =
             match (redirect.and_then(|url| self.redirect(url, &etag)), form.get("success_action_status")) {
-                (Some(location), _) => {
-                    let mut reply = Reply::empty(StatusCode::SEE_OTHER);
-                    reply.set("location", &location);
-                    reply
-                }
+                (Some(location), _) => Reply::located(StatusCode::SEE_OTHER, &location),
                 (None, Some("201")) => self.created(output),
-                (None, Some("200")) => self.located(StatusCode::OK),
-                (None, _) => self.located(StatusCode::NO_CONTENT),
+                (None, Some("200")) => Reply::located(StatusCode::OK, &self.location),
+                (None, _) => Reply::located(StatusCode::NO_CONTENT, &self.location),
             };
         reply.set("etag", &etag);
         super::reply::object::set_checksum(&mut reply, output.checksum.as_ref());
         super::reply::object::set_expiration(&mut reply, output.expiration.as_ref());
         super::reply::object::set_encryption(&mut reply, output.encryption.as_ref());
         reply.of_version(output.version)
-    }
-
-    fn located(&self, status: StatusCode) -> Reply {
-        let mut reply = Reply::empty(status);
-        reply.set("location", &self.location);
-        reply
     }
 
     fn created(&self, output: &put::Output) -> Reply {

@@ -1,12 +1,7 @@
 //! Replies of operations on policies, ACLs, object ownership, public access and tags.
 
-use actix_web::http::StatusCode;
-use actix_web::http::header;
-use actix_web::http::header::HeaderValue;
-
 use super::list::write_owner;
 use crate::http::reply::Reply;
-use crate::http::reply::ReplyBody;
 use crate::ops::bucket::acl;
 use crate::s3::acl::Grant;
 use crate::s3::acl::Grantee;
@@ -44,10 +39,7 @@ pub(super) fn write_grants(writer: &mut Writer, grants: &[Grant]) {
 
 /// Builds the reply to GetBucketPolicy. The policy is returned as it was sent.
 pub fn policy(text: String) -> Reply {
-    let mut reply = Reply::empty(StatusCode::OK);
-    reply.headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
-    reply.body = ReplyBody::Bytes(text.into_bytes());
-    reply
+    Reply::bytes("application/json", text.into_bytes())
 }
 
 /// Builds the reply to GetBucketPolicyStatus.

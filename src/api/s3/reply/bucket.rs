@@ -48,8 +48,7 @@ fn arn(bucket: &str) -> String {
 
 /// Builds the reply to CreateBucket.
 pub fn create(output: &create::Output, name: &BucketName) -> Reply {
-    let mut reply = Reply::empty(StatusCode::OK);
-    reply.set("location", &output.location);
+    let mut reply = Reply::located(StatusCode::OK, &output.location);
     reply.set(ARN, &arn(name.as_str()));
     reply
 }

@@ -50,7 +50,7 @@ impl WebsiteRequest<'_, '_> {
         let bucket = self.admitted.buckets.target().ok_or_else(missing)?;
         match website(&bucket.record)? {
             Website::RedirectAllRequests(host) => {
-                Ok(redirect(StatusCode::MOVED_PERMANENTLY, &self.location(&host, &path)))
+                Ok(Reply::located(StatusCode::MOVED_PERMANENTLY, &self.location(&host, &path)))
             }
             Website::Pages { index, error: error_document, rules } => {
                 // Rules without an error code match the requested key. The root has no key.
@@ -81,7 +81,7 @@ impl WebsiteRequest<'_, '_> {
         let folder = object_key(&format!("{path}/{index}")).map(|key| self.read_input(key));
         match folder {
             Ok(input) => match self.read(Operation::HeadObject, &input).await {
-                Ok(_) => Ok(redirect(StatusCode::FOUND, &format!("/{}/", in_url(path)))),
+                Ok(_) => Ok(Reply::located(StatusCode::FOUND, &format!("/{}/", in_url(path)))),
                 Err(other) => Err(if is_client_error(&other) { error } else { other }),
             },
             Err(_) => Err(error),
@@ -140,7 +140,7 @@ impl WebsiteRequest<'_, '_> {
         };
         let redirect_location = reply.headers.remove("x-amz-website-redirect-location").next();
         Ok(match redirect_location {
-            Some(location) => redirect(StatusCode::MOVED_PERMANENTLY, &latin1(location.as_bytes())),
+            Some(location) => Reply::located(StatusCode::MOVED_PERMANENTLY, &latin1(location.as_bytes())),
             None => reply,
         })
     }
@@ -148,7 +148,7 @@ impl WebsiteRequest<'_, '_> {
     fn apply_rule(&self, rule: &RoutingRule, path: &str) -> Reply {
         let status = rule.status.and_then(|status| StatusCode::from_u16(status).ok());
         let location = self.location(&rule.host, &rule.new_key(path));
-        redirect(status.unwrap_or(StatusCode::MOVED_PERMANENTLY), &location)
+        Reply::located(status.unwrap_or(StatusCode::MOVED_PERMANENTLY), &location)
     }
 
     /// Returns the URL of a key on the given host, or on the requested host.
@@ -170,10 +170,4 @@ fn object_key(text: &str) -> Result<ObjectKey, Error> {
 /// Returns whether the custom error document is used for an error. This holds for 4xx errors.
 const fn is_client_error(error: &Error) -> bool {
     matches!(error.code.status(), 400..500)
-}
-
-fn redirect(status: StatusCode, location: &str) -> Reply {
-    let mut reply = Reply::empty(status);
-    reply.set("location", location);
-    reply
 }
