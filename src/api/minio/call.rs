@@ -21,6 +21,8 @@ use crate::http::body::request_body::RequestBody;
 use crate::http::reply::Reply;
 use crate::iam::IamContext;
 use crate::iam::Name;
+use crate::iam::Page;
+use crate::iam::Paging;
 use crate::ops::RequestContext;
 use crate::ops::Service;
 use crate::policy::RequiredPermission;
@@ -142,6 +144,19 @@ pub(super) fn name(text: &str) -> Result<Name, CallError> {
         );
         CallError::invalid(message)
     })
+}
+
+/// Returns the items of all pages of a list.
+pub(super) async fn all_pages<T>(
+    list: impl AsyncFn(&Paging) -> Result<Page<T>, Error>,
+) -> Result<Vec<T>, Error> {
+    let (mut items, mut paging) = (Vec::new(), Paging::all());
+    loop {
+        let page = list(&paging).await?;
+        items.extend(page.items);
+        let Some(next) = page.next else { return Ok(items) };
+        paging = Paging::new(Some(&next), Some(Paging::LIMIT_MAX))?;
+    }
 }
 
 /// Builds the reply to a change.

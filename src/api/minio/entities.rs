@@ -6,6 +6,7 @@ use super::call::Answer;
 use super::call::Call;
 use super::call::name;
 use super::error::CallError;
+use super::error::existing;
 use super::groups;
 use super::policies;
 use super::users;
@@ -15,11 +16,10 @@ use crate::iam::Paging;
 use crate::iam::group;
 use crate::iam::user;
 use crate::s3::date;
-use crate::s3::error_code::ErrorCode;
 use crate::store::records::Group;
 use crate::store::records::User;
 
-#[derive(Serialize)]
+#[derive(Default, Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Entities {
     timestamp: String,
@@ -61,12 +61,7 @@ pub(super) async fn list(call: &Call<'_>) -> Answer {
         call.request.query.all(parameter).filter(|name| !name.is_empty()).collect()
     };
     let (users, groups, policies) = (named("user"), named("group"), named("policy"));
-    let mut entities = Entities {
-        timestamp: date::iso(call.service.clock().now()),
-        user_mappings: Vec::new(),
-        group_mappings: Vec::new(),
-        policy_mappings: Vec::new(),
-    };
+    let mut entities = Entities { timestamp: date::iso(call.service.clock().now()), ..Entities::default() };
     for user in &users {
         entities.user_mappings.extend(user_mapping(&iam, &name(user)?).await?);
     }
@@ -80,10 +75,7 @@ pub(super) async fn list(call: &Call<'_>) -> Answer {
 }
 
 async fn user_mapping(iam: &IamContext<'_>, name: &Name) -> Result<Option<UserMapping>, CallError> {
-    let user = match user::get(iam, name).await {
-        Err(error) if error.code == ErrorCode::NoSuchEntity => return Ok(None),
-        user => user?,
-    };
+    let Some(user) = existing(user::get(iam, name).await)? else { return Ok(None) };
     let mut member_of_mappings = Vec::new();
     for group in user.groups.iter().filter_map(|group| Name::new(group, Name::LONG)) {
         member_of_mappings.extend(group_mapping(iam, &group).await?);
@@ -93,13 +85,8 @@ async fn user_mapping(iam: &IamContext<'_>, name: &Name) -> Result<Option<UserMa
 }
 
 async fn group_mapping(iam: &IamContext<'_>, name: &Name) -> Result<Option<GroupMapping>, CallError> {
-    match group::get(iam, name, &Paging::all()).await {
-        Err(error) if error.code == ErrorCode::NoSuchEntity => Ok(None),
-        found => {
-            let group = found?.0;
-            Ok(Some(GroupMapping { policies: policies::names(&group.policies.attached), group: group.name }))
-        }
-    }
+    let Some((group, _)) = existing(group::get(iam, name, &Paging::all()).await)? else { return Ok(None) };
+    Ok(Some(GroupMapping { policies: policies::names(&group.policies.attached), group: group.name }))
 }
 
 /// Returns the users and groups of policies; of all attached ones if there are no names.

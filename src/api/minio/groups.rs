@@ -5,6 +5,7 @@ use serde::Serialize;
 
 use super::call::Answer;
 use super::call::Call;
+use super::call::all_pages;
 use super::call::done;
 use super::call::name;
 use super::error::CallError;
@@ -96,15 +97,7 @@ pub(super) async fn list(call: &Call<'_>) -> Answer {
 
 /// Returns all groups of the account.
 pub(super) async fn all(iam: &IamContext<'_>) -> Result<Vec<Group>, Error> {
-    let (mut groups, mut paging) = (Vec::new(), Paging::all());
-    loop {
-        let page = group::list(iam, "/", &paging).await?;
-        groups.extend(page.items);
-        match page.next {
-            Some(next) => paging = Paging::new(Some(&next), Some(Paging::LIMIT_MAX))?,
-            None => return Ok(groups),
-        }
-    }
+    all_pages(async |paging| group::list(iam, "/", paging).await).await
 }
 
 pub(super) async fn info(call: &Call<'_>) -> Answer {

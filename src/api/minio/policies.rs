@@ -5,6 +5,7 @@ use serde_json::Value;
 
 use super::call::Answer;
 use super::call::Call;
+use super::call::all_pages;
 use super::call::done;
 use super::call::name;
 use super::canned_policies;
@@ -13,6 +14,7 @@ use super::error::NO_CHANGE;
 use super::error::NO_SUCH_GROUP;
 use super::error::NO_SUCH_POLICY;
 use super::error::NO_SUCH_USER;
+use super::error::existing;
 use super::error::missing;
 use crate::http::reply::Reply;
 use crate::iam::Error;
@@ -79,11 +81,8 @@ fn no_such(name: &str) -> CallError {
 }
 
 async fn find(iam: &IamContext<'_>, name: &Name) -> Result<Option<ManagedPolicy>, Error> {
-    match policy::get(iam, &policy::arn_of(iam.account(), name)).await {
-        Ok((policy, _)) => Ok(Some(policy.record)),
-        Err(error) if error.code == ErrorCode::NoSuchEntity => Ok(None),
-        Err(error) => Err(error),
-    }
+    let found = existing(policy::get(iam, &policy::arn_of(iam.account(), name)).await)?;
+    Ok(found.map(|(policy, _)| policy.record))
 }
 
 pub(super) async fn list(call: &Call<'_>) -> Answer {
@@ -98,40 +97,29 @@ pub(super) async fn list(call: &Call<'_>) -> Answer {
 /// Returns all policies of the account.
 pub(super) async fn all(iam: &IamContext<'_>) -> Result<Vec<ManagedPolicy>, Error> {
     let filter = PolicyFilter { local: true, aws: false, attached: false, path_prefix: "/".to_owned() };
-    let (mut policies, mut paging) = (Vec::new(), Paging::all());
-    loop {
-        let page = policy::list(iam, &filter, &paging).await?;
-        policies.extend(page.items.into_iter().map(|(policy, _)| policy.record));
-        match page.next {
-            Some(next) => paging = Paging::new(Some(&next), Some(Paging::LIMIT_MAX))?,
-            None => return Ok(policies),
-        }
-    }
+    let policies = all_pages(async |paging| policy::list(iam, &filter, paging).await).await?;
+    Ok(policies.into_iter().map(|(policy, _)| policy.record).collect())
 }
 
 /// Removes a policy that nobody has. As on MinIO, it is no error if there is none.
 pub(super) async fn remove(call: &Call<'_>) -> Answer {
     let (iam, name) = (call.iam("admin:DeletePolicy")?, call.name("name")?);
-    match policy::get(&iam, &policy::arn_of(iam.account(), &name)).await {
-        Ok((_, usage)) if usage.is_used() => {
+    match existing(policy::get(&iam, &policy::arn_of(iam.account(), &name)).await)? {
+        Some((_, usage)) if usage.is_used() => {
             let message = format!("The policy {name} is attached to users or groups; detach it first.");
             return Err(CallError::new("XMinioIAMPolicyInUse", ErrorCode::DeleteConflict, message));
         }
-        Ok((policy, _)) => {
+        Some((policy, _)) => {
             let versions = policy.record.versions.iter().map(|version| version.number);
             for number in versions.filter(|number| *number != policy.record.default_version) {
                 policy_version::delete(&iam, &name, number).await?;
             }
             policy::delete(&iam, &name).await?;
         }
-        Err(error) if error.code == ErrorCode::NoSuchEntity => {
-            if canned_policies::document(&name).is_some() {
-                return Err(CallError::invalid(format!(
-                    "The policy {name} is built in and cannot be removed."
-                )));
-            }
+        None if canned_policies::document(&name).is_some() => {
+            return Err(CallError::invalid(format!("The policy {name} is built in and cannot be removed.")));
         }
-        Err(error) => return Err(error.into()),
+        None => {}
     }
     Ok(done())
 }

@@ -7,9 +7,11 @@ use serde::Serialize;
 
 use super::call::Answer;
 use super::call::Call;
+use super::call::all_pages;
 use super::call::done;
 use super::error::CallError;
 use super::error::NO_SUCH_USER;
+use super::error::existing;
 use super::error::missing;
 use super::policies;
 use crate::auth::Secret;
@@ -17,13 +19,11 @@ use crate::http::reply::Reply;
 use crate::iam::Error;
 use crate::iam::IamContext;
 use crate::iam::Name;
-use crate::iam::Paging;
 use crate::iam::access_key;
 use crate::iam::access_key::AccessKeyChange;
 use crate::iam::access_key::CreateAccessKeyInput;
 use crate::iam::access_key::TargetUser;
 use crate::iam::user;
-use crate::s3::error_code::ErrorCode;
 use crate::store::records::User;
 
 /// Shortest secret key of a new or changed access key.
@@ -61,11 +61,8 @@ struct UserInfo {
 impl UserInfo {
     /// A user whose own access key is inactive counts as disabled.
     async fn new(iam: &IamContext<'_>, user: &User) -> Result<Self, Error> {
-        let has_active_key = match access_key::get(iam, &user.name).await {
-            Ok((_, key)) => key.is_active,
-            Err(error) if error.code == ErrorCode::NoSuchEntity => true,
-            Err(error) => return Err(error),
-        };
+        let key = existing(access_key::get(iam, &user.name).await)?;
+        let has_active_key = key.is_none_or(|(_, key)| key.is_active);
         Ok(Self {
             policy_name: policies::names(&user.policies.attached).join(","),
             status: status(user.is_disabled || !has_active_key),
@@ -111,17 +108,16 @@ pub(super) async fn add(call: &Call<'_>) -> Answer {
         )));
     }
     access_key::check_import(&iam, &name, &secret)?;
-    match user::get(&iam, &name).await {
-        Ok(_) => set_key(&iam, &name, secret).await?,
-        Err(error) if error.code == ErrorCode::NoSuchEntity => {
-            user::create(&iam, &user::CreateUserInput::named(name.clone())).await?;
-            if let Err(error) = set_key(&iam, &name, secret).await {
-                // The access key belongs to another user. A user without it would be of no use.
-                user::delete(&iam, &name, true).await?;
-                return Err(error.into());
-            }
+    let is_new = existing(user::get(&iam, &name).await)?.is_none();
+    if is_new {
+        user::create(&iam, &user::CreateUserInput::named(name.clone())).await?;
+    }
+    if let Err(error) = set_key(&iam, &name, secret).await {
+        if is_new {
+            // The access key belongs to another user. A user without it would be of no use.
+            user::delete(&iam, &name, true).await?;
         }
-        Err(error) => return Err(error.into()),
+        return Err(error.into());
     }
     user::set_disabled(&iam, &name, is_disabled).await?;
     for policy in new.policy.split(',').filter(|policy| !policy.is_empty()) {
@@ -135,14 +131,12 @@ async fn set_key(iam: &IamContext<'_>, name: &Name, secret: Secret) -> Result<()
     let owner = TargetUser::User(name.clone());
     let change =
         AccessKeyChange { secret: Some(secret.clone()), is_active: Some(true), ..AccessKeyChange::default() };
-    match access_key::edit(iam, &owner, name, &change).await {
-        Err(error) if error.code == ErrorCode::NoSuchEntity => {
-            let given = Some((name.to_string(), secret));
-            let new = CreateAccessKeyInput { given, ..CreateAccessKeyInput::default() };
-            access_key::create(iam, &owner, &new).await.map(drop)
-        }
-        edited => edited.map(drop),
+    if existing(access_key::edit(iam, &owner, name, &change).await)?.is_none() {
+        let given = Some((name.to_string(), secret));
+        let new = CreateAccessKeyInput { given, ..CreateAccessKeyInput::default() };
+        access_key::create(iam, &owner, &new).await?;
     }
+    Ok(())
 }
 
 pub(super) async fn list(call: &Call<'_>) -> Answer {
@@ -157,15 +151,7 @@ pub(super) async fn list(call: &Call<'_>) -> Answer {
 
 /// Returns all users of the account.
 pub(super) async fn all(iam: &IamContext<'_>) -> Result<Vec<User>, Error> {
-    let (mut users, mut paging) = (Vec::new(), Paging::all());
-    loop {
-        let page = user::list(iam, "/", &paging).await?;
-        users.extend(page.items);
-        match page.next {
-            Some(next) => paging = Paging::new(Some(&next), Some(Paging::LIMIT_MAX))?,
-            None => return Ok(users),
-        }
-    }
+    all_pages(async |paging| user::list(iam, "/", paging).await).await
 }
 
 pub(super) async fn info(call: &Call<'_>) -> Answer {
@@ -181,10 +167,7 @@ pub(super) async fn set_status(call: &Call<'_>) -> Answer {
     user::set_disabled(&iam, &name, is_disabled).await.map_err(missing(NO_SUCH_USER))?;
     if !is_disabled {
         // The key may have been deactivated with IAM, or on the server that the user comes from.
-        match access_key::update(&iam, &TargetUser::User(name.clone()), &name, true).await {
-            Err(error) if error.code != ErrorCode::NoSuchEntity => return Err(error.into()),
-            _ => {}
-        }
+        existing(access_key::update(&iam, &TargetUser::User(name.clone()), &name, true).await)?;
     }
     Ok(done())
 }
