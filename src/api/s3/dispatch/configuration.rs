@@ -8,6 +8,7 @@ use futures_util::StreamExt as _;
 use super::AuthorizedRequest;
 use super::ReplyResult;
 use super::RequestWithDocument;
+use crate::api::s3::extract::parameter;
 use crate::api::s3::reply;
 use crate::gateway::request::Request;
 use crate::http::reply::Reply;
@@ -67,8 +68,8 @@ pub(super) async fn listen(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
     let input = bucket::listen::Input {
         bucket: authorized.bucket()?,
         events: query.all("events").map(str::to_owned).collect(),
-        prefix: query.get("prefix").filter(|prefix| !prefix.is_empty()).map(str::to_owned),
-        suffix: query.get("suffix").filter(|suffix| !suffix.is_empty()).map(str::to_owned),
+        prefix: parameter(authorized.request, "prefix"),
+        suffix: parameter(authorized.request, "suffix"),
         ping: Duration::from_secs(ping.transpose()?.unwrap_or(10)),
     };
     let mut reply = Reply::empty(StatusCode::OK);

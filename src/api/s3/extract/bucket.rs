@@ -3,6 +3,7 @@
 use super::access;
 use super::bucket_of;
 use super::not_implemented;
+use super::parameter;
 use super::switch;
 use crate::api::s3::reply::bucket::Encoding;
 use crate::api::s3::reply::bucket::ListForm;
@@ -20,7 +21,6 @@ use crate::s3::target::Target;
 
 /// Parses the input of ListBuckets.
 pub fn list(request: &Request<'_>) -> Result<list_buckets::Input, Error> {
-    let parameter = |name| request.query.get(name).filter(|text: &&str| !text.is_empty()).map(str::to_owned);
     let max = match request.number("max-buckets", 1)? {
         Some(max) if max > list_buckets::MAX_BUCKETS as u64 => {
             let message = "Argument max-buckets must be an integer between 1 and 10000";
@@ -29,10 +29,10 @@ pub fn list(request: &Request<'_>) -> Result<list_buckets::Input, Error> {
         max => max,
     };
     Ok(list_buckets::Input {
-        prefix: parameter("prefix"),
-        token: parameter("continuation-token"),
+        prefix: parameter(request, "prefix"),
+        token: parameter(request, "continuation-token"),
         max_buckets: max.map(|max| max as usize),
-        region: parameter("bucket-region"),
+        region: parameter(request, "bucket-region"),
     })
 }
 
@@ -102,7 +102,7 @@ fn list_input(request: &Request<'_>, target: &Target, marker: &'static str) -> R
     Ok(list::Input {
         bucket: bucket_of(target)?,
         prefix: request.query.get("prefix").unwrap_or_default().to_owned(),
-        delimiter: request.query.get("delimiter").filter(|text| !text.is_empty()).map(str::to_owned),
+        delimiter: parameter(request, "delimiter"),
         marker: request.query.get(marker).unwrap_or_default().to_owned(),
         max_keys: max_keys.min(list::MAX_KEYS),
         parts: listed_parts(request)?,

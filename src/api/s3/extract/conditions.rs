@@ -1,6 +1,6 @@
 //! `If-…` headers.
 
-use crate::api::s3::extract::not_implemented;
+use super::refuse_headers;
 use crate::gateway::request::Request;
 use crate::s3::condition::Conditions;
 use crate::s3::condition::WriteConditions;
@@ -62,21 +62,13 @@ fn source(request: &Request<'_>, names: [&'static str; 4]) -> Result<Conditions,
 
 /// Parses the conditions of a write. S3 supports ETags only, no dates.
 pub fn write(request: &Request<'_>) -> Result<WriteConditions, Error> {
-    for name in ["if-modified-since", "if-unmodified-since"] {
-        if request.has(name) {
-            return Err(not_implemented("Header", name));
-        }
-    }
+    refuse_headers(request, &["if-modified-since", "if-unmodified-since"])?;
     Ok(WriteConditions { if_match: tags(request, "if-match"), if_none_match: tags(request, "if-none-match") })
 }
 
 /// Parses the condition of a delete. S3 supports `If-Match` only.
 pub fn delete(request: &Request<'_>) -> Result<Option<String>, Error> {
-    for name in ["if-none-match", "if-modified-since", "if-unmodified-since"] {
-        if request.has(name) {
-            return Err(not_implemented("Header", name));
-        }
-    }
+    refuse_headers(request, &["if-none-match", "if-modified-since", "if-unmodified-since"])?;
     Ok(tags(request, "if-match"))
 }
 

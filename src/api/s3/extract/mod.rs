@@ -51,6 +51,16 @@ pub fn name_of(request: &Request<'_>, target: &Target) -> Result<ObjectRef, Erro
     Ok(ObjectRef { bucket: bucket_of(target)?, key: key_of(target)?, version })
 }
 
+/// Returns a query parameter. An empty one counts as missing.
+pub(super) fn parameter(request: &Request<'_>, name: &str) -> Option<String> {
+    request.query.get(name).filter(|text| !text.is_empty()).map(str::to_owned)
+}
+
+/// Returns 501 if the request has one of these headers.
+fn refuse_headers(request: &Request<'_>, names: &[&str]) -> Result<(), Error> {
+    names.iter().find(|name| request.has(name)).map_or(Ok(()), |name| Err(not_implemented("Header", name)))
+}
+
 /// Parses a version id.
 pub fn version(text: &str) -> Result<VersionId, Error> {
     text.parse().map_err(|_| Error::invalid_argument("versionId", text, "Invalid version id specified"))

@@ -9,9 +9,11 @@ use super::copy_source;
 use super::encryption;
 use super::key_of;
 use super::object::part_number;
+use super::parameter;
 use crate::api::s3::reply::bucket::Encoding;
 use crate::gateway::request::Request;
 use crate::gateway::request::number;
+use crate::http::body::headers::multiple_checksums;
 use crate::ops::multipart;
 use crate::ops::multipart::complete;
 use crate::ops::multipart::copy_part;
@@ -102,9 +104,7 @@ fn object_checksum(request: &Request<'_>) -> Result<Option<(ChecksumAlgorithm, S
     for algorithm in ChecksumAlgorithm::ALL {
         if let Some(text) = request.text(algorithm.header())? {
             if checksum.is_some() {
-                let message =
-                    "Expecting a single x-amz-checksum- header. Multiple checksum Types are not allowed.";
-                return Err(Error::with(ErrorCode::InvalidRequest, message));
+                return Err(multiple_checksums());
             }
             checksum = Some((algorithm, text.to_owned()));
         }
@@ -114,12 +114,9 @@ fn object_checksum(request: &Request<'_>) -> Result<Option<(ChecksumAlgorithm, S
 
 fn checksum_type(request: &Request<'_>) -> Result<Option<ChecksumType>, Error> {
     let Some(name) = request.text("x-amz-checksum-type")? else { return Ok(None) };
-    match ChecksumType::from_name(name) {
-        Some(kind) => Ok(Some(kind)),
-        None => {
-            Err(Error::with(ErrorCode::InvalidRequest, "Value for x-amz-checksum-type header is invalid."))
-        }
-    }
+    let invalid =
+        || Error::with(ErrorCode::InvalidRequest, "Value for x-amz-checksum-type header is invalid.");
+    ChecksumType::from_name(name).map(Some).ok_or_else(invalid)
 }
 
 /// Parses the input of ListParts.
@@ -138,14 +135,13 @@ pub fn list_parts(request: &Request<'_>, of: &Target) -> Result<list_parts::Inpu
 
 /// Parses the input of ListMultipartUploads and the encoding of names.
 pub fn list_uploads(request: &Request<'_>, of: &Target) -> Result<(list_uploads::Input, Encoding), Error> {
-    let parameter = |name| request.query.get(name).filter(|text: &&str| !text.is_empty()).map(str::to_owned);
     let max_uploads = request.number("max-uploads", 0)?.map_or(list_uploads::MAX_UPLOADS, |max| max as usize);
     let input = list_uploads::Input {
         bucket: bucket_of(of)?,
-        prefix: parameter("prefix").unwrap_or_default(),
-        delimiter: parameter("delimiter"),
-        key_marker: parameter("key-marker"),
-        upload_id_marker: parameter("upload-id-marker"),
+        prefix: parameter(request, "prefix").unwrap_or_default(),
+        delimiter: parameter(request, "delimiter"),
+        key_marker: parameter(request, "key-marker"),
+        upload_id_marker: parameter(request, "upload-id-marker"),
         max_uploads: max_uploads.min(list_uploads::MAX_UPLOADS),
     };
     Ok((input, encoding(request)?))

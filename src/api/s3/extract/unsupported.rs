@@ -1,6 +1,7 @@
 //! Denies requests with headers that Holdall does not support. Nothing that changes the meaning of a request is ignored.
 
 use super::not_implemented;
+use super::refuse_headers;
 use crate::gateway::request::Request;
 use crate::s3::error::Error;
 use crate::s3::operation::Operation;
@@ -15,10 +16,8 @@ pub fn refuse_unsupported(request: &Request<'_>, operation: Operation) -> Result
     if let Some(name) = request.names().find(|name| REFUSED.contains(name)) {
         return Err(not_implemented("Header", name));
     }
-    if takes_no_conditions(operation)
-        && let Some(name) = ["if-match", "if-none-match"].into_iter().find(|name| request.has(name))
-    {
-        return Err(not_implemented("Header", name));
+    if takes_no_conditions(operation) {
+        refuse_headers(request, &["if-match", "if-none-match"])?;
     }
     Ok(())
 }

@@ -185,9 +185,7 @@ fn expected_digests(form: &PostForm) -> Result<ExpectedDigests, Error> {
         let value =
             Checksum::from_base64(algorithm, text).ok_or_else(|| headers::invalid_checksum(algorithm))?;
         if expected_digests.checksum.replace(value).is_some() {
-            let message =
-                "Expecting a single x-amz-checksum- header. Multiple checksum Types are not allowed.";
-            return Err(Error::with(ErrorCode::InvalidRequest, message));
+            return Err(headers::multiple_checksums());
         }
         expected_digests.algorithm = Some(algorithm);
     }

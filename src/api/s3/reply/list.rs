@@ -6,6 +6,8 @@ use crate::auth::sign::encoded;
 use crate::gateway::request::latin1_bytes;
 use crate::ops::object::Restoration;
 use crate::ops::object::listed_metadata::ListedMetadata;
+use crate::s3::checksum::ChecksumAlgorithm;
+use crate::s3::checksum::ChecksumType;
 use crate::s3::name::in_url;
 use crate::s3::xml::write::Writer;
 use crate::store::ListItem;
@@ -139,13 +141,21 @@ pub fn write_versions(writer: &mut Writer, items: &[VersionItem], form: EntryFor
 
 fn write_head(writer: &mut Writer, head: &ObjectHead, owner: ListedOwner<'_>) {
     writer.date("LastModified", head.modified).etag("ETag", &head.etag);
-    if let Some((algorithm, kind)) = head.checksum {
-        writer.text("ChecksumAlgorithm", algorithm.name()).text("ChecksumType", kind.name());
-    }
+    write_checksum_kind(writer, head.checksum);
     writer.number("Size", head.size);
     owner.write(writer, &head.owner);
-    let class = if head.storage_class.is_empty() { "STANDARD" } else { head.storage_class.as_str() };
-    writer.text("StorageClass", class);
+    writer.text("StorageClass", storage_class(&head.storage_class));
+}
+
+pub fn write_checksum_kind(writer: &mut Writer, checksum: Option<(ChecksumAlgorithm, ChecksumType)>) {
+    if let Some((algorithm, kind)) = checksum {
+        writer.text("ChecksumAlgorithm", algorithm.name()).text("ChecksumType", kind.name());
+    }
+}
+
+/// Returns the name of a storage class. Rows have an empty name for the default class.
+pub fn storage_class(name: &str) -> &str {
+    if name.is_empty() { "STANDARD" } else { name }
 }
 
 /// Writes `RestoreStatus`, and `UserMetadata` and `UserTags` as MinIO does. The names of the elements are those of the headers.

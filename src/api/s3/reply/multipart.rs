@@ -4,6 +4,8 @@ use actix_web::http::StatusCode;
 use actix_web::http::header;
 
 use super::list::Encoding;
+use super::list::storage_class;
+use super::list::write_checksum_kind;
 use super::list::write_common_prefix;
 use super::list::write_owner;
 use super::object::set_encryption;
@@ -19,8 +21,6 @@ use crate::ops::multipart::list_parts;
 use crate::ops::multipart::list_uploads;
 use crate::ops::multipart::upload_part;
 use crate::ops::object::Expiration;
-use crate::s3::checksum::ChecksumAlgorithm;
-use crate::s3::checksum::ChecksumType;
 use crate::s3::date;
 use crate::s3::target::Target;
 use crate::s3::xml::write::Writer;
@@ -91,16 +91,6 @@ pub fn complete(output: &complete::Output, target: &Target, location: &str) -> R
     reply.of_version(output.version)
 }
 
-fn write_kind(writer: &mut Writer, checksum: Option<(ChecksumAlgorithm, ChecksumType)>) {
-    if let Some((algorithm, kind)) = checksum {
-        writer.text("ChecksumAlgorithm", algorithm.name()).text("ChecksumType", kind.name());
-    }
-}
-
-fn class(name: &str) -> &str {
-    if name.is_empty() { "STANDARD" } else { name }
-}
-
 /// Builds the reply to ListParts.
 pub fn list_parts(output: &list_parts::Output, input: &list_parts::Input, target: &Target) -> Reply {
     let mut writer = Writer::document("ListPartsResult", 1024 + output.parts.len() * 256);
@@ -108,8 +98,8 @@ pub fn list_parts(output: &list_parts::Output, input: &list_parts::Input, target
     writer.text("UploadId", &input.target.upload_id);
     write_owner(&mut writer, "Initiator", &output.initiator);
     write_owner(&mut writer, "Owner", &output.owner);
-    writer.text("StorageClass", class(&output.storage_class));
-    write_kind(&mut writer, output.checksum);
+    writer.text("StorageClass", storage_class(&output.storage_class));
+    write_checksum_kind(&mut writer, output.checksum);
     writer.number("PartNumberMarker", u64::from(input.marker));
     let next = output.parts.last().map_or(0, |part| part.number);
     writer.number("NextPartNumberMarker", u64::from(next));
@@ -147,8 +137,8 @@ pub fn list_uploads(page: &UploadPage, input: &list_uploads::Input, encoding: En
         writer.text("UploadId", &upload.id.to_string());
         write_owner(&mut writer, "Initiator", initiator_of(upload));
         write_owner(&mut writer, "Owner", &upload.owner);
-        writer.text("StorageClass", class(&upload.storage_class)).date("Initiated", upload.initiated);
-        write_kind(&mut writer, upload.checksum);
+        writer.text("StorageClass", storage_class(&upload.storage_class)).date("Initiated", upload.initiated);
+        write_checksum_kind(&mut writer, upload.checksum);
         writer.close("Upload");
     }
     for prefix in &page.common_prefixes {
