@@ -10,9 +10,10 @@ use super::calls::Call;
 use crate::api::admin;
 use crate::http::reply::Reply;
 use crate::http::reply::ReplyBody;
-use crate::ops::RequestContext;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
+
+pub use crate::api::admin::ConsoleRequest as AdminRequest;
 
 /// The admin API of the server. It authorizes each request.
 pub trait AdminApi: Send + Sync {
@@ -23,24 +24,9 @@ pub trait AdminApi: Send + Sync {
 /// Boxed future of [`AdminApi::answer`].
 pub type AdminReply<'a> = Pin<Box<dyn Future<Output = HttpResponse> + 'a>>;
 
-/// An authenticated request for the admin API.
-pub struct AdminRequest<'a> {
-    /// Caller and origin of the request.
-    pub context: &'a RequestContext<'a>,
-    /// Method.
-    pub method: &'a str,
-    /// Path as on the admin listener: `/admin/v1/…`.
-    pub path: &'a str,
-    /// Query as sent, without the question mark.
-    pub query: &'a str,
-    /// Body, which the signature covers.
-    pub body: Vec<u8>,
-}
-
 impl AdminApi for admin::AdminState {
     fn answer<'a>(&'a self, request: AdminRequest<'a>) -> AdminReply<'a> {
-        let AdminRequest { context, method, path, query, body } = request;
-        Box::pin(admin::answer(self, admin::ConsoleRequest { context, method, path, query, body }))
+        Box::pin(admin::answer(self, request))
     }
 }
 

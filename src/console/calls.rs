@@ -22,6 +22,7 @@ use crate::gateway::request::Request;
 use crate::gateway::request_log::RequestLog;
 use crate::http::body::request_body::RequestBody;
 use crate::http::reply::Reply;
+use crate::iam::IamContext;
 use crate::iam::login_profile;
 use crate::iam::share_link::is_visitor;
 use crate::ops::RequestContext;
@@ -46,6 +47,11 @@ pub(super) struct Call<'a> {
 }
 
 impl<'a> Call<'a> {
+    /// Returns the context for functions of `iam`, which require this action.
+    pub(super) fn iam<'b>(&'b self, action: &'b str) -> Result<IamContext<'b>, Error> {
+        IamContext::new(self.service.iam(), &self.context, action)
+    }
+
     /// Reads the document of the request.
     pub(super) fn document<T: Deserialize<'a>>(&self) -> Result<T, Error> {
         let invalid = |error: serde_json::Error| {
@@ -99,10 +105,12 @@ async fn answer(call: &Call<'_>, method: &str, name: &str) -> Result<Reply, Erro
         ("PUT", "home") => people::set_home(call).await,
         _ if name.starts_with("admin/") => administration::answer(call, method, name).await,
         (method, name) if name.starts_with("share-links") => share_links::answer(call, method, name).await,
-        _ => {
-            Err(Error::with(ErrorCode::MethodNotAllowed, format!("The console has no call {method} {name}.")))
-        }
+        _ => Err(unknown_call(method, name)),
     }
+}
+
+pub(super) fn unknown_call(method: &str, name: &str) -> Error {
+    Error::with(ErrorCode::MethodNotAllowed, format!("The console has no call {method} {name}."))
 }
 
 /// Returns what the page must know before anybody has signed in.

@@ -12,7 +12,6 @@ use super::calls::json as reply;
 use super::sessions;
 use crate::auth::Secret;
 use crate::http::reply::Reply;
-use crate::iam::IamContext;
 use crate::iam::Name;
 use crate::iam::home;
 use crate::iam::invitation;
@@ -28,10 +27,6 @@ use crate::store::records::Invitation;
 
 /// Days for which an invitation is valid if the request does not say it.
 const DAYS: u32 = 7;
-
-fn context<'a>(call: &'a Call<'_>, action: &'a str) -> Result<IamContext<'a>, Error> {
-    IamContext::new(call.service.iam(), &call.context, action)
-}
 
 fn name(text: &str, longest: usize) -> Result<Name, Error> {
     Name::new(text, longest).ok_or_else(|| {
@@ -67,13 +62,13 @@ pub async fn invite(call: &Call<'_>) -> Result<Reply, Error> {
         policies: new.policies,
         home: new.home.then_some(new.quota),
     };
-    let (code, invitation) = invitation::create(&context(call, "iam:CreateUser")?, &input).await?;
+    let (code, invitation) = invitation::create(&call.iam("iam:CreateUser")?, &input).await?;
     Ok(reply(&json!({ "code": code, "expires": iso(invitation.expires) })))
 }
 
 /// Lists the invitations of the account.
 pub async fn list_invitations(call: &Call<'_>) -> Result<Reply, Error> {
-    let invitations = invitation::list(&context(call, "iam:ListUsers")?).await?;
+    let invitations = invitation::list(&call.iam("iam:ListUsers")?).await?;
     let entry = |invitation: &invitation::ListedInvitation| {
         let mut entry = describe(&invitation.record);
         entry["id"] = invitation.id.as_str().into();
@@ -104,7 +99,7 @@ struct InvitationId {
 /// Revokes an invitation.
 pub async fn revoke_invitation(call: &Call<'_>) -> Result<Reply, Error> {
     let InvitationId { id } = call.document()?;
-    invitation::revoke(&context(call, "iam:CreateUser")?, &id).await?;
+    invitation::revoke(&call.iam("iam:CreateUser")?, &id).await?;
     Ok(reply(&json!({})))
 }
 
@@ -152,7 +147,7 @@ pub async fn register(call: &Call<'_>) -> Result<Reply, Error> {
 /// Returns the state, the password and the home folder of the user that the query names.
 pub async fn login(call: &Call<'_>) -> Result<Reply, Error> {
     let user = name(call.context.request.parameter("user").unwrap_or_default(), Name::LONG)?;
-    let (user, login) = login_profile::user_and_login(&context(call, "iam:GetLoginProfile")?, &user).await?;
+    let (user, login) = login_profile::user_and_login(&call.iam("iam:GetLoginProfile")?, &user).await?;
     let password = login.password.map(|password| {
         json!({
             "created": iso(password.created),
@@ -183,7 +178,7 @@ struct UserState {
 /// Disables a user with all of its credentials, or enables it again.
 pub async fn set_disabled(call: &Call<'_>) -> Result<Reply, Error> {
     let UserState { user, disabled } = call.document()?;
-    user::set_disabled(&context(call, "iam:UpdateUser")?, &name(&user, Name::LONG)?, disabled).await?;
+    user::set_disabled(&call.iam("iam:UpdateUser")?, &name(&user, Name::LONG)?, disabled).await?;
     Ok(reply(&json!({})))
 }
 
@@ -198,7 +193,7 @@ struct Home {
 /// Gives a user a home folder, or changes its quota.
 pub async fn set_home(call: &Call<'_>) -> Result<Reply, Error> {
     let Home { user, quota } = call.document()?;
-    let context = context(call, "iam:PutUserPolicy")?;
+    let context = call.iam("iam:PutUserPolicy")?;
     let user = home::set(&context, &name(&user, Name::LONG)?, quota).await?;
     let bucket = call.service.home_folder(&user).await?;
     Ok(reply(&json!({ "bucket": bucket, "quota": quota })))

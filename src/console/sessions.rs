@@ -6,7 +6,6 @@ use super::calls::Call;
 use super::calls::json;
 use crate::auth::Secret;
 use crate::http::reply::Reply;
-use crate::iam::IamContext;
 use crate::iam::console_session;
 use crate::iam::console_session::ConsoleSession;
 use crate::iam::sign_in;
@@ -40,8 +39,7 @@ pub async fn start(call: &Call<'_>) -> Result<Reply, Error> {
 
 /// Ends all sessions of the caller.
 pub async fn end_all(call: &Call<'_>) -> Result<Reply, Error> {
-    let context = IamContext::new(call.service.iam(), &call.context, "console:EndSessions")?;
-    console_session::end_all(&context).await?;
+    console_session::end_all(&call.iam("console:EndSessions")?).await?;
     Ok(json(&serde_json::json!({})))
 }
 

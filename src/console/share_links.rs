@@ -16,9 +16,9 @@ use serde_json::json;
 
 use super::calls::Call;
 use super::calls::json as reply;
+use super::calls::unknown_call;
 use super::zip::bucket_name;
 use crate::http::reply::Reply;
-use crate::iam::IamContext;
 use crate::iam::IamService;
 use crate::iam::session::TemporaryCredentials;
 use crate::iam::share_link;
@@ -72,7 +72,6 @@ struct Visit {
 /// Answers a call.
 pub async fn answer(call: &Call<'_>, method: &str, name: &str) -> Result<Reply, Error> {
     let service = call.service.iam();
-    let context = |action| IamContext::new(service, &call.context, action);
     let id = name.strip_prefix("share-links/");
     match (method, name, id) {
         ("GET", "share-links", _) => {
@@ -86,20 +85,18 @@ pub async fn answer(call: &Call<'_>, method: &str, name: &str) -> Result<Reply, 
             Ok(reply(&json!({})))
         }
         ("DELETE", _, Some(id)) => {
-            share_link::revoke(&context("holdall:DeleteShareLink")?, id).await?;
+            share_link::revoke(&call.iam("holdall:DeleteShareLink")?, id).await?;
             Ok(reply(&json!({})))
         }
         ("GET", "share-links-of-all", _) => {
             let after = call.context.request.parameter("after");
-            let page = share_link::list_all(&context("holdall:ListShareLinks")?, after).await?;
+            let page = share_link::list_all(&call.iam("holdall:ListShareLinks")?, after).await?;
             let links: Vec<_> = page.links.iter().map(describe).collect();
             Ok(reply(&json!({ "links": links, "next": page.next })))
         }
         ("POST", "share-links-open", _) => open(call).await,
         ("POST", "share-links-download", _) => download(call).await,
-        _ => {
-            Err(Error::with(ErrorCode::MethodNotAllowed, format!("The console has no call {method} {name}.")))
-        }
+        _ => Err(unknown_call(method, name)),
     }
 }
 

@@ -79,9 +79,7 @@ impl AdminAuthenticator {
                     "only the root user of the deployment may use the admin API",
                 ));
             }
-            Identity::Anonymous => {
-                return Err(AdminError::new(AdminErrorKind::Unsigned, "the request is not signed"));
-            }
+            Identity::Anonymous => return Err(AdminError::unsigned()),
         }
         match authenticated.into_payload() {
             PayloadVerification::Sha256(digest) => Ok(digest),

@@ -66,9 +66,7 @@ async fn check(
     caller: &RequestContext<'_>,
     permission: &Permission,
 ) -> Result<(), AdminError> {
-    let Some(identity) = caller.identity.caller() else {
-        return Err(AdminError::new(AdminErrorKind::Unsigned, "the request is not signed"));
-    };
+    let identity = caller.identity.caller().ok_or_else(AdminError::unsigned)?;
     let context = request.context(service);
     let required = permission.required();
     if is_reserved_for_root(request.operation) && !identity.is_operator() {
@@ -84,7 +82,8 @@ async fn check(
         // Callers of other accounts ask about their own. The main account looks after all of them.
         Operation::GetUsage => identity.canonical_id.to_string(),
         Operation::GetBucket | Operation::GetBucketUsage => {
-            owner_of_usage(service, caller, &percent_decode(request.parameter)?).await?
+            let owner = owner_of_bucket(service, &percent_decode(request.parameter)?).await?;
+            owner_for(caller, &owner).to_owned()
         }
         // The preview shows the names of objects.
         Operation::PreviewLifecycle => owner_of_bucket(service, &percent_decode(request.parameter)?).await?,
@@ -110,14 +109,6 @@ pub(super) fn may_see_bucket(request: &AdminRequest<'_>, service: &Service, name
 fn owner_for<'a>(caller: &RequestContext<'_>, owner: &'a str) -> &'a str {
     let is_main = caller.identity.caller().is_some_and(|caller| *caller.canonical_id == *MAIN_CANONICAL_ID);
     if is_main { MAIN_CANONICAL_ID } else { owner }
-}
-
-async fn owner_of_usage(
-    service: &Service,
-    caller: &RequestContext<'_>,
-    bucket: &str,
-) -> Result<String, AdminError> {
-    Ok(owner_for(caller, &owner_of_bucket(service, bucket).await?).to_owned())
 }
 
 /// Returns the owner of a bucket. Buckets that do not exist count as those of the main account, so that others cannot find out

@@ -7,7 +7,6 @@ use super::authorization;
 use super::body;
 use super::endpoints::Operation;
 use super::error::AdminError;
-use super::error::AdminErrorKind;
 use super::handler::AdminRequest;
 use super::handler::json;
 use super::identity::percent_decode;
@@ -37,9 +36,7 @@ pub(super) async fn handle(request: &AdminRequest<'_>) -> Result<HttpResponse, A
         Operation::PreviewLifecycle => preview(request, &name).await,
         Operation::GetUsage => {
             let context = request.context(&service);
-            let caller = context.identity.caller();
-            let caller = caller
-                .ok_or_else(|| AdminError::new(AdminErrorKind::Unsigned, "the request is not signed"))?;
+            let caller = context.identity.caller().ok_or_else(AdminError::unsigned)?;
             Ok(json(StatusCode::OK, &history(service.usage_history(caller).await?)))
         }
         Operation::GetBucketUsage => {

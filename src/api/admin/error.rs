@@ -79,6 +79,11 @@ impl AdminError {
         Self::new(AdminErrorKind::Invalid, message)
     }
 
+    /// Creates the error for a request without a signature.
+    pub(super) fn unsigned() -> Self {
+        Self::new(AdminErrorKind::Unsigned, "the request is not signed")
+    }
+
     /// Returns the kind.
     pub const fn kind(&self) -> AdminErrorKind {
         self.kind

@@ -18,7 +18,6 @@ use crate::auth::ResolvedCredentials;
 use crate::auth::Secret;
 use crate::base::Caller;
 use crate::base::Identity;
-use crate::base::Timestamp;
 use crate::base::VolumeId;
 use crate::jobs::Command;
 use crate::jobs::EventTargetStatus;
@@ -103,9 +102,7 @@ impl admin::AdminBackend for ServerControl {
     }
 
     fn command(&self, job: &str, command: Command) -> Result<(), AdminError> {
-        self.jobs
-            .command(job, command)
-            .map_err(|error| AdminError::new(AdminErrorKind::Unknown, error.to_string()))
+        self.jobs.command(job, command).map_err(|error| AdminError::unknown(error.to_string()))
     }
 
     fn event_targets(&self) -> BackendFuture<'_, Vec<wire::EventTarget>> {
@@ -230,10 +227,6 @@ pub(crate) fn store_error(error: &store::Error) -> AdminError {
     AdminError::new(kind, error.to_string())
 }
 
-fn optional_date(at: Option<Timestamp>) -> Option<String> {
-    at.map(date::iso)
-}
-
 fn volume_document(status: VolumeStatus) -> wire::Volume {
     wire::Volume {
         id: status.id.to_string(),
@@ -290,9 +283,9 @@ fn job_document(status: JobStatus) -> wire::Job {
         total_bytes: status.total_bytes,
         done_items: status.done_items,
         total_items: status.total_items,
-        started: optional_date(status.started),
+        started: status.started.map(date::iso),
         eta_seconds: status.eta_seconds,
-        last_finished: optional_date(status.last_finished),
+        last_finished: status.last_finished.map(date::iso),
         last_error: status.last_error,
     }
 }
@@ -306,7 +299,7 @@ fn redundancy_document(redundancy: store::Redundancy) -> wire::Redundancy {
         lost: redundancy.lost,
         misplaced_copies: redundancy.misplaced_copies,
         quarantined_files: redundancy.quarantined_files,
-        last_census: optional_date(redundancy.last_census),
+        last_census: redundancy.last_census.map(date::iso),
         last_scrub: redundancy.last_scrub.map(|scrub| wire::Scrub {
             began: date::iso(scrub.began),
             ended: date::iso(scrub.ended),
