@@ -67,9 +67,8 @@ impl RowReferences {
             Layout::Manifest { id, .. } => {
                 let manifest = meta.inline(*id)?;
                 // The row contains neither length nor MD5 of the list, so those of the list itself are used.
-                let (size, md5) = manifest.as_ref().map_or_else(Default::default, |bytes| {
-                    (bytes.len() as u64, Some(md5::Md5::digest(bytes).into()))
-                });
+                let (size, md5) =
+                    manifest.as_ref().map_or((0, None), |bytes| (bytes.len() as u64, Some(md5_of(bytes))));
                 names.inline.push(ReferencedBytes { id: *id, size, md5 });
                 manifest.map(|manifest| decode_manifest(&manifest)).transpose()?
             }
@@ -200,4 +199,8 @@ fn contradiction_of_parts(object: &Object, parts: &[PartEntry]) -> Option<&'stat
     } else {
         None
     }
+}
+
+pub(super) fn md5_of(body: &[u8]) -> Md5Digest {
+    md5::Md5::digest(body).into()
 }

@@ -7,6 +7,7 @@ use super::findings::FindingKind;
 use super::references;
 use super::references::ReferencedBytes;
 use super::references::RowReferences;
+use super::references::md5_of;
 use super::rows::RowCheck;
 use super::tally::DifferingCells;
 use crate::meta::ColumnFamily;
@@ -89,9 +90,7 @@ fn check_row(
 }
 
 fn has_content(bytes: &ReferencedBytes, body: &[u8]) -> bool {
-    use md5::Digest as _;
-    let is_md5 = |md5| md5 == <[u8; 16]>::from(md5::Md5::digest(body));
-    body.len() as u64 == bytes.size && bytes.md5.is_none_or(is_md5)
+    body.len() as u64 == bytes.size && bytes.md5.is_none_or(|md5| md5 == md5_of(body))
 }
 
 /// Returns how the first valid copy of a blob differs from its row. Returns `None` if they agree, or if no

@@ -7,19 +7,17 @@
 use std::collections::BTreeMap;
 use std::collections::HashMap;
 
-use md5::Digest as _;
-
 use super::ProgressReporter;
 use super::findings::FindingKind;
 use super::findings::Findings;
 use super::references;
 use super::references::ReferencedBytes;
 use super::references::RowReferences;
+use super::references::md5_of;
 use super::report::Counts;
 use super::tally::Tally;
 use crate::base::BlobId;
 use crate::base::BucketId;
-use crate::base::Md5Digest;
 use crate::base::UploadId;
 use crate::meta::ColumnFamily;
 use crate::meta::Error;
@@ -132,7 +130,7 @@ impl<'a> RowCheck<'a> {
     fn each(
         &mut self,
         family: ColumnFamily,
-        visit: fn(&mut Self, &Row, Option<ParsedKey>) -> Result<(), Error>,
+        mut visit: impl FnMut(&mut Self, &Row, Option<ParsedKey>) -> Result<(), Error>,
     ) -> Result<(), Error> {
         let mut rows = self.meta.rows(&keys::all(family))?;
         while let Some(row) = rows.next_row()? {
@@ -146,9 +144,7 @@ impl<'a> RowCheck<'a> {
     fn bucket(&mut self, row: &Row, parsed: Option<ParsedKey>) -> Result<(), Error> {
         let Some(bucket) = self.decode::<Bucket>(row) else { return Ok(()) };
         if parsed != Some(ParsedKey::Bucket(bucket.name.clone())) {
-            self.findings.add(FindingKind::RowDamaged, || {
-                format!("{}: the row contains another bucket name", row.key.describe())
-            });
+            self.add_mismatch(row, "bucket name");
         }
         self.counts.buckets += 1;
         self.buckets.insert(bucket.id, BucketTotals { name: bucket.name, counted: Usage::default() });
@@ -158,24 +154,20 @@ impl<'a> RowCheck<'a> {
     /// Reads the noncurrent versions and delete markers. Each key must have either a current object or a
     /// delete marker as its latest version.
     fn versions(&mut self) -> Result<(), Error> {
-        let mut rows = self.meta.rows(&keys::all(ColumnFamily::Version))?;
         let mut before = None;
-        while let Some(row) = rows.next_row()? {
-            self.progress.advance(1);
-            let parsed = row.parse();
+        self.each(ColumnFamily::Version, |check, row, parsed| {
             if let Some(ParsedKey::DeleteMarker(bucket, key) | ParsedKey::Version(bucket, key, _)) = &parsed
                 && before.as_ref() != Some(&(*bucket, key.clone()))
             {
                 let has_marker = matches!(parsed, Some(ParsedKey::DeleteMarker(..)));
-                if self.meta.contains(&keys::current(*bucket, key))? == has_marker {
-                    let name = self.object_name(*bucket, key);
-                    self.findings.add(FindingKind::LatestWrong, || name);
+                if check.meta.contains(&keys::current(*bucket, key))? == has_marker {
+                    let name = check.object_name(*bucket, key);
+                    check.findings.add(FindingKind::LatestWrong, || name);
                 }
                 before = Some((*bucket, key.clone()));
             }
-            self.object(&row, parsed)?;
-        }
-        Ok(())
+            check.object(row, parsed)
+        })
     }
 
     /// Checks a version of an object in any column family.
@@ -196,9 +188,7 @@ impl<'a> RowCheck<'a> {
             _ => !object.head.is_delete_marker,
         };
         if !is_in_place {
-            self.findings.add(FindingKind::RowDamaged, || {
-                format!("{}: the row contains another version", row.key.describe())
-            });
+            self.add_mismatch(row, "version");
         }
         let owner = keys::owner(bucket, &key, object.head.version);
         self.counts.objects += 1;
@@ -235,9 +225,7 @@ impl<'a> RowCheck<'a> {
                 self.counts.uploads += 1;
                 self.uploads.insert(id, true);
                 if (&upload.key, upload.id) != (&key, id) {
-                    self.findings.add(FindingKind::RowDamaged, || {
-                        format!("{}: the row contains another upload", row.key.describe())
-                    });
+                    self.add_mismatch(row, "upload");
                 }
                 if !self.buckets.contains_key(&bucket) {
                     self.findings.add(FindingKind::UploadStray, || row.key.describe());
@@ -264,9 +252,7 @@ impl<'a> RowCheck<'a> {
             None => self.findings.add(FindingKind::PartStray, || format!("part {number} of {upload}")),
         }
         if part.number != number {
-            self.findings.add(FindingKind::RowDamaged, || {
-                format!("{}: the row contains another part", row.key.describe())
-            });
+            self.add_mismatch(row, "part");
         }
         self.add_references(&row.key, &RowReferences::of_part(&part));
         Ok(())
@@ -333,6 +319,12 @@ impl<'a> RowCheck<'a> {
         Ok(())
     }
 
+    /// Reports a row whose value contradicts its key.
+    fn add_mismatch(&mut self, row: &Row, what: &str) {
+        let example = || format!("{}: the row contains another {what}", row.key.describe());
+        self.findings.add(FindingKind::RowDamaged, example);
+    }
+
     fn add_unknown(&mut self, row: &Row) -> Result<(), Error> {
         self.findings.add(FindingKind::RowUnknown, || row.key.describe());
         Ok(())
@@ -377,24 +369,21 @@ impl<'a> RowCheck<'a> {
     /// The replica cannot be read completely.
     pub(super) fn walk_inline(&mut self) -> Result<(), Error> {
         self.progress.stage("inline bodies", self.meta.estimate(ColumnFamily::Inline));
-        let mut rows = self.meta.rows(&keys::all(ColumnFamily::Inline))?;
-        while let Some(row) = rows.next_row()? {
-            self.progress.advance(1);
-            let Some(ParsedKey::Inline(id)) = row.parse() else {
-                self.findings.add(FindingKind::RowUnknown, || row.key.describe());
-                continue;
-            };
-            self.counts.inline += 1;
-            match row.inline() {
-                Ok(body) => {
-                    self.progress.read(body.len() as u64);
-                    let digest = self.deep.then(|| md5_of(&body));
-                    self.inline.subtract(id, (body.len() as u64, digest), 1);
-                }
-                // The row that references the value is not known here. The tally will differ, so the value is
-                // looked up later.
-                Err(_) => self.inline.subtract(id, "damaged", 1),
+        self.each(ColumnFamily::Inline, Self::inline_value)
+    }
+
+    fn inline_value(&mut self, row: &Row, parsed: Option<ParsedKey>) -> Result<(), Error> {
+        let Some(ParsedKey::Inline(id)) = parsed else { return self.add_unknown(row) };
+        self.counts.inline += 1;
+        match row.inline() {
+            Ok(body) => {
+                self.progress.read(body.len() as u64);
+                let digest = self.deep.then(|| md5_of(&body));
+                self.inline.subtract(id, (body.len() as u64, digest), 1);
             }
+            // The row that references the value is not known here. The tally will differ, so the value is
+            // looked up later.
+            Err(_) => self.inline.subtract(id, "damaged", 1),
         }
         Ok(())
     }
@@ -427,10 +416,6 @@ impl<'a> RowCheck<'a> {
             _ => "no row".to_owned(),
         }
     }
-}
-
-fn md5_of(body: &[u8]) -> Md5Digest {
-    md5::Md5::digest(body).into()
 }
 
 /// Returns whether the object key in a row is valid.
