@@ -105,8 +105,7 @@ pub fn run(config: &Config, options: Options, progress: &dyn ProgressReporter) -
         findings: Vec::new(),
     };
     for replica in &replicas {
-        let checked = check_replica(replica, &opened, &mut report, (options, progress));
-        match checked {
+        match check_replica(replica, &opened, &mut report, options, progress) {
             Ok(found) => {
                 findings.merge(found);
                 report.metadata.sort_by_key(|summary| summary.path != replica.path);
@@ -126,7 +125,8 @@ fn check_replica(
     replica: &Replica,
     opened: &LockedDeployment,
     report: &mut Report,
-    (options, progress): (Options, &dyn ProgressReporter),
+    options: Options,
+    progress: &dyn ProgressReporter,
 ) -> Result<Findings, crate::meta::Error> {
     report.volumes = opened.volumes.iter().map(|volume| summary(volume)).collect();
     let findings = Findings::new(options.examples_max);

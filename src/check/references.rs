@@ -52,15 +52,15 @@ impl RowReferences {
     ) -> Result<(Self, Option<Vec<PartEntry>>), Error> {
         let mut names = Self::default();
         let is_encrypted = object.body.encryption.is_some();
-        let content = (object.head.size, object.head.etag.md5());
+        let (size, md5) = (object.head.size, object.head.etag.md5());
         let parts = match &object.body.layout {
             Layout::Empty => Some(Vec::new()),
             Layout::Inline(id) => {
-                names.add_part(PartBody::Inline(*id), content, is_encrypted);
+                names.add_part(PartBody::Inline(*id), size, md5, is_encrypted);
                 Some(Vec::new())
             }
             Layout::Blob(id) => {
-                names.add_part(PartBody::Blob(*id), content, is_encrypted);
+                names.add_part(PartBody::Blob(*id), size, md5, is_encrypted);
                 Some(Vec::new())
             }
             Layout::Parts(parts) => Some(parts.clone()),
@@ -74,7 +74,7 @@ impl RowReferences {
             }
         };
         for part in parts.iter().flatten() {
-            names.add_part(part.body, (part.size, part.md5), is_encrypted);
+            names.add_part(part.body, part.size, part.md5, is_encrypted);
         }
         if !object.body.is_on_volumes() {
             // The parts are in the archive.
@@ -88,7 +88,7 @@ impl RowReferences {
     /// Returns the references of a part of an open upload.
     pub(super) fn of_part(part: &Part) -> Self {
         let mut names = Self::default();
-        names.add_part(part.body, (part.size, part.md5), part.is_encrypted);
+        names.add_part(part.body, part.size, part.md5, part.is_encrypted);
         names
     }
 
@@ -131,7 +131,7 @@ impl RowReferences {
         Ok(Self::default())
     }
 
-    fn add_part(&mut self, body: PartBody, (size, md5): (u64, Md5Digest), is_encrypted: bool) {
+    fn add_part(&mut self, body: PartBody, size: u64, md5: Md5Digest, is_encrypted: bool) {
         match body {
             PartBody::Empty => {}
             PartBody::Inline(id) if is_encrypted => {

@@ -119,7 +119,7 @@ pub(super) fn compare_rows(
         for family in ColumnFamily::ALL {
             let prefix = keys::all(*family);
             let (ours, theirs) = (first.meta.rows(&prefix)?, other.meta.rows(&prefix)?);
-            if let Err(error) = compare_family(ours, theirs, (first, other), (progress, findings)) {
+            if let Err(error) = compare_family(ours, theirs, first, other, progress, findings) {
                 let (one, another) = (other.path.display(), first.path.display());
                 findings
                     .add(FindingKind::ReplicaDamaged, || format!("{one} compared with {another}: {error}"));
@@ -133,8 +133,10 @@ pub(super) fn compare_rows(
 fn compare_family(
     mut rows: Rows<'_>,
     mut other_rows: Rows<'_>,
-    (first, other): (&Replica, &Replica),
-    (progress, findings): (&dyn ProgressReporter, &mut Findings),
+    first: &Replica,
+    other: &Replica,
+    progress: &dyn ProgressReporter,
+    findings: &mut Findings,
 ) -> Result<(), Error> {
     let mut report = |key: &RowKey, difference: &str| {
         if findings.count(FindingKind::ReplicaDiffers) >= DIFFERENCES_NAMED_MAX {

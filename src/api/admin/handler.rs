@@ -66,7 +66,8 @@ impl<'a> AdminRequest<'a> {
     pub(super) fn new(
         state: &'a AdminState,
         sender: Sender<'a>,
-        (operation, parameter): (Operation, &'a str),
+        operation: Operation,
+        parameter: &'a str,
         query: &'a str,
         body: Vec<u8>,
     ) -> Self {

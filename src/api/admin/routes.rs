@@ -35,14 +35,13 @@ pub(super) fn configure(app: &mut web::ServiceConfig) {
 
 async fn serve(request: HttpRequest, payload: web::Payload, state: web::Data<AdminState>) -> HttpResponse {
     let found = endpoints::find(request.method().as_str(), request.uri().path());
-    let endpoint = match found {
-        EndpointMatch::Operation(operation, _) if operation.is_public() => {
-            return public_page(operation, &state);
-        }
-        EndpointMatch::Operation(operation, parameter) => (operation, parameter),
-        _ => return no_endpoint(request.uri().path(), found),
+    let EndpointMatch::Operation(operation, parameter) = found else {
+        return no_endpoint(request.uri().path(), found);
     };
-    let reply = api(&state, &request, payload.into_inner(), endpoint).await;
+    if operation.is_public() {
+        return public_page(operation, &state);
+    }
+    let reply = api(&state, &request, payload.into_inner(), operation, parameter).await;
     reply.unwrap_or_else(|error| error_reply(&error))
 }
 
@@ -69,7 +68,7 @@ pub async fn answer(state: &AdminState, request: ConsoleRequest<'_>) -> HttpResp
         return public_page(operation, state);
     }
     let sender = Sender::Administrator(context);
-    let reply = AdminRequest::new(state, sender, (operation, parameter), query, body).handle().await;
+    let reply = AdminRequest::new(state, sender, operation, parameter, query, body).handle().await;
     reply.unwrap_or_else(|error| error_reply(&error))
 }
 
@@ -96,7 +95,8 @@ async fn api(
     state: &AdminState,
     request: &HttpRequest,
     payload: Payload,
-    (operation, parameter): (Operation, &str),
+    operation: Operation,
+    parameter: &str,
 ) -> Result<HttpResponse, AdminError> {
     let digest = state
         .authenticator
@@ -107,7 +107,7 @@ async fn api(
     let body = body::read(request, payload, &digest).await?;
     let sender = Sender::Operator(request.peer_addr().map(|peer| peer.ip()));
     let query = request.uri().query().unwrap_or_default();
-    AdminRequest::new(state, sender, (operation, parameter), query, body).handle().await
+    AdminRequest::new(state, sender, operation, parameter, query, body).handle().await
 }
 
 /// Builds an error reply. The connection is closed because the body may not have been read.

@@ -45,7 +45,9 @@ const PARTS_MAX: usize = 10_000;
 /// Creates the buckets, decides about uploads, and counts the repair rows.
 pub(super) fn run(
     batch: RowBatch<'_>,
-    (options, config, entropy): (RebuildOptions, &Config, &dyn Entropy),
+    options: RebuildOptions,
+    config: &Config,
+    entropy: &dyn Entropy,
     progress: &dyn ProgressReporter,
     rebuilt: &mut Rebuilt,
 ) -> Result<(), Error> {

@@ -154,8 +154,7 @@ pub fn run(
         }
         Ok::<(), Error>(())
     })?;
-    let entropy = SystemEntropy;
-    finish::run(batch, (options, config, &entropy), progress, &mut rebuilt)?;
+    finish::run(batch, options, config, &SystemEntropy, progress, &mut rebuilt)?;
     rebuilt.moved = database.put_in_place(&plan, opened.deployment)?;
     vote::set_voters(&opened, |member| plan.into.iter().any(|(name, _)| *name == member.to_string()))?;
     Ok(rebuilt)
