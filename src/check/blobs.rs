@@ -42,7 +42,7 @@ struct CopySummary {
     md5: Md5Digest,
     created: Timestamp,
     /// Bucket and key of the object that the blob was written for, and the upload if it was a part of one.
-    home: Option<(BucketId, String, Option<UploadId>)>,
+    written_for: Option<(BucketId, String, Option<UploadId>)>,
 }
 
 /// Check of all blobs, with the results of the row check and the volumes.
@@ -77,8 +77,9 @@ impl BlobCheck<'_, '_> {
     }
 
     fn read(&self, first: u8) -> Directory<CopySummary> {
-        let (deep, watch) = (self.rows.deep, self.rows.progress);
-        let inspect = |volume: &Volume, blob: BlobId| inspect(volume, blob, deep, &|bytes| watch.read(bytes));
+        let (deep, progress) = (self.rows.deep, self.rows.progress);
+        let inspect =
+            |volume: &Volume, blob: BlobId| inspect(volume, blob, deep, &|bytes| progress.read(bytes));
         files::read_directory(self.volumes, first, deep, &inspect)
     }
 
@@ -88,7 +89,7 @@ impl BlobCheck<'_, '_> {
             let path = self.volumes[*number].root().display();
             findings.add(FindingKind::VolumeUnreadable, || format!("{path}, directory {first:02x}: {error}"));
         }
-        for (number, name) in &directory.strangers {
+        for (number, name) in &directory.unknown_files {
             let path = self.volumes[*number].root().join("blobs").join(name);
             findings.add(FindingKind::Stranger, || path.display().to_string());
         }
@@ -112,11 +113,11 @@ impl BlobCheck<'_, '_> {
         let rows = self.rows.meta.rows(&keys::of_blobs(&keys::all(ColumnFamily::BlobRef), &[first]))?;
         let mut blobs = MergedBlobs::new(references(rows, &unknown_rows), copies);
         while let Some((blob, copies)) = blobs.next_blob()? {
-            let home = copies.iter().find_map(|copy| copy.summary.as_ref().ok()?.home.as_ref());
+            let written_for = copies.iter().find_map(|copy| copy.summary.as_ref().ok()?.written_for.as_ref());
             let mut references = ReferenceSummary::default();
             while let Some(owner) = blobs.next_reference(blob)? {
                 self.rows.references.subtract(blob, &owner, 1);
-                references.add(&owner, home);
+                references.add(&owner, written_for);
             }
             match references.count {
                 0 => self.check_unreferenced(blob, copies, &mut queued),
@@ -178,11 +179,11 @@ impl BlobCheck<'_, '_> {
             }
         }
         self.rows.contents.subtract(blob, (first.length, first.md5), references.count);
-        let has_home = valid.iter().any(|(copy, _)| copy.home.is_some());
-        if !has_home {
+        let has_owner = valid.iter().any(|(copy, _)| copy.written_for.is_some());
+        if !has_owner {
             self.rows.findings.add(FindingKind::OwnerUnreadable, || path(*volume));
         }
-        self.rows.counts.named_by_copies_alone += u64::from(has_home && !references.include_home);
+        self.rows.counts.named_by_copies_alone += u64::from(has_owner && !references.include_first_owner);
         let (existing, required) = (valid.len(), self.copies);
         let copies = format!("{existing} of {required} copies");
         if existing < required {
@@ -289,14 +290,14 @@ impl<'a, R: Iterator<Item = Result<(BlobId, O), E>>, O, E, T> MergedBlobs<'a, R,
 struct ReferenceSummary {
     count: u64,
     /// True if one of them is the row that the blob was written for.
-    include_home: bool,
+    include_first_owner: bool,
 }
 
 impl ReferenceSummary {
-    fn add(&mut self, owner: &RowKey, home: Option<&(BucketId, String, Option<UploadId>)>) {
+    fn add(&mut self, owner: &RowKey, written_for: Option<&(BucketId, String, Option<UploadId>)>) {
         self.count += 1;
-        let Some((bucket, key, upload)) = home else { return };
-        self.include_home |= match owner.parse() {
+        let Some((bucket, key, upload)) = written_for else { return };
+        self.include_first_owner |= match owner.parse() {
             Some(ParsedKey::Current(of, named) | ParsedKey::Version(of, named, _)) => {
                 (of, &named) == (*bucket, key)
             }
@@ -322,8 +323,8 @@ fn inspect(volume: &Volume, blob: BlobId, deep: bool, read: &dyn Fn(u64)) -> Res
             at = end;
         }
     }
-    let home = owner.map(|owner| (owner.bucket, owner.key, owner.part.map(|(upload, _)| upload)));
-    Ok(CopySummary { length: footer.length, md5: footer.md5, created: footer.created, home })
+    let written_for = owner.map(|owner| (owner.bucket, owner.key, owner.part.map(|(upload, _)| upload)));
+    Ok(CopySummary { length: footer.length, md5: footer.md5, created: footer.created, written_for })
 }
 
 fn format_age(seconds: u64) -> String {

@@ -28,7 +28,7 @@ pub(super) struct Directory<T> {
     /// Indexes of volumes whose directory cannot be read, with the error.
     pub(super) unreadable: Vec<(usize, Error)>,
     /// Files that are not part files, with the index of their volume.
-    pub(super) strangers: Vec<(usize, String)>,
+    pub(super) unknown_files: Vec<(usize, String)>,
 }
 
 /// Function that reads the required data of a part file.
@@ -42,7 +42,7 @@ pub(super) fn read_directory<T: Send>(
     one_by_one: bool,
     inspect: Inspect<'_, T>,
 ) -> Directory<T> {
-    let mut directory = Directory { copies: Vec::new(), unreadable: Vec::new(), strangers: Vec::new() };
+    let mut directory = Directory { copies: Vec::new(), unreadable: Vec::new(), unknown_files: Vec::new() };
     let mut listed = Vec::with_capacity(volumes.len());
     for (number, volume) in volumes.iter().enumerate() {
         let names = volume.names(first).unwrap_or_else(|error| {
@@ -53,7 +53,7 @@ pub(super) fn read_directory<T: Send>(
         for name in names {
             match name.parse::<BlobId>() {
                 Ok(blob) if blob.as_bytes()[0] == first && blob.to_string() == name => blobs.push(blob),
-                _ => directory.strangers.push((number, format!("{first:02x}/{name}"))),
+                _ => directory.unknown_files.push((number, format!("{first:02x}/{name}"))),
             }
         }
         blobs.sort_unstable();

@@ -50,17 +50,17 @@ impl RowReferences {
         meta: &OfflineDatabase,
         object: &Object,
     ) -> Result<(Self, Option<Vec<PartEntry>>), Error> {
-        let mut names = Self::default();
+        let mut references = Self::default();
         let is_encrypted = object.body.encryption.is_some();
         let (size, md5) = (object.head.size, object.head.etag.md5());
         let parts = match &object.body.layout {
             Layout::Empty => Some(Vec::new()),
             Layout::Inline(id) => {
-                names.add_part(PartBody::Inline(*id), size, md5, is_encrypted);
+                references.add_part(PartBody::Inline(*id), size, md5, is_encrypted);
                 Some(Vec::new())
             }
             Layout::Blob(id) => {
-                names.add_part(PartBody::Blob(*id), size, md5, is_encrypted);
+                references.add_part(PartBody::Blob(*id), size, md5, is_encrypted);
                 Some(Vec::new())
             }
             Layout::Parts(parts) => Some(parts.clone()),
@@ -69,27 +69,27 @@ impl RowReferences {
                 // The row contains neither length nor MD5 of the list, so those of the list itself are used.
                 let (size, md5) =
                     manifest.as_ref().map_or((0, None), |bytes| (bytes.len() as u64, Some(md5_of(bytes))));
-                names.inline.push(ReferencedBytes { id: *id, size, md5 });
+                references.inline.push(ReferencedBytes { id: *id, size, md5 });
                 manifest.map(|manifest| decode_manifest(&manifest)).transpose()?
             }
         };
         for part in parts.iter().flatten() {
-            names.add_part(part.body, part.size, part.md5, is_encrypted);
+            references.add_part(part.body, part.size, part.md5, is_encrypted);
         }
         if !object.body.is_on_volumes() {
             // The parts are in the archive.
-            names.blobs.clear();
+            references.blobs.clear();
         }
-        names.blobs.sort_unstable_by_key(|bytes| bytes.id);
-        names.blobs.dedup_by_key(|bytes| bytes.id);
-        Ok((names, parts))
+        references.blobs.sort_unstable_by_key(|bytes| bytes.id);
+        references.blobs.dedup_by_key(|bytes| bytes.id);
+        Ok((references, parts))
     }
 
     /// Returns the references of a part of an open upload.
     pub(super) fn of_part(part: &Part) -> Self {
-        let mut names = Self::default();
-        names.add_part(part.body, part.size, part.md5, part.is_encrypted);
-        names
+        let mut references = Self::default();
+        references.add_part(part.body, part.size, part.md5, part.is_encrypted);
+        references
     }
 
     /// Returns the references of any row, with the owner key that blob references use. Returns `None` for
@@ -154,8 +154,8 @@ pub(super) fn each(
     for family in [ColumnFamily::Current, ColumnFamily::Version, ColumnFamily::Part] {
         let mut rows = meta.rows(&keys::all(family))?;
         while let Some(row) = rows.next_row()? {
-            if let Some((owner, names)) = RowReferences::of_row(meta, &row) {
-                visit(&owner, names);
+            if let Some((owner, references)) = RowReferences::of_row(meta, &row) {
+                visit(&owner, references);
             }
         }
     }

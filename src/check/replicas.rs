@@ -33,7 +33,7 @@ pub(super) struct Replica {
 impl Replica {
     /// Returns the position in the history. The epoch comes first: commits that a later start did not see
     /// were never acknowledged.
-    const fn row_name(&self) -> (u64, u64) {
+    const fn position(&self) -> (u64, u64) {
         (self.epoch, self.commit.number)
     }
 }
@@ -62,7 +62,7 @@ pub(super) fn open(
     }
     let commits: Vec<Commit> = readable.iter().map(|replica| replica.commit).collect();
     let agreeing = |commit: Commit| commits.iter().filter(|other| **other == commit).count();
-    readable.sort_by_key(|replica| std::cmp::Reverse((replica.row_name(), agreeing(replica.commit))));
+    readable.sort_by_key(|replica| std::cmp::Reverse((replica.position(), agreeing(replica.commit))));
     let summary = |replica: &Replica| ReplicaSummary {
         path: replica.path.clone(),
         commit: Some(replica.commit.number),
@@ -96,7 +96,7 @@ pub(super) fn compare_commits(readable: &[Replica], findings: &mut Findings) {
             format!("{} is at commit {number} (chain {chain:08x})", replica.path.display())
         };
         let both = || format!("{}, {}", at(other), at(first));
-        if other.row_name() < first.row_name() {
+        if other.position() < first.position() {
             findings.add(FindingKind::ReplicaBehind, both);
         } else if other.commit.chain != first.commit.chain {
             findings.add(FindingKind::ReplicaDiverged, both);

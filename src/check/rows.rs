@@ -311,7 +311,7 @@ impl<'a> RowCheck<'a> {
         Ok(())
     }
 
-    /// Checks the rows that no start reads.
+    /// Checks the usage history. Unlike other system rows, a server does not read it when it starts.
     fn system(&mut self, row: &Row, parsed: Option<ParsedKey>) -> Result<(), Error> {
         if matches!(parsed, Some(ParsedKey::System(name)) if name.starts_with("usage-history/")) {
             self.decode::<UsageHistory>(row);

@@ -42,7 +42,7 @@ pub(super) struct Call<'a> {
     /// Query as sent, without the question mark.
     pub query: &'a str,
     pub body: &'a [u8],
-    /// Address that limits by address count.
+    /// Address of the client, as the rate limits count it.
     pub address: IpAddr,
 }
 

@@ -24,7 +24,7 @@ use crate::policy::Resource;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
 
-/// Action on a resource that a request needs, for the audit log.
+/// Action and resource that a request needs permission for. The audit log records both.
 pub(super) struct Permission {
     action: String,
     resource: Resource<'static>,
@@ -79,7 +79,7 @@ async fn check(
     let owner = match request.operation {
         // The reply has only the buckets that the caller may see.
         Operation::ListBuckets => return Ok(()),
-        // Callers of other accounts ask about their own. The main account looks after all of them.
+        // The usage is that of the caller's account. For the main account, it covers all accounts.
         Operation::GetUsage => identity.canonical_id.to_string(),
         Operation::GetBucket | Operation::GetBucketUsage => {
             let owner = owner_of_bucket(service, &percent_decode(request.parameter)?).await?;

@@ -60,7 +60,7 @@ pub(super) fn reasons(redundancy: &Redundancy, volumes: &[Volume], jobs: &[Job])
     reasons
 }
 
-/// Returns a reason for each target that does not take its events.
+/// Returns a reason for each target whose last delivery failed.
 pub(super) fn failing_event_targets(targets: &[EventTarget]) -> Vec<String> {
     let reason = |target: &EventTarget| {
         let (arn, waiting, why) = (&target.arn, target.waiting, target.last_error.as_ref()?);
@@ -69,7 +69,7 @@ pub(super) fn failing_event_targets(targets: &[EventTarget]) -> Vec<String> {
     targets.iter().filter_map(reason).collect()
 }
 
-/// Returns a reason for each target that does not take its copies.
+/// Returns a reason for each target whose last replication attempt failed.
 pub(super) fn failing_replication_targets(targets: &[ReplicationTarget]) -> Vec<String> {
     let reason = |target: &ReplicationTarget| {
         let (bucket, url, waiting, why) =

@@ -44,7 +44,7 @@ struct NewServiceAccount {
     expiration: Option<String>,
 }
 
-/// New properties of a service account. Empty ones stay.
+/// New properties of a service account. An empty field leaves its property unchanged.
 #[derive(Deserialize, Default)]
 #[serde(rename_all = "camelCase", default)]
 struct ServiceAccountChange {
@@ -75,7 +75,7 @@ struct ServiceAccount {
     expiration: Option<String>,
 }
 
-/// Time that stands for a key that does not expire, besides the first year.
+/// Expiration that means that a key does not expire. Clients also send the year 0001 for this.
 const NEVER: Timestamp = Timestamp::from_millis(0);
 
 /// Parses the end of validity.

@@ -1,4 +1,4 @@
-//! Groups. They exist from the first user that is added.
+//! Groups. A group is created when its first user is added.
 
 use serde::Deserialize;
 use serde::Serialize;
@@ -46,7 +46,7 @@ struct GroupInfo {
     policy: String,
 }
 
-/// Adds or removes users. As on MinIO, one action is for both.
+/// Adds or removes users. As on MinIO, one policy action allows both.
 pub(super) async fn update_members(call: &Call<'_>) -> Answer {
     let iam = call.iam("admin:AddUserToGroup")?;
     let change: MemberChange = call.plain_document()?;
@@ -116,7 +116,7 @@ pub(super) async fn info(call: &Call<'_>) -> Answer {
     }
 }
 
-/// Enables or disables a group. As on MinIO, one action is for both.
+/// Enables or disables a group. As on MinIO, one policy action allows both.
 pub(super) async fn set_status(call: &Call<'_>) -> Answer {
     let (iam, is_disabled) = (call.iam("admin:EnableGroup")?, users::is_disabled(call.parameter("status"))?);
     let changed = group::set_disabled(&iam, &call.name("group")?, is_disabled).await;

@@ -85,7 +85,7 @@ fn health(request: &Request<'_>, call: &str, service: &Service) -> Option<Status
         "health/ready" | "health/cluster" | "health/cluster/read" => service.check_ready().is_ok(),
         _ => return None,
     };
-    // The question is whether the others can go on while this server is down.
+    // With `maintenance=true`, the client asks whether other servers can serve the data without this one.
     let is_needed = request.query.get("maintenance") == Some("true") && !service.shares_data();
     Some(match is_ready {
         true if call == "health/cluster" && is_needed => StatusCode::PRECONDITION_FAILED,

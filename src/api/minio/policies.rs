@@ -101,7 +101,7 @@ pub(super) async fn all(iam: &IamContext<'_>) -> Result<Vec<ManagedPolicy>, Erro
     Ok(policies.into_iter().map(|(policy, _)| policy.record).collect())
 }
 
-/// Removes a policy that nobody has. As on MinIO, it is no error if there is none.
+/// Removes a policy that is not attached. As on MinIO, a missing policy is not an error.
 pub(super) async fn remove(call: &Call<'_>) -> Answer {
     let (iam, name) = (call.iam("admin:DeletePolicy")?, call.name("name")?);
     match existing(policy::get(&iam, &policy::arn_of(iam.account(), &name)).await)? {
@@ -124,7 +124,7 @@ pub(super) async fn remove(call: &Call<'_>) -> Answer {
     Ok(done())
 }
 
-/// Attaches a policy to a user or group, and creates it first if it is one that MinIO always has.
+/// Attaches a policy to a user or group, and creates it first if it is a built-in policy of MinIO.
 pub(super) async fn attach<E: HasPolicies>(
     iam: &IamContext<'_>,
     entity: &Name,
@@ -140,12 +140,14 @@ pub(super) async fn attach<E: HasPolicies>(
 
 /// Attaches or detaches policies.
 pub(super) async fn change_attachments(call: &Call<'_>, attaches: bool) -> Answer {
-    let iam = association(call)?;
+    let iam = attachment_context(call)?;
     let change: Attachments = call.document().await?;
     let changed = match (change.user.as_str(), change.group.as_str()) {
-        (user, "") => change_of::<User>(&iam, &name(user)?, &change.policies, attaches, NO_SUCH_USER).await?,
+        (user, "") => {
+            set_attached::<User>(&iam, &name(user)?, &change.policies, attaches, NO_SUCH_USER).await?
+        }
         ("", group) => {
-            change_of::<Group>(&iam, &name(group)?, &change.policies, attaches, NO_SUCH_GROUP).await?
+            set_attached::<Group>(&iam, &name(group)?, &change.policies, attaches, NO_SUCH_GROUP).await?
         }
         _ => return Err(CallError::invalid("The policies must be for a user or for a group, not for both.")),
     };
@@ -159,13 +161,13 @@ pub(super) async fn change_attachments(call: &Call<'_>, attaches: bool) -> Answe
 }
 
 /// Returns the context of a call that changes who has which policies. Either of two actions allows it.
-fn association<'a>(call: &'a Call<'a>) -> Result<IamContext<'a>, CallError> {
+fn attachment_context<'a>(call: &'a Call<'a>) -> Result<IamContext<'a>, CallError> {
     let [newer, older] = ["admin:UpdatePolicyAssociation", "admin:AttachUserOrGroupPolicy"];
     call.iam(if call.allows(older) { older } else { newer })
 }
 
-/// Attaches or detaches the policies that are not attached, or are. Returns their names.
-async fn change_of<E: HasPolicies>(
+/// Attaches or detaches policies. Returns the names of those that changed.
+async fn set_attached<E: HasPolicies>(
     iam: &IamContext<'_>,
     entity: &Name,
     policies: &[String],
@@ -187,7 +189,7 @@ async fn change_of<E: HasPolicies>(
 
 /// Replaces the policies of a user or group.
 pub(super) async fn set(call: &Call<'_>) -> Answer {
-    let (iam, entity) = (association(call)?, call.name("userOrGroup")?);
+    let (iam, entity) = (attachment_context(call)?, call.name("userOrGroup")?);
     let wanted: Vec<String> =
         call.parameter("policyName").split(',').filter(|name| !name.is_empty()).map(str::to_owned).collect();
     match call.parameter("isGroup") {
@@ -203,8 +205,8 @@ async fn replace<E: HasPolicies>(
     wanted: &[String],
     no_such_entity: &'static str,
 ) -> Result<(), CallError> {
-    change_of::<E>(iam, entity, wanted, true, no_such_entity).await?;
+    set_attached::<E>(iam, entity, wanted, true, no_such_entity).await?;
     let attached = attachment::list::<E>(iam, entity, "/", &Paging::all()).await?.items;
     let others: Vec<String> = names(&attached).into_iter().filter(|name| !wanted.contains(name)).collect();
-    change_of::<E>(iam, entity, &others, false, no_such_entity).await.map(drop)
+    set_attached::<E>(iam, entity, &others, false, no_such_entity).await.map(drop)
 }

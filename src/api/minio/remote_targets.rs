@@ -19,7 +19,7 @@ use crate::s3::error::Error;
 use crate::s3::name::BucketName;
 use crate::store::records::ReplicationTarget;
 
-/// Replication targets of the server. `http` does not know the job that uses them, so `server` implements this.
+/// Replication targets of the server. `api::admin` implements this trait.
 pub trait RemoteTargets: Send + Sync {
     /// Returns the targets of all buckets.
     fn list(&self) -> TargetFuture<'_, Vec<ReplicationTarget>>;

@@ -160,7 +160,7 @@ pub(super) async fn info(call: &Call<'_>) -> Answer {
     Ok(Reply::json(&UserInfo::new(&iam, &user).await?))
 }
 
-/// Enables or disables a user. As on MinIO, one action is for both.
+/// Enables or disables a user. As on MinIO, one policy action allows both.
 pub(super) async fn set_status(call: &Call<'_>) -> Answer {
     let (iam, is_disabled) = (call.iam("admin:EnableUser")?, is_disabled(call.parameter("status"))?);
     let name = call.name("accessKey")?;

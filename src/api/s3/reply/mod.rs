@@ -5,8 +5,8 @@ pub mod bucket;
 pub mod configuration;
 mod list;
 pub mod multipart;
-mod not_arrived;
 pub mod object;
+mod read_through;
 #[cfg(feature = "select")]
 pub mod select;
 

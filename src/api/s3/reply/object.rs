@@ -5,7 +5,7 @@ use actix_web::http::header;
 use actix_web::http::header::HeaderName;
 use actix_web::http::header::HeaderValue;
 
-use super::not_arrived;
+use super::read_through;
 use crate::http::reply::Reply;
 use crate::http::reply::ReplyBody;
 use crate::ops::encryption::EncryptionInfo;
@@ -77,7 +77,7 @@ pub fn delete(deleted: &DeleteOutcome) -> Reply {
 pub fn get(output: get::Output, options: &ReplyOptions) -> Reply {
     match output {
         get::Output::NotModified(info) => not_modified(&info),
-        get::Output::NotArrived(response) => not_arrived::get(*response, options),
+        get::Output::NotArrived(response) => read_through::get(*response, options),
         get::Output::Found(info, selected, reader) => {
             let mut reply = object_reply(&info, &selected, options);
             reply.body = ReplyBody::Object(reader);
@@ -90,7 +90,7 @@ pub fn get(output: get::Output, options: &ReplyOptions) -> Reply {
 pub fn head(output: &head::Output, options: &ReplyOptions) -> Reply {
     match output {
         head::Output::NotModified(info) => not_modified(info),
-        head::Output::NotArrived(response) => not_arrived::head(response, options),
+        head::Output::NotArrived(response) => read_through::head(response, options),
         head::Output::Found(info, selected) => {
             let mut reply = object_reply(info, selected, options);
             reply.body = ReplyBody::Length(selected.range.end - selected.range.start);

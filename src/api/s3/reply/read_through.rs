@@ -1,4 +1,4 @@
-//! Replies of the old server of an import, for objects that have not arrived yet.
+//! Replies for objects that an import has not copied yet. They pass on the response of the source server.
 
 use actix_web::http::StatusCode;
 use actix_web::http::header::HeaderName;
@@ -12,7 +12,7 @@ use crate::ops::old_server::OldServerResponse;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 
-/// Headers of an object, in addition to those of S3.
+/// Standard HTTP headers that describe an object.
 const HEADERS: [&str; 10] = [
     "accept-ranges",
     "cache-control",
@@ -26,7 +26,7 @@ const HEADERS: [&str; 10] = [
     "last-modified",
 ];
 
-/// Headers of S3 that describe the response or the bucket there.
+/// Headers of S3 that describe the source server's response or bucket, and not the object.
 const OTHER_HEADERS: [&str; 4] =
     ["x-amz-bucket-region", "x-amz-id-2", "x-amz-request-charged", "x-amz-request-id"];
 
