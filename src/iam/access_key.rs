@@ -2,11 +2,11 @@
 //! own (<https://docs.aws.amazon.com/IAM/latest/UserGuide/id_credentials_access-keys.html>).
 
 use super::Error;
-use super::context::ConditionKeys;
 use super::context::IamContext;
 use super::document;
 use super::document::limit_exceeded;
 use super::entity::Entity;
+use super::entity::root_arn;
 use super::id;
 use super::name::Name;
 use super::transaction::IamTransaction;
@@ -75,13 +75,9 @@ impl TargetUser {
     async fn find(&self, transaction: &mut IamTransaction<'_>) -> Result<OwnerRow, Error> {
         let account = transaction.call.account;
         match self {
-            Self::User(name) => Ok(OwnerRow::User(transaction.find(name, &ConditionKeys::default()).await?)),
+            Self::User(name) => Ok(OwnerRow::User(transaction.find(name).await?)),
             Self::Root => {
-                transaction.authorize(
-                    format!("arn:aws:iam::{account}:root"),
-                    &[],
-                    &ConditionKeys::default(),
-                )?;
+                transaction.authorize(root_arn(account))?;
                 match account {
                     AccountId::MAIN => Ok(OwnerRow::Main),
                     _ => {
@@ -414,19 +410,15 @@ async fn find(transaction: &mut IamTransaction<'_>, id: &str) -> Result<AccessKe
     let call = transaction.call;
     let found = transaction.read::<AccessKey>(identity_keys::access_key(id)).await?;
     let Some(record) = found.filter(|record| record.account == call.account) else {
-        transaction.authorize("*".to_owned(), &[], &ConditionKeys::default())?;
+        transaction.authorize("*".to_owned())?;
         return Err(no_such_key(id));
     };
     match &record.holder {
-        AccessKeyOwner::Root => transaction.authorize(
-            format!("arn:aws:iam::{}:root", call.account),
-            &[],
-            &ConditionKeys::default(),
-        )?,
+        AccessKeyOwner::Root => transaction.authorize(root_arn(call.account))?,
         AccessKeyOwner::User(name) => {
             let user = transaction.read::<User>(User::KEY(call.account, name)).await?;
             let user = user.ok_or_else(|| no_such_key(id))?;
-            transaction.authorize(user.arn(call.account), &user.tags, &ConditionKeys::default())?;
+            transaction.authorize_entity(&user)?;
         }
     }
     Ok(record)

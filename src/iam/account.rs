@@ -8,8 +8,8 @@
 //! 3. Delete everything else: unreachable rows remain. Delete the account again to continue here.
 
 use super::Error;
-use super::context::ConditionKeys;
 use super::context::IamContext;
+use super::entity::root_arn;
 use super::transaction::IamTransaction;
 use super::transaction::no_such;
 use crate::base::AccountId;
@@ -201,7 +201,7 @@ fn authorize(transaction: &mut IamTransaction<'_>, id: AccountId) -> Result<(), 
     if !transaction.call.caller.is_operator() {
         return Err(Error::new(ErrorCode::AccessDenied));
     }
-    transaction.authorize(format!("arn:aws:iam::{id}:root"), &[], &ConditionKeys::default())
+    transaction.authorize(root_arn(id))
 }
 
 fn check_not_main(id: AccountId) -> Result<(), Error> {

@@ -34,7 +34,7 @@ const BOUNDARY_SUFFIX: &str = "-boundary";
 /// AttachUserPolicy, AttachGroupPolicy, AttachRolePolicy. No change if the policy is already attached.
 pub async fn attach<E: HasPolicies>(call: &IamContext<'_>, name: &Name, arn: &str) -> Result<(), Error> {
     call.change(async |transaction| {
-        let mut entity: E = transaction.find(name, &ConditionKeys::key("iam:PolicyARN", arn)).await?;
+        let mut entity: E = transaction.find_with(name, &ConditionKeys::key("iam:PolicyARN", arn)).await?;
         if !entity.policies().attached.iter().any(|attached| attached == arn) {
             add(transaction, &mut entity, arn).await?;
             transaction.put(&entity);
@@ -63,7 +63,7 @@ pub(super) async fn add<E: HasPolicies>(
 /// DetachUserPolicy, DetachGroupPolicy, DetachRolePolicy.
 pub async fn detach<E: HasPolicies>(call: &IamContext<'_>, name: &Name, arn: &str) -> Result<(), Error> {
     call.change(async |transaction| {
-        let mut entity: E = transaction.find(name, &ConditionKeys::key("iam:PolicyARN", arn)).await?;
+        let mut entity: E = transaction.find_with(name, &ConditionKeys::key("iam:PolicyARN", arn)).await?;
         let attached = &mut entity.policies_mut().attached;
         let before = attached.len();
         attached.retain(|attached| attached != arn);
@@ -83,7 +83,7 @@ pub async fn list<E: HasPolicies>(
     path_prefix: &str,
     paging: &Paging,
 ) -> Result<Page<String>, Error> {
-    let entity: E = call.begin().find(name, &ConditionKeys::default()).await?;
+    let entity: E = call.begin().find(name).await?;
     let is_below = |arn: &String| {
         let path = arn.split_once(":policy").map_or("", |(_, path)| path);
         path.starts_with(path_prefix)

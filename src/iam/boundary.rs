@@ -14,7 +14,7 @@ use super::transaction::IamTransaction;
 pub async fn put<E: HasBoundary>(call: &IamContext<'_>, name: &Name, arn: &str) -> Result<(), Error> {
     call.change(async |transaction| {
         let mut entity: E =
-            transaction.find(name, &ConditionKeys::key("iam:PermissionsBoundary", arn)).await?;
+            transaction.find_with(name, &ConditionKeys::key("iam:PermissionsBoundary", arn)).await?;
         if let Some(old) = entity.boundary_mut().replace(arn.to_owned()).filter(|old| old != arn) {
             attachment::remove_reference(transaction, &old, &attachment::boundary_kind(E::KIND), name)
                 .await?;
@@ -29,7 +29,7 @@ pub async fn put<E: HasBoundary>(call: &IamContext<'_>, name: &Name, arn: &str) 
 /// DeleteUserPermissionsBoundary, DeleteRolePermissionsBoundary.
 pub async fn delete<E: HasBoundary>(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
     call.change(async |transaction| {
-        let mut entity: E = transaction.find(name, &ConditionKeys::default()).await?;
+        let mut entity: E = transaction.find(name).await?;
         if let Some(old) = entity.boundary_mut().take() {
             attachment::remove_reference(transaction, &old, &attachment::boundary_kind(E::KIND), name)
                 .await?;

@@ -3,6 +3,7 @@
 use super::Error;
 use super::IamService;
 use super::RequestContext;
+use super::entity::root_arn;
 use crate::base::AccountId;
 use crate::base::Caller;
 use crate::base::Principal;
@@ -101,7 +102,7 @@ impl<'a> IamContext<'a> {
     pub fn about(self, account: AccountId) -> Result<Self, Error> {
         match self.caller.is_operator() {
             true => Ok(Self { account, ..self }),
-            false => Err(self.deny(self.action, &format!("arn:aws:iam::{account}:root"))),
+            false => Err(self.deny(self.action, &root_arn(account))),
         }
     }
 

@@ -51,6 +51,11 @@ pub fn arn(account: AccountId, kind: &str, path: &str, name: &str) -> String {
     format!("arn:aws:iam::{account}:{kind}{path}{name}")
 }
 
+/// Returns the ARN of the root user of an account.
+pub(super) fn root_arn(account: AccountId) -> String {
+    format!("arn:aws:iam::{account}:root")
+}
+
 /// An entity that can have policies.
 pub trait HasPolicies: Entity {
     /// Characters of all inline policies together, without white space.

@@ -5,7 +5,6 @@
 
 use super::Error;
 use super::attachment;
-use super::context::ConditionKeys;
 use super::context::IamContext;
 use super::document::limit_exceeded;
 use super::entity::Entity;
@@ -34,7 +33,7 @@ const RENAMED_MAX: usize = 5000;
 /// CreateGroup.
 pub async fn create(call: &IamContext<'_>, name: &Name, path: &Path) -> Result<Group, Error> {
     call.change(async |transaction| {
-        transaction.authorize(arn(call.account, Group::KIND, path, name), &[], &ConditionKeys::default())?;
+        transaction.authorize(arn(call.account, Group::KIND, path, name))?;
         transaction.require_absent::<Group>(name).await?;
         let group = Group {
             id: id::unique("AGPA", call.service.entropy.as_ref()),
@@ -53,7 +52,7 @@ pub async fn create(call: &IamContext<'_>, name: &Name, path: &Path) -> Result<G
 /// Disables a group, or enables it again. The users of a disabled group do not get its policies.
 pub async fn set_disabled(call: &IamContext<'_>, name: &Name, is_disabled: bool) -> Result<(), Error> {
     call.change(async |transaction| {
-        let mut group: Group = transaction.find(name, &ConditionKeys::default()).await?;
+        let mut group: Group = transaction.find(name).await?;
         if group.is_disabled != is_disabled {
             group.is_disabled = is_disabled;
             transaction.put(&group);
@@ -66,7 +65,7 @@ pub async fn set_disabled(call: &IamContext<'_>, name: &Name, is_disabled: bool)
 /// GetGroup. Returns the group, and one page of its users.
 pub async fn get(call: &IamContext<'_>, name: &Name, paging: &Paging) -> Result<(Group, Page<User>), Error> {
     let mut transaction = call.begin();
-    let group: Group = transaction.find(name, &ConditionKeys::default()).await?;
+    let group: Group = transaction.find(name).await?;
     let after = paging.after().map(|user| identity_keys::member(call.account, name, user));
     let prefix = identity_keys::members(call.account, name);
     let rows = call.service.store.identities().scan::<Empty>(prefix, after, paging.limit() + 1).await?;
@@ -83,11 +82,7 @@ pub async fn get(call: &IamContext<'_>, name: &Name, paging: &Paging) -> Result<
 
 /// ListGroups.
 pub async fn list(call: &IamContext<'_>, path_prefix: &str, paging: &Paging) -> Result<Page<Group>, Error> {
-    call.begin().authorize(
-        arn(call.account, Group::KIND, path_prefix, ""),
-        &[],
-        &ConditionKeys::default(),
-    )?;
+    call.begin().authorize(arn(call.account, Group::KIND, path_prefix, ""))?;
     page::entities(call, path_prefix, paging).await
 }
 
@@ -99,14 +94,14 @@ pub async fn update(
     new_path: Option<&Path>,
 ) -> Result<(), Error> {
     call.change(async |transaction| {
-        let mut group: Group = transaction.find(name, &ConditionKeys::default()).await?;
+        let mut group: Group = transaction.find(name).await?;
         if let Some(path) = new_path {
             group.path = path.to_string();
-            transaction.authorize(group.arn(call.account), &[], &ConditionKeys::default())?;
+            transaction.authorize_entity(&group)?;
         }
         if let Some(new) = new_name {
             let old = std::mem::replace(&mut group.name, new.to_string());
-            transaction.authorize(group.arn(call.account), &[], &ConditionKeys::default())?;
+            transaction.authorize_entity(&group)?;
             if !new.eq_ignore_ascii_case(&old) {
                 transaction.require_absent::<Group>(new).await?;
                 transaction.delete(Group::KEY(call.account, &old));
@@ -142,7 +137,7 @@ async fn rename_in_users(transaction: &mut IamTransaction<'_>, old: &str, new: &
 /// DeleteGroup.
 pub async fn delete(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
     call.change(async |transaction| {
-        let group: Group = transaction.find(name, &ConditionKeys::default()).await?;
+        let group: Group = transaction.find(name).await?;
         let conflict = |message: &'static str| Err(Error::with(ErrorCode::DeleteConflict, message));
         if !transaction.scan::<Empty>(identity_keys::members(call.account, name), 1).await?.is_empty() {
             return conflict("Cannot delete entity, must remove users from group first.");
@@ -159,7 +154,7 @@ pub async fn delete(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
 /// AddUserToGroup. No change if the user is already in the group.
 pub async fn add_user(call: &IamContext<'_>, name: &Name, user: &Name) -> Result<(), Error> {
     call.change(async |transaction| {
-        let group: Group = transaction.find(name, &ConditionKeys::default()).await?;
+        let group: Group = transaction.find(name).await?;
         let mut record = read_user(transaction, user).await?;
         if record.groups.iter().any(|known| known.eq_ignore_ascii_case(&group.name)) {
             return Ok(());
@@ -189,7 +184,7 @@ pub(super) fn join(
 /// RemoveUserFromGroup.
 pub async fn remove_user(call: &IamContext<'_>, name: &Name, user: &Name) -> Result<(), Error> {
     call.change(async |transaction| {
-        let _: Group = transaction.find(name, &ConditionKeys::default()).await?;
+        let _: Group = transaction.find(name).await?;
         let mut record = read_user(transaction, user).await?;
         let before = record.groups.len();
         record.groups.retain(|known| !known.eq_ignore_ascii_case(name));
@@ -209,7 +204,7 @@ pub async fn list_for_user(
     paging: &Paging,
 ) -> Result<Page<Group>, Error> {
     let mut transaction = call.begin();
-    let user: User = transaction.find(user, &ConditionKeys::default()).await?;
+    let user: User = transaction.find(user).await?;
     let mut groups = Vec::new();
     for group in &user.groups {
         groups.extend(transaction.read::<Group>(Group::KEY(call.account, group)).await?);

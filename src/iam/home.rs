@@ -5,7 +5,6 @@
 
 use super::Error;
 use super::IamService;
-use super::context::ConditionKeys;
 use super::context::IamContext;
 use super::entity::Entity as _;
 use super::login;
@@ -73,7 +72,7 @@ fn policy(bucket: &str) -> String {
 /// `ops::home`.
 pub async fn set(call: &IamContext<'_>, name: &Name, quota: Option<u64>) -> Result<Caller, Error> {
     call.change(async |transaction| {
-        let mut user: User = transaction.find(name, &ConditionKeys::default()).await?;
+        let mut user: User = transaction.find(name).await?;
         let mut login = login::read(transaction, &user.id).await?;
         login.home = Some(match login.home {
             Some(home) => HomeFolder { quota, is_created: false, ..home },

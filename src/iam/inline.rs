@@ -1,7 +1,6 @@
 //! Inline policies: policy documents that are part of one user, group or role.
 
 use super::Error;
-use super::context::ConditionKeys;
 use super::context::IamContext;
 use super::document;
 use super::entity::HasPolicies;
@@ -20,7 +19,7 @@ pub async fn put<E: HasPolicies>(
 ) -> Result<(), Error> {
     document::check(text, PolicyType::Identity, E::INLINE_CHARS_MAX)?;
     call.change(async |transaction| {
-        let mut entity: E = transaction.find(name, &ConditionKeys::default()).await?;
+        let mut entity: E = transaction.find(name).await?;
         let inline = &mut entity.policies_mut().inline;
         inline.insert(policy.to_string(), text.to_owned());
         let chars = inline.values().map(|text| document::chars(text)).sum();
@@ -33,14 +32,14 @@ pub async fn put<E: HasPolicies>(
 
 /// GetUserPolicy, GetGroupPolicy, GetRolePolicy. Returns the document.
 pub async fn get<E: HasPolicies>(call: &IamContext<'_>, name: &Name, policy: &Name) -> Result<String, Error> {
-    let mut entity: E = call.begin().find(name, &ConditionKeys::default()).await?;
+    let mut entity: E = call.begin().find(name).await?;
     entity.policies_mut().inline.remove(&**policy).ok_or_else(|| no_such::<E>(policy))
 }
 
 /// DeleteUserPolicy, DeleteGroupPolicy, DeleteRolePolicy.
 pub async fn delete<E: HasPolicies>(call: &IamContext<'_>, name: &Name, policy: &Name) -> Result<(), Error> {
     call.change(async |transaction| {
-        let mut entity: E = transaction.find(name, &ConditionKeys::default()).await?;
+        let mut entity: E = transaction.find(name).await?;
         entity.policies_mut().inline.remove(&**policy).ok_or_else(|| no_such::<E>(policy))?;
         transaction.put(&entity);
         Ok(())
@@ -54,7 +53,7 @@ pub async fn list<E: HasPolicies>(
     name: &Name,
     paging: &Paging,
 ) -> Result<Page<String>, Error> {
-    let entity: E = call.begin().find(name, &ConditionKeys::default()).await?;
+    let entity: E = call.begin().find(name).await?;
     Ok(Page::of(entity.policies().inline.keys().cloned().collect(), paging))
 }
 

@@ -110,7 +110,7 @@ fn authorize(transaction: &mut IamTransaction<'_>, name: Option<&Name>) -> Resul
     let account = transaction.call.account;
     // Without a name, the caller must be allowed to create users with every name.
     let name = name.map_or("*", |name| name);
-    transaction.authorize(arn(account, User::KIND, "/", name), &[], &ConditionKeys::default())
+    transaction.authorize(arn(account, User::KIND, "/", name))
 }
 
 /// Checks that the caller may give a user everything that the invitation gives.
@@ -135,7 +135,7 @@ fn authorize_gifts(call: &IamContext<'_>, input: &InvitationInput) -> Result<(),
 /// Lists the invitations that have not ended, for callers who may list users.
 pub async fn list(call: &IamContext<'_>) -> Result<Vec<ListedInvitation>, Error> {
     let mut transaction = call.begin();
-    transaction.authorize(arn(call.account, User::KIND, "/", ""), &[], &ConditionKeys::default())?;
+    transaction.authorize(arn(call.account, User::KIND, "/", ""))?;
     let rows =
         transaction.scan::<Invitation>(identity_keys::invitations(call.account), INVITATIONS_MAX).await?;
     let now = call.service.clock.now();
@@ -215,7 +215,7 @@ pub async fn register(
     let new = user::new_record(call, &user::CreateUserInput::named(name.clone()));
     let hash = service.hash_password(input.password, &new.id).await?;
     call.change(async |transaction| {
-        transaction.authorize(new.arn(account), &[], &ConditionKeys::default())?;
+        transaction.authorize(new.arn(account))?;
         transaction.require_absent::<User>(&name).await?;
         let mut user = new.clone();
         let password = Some(login_profile::new_password(service, &hash, false));
@@ -248,7 +248,7 @@ async fn give(
     invitation: &Invitation,
 ) -> Result<(), Error> {
     for name in invitation.groups.iter().filter_map(|name| Name::new(name, Name::LONG)) {
-        let group: Group = transaction.find(&name, &ConditionKeys::default()).await?;
+        let group: Group = transaction.find(&name).await?;
         group::join(transaction, &group, user)?;
     }
     for policy in &invitation.policies {

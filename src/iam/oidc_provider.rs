@@ -10,7 +10,6 @@ use super::entity::Entity;
 use super::entity::arn;
 use super::name::Name;
 use super::tag;
-use super::transaction::IamTransaction;
 use crate::base::AccountId;
 use crate::s3::error_code::ErrorCode;
 use crate::store::records::OidcProvider;
@@ -67,7 +66,7 @@ pub async fn create(call: &IamContext<'_>, new: &CreateProviderInput) -> Result<
         tags: new.tags.clone(),
     };
     call.change(async |transaction| {
-        transaction.authorize(provider.arn(call.account), &[], &ConditionKeys::tags(&new.tags))?;
+        transaction.authorize_with(provider.arn(call.account), &[], &ConditionKeys::tags(&new.tags))?;
         if transaction.read::<OidcProvider>(OidcProvider::KEY(call.account, &name)).await?.is_some() {
             let message = format!("Provider with url {} already exists.", new.url);
             return Err(Error::with(ErrorCode::EntityAlreadyExists, message));
@@ -123,13 +122,13 @@ fn check_lists(client_ids: &[String], thumbprints: &[String]) -> Result<(), Erro
 
 /// GetOpenIDConnectProvider.
 pub async fn get(call: &IamContext<'_>, name: &Name) -> Result<OidcProvider, Error> {
-    find(&mut call.begin(), name).await
+    call.begin().find(name).await
 }
 
 /// ListOpenIDConnectProviders. Returns ARNs.
 pub async fn list(call: &IamContext<'_>) -> Result<Vec<String>, Error> {
     let mut transaction = call.begin();
-    transaction.authorize(arn(call.account, OidcProvider::KIND, "/", "*"), &[], &ConditionKeys::default())?;
+    transaction.authorize(arn(call.account, OidcProvider::KIND, "/", "*"))?;
     let all = transaction.scan::<OidcProvider>(OidcProvider::ALL(call.account), PROVIDERS_MAX).await?;
     Ok(all.iter().map(|(_, provider)| provider.arn(call.account)).collect())
 }
@@ -137,7 +136,7 @@ pub async fn list(call: &IamContext<'_>) -> Result<Vec<String>, Error> {
 /// DeleteOpenIDConnectProvider.
 pub async fn delete(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
     call.change(async |transaction| {
-        find(transaction, name).await?;
+        transaction.find::<OidcProvider>(name).await?;
         transaction.delete(OidcProvider::KEY(call.account, name));
         Ok(())
     })
@@ -170,17 +169,13 @@ pub async fn set_thumbprints(
 
 async fn edit(call: &IamContext<'_>, name: &Name, edit: impl Fn(&mut OidcProvider)) -> Result<(), Error> {
     call.change(async |transaction| {
-        let mut provider = find(transaction, name).await?;
+        let mut provider: OidcProvider = transaction.find(name).await?;
         edit(&mut provider);
         check_lists(&provider.client_ids, &provider.thumbprints)?;
         transaction.put(&provider);
         Ok(())
     })
     .await
-}
-
-async fn find(transaction: &mut IamTransaction<'_>, name: &Name) -> Result<OidcProvider, Error> {
-    transaction.find(name, &ConditionKeys::default()).await
 }
 
 /// Returns the name of a provider of this account from its ARN.

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use super::Error;
 use super::IamService;
-use super::context::ConditionKeys;
 use super::context::IamContext;
 use crate::auth::Secret;
 use crate::base::AccountId;
@@ -27,14 +26,14 @@ const KINDS_MIN: usize = 3;
 /// GetAccountPasswordPolicy.
 pub async fn get(call: &IamContext<'_>) -> Result<PasswordPolicy, Error> {
     let mut transaction = call.begin();
-    transaction.authorize("*".to_owned(), &[], &ConditionKeys::default())?;
+    transaction.authorize("*".to_owned())?;
     transaction.read(identity_keys::password_policy(call.account)).await?.ok_or_else(|| no_such(call.account))
 }
 
 /// UpdateAccountPasswordPolicy. Existing passwords stay valid.
 pub async fn put(call: &IamContext<'_>, policy: &PasswordPolicy) -> Result<(), Error> {
     call.change(async |transaction| {
-        transaction.authorize("*".to_owned(), &[], &ConditionKeys::default())?;
+        transaction.authorize("*".to_owned())?;
         transaction.put_row(identity_keys::password_policy(call.account), policy);
         Ok(())
     })
@@ -44,7 +43,7 @@ pub async fn put(call: &IamContext<'_>, policy: &PasswordPolicy) -> Result<(), E
 /// DeleteAccountPasswordPolicy.
 pub async fn delete(call: &IamContext<'_>) -> Result<(), Error> {
     call.change(async |transaction| {
-        transaction.authorize("*".to_owned(), &[], &ConditionKeys::default())?;
+        transaction.authorize("*".to_owned())?;
         let key = identity_keys::password_policy(call.account);
         transaction.read::<PasswordPolicy>(key.clone()).await?.ok_or_else(|| no_such(call.account))?;
         transaction.delete(key);

@@ -84,7 +84,7 @@ pub async fn create(call: &IamContext<'_>, new: &CreatePolicyInput) -> Result<At
     tag::check(&new.tags)?;
     call.change(async |transaction| {
         let arn = arn(call.account, ManagedPolicy::KIND, &new.path, &new.name);
-        transaction.authorize(arn, &[], &ConditionKeys::tags(&new.tags))?;
+        transaction.authorize_with(arn, &[], &ConditionKeys::tags(&new.tags))?;
         transaction.require_absent::<ManagedPolicy>(&new.name).await?;
         let policy = new_record(call, new);
         transaction.put(&policy);
@@ -120,7 +120,7 @@ pub async fn get(call: &IamContext<'_>, arn: &str) -> Result<(AttachablePolicy, 
 /// DeletePolicy.
 pub async fn delete(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
     call.change(async |transaction| {
-        let policy: ManagedPolicy = transaction.find(name, &ConditionKeys::default()).await?;
+        let policy: ManagedPolicy = transaction.find(name).await?;
         if policy.versions.len() > 1 {
             let message = "This policy has more than one version. Before you delete a policy, you must delete the policy's \
                            versions. The default version is deleted with the policy.";
@@ -157,7 +157,7 @@ pub async fn list(
     paging: &Paging,
 ) -> Result<Page<(AttachablePolicy, PolicyUsage)>, Error> {
     let resource = arn(call.account, ManagedPolicy::KIND, &filter.path_prefix, "");
-    call.begin().authorize(resource, &[], &ConditionKeys::default())?;
+    call.begin().authorize(resource)?;
     let mut page = Page::new(Vec::new(), None);
     if filter.local && !is_in_aws_part(paging) {
         let own = page::entities::<ManagedPolicy>(call, &filter.path_prefix, paging).await?;
@@ -210,7 +210,7 @@ pub fn arn_of(account: AccountId, text: &str) -> String {
 pub(super) async fn find(transaction: &mut IamTransaction<'_>, arn: &str) -> Result<AttachablePolicy, Error> {
     let found = read(transaction, arn).await?;
     let tags = found.as_ref().map_or(&[][..], |found| &found.record.tags);
-    transaction.authorize(arn.to_owned(), tags, &ConditionKeys::default())?;
+    transaction.authorize_with(arn.to_owned(), tags, &ConditionKeys::default())?;
     found.ok_or_else(|| no_such(arn))
 }
 

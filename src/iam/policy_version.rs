@@ -2,7 +2,6 @@
 //! (<https://docs.aws.amazon.com/IAM/latest/UserGuide/access_policies_managed-versioning.html>).
 
 use super::Error;
-use super::context::ConditionKeys;
 use super::context::IamContext;
 use super::document;
 use super::document::limit_exceeded;
@@ -27,7 +26,7 @@ pub async fn create(
 ) -> Result<PolicyVersion, Error> {
     document::check(document, PolicyType::Identity, policy::CHARS_MAX)?;
     call.change(async |transaction| {
-        let mut policy: ManagedPolicy = transaction.find(name, &ConditionKeys::default()).await?;
+        let mut policy: ManagedPolicy = transaction.find(name).await?;
         if policy.versions.len() >= VERSIONS_MAX {
             return Err(limit_exceeded("VersionsPerPolicy", VERSIONS_MAX));
         }
@@ -51,15 +50,11 @@ pub async fn put(call: &IamContext<'_>, name: &Name, document: &str) -> Result<(
     call.change(async |transaction| {
         let row = transaction.read::<ManagedPolicy>(ManagedPolicy::KEY(call.account, name)).await?;
         let Some(mut policy) = row else {
-            transaction.authorize(
-                arn(call.account, ManagedPolicy::KIND, "/", name),
-                &[],
-                &ConditionKeys::default(),
-            )?;
+            transaction.authorize(arn(call.account, ManagedPolicy::KIND, "/", name))?;
             transaction.put(&policy::new_record(call, &policy::CreatePolicyInput::named(name, document)));
             return Ok(());
         };
-        transaction.authorize(policy.arn(call.account), &policy.tags, &ConditionKeys::default())?;
+        transaction.authorize_entity(&policy)?;
         if policy.document() == Some(document) {
             return Ok(());
         }
@@ -81,7 +76,7 @@ pub async fn put(call: &IamContext<'_>, name: &Name, document: &str) -> Result<(
 /// SetDefaultPolicyVersion.
 pub async fn set_default(call: &IamContext<'_>, name: &Name, number: u32) -> Result<(), Error> {
     call.change(async |transaction| {
-        let mut policy: ManagedPolicy = transaction.find(name, &ConditionKeys::default()).await?;
+        let mut policy: ManagedPolicy = transaction.find(name).await?;
         find(&policy, number)?;
         (policy.default_version, policy.updated) = (number, call.service.clock.now());
         transaction.put(&policy);
@@ -93,7 +88,7 @@ pub async fn set_default(call: &IamContext<'_>, name: &Name, number: u32) -> Res
 /// DeletePolicyVersion.
 pub async fn delete(call: &IamContext<'_>, name: &Name, number: u32) -> Result<(), Error> {
     call.change(async |transaction| {
-        let mut policy: ManagedPolicy = transaction.find(name, &ConditionKeys::default()).await?;
+        let mut policy: ManagedPolicy = transaction.find(name).await?;
         find(&policy, number)?;
         if policy.default_version == number {
             let message = "Cannot delete the default version of a policy.";

@@ -49,7 +49,7 @@ pub async fn create(call: &IamContext<'_>, new: &CreateRoleInput) -> Result<Role
     tag::check(&new.tags)?;
     let conditions = ConditionKeys::tags(&new.tags).with_boundary(new.boundary.as_deref());
     call.change(async |transaction| {
-        transaction.authorize(arn(call.account, Role::KIND, &new.path, &new.name), &[], &conditions)?;
+        transaction.authorize_with(arn(call.account, Role::KIND, &new.path, &new.name), &[], &conditions)?;
         transaction.require_absent::<Role>(&new.name).await?;
         let role = Role {
             id: id::unique("AROA", call.service.entropy.as_ref()),
@@ -74,12 +74,12 @@ pub async fn create(call: &IamContext<'_>, new: &CreateRoleInput) -> Result<Role
 
 /// GetRole.
 pub async fn get(call: &IamContext<'_>, name: &Name) -> Result<Role, Error> {
-    call.begin().find(name, &ConditionKeys::default()).await
+    call.begin().find(name).await
 }
 
 /// ListRoles.
 pub async fn list(call: &IamContext<'_>, path_prefix: &str, paging: &Paging) -> Result<Page<Role>, Error> {
-    call.begin().authorize(arn(call.account, Role::KIND, path_prefix, ""), &[], &ConditionKeys::default())?;
+    call.begin().authorize(arn(call.account, Role::KIND, path_prefix, ""))?;
     page::entities(call, path_prefix, paging).await
 }
 
@@ -91,7 +91,7 @@ pub async fn update(
     session_seconds_max: Option<u32>,
 ) -> Result<Role, Error> {
     call.change(async |transaction| {
-        let mut role: Role = transaction.find(name, &ConditionKeys::default()).await?;
+        let mut role: Role = transaction.find(name).await?;
         if let Some(description) = description {
             description.clone_into(&mut role.description);
         }
@@ -108,7 +108,7 @@ pub async fn update(
 pub async fn update_trust(call: &IamContext<'_>, name: &Name, trust: &str) -> Result<(), Error> {
     document::check(trust, PolicyType::Trust, TRUST_CHARS_MAX)?;
     call.change(async |transaction| {
-        let mut role: Role = transaction.find(name, &ConditionKeys::default()).await?;
+        let mut role: Role = transaction.find(name).await?;
         trust.clone_into(&mut role.trust);
         transaction.put(&role);
         Ok(())
@@ -119,7 +119,7 @@ pub async fn update_trust(call: &IamContext<'_>, name: &Name, trust: &str) -> Re
 /// DeleteRole. Also ends all sessions of the role.
 pub async fn delete(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
     call.change(async |transaction| {
-        let role: Role = transaction.find(name, &ConditionKeys::default()).await?;
+        let role: Role = transaction.find(name).await?;
         if role.policies != EntityPolicies::default() {
             let message = "Cannot delete entity, must delete and detach all policies first.";
             return Err(Error::with(ErrorCode::DeleteConflict, message));

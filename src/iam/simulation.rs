@@ -291,7 +291,7 @@ async fn find<E: HasPolicies>(
     name: &Name,
     policies: &mut Vec<SourcePolicy>,
 ) -> Result<E, Error> {
-    let entity: E = call.begin().find(name, &ConditionKeys::default()).await?;
+    let entity: E = call.begin().find(name).await?;
     add(call.service, call.account, &entity, policies).await?;
     Ok(entity)
 }

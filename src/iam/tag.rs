@@ -23,7 +23,7 @@ const VALUE_CHARS_MAX: usize = 256;
 pub async fn tag<T: HasTags>(call: &IamContext<'_>, name: &Name, tags: &Tags) -> Result<(), Error> {
     check(tags)?;
     call.change(async |transaction| {
-        let mut entity: T = transaction.find(name, &ConditionKeys::tags(tags)).await?;
+        let mut entity: T = transaction.find_with(name, &ConditionKeys::tags(tags)).await?;
         let all = entity.tags_mut();
         for (key, value) in tags {
             match all.iter_mut().find(|(known, _)| known.eq_ignore_ascii_case(key)) {
@@ -44,7 +44,7 @@ pub async fn untag<T: HasTags>(call: &IamContext<'_>, name: &Name, keys: &[Strin
         .iter()
         .fold(ConditionKeys::default(), |conditions, key| conditions.and("aws:TagKeys", Some(key)));
     call.change(async |transaction| {
-        let mut entity: T = transaction.find(name, &conditions).await?;
+        let mut entity: T = transaction.find_with(name, &conditions).await?;
         entity.tags_mut().retain(|(known, _)| !keys.iter().any(|key| key.eq_ignore_ascii_case(known)));
         transaction.put(&entity);
         Ok(())
@@ -58,7 +58,7 @@ pub async fn list<T: HasTags>(
     name: &Name,
     paging: &Paging,
 ) -> Result<Page<(String, String)>, Error> {
-    let entity: T = call.begin().find(name, &ConditionKeys::default()).await?;
+    let entity: T = call.begin().find(name).await?;
     Ok(Page::of(entity.info().tags.to_vec(), paging))
 }
 

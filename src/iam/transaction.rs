@@ -53,8 +53,18 @@ impl IamContext<'_> {
 }
 
 impl IamTransaction<'_> {
+    /// Authorizes the call for the resource with this ARN, which has no tags.
+    pub(super) fn authorize(&mut self, arn: String) -> Result<(), Error> {
+        self.authorize_with(arn, &[], &ConditionKeys::default())
+    }
+
+    /// Authorizes the call for an entity with its tags.
+    pub(super) fn authorize_entity(&mut self, entity: &impl Entity) -> Result<(), Error> {
+        self.authorize_with(entity.arn(self.call.account), entity.info().tags, &ConditionKeys::default())
+    }
+
     /// Authorizes the call for the resource with this ARN and these tags.
-    pub(super) fn authorize(
+    pub(super) fn authorize_with(
         &mut self,
         arn: String,
         tags: &[(String, String)],
@@ -72,7 +82,12 @@ impl IamTransaction<'_> {
 
     /// Loads an entity and authorizes the call for it. Only allowed callers get `NoSuchEntity`; others get
     /// `AccessDenied` either way.
-    pub(super) async fn find<E: Entity>(
+    pub(super) async fn find<E: Entity>(&mut self, name: &Name) -> Result<E, Error> {
+        self.find_with(name, &ConditionKeys::default()).await
+    }
+
+    /// As [`Self::find`], for calls whose input sets condition keys.
+    pub(super) async fn find_with<E: Entity>(
         &mut self,
         name: &Name,
         conditions: &ConditionKeys<'_>,
@@ -80,11 +95,11 @@ impl IamTransaction<'_> {
         let account = self.call.account;
         let found: Option<E> = self.read(E::KEY(account, name)).await?;
         let Some(entity) = found else {
-            self.authorize(arn(account, E::KIND, "/", name), &[], conditions)?;
+            self.authorize_with(arn(account, E::KIND, "/", name), &[], conditions)?;
             return Err(no_such(E::KIND, name));
         };
         let EntityInfo { tags, boundary, .. } = entity.info();
-        self.authorize(entity.arn(account), tags, &conditions.with_boundary(boundary))?;
+        self.authorize_with(entity.arn(account), tags, &conditions.with_boundary(boundary))?;
         Ok(entity)
     }
 

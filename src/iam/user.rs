@@ -52,7 +52,7 @@ pub async fn create(call: &IamContext<'_>, new: &CreateUserInput) -> Result<User
     tag::check(&new.tags)?;
     let conditions = ConditionKeys::tags(&new.tags).with_boundary(new.boundary.as_deref());
     call.change(async |transaction| {
-        transaction.authorize(arn(call.account, User::KIND, &new.path, &new.name), &[], &conditions)?;
+        transaction.authorize_with(arn(call.account, User::KIND, &new.path, &new.name), &[], &conditions)?;
         transaction.require_absent::<User>(&new.name).await?;
         let mut user = new_record(call, new);
         if let Some(arn) = &new.boundary {
@@ -85,7 +85,7 @@ pub(super) fn new_record(call: &IamContext<'_>, new: &CreateUserInput) -> User {
 /// Disables a user with all of its credentials, or enables it again. Its access keys keep their own state.
 pub async fn set_disabled(call: &IamContext<'_>, name: &Name, is_disabled: bool) -> Result<(), Error> {
     call.change(async |transaction| {
-        let mut user: User = transaction.find(name, &ConditionKeys::default()).await?;
+        let mut user: User = transaction.find(name).await?;
         if user.is_disabled != is_disabled {
             user.is_disabled = is_disabled;
             transaction.put(&user);
@@ -97,12 +97,12 @@ pub async fn set_disabled(call: &IamContext<'_>, name: &Name, is_disabled: bool)
 
 /// GetUser.
 pub async fn get(call: &IamContext<'_>, name: &Name) -> Result<User, Error> {
-    call.begin().find(name, &ConditionKeys::default()).await
+    call.begin().find(name).await
 }
 
 /// ListUsers.
 pub async fn list(call: &IamContext<'_>, path_prefix: &str, paging: &Paging) -> Result<Page<User>, Error> {
-    call.begin().authorize(arn(call.account, User::KIND, path_prefix, ""), &[], &ConditionKeys::default())?;
+    call.begin().authorize(arn(call.account, User::KIND, path_prefix, ""))?;
     page::entities(call, path_prefix, paging).await
 }
 
@@ -114,14 +114,14 @@ pub async fn update(
     new_path: Option<&Path>,
 ) -> Result<(), Error> {
     call.change(async |transaction| {
-        let mut user: User = transaction.find(name, &ConditionKeys::default()).await?;
+        let mut user: User = transaction.find(name).await?;
         if let Some(path) = new_path {
             user.path = path.to_string();
-            transaction.authorize(user.arn(call.account), &user.tags, &ConditionKeys::default())?;
+            transaction.authorize_entity(&user)?;
         }
         if let Some(new) = new_name {
             let old = std::mem::replace(&mut user.name, new.to_string());
-            transaction.authorize(user.arn(call.account), &user.tags, &ConditionKeys::default())?;
+            transaction.authorize_entity(&user)?;
             if !new.eq_ignore_ascii_case(&old) {
                 transaction.require_absent::<User>(new).await?;
                 transaction.delete(User::KEY(call.account, &old));
@@ -152,7 +152,7 @@ async fn rename_in_groups(transaction: &mut IamTransaction<'_>, user: &User, old
 /// DeleteUser. Without `force`, fails if the user has access keys, groups or policies.
 pub async fn delete(call: &IamContext<'_>, name: &Name, force: bool) -> Result<(), Error> {
     call.change(async |transaction| {
-        let user: User = transaction.find(name, &ConditionKeys::default()).await?;
+        let user: User = transaction.find(name).await?;
         let account = call.account;
         let keys = access_key::ids(transaction, name).await?;
         if !force {
