@@ -72,8 +72,7 @@ fn policy(bucket: &str) -> String {
 /// `ops::home`.
 pub async fn set(call: &IamContext<'_>, name: &Name, quota: Option<u64>) -> Result<Caller, Error> {
     call.change(async |transaction| {
-        let mut user: User = transaction.find(name).await?;
-        let mut login = login::read(transaction, &user.id).await?;
+        let (mut user, mut login) = login::find(transaction, name).await?;
         login.home = Some(match login.home {
             Some(home) => HomeFolder { quota, is_created: false, ..home },
             None => give(&mut user, quota),

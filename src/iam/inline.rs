@@ -18,14 +18,11 @@ pub async fn put<E: HasPolicies>(
     text: &str,
 ) -> Result<(), Error> {
     document::check(text, PolicyType::Identity, E::INLINE_CHARS_MAX)?;
-    call.change(async |transaction| {
-        let mut entity: E = transaction.find(name).await?;
+    call.edit(name, |entity: &mut E| {
         let inline = &mut entity.policies_mut().inline;
         inline.insert(policy.to_string(), text.to_owned());
         let chars = inline.values().map(|text| document::chars(text)).sum();
-        document::check_size(chars, E::INLINE_CHARS_MAX)?;
-        transaction.put(&entity);
-        Ok(())
+        document::check_size(chars, E::INLINE_CHARS_MAX)
     })
     .await
 }
@@ -38,13 +35,8 @@ pub async fn get<E: HasPolicies>(call: &IamContext<'_>, name: &Name, policy: &Na
 
 /// DeleteUserPolicy, DeleteGroupPolicy, DeleteRolePolicy.
 pub async fn delete<E: HasPolicies>(call: &IamContext<'_>, name: &Name, policy: &Name) -> Result<(), Error> {
-    call.change(async |transaction| {
-        let mut entity: E = transaction.find(name).await?;
-        entity.policies_mut().inline.remove(&**policy).ok_or_else(|| no_such::<E>(policy))?;
-        transaction.put(&entity);
-        Ok(())
-    })
-    .await
+    let remove = |entity: &mut E| entity.policies_mut().inline.remove(&**policy);
+    call.edit(name, |entity| remove(entity).map(drop).ok_or_else(|| no_such::<E>(policy))).await
 }
 
 /// ListUserPolicies, ListGroupPolicies, ListRolePolicies. Returns names.

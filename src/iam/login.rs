@@ -2,6 +2,7 @@
 
 use super::Error;
 use super::entity::Entity as _;
+use super::name::Name;
 use super::transaction::IamTransaction;
 use super::transaction::no_such;
 use crate::base::AccountId;
@@ -31,6 +32,13 @@ pub(super) async fn own_id(transaction: &mut IamTransaction<'_>) -> Result<Strin
 pub(super) async fn read(transaction: &mut IamTransaction<'_>, user_id: &str) -> Result<Login, Error> {
     let key = identity_keys::login(transaction.call.account, user_id);
     Ok(transaction.read(key).await?.unwrap_or_default())
+}
+
+/// Loads a user with its login, and authorizes the call for the user.
+pub(super) async fn find(transaction: &mut IamTransaction<'_>, name: &Name) -> Result<(User, Login), Error> {
+    let user: User = transaction.find(name).await?;
+    let login = read(transaction, &user.id).await?;
+    Ok((user, login))
 }
 
 /// Writes a login.

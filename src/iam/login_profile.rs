@@ -52,8 +52,7 @@ pub async fn create(
 ) -> Result<LoginProfile, Error> {
     let hash = hash_for(call, name, password).await?;
     call.change(async |transaction| {
-        let user: User = transaction.find(name).await?;
-        let mut login = login::read(transaction, &user.id).await?;
+        let (user, mut login) = login::find(transaction, name).await?;
         if login.password.is_some() {
             let message = format!("Login Profile for user {} already exists.", user.name);
             return Err(Error::with(ErrorCode::EntityAlreadyExists, message));
@@ -73,9 +72,8 @@ pub(super) fn new_password(service: &IamService, hash: &[u8], must_change: bool)
 
 /// GetLoginProfile.
 pub async fn get(call: &IamContext<'_>, name: &Name) -> Result<LoginProfile, Error> {
-    let mut transaction = call.begin();
-    let user: User = transaction.find(name).await?;
-    LoginProfile::of(&user, &login::read(&mut transaction, &user.id).await?)
+    let (user, login) = user_and_login(call, name).await?;
+    LoginProfile::of(&user, &login)
 }
 
 /// Returns the whole login of a user: password and home folder. Its hashes are sealed.
@@ -85,10 +83,7 @@ pub async fn overview(call: &IamContext<'_>, name: &Name) -> Result<Login, Error
 
 /// Returns a user with its whole login.
 pub async fn user_and_login(call: &IamContext<'_>, name: &Name) -> Result<(User, Login), Error> {
-    let mut transaction = call.begin();
-    let user: User = transaction.find(name).await?;
-    let login = login::read(&mut transaction, &user.id).await?;
-    Ok((user, login))
+    login::find(&mut call.begin(), name).await
 }
 
 /// Logins that are read to find one with a password.
@@ -113,8 +108,7 @@ pub async fn update(
         None => None,
     };
     call.change(async |transaction| {
-        let user: User = transaction.find(name).await?;
-        let mut login = login::read(transaction, &user.id).await?;
+        let (user, mut login) = login::find(transaction, name).await?;
         let password = login.password.as_mut().ok_or_else(|| missing(&user.name))?;
         password.must_change = must_change.unwrap_or(password.must_change);
         if let Some(hash) = &hash {
@@ -129,8 +123,7 @@ pub async fn update(
 /// DeleteLoginProfile.
 pub async fn delete(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
     call.change(async |transaction| {
-        let user: User = transaction.find(name).await?;
-        let mut login = login::read(transaction, &user.id).await?;
+        let (user, mut login) = login::find(transaction, name).await?;
         login.password.take().ok_or_else(|| missing(&user.name))?;
         login.ended_sessions += 1;
         login::put(transaction, &user.id, &login);
@@ -227,8 +220,7 @@ fn replace(login: &mut Login, hash: &[u8], now: Timestamp) {
 
 /// Returns the hash of a password that an administrator sets for a user. Only callers who may do this cost a computation.
 async fn hash_for(call: &IamContext<'_>, name: &Name, password: &Secret) -> Result<Vec<u8>, Error> {
-    let mut transaction = call.begin();
-    let user: User = transaction.find(name).await?;
+    let user: User = call.begin().find(name).await?;
     let policy = call.service.password_policy(call.account).await?;
     password_policy::check(policy.as_ref(), password, &user.name)?;
     call.service.hash_password(password, &user.id).await

@@ -168,12 +168,9 @@ pub async fn set_thumbprints(
 }
 
 async fn edit(call: &IamContext<'_>, name: &Name, edit: impl Fn(&mut OidcProvider)) -> Result<(), Error> {
-    call.change(async |transaction| {
-        let mut provider: OidcProvider = transaction.find(name).await?;
-        edit(&mut provider);
-        check_lists(&provider.client_ids, &provider.thumbprints)?;
-        transaction.put(&provider);
-        Ok(())
+    call.edit(name, |provider: &mut OidcProvider| {
+        edit(provider);
+        check_lists(&provider.client_ids, &provider.thumbprints)
     })
     .await
 }

@@ -67,7 +67,7 @@ pub struct CreatePolicyInput {
 
 impl CreatePolicyInput {
     /// Returns the input for a policy without other properties.
-    pub(super) fn named(name: &Name, document: &str) -> Self {
+    pub(crate) fn named(name: &Name, document: &str) -> Self {
         Self {
             name: name.clone(),
             path: Path::default(),

@@ -9,6 +9,7 @@ use super::entity::Entity as _;
 use super::entity::arn;
 use super::name::Name;
 use super::policy;
+use crate::base::Timestamp;
 use crate::policy::PolicyType;
 use crate::s3::error_code::ErrorCode;
 use crate::store::records::ManagedPolicy;
@@ -25,21 +26,11 @@ pub async fn create(
     is_default: bool,
 ) -> Result<PolicyVersion, Error> {
     document::check(document, PolicyType::Identity, policy::CHARS_MAX)?;
-    call.change(async |transaction| {
-        let mut policy: ManagedPolicy = transaction.find(name).await?;
+    call.edit(name, |policy: &mut ManagedPolicy| {
         if policy.versions.len() >= VERSIONS_MAX {
             return Err(limit_exceeded("VersionsPerPolicy", VERSIONS_MAX));
         }
-        let now = call.service.clock.now();
-        policy.newest_version += 1;
-        let number = policy.newest_version;
-        let version = PolicyVersion { number, document: document.to_owned(), created: now };
-        policy.versions.push(version.clone());
-        if is_default {
-            (policy.default_version, policy.updated) = (number, now);
-        }
-        transaction.put(&policy);
-        Ok(version)
+        Ok(add(policy, document, is_default, call.service.clock.now()))
     })
     .await
 }
@@ -62,11 +53,7 @@ pub async fn put(call: &IamContext<'_>, name: &Name, document: &str) -> Result<(
         if let Some(oldest) = oldest.filter(|_| policy.versions.len() >= VERSIONS_MAX) {
             policy.versions.remove(oldest);
         }
-        let now = call.service.clock.now();
-        policy.newest_version += 1;
-        (policy.default_version, policy.updated) = (policy.newest_version, now);
-        let number = policy.newest_version;
-        policy.versions.push(PolicyVersion { number, document: document.to_owned(), created: now });
+        add(&mut policy, document, true, call.service.clock.now());
         transaction.put(&policy);
         Ok(())
     })
@@ -75,11 +62,9 @@ pub async fn put(call: &IamContext<'_>, name: &Name, document: &str) -> Result<(
 
 /// SetDefaultPolicyVersion.
 pub async fn set_default(call: &IamContext<'_>, name: &Name, number: u32) -> Result<(), Error> {
-    call.change(async |transaction| {
-        let mut policy: ManagedPolicy = transaction.find(name).await?;
-        find(&policy, number)?;
+    call.edit(name, |policy: &mut ManagedPolicy| {
+        find(policy, number)?;
         (policy.default_version, policy.updated) = (number, call.service.clock.now());
-        transaction.put(&policy);
         Ok(())
     })
     .await
@@ -87,15 +72,13 @@ pub async fn set_default(call: &IamContext<'_>, name: &Name, number: u32) -> Res
 
 /// DeletePolicyVersion.
 pub async fn delete(call: &IamContext<'_>, name: &Name, number: u32) -> Result<(), Error> {
-    call.change(async |transaction| {
-        let mut policy: ManagedPolicy = transaction.find(name).await?;
-        find(&policy, number)?;
+    call.edit(name, |policy: &mut ManagedPolicy| {
+        find(policy, number)?;
         if policy.default_version == number {
             let message = "Cannot delete the default version of a policy.";
             return Err(Error::with(ErrorCode::DeleteConflict, message));
         }
         policy.versions.retain(|version| version.number != number);
-        transaction.put(&policy);
         Ok(())
     })
     .await
@@ -110,6 +93,18 @@ pub async fn get(call: &IamContext<'_>, arn: &str, number: u32) -> Result<(Polic
 /// ListPolicyVersions. Returns the policy with its versions.
 pub async fn list(call: &IamContext<'_>, arn: &str) -> Result<ManagedPolicy, Error> {
     Ok(policy::find(&mut call.begin(), arn).await?.record)
+}
+
+/// Adds a version to a policy and returns it.
+fn add(policy: &mut ManagedPolicy, document: &str, is_default: bool, now: Timestamp) -> PolicyVersion {
+    policy.newest_version += 1;
+    let version =
+        PolicyVersion { number: policy.newest_version, document: document.to_owned(), created: now };
+    policy.versions.push(version.clone());
+    if is_default {
+        (policy.default_version, policy.updated) = (version.number, now);
+    }
+    version
 }
 
 fn find(policy: &ManagedPolicy, number: u32) -> Result<&PolicyVersion, Error> {

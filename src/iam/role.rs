@@ -90,16 +90,14 @@ pub async fn update(
     description: Option<&str>,
     session_seconds_max: Option<u32>,
 ) -> Result<Role, Error> {
-    call.change(async |transaction| {
-        let mut role: Role = transaction.find(name).await?;
+    call.edit(name, |role: &mut Role| {
         if let Some(description) = description {
             description.clone_into(&mut role.description);
         }
         if let Some(seconds) = session_seconds_max {
             role.session_seconds_max = seconds;
         }
-        transaction.put(&role);
-        Ok(role)
+        Ok(role.clone())
     })
     .await
 }
@@ -107,10 +105,8 @@ pub async fn update(
 /// UpdateAssumeRolePolicy.
 pub async fn update_trust(call: &IamContext<'_>, name: &Name, trust: &str) -> Result<(), Error> {
     document::check(trust, PolicyType::Trust, TRUST_CHARS_MAX)?;
-    call.change(async |transaction| {
-        let mut role: Role = transaction.find(name).await?;
+    call.edit(name, |role: &mut Role| {
         trust.clone_into(&mut role.trust);
-        transaction.put(&role);
         Ok(())
     })
     .await

@@ -50,6 +50,21 @@ impl IamContext<'_> {
         }
         Err(Error::new(ErrorCode::SlowDown))
     }
+
+    /// Loads an entity, authorizes the call for it, and commits it as `edit` leaves it.
+    pub(super) async fn edit<E: Entity, T>(
+        &self,
+        name: &Name,
+        edit: impl Fn(&mut E) -> Result<T, Error>,
+    ) -> Result<T, Error> {
+        self.change(async |transaction| {
+            let mut entity: E = transaction.find(name).await?;
+            let outcome = edit(&mut entity)?;
+            transaction.put(&entity);
+            Ok(outcome)
+        })
+        .await
+    }
 }
 
 impl IamTransaction<'_> {

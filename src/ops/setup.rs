@@ -114,13 +114,7 @@ impl<'a> SetupRun<'a> {
         let (name, arn) = (parse_name(&wanted.name)?, policy::arn_of(account, &wanted.name));
         let current = existing(policy::get(&self.call("iam:GetPolicy", account)?, &arn).await)?;
         let Some((current, _)) = current else {
-            let new = policy::CreatePolicyInput {
-                name,
-                path: Path::default(),
-                description: String::new(),
-                document: wanted.document.clone(),
-                tags: Vec::new(),
-            };
+            let new = policy::CreatePolicyInput::named(&name, &wanted.document);
             policy::create(&self.call("iam:CreatePolicy", account)?, &new).await?;
             self.add_change("policy", &wanted.name, "created");
             return Ok(());
