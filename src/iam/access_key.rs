@@ -22,7 +22,6 @@ use crate::store::records::AccessKey;
 use crate::store::records::AccessKeyOwner;
 use crate::store::records::AccessKeyUse;
 use crate::store::records::Account;
-use crate::store::records::Empty;
 use crate::store::records::User;
 
 /// Access keys of one user, without service accounts.
@@ -264,11 +263,7 @@ async fn read_all(
 /// Returns the ids of a user's access keys. An empty name means the root user.
 pub(super) async fn ids(transaction: &IamTransaction<'_>, name: &str) -> Result<Vec<String>, Error> {
     let prefix = identity_keys::keys_of(transaction.call.account, name);
-    let rows = transaction.scan::<Empty>(prefix, KEYS_MAX + SERVICE_KEYS_MAX).await?;
-    Ok(rows
-        .iter()
-        .filter_map(|(key, _)| identity_keys::names(key).get(1).map(|id| (*id).to_owned()))
-        .collect())
+    transaction.call.service.indexed_ids(prefix, KEYS_MAX + SERVICE_KEYS_MAX).await
 }
 
 /// UpdateAccessKey: activates or deactivates a key.

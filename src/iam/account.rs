@@ -98,16 +98,9 @@ pub async fn create(call: &IamContext<'_>, names: &Names) -> Result<Account, Err
 /// Lists all accounts, the main account first.
 pub async fn list(call: &IamContext<'_>) -> Result<Vec<Account>, Error> {
     authorize(&mut call.begin(), AccountId::MAIN)?;
-    let (mut accounts, mut after) = (vec![main_account()], None);
-    loop {
-        let rows = call.service.store.identities().scan(identity_keys::accounts(), after, BATCH).await?;
-        let is_last = rows.len() < BATCH;
-        after = rows.last().map(|(key, _)| key.clone());
-        accounts.extend(rows.into_iter().map(|(_, row)| row.record));
-        if is_last {
-            return Ok(accounts);
-        }
-    }
+    let mut accounts = vec![main_account()];
+    call.service.for_each_row(identity_keys::accounts(), |_, account| accounts.push(account)).await?;
+    Ok(accounts)
 }
 
 /// Returns the account with this id, name, e-mail address or canonical id.

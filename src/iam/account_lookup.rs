@@ -22,8 +22,7 @@ impl IamService {
         if account == AccountId::MAIN {
             return Ok(Some(MAIN_CANONICAL_ID.into()));
         }
-        let row = self.store.identities().get::<Account>(&identity_keys::account(account)).await?;
-        Ok(row.map(|row| row.record.canonical_id.into()))
+        Ok(self.record::<Account>(&identity_keys::account(account)).await?.map(|row| row.canonical_id.into()))
     }
 
     /// Returns the canonical id of the account with this canonical id or this number of twelve digits.
@@ -101,13 +100,17 @@ impl IamService {
         if canonical_id == MAIN_CANONICAL_ID {
             return Ok(Some(AccountId::MAIN));
         }
-        let key = identity_keys::account_name(canonical_id);
-        Ok(self.store.identities().get::<AccountName>(&key).await?.map(|row| row.record.account))
+        self.account_named(canonical_id).await
+    }
+
+    /// Returns the id of the account with this name, e-mail address or canonical id, except the main one.
+    pub(super) async fn account_named(&self, name: &str) -> Result<Option<AccountId>, Error> {
+        Ok(self.record::<AccountName>(&identity_keys::account_name(name)).await?.map(|row| row.account))
     }
 
     async fn account_by_name(&self, name: &str) -> Result<Option<Arc<str>>, Error> {
-        match self.store.identities().get::<AccountName>(&identity_keys::account_name(name)).await? {
-            Some(row) => self.canonical_id(row.record.account).await,
+        match self.account_named(name).await? {
+            Some(account) => self.canonical_id(account).await,
             None => Ok(None),
         }
     }

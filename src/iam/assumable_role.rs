@@ -47,10 +47,8 @@ impl AssumableRole {
     /// Returns the role with this ARN, in any account.
     pub(super) async fn find(service: &IamService, arn: &str) -> Result<Option<Self>, Error> {
         let Some((account, name)) = parse_arn(arn) else { return Ok(None) };
-        let row = service.store.identities().get::<Role>(&Role::KEY(account, &name)).await?;
-        let Some(role) = row.map(|row| row.record).filter(|role| role.arn(account) == arn) else {
-            return Ok(None);
-        };
+        let role = service.record::<Role>(&Role::KEY(account, &name)).await?;
+        let Some(role) = role.filter(|role| role.arn(account) == arn) else { return Ok(None) };
         let Some(owner) = service.canonical_id(account).await? else { return Ok(None) };
         let trust_policy = PolicyDocument::parse(&role.trust, PolicyType::Trust).map_err(|error| {
             tracing::error!(arn, %error, "a stored trust policy cannot be read");

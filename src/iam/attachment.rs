@@ -16,6 +16,7 @@ use super::policy;
 use super::policy::AttachablePolicy;
 use super::transaction::IamTransaction;
 use crate::s3::error_code::ErrorCode;
+use crate::store::RowKey;
 use crate::store::identity_keys;
 use crate::store::records::Empty;
 use crate::store::records::Group;
@@ -111,20 +112,12 @@ impl PolicyUsage {
 /// Counts the entities that use a policy.
 pub(super) async fn usage(call: &IamContext<'_>, policy: &AttachablePolicy) -> Result<PolicyUsage, Error> {
     let mut usage = PolicyUsage::default();
-    let (prefix, mut after) = (identity_keys::attachments(call.account, &policy.row_name()), None);
-    loop {
-        let rows = call.service.store.identities().scan::<Empty>(prefix.clone(), after, BATCH).await?;
-        for (key, _) in &rows {
-            match identity_keys::names(key).get(1).is_some_and(|kind| kind.ends_with(BOUNDARY_SUFFIX)) {
-                true => usage.bounds += 1,
-                false => usage.attached += 1,
-            }
-        }
-        if rows.len() < BATCH {
-            return Ok(usage);
-        }
-        after = rows.into_iter().next_back().map(|(key, _)| key);
-    }
+    let count = |key: &RowKey, _: Empty| match identity_keys::names(key).get(1) {
+        Some(kind) if kind.ends_with(BOUNDARY_SUFFIX) => usage.bounds += 1,
+        _ => usage.attached += 1,
+    };
+    call.service.for_each_row(identity_keys::attachments(call.account, &policy.row_name()), count).await?;
+    Ok(usage)
 }
 
 /// An entity that uses a policy.
@@ -234,12 +227,7 @@ pub(super) fn add_reference(
     kind: &str,
     name: &str,
 ) {
-    transaction.put_empty(identity_keys::attachment(
-        transaction.call.account,
-        &policy.row_name(),
-        kind,
-        name,
-    ));
+    transaction.put_empty(policy.reference(transaction.call.account, kind, name));
     if !policy.is_aws {
         transaction.put(&policy.record);
     }
@@ -253,12 +241,7 @@ pub(super) async fn remove_reference(
     name: &str,
 ) -> Result<(), Error> {
     if let Some(policy) = policy::read(transaction, arn).await? {
-        transaction.delete(identity_keys::attachment(
-            transaction.call.account,
-            &policy.row_name(),
-            kind,
-            name,
-        ));
+        transaction.delete(policy.reference(transaction.call.account, kind, name));
     }
     Ok(())
 }

@@ -134,7 +134,6 @@ impl IamService {
             Principal::User { id, .. } => id,
             Principal::AssumedRole { .. } | Principal::FederatedUser { .. } => return Ok(Login::default()),
         };
-        let row = self.store.identities().get::<Login>(&identity_keys::login(caller.account, id)).await?;
-        Ok(row.map(|row| row.record).unwrap_or_default())
+        Ok(self.record(&identity_keys::login(caller.account, id)).await?.unwrap_or_default())
     }
 }

@@ -164,9 +164,7 @@ pub async fn revoke(call: &IamContext<'_>, id: &str) -> Result<(), Error> {
 
 /// Returns the invitation with this code, for the person who has the link.
 pub async fn read(service: &IamService, code: &str) -> Result<Invitation, Error> {
-    let account = account_of(code).ok_or_else(ended)?;
-    let row = service.store.identities().get(&identity_keys::invitation(account, &digest(code))).await?;
-    let invitation = row.map(|row| row.record);
+    let invitation = service.record(&identity_key(code)?).await?;
     invitation.filter(|found: &Invitation| found.expires > service.clock.now()).ok_or_else(ended)
 }
 

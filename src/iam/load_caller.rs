@@ -137,9 +137,8 @@ impl IamService {
     }
 
     async fn read_active_key(&self, access_key: &str) -> Result<records::AccessKey, LookupError> {
-        let row =
-            self.store.identities().get::<records::AccessKey>(&identity_keys::access_key(access_key)).await?;
-        let key = row.map(|row| row.record).filter(|key| key.is_active);
+        let row = self.record::<records::AccessKey>(&identity_keys::access_key(access_key)).await?;
+        let key = row.filter(|key| key.is_active);
         key.ok_or(LookupError::Credential(CredentialError::InvalidAccessKeyId))
     }
 
@@ -181,8 +180,8 @@ impl IamService {
         canonical_id: Arc<str>,
         name: &str,
     ) -> Result<Option<LoadedCaller>, Error> {
-        let row = self.store.identities().get::<records::User>(&identity_keys::user(account, name)).await?;
-        let user = row.map(|row| row.record).filter(|user| !user.is_disabled);
+        let row = self.record::<records::User>(&identity_keys::user(account, name)).await?;
+        let user = row.filter(|user| !user.is_disabled);
         let Some(user) = user else { return Ok(None) };
         let (policies, policy_bytes) = self.load_user_policies(account, &user).await?;
         let caller = Caller {
@@ -249,8 +248,8 @@ impl IamService {
         let mut policies = self.load_policies(account, &user.policies).await?;
         for name in &user.groups {
             let key = identity_keys::group(account, name);
-            let row = self.store.identities().get::<records::Group>(&key).await?;
-            let Some(group) = row.map(|row| row.record).filter(|group| !group.is_disabled) else { continue };
+            let row = self.record::<records::Group>(&key).await?;
+            let Some(group) = row.filter(|group| !group.is_disabled) else { continue };
             let of_group = self.load_policies(account, &group.policies).await?;
             policies.documents.extend(of_group.documents);
             policies.bytes += of_group.bytes;
@@ -286,8 +285,8 @@ impl IamService {
         download: Option<&str>,
     ) -> Result<LoadedCaller, LookupError> {
         let ended = || LookupError::Credential(CredentialError::InvalidToken);
-        let row = self.store.identities().get::<records::ShareLink>(&identity_keys::share_link(id)).await?;
-        let link = row.map(|row| row.record).ok_or_else(ended)?;
+        let row = self.record::<records::ShareLink>(&identity_keys::share_link(id)).await?;
+        let link = row.ok_or_else(ended)?;
         if link.expires.is_some_and(|expires| expires <= self.clock.now()) {
             return Err(ended());
         }
@@ -325,17 +324,13 @@ impl IamService {
             ShareLinkOwner::User { name, .. } => name,
         };
         if let ShareLinkOwner::User { id, .. } = owner
-            && let Some(login) =
-                self.store.identities().get::<Login>(&identity_keys::login(account, id)).await?
-            && login.record.password.is_some()
+            && let Some(login) = self.record::<Login>(&identity_keys::login(account, id)).await?
+            && login.password.is_some()
         {
             return Ok(true);
         }
-        let rows = identity_keys::keys_of(account, user);
-        let rows = self.store.identities().scan::<records::Empty>(rows, None, KEYS_MAX).await?;
-        for (key, _) in &rows {
-            let id = identity_keys::names(key).get(1).copied().unwrap_or_default();
-            match self.read_active_key(id).await {
+        for id in self.indexed_ids(identity_keys::keys_of(account, user), KEYS_MAX).await? {
+            match self.read_active_key(&id).await {
                 Ok(key) if key.expires.is_none_or(|expires| expires > self.clock.now()) => return Ok(true),
                 Ok(_) | Err(LookupError::Credential(_)) => {}
                 Err(LookupError::Store(error)) => return Err(error),
@@ -352,8 +347,8 @@ impl IamService {
         session_name: &str,
     ) -> Result<LoadedCaller, LookupError> {
         let deleted = LookupError::Credential(CredentialError::InvalidToken);
-        let row = self.store.identities().get::<records::Role>(&identity_keys::role(account, name)).await?;
-        let Some(role) = row.map(|row| row.record).filter(|role| role.id == id) else { return Err(deleted) };
+        let row = self.record::<records::Role>(&identity_keys::role(account, name)).await?;
+        let Some(role) = row.filter(|role| role.id == id) else { return Err(deleted) };
         let Some(canonical_id) = self.canonical_id(account).await? else { return Err(deleted) };
         let identity_policies = self.load_policies(account, &role.policies).await?;
         let boundary = self.load_boundary(account, role.boundary.as_deref()).await?;
@@ -440,8 +435,8 @@ impl IamService {
         }
         let Ok(name) = name_in_arn(account, arn) else { return Ok(None) };
         let key = identity_keys::policy(account, &name);
-        let row = self.store.identities().get::<records::ManagedPolicy>(&key).await?;
-        Ok(row.and_then(|row| row.record.document().map(str::to_owned)))
+        let row = self.record::<records::ManagedPolicy>(&key).await?;
+        Ok(row.and_then(|row| row.document().map(str::to_owned)))
     }
 
     /// Decrypts the secret key of an access key.

@@ -60,8 +60,7 @@ fn no_such(account: AccountId) -> Error {
 impl IamService {
     /// Returns the password policy of an account, if it has one.
     pub(super) async fn password_policy(&self, account: AccountId) -> Result<Option<PasswordPolicy>, Error> {
-        let row = self.store.identities().get(&identity_keys::password_policy(account)).await?;
-        Ok(row.map(|row| row.record))
+        self.record(&identity_keys::password_policy(account)).await
     }
 }
 

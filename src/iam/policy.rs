@@ -21,6 +21,8 @@ use super::transaction::IamTransaction;
 use crate::base::AccountId;
 use crate::policy::PolicyType;
 use crate::s3::error_code::ErrorCode;
+use crate::store::RowKey;
+use crate::store::identity_keys;
 use crate::store::records::ManagedPolicy;
 use crate::store::records::PolicyVersion;
 use crate::store::records::Tags;
@@ -42,6 +44,11 @@ pub struct AttachablePolicy {
 impl AttachablePolicy {
     fn own(account: AccountId, record: ManagedPolicy) -> Self {
         Self { arn: record.arn(account), record, is_aws: false }
+    }
+
+    /// Returns the key of the row that says that an entity uses the policy.
+    pub(super) fn reference(&self, account: AccountId, kind: &str, name: &str) -> RowKey {
+        identity_keys::attachment(account, &self.row_name(), kind, name)
     }
 
     /// Returns the name of the policy in reference rows.

@@ -141,9 +141,8 @@ pub(super) fn issue(service: &IamService, session: NewSession) -> Result<Tempora
 impl IamService {
     /// Returns the end of an access key's validity, if it has one.
     pub(super) async fn access_key_expiry(&self, access_key: &str) -> Result<Option<Timestamp>, Error> {
-        let key = identity_keys::access_key(access_key);
-        let row = self.store.identities().get::<AccessKey>(&key).await?;
-        Ok(row.and_then(|row| row.record.expires))
+        let key = self.record::<AccessKey>(&identity_keys::access_key(access_key)).await?;
+        Ok(key.and_then(|key| key.expires))
     }
 }
 

@@ -24,8 +24,6 @@ use crate::base::Principal;
 use crate::base::SignIn;
 use crate::base::SignInMethod;
 use crate::s3::error_code::ErrorCode;
-use crate::store::identity_keys;
-use crate::store::records::AccountName;
 use crate::store::records::Login;
 use crate::store::records::Password;
 
@@ -139,8 +137,7 @@ impl IamService {
         if let Ok(id) = text.parse() {
             return Ok(Some(id));
         }
-        let row = self.store.identities().get::<AccountName>(&identity_keys::account_name(text)).await?;
-        Ok(row.map(|row| row.record.account))
+        self.account_named(text).await
     }
 
     async fn load_user_with_password(

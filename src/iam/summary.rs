@@ -8,9 +8,6 @@ use crate::store::RowKey;
 use crate::store::identity_keys;
 use crate::store::records::Empty;
 
-/// Rows that are read at once.
-const BATCH: usize = 1000;
-
 /// Value of a quota that this server does not limit.
 const ANY: u64 = i32::MAX as u64;
 
@@ -55,13 +52,7 @@ pub async fn get(call: &IamContext<'_>) -> Result<Vec<(&'static str, u64)>, Erro
 }
 
 async fn count(call: &IamContext<'_>, prefix: RowKey) -> Result<u64, Error> {
-    let (mut count, mut after) = (0, None);
-    loop {
-        let rows = call.service.store.identities().scan::<Empty>(prefix.clone(), after, BATCH).await?;
-        count += rows.len() as u64;
-        if rows.len() < BATCH {
-            return Ok(count);
-        }
-        after = rows.into_iter().next_back().map(|(key, _)| key);
-    }
+    let mut count = 0;
+    call.service.for_each_row(prefix, |_, _: Empty| count += 1).await?;
+    Ok(count)
 }

@@ -1,6 +1,7 @@
 //! Transactions on IAM data. A commit fails if any row that the transaction has read was changed since.
 
 use super::Error;
+use super::IamService;
 use super::context::ConditionKeys;
 use super::context::IamContext;
 use super::entity::Entity;
@@ -14,11 +15,47 @@ use crate::store::RowKey;
 use crate::store::Transaction;
 use crate::store::identity_keys;
 use crate::store::records::Account;
+use crate::store::records::Empty;
 use crate::store::records::Record;
 
 /// Attempts to commit a change. If many calls change the same row, one succeeds in each round, so this many
 /// calls can run at once.
 const ATTEMPTS_MAX: usize = 64;
+
+/// Rows that are read at once.
+const BATCH: usize = 1000;
+
+/// Reads that need no transaction.
+impl IamService {
+    /// Reads the record of a row.
+    pub(super) async fn record<R: Record>(&self, key: &RowKey) -> Result<Option<R>, Error> {
+        Ok(self.store.identities().get(key).await?.map(|row| row.record))
+    }
+
+    /// Returns up to `limit` ids from an index, such as that of the access keys of a user.
+    pub(super) async fn indexed_ids(&self, prefix: RowKey, limit: usize) -> Result<Vec<String>, Error> {
+        let rows = self.store.identities().scan::<Empty>(prefix, None, limit).await?;
+        let id = |key| identity_keys::names(key).get(1).map(|id| (*id).to_owned());
+        Ok(rows.iter().filter_map(|(key, _)| id(key)).collect())
+    }
+
+    /// Calls `visit` for each row with this prefix, in the order of the keys.
+    pub(super) async fn for_each_row<R: Record>(
+        &self,
+        prefix: RowKey,
+        mut visit: impl FnMut(&RowKey, R),
+    ) -> Result<(), Error> {
+        let mut after = None;
+        loop {
+            let rows = self.store.identities().scan::<R>(prefix.clone(), after, BATCH).await?;
+            after = rows.get(BATCH - 1).map(|(key, _)| key.clone());
+            rows.into_iter().for_each(|(key, row)| visit(&key, row.record));
+            if after.is_none() {
+                return Ok(());
+            }
+        }
+    }
+}
 
 /// A transaction on IAM data. Calls that only read use it without a commit.
 pub(super) struct IamTransaction<'a> {

@@ -123,12 +123,10 @@ async fn find_provider(
 ) -> Result<OidcProvider, Error> {
     let name = issuer.split_once("://").and_then(|(_, url)| Name::of_url(url));
     let found = match name {
-        Some(name) => {
-            service.store.identities().get::<OidcProvider>(&OidcProvider::KEY(account, &name)).await?
-        }
+        Some(name) => service.record::<OidcProvider>(&OidcProvider::KEY(account, &name)).await?,
         None => None,
     };
-    found.map(|row| row.record).filter(|provider| url_of(provider) == issuer).ok_or_else(|| {
+    found.filter(|provider| url_of(provider) == issuer).ok_or_else(|| {
         let message = format!("No OpenIDConnect provider found in your account for {issuer}");
         Error::with(ErrorCode::InvalidIdentityToken, message)
     })

@@ -196,12 +196,10 @@ pub async fn list_own(
     context: &RequestContext<'_>,
 ) -> Result<Vec<ShareLinkInfo>, Error> {
     let owner = Owner::new(context)?;
-    let rows = identity_keys::share_links_of(owner.account, &owner.id);
-    let rows = service.store.identities().scan::<Empty>(rows, None, LINKS_MAX).await?;
-    let mut links = Vec::with_capacity(rows.len());
-    for (key, _) in &rows {
-        let id = identity_keys::names(key).get(1).copied().unwrap_or_default();
-        if let Some(mut info) = service.share_link(id).await?.filter(|info| owner.owns(&info.link)) {
+    let mine = identity_keys::share_links_of(owner.account, &owner.id);
+    let mut links = Vec::new();
+    for id in service.indexed_ids(mine, LINKS_MAX).await? {
+        if let Some(mut info) = service.share_link(&id).await?.filter(|info| owner.owns(&info.link)) {
             info.token = Some(service.open_token(&info)?);
             links.push(info);
         }
@@ -298,23 +296,15 @@ pub(super) async fn rename(transaction: &mut IamTransaction<'_>, user: &User) ->
 
 async fn ids(transaction: &IamTransaction<'_>, user: &User) -> Result<Vec<String>, Error> {
     let prefix = identity_keys::share_links_of(transaction.call.account, &user.id);
-    let rows = transaction.scan::<Empty>(prefix, LINKS_MAX).await?;
-    Ok(rows
-        .iter()
-        .filter_map(|(key, _)| identity_keys::names(key).get(1).map(|id| (*id).to_owned()))
-        .collect())
+    transaction.call.service.indexed_ids(prefix, LINKS_MAX).await
 }
 
 impl IamService {
     /// Returns a link without its token.
     async fn share_link(&self, id: &str) -> Result<Option<ShareLinkInfo>, Error> {
-        let identities = self.store.identities();
-        let Some(link) = identities.get::<ShareLink>(&identity_keys::share_link(id)).await? else {
-            return Ok(None);
-        };
-        let used = identities.get::<ShareLinkUse>(&identity_keys::share_link_use(id)).await?;
-        let used = used.map(|row| row.record).unwrap_or_default();
-        Ok(Some(ShareLinkInfo { id: id.to_owned(), token: None, link: link.record, used }))
+        let Some(link) = self.record(&identity_keys::share_link(id)).await? else { return Ok(None) };
+        let used = self.record(&identity_keys::share_link_use(id)).await?.unwrap_or_default();
+        Ok(Some(ShareLinkInfo { id: id.to_owned(), token: None, link, used }))
     }
 
     fn open_token(&self, info: &ShareLinkInfo) -> Result<String, Error> {
