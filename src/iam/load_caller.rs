@@ -40,15 +40,22 @@ const KEYS_MAX: usize = 200;
 
 /// A caller, its policies, and the size of their texts in bytes.
 pub(super) struct LoadedCaller {
-    caller: Caller,
-    policies: PrincipalPolicies,
+    pub(super) caller: Caller,
+    pub(super) policies: PrincipalPolicies,
     policy_bytes: u64,
 }
 
-/// A user who signs in without an access key.
-pub(super) struct SignedInUser {
-    pub(super) caller: Caller,
-    pub(super) policies: PrincipalPolicies,
+impl LoadedCaller {
+    /// Returns a root user, who needs no policies.
+    fn root(caller: Caller) -> Self {
+        Self { caller, policies: PrincipalPolicies::default(), policy_bytes: 0 }
+    }
+
+    /// Limits the caller to what one of these policies allows.
+    fn limit(&mut self, policies: PolicySet) {
+        self.policy_bytes += policies.bytes;
+        self.policies.sessions.push(policies.documents);
+    }
 }
 
 /// Parsed policies, and the size of their texts in bytes.
@@ -59,6 +66,13 @@ struct PolicySet {
 }
 
 impl PolicySet {
+    /// Returns the set of one stored policy.
+    fn of(text: &str) -> Result<Self, Error> {
+        let mut policies = Self::default();
+        policies.add(text)?;
+        Ok(policies)
+    }
+
     /// Parses a stored policy. It was valid when it was stored. If it cannot be parsed now, this is an error, because the policy
     /// could contain a Deny that must not be ignored.
     fn add(&mut self, text: &str) -> Result<(), Error> {
@@ -101,19 +115,21 @@ impl IamService {
                 self.load_role(session.account, (name, id), session_name).await
             }
             SessionSource::Holder { access_key } => self.load_issuer(access_key).await,
-            SessionSource::Federated { name, access_key } => self.load_federated_user(name, access_key).await,
+            SessionSource::Federated { name, access_key } => {
+                self.load_issuer(access_key).await.and_then(|issuer| federate(issuer, name))
+            }
             SessionSource::SignIn(sign_in) => self.load_signed_in(session.account, sign_in).await,
             SessionSource::ShareLink { id, download } => self.load_visitor(id, download.as_deref()).await,
         };
         // A session ends when its role or access key is deleted or deactivated.
-        let LoadedCaller { mut caller, mut policies, mut policy_bytes } = match source {
+        let mut loaded = match source {
             Err(LookupError::Credential(_)) => return Err(CredentialError::InvalidToken.into()),
             source => source?,
         };
         if let Some(session_policies) = self.load_session_policies(&session).await? {
-            policy_bytes += session_policies.bytes;
-            policies.sessions.push(session_policies.documents);
+            loaded.limit(session_policies);
         }
+        let LoadedCaller { mut caller, policies, policy_bytes } = loaded;
         access_key.clone_into(&mut caller.access_key);
         caller.tags.retain(|(key, _)| !session.tags.iter().any(|(session_key, _)| session_key == key));
         caller.tags.extend(session.tags.iter().cloned());
@@ -151,24 +167,15 @@ impl IamService {
         let deleted = LookupError::Credential(CredentialError::InvalidAccessKeyId);
         let Some(canonical_id) = self.canonical_id(key.account).await? else { return Err(deleted) };
         let mut owner = match &key.holder {
-            AccessKeyOwner::Root => LoadedCaller {
-                caller: Caller::root(key.account, canonical_id, access_key),
-                policies: PrincipalPolicies::default(),
-                policy_bytes: 0,
-            },
+            AccessKeyOwner::Root => LoadedCaller::root(Caller::root(key.account, canonical_id, access_key)),
             AccessKeyOwner::User(name) => {
-                let Some(mut user) = self.load_user(key.account, canonical_id, name).await? else {
-                    return Err(deleted);
-                };
+                let mut user = self.load_user(key.account, canonical_id, name).await?.ok_or(deleted)?;
                 access_key.clone_into(&mut user.caller.access_key);
                 user
             }
         };
         for policy in &key.policies {
-            let mut policies = PolicySet::default();
-            policies.add(policy)?;
-            owner.policy_bytes += policies.bytes;
-            owner.policies.sessions.push(policies.documents);
+            owner.limit(PolicySet::of(policy)?);
         }
         Ok(owner)
     }
@@ -181,9 +188,15 @@ impl IamService {
         name: &str,
     ) -> Result<Option<LoadedCaller>, Error> {
         let row = self.record::<records::User>(&identity_keys::user(account, name)).await?;
-        let user = row.filter(|user| !user.is_disabled);
-        let Some(user) = user else { return Ok(None) };
-        let (policies, policy_bytes) = self.load_user_policies(account, &user).await?;
+        let Some(user) = row.filter(|user| !user.is_disabled) else { return Ok(None) };
+        let mut policies = PolicySet::default();
+        self.add_policies(account, &user.policies, &mut policies).await?;
+        for name in &user.groups {
+            let group = self.record::<records::Group>(&identity_keys::group(account, name)).await?;
+            if let Some(group) = group.filter(|group| !group.is_disabled) {
+                self.add_policies(account, &group.policies, &mut policies).await?;
+            }
+        }
         let caller = Caller {
             account,
             canonical_id,
@@ -193,7 +206,7 @@ impl IamService {
             tags: user.tags,
             session: None,
         };
-        Ok(Some(LoadedCaller { caller, policies, policy_bytes }))
+        Ok(Some(self.with_boundary(caller, policies, user.boundary.as_deref()).await?))
     }
 
     /// Loads a person who has signed in to the console. The sign-in ends with the access key or the password, and with the
@@ -203,15 +216,11 @@ impl IamService {
         account: AccountId,
         sign_in: &SignIn,
     ) -> Result<LoadedCaller, LookupError> {
-        let ended = LookupError::Credential(CredentialError::InvalidToken);
+        let ended = || LookupError::Credential(CredentialError::InvalidToken);
         let loaded = match &sign_in.method {
             SignInMethod::AccessKey(access_key) => self.load_issuer(access_key).await?,
             SignInMethod::Password { user, .. } => {
-                let Some(canonical_id) = self.canonical_id(account).await? else { return Err(ended) };
-                let Some(loaded) = self.load_user(account, canonical_id, user).await? else {
-                    return Err(ended);
-                };
-                loaded
+                self.load_user_by_name(account, user).await?.ok_or_else(ended)?
             }
         };
         let login = self.login_of(&loaded.caller).await?;
@@ -224,7 +233,7 @@ impl IamService {
         };
         match has_password && login.ended_sessions == sign_in.ended_sessions {
             true => Ok(loaded),
-            false => Err(ended),
+            false => Err(ended()),
         }
     }
 
@@ -233,48 +242,18 @@ impl IamService {
         &self,
         account: AccountId,
         name: &str,
-    ) -> Result<Option<SignedInUser>, Error> {
+    ) -> Result<Option<LoadedCaller>, Error> {
         let Some(canonical_id) = self.canonical_id(account).await? else { return Ok(None) };
-        let loaded = self.load_user(account, canonical_id, name).await?;
-        Ok(loaded.map(|LoadedCaller { caller, policies, .. }| SignedInUser { caller, policies }))
-    }
-
-    /// Loads the policies of a user and its groups, and the size of their texts in bytes.
-    async fn load_user_policies(
-        &self,
-        account: AccountId,
-        user: &records::User,
-    ) -> Result<(PrincipalPolicies, u64), Error> {
-        let mut policies = self.load_policies(account, &user.policies).await?;
-        for name in &user.groups {
-            let key = identity_keys::group(account, name);
-            let row = self.record::<records::Group>(&key).await?;
-            let Some(group) = row.filter(|group| !group.is_disabled) else { continue };
-            let of_group = self.load_policies(account, &group.policies).await?;
-            policies.documents.extend(of_group.documents);
-            policies.bytes += of_group.bytes;
-        }
-        let boundary = self.load_boundary(account, user.boundary.as_deref()).await?;
-        let bytes = policies.bytes;
-        Ok((
-            PrincipalPolicies { identity_policies: policies.documents, boundary, sessions: Vec::new() },
-            bytes,
-        ))
+        self.load_user(account, canonical_id, name).await
     }
 
     /// Loads the owner of the access key that has issued a session.
     async fn load_issuer(&self, access_key: &str) -> Result<LoadedCaller, LookupError> {
         if access_key == self.root.access_key {
-            let (caller, policies) = (Caller::main_root(access_key), PrincipalPolicies::default());
-            return Ok(LoadedCaller { caller, policies, policy_bytes: 0 });
+            return Ok(LoadedCaller::root(Caller::main_root(access_key)));
         }
         let key = self.read_active_key(access_key).await?;
         self.load_owner(access_key, &key).await
-    }
-
-    /// Loads a federated user. It gets the policies of the access key that has issued its session.
-    async fn load_federated_user(&self, name: &str, issuer: &str) -> Result<LoadedCaller, LookupError> {
-        federate(self.load_issuer(issuer).await?, name)
     }
 
     /// Loads a visitor of a share link: the owner of the link, limited to what the link gives. `download` is the key or folder of a
@@ -285,17 +264,16 @@ impl IamService {
         download: Option<&str>,
     ) -> Result<LoadedCaller, LookupError> {
         let ended = || LookupError::Credential(CredentialError::InvalidToken);
-        let row = self.record::<records::ShareLink>(&identity_keys::share_link(id)).await?;
-        let link = row.ok_or_else(ended)?;
+        let link: records::ShareLink =
+            self.record(&identity_keys::share_link(id)).await?.ok_or_else(ended)?;
         if link.expires.is_some_and(|expires| expires <= self.clock.now()) {
             return Err(ended());
         }
         let canonical_id = self.canonical_id(link.account).await?.ok_or_else(ended)?;
         let mut owner = match &link.owner {
             ShareLinkOwner::Root => {
-                let caller = Caller::root(link.account, canonical_id, "");
-                let (policies, policy_bytes) = (PrincipalPolicies::default(), 0);
-                federate(LoadedCaller { caller, policies, policy_bytes }, &format!("share-link-{id}"))?
+                let root = LoadedCaller::root(Caller::root(link.account, canonical_id, ""));
+                federate(root, &format!("share-link-{id}"))?
             }
             ShareLinkOwner::User { name, id } => {
                 let user = self.load_user(link.account, canonical_id, name).await?;
@@ -308,10 +286,7 @@ impl IamService {
         if !self.can_sign_in(link.account, &link.owner).await? {
             return Err(ended());
         }
-        let mut policies = PolicySet::default();
-        policies.add(&visitor_policy(&link, download))?;
-        owner.policy_bytes += policies.bytes;
-        owner.policies.sessions.push(policies.documents);
+        owner.limit(PolicySet::of(&visitor_policy(&link, download))?);
         Ok(owner)
     }
 
@@ -350,8 +325,8 @@ impl IamService {
         let row = self.record::<records::Role>(&identity_keys::role(account, name)).await?;
         let Some(role) = row.filter(|role| role.id == id) else { return Err(deleted) };
         let Some(canonical_id) = self.canonical_id(account).await? else { return Err(deleted) };
-        let identity_policies = self.load_policies(account, &role.policies).await?;
-        let boundary = self.load_boundary(account, role.boundary.as_deref()).await?;
+        let mut policies = PolicySet::default();
+        self.add_policies(account, &role.policies, &mut policies).await?;
         let caller = Caller {
             account,
             canonical_id,
@@ -366,12 +341,7 @@ impl IamService {
             tags: role.tags,
             session: None,
         };
-        let policies = PrincipalPolicies {
-            identity_policies: identity_policies.documents,
-            boundary,
-            sessions: Vec::new(),
-        };
-        Ok(LoadedCaller { caller, policies, policy_bytes: identity_policies.bytes })
+        Ok(self.with_boundary(caller, policies, role.boundary.as_deref()).await?)
     }
 
     /// Loads the session policies. `None` if the session has none and is not limited. A federated user without session policies
@@ -393,13 +363,13 @@ impl IamService {
         Ok(Some(policies))
     }
 
-    /// Loads the inline and managed policies of a user, group or role.
-    async fn load_policies(
+    /// Adds the inline and managed policies of a user, group or role.
+    async fn add_policies(
         &self,
         account: AccountId,
         entity: &records::EntityPolicies,
-    ) -> Result<PolicySet, Error> {
-        let mut policies = PolicySet::default();
+        policies: &mut PolicySet,
+    ) -> Result<(), Error> {
         for text in entity.inline.values() {
             policies.add(text)?;
         }
@@ -408,20 +378,23 @@ impl IamService {
                 policies.add(&text)?;
             }
         }
-        Ok(policies)
+        Ok(())
     }
 
-    /// Loads the permissions boundary of a user or role. If the policy was deleted, nothing is allowed.
-    async fn load_boundary(
+    /// Completes a user or role with the permissions boundary that has this ARN. If that policy was deleted,
+    /// nothing is allowed.
+    async fn with_boundary(
         &self,
-        account: AccountId,
+        caller: Caller,
+        identity: PolicySet,
         arn: Option<&str>,
-    ) -> Result<Option<Arc<PolicyDocument>>, Error> {
-        let Some(arn) = arn else { return Ok(None) };
-        let text = self.managed_policy(account, arn).await?;
-        let mut policies = PolicySet::default();
-        policies.add(text.as_deref().unwrap_or(DENY_ALL))?;
-        Ok(policies.documents.pop())
+    ) -> Result<LoadedCaller, Error> {
+        let mut policies = PrincipalPolicies { identity_policies: identity.documents, ..Default::default() };
+        if let Some(arn) = arn {
+            let text = self.managed_policy(caller.account, arn).await?;
+            policies.boundary = PolicySet::of(text.as_deref().unwrap_or(DENY_ALL))?.documents.pop();
+        }
+        Ok(LoadedCaller { caller, policies, policy_bytes: identity.bytes })
     }
 
     /// Returns the document of a managed policy: an AWS managed policy, or a policy of the account.
@@ -456,9 +429,7 @@ fn federate(issuer: LoadedCaller, name: &str) -> Result<LoadedCaller, LookupErro
     let LoadedCaller { mut caller, mut policies, policy_bytes } = issuer;
     if caller.is_root() {
         // A root user is allowed everything without a policy. The federated user is no root user and needs one.
-        let mut everything = PolicySet::default();
-        everything.add(aws_managed::EVERYTHING)?;
-        policies.identity_policies = everything.documents;
+        policies.identity_policies = PolicySet::of(aws_managed::EVERYTHING)?.documents;
     }
     let arn = format!("arn:aws:sts::{}:federated-user/{name}", caller.account);
     let issuer = std::mem::replace(&mut caller.arn, arn);

@@ -12,7 +12,7 @@ use super::RequestContext;
 use super::console_session;
 use super::console_session::ConsoleSession;
 use super::context::IamContext;
-use super::load_caller::SignedInUser;
+use super::load_caller::LoadedCaller;
 use super::login;
 use super::login_profile;
 use super::name::Name;
@@ -82,7 +82,7 @@ pub(super) const ACTION: &str = "console:SignIn";
 async fn start_session(
     service: &IamService,
     context: &RequestContext<'_>,
-    (user, password): (SignedInUser, Password),
+    (user, password): (LoadedCaller, Password),
     new_password: Option<&Secret>,
 ) -> Result<ConsoleSession, Error> {
     let identity = Identity::Authenticated(Arc::new(user.caller.clone()));
@@ -117,7 +117,7 @@ async fn start_session(
     Ok(session)
 }
 
-impl SignedInUser {
+impl LoadedCaller {
     /// Returns the unique id.
     fn id(&self) -> &str {
         if let Principal::User { id, .. } = &self.caller.principal { id } else { "" }
@@ -144,7 +144,7 @@ impl IamService {
         &self,
         account: AccountId,
         name: &Name,
-    ) -> Result<Option<(SignedInUser, Password)>, Error> {
+    ) -> Result<Option<(LoadedCaller, Password)>, Error> {
         let Some(user) = self.load_user_by_name(account, name).await? else { return Ok(None) };
         let Login { password, .. } = self.login_of(&user.caller).await?;
         Ok(password.map(|password| (user, password)))
