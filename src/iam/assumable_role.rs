@@ -9,13 +9,11 @@ use super::context::ConditionKeys;
 use super::context::authorize;
 use super::entity::Entity;
 use super::name::Name;
-use super::session::NewSession;
 use super::session::SECONDS_MAX_SHORT;
 use super::session::SECONDS_MIN;
 use super::session::TemporaryCredentials;
 use crate::auth::SessionSource;
 use crate::base::AccountId;
-use crate::base::Timestamp;
 use crate::policy::PolicyDocument;
 use crate::policy::PolicyType;
 use crate::policy::RequiredPermission;
@@ -94,10 +92,10 @@ impl AssumableRole {
         }
     }
 
-    /// Returns the properties of a session of this role.
-    pub(super) fn new_session(&self, session: &Name, expires: Timestamp) -> NewSession {
+    /// Returns the source of a session of this role.
+    pub(super) fn source(&self, session: &Name) -> SessionSource {
         let (name, id) = (self.role.name.clone(), self.role.id.clone());
-        NewSession::new(self.account, SessionSource::Role { name, id, session: session.to_string() }, expires)
+        SessionSource::Role { name, id, session: session.to_string() }
     }
 
     /// Returns the reply for a session of this role.

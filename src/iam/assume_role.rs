@@ -8,7 +8,6 @@ use super::context::ConditionKeys;
 use super::context::IamContext;
 use super::name::Name;
 use super::session;
-use super::session::NewSession;
 use super::session::SessionPolicies;
 use super::tag;
 use crate::auth::SessionToken;
@@ -56,12 +55,11 @@ pub async fn assume(call: &IamContext<'_>, mut input: AssumeRoleInput) -> Result
     let is_chained = matches!(call.caller.principal, Principal::AssumedRole { .. });
     let expires = call.session_expiry(role.seconds(input.seconds, is_chained)?).await?;
     let source_identity = input.source_identity.map(|identity| (SOURCE_IDENTITY.to_owned(), identity));
-    let session = NewSession {
-        policies: input.policies,
+    let session = SessionToken {
         tags: input.tags,
         transitive_tags: input.transitive_tags,
         claims: source_identity.into_iter().collect(),
-        ..role.new_session(&input.session, expires)
+        ..session::new(call.service, role.account, role.source(&input.session), expires, input.policies)
     };
     Ok(role.assumed(&input.session, session::issue(call.service, session)?))
 }

@@ -20,7 +20,7 @@ use super::entity::Entity as _;
 use super::entity::arn;
 use super::login;
 use super::session;
-use super::session::NewSession;
+use super::session::SessionPolicies;
 use super::session::TemporaryCredentials;
 use crate::auth::SessionSource;
 use crate::base::Caller;
@@ -92,7 +92,8 @@ pub(super) async fn issue(
     if let SignInMethod::AccessKey(access_key) = &sign_in.method {
         expires = service.access_key_expiry(access_key).await?.map_or(expires, |end| end.min(expires));
     }
-    let session = NewSession::new(caller.account, SessionSource::SignIn(sign_in), expires);
+    let source = SessionSource::SignIn(sign_in);
+    let session = session::new(service, caller.account, source, expires, SessionPolicies::default());
     Ok(ConsoleSession {
         credentials: session::issue(service, session)?,
         lifetime: expires.since(now),

@@ -7,7 +7,6 @@ use super::context::ConditionKeys;
 use super::context::IamContext;
 use super::name::Name;
 use super::session;
-use super::session::NewSession;
 use super::session::SessionPolicies;
 use super::session::TemporaryCredentials;
 use super::tag;
@@ -40,10 +39,7 @@ pub async fn issue(
     let source =
         SessionSource::Federated { name: input.name.to_string(), access_key: call.caller.access_key.clone() };
     let expires = call.session_expiry(call.session_seconds(input.seconds)?).await?;
-    let session = NewSession {
-        policies: input.policies,
-        tags: input.tags,
-        ..NewSession::new(call.account, source, expires)
-    };
+    let mut session = session::new(call.service, call.account, source, expires, input.policies);
+    session.tags = input.tags;
     Ok((session::issue(call.service, session)?, arn))
 }

@@ -83,49 +83,32 @@ impl SessionPolicies {
     }
 }
 
-/// Properties of a new session, without its credentials.
-pub(super) struct NewSession {
-    pub account: AccountId,
-    pub source: SessionSource,
-    pub expires: Timestamp,
-    pub policies: SessionPolicies,
-    pub tags: Vec<(String, String)>,
-    pub transitive_tags: Vec<String>,
-    pub claims: Vec<(String, String)>,
-}
-
-impl NewSession {
-    /// Returns a session without session policies, tags and claims.
-    pub(super) const fn new(account: AccountId, source: SessionSource, expires: Timestamp) -> Self {
-        Self {
-            account,
-            source,
-            expires,
-            policies: SessionPolicies { policy: None, policy_arns: Vec::new() },
-            tags: Vec::new(),
-            transitive_tags: Vec::new(),
-            claims: Vec::new(),
-        }
+/// Returns a new session without tags and claims.
+pub(super) fn new(
+    service: &IamService,
+    account: AccountId,
+    source: SessionSource,
+    expires: Timestamp,
+    policies: SessionPolicies,
+) -> SessionToken {
+    SessionToken {
+        access_key: id::access_key("ASIA", service.entropy.as_ref()),
+        secret_key: id::secret(service.entropy.as_ref()).into(),
+        account,
+        source,
+        issued: service.clock.now(),
+        expires,
+        policies: policies.policy.into_iter().collect(),
+        policy_arns: policies.policy_arns,
+        tags: Vec::new(),
+        transitive_tags: Vec::new(),
+        claims: Vec::new(),
     }
 }
 
 /// Issues the credentials of a session.
-pub(super) fn issue(service: &IamService, session: NewSession) -> Result<TemporaryCredentials, Error> {
-    let entropy = service.entropy.as_ref();
-    let contents = SessionToken {
-        access_key: id::access_key("ASIA", entropy),
-        secret_key: id::secret(entropy).into(),
-        account: session.account,
-        source: session.source,
-        issued: service.clock.now(),
-        expires: session.expires,
-        policies: session.policies.policy.into_iter().collect(),
-        policy_arns: session.policies.policy_arns,
-        tags: session.tags,
-        transitive_tags: session.transitive_tags,
-        claims: session.claims,
-    };
-    let token = contents.seal(&service.root.master_key, entropy);
+pub(super) fn issue(service: &IamService, contents: SessionToken) -> Result<TemporaryCredentials, Error> {
+    let token = contents.seal(&service.root.master_key, service.entropy.as_ref());
     if token.len() > TOKEN_BYTES_MAX {
         return Err(Error::new(ErrorCode::PackedPolicyTooLarge));
     }
@@ -188,5 +171,5 @@ pub async fn issue_for_caller(
     call.require_long_term_credentials()?;
     let source = SessionSource::Holder { access_key: call.caller.access_key.clone() };
     let expires = call.session_expiry(call.session_seconds(seconds)?).await?;
-    issue(call.service, NewSession::new(call.account, source, expires))
+    issue(call.service, new(call.service, call.account, source, expires, SessionPolicies::default()))
 }

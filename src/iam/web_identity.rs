@@ -19,12 +19,12 @@ use super::name::Name;
 use super::provider_keys::KeyFreshness;
 use super::provider_keys::url_of;
 use super::session;
-use super::session::NewSession;
 use super::session::SessionPolicies;
 use super::tag;
 use crate::auth::Claims;
 use crate::auth::IdToken;
 use crate::auth::IdTokenError;
+use crate::auth::SessionToken;
 use crate::base::AccountId;
 use crate::base::Identity;
 use crate::policy::PrincipalPolicies;
@@ -98,13 +98,8 @@ pub async fn assume(
     input.policies.check(service, role.account).await?;
     let seconds = role.seconds(input.seconds, false)?;
     let expires = service.clock.now().plus(Duration::from_secs(u64::from(seconds)));
-    let session = NewSession {
-        policies: input.policies,
-        tags,
-        transitive_tags: transitive,
-        claims: keys,
-        ..role.new_session(&input.session, expires)
-    };
+    let new = session::new(service, role.account, role.source(&input.session), expires, input.policies);
+    let session = SessionToken { tags, transitive_tags: transitive, claims: keys, ..new };
     let role = role.assumed(&input.session, session::issue(service, session)?);
     Ok(WebIdentityOutput { role, subject: claims.subject, audience: claims.audience, provider: provider.url })
 }

@@ -11,7 +11,7 @@ use crate::iam::Error;
 use crate::iam::IamService;
 use crate::iam::caller_cache::LookupError;
 use crate::iam::session;
-use crate::iam::session::NewSession;
+use crate::iam::session::SessionPolicies;
 use crate::iam::session::TemporaryCredentials;
 use crate::s3::error_code::ErrorCode;
 use crate::store::Expect;
@@ -68,7 +68,7 @@ impl IamService {
         let end = self.clock.now().plus(SESSION);
         let source = SessionSource::ShareLink { id: info.id.clone(), download: download.map(str::to_owned) };
         let expires = info.link.expires.map_or(end, |expires| expires.min(end));
-        let mut session = NewSession::new(info.link.account, source, expires);
+        let mut session = session::new(self, info.link.account, source, expires, SessionPolicies::default());
         if let ShareLinkOwner::Role { tags, claims, .. } = &info.link.owner {
             session.tags.clone_from(tags);
             session.claims.clone_from(claims);
