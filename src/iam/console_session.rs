@@ -58,8 +58,7 @@ pub struct ConsoleSession {
 /// # Errors
 /// `AccessDenied` for temporary credentials from STS.
 pub async fn start(service: &IamService, context: &RequestContext<'_>) -> Result<ConsoleSession, Error> {
-    let missing = || Error::new(ErrorCode::MissingAuthenticationToken);
-    let caller = context.identity.caller().ok_or_else(missing)?;
+    let caller = context.require_caller()?;
     let login = service.login_of(caller).await?;
     let sign_in = match &caller.session {
         None => {
@@ -85,8 +84,7 @@ pub(super) async fn issue(
     context: &RequestContext<'_>,
     sign_in: SignIn,
 ) -> Result<ConsoleSession, Error> {
-    let caller =
-        context.identity.caller().ok_or_else(|| Error::new(ErrorCode::MissingAuthenticationToken))?;
+    let caller = context.require_caller()?;
     let now = service.clock.now();
     let mut expires = now.plus(SESSION).min(sign_in.at.plus(SIGN_IN));
     if let SignInMethod::AccessKey(access_key) = &sign_in.method {

@@ -74,8 +74,7 @@ impl<'a> IamContext<'a> {
         context: &'a RequestContext<'a>,
         action: &'a str,
     ) -> Result<Self, Error> {
-        let missing = || Error::new(ErrorCode::MissingAuthenticationToken);
-        let caller = context.identity.caller().ok_or_else(missing)?;
+        let caller = context.require_caller()?;
         // Temporary credentials of a user must not create access keys, which would outlive them. People who have signed in
         // themselves may.
         let is_borrowed = caller.session.as_ref().is_some_and(|session| session.sign_in.is_none())
@@ -131,8 +130,8 @@ impl<'a> IamContext<'a> {
     /// Returns whether nothing forbids the action, although nothing has to allow it.
     pub(super) fn allows_unless_denied(&self, resource: &str, tags: &[(String, String)]) -> bool {
         let permission = RequiredPermission::named(self.action, resource.to_owned());
-        let no_keys = ConditionKeys::default();
-        let conditions = &condition_context(self.service, self.context, tags, &no_keys);
+        let conditions =
+            &ConditionContext { resource_tags: tags, ..self.context.conditions(self.service.clock.now()) };
         let RequestContext { identity, permissions, .. } = *self.context;
         let request =
             AccessRequest { identity, permissions, permission, resource_policies: None, conditions };
@@ -161,28 +160,12 @@ pub(super) fn authorize(
     conditions: &ConditionKeys<'_>,
     resource_policies: Option<ResourcePolicies<'_>>,
 ) -> Result<Authorized, Denied> {
-    let conditions = condition_context(service, context, tags, conditions);
-    let RequestContext { identity, permissions, .. } = *context;
-    let conditions = &conditions;
-    policy::authorize(&[AccessRequest { identity, permissions, permission, resource_policies, conditions }])
-}
-
-/// Returns the values of condition keys in a call about a resource with these tags.
-fn condition_context<'a>(
-    service: &IamService,
-    context: &RequestContext<'a>,
-    tags: &'a [(String, String)],
-    conditions: &'a ConditionKeys<'a>,
-) -> ConditionContext<'a> {
-    ConditionContext {
-        now: service.clock.now(),
-        source_ip: context.source_ip,
-        is_secure: context.is_secure,
-        signed: context.signed,
-        request: context.request,
-        existing_tags: &[],
+    let conditions = &ConditionContext {
         request_tags: conditions.tags,
         resource_tags: tags,
         others: &conditions.keys,
-    }
+        ..context.conditions(service.clock.now())
+    };
+    let RequestContext { identity, permissions, .. } = *context;
+    policy::authorize(&[AccessRequest { identity, permissions, permission, resource_policies, conditions }])
 }

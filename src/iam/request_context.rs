@@ -2,11 +2,15 @@
 
 use std::net::IpAddr;
 
+use super::Error;
 use super::audit;
 use super::audit::AuditEntry;
+use crate::base::Caller;
 use crate::base::Identity;
 use crate::base::RequestId;
 use crate::base::SignatureInfo;
+use crate::base::Timestamp;
+use crate::policy::ConditionContext;
 use crate::policy::PrincipalPolicies;
 use crate::policy::RequestValues;
 use crate::policy::RequiredPermission;
@@ -34,6 +38,26 @@ pub struct RequestContext<'a> {
 }
 
 impl<'a> RequestContext<'a> {
+    /// Returns the caller of a request that must not be anonymous.
+    pub(super) fn require_caller(&self) -> Result<&'a Caller, Error> {
+        self.identity.caller().ok_or_else(|| Error::new(ErrorCode::MissingAuthenticationToken))
+    }
+
+    /// Returns the values of the condition keys that depend neither on the resource nor on the action.
+    pub(crate) fn conditions(&self, now: Timestamp) -> ConditionContext<'a> {
+        ConditionContext {
+            now,
+            source_ip: self.source_ip,
+            is_secure: self.is_secure,
+            signed: self.signed,
+            request: self.request,
+            existing_tags: &[],
+            request_tags: &[],
+            resource_tags: &[],
+            others: &[],
+        }
+    }
+
     /// Returns an audit record for `action` on `resource`. A request can have several.
     pub fn entry(&self, action: &'a str, resource: &'a str) -> AuditEntry<'a> {
         AuditEntry {

@@ -9,7 +9,6 @@ use super::Service;
 use crate::base::MAIN_CANONICAL_ID;
 use crate::policy;
 use crate::policy::AccessRequest;
-use crate::policy::ConditionContext;
 use crate::policy::RequiredPermission;
 use crate::policy::ResourcePolicies;
 use crate::s3::error_code::ErrorCode;
@@ -30,17 +29,7 @@ impl Service {
         // The operator owns the deployment, with all accounts in it.
         let is_operator = context.identity.caller().is_some_and(|caller| caller.is_operator());
         let owner = if is_operator { MAIN_CANONICAL_ID } else { owner };
-        let conditions = ConditionContext {
-            now: self.clock.now(),
-            source_ip: context.source_ip,
-            is_secure: context.is_secure,
-            signed: context.signed,
-            request: context.request,
-            existing_tags: &[],
-            request_tags: &[],
-            resource_tags: &[],
-            others: &[],
-        };
+        let conditions = context.conditions(self.clock.now());
         let request = AccessRequest {
             identity: context.identity,
             permissions: context.permissions,

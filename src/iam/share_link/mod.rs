@@ -109,8 +109,7 @@ struct Owner {
 
 impl Owner {
     fn new(context: &RequestContext<'_>) -> Result<Self, Error> {
-        let missing = || Error::new(ErrorCode::MissingAuthenticationToken);
-        let caller = context.identity.caller().ok_or_else(missing)?;
+        let caller = context.require_caller()?;
         let claims = || caller.session.as_ref().map(|session| session.claims.clone()).unwrap_or_default();
         let record = match &caller.principal {
             _ if !context.permissions.sessions.is_empty() => None,

@@ -337,21 +337,16 @@ impl Authorizer<'_> {
         target: Option<&LoadedTarget<'_>>,
         change: RequestedChange<'_>,
     ) -> Option<Authorized> {
-        let RequestContext { identity, permissions, request, .. } = *self.context;
+        let RequestContext { identity, permissions, .. } = *self.context;
         let existing_tags = target.map_or(&[][..], |target| target.state.tags());
         let is_step =
             matches!(self.context.operation, "CreateMultipartUpload" | "UploadPart" | "UploadPartCopy");
         let step = is_step.then(|| [("s3:ObjectCreationOperation", "false".to_owned())]);
         let conditions = ConditionContext {
-            now: self.service.clock.now(),
-            source_ip: self.context.source_ip,
-            is_secure: self.context.is_secure,
-            signed: self.context.signed,
-            request,
             existing_tags,
             request_tags: change.tags,
-            resource_tags: &[],
             others: step.as_ref().map_or(&[], |step| &step[..]),
+            ..self.context.conditions(self.service.clock.now())
         };
         let resource_policies = target.map(|target| {
             target.bucket.resource_policies(permission.action, target.kind, identity.caller(), &target.state)
