@@ -1,6 +1,9 @@
 //! Random ids and secrets, in the formats of AWS
 //! (<https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_identifiers.html#identifiers-unique-ids>).
 
+use sha2::Digest as _;
+use sha2::Sha256;
+
 use crate::sys::entropy::Entropy;
 use crate::sys::entropy::random_text;
 
@@ -11,6 +14,8 @@ const SECRET_LETTERS: &[u8; 62] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqr
 
 /// Characters of a secret access key.
 const SECRET_LENGTH: usize = 40;
+/// Characters of the token of a share link. They contain 131 random bits.
+const TOKEN_LENGTH: usize = 22;
 
 /// Returns a unique id. The prefix is `AIDA` for users, `AGPA` for groups, `AROA` for roles and `ANPA` for
 /// policies.
@@ -26,4 +31,14 @@ pub(super) fn access_key(prefix: &str, entropy: &dyn Entropy) -> String {
 /// Returns a secret access key.
 pub(super) fn secret(entropy: &dyn Entropy) -> String {
     random_text(entropy, SECRET_LETTERS, SECRET_LENGTH)
+}
+
+/// Returns the token of a share link.
+pub(super) fn link_token(entropy: &dyn Entropy) -> String {
+    random_text(entropy, SECRET_LETTERS, TOKEN_LENGTH)
+}
+
+/// Returns the id of an invitation or share link: a digest of its secret, which does not lead to it.
+pub(super) fn of_secret(secret: &str) -> String {
+    hex::encode(&Sha256::digest(secret)[..16])
 }

@@ -10,9 +10,6 @@
 use std::time::Duration;
 use std::time::Instant;
 
-use sha2::Digest as _;
-use sha2::Sha256;
-
 use super::Error;
 use super::IamService;
 use super::RequestContext;
@@ -99,7 +96,7 @@ pub async fn create(call: &IamContext<'_>, input: &InvitationInput) -> Result<(S
             has_home: input.home.is_some(),
             quota: input.home.flatten(),
         };
-        transaction.put_row(identity_keys::invitation(call.account, &digest(&code)), &invitation);
+        transaction.put_row(identity_keys::invitation(call.account, &id::of_secret(&code)), &invitation);
         Ok((code.clone(), invitation))
     })
     .await
@@ -257,13 +254,9 @@ async fn give(
 
 fn identity_key(code: &str) -> Result<crate::store::RowKey, Error> {
     let account = account_of(code).ok_or_else(ended)?;
-    Ok(identity_keys::invitation(account, &digest(code)))
+    Ok(identity_keys::invitation(account, &id::of_secret(code)))
 }
 
 fn account_of(code: &str) -> Option<AccountId> {
     code.get(..ACCOUNT_DIGITS)?.parse().ok()
-}
-
-fn digest(code: &str) -> String {
-    hex::encode(&Sha256::digest(code)[..16])
 }

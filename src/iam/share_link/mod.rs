@@ -12,15 +12,13 @@ mod password;
 mod policy;
 mod visitor;
 
-use sha2::Digest as _;
-use sha2::Sha256;
-
 use super::Error;
 use super::IamService;
 use super::RequestContext;
 use super::context::ConditionKeys;
 use super::context::IamContext;
 use super::document::limit_exceeded;
+use super::id;
 use super::transaction::IamTransaction;
 use crate::base::AccountId;
 use crate::base::Principal;
@@ -36,7 +34,6 @@ use crate::store::records::ShareLinkOwner;
 use crate::store::records::ShareLinkUse;
 use crate::store::records::SharedAccess;
 use crate::store::records::User;
-use crate::sys::entropy::random_text;
 
 pub(super) use password::PasswordChecks;
 pub(super) use policy::visitor_policy;
@@ -49,12 +46,6 @@ const LINKS_MAX: usize = 1000;
 
 /// Links in one page of the list of all links.
 const PAGE: usize = 1000;
-
-/// Letters and digits, which need no escaping in addresses and are not changed by mail programs.
-const TOKEN_LETTERS: &[u8; 62] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
-
-/// 22 letters contain 131 random bits.
-const TOKEN_LENGTH: usize = 22;
 
 /// File or folder that a link leads to.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -136,12 +127,7 @@ impl Owner {
 
     /// Returns whether a link belongs to this owner. Ids in row keys do not tell apart names that differ in case.
     fn owns(&self, link: &ShareLink) -> bool {
-        let session = |owner: &ShareLinkOwner| match owner {
-            ShareLinkOwner::Root => (String::new(), String::new()),
-            ShareLinkOwner::User { id, .. } => (id.clone(), String::new()),
-            ShareLinkOwner::Role { id, session, .. } => (id.clone(), session.clone()),
-        };
-        link.account == self.account && session(&link.owner) == session(&self.record)
+        link.account == self.account && link.owner.id() == self.record.id()
     }
 }
 
@@ -163,8 +149,8 @@ pub async fn create(
         let role = identities.get::<Role>(&identity_keys::role(owner.account, name)).await?;
         tags.retain(|tag| role.as_ref().is_some_and(|role| !role.record.tags.contains(tag)));
     }
-    let token = random_text(service.entropy.as_ref(), TOKEN_LETTERS, TOKEN_LENGTH);
-    let id = id_of(&token);
+    let token = id::link_token(service.entropy.as_ref());
+    let id = id::of_secret(&token);
     let SharedResource { bucket, key, access } = resource;
     let link = ShareLink {
         token: service.root.master_key.seal(token.as_bytes(), &purpose(&id), service.entropy.as_ref()),
@@ -253,10 +239,8 @@ pub async fn change(
 /// Deletes a link. Only its owner may do this without a permission.
 pub async fn revoke(call: &IamContext<'_>, id: &str) -> Result<(), Error> {
     let found = call.service.share_link(id).await?.filter(|info| info.link.account == call.account);
-    let is_own = match &found {
-        Some(info) => Owner::new(call.context).is_ok_and(|owner| owner.owns(&info.link)),
-        None => false,
-    };
+    let is_own =
+        found.as_ref().is_some_and(|info| Owner::new(call.context).is_ok_and(|owner| owner.owns(&info.link)));
     if !is_own {
         let arn = format!("arn:aws:iam::{}:share-link/{id}", call.account);
         call.authorize(&arn, &[], &ConditionKeys::default())?;
@@ -331,11 +315,6 @@ impl ShareLinkOwner {
             Self::Role { id, session, .. } => format!("{id}:{session}"),
         }
     }
-}
-
-/// Returns the id of the link with this token.
-fn id_of(token: &str) -> String {
-    hex::encode(&Sha256::digest(token)[..16])
 }
 
 /// Returns the purpose for which a token is sealed.

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use super::ShareLinkInfo;
-use super::id_of;
 use crate::auth::SessionSource;
 use crate::base::Caller;
 use crate::base::Timestamp;
 use crate::iam::Error;
 use crate::iam::IamService;
 use crate::iam::caller_cache::LookupError;
+use crate::iam::id;
 use crate::iam::session;
 use crate::iam::session::SessionPolicies;
 use crate::iam::session::TemporaryCredentials;
@@ -50,7 +50,7 @@ impl IamService {
     /// Returns the link with this token. `None` if it does not exist or has ended. The number of downloads is not checked here,
     /// because one that has begun may continue.
     pub async fn open_share_link(&self, token: &str) -> Result<Option<ShareLinkInfo>, Error> {
-        let Some(info) = self.share_link(&id_of(token)).await? else { return Ok(None) };
+        let Some(info) = self.share_link(&id::of_secret(token)).await? else { return Ok(None) };
         match self.load_visitor(&info.id, None).await {
             Ok(_) => Ok(Some(info)),
             Err(LookupError::Credential(_)) => Ok(None),
