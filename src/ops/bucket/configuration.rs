@@ -57,8 +57,7 @@ pub async fn put(
     if kind == Kind::Inventory {
         check_inventory(configuration)?;
     }
-    let row = call.bucket(bucket).await?;
-    let change = |row: &mut records::Bucket| {
+    call.try_configure(bucket, |row| {
         let mut all = all(row)?;
         all.0.insert((kind, id.to_owned()), configuration.clone());
         if all.0.keys().filter(|(other, _)| *other == kind).count() > CONFIGURATIONS_MAX {
@@ -70,8 +69,8 @@ pub async fn put(
             true => Err(Error::new(ErrorCode::TooManyConfigurations)),
             false => Ok(()),
         }
-    };
-    Ok(call.store().buckets().change(&row, change).await?)
+    })
+    .await
 }
 
 /// Deletes a configuration.
@@ -81,17 +80,16 @@ pub async fn delete(
     kind: Kind,
     id: &str,
 ) -> Result<(), Error> {
-    let row = call.bucket(bucket).await?;
-    let change = |row: &mut records::Bucket| {
+    call.try_configure(bucket, |row| {
         let mut all = all(row)?;
         all.0.remove(&(kind, id.to_owned())).ok_or_else(missing)?;
         match all.0.is_empty() {
             true => row.forget::<BucketConfigurations>(),
             false => row.configure(&all),
         }
-        Ok::<_, Error>(())
-    };
-    Ok(call.store().buckets().change(&row, change).await?)
+        Ok(())
+    })
+    .await
 }
 
 /// Returns all configurations of one kind, sorted by id.

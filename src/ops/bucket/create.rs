@@ -7,7 +7,6 @@ use crate::base::Caller;
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::Service;
-use crate::ops::Settings;
 use crate::ops::authorization::RequestedChange;
 use crate::ops::authorization::required_permissions;
 use crate::policy::RequiredPermission;
@@ -66,15 +65,7 @@ pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<Output, Er
     authorize(call, &input).await?;
     let region = region(call, input.location)?;
     let acl = new_bucket_acl(call, input.acl.as_ref(), input.ownership).await?;
-    let mut record = records::Bucket {
-        id: call.store().new_bucket_id(),
-        name: input.bucket.as_str().to_owned(),
-        created: call.service.clock.now(),
-        owner: call.owner(),
-        region,
-        documents: records::Documents::default(),
-    };
-    store_defaults(&mut record, &call.service.settings, input.ownership);
+    let mut record = new_record(call.service, &input.bucket, call.owner(), region, input.ownership);
     set_acl(&mut record, acl.as_ref());
     if !input.tags.is_empty() {
         record.configure(&BucketTags(input.tags.clone()));
@@ -110,15 +101,8 @@ pub(in crate::ops) async fn for_account(
     name: &BucketName,
     owner: &Caller,
 ) -> Result<(), Error> {
-    let mut record = records::Bucket {
-        id: service.store.new_bucket_id(),
-        name: name.as_str().to_owned(),
-        created: service.clock.now(),
-        owner: owner.canonical_id.to_string(),
-        region: service.settings.region.clone(),
-        documents: records::Documents::default(),
-    };
-    store_defaults(&mut record, &service.settings, None);
+    let record =
+        new_record(service, name, owner.canonical_id.to_string(), service.settings.region.clone(), None);
     let account = Some(owner.account).filter(|id| *id != AccountId::MAIN).map(identity_keys::account);
     match service.store.buckets().create(record, account.as_ref()).await? {
         Err(existing) if *existing.record.owner != *owner.canonical_id => {
@@ -163,8 +147,24 @@ async fn reset_acl(
     call.configure(name, |row| set_acl(row, acl.as_ref())).await
 }
 
-/// Stores the ownership and the public access block of a new bucket if they differ from the default.
-fn store_defaults(record: &mut records::Bucket, settings: &Settings, ownership: Option<ObjectOwnership>) {
+/// Returns the row of a new bucket. It contains the ownership and the public access block if they differ from
+/// the default.
+fn new_record(
+    service: &Service,
+    name: &BucketName,
+    owner: String,
+    region: String,
+    ownership: Option<ObjectOwnership>,
+) -> records::Bucket {
+    let mut record = records::Bucket {
+        id: service.store.new_bucket_id(),
+        name: name.as_str().to_owned(),
+        created: service.clock.now(),
+        owner,
+        region,
+        documents: records::Documents::default(),
+    };
+    let settings = &service.settings;
     match (ownership, settings.object_ownership) {
         (Some(ObjectOwnership::BucketOwnerEnforced), _) | (None, ObjectOwnership::BucketOwnerEnforced) => {}
         (None, ObjectOwnership::ObjectWriter) => record.configure(&BucketOwnership(None)),
@@ -173,6 +173,7 @@ fn store_defaults(record: &mut records::Bucket, settings: &Settings, ownership: 
     if !settings.block_public_access {
         record.configure(&BucketPublicAccess(None));
     }
+    record
 }
 
 /// Returns the ACL of the new bucket. It must agree with the ownership and public access settings that the

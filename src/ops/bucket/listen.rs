@@ -108,7 +108,7 @@ impl Listener {
         self.rule.id = now.plus(LIFETIME).as_millis().to_string();
         self.renewed = Instant::now();
         let change = |row: &mut crate::store::records::Bucket| {
-            let before = row.configuration::<BucketListeners>().map_err(crate::store::Error::from)?;
+            let before = super::configured::<BucketListeners>(row)?;
             let mut rules = before.map(|before| before.0.rules).unwrap_or_default();
             rules.retain(|rule| listens_until(rule) > now && rule.arn != self.rule.arn);
             if rules.len() >= LISTENERS_MAX {

@@ -35,11 +35,20 @@ impl OperationContext<'_> {
         bucket: &BucketName,
         change: impl Fn(&mut records::Bucket),
     ) -> Result<(), Error> {
-        let bucket = self.bucket(bucket).await?;
-        let change = |row: &mut records::Bucket| {
+        self.try_configure(bucket, |row| {
             change(row);
-            Ok::<_, Error>(())
-        };
+            Ok(())
+        })
+        .await
+    }
+
+    /// Changes the configuration documents of a bucket, unless `change` refuses the current ones.
+    async fn try_configure(
+        &self,
+        bucket: &BucketName,
+        change: impl Fn(&mut records::Bucket) -> Result<(), Error>,
+    ) -> Result<(), Error> {
+        let bucket = self.bucket(bucket).await?;
         Ok(self.store().buckets().change(&bucket, change).await?)
     }
 }

@@ -49,7 +49,7 @@ pub async fn put(
     for rule in notifications.rules.iter_mut().filter(|rule| rule.id.is_empty()) {
         let mut id = [0; 16];
         call.service.entropy.fill(&mut id);
-        rule.id = format!("{:032x}", u128::from_be_bytes(id));
+        rule.id = hex::encode(id);
     }
     let notifications = BucketNotifications(notifications);
     call.configure(bucket, |row| match notifications.0 == Notifications::default() {

@@ -8,7 +8,6 @@ use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
 use crate::s3::object_lock::ObjectLock;
 use crate::s3::versioning::Versioning;
-use crate::store::records;
 use crate::store::records::BucketObjectLock;
 use crate::store::records::BucketVersioning;
 
@@ -23,14 +22,13 @@ pub async fn get(call: &OperationContext<'_>, bucket: &BucketName) -> Result<Obj
 
 /// Enables object lock, or changes the default retention. The bucket must have versioning enabled.
 pub async fn put(call: &OperationContext<'_>, bucket: &BucketName, lock: ObjectLock) -> Result<(), Error> {
-    let row = call.bucket(bucket).await?;
-    let change = |row: &mut records::Bucket| {
+    call.try_configure(bucket, |row| {
         if configured::<BucketVersioning>(row)? != Some(BucketVersioning(Versioning::Enabled)) {
             let message = "Versioning must be 'Enabled' on the bucket to apply a Object Lock configuration";
             return Err(Error::with(ErrorCode::InvalidBucketState, message));
         }
         row.configure(&BucketObjectLock(lock));
         Ok(())
-    };
-    Ok(call.store().buckets().change(&row, change).await?)
+    })
+    .await
 }

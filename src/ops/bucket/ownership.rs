@@ -8,7 +8,6 @@ use crate::ops::OperationContext;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
 use crate::s3::ownership::ObjectOwnership;
-use crate::store::records;
 use crate::store::records::BucketAcl;
 use crate::store::records::BucketOwnership;
 
@@ -31,16 +30,15 @@ pub async fn put(
     bucket: &BucketName,
     ownership: ObjectOwnership,
 ) -> Result<(), Error> {
-    let row = call.bucket(bucket).await?;
-    let change = |row: &mut records::Bucket| {
+    call.try_configure(bucket, |row| {
         let has_acl = configured::<BucketAcl>(row)?.is_some();
         if ownership == ObjectOwnership::BucketOwnerEnforced && has_acl {
             return Err(Error::new(ErrorCode::InvalidBucketAclWithObjectOwnership));
         }
         row.configure(&BucketOwnership(Some(ownership)));
         Ok(())
-    };
-    Ok(call.store().buckets().change(&row, change).await?)
+    })
+    .await
 }
 
 /// Removes the setting. Each object then belongs to the account that writes it.

@@ -64,15 +64,14 @@ async fn change(
     bucket: &BucketName,
     change: impl Fn(Tags) -> Result<Tags, Error>,
 ) -> Result<(), Error> {
-    let bucket = call.bucket(bucket).await?;
-    let change = |row: &mut records::Bucket| {
+    call.try_configure(bucket, |row| {
         match change(tags_of(row)?)? {
             none if none.is_empty() => row.forget::<BucketTags>(),
             tags => row.configure(&BucketTags(tags)),
         }
-        Ok::<_, Error>(())
-    };
-    Ok(call.store().buckets().change(&bucket, change).await?)
+        Ok(())
+    })
+    .await
 }
 
 /// Returns the tags in a bucket row.

@@ -7,7 +7,6 @@ use crate::ops::OperationContext;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
 use crate::s3::versioning::Versioning;
-use crate::store::records;
 use crate::store::records::BucketMfaDelete;
 use crate::store::records::BucketObjectLock;
 use crate::store::records::BucketReplication;
@@ -33,8 +32,7 @@ pub async fn put(
     versioning: Versioning,
     mfa_delete: Option<bool>,
 ) -> Result<(), Error> {
-    let row = call.bucket(bucket).await?;
-    let change = |row: &mut records::Bucket| {
+    call.try_configure(bucket, |row| {
         if versioning != Versioning::Enabled && configured::<BucketObjectLock>(row)?.is_some() {
             let message = "An Object Lock configuration is present on this bucket, so the versioning state cannot be \
                            changed.";
@@ -50,6 +48,6 @@ pub async fn put(
             row.configure(&BucketMfaDelete(mfa_delete));
         }
         Ok(())
-    };
-    Ok(call.store().buckets().change(&row, change).await?)
+    })
+    .await
 }
