@@ -268,12 +268,7 @@ impl<'a> SetupRun<'a> {
         let root = Caller::root(account.id, account.canonical_id.into(), "");
         let (identity, permissions) = (Identity::Authenticated(Arc::new(root)), PrincipalPolicies::default());
         let context = RequestContext { identity: &identity, permissions: &permissions, ..*self.operator };
-        let operation_request = OperationRequest {
-            operation: Operation::CreateBucket,
-            bucket: Some(&bucket),
-            key: None,
-            source: None,
-        };
+        let operation_request = OperationRequest::new(Operation::CreateBucket, &bucket, None);
         let buckets = self.service.request_buckets(Some(&bucket)).await?;
         let call = self.service.call(&context, operation_request, buckets).await?;
         let input = create::Input {

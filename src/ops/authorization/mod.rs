@@ -62,13 +62,6 @@ pub(super) struct Authorizer<'a> {
     pub(super) buckets: &'a RequestBuckets,
 }
 
-/// Reason of a denial, before a check of whether the caller is allowed to learn it.
-enum Denial<'a> {
-    AccessDenied,
-    /// The object does not exist. Only callers that are allowed to list the bucket get this error.
-    NotFound(&'a BucketName, &'a ObjectKey),
-}
-
 /// The existing resource that a permission is about, with the rows that the decision needs.
 struct LoadedTarget<'a> {
     bucket_name: &'a BucketName,
@@ -209,9 +202,9 @@ impl Authorizer<'_> {
                 all = Some(authorized);
                 continue;
             }
-            let error = match self.denial(permission, target.as_ref()).await? {
-                Denial::AccessDenied => Error::new(ErrorCode::AccessDenied),
-                Denial::NotFound(bucket, key) => self.no_such_object(bucket, key, permission.version).await?,
+            let error = match self.missing_object(permission, target.as_ref()).await? {
+                None => Error::new(ErrorCode::AccessDenied),
+                Some((bucket, key)) => self.no_such_object(bucket, key, permission.version).await?,
             };
             if error.code == ErrorCode::AccessDenied {
                 self.context.log_denial(permission);
@@ -237,8 +230,7 @@ impl Authorizer<'_> {
     ) -> Result<bool, Error> {
         let request = OtherParameter { request: self.context.request, name: "versionId", value: version };
         let context = RequestContext { request: &request, ..*self.context };
-        let authorizer = Authorizer { service: self.service, context: &context, buckets: self.buckets };
-        authorizer.is_allowed(permission).await
+        Authorizer { context: &context, ..*self }.is_allowed(permission).await
     }
 
     /// Returns `NoSuchKey` or `NoSuchVersion` if the caller is allowed to list keys with this prefix, else
@@ -361,25 +353,22 @@ impl Authorizer<'_> {
         policy::authorize(&[request]).ok()
     }
 
-    /// Returns the reason of a denial.
-    async fn denial<'p>(
+    /// Returns the object of a denied permission if it does not exist. Only callers that are allowed to list
+    /// the bucket may learn this.
+    async fn missing_object<'p>(
         &self,
         permission: &RequiredPermission<'_>,
         target: Option<&LoadedTarget<'p>>,
-    ) -> Result<Denial<'p>, Error> {
+    ) -> Result<Option<(&'p BucketName, &'p ObjectKey)>, Error> {
         let Some(LoadedTarget { bucket_name, key: Some(key), bucket, kind, state }) = target else {
-            return Ok(Denial::AccessDenied);
+            return Ok(None);
         };
         if !matches!(kind, AccessTarget::Object | AccessTarget::Tags) || state.object.is_some() {
-            return Ok(Denial::AccessDenied);
+            return Ok(None);
         }
         let object = self.service.find_object(bucket.bucket().record.id, key, permission.version).await?;
-        Ok(match object {
-            Some(_) => Denial::AccessDenied,
-            // It may be on the old server, which is not asked for a caller without the permission.
-            None if self.service.has_old_server() => Denial::AccessDenied,
-            None => Denial::NotFound(bucket_name, key),
-        })
+        // It may be on the old server, which is not asked for a caller without the permission.
+        Ok((object.is_none() && !self.service.has_old_server()).then_some((*bucket_name, *key)))
     }
 
     /// Returns the row of a bucket, or `NoSuchBucket`. Only buckets that the request does not name are read here.

@@ -6,6 +6,7 @@ use crate::base::VersionId;
 use crate::ops::original;
 use crate::policy::RequestValues;
 use crate::policy::RequiredPermission;
+use crate::s3::acl::Permission;
 use crate::s3::name::BucketName;
 use crate::s3::name::ObjectKey;
 use crate::s3::operation::Operation;
@@ -22,6 +23,17 @@ pub struct OperationRequest<'a> {
     pub key: Option<&'a ObjectKey>,
     /// Source object of a copy.
     pub source: Option<SourceObject<'a>>,
+}
+
+impl<'a> OperationRequest<'a> {
+    /// Returns a request of the server itself for a bucket, or for one of its objects.
+    pub(in crate::ops) const fn new(
+        operation: Operation,
+        bucket: &'a BucketName,
+        key: Option<&'a ObjectKey>,
+    ) -> Self {
+        Self { operation, bucket: Some(bucket), key, source: None }
+    }
 }
 
 /// Source object of a copy.
@@ -99,18 +111,10 @@ const HEADER_ACTIONS: [(&str, &str); 4] = [
     ("x-amz-object-lock-legal-hold", "s3:PutObjectLegalHold"),
 ];
 
-const GRANT_HEADERS: [&str; 5] = [
-    "x-amz-grant-full-control",
-    "x-amz-grant-read",
-    "x-amz-grant-read-acp",
-    "x-amz-grant-write",
-    "x-amz-grant-write-acp",
-];
-
 /// Returns whether the request sets an ACL. `private` is the default and needs no permission.
 fn sets_acl(request: &dyn RequestValues) -> bool {
     let canned = request.header("x-amz-acl").is_some_and(|acl| acl != "private");
-    canned || GRANT_HEADERS.iter().any(|name| request.header(name).is_some())
+    canned || Permission::ALL.iter().any(|permission| request.header(permission.header()).is_some())
 }
 
 /// Returns whether the operation creates the bucket or object that the request names.

@@ -11,7 +11,6 @@ use crate::crypto::DataKey;
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::authorization::RequestedChange;
-use crate::ops::authorization::required_permissions;
 use crate::ops::encryption::EncryptionInfo;
 use crate::policy::RequiredPermission;
 use crate::s3::checksum::ChecksumAlgorithm;
@@ -174,9 +173,7 @@ pub(super) async fn authorize_tags(
     if input.replace_tags || source.body.tags.is_empty() {
         return Ok(());
     }
-    let name = &input.source.name;
-    let read = required_permissions::action(Operation::GetObjectTagging, name.version.is_some());
-    let read = RequiredPermission::new(read, Some(&name.bucket), Some(&name.key)).of_version(name.version);
+    let read = input.source.name.permission(Operation::GetObjectTagging);
     call.require(&[read], RequestedChange::default()).await?;
     let set =
         RequiredPermission::new(Operation::PutObjectTagging.action(), Some(&input.bucket), Some(&input.key));
@@ -190,9 +187,8 @@ pub(super) fn refuse_unchanged_copy(
     source: &records::Object,
     new: &NewObject,
 ) -> Result<(), Error> {
-    let name = &input.source.name;
     // A copy of an earlier version onto its own key is allowed: it makes that version the latest again.
-    let onto_itself = name.bucket == input.bucket && name.key == input.key && name.version.is_none();
+    let onto_itself = input.is_onto_itself() && input.source.name.version.is_none();
     let changes = input.replace_metadata
         || input.attributes.storage_class.is_some() && new.storage_class != source.head.storage_class
         || new.headers.website_redirect != source.body.headers.website_redirect

@@ -6,8 +6,6 @@ use futures_util::stream;
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::authorization::RequestedChange;
-use crate::ops::authorization::required_permissions;
-use crate::policy::RequiredPermission;
 use crate::s3::document::Delete;
 use crate::s3::document::DeletedObject;
 use crate::s3::error_code::ErrorCode;
@@ -75,9 +73,7 @@ async fn delete_one(
     let version = version.map_err(|_| Error::new(ErrorCode::NoSuchVersion))?;
     let name = ObjectRef { bucket: name.clone(), key, version };
     // Authorization was deferred until the body was read, because the body names the objects.
-    let action = required_permissions::action(Operation::DeleteObject, version.is_some());
-    let permission = RequiredPermission::new(action, Some(&name.bucket), Some(&name.key)).of_version(version);
-    call.require(&[permission], RequestedChange::default()).await?;
+    call.require(&[name.permission(Operation::DeleteObject)], RequestedChange::default()).await?;
     let input = delete::Input { name, if_match: object.etag.clone(), bypass_governance };
     delete::delete_object(call, bucket, &input).await
 }

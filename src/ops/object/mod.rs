@@ -102,6 +102,14 @@ pub struct ObjectRef {
     pub version: Option<VersionId>,
 }
 
+impl ObjectRef {
+    /// Returns the permission that an operation needs for this object or version.
+    fn permission(&self, operation: Operation) -> RequiredPermission<'_> {
+        let action = required_permissions::action(operation, self.version.is_some());
+        RequiredPermission::new(action, Some(&self.bucket), Some(&self.key)).of_version(self.version)
+    }
+}
+
 /// Metadata of an object, as replies show it.
 #[derive(Debug, Clone)]
 pub struct ObjectInfo {
@@ -303,9 +311,7 @@ impl OperationContext<'_> {
 
     /// Returns whether the caller is also allowed to run this operation on an object.
     async fn has_permission(&self, operation: Operation, name: &ObjectRef) -> Result<bool, Error> {
-        let action = required_permissions::action(operation, name.version.is_some());
-        let permission =
-            RequiredPermission::new(action, Some(&name.bucket), Some(&name.key)).of_version(name.version);
+        let permission = name.permission(operation);
         let Some(version) = name.version else { return self.is_allowed(&permission).await };
         let buckets = self.buckets.borrow().clone();
         self.authorizer(&buckets).is_allowed_for_version(&permission, &version.to_string()).await

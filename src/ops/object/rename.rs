@@ -5,7 +5,6 @@ use crate::base::VersionId;
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::authorization::RequestedChange;
-use crate::policy::RequiredPermission;
 use crate::s3::condition::Conditions;
 use crate::s3::condition::WriteConditions;
 use crate::s3::error_code::ErrorCode;
@@ -45,10 +44,7 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Option<Ve
         return Err(Error::with(ErrorCode::InvalidRequest, "An object cannot be renamed to its own name."));
     }
     let name = ObjectRef { bucket: input.bucket.clone(), key: input.from.clone(), version: None };
-    let on_source = |operation: Operation| {
-        RequiredPermission::new(operation.action(), Some(&name.bucket), Some(&name.key))
-    };
-    let permissions = [on_source(Operation::GetObject), on_source(Operation::DeleteObject)];
+    let permissions = [name.permission(Operation::GetObject), name.permission(Operation::DeleteObject)];
     call.require(&permissions, RequestedChange::default()).await?;
     for _ in 0..ATTEMPTS_MAX {
         let (bucket, source) = call.object(&name).await?;

@@ -213,12 +213,7 @@ impl Archive {
                 list::Input { bucket, prefix, delimiter: None, marker, max_keys: list::MAX_KEYS, parts };
             let values = Values { headers: &self.input.headers, prefix: &query.prefix };
             let context = self.context(&values, Operation::ListObjectsV2);
-            let operation = OperationRequest {
-                operation: Operation::ListObjectsV2,
-                bucket: Some(&query.bucket),
-                key: None,
-                source: None,
-            };
+            let operation = OperationRequest::new(Operation::ListObjectsV2, &query.bucket, None);
             let buckets = self.service.request_buckets(Some(&query.bucket)).await?;
             let page = list::run(&self.service.call(&context, operation, buckets).await?, &query).await?;
             self.keys.extend(page.items.into_iter().filter_map(|item| match item {
@@ -272,12 +267,7 @@ impl Archive {
         };
         let values = Values { headers: &self.input.headers, prefix: "" };
         let context = self.context(&values, Operation::GetObject);
-        let operation = OperationRequest {
-            operation: Operation::GetObject,
-            bucket: Some(&name.bucket),
-            key: Some(&name.key),
-            source: None,
-        };
+        let operation = OperationRequest::new(Operation::GetObject, &name.bucket, Some(&name.key));
         let buckets = self.service.request_buckets_for(&name.bucket, &name.key, true).await?;
         if let Some(bucket) = buckets.target() {
             check_requester_pays(&self.input.identity, bucket, false)?;
