@@ -1,6 +1,7 @@
 //! Smaller configurations of buckets. A bucket can have several configurations of each [`Kind`], each with an
 //! id. They are stored as the client sent them.
 
+use super::document::choice;
 use super::document::root;
 use super::schema::Content;
 use super::schema::optional;
@@ -208,13 +209,6 @@ pub fn request_payment(document: &[u8]) -> Result<bool, Malformed> {
 /// (<https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketAccelerateConfiguration.html>).
 pub fn acceleration(document: &[u8]) -> Result<bool, Malformed> {
     choice(&root(document, "AccelerateConfiguration")?, "Status", ["Suspended", "Enabled"])
-}
-
-/// Returns whether an element has the second of two allowed values.
-fn choice(root: &Element, name: &str, values: [&str; 2]) -> Result<bool, Malformed> {
-    let value = root.text_of(name).map(str::trim);
-    let position = values.iter().position(|one| value == Some(one)).ok_or(Malformed)?;
-    Ok(position == 1)
 }
 
 #[cfg(test)]

@@ -68,17 +68,13 @@ pub fn read(document: &[u8]) -> Result<Vec<CorsRule>, InvalidCors> {
 
 fn rule(element: &Element) -> Result<CorsRule, InvalidCors> {
     let texts = |name| element.all(name).map(|one| one.text.trim().to_owned()).collect::<Vec<String>>();
-    let max_age = match element.text_of("MaxAgeSeconds") {
-        Some(text) => Some(text.trim().parse().map_err(|_| Malformed)?),
-        None => None,
-    };
     let rule = CorsRule {
         id: element.text_of("ID").map(str::to_owned),
         origins: texts("AllowedOrigin"),
         methods: texts("AllowedMethod"),
         headers: texts("AllowedHeader"),
         exposed: texts("ExposeHeader"),
-        max_age,
+        max_age: element.number("MaxAgeSeconds")?,
     };
     let is_long = rule.id.as_ref().is_some_and(|id| id.chars().count() > ID_CHARS_MAX);
     if rule.origins.is_empty() || rule.methods.is_empty() || is_long {

@@ -35,7 +35,7 @@ pub fn complete_multipart_upload(document: &[u8]) -> Result<Vec<CompletedPart>, 
 }
 
 fn completed_part(part: &Element) -> Result<CompletedPart, Malformed> {
-    let number = part.text_of("PartNumber").and_then(|text| text.trim().parse().ok()).ok_or(Malformed)?;
+    let number = part.number("PartNumber")?.ok_or(Malformed)?;
     let etag = part.text_of("ETag").ok_or(Malformed)?.trim().to_owned();
     let mut checksum = None;
     for algorithm in ChecksumAlgorithm::ALL {
@@ -161,11 +161,7 @@ pub fn ownership_controls(document: &[u8]) -> Result<ObjectOwnership, Malformed>
 /// off.
 pub fn public_access_block(document: &[u8]) -> Result<PublicAccessBlock, Malformed> {
     let root = root(document, "PublicAccessBlockConfiguration")?;
-    let switch = |name| match root.text_of(name).map(|text| text.trim().to_ascii_lowercase()).as_deref() {
-        None | Some("false") => Ok(false),
-        Some("true") => Ok(true),
-        Some(_) => Err(Malformed),
-    };
+    let switch = |name| flag(&root, name).map(Option::unwrap_or_default);
     Ok(PublicAccessBlock {
         block_acls: switch("BlockPublicAcls")?,
         ignore_acls: switch("IgnorePublicAcls")?,
@@ -206,11 +202,31 @@ pub fn tag_resource(document: &[u8]) -> Result<Tags, Malformed> {
 }
 
 fn tags(list: Option<&Element>) -> Result<Tags, Malformed> {
-    let tag = |tag: &Element| {
-        let text = |name| tag.text_of(name).map(str::to_owned).ok_or(Malformed);
-        Ok((text("Key")?, text("Value")?))
-    };
     list.ok_or(Malformed)?.all("Tag").map(tag).collect()
+}
+
+/// Parses a `Tag`.
+pub(super) fn tag(tag: &Element) -> Result<(String, String), Malformed> {
+    let text = |name| tag.text_of(name).map(str::to_owned).ok_or(Malformed);
+    Ok((text("Key")?, text("Value")?))
+}
+
+/// Parses the `Status` of a rule or setting.
+pub(super) fn is_enabled(element: &Element) -> Result<bool, Malformed> {
+    choice(element, "Status", ["Disabled", "Enabled"])
+}
+
+/// Returns whether a child has the second of two allowed values.
+pub(super) fn choice(parent: &Element, name: &str, values: [&str; 2]) -> Result<bool, Malformed> {
+    let value = parent.text_of(name).map(str::trim);
+    let position = values.iter().position(|one| value == Some(one)).ok_or(Malformed)?;
+    Ok(position == 1)
+}
+
+/// Parses a child with `true` or `false` in any case.
+pub(super) fn flag(parent: &Element, name: &str) -> Result<Option<bool>, Malformed> {
+    let parse = |text: &str| text.trim().to_ascii_lowercase().parse().map_err(|_| Malformed);
+    parent.text_of(name).map(parse).transpose()
 }
 
 /// A PutBucketAcl or PutObjectAcl request.

@@ -16,14 +16,7 @@ pub fn bucket_of(host: &str, domains: &[String]) -> Option<String> {
     }
     let name = name_of_host(host);
     // The longest matching domain counts, because a domain can be a subdomain of another one.
-    let mut of: Option<&str> = None;
-    for domain in domains {
-        let bucket = name.strip_suffix(domain.as_str()).and_then(|rest| rest.strip_suffix('.'));
-        if let Some(bucket) = bucket.filter(|bucket| !bucket.is_empty())
-            && of.is_none_or(|longer| bucket.len() < longer.len())
-        {
-            of = Some(bucket);
-        }
-    }
-    of.filter(|_| !domains.contains(&name)).map(str::to_owned)
+    let buckets = domains.iter().filter_map(|domain| name.strip_suffix(domain.as_str())?.strip_suffix('.'));
+    let bucket = buckets.filter(|bucket| !bucket.is_empty()).min_by_key(|bucket| bucket.len());
+    bucket.filter(|_| !domains.contains(&name)).map(str::to_owned)
 }

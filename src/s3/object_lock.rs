@@ -158,15 +158,13 @@ impl ObjectLock {
         let Some(rule) = root.child("Rule") else { return Ok(Self::default()) };
         let retention = rule.child("DefaultRetention").ok_or(Malformed)?;
         refuse_others(retention, &["Mode", "Days", "Years"])?;
-        let number =
-            |name| retention.text_of(name).map(|text| text.trim().parse::<i64>().map_err(|_| Malformed));
         let within = |number: i64, max: u32| {
             u32::try_from(number)
                 .ok()
                 .filter(|number| (1..=max).contains(number))
                 .ok_or(InvalidObjectLock::Period)
         };
-        let period = match (number("Days").transpose()?, number("Years").transpose()?) {
+        let period = match (retention.number("Days")?, retention.number("Years")?) {
             (Some(days), None) => Period::Days(within(days, YEARS_MAX * 365)?),
             (None, Some(years)) => Period::Years(within(years, YEARS_MAX)?),
             _ => return Err(Malformed.into()),

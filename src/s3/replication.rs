@@ -3,7 +3,9 @@
 
 use std::collections::HashSet;
 
+use super::document::is_enabled;
 use super::document::root;
+use super::document::tag;
 use super::tagging::Tags;
 use super::xml::read::Element;
 use super::xml::read::Malformed;
@@ -224,10 +226,7 @@ fn rule(element: &Element) -> Read<ReplicationRule> {
     if id.len() > ID_BYTES_MAX {
         return Err(InvalidReplication::Request("ID length should not exceed allowed limit of 255"));
     }
-    let status = |parent: &Element, name: &str| match parent.child(name) {
-        None => Ok(None),
-        Some(setting) => is_enabled(setting).map(Some),
-    };
+    let status = |parent: &Element, name: &str| parent.child(name).map(is_enabled).transpose();
     let filter = element.child("Filter");
     let conditions = match filter {
         Some(filter) => conditions(filter)?,
@@ -260,7 +259,7 @@ fn rule(element: &Element) -> Read<ReplicationRule> {
     }
     Ok(ReplicationRule {
         id,
-        priority: number(element, "Priority")?,
+        priority: element.number("Priority")?.unwrap_or(0),
         is_enabled: is_enabled(element)?,
         // The first version of the schema has no setting for them, and copies them.
         copies_markers: markers.unwrap_or(true),
@@ -273,19 +272,6 @@ fn rule(element: &Element) -> Read<ReplicationRule> {
         kms_key: kms_key.map(|key| key.trim().to_owned()),
         ..conditions
     })
-}
-
-/// Reads `Status` in an element.
-fn is_enabled(element: &Element) -> Result<bool, Malformed> {
-    match element.text_of("Status").map(str::trim) {
-        Some("Enabled") => Ok(true),
-        Some("Disabled") => Ok(false),
-        _ => Err(Malformed),
-    }
-}
-
-fn number(element: &Element, name: &str) -> Result<i64, Malformed> {
-    element.text_of(name).map_or(Ok(0), |text| text.trim().parse().map_err(|_| Malformed))
 }
 
 /// Returns a `Filter` as AWS defines it. Clients of MinIO send every kind of condition, and leave those empty that they do not use.
@@ -332,10 +318,6 @@ fn prefixes_and_tags(element: &Element, others: &[&str]) -> Result<(Vec<String>,
     if !element.children.iter().all(is_known) {
         return Err(Malformed);
     }
-    let tag = |tag: &Element| {
-        let text = |name| tag.text_of(name).map(str::to_owned).ok_or(Malformed);
-        Ok((text("Key")?, text("Value")?))
-    };
     let prefixes = element.all("Prefix").map(|prefix| prefix.text.clone()).collect();
     Ok((prefixes, element.all("Tag").map(tag).collect::<Result<_, _>>()?))
 }

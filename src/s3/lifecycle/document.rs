@@ -16,7 +16,10 @@ use super::Transition;
 use super::TransitionTime;
 use crate::base::Timestamp;
 use crate::s3::date;
+use crate::s3::document::flag;
+use crate::s3::document::is_enabled;
 use crate::s3::document::root;
+use crate::s3::document::tag;
 use crate::s3::tagging::Tags;
 use crate::s3::xml::read::Element;
 use crate::s3::xml::read::Malformed;
@@ -79,11 +82,7 @@ fn rule(element: &Element) -> Read<LifecycleRule> {
     if id.len() > ID_BYTES_MAX {
         return Err(argument("ID length should not exceed allowed limit of 255"));
     }
-    let is_enabled = match element.text_of("Status").map(str::trim) {
-        Some("Enabled") => true,
-        Some("Disabled") => false,
-        _ => return Err(Malformed.into()),
-    };
+    let is_enabled = is_enabled(element)?;
     let abort = element.child("AbortIncompleteMultipartUpload");
     let rule = LifecycleRule {
         id,
@@ -146,14 +145,6 @@ fn filter(rule: &Element) -> Read<Filter> {
     if element.children.iter().any(|child| !CONDITIONS.contains(&child.name.as_str())) {
         return Err(Malformed.into());
     }
-    let size = |name| {
-        let number = |text: &str| text.trim().parse().map_err(|_| InvalidLifecycle::from(Malformed));
-        element.text_of(name).map(number).transpose()
-    };
-    let tag = |tag: &Element| {
-        let text = |name| tag.text_of(name).map(str::to_owned).ok_or(Malformed);
-        Ok((text("Key")?, text("Value")?))
-    };
     // Old clients send the tags inside a `Tags` element.
     let listed = element.child("Tags").into_iter().flat_map(|tags| tags.all("Tag"));
     let tags: Tags = element.all("Tag").chain(listed).map(tag).collect::<Result<_, Malformed>>()?;
@@ -161,8 +152,8 @@ fn filter(rule: &Element) -> Read<Filter> {
         form,
         prefix: prefix(element),
         tags,
-        size_above: size("ObjectSizeGreaterThan")?,
-        size_below: size("ObjectSizeLessThan")?,
+        size_above: element.number("ObjectSizeGreaterThan")?,
+        size_below: element.number("ObjectSizeLessThan")?,
     };
     if let (Some(above), Some(below)) = (filter.size_above, filter.size_below)
         && above.saturating_add(1) >= below
@@ -174,13 +165,8 @@ fn filter(rule: &Element) -> Read<Filter> {
     Ok(filter)
 }
 
-fn number(element: &Element, name: &str) -> Read<Option<i64>> {
-    let number = |text: &str| text.trim().parse().map_err(|_| InvalidLifecycle::from(Malformed));
-    element.text_of(name).map(number).transpose()
-}
-
 fn positive(element: &Element, name: &'static str) -> Read<u32> {
-    let days = number(element, name)?.ok_or(Malformed)?;
+    let days = element.number::<i64>(name)?.ok_or(Malformed)?;
     let wrong = || argument(format!("'{name}' must be a positive integer"));
     u32::try_from(days).ok().filter(|days| *days > 0).ok_or_else(wrong)
 }
@@ -202,12 +188,7 @@ fn midnight(text: &str) -> Read<Timestamp> {
 
 /// Parses `Expiration`. `ExpiredObjectDeleteMarker` with the value `false` has no effect, so the result can be `None`.
 fn expiration(element: &Element) -> Read<Option<Expiration>> {
-    let marker = match element.text_of("ExpiredObjectDeleteMarker").map(str::trim) {
-        None => None,
-        Some(text) if text.eq_ignore_ascii_case("true") => Some(true),
-        Some(text) if text.eq_ignore_ascii_case("false") => Some(false),
-        Some(_) => return Err(Malformed.into()),
-    };
+    let marker = flag(element, "ExpiredObjectDeleteMarker")?;
     match (element.child("Days"), element.text_of("Date"), marker) {
         (Some(_), None, None | Some(false)) => positive(element, "Days").map(Expiration::Days).map(Some),
         (None, Some(date), None | Some(false)) => midnight(date).map(Expiration::Date).map(Some),
@@ -229,7 +210,7 @@ fn storage_class(element: &Element) -> Read<String> {
 /// Parses the days of a transition, which can be zero.
 fn days(element: &Element, name: &'static str) -> Read<Option<u32>> {
     let wrong = |_| argument(format!("'{name}' in Transition action must be nonnegative"));
-    number(element, name)?.map(u32::try_from).transpose().map_err(wrong)
+    element.number::<i64>(name)?.map(u32::try_from).transpose().map_err(wrong)
 }
 
 fn transition(element: &Element) -> Read<Transition> {
@@ -260,11 +241,6 @@ pub fn write(lifecycle: &LifecycleConfiguration) -> Vec<u8> {
 }
 
 fn write_filter(writer: &mut Writer, filter: &Filter) {
-    let number = |writer: &mut Writer, name: &str, number: Option<u64>| {
-        if let Some(number) = number {
-            writer.number(name, number);
-        }
-    };
     if filter.form == FilterForm::Prefix {
         writer.optional("Prefix", filter.prefix.as_deref());
         return;
@@ -277,8 +253,8 @@ fn write_filter(writer: &mut Writer, filter: &Filter) {
     for (key, value) in &filter.tags {
         writer.open("Tag").text("Key", key).text("Value", value).close("Tag");
     }
-    number(writer, "ObjectSizeGreaterThan", filter.size_above);
-    number(writer, "ObjectSizeLessThan", filter.size_below);
+    writer.optional_number("ObjectSizeGreaterThan", filter.size_above);
+    writer.optional_number("ObjectSizeLessThan", filter.size_below);
     if filter.form == FilterForm::And {
         writer.close("And");
     }
@@ -307,19 +283,14 @@ fn write_actions(writer: &mut Writer, rule: &LifecycleRule) {
         };
         writer.text("StorageClass", &transition.storage_class).close("Transition");
     }
-    let write_keep = |writer: &mut Writer, keep: Option<u32>| {
-        if let Some(keep) = keep {
-            writer.number("NewerNoncurrentVersions", u64::from(keep));
-        }
-    };
     for transition in &rule.noncurrent_transitions {
         writer.open("NoncurrentVersionTransition").number("NoncurrentDays", u64::from(transition.days));
-        write_keep(writer, transition.keep);
+        writer.optional_number("NewerNoncurrentVersions", transition.keep.map(u64::from));
         writer.text("StorageClass", &transition.storage_class).close("NoncurrentVersionTransition");
     }
     if let Some(Noncurrent { days, keep }) = rule.noncurrent {
         writer.open("NoncurrentVersionExpiration").number("NoncurrentDays", u64::from(days));
-        write_keep(writer, keep);
+        writer.optional_number("NewerNoncurrentVersions", keep.map(u64::from));
         writer.close("NoncurrentVersionExpiration");
     }
     if let Some(days) = rule.abort_days {

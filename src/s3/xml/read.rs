@@ -4,6 +4,8 @@
 //! their depth and number of elements are limited. As on AWS, namespaces, attributes, comments, byte order
 //! marks and line ends are ignored.
 
+use std::str::FromStr;
+
 use quick_xml::Reader;
 use quick_xml::events::Event;
 
@@ -40,6 +42,11 @@ impl Element {
     /// Returns the text of the first child with this name.
     pub fn text_of(&self, name: &str) -> Option<&str> {
         self.child(name).map(|child| child.text.as_str())
+    }
+
+    /// Returns the number in the first child with this name.
+    pub(in crate::s3) fn number<T: FromStr>(&self, name: &str) -> Result<Option<T>, Malformed> {
+        self.text_of(name).map(|text| text.trim().parse().map_err(|_| Malformed)).transpose()
     }
 
     /// Returns all children with this name.

@@ -96,6 +96,13 @@ impl Writer {
         self.close(name)
     }
 
+    /// Writes an element with a number, if there is one.
+    pub(in crate::s3) fn optional_number(&mut self, name: &str, number: Option<u64>) {
+        if let Some(number) = number {
+            self.number(name, number);
+        }
+    }
+
     /// Writes an element with `true` or `false`.
     pub fn boolean(&mut self, name: &str, value: bool) -> &mut Self {
         self.text(name, if value { "true" } else { "false" })
