@@ -223,11 +223,6 @@ impl<'a> RequestTime<'a> {
         Ok(Self { text: Cow::Borrowed(value), at })
     }
 
-    /// Returns an error if the client's clock differs too much from the server's.
-    pub(super) fn check_skew(&self, given: &str, now: Timestamp) -> Result<(), AuthError> {
-        check_skew(self.at, given, now)
-    }
-
     /// Returns an error if a presigned request is not valid yet, or has expired after `expires` seconds.
     pub(super) fn check_expiry(&self, expires: u64, now: Timestamp) -> Result<(), AuthError> {
         if self.at.as_millis() > now.as_millis().saturating_add(SKEW_MILLIS_MAX) {

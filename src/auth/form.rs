@@ -14,7 +14,6 @@ use super::credential::AuthType;
 use super::credential::Credential;
 use super::credential::RequestTime;
 use super::form_policy::FormPolicy;
-use super::refusal;
 use super::verifier;
 use super::version2;
 use crate::base::Identity;
@@ -152,15 +151,13 @@ impl Verifier {
             Credential::parse(credential, AuthType::Form, verifier::S3_SERVICE, self.settings())?;
         let time = RequestTime::parse_presigned(date)?;
         credential.check_day(&time.text, AuthType::Form)?;
-        let resolved = verifier::find_credentials(provider, &credential, form.get("x-amz-security-token"))?;
+        let resolved =
+            verifier::find_credentials(provider, credential.access_key, form.get("x-amz-security-token"))?;
         let expected = self.signing_key(&resolved, &credential).sign(policy.as_bytes());
         if expected.ct_eq(signature.as_bytes()).into() {
             return Ok((resolved.identity, SignatureInfo::version4(AuthType::Form.as_str(), time.at)));
         }
-        Err(AuthError::of(ErrorCode::SignatureDoesNotMatch)
-            .with("AWSAccessKeyId", credential.access_key)
-            .with("StringToSign", policy)
-            .with("SignatureProvided", signature))
+        Err(mismatch(credential.access_key, policy, signature))
     }
 }
 
@@ -173,18 +170,20 @@ fn verify_form_version2(
 ) -> Result<(Identity, SignatureInfo), AuthError> {
     let access_key = form.required("awsaccesskeyid", "AWSAccessKeyId")?;
     let signature = form.required("signature", "Signature")?;
-    let token = form.get("x-amz-security-token").filter(|token| !token.is_empty());
-    let resolved =
-        provider.find(access_key, token).map_err(|why| refusal::credential_error(access_key, why))?;
+    let resolved = verifier::find_credentials(provider, access_key, form.get("x-amz-security-token"))?;
     match version2::is_signature_valid(&resolved.secret, policy.as_bytes(), signature) {
         true => {
             Ok((resolved.identity, SignatureInfo::version2(AuthType::Form.as_str(), Timestamp::from_secs(0))))
         }
-        false => Err(AuthError::of(ErrorCode::SignatureDoesNotMatch)
-            .with("AWSAccessKeyId", access_key)
-            .with("StringToSign", policy)
-            .with("SignatureProvided", signature)),
+        false => Err(mismatch(access_key, policy, signature)),
     }
+}
+
+fn mismatch(access_key: &str, policy: &str, signature: &str) -> AuthError {
+    AuthError::of(ErrorCode::SignatureDoesNotMatch)
+        .with("AWSAccessKeyId", access_key)
+        .with("StringToSign", policy)
+        .with("SignatureProvided", signature)
 }
 
 #[cfg(test)]

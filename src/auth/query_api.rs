@@ -57,7 +57,7 @@ impl Verifier {
         )?;
         let payload = signed_payload(head, body)?;
         let time = signed_time(head, &credential, now)?;
-        let resolved = find_credentials(provider, &credential, security_token(head))?;
+        let resolved = find_credentials(provider, credential.access_key, security_token(head))?;
         let presented = PresentedSignature {
             auth_type: AuthType::Header,
             credential,
@@ -93,7 +93,7 @@ impl Verifier {
         credential.check_day(&time.text, AuthType::Query)?;
         time.check_expiry(PRESIGNED_SECONDS, now)?;
         let token = query.security_token.as_deref().or(security_token(head));
-        let resolved = find_credentials(provider, &credential, token)?;
+        let resolved = find_credentials(provider, credential.access_key, token)?;
         let presented = PresentedSignature {
             auth_type: AuthType::Query,
             credential,

@@ -163,7 +163,7 @@ impl Verifier {
         let payload = content_sha256_header(head)?.ok_or_else(refusal::no_content_sha256)?;
         let content_sha256 = ContentSha256::parse(payload)?;
         let time = signed_time(head, &credential, now)?;
-        let resolved = find_credentials(provider, &credential, security_token(head))?;
+        let resolved = find_credentials(provider, credential.access_key, security_token(head))?;
         let presented = PresentedSignature {
             auth_type: AuthType::Header,
             credential,
@@ -199,11 +199,8 @@ impl Verifier {
             (None, None) => UNSIGNED_PAYLOAD,
         };
         let content_sha256 = ContentSha256::parse(payload)?;
-        let resolved = find_credentials(
-            provider,
-            &credential,
-            query.security_token.as_deref().or(security_token(head)),
-        )?;
+        let token = query.security_token.as_deref().or(security_token(head));
+        let resolved = find_credentials(provider, credential.access_key, token)?;
         let presented = PresentedSignature {
             auth_type: AuthType::Query,
             credential,
@@ -277,11 +274,11 @@ impl Verifier {
 /// Looks up the credentials of an access key, and converts the error.
 pub(super) fn find_credentials(
     provider: &dyn CredentialProvider,
-    credential: &Credential<'_>,
+    access_key: &str,
     token: Option<&str>,
 ) -> Result<ResolvedCredentials, AuthError> {
-    let resolved = provider.find(credential.access_key, token.filter(|token| !token.is_empty()));
-    resolved.map_err(|why| refusal::credential_error(credential.access_key, why))
+    let resolved = provider.find(access_key, token.filter(|token| !token.is_empty()));
+    resolved.map_err(|why| refusal::credential_error(access_key, why))
 }
 
 /// Returns the session token in the headers. A value that is not valid text becomes an invalid token, so the
@@ -297,12 +294,17 @@ pub(super) fn signed_time<'a>(
     credential: &Credential<'_>,
     now: Timestamp,
 ) -> Result<RequestTime<'a>, AuthError> {
-    let given = head.value("x-amz-date").or_else(|| head.value("date"));
-    let given = given.and_then(|given| std::str::from_utf8(given).ok()).ok_or_else(refusal::no_date)?;
+    let given = date_header(head)?;
     let time = RequestTime::parse(given).ok_or_else(refusal::no_date)?;
     credential.check_day(&time.text, AuthType::Header)?;
-    time.check_skew(given, now)?;
+    credential::check_skew(time.at, given, now)?;
     Ok(time)
+}
+
+/// Returns the date of a request that is signed in its headers, as the client sent it.
+pub(super) fn date_header<'a>(head: &RequestHead<'a>) -> Result<&'a str, AuthError> {
+    let given = head.value("x-amz-date").or_else(|| head.value("date"));
+    given.and_then(|given| std::str::from_utf8(given).ok()).ok_or_else(refusal::no_date)
 }
 
 /// Returns the value of the `Authorization` header. An empty header counts as missing.

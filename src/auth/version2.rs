@@ -26,6 +26,8 @@ use super::credential::check_skew;
 use super::payload::ContentSha256;
 use super::refusal;
 use super::verifier::content_sha256_header;
+use super::verifier::date_header;
+use super::verifier::find_credentials;
 use crate::base::SignatureInfo;
 use crate::base::Timestamp;
 use crate::base::Version2Requests;
@@ -176,9 +178,7 @@ impl<'a> SignatureV2<'a> {
             return Err(refusal::headers_not_signed(&[ORIGINAL_HEADER]));
         }
         let at = self.check_time(now)?;
-        let token = self.token().filter(|token| !token.is_empty());
-        let resolved = provider.find(&self.access_key, token.as_deref());
-        let resolved = resolved.map_err(|why| refusal::credential_error(&self.access_key, why))?;
+        let resolved = find_credentials(provider, &self.access_key, self.token().as_deref())?;
         let message = self.string_to_sign(domains, self.head.path);
         // Some clients sign `/bucket/` for `/bucket`. Both name the same bucket.
         let is_bucket = !self.head.path.trim_start_matches('/').contains('/');
@@ -197,9 +197,7 @@ impl<'a> SignatureV2<'a> {
     /// contain it.
     fn check_time(&self, now: Timestamp) -> Result<Timestamp, AuthError> {
         let Some(expires) = &self.expires else {
-            let given = self.head.value("x-amz-date").or_else(|| self.head.value("date"));
-            let given =
-                given.and_then(|given| std::str::from_utf8(given).ok()).ok_or_else(refusal::no_date)?;
+            let given = date_header(&self.head)?;
             let at =
                 date::parse_http(given).or_else(|| date::parse_amz(given)).ok_or_else(refusal::no_date)?;
             return check_skew(at, given, now).map(|()| at);

@@ -19,10 +19,7 @@ pub(super) struct NegatableElement {
 impl Elements {
     /// Returns the elements of a value, which must be an object.
     pub fn of(value: Json, name: &str) -> Result<Self, PolicyError> {
-        match value {
-            Json::Object(remaining) => Ok(Self { remaining }),
-            _ => Err(PolicyError::syntax(format!("{name} must be an object"))),
-        }
+        Ok(Self { remaining: entries(value, name)? })
     }
 
     /// Removes an element and returns it.
@@ -62,6 +59,14 @@ impl Elements {
                 format!("Unknown field {name}"),
             )),
         }
+    }
+}
+
+/// Returns the names and values of a value that must be an object.
+pub(super) fn entries(value: Json, name: &str) -> Result<Vec<(String, Json)>, PolicyError> {
+    match value {
+        Json::Object(entries) => Ok(entries),
+        _ => Err(PolicyError::syntax(format!("{name} must be an object"))),
     }
 }
 

@@ -6,6 +6,7 @@ use super::PolicyType;
 use super::action::Actions;
 use super::action::no_actions;
 use super::elements::Elements;
+use super::elements::entries;
 use super::elements::scalars;
 use super::json::Json;
 use super::principal::PrincipalMatch;
@@ -174,10 +175,6 @@ impl Statement {
 type Conditions = Vec<(String, String, Vec<String>)>;
 
 fn read_conditions(value: Option<Json>) -> Result<Conditions, PolicyError> {
-    let entries = |value, name: &str| match value {
-        Json::Object(entries) => Ok(entries),
-        _ => Err(PolicyError::syntax(format!("{name} must be an object"))),
-    };
     let mut conditions = Vec::new();
     for (operator, keys) in value.map_or(Ok(Vec::new()), |value| entries(value, "Condition"))? {
         for (key, values) in entries(keys, &operator)? {
