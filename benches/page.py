@@ -14,6 +14,7 @@ import statistics
 import sys
 import textwrap
 from collections.abc import Iterable
+from typing import Any
 
 # Foreign load in percent of all cores, above which a row is marked as unreliable.
 FOREIGN_LOAD_MAX = 5.0
@@ -107,7 +108,7 @@ def median(values: Iterable[float | None]) -> float | None:
     return statistics.median(known) if known else None
 
 
-def summarize(server: str, rounds: list[dict]) -> Result:
+def summarize(server: str, rounds: list[dict[str, Any]]) -> Result:
     """Returns the medians of the rounds of a server."""
     return Result(
         server=server,
@@ -125,7 +126,7 @@ def read_run(folder: pathlib.Path, name: str) -> Run | None:
     if not path.exists():
         return None
     document = json.loads(path.read_text(encoding="utf-8"))
-    workloads: dict[tuple[str, int, int, int], dict[str, list[dict]]] = {}
+    workloads: dict[tuple[str, int, int, int], dict[str, list[dict[str, Any]]]] = {}
     for one in document["runs"]:
         workload = (one["workload"], one["concurrency"], one["size"], one["objects"])
         workloads.setdefault(workload, {}).setdefault(one["target"], []).append(one)
