@@ -87,7 +87,7 @@ pub(super) struct Change {
     /// `true` if an earlier attempt may have succeeded.
     pub(super) is_repeated: Cell<bool>,
     /// `true` if the target has refused it before, so that later changes of the object may have been copied.
-    pub(super) is_late: bool,
+    pub(super) was_refused: bool,
     /// Upload that copies a large object, and continues after an interruption.
     pub(super) upload: RefCell<Option<String>>,
 }
@@ -147,7 +147,7 @@ impl Copier {
         let (version, etag) = (head.version, Some(head.etag));
         let original = Original { version, modified: head.modified, etag, is_import: false };
         let source = Source { bucket: &bucket, key: &key, object, original };
-        if change.is_late && !self.remote.kind.keeps_versions() && !self.is_latest(&source).await? {
+        if change.was_refused && !self.remote.kind.keeps_versions() && !self.is_latest(&source).await? {
             // It would become the latest version there.
             tracing::warn!(
                 target = self.arn,

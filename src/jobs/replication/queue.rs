@@ -149,7 +149,7 @@ impl Queue {
         let mut backoff = TARGET_BACKOFF;
         let mut result = self.copier.copy(change).await;
         for _ in 0..RETRIES {
-            if !matches!(result, Err(CopyError::Unavailable(_))) || change.is_late || !self.take_retry() {
+            if !matches!(result, Err(CopyError::Unavailable(_))) || change.was_refused || !self.take_retry() {
                 break;
             }
             tokio::time::sleep(backoff.next_delay()).await;
@@ -201,7 +201,7 @@ impl Window {
             }
         }
         let (is_repeated, upload) = (Cell::new(is_repeated), RefCell::new(event.copy.clone()));
-        Some(Change { rows, event, has_content, is_repeated, is_late: was_refused, upload })
+        Some(Change { rows, event, has_content, is_repeated, was_refused, upload })
     }
 }
 
