@@ -63,7 +63,7 @@ impl Webhook {
             _ if format!("{user}{password}").trim().contains(' ') => Some(format!("{user}{password}")),
             _ => Some(format!("Bearer {user}{password}")),
         };
-        let client = HttpClient::new(Connector(client.tls()?)).map_err(|error| error.to_string())?;
+        let client = HttpClient::new(Connector(client.tls()?));
         Ok(Self { url: url(target)?.to_string(), authorization: authorization.map(Secret::new), client })
     }
 

@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 
-use crate::client::HttpClient;
 use crate::config::Loaded;
 use crate::config::MINIO_VARIABLES;
 use crate::config::Sources;
@@ -12,9 +11,9 @@ use crate::tls::Connector;
 /// Applies the settings of outgoing connections to this process.
 ///
 /// # Errors
-/// One of their files, or a proxy variable, cannot be used.
+/// One of their files cannot be used.
 pub(super) fn apply_outgoing(loaded: &Loaded) -> anyhow::Result<()> {
-    Ok(HttpClient::new(Connector::configure(loaded)?).map(drop)?)
+    Ok(Connector::configure(loaded).map(drop)?)
 }
 
 /// Returns the sources of settings. Flags override the others; flags without a value are omitted.

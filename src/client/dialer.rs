@@ -34,7 +34,8 @@ pub(super) struct Dialer {
 impl Dialer {
     /// Connects to a server. Without TLS, a proxy gets the requests themselves, so there is no tunnel.
     pub(super) async fn connect(&self, uses_tls: bool, host: &str, port: u16) -> io::Result<DialedSocket> {
-        let (address, proxy) = (format!("{host}:{port}"), self.proxies.choose(uses_tls, host, port));
+        let address = format!("{host}:{port}");
+        let proxy = self.proxies.choose(uses_tls, host, port).map_err(io::Error::other)?;
         let mut stream = match proxy {
             None => TcpStream::connect(&address).await?,
             Some(proxy) => TcpStream::connect(&proxy.address).await.map_err(|error| proxy.failure(&error))?,

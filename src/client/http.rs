@@ -57,15 +57,15 @@ pub struct HttpClient(Result<Arc<Dialer>, ClientError>);
 impl Default for HttpClient {
     fn default() -> Self {
         let tls = Connector::outgoing().map_err(|error| ClientError::Setup(error.to_string()));
-        tls.and_then(Self::new).unwrap_or_else(|error| Self(Err(error)))
+        tls.map_or_else(|error| Self(Err(error)), Self::new)
     }
 }
 
 impl HttpClient {
     /// Returns a client that uses the proxies in the environment.
-    pub(crate) fn new(tls: Connector) -> Result<Self, ClientError> {
-        let proxies = Proxies::read(|name| Some(std::env::var_os(name)?.to_string_lossy().into_owned()))?;
-        Ok(Self(Ok(Arc::new(Dialer { tls, proxies }))))
+    pub(crate) fn new(tls: Connector) -> Self {
+        let proxies = Proxies::read(|name| Some(std::env::var_os(name)?.to_string_lossy().into_owned()));
+        Self(Ok(Arc::new(Dialer { tls, proxies })))
     }
 
     /// Returns the settings of TLS connections.
@@ -95,9 +95,7 @@ impl HttpClient {
         let OutgoingRequest { method, path, query, headers, body } = request;
         let dialer = self.0.as_ref().map_err(Clone::clone)?;
         let separator = if query.is_empty() { "" } else { "?" };
-        let started = start(dialer, method, &format!("{url}{path}{separator}{query}"));
-        let (mut sent, proxy) =
-            started.ok_or_else(|| ClientError::Setup("the URL is not valid".to_owned()))?;
+        let (mut sent, proxy) = start(dialer, method, &format!("{url}{path}{separator}{query}"))?;
         for (name, value) in &headers {
             sent = match name == "connection" {
                 true => sent.force_close(),
@@ -130,30 +128,37 @@ impl HttpClient {
     }
 }
 
-/// Returns the head of a request, and the proxy if it gets the request itself. `None` if the URL is not valid.
+/// Returns the head of a request, and the proxy if it gets the request itself.
 fn start<'a>(
     dialer: &'a Arc<Dialer>,
     method: &str,
     url: &str,
-) -> Option<(awc::ClientRequest, Option<&'a Proxy>)> {
-    let uri: Uri = url.parse().ok()?;
-    let uses_tls = uri.scheme_str().filter(|scheme| ["http", "https"].contains(scheme))? == "https";
-    let (host, authority) = (uri.host()?, uri.authority()?.as_str().rsplit('@').next()?);
+) -> Result<(awc::ClientRequest, Option<&'a Proxy>), ClientError> {
+    let invalid = || ClientError::Setup("the URL is not valid".to_owned());
+    let uri: Uri = url.parse().map_err(|_| invalid())?;
+    let (Some(scheme @ ("http" | "https")), Some(host), Some(authority)) =
+        (uri.scheme_str(), uri.host(), uri.authority())
+    else {
+        return Err(invalid());
+    };
+    let (uses_tls, authority) = (scheme == "https", authority.as_str().rsplit('@').next().unwrap_or(host));
     let default_port = (authority == host).then_some(if uses_tls { 443 } else { 80 });
-    let port = uri.port_u16().or(default_port)?;
-    let proxy = dialer.proxies.choose(uses_tls, host, port).filter(|_| !uses_tls);
+    let port = uri.port_u16().or(default_port).ok_or_else(invalid)?;
+    let proxy = dialer.proxies.choose(uses_tls, host, port)?.filter(|_| !uses_tls);
     // A proxy needs the whole URL in the request line.
     let origin = proxy.map(|_| format!("http://{authority}")).unwrap_or_default();
     let query = uri.query().map(|query| format!("?{query}")).unwrap_or_default();
     // The scheme is always http, because the dialer does the handshake.
     let target = Uri::builder().scheme("http").authority(format!("{host}:{port}"));
-    let target = target.path_and_query(format!("{origin}{}{query}", uri.path())).build().ok()?;
-    let request = pool(dialer, uses_tls).request(Method::from_bytes(method.as_bytes()).ok()?, target);
+    let target =
+        target.path_and_query(format!("{origin}{}{query}", uri.path())).build().map_err(|_| invalid())?;
+    let request =
+        pool(dialer, uses_tls).request(Method::from_bytes(method.as_bytes()).map_err(|_| invalid())?, target);
     let mut request = request.no_decompress().insert_header(("host", authority));
     if let Some(authorization) = proxy.and_then(|proxy| proxy.authorization.as_ref()) {
         request = request.insert_header(("proxy-authorization", authorization.expose()));
     }
-    Some((request.insert_header(("user-agent", "Holdall")), proxy))
+    Ok((request.insert_header(("user-agent", "Holdall")), proxy))
 }
 
 /// Returns the connections of a client on this thread, either those with TLS or those without.

@@ -14,8 +14,8 @@ use crate::config::unquoted;
 
 /// Proxies, and the servers that are reached without them.
 pub(super) struct Proxies {
-    for_https: Option<Proxy>,
-    for_http: Option<Proxy>,
+    for_https: Option<Result<Proxy, ClientError>>,
+    for_http: Option<Result<Proxy, ClientError>>,
     exceptions: Vec<ProxyException>,
 }
 
@@ -42,41 +42,48 @@ enum HostPattern {
 }
 
 impl Proxies {
-    /// Reads the variables. A name in upper case takes precedence, and an empty variable counts as unset.
-    pub(super) fn read(variable: impl Fn(&str) -> Option<String>) -> Result<Self, ClientError> {
+    /// Reads the variables. A name in upper case takes precedence, and an empty variable counts as unset. A
+    /// value that cannot be followed fails only the requests that depend on it, because it may be meant for other
+    /// programs.
+    pub(super) fn read(variable: impl Fn(&str) -> Option<String>) -> Self {
         let find = |name: &str| {
             [name.to_owned(), name.to_lowercase()].into_iter().find_map(|name| {
                 let text = unquoted(variable(&name)?.trim()).to_owned();
                 (!text.is_empty()).then_some((name, text))
             })
         };
-        let proxy = |name| {
-            let Some((name, url)) = find(name) else { return Ok(None) };
+        let (list_name, list) = find("NO_PROXY").unwrap_or_default();
+        let entries = list.split([',', ' ']).filter(|entry| !entry.is_empty());
+        let invalid = entries.clone().find(|entry| ProxyException::parse(entry).is_none());
+        let proxy = |(name, url): (String, String)| match invalid {
+            Some(entry) => Err(ClientError::Setup(format!(
+                "{list_name}: {entry:?} is none of example.com, .example.com, example.com:9000, 10.1.2.3, \
+                 10.0.0.0/8 and *"
+            ))),
             // The message does not repeat the URL, because it can contain a password.
-            Proxy::parse(&url).map(Some).ok_or_else(|| {
+            None => Proxy::parse(&url).ok_or_else(|| {
                 ClientError::Setup(format!(
                     "{name} must have the form http://[USER:PASSWORD@]HOST[:PORT]; proxies with https:// or \
                      socks5:// are not supported"
                 ))
-            })
+            }),
         };
-        let (for_https, for_http) = (proxy("HTTPS_PROXY")?, proxy("HTTP_PROXY")?);
-        let has_proxy = for_https.is_some() || for_http.is_some();
-        let (name, list) = find("NO_PROXY").filter(|_| has_proxy).unwrap_or_default();
-        let exceptions = list.split([',', ' ']).filter(|entry| !entry.is_empty()).map(|entry| {
-            ProxyException::parse(entry).ok_or_else(|| {
-                ClientError::Setup(format!(
-                    "{name}: {entry:?} is none of example.com, .example.com, example.com:9000, 10.1.2.3, \
-                     10.0.0.0/8 and *"
-                ))
-            })
-        });
-        Ok(Self { for_https, for_http, exceptions: exceptions.collect::<Result<_, _>>()? })
+        let exceptions = entries.filter_map(ProxyException::parse).collect();
+        Self {
+            for_https: find("HTTPS_PROXY").map(proxy),
+            for_http: find("HTTP_PROXY").map(proxy),
+            exceptions,
+        }
     }
 
     /// Returns the proxy for a server. This machine is always reached directly.
-    pub(super) fn choose(&self, uses_tls: bool, host: &str, port: u16) -> Option<&Proxy> {
-        let proxy = if uses_tls { &self.for_https } else { &self.for_http }.as_ref()?;
+    pub(super) fn choose(
+        &self,
+        uses_tls: bool,
+        host: &str,
+        port: u16,
+    ) -> Result<Option<&Proxy>, ClientError> {
+        let Some(proxy) = (if uses_tls { &self.for_https } else { &self.for_http }) else { return Ok(None) };
         let host = host.trim_matches(['[', ']']).trim_end_matches('.').to_ascii_lowercase();
         let address = host.parse::<IpAddr>().ok().map(|address| address.to_canonical());
         let is_local =
@@ -92,7 +99,8 @@ impl Proxies {
                     _ => false,
                 }
         };
-        (!is_local && !self.exceptions.iter().any(applies)).then_some(proxy)
+        let is_direct = is_local || self.exceptions.iter().any(applies);
+        if is_direct { Ok(None) } else { proxy.as_ref().map(Some).map_err(Clone::clone) }
     }
 }
 

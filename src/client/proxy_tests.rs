@@ -2,14 +2,22 @@
 
 use super::*;
 
-fn read(variables: &[(&str, &str)]) -> Result<Proxies, String> {
+fn read(variables: &[(&str, &str)]) -> Proxies {
     let find =
         |name: &str| variables.iter().find(|(other, _)| *other == name).map(|(_, text)| (*text).to_owned());
-    Proxies::read(find).map_err(|error| error.to_string())
+    Proxies::read(find)
+}
+
+/// Returns the error of a request that needs the proxy. Requests that do not need it must work.
+fn error(variables: &[(&str, &str)]) -> String {
+    let proxies = read(variables);
+    assert!(proxies.choose(false, "localhost", 80).unwrap().is_none());
+    assert!(proxies.choose(true, "s3.example.com", 443).unwrap().is_none());
+    proxies.choose(false, "s3.example.com", 80).err().unwrap().to_string()
 }
 
 fn address(variables: &[(&str, &str)], uses_tls: bool) -> Option<String> {
-    read(variables).unwrap().choose(uses_tls, "s3.example.com", 443).map(|proxy| proxy.address.clone())
+    read(variables).choose(uses_tls, "s3.example.com", 443).unwrap().map(|proxy| proxy.address.clone())
 }
 
 #[test]
@@ -45,14 +53,14 @@ fn values_that_cannot_be_followed_are_errors() {
     for place in ["proxy:port", "proxy:70000", "proxy/path", ":3128", "", "a b"] {
         for url in [format!("http://ann:secret@{place}"), "socks5://a:1".to_owned(), "https://a:1".to_owned()]
         {
-            let error = read(&[("http_proxy", &url)]).err().unwrap_or_else(|| panic!("{url}"));
+            let error = error(&[("http_proxy", &url)]);
             assert!(error.starts_with("http_proxy must") && !error.contains("secret"), "{error}");
         }
     }
     for entry in ["10.0.0.0/33", "10.*", "10.1.2.", "http://example.com", "<local>", "a*.com", "a.com:port"] {
-        let error = read(&[("HTTP_PROXY", "proxy"), ("NO_PROXY", entry)]).err().unwrap();
+        let error = error(&[("HTTP_PROXY", "proxy"), ("NO_PROXY", entry)]);
         assert!(error.starts_with("NO_PROXY: ") && error.contains(entry), "{error}");
-        assert!(read(&[("NO_PROXY", entry)]).is_ok(), "without a proxy, the list has no meaning");
+        assert_eq!(address(&[("NO_PROXY", entry)], false), None, "without a proxy, the list has no meaning");
     }
 }
 
@@ -73,9 +81,13 @@ fn exceptions_and_this_machine_are_reached_directly() {
         ("10.0.0.0/8,fd00::/8", &["10.9.9.9", "[fd00::5]"], &["11.0.0.1", "[fe00::5]", "example.com"]),
         ("fd00::1,[fd00::2]:443,[fd00::3]:9000", &["[fd00::1]", "[fd00::2]"], &["[fd00::3]"]),
     ] {
-        let proxies = read(&[("HTTPS_PROXY", "proxy"), ("NO_PROXY", list)]).unwrap();
+        let proxies = read(&[("HTTPS_PROXY", "proxy"), ("NO_PROXY", list)]);
         for host in direct.iter().chain(through_proxy) {
-            assert_eq!(proxies.choose(true, host, 443).is_none(), direct.contains(host), "{list}: {host}");
+            assert_eq!(
+                proxies.choose(true, host, 443).unwrap().is_none(),
+                direct.contains(host),
+                "{list}: {host}"
+            );
         }
     }
 }

@@ -265,6 +265,25 @@ fn an_import_does_not_wait_for_an_object_that_cannot_be_read() {
     }
 }
 
+/// Released versions ignored the variable, so it must not stop a server or a command that needs no proxy.
+#[test]
+fn a_proxy_that_cannot_be_used_fails_only_the_requests_that_need_it() {
+    let server = Process::start(1, &[]);
+    let run = |arguments: &[&str]| {
+        let mut command = server.command(arguments);
+        for name in ["HTTP_PROXY", "NO_PROXY", "no_proxy"] {
+            command.env_remove(name);
+        }
+        output_of(command.env("http_proxy", "socks5://ann:secret@127.0.0.1:1"))
+    };
+    assert_eq!(run(&["job", "list"]).code, 0);
+    let to = format!("http://{}", server.address());
+    let keys = ["--access-key", "a", "--secret-key-env", "HOLDALL_SECRET_KEY"];
+    let ended = run(&[&["import", "http://source.invalid", "--to", &to], &keys[..]].concat());
+    assert!(ended.code == 1 && ended.err.contains("http_proxy must have the form"), "{ended:?}");
+    assert!(!ended.err.contains("ann:secret"), "{ended:?}");
+}
+
 #[test]
 fn settings_that_cannot_be_followed_stop_the_server_and_the_commands() {
     let server = Process::start(1, &[]);
@@ -289,12 +308,10 @@ fn settings_that_cannot_be_followed_stop_the_server_and_the_commands() {
         ("HOLDALL_OUTGOING_CA", path("client.key"), "contains no certificate"),
         ("HOLDALL_OUTGOING_CERTIFICATE", path("client.pem"), "contains no private key"),
         ("HOLDALL_OUTGOING_KEY", path("client.key"), "outgoing.key needs outgoing.certificate"),
-        ("https_proxy", "socks5://ann:secret@127.0.0.1:1".to_owned(), "https_proxy must have the form"),
     ] {
         for arguments in [&serve[..], &["job", "list"], &import] {
             let ended = output_of(server.command(arguments).env(name, &value));
             assert!(ended.code == 1 && ended.err.contains(reason), "{name}, {arguments:?}: {ended:?}");
-            assert!(!ended.err.contains("ann:secret"), "{ended:?}");
         }
     }
     let ended = output_of(server.command(&serve).env("HOLDALL_CONFIG", path("holdall.toml")));
