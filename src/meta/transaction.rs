@@ -91,6 +91,14 @@ impl Transaction {
         self.expects.push(expect);
     }
 
+    /// Expects that a row still has the revision with which it was read. `None` means that there was no row.
+    pub(crate) fn expect_unchanged(&mut self, key: RowKey, revision: Option<u64>) {
+        self.expect(match revision {
+            Some(revision) => Expect::Revision(key, revision),
+            None => Expect::Absent(key),
+        });
+    }
+
     /// Returns the number of expectations.
     pub fn expectations(&self) -> usize {
         self.expects.len()

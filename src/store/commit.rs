@@ -28,6 +28,7 @@ use crate::base::BucketId;
 use crate::meta::Expect;
 use crate::meta::RowKey;
 use crate::meta::Transaction;
+use crate::meta::records::Record;
 use crate::sys::failpoint::failpoint;
 
 /// New blobs that a transaction references. The committer owns them until the outcome of the commit is known.
@@ -228,5 +229,34 @@ impl Store {
     pub(super) async fn try_commit(&self, transaction: Transaction) -> Result<bool, Error> {
         let outcome = self.metadata.commit(transaction, StagedBlobs::default()).await?;
         Ok(matches!(outcome, TransactionOutcome::Committed(_)))
+    }
+
+    /// Writes one row, whatever it contained before.
+    pub(super) async fn put_row<R: Record>(&self, key: RowKey, record: &R) -> Result<(), Error> {
+        let mut transaction = Transaction::new();
+        transaction.put(key, record);
+        self.try_commit(transaction).await.map(drop)
+    }
+
+    /// Writes one row that was read with this revision; `None` means that there was no row. Returns `false`
+    /// if the row has changed since.
+    pub(super) async fn replace_row<R: Record>(
+        &self,
+        key: RowKey,
+        revision: Option<u64>,
+        record: &R,
+    ) -> Result<bool, Error> {
+        let mut transaction = Transaction::new();
+        transaction.expect_unchanged(key.clone(), revision);
+        transaction.put(key, record);
+        self.try_commit(transaction).await
+    }
+
+    /// Deletes one row that was read with this revision. Returns `false` if the row has changed since.
+    pub(super) async fn delete_row(&self, key: RowKey, revision: Option<u64>) -> Result<bool, Error> {
+        let mut transaction = Transaction::new();
+        transaction.expect_unchanged(key.clone(), revision);
+        transaction.delete(key);
+        self.try_commit(transaction).await
     }
 }

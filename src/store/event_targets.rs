@@ -3,10 +3,8 @@
 use super::Error;
 use super::Store;
 use super::engine::Metadata as _;
-use crate::meta::Expect;
 use crate::meta::ParsedKey;
 use crate::meta::Stored;
-use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records::AddedEventTarget;
 
@@ -39,18 +37,9 @@ impl<'a> EventTargetTable<'a> {
         revision: Option<u64>,
         target: Option<&AddedEventTarget>,
     ) -> Result<bool, Error> {
-        let (key, mut transaction) = (keys::event_target(id), Transaction::new());
-        transaction.expect(match revision {
-            Some(revision) => Expect::Revision(key.clone(), revision),
-            None => Expect::Absent(key.clone()),
-        });
-        match target {
-            Some(target) => {
-                self.store.check_room()?;
-                transaction.put(key, target);
-            }
-            None => transaction.delete(key),
-        }
-        self.store.try_commit(transaction).await
+        let key = keys::event_target(id);
+        let Some(target) = target else { return self.store.delete_row(key, revision).await };
+        self.store.check_room()?;
+        self.store.replace_row(key, revision, target).await
     }
 }

@@ -134,11 +134,8 @@ impl Store {
                     "the database is empty, but the part store belongs to a deployment: is this the right database?",
                 ));
             }
-            let mut transaction = Transaction::new();
-            transaction.expect(Expect::Absent(key.clone()));
-            transaction.put(key.clone(), &Cursor { position: self.random_bytes().to_vec() });
             // After a conflict, another new server has written the row.
-            self.try_commit(transaction).await?;
+            self.replace_row(key.clone(), None, &Cursor { position: self.random_bytes().to_vec() }).await?;
         };
         let bound = parts.deployment().await?;
         let references = keys::all(ColumnFamily::BlobRef);
@@ -292,9 +289,6 @@ impl<'a> BlobMaintenance<'a> {
             failpoint!("store::reclaim::after_unlink");
         }
         // If the part has lost its last reference in the meantime, its row is new and stays.
-        let mut transaction = Transaction::new();
-        transaction.expect(Expect::Revision(key.clone(), revision));
-        transaction.delete(key.clone());
-        self.store.try_commit(transaction).await
+        self.store.delete_row(key.clone(), Some(revision)).await
     }
 }

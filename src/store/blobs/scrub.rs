@@ -6,7 +6,6 @@ use tokio::sync::mpsc;
 
 use crate::base::BlobId;
 use crate::base::VolumeId;
-use crate::meta::Expect;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records::RepairTask;
@@ -129,10 +128,7 @@ impl<'a> BlobMaintenance<'a> {
             let row = self.store.metadata.get::<RepairTask>(&key).await?;
             let missing = row.as_ref().map_or(1, |row| usize::from(row.record.missing) + 1).min(replicas);
             let mut transaction = Transaction::new();
-            transaction.expect(match row {
-                Some(row) => Expect::Revision(key.clone(), row.revision),
-                None => Expect::Absent(key.clone()),
-            });
+            transaction.expect_unchanged(key.clone(), row.map(|row| row.revision));
             self.store.outbox().enqueue_repair(&mut transaction, blob, missing);
             if self.store.try_commit(transaction).await? {
                 return Ok(ScrubResult::Bad);

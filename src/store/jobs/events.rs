@@ -325,9 +325,7 @@ impl<'a> JobState<'a> {
         if !self.store.is_shared() || self.event_delivery(arn).await?.as_ref() == Some(delivery) {
             return Ok(());
         }
-        let mut transaction = Transaction::new();
-        transaction.put(keys::event_delivery(arn), delivery);
-        self.store.try_commit(transaction).await.map(drop)
+        self.store.put_row(keys::event_delivery(arn), delivery).await
     }
 
     /// Returns the number that is added to those of commits, so that the sequencers of events never decrease. It is not 0 if the data

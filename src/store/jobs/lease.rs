@@ -75,13 +75,8 @@ impl<'a> JobState<'a> {
         if row.as_ref().is_some_and(|row| !is_own && is_valid(row.record.until)) {
             return Ok(LeaseOutcome::Taken);
         }
-        let mut transaction = Transaction::new();
-        transaction.expect(match &row {
-            Some(row) => Expect::Revision(key.clone(), row.revision),
-            None => Expect::Absent(key.clone()),
-        });
-        transaction.put(key, &Lease { server: shared_mode.server, until: now.plus(LEASE) });
-        Ok(match (self.store.try_commit(transaction).await?, is_own) {
+        let lease = Lease { server: shared_mode.server, until: now.plus(LEASE) };
+        Ok(match (self.store.replace_row(key, row.map(|row| row.revision), &lease).await?, is_own) {
             (true, true) => LeaseOutcome::Held,
             (true, false) => LeaseOutcome::Acquired,
             (false, _) => LeaseOutcome::Taken,
@@ -133,9 +128,6 @@ impl<'a> JobState<'a> {
         if row.record.server != shared_mode.server {
             return Ok(());
         }
-        let mut transaction = Transaction::new();
-        transaction.expect(Expect::Revision(key.clone(), row.revision));
-        transaction.delete(key);
-        self.store.try_commit(transaction).await.map(drop)
+        self.store.delete_row(key, Some(row.revision)).await.map(drop)
     }
 }

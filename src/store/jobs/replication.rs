@@ -236,9 +236,7 @@ impl<'a> JobState<'a> {
 
     /// Adds or replaces a replication target.
     pub async fn put_replication_target(self, target: &ReplicationTarget) -> Result<(), Error> {
-        let mut transaction = Transaction::new();
-        transaction.put(keys::system(&format!("{TARGETS}{}", target.id)), target);
-        self.store.try_commit(transaction).await.map(drop)
+        self.store.put_row(keys::system(&format!("{TARGETS}{}", target.id)), target).await
     }
 
     /// Deletes a replication target with everything that waits for it.
@@ -298,9 +296,7 @@ impl<'a> JobState<'a> {
 
     /// Saves the state of a pass, or begins one.
     pub async fn put_replication_scan(self, id: &str, scan: &ReplicationScan) -> Result<(), Error> {
-        let mut transaction = Transaction::new();
-        transaction.put(keys::system(&format!("{SCANS}{id}")), scan);
-        self.store.try_commit(transaction).await.map(drop)
+        self.store.put_row(keys::system(&format!("{SCANS}{id}")), scan).await
     }
 
     /// Puts existing versions into the queue of a target, unless they wait there already. Returns how many were added.
@@ -379,10 +375,7 @@ impl<'a> JobState<'a> {
     /// Records the upload that copies a large object, so that another attempt continues it.
     pub async fn note_upload(self, row: &RowKey, event: &Event) -> Result<(), Error> {
         let Some(old) = self.store.metadata.get::<Event>(row).await? else { return Ok(()) };
-        let mut transaction = Transaction::new();
-        transaction.expect(Expect::Revision(row.clone(), old.revision));
-        transaction.put(row.clone(), event);
-        self.store.try_commit(transaction).await.map(drop)
+        self.store.replace_row(row.clone(), Some(old.revision), event).await.map(drop)
     }
 
     /// Adds the state of a copy to the row of the version. Returns `false` if the version no longer exists.

@@ -1,8 +1,6 @@
 //! Saved state of background jobs, which survives restarts.
 
-use crate::meta::Expect;
 use crate::meta::Stored;
-use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records::Empty;
 use crate::meta::records::Job;
@@ -13,8 +11,7 @@ use crate::store::engine::Metadata as _;
 impl<'a> JobState<'a> {
     /// Loads the state of a job. Returns `None` if the job has never run.
     pub async fn load(self, name: &str) -> Result<Option<Job>, Error> {
-        let row = self.store.metadata.get::<Job>(&keys::job(name)).await?;
-        Ok(row.map(|row| row.record))
+        Ok(self.load_row(name).await?.map(|row| row.record))
     }
 
     /// Loads the state of a job with its revision.
@@ -25,36 +22,23 @@ impl<'a> JobState<'a> {
     /// Replaces the state that was loaded with this revision. `None` means that there was none. Returns `false` if it has
     /// changed.
     pub async fn replace(self, name: &str, revision: Option<u64>, job: &Job) -> Result<bool, Error> {
-        let mut transaction = Transaction::new();
-        transaction.expect(match revision {
-            Some(revision) => Expect::Revision(keys::job(name), revision),
-            None => Expect::Absent(keys::job(name)),
-        });
-        transaction.put(keys::job(name), job);
-        self.store.try_commit(transaction).await
+        self.store.replace_row(keys::job(name), revision, job).await
     }
 
     /// Asks the server that runs a job for a pass.
     pub async fn request(self, name: &str) -> Result<(), Error> {
-        let mut transaction = Transaction::new();
-        transaction.put_empty(keys::job_request(name));
-        self.store.try_commit(transaction).await.map(drop)
+        self.store.put_row(keys::job_request(name), &Empty).await
     }
 
     /// Returns whether another server has asked for a pass, and forgets it.
     pub async fn take_request(self, name: &str) -> Result<bool, Error> {
         let key = keys::job_request(name);
         let Some(row) = self.store.metadata.get::<Empty>(&key).await? else { return Ok(false) };
-        let mut transaction = Transaction::new();
-        transaction.expect(Expect::Revision(key.clone(), row.revision));
-        transaction.delete(key);
-        self.store.try_commit(transaction).await
+        self.store.delete_row(key, Some(row.revision)).await
     }
 
     /// Saves the state of a job.
     pub async fn save(self, name: &str, job: &Job) -> Result<(), Error> {
-        let mut transaction = Transaction::new();
-        transaction.put(keys::job(name), job);
-        self.store.try_commit(transaction).await.map(drop)
+        self.store.put_row(keys::job(name), job).await
     }
 }

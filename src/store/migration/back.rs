@@ -135,9 +135,7 @@ impl Store {
         match marked {
             Some(marked) if marked == deployment => {}
             None if self.metadata.scan::<Bucket>(keys::bucket(""), None, 1).await?.is_empty() => {
-                let mut transaction = Transaction::new();
-                transaction.put(mark, &Cursor { position: deployment });
-                self.try_commit(transaction).await?;
+                self.put_row(mark, &Cursor { position: deployment }).await?;
             }
             _ => return refused("the volumes have data of another deployment; use new directories"),
         }

@@ -7,7 +7,6 @@ use super::object::NewObject;
 use super::object::Object;
 use super::object::PendingObject;
 use crate::base::BlobId;
-use crate::meta::Expect;
 use crate::meta::records;
 use crate::meta::records::Layout;
 use crate::meta::records::ObjectHead;
@@ -74,10 +73,7 @@ impl<'a> ObjectIndex<'a> {
             let mut transaction = versioned_transaction(&versioned_key);
             // `put_latest_within_quota` reads the object again. If another append was committed in between,
             // this precondition fails.
-            transaction.expect(match &current {
-                Some(current) => Expect::Revision(versioned_key.current(), current.revision),
-                None => Expect::Absent(versioned_key.current()),
-            });
+            transaction.expect_unchanged(versioned_key.current(), current.as_ref().map(|row| row.revision));
             self.put_latest_within_quota(&mut transaction, &versioned_key, &mut pending, &check).await?;
             match self.store.commit_with_blobs(transaction, &mut staged_blobs).await? {
                 CommitOutcome::Committed => {

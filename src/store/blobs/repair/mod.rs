@@ -23,10 +23,8 @@ mod copy;
 mod inspect;
 
 use crate::base::BlobId;
-use crate::meta::Expect;
 use crate::meta::RowKey;
 use crate::meta::Stored;
-use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records::RepairTask;
 use crate::store::BlobMaintenance;
@@ -154,18 +152,9 @@ impl<'a> BlobMaintenance<'a> {
         if row.map(|row| row.record.missing) == missing {
             return Ok(());
         }
-        let mut transaction = Transaction::new();
-        transaction.expect(match row {
-            Some(row) => Expect::Revision(key.clone(), row.revision),
-            None => Expect::Absent(key.clone()),
-        });
-        match missing {
-            Some(missing) => {
-                let at = row.map_or_else(|| self.store.clock.now(), |row| row.record.at);
-                transaction.put(key, &RepairTask { blob, missing, at });
-            }
-            None => transaction.delete(key),
-        }
-        self.store.try_commit(transaction).await.map(drop)
+        let revision = row.map(|row| row.revision);
+        let Some(missing) = missing else { return self.store.delete_row(key, revision).await.map(drop) };
+        let at = row.map_or_else(|| self.store.clock.now(), |row| row.record.at);
+        self.store.replace_row(key, revision, &RepairTask { blob, missing, at }).await.map(drop)
     }
 }
