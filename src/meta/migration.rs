@@ -59,7 +59,7 @@ impl MetadataStore {
         Ok(self.leader()?.get(key, ReadLevel::Any)?.into_option())
     }
 
-    fn leader(&self) -> Result<ReplicaReader, Error> {
+    pub(super) fn leader(&self) -> Result<ReplicaReader, Error> {
         let database = self.set.leader().ok_or_else(|| Error::stopped("no metadata replica is open"))?;
         Ok(ReplicaReader { database })
     }

@@ -222,10 +222,7 @@ impl MetadataStore {
     /// Returns a reader of the leader.
     pub fn reader(&self) -> Result<ReplicaReader, Error> {
         self.check_open()?;
-        let database = self.set.leader();
-        database
-            .map(|database| ReplicaReader { database })
-            .ok_or_else(|| Error::stopped("no metadata replica is open"))
+        self.leader()
     }
 
     /// Returns a reader of another replica that is as current, if there is one.

@@ -106,10 +106,7 @@ impl Store {
     /// # Errors
     /// The database does not answer.
     pub async fn refresh(&self) -> Result<(), Error> {
-        match &self.shared_mode {
-            Some(_) => self.metadata.refresh().await,
-            None => Ok(()),
-        }
+        self.metadata.refresh().await
     }
 
     /// Checks that the part store belongs to the database, and binds new ones to each other. Otherwise, a server with the

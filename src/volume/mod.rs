@@ -269,8 +269,7 @@ impl Volume {
         let mut listed = Vec::new();
         let first = after.map_or(0, |after| after.as_bytes()[0]);
         for number in first..=u8::MAX {
-            let directory = self.root.join("blobs").join(format!("{number:02x}"));
-            let names = self.disk.list(&directory).map_err(|error| Error::io("list", &directory, error))?;
+            let names = self.names(number)?;
             let ids = names.iter().filter_map(|name| name.parse::<BlobId>().ok());
             let mut ids: Vec<BlobId> = ids.filter(|id| after.is_none_or(|after| *id > after)).collect();
             ids.sort_unstable();
@@ -286,7 +285,7 @@ impl Volume {
     /// Lists all names in the directory for part files whose ids begin with this byte. They are unordered,
     /// and may be names of other files.
     pub fn names(&self, first: u8) -> Result<Vec<String>, Error> {
-        let directory = self.root.join("blobs").join(format!("{first:02x}"));
+        let directory = self.shard(first);
         self.disk.list(&directory).map_err(|error| Error::io("list", &directory, error))
     }
 
@@ -313,7 +312,7 @@ impl Volume {
     }
 
     fn path(&self, id: BlobId) -> PathBuf {
-        self.root.join("blobs").join(format!("{:02x}", id.as_bytes()[0])).join(id.to_string())
+        self.shard(id.as_bytes()[0]).join(id.to_string())
     }
 }
 

@@ -124,6 +124,7 @@ impl<'a> BlobMaintenance<'a> {
 
     /// Returns whether a row references the blob, or a running upload owns it.
     pub(in crate::store) async fn is_in_use(self, blob: BlobId) -> Result<bool, Error> {
+        // The uploads must be checked first: an upload owns its blob until the rows that reference it are committed.
         Ok(self.store.uncommitted_blobs.contains(blob) || self.is_referenced(blob).await?)
     }
 
@@ -145,9 +146,7 @@ impl<'a> BlobMaintenance<'a> {
         let listed = self.store.local_volumes.list(volume, after, limit).await?;
         let mut deleted = 0;
         for blob in &listed {
-            // The uploads must be checked first: an upload owns its blob until the rows that reference it are committed.
-            let is_owned = self.store.uncommitted_blobs.contains(*blob);
-            if is_owned || self.is_referenced(*blob).await? || self.awaits_reclaim(*blob).await? {
+            if self.is_in_use(*blob).await? || self.awaits_reclaim(*blob).await? {
                 continue;
             }
             if self.store.local_volumes.written(volume, *blob).await?.is_some_and(|written| written < before)

@@ -80,7 +80,7 @@ impl<'a> Outbox<'a> {
     ) -> Result<(), Error> {
         let Some(lifecycle) = bucket.shared::<BucketLifecycle>()? else { return Ok(()) };
         if let Some(at) = lifecycle.0.first_due(key, self.store.calendar(), self.store.clock.now()) {
-            put_task(transaction, (at, bucket.id, key), &bucket.name, None);
+            put_task(transaction, (at, bucket.id, key), &bucket.name);
         }
         Ok(())
     }
@@ -95,7 +95,7 @@ impl<'a> Outbox<'a> {
         let rules = |bucket: &records::Bucket| bucket.documents.get(BucketLifecycle::SUB_RESOURCE).cloned();
         if rules(after).is_some() && rules(after) != rules(before) {
             let at = self.store.clock.now().plus(SCAN_DELAY.min(self.store.calendar().day / 4));
-            put_task(transaction, (at, after.id, ""), &after.name, None);
+            put_task(transaction, (at, after.id, ""), &after.name);
         }
     }
 }
@@ -139,18 +139,13 @@ impl<'a> JobState<'a> {
             None => transaction.delete(due.row.clone()),
         }
         for (at, key) in next {
-            put_task(&mut transaction, (*at, due.bucket, key), due.bucket_name(), None);
+            put_task(&mut transaction, (*at, due.bucket, key), due.bucket_name());
         }
         // After a conflict the task is due again, because its row was written again in the meantime.
         self.store.try_commit(transaction).await.map(drop)
     }
 }
 
-fn put_task(
-    transaction: &mut Transaction,
-    (at, bucket, key): (Timestamp, BucketId, &str),
-    name: &str,
-    cursor: Option<String>,
-) {
-    transaction.put(keys::due(at, bucket, key), &LifecycleTask { bucket: name.to_owned(), cursor });
+fn put_task(transaction: &mut Transaction, (at, bucket, key): (Timestamp, BucketId, &str), name: &str) {
+    transaction.put(keys::due(at, bucket, key), &LifecycleTask { bucket: name.to_owned(), cursor: None });
 }

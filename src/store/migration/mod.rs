@@ -180,12 +180,10 @@ impl Store {
             );
         }
         bind_database(&metadata, (&deployment, &name), moved.is_some()).await?;
-        let has_references = || async {
-            Ok::<_, Error>(
-                !metadata.scan::<Empty>(keys::all(ColumnFamily::BlobRef), None, 1).await?.is_empty(),
-            )
-        };
-        if bound.is_none() && (moved.is_some() || has_references().await?) {
+        let references = keys::all(ColumnFamily::BlobRef);
+        if bound.is_none()
+            && (moved.is_some() || !metadata.scan::<Empty>(references, None, 1).await?.is_empty())
+        {
             return refused(
                 "the part store is empty, but the database refers to its parts; empty the database as well, and begin again",
             );
