@@ -9,7 +9,6 @@ use parking_lot::RwLock;
 use super::Error;
 use super::Store;
 use super::UpdateError;
-use super::engine::Metadata as _;
 use crate::base::BucketId;
 use crate::meta::Expect;
 use crate::meta::RowKey;

@@ -1,5 +1,8 @@
 //! The storage engines of a deployment: metadata and part files are on this machine, or in shared
 //! engines.
+//!
+//! On one machine, [`super::volumes::local`] provides them with RocksDB and part files. The dispatch is
+//! static, so the local engines return data from memory without a change of thread.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -10,11 +13,6 @@ use super::Error;
 use super::blobs::read_cache::ReadCache;
 use super::blobs::upload_buffers::SharedBuffer;
 use super::commit::StagedBlobs;
-use super::engine::BlobReader;
-use super::engine::BlobWriter;
-use super::engine::Metadata;
-use super::engine::PartFiles;
-use super::engine::TransactionOutcome;
 use super::remote::RemotePart;
 use super::remote::RemotePartFiles;
 use super::remote::RemoteSink;
@@ -39,7 +37,20 @@ use crate::meta::records::Usage;
 use crate::sys::trace;
 use crate::volume::Tail;
 
-/// Metadata of the deployment. Cloning it is cheap.
+/// Result of a commit.
+pub(super) enum TransactionOutcome {
+    /// The transaction is durable. Its rows have this revision.
+    Committed(u64),
+    /// A precondition failed and nothing changed. The caller gets the blobs back for another attempt.
+    Conflict {
+        /// Index of the failed precondition in the transaction.
+        which: usize,
+        /// Blobs that the transaction would have referenced.
+        staged_blobs: StagedBlobs,
+    },
+}
+
+/// Metadata of the deployment: an ordered map of rows with optimistic transactions. Cloning it is cheap.
 #[derive(Clone)]
 pub(super) enum MetadataEngine {
     /// RocksDB on the volumes of this machine.
@@ -48,7 +59,7 @@ pub(super) enum MetadataEngine {
     Shared(SqlMetadataStore),
 }
 
-/// Part files of the deployment.
+/// Part files of the deployment: immutable blobs, which are stored redundantly.
 pub(super) enum PartEngine {
     /// Volumes of this machine.
     Local(Arc<LocalPartFiles>),
@@ -56,7 +67,7 @@ pub(super) enum PartEngine {
     Remote(RemotePartFiles),
 }
 
-/// Writer of a blob.
+/// Writer of a blob. If it is dropped before [`Sink::finish`], the blob is incomplete and never read.
 pub(super) enum Sink {
     Local(local::Sink),
     Remote(RemoteSink),
@@ -92,14 +103,9 @@ impl MetadataEngine {
             Self::Shared(shared) => Ok(Box::pin(shared.get_with_body(key)).await?),
         }
     }
-}
 
-fn other_engine() -> Error {
-    Error::internal("use a part", "the part belongs to another engine")
-}
-
-impl Metadata for MetadataEngine {
-    async fn get<R: Record>(&self, key: &RowKey) -> Result<Option<Stored<R>>, Error> {
+    /// Reads one row.
+    pub(super) async fn get<R: Record>(&self, key: &RowKey) -> Result<Option<Stored<R>>, Error> {
         let _span = trace::span("read metadata");
         match self {
             Self::Local(local) => local.get(key).await,
@@ -107,7 +113,8 @@ impl Metadata for MetadataEngine {
         }
     }
 
-    async fn inline(&self, blob: BlobId) -> Result<Option<Bytes>, Error> {
+    /// Reads the body of an inline blob.
+    pub(super) async fn inline(&self, blob: BlobId) -> Result<Option<Bytes>, Error> {
         let _span = trace::span("read metadata");
         match self {
             Self::Local(local) => local.inline(blob).await,
@@ -115,7 +122,9 @@ impl Metadata for MetadataEngine {
         }
     }
 
-    async fn scan<R: Record>(
+    /// Reads up to `limit` rows whose keys begin with `prefix` and follow `after`, in the order of their
+    /// keys.
+    pub(super) async fn scan<R: Record>(
         &self,
         prefix: RowKey,
         after: Option<RowKey>,
@@ -128,7 +137,8 @@ impl Metadata for MetadataEngine {
         }
     }
 
-    async fn list(&self, bucket: BucketId, query: ListQuery) -> Result<ListPage, Error> {
+    /// Lists a page of the current objects of a bucket.
+    pub(super) async fn list(&self, bucket: BucketId, query: ListQuery) -> Result<ListPage, Error> {
         let _span = trace::span("list metadata");
         match self {
             Self::Local(local) => local.list(bucket, query).await,
@@ -136,7 +146,12 @@ impl Metadata for MetadataEngine {
         }
     }
 
-    async fn list_versions(&self, bucket: BucketId, query: ListVersionsQuery) -> Result<VersionPage, Error> {
+    /// Lists a page of all object versions in a bucket.
+    pub(super) async fn list_versions(
+        &self,
+        bucket: BucketId,
+        query: ListVersionsQuery,
+    ) -> Result<VersionPage, Error> {
         let _span = trace::span("list metadata");
         match self {
             Self::Local(local) => local.list_versions(bucket, query).await,
@@ -144,7 +159,12 @@ impl Metadata for MetadataEngine {
         }
     }
 
-    async fn list_uploads(&self, bucket: BucketId, query: UploadQuery) -> Result<UploadPage, Error> {
+    /// Lists a page of the open uploads of a bucket.
+    pub(super) async fn list_uploads(
+        &self,
+        bucket: BucketId,
+        query: UploadQuery,
+    ) -> Result<UploadPage, Error> {
         let _span = trace::span("list metadata");
         match self {
             Self::Local(local) => local.list_uploads(bucket, query).await,
@@ -152,14 +172,17 @@ impl Metadata for MetadataEngine {
         }
     }
 
-    async fn usage(&self, bucket: BucketId) -> Result<Option<Usage>, Error> {
+    /// Returns the exact usage of a bucket, or `None` if the bucket does not exist.
+    pub(super) async fn usage(&self, bucket: BucketId) -> Result<Option<Usage>, Error> {
         match self {
             Self::Local(local) => local.usage(bucket).await,
             Self::Shared(shared) => Ok(Box::pin(shared.usage(bucket)).await?),
         }
     }
 
-    async fn commit(
+    /// Commits a transaction and keeps or deletes the blobs in `staged_blobs`, even if the caller no longer
+    /// waits.
+    pub(super) async fn commit(
         &self,
         transaction: Transaction,
         staged_blobs: StagedBlobs,
@@ -171,42 +194,49 @@ impl Metadata for MetadataEngine {
         }
     }
 
-    fn start_commit(&self, transaction: Transaction) {
+    /// Commits a transaction without waiting for the result. It may be lost.
+    pub(super) fn start_commit(&self, transaction: Transaction) {
         match self {
             Self::Local(local) => local.start_commit(transaction),
             Self::Shared(shared) => shared.start_commit(transaction),
         }
     }
 
-    async fn refresh(&self) -> Result<(), Error> {
+    /// Makes sure that the three numbers below are as new as this call.
+    pub(super) async fn refresh(&self) -> Result<(), Error> {
         match self {
-            Self::Local(local) => local.refresh().await,
+            Self::Local(_) => Ok(()),
             Self::Shared(shared) => Ok(Box::pin(shared.refresh()).await?),
         }
     }
 
-    fn newest_commit(&self) -> u64 {
+    /// Returns the revision of the newest commit that reads are known to see.
+    pub(super) fn newest_commit(&self) -> u64 {
         match self {
             Self::Local(local) => local.newest_commit(),
             Self::Shared(shared) => shared.newest_commit(),
         }
     }
 
-    fn bucket_generation(&self) -> u64 {
+    /// Returns a counter that increases after each commit that changes a bucket row.
+    pub(super) fn bucket_generation(&self) -> u64 {
         match self {
             Self::Local(local) => local.bucket_generation(),
             Self::Shared(shared) => shared.bucket_generation(),
         }
     }
 
-    fn identity_generation(&self) -> u64 {
+    /// Returns a counter that increases after each commit that changes accounts, users, access keys or
+    /// policies.
+    pub(super) fn identity_generation(&self) -> u64 {
         match self {
             Self::Local(local) => local.identity_generation(),
             Self::Shared(shared) => shared.identity_generation(),
         }
     }
 
-    fn has_stopped(&self) -> bool {
+    /// Returns whether no commit can be acknowledged now.
+    pub(super) fn has_stopped(&self) -> bool {
         match self {
             Self::Local(local) => local.has_stopped(),
             Self::Shared(shared) => shared.has_stopped(),
@@ -214,33 +244,35 @@ impl Metadata for MetadataEngine {
     }
 }
 
-impl PartFiles for PartEngine {
-    type Sink = Sink;
-    type Part = OpenPart;
-
-    async fn create(&self, blob: BlobId, length: Option<u64>) -> Result<Sink, Error> {
+impl PartEngine {
+    /// Creates a blob of about `length` bytes.
+    pub(super) async fn create(&self, blob: BlobId, length: Option<u64>) -> Result<Sink, Error> {
         match self {
             Self::Local(local) => local.create(blob, length).await.map(Sink::Local),
             Self::Remote(remote) => Ok(Sink::Remote(remote.create(blob, length))),
         }
     }
 
-    async fn open(&self, blob: BlobId) -> Result<Option<OpenPart>, Error> {
+    /// Opens a blob for verified reads. Returns `None` if no copy exists.
+    pub(super) async fn open(&self, blob: BlobId) -> Result<Option<OpenPart>, Error> {
         match self {
             Self::Local(local) => Ok(local.open(blob).await?.map(OpenPart::Local)),
             Self::Remote(remote) => Ok(Box::pin(remote.open(blob)).await?.map(OpenPart::Remote)),
         }
     }
 
-    async fn read(&self, part: &mut OpenPart, range: Range<u64>) -> Result<Bytes, Error> {
+    /// Reads and verifies a range.
+    pub(super) async fn read(&self, part: &mut OpenPart, range: Range<u64>) -> Result<Bytes, Error> {
         match (self, part) {
-            (Self::Local(local), OpenPart::Local(part)) => local.read(part, range).await,
+            (Self::Local(_), OpenPart::Local(part)) => part.read(range).await,
             (_, OpenPart::Remote(part)) => Box::pin(part.read(range)).await,
             (Self::Remote(_), OpenPart::Local(_)) => Err(other_engine()),
         }
     }
 
-    fn read_at_once(&self, part: &mut OpenPart, range: Range<u64>) -> Option<Bytes> {
+    /// Reads and verifies a short range if this needs no waiting. Returns `None` if it does, if the range is
+    /// too long, or after any error; [`Self::read`] then returns the error.
+    pub(super) fn read_at_once(&self, part: &mut OpenPart, range: Range<u64>) -> Option<Bytes> {
         match (self, part) {
             (Self::Local(local), OpenPart::Local(part)) => local.read_at_once(part, range),
             (_, OpenPart::Remote(part)) => part.read_at_once(&range),
@@ -248,21 +280,25 @@ impl PartFiles for PartEngine {
         }
     }
 
-    async fn remove(&self, blob: BlobId) -> Result<(), Error> {
+    /// Deletes a blob.
+    pub(super) async fn remove(&self, blob: BlobId) -> Result<(), Error> {
         match self {
             Self::Local(local) => local.remove(blob).await,
             Self::Remote(remote) => Box::pin(remote.remove(blob)).await,
         }
     }
 
-    fn remove_later(&self, blob: BlobId) {
+    /// Deletes a blob that no row has ever referenced, in the background. If this fails, the blob is deleted
+    /// later.
+    pub(super) fn remove_later(&self, blob: BlobId) {
         match self {
             Self::Local(local) => local.remove_later(blob),
             Self::Remote(remote) => remote.remove_later(blob),
         }
     }
 
-    fn replicas(&self) -> usize {
+    /// Returns the number of copies that the server itself keeps of each blob.
+    pub(super) fn replicas(&self) -> usize {
         match self {
             Self::Local(local) => local.replicas(),
             // The other system makes the copies.
@@ -270,14 +306,16 @@ impl PartFiles for PartEngine {
         }
     }
 
-    fn has_room_for_rows(&self) -> bool {
+    /// Returns whether there is enough free space for new rows, so that the reserve for deletes remains.
+    pub(super) fn has_room_for_rows(&self) -> bool {
         match self {
             Self::Local(local) => local.has_room_for_rows(),
             Self::Remote(_) => true,
         }
     }
 
-    fn check_ready(&self) -> Result<(), Error> {
+    /// Checks whether blobs can be written now. It uses the results of recent requests.
+    pub(super) fn check_ready(&self) -> Result<(), Error> {
         match self {
             Self::Local(local) => local.check_ready(),
             Self::Remote(remote) => remote.check(),
@@ -285,17 +323,17 @@ impl PartFiles for PartEngine {
     }
 }
 
-impl BlobWriter for Sink {
-    type Writes = Writes;
-
-    fn id(&self) -> BlobId {
+impl Sink {
+    /// Returns the id of the blob.
+    pub(super) fn id(&self) -> BlobId {
         match self {
             Self::Local(local) => local.id(),
             Self::Remote(remote) => remote.id(),
         }
     }
 
-    fn write(&mut self, buffer: SharedBuffer, offset: u64) -> Writes {
+    /// Starts writing a buffer at `offset`.
+    pub(super) fn write(&mut self, buffer: SharedBuffer, offset: u64) -> Writes {
         match self {
             Self::Local(local) => Writes::Local(local.write(buffer, offset)),
             Self::Remote(remote) => {
@@ -305,7 +343,8 @@ impl BlobWriter for Sink {
         }
     }
 
-    async fn settle(&mut self, writes: Writes) -> Result<(), Error> {
+    /// Waits for writes. Returns an error if the blob cannot become durable any more.
+    pub(super) async fn settle(&mut self, writes: Writes) -> Result<(), Error> {
         match (self, writes) {
             (Self::Local(local), Writes::Local(writes)) => local.settle(writes).await,
             (Self::Remote(remote), Writes::Remote) => Box::pin(remote.settle()).await,
@@ -313,21 +352,24 @@ impl BlobWriter for Sink {
         }
     }
 
-    fn send_held(&mut self) {
-        match self {
-            Self::Local(local) => local.send_held(),
-            Self::Remote(remote) => remote.send_held(),
+    /// Starts to write all buffers that the writer collects. An upload calls this before it waits for a buffer.
+    pub(super) fn send_held(&mut self) {
+        // Volumes get every buffer at once.
+        if let Self::Remote(remote) = self {
+            remote.send_held();
         }
     }
 
-    async fn release(&mut self) -> Result<(), Error> {
+    /// Writes all buffers that the writer collects, and waits until it uses none.
+    pub(super) async fn release(&mut self) -> Result<(), Error> {
         match self {
-            Self::Local(local) => local.release().await,
+            Self::Local(_) => Ok(()),
             Self::Remote(remote) => Box::pin(remote.release()).await,
         }
     }
 
-    async fn finish(self, tail: Tail) -> Result<usize, Error> {
+    /// Writes the tail and makes the blob durable. Returns the number of missing copies.
+    pub(super) async fn finish(self, tail: Tail) -> Result<usize, Error> {
         match self {
             Self::Local(local) => local.finish(tail).await,
             Self::Remote(remote) => Box::pin(remote.finish(tail)).await,
@@ -342,17 +384,17 @@ impl OpenPart {
             local.cache = Some(Arc::clone(cache));
         }
     }
-}
 
-impl BlobReader for OpenPart {
-    fn read_ahead(&mut self, range: Range<u64>) -> bool {
+    /// Starts to read a range that is needed next. Returns whether it did.
+    pub(super) fn read_ahead(&mut self, range: Range<u64>) -> bool {
         match self {
             Self::Local(local) => local.read_ahead(range),
             Self::Remote(remote) => remote.read_ahead(range),
         }
     }
 
-    fn take_bad(&mut self) -> usize {
+    /// Returns the number of damaged copies that were found since the last call.
+    pub(super) fn take_bad(&mut self) -> usize {
         match self {
             Self::Local(local) => local.take_bad(),
             // The other system repairs its copies.
@@ -360,18 +402,24 @@ impl BlobReader for OpenPart {
         }
     }
 
-    fn length(&self) -> Option<u64> {
+    /// Returns the length of the payload, if it is known.
+    pub(super) fn length(&self) -> Option<u64> {
         match self {
             Self::Local(local) => local.length(),
             Self::Remote(remote) => Some(remote.length()),
         }
     }
 
-    fn tail(&self) -> Option<Vec<u8>> {
+    /// Returns the bytes after the payload, if they are known.
+    pub(super) fn tail(&self) -> Option<Vec<u8>> {
         match self {
             Self::Local(local) => local.tail(),
             // Only the archive needs it, which is for volumes.
             Self::Remote(_) => None,
         }
     }
+}
+
+fn other_engine() -> Error {
+    Error::internal("use a part", "the part belongs to another engine")
 }

@@ -2,7 +2,6 @@
 
 use super::Error;
 use super::Store;
-use super::engine::Metadata as _;
 use crate::meta::ParsedKey;
 use crate::meta::Stored;
 use crate::meta::keys;

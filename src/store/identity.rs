@@ -3,7 +3,6 @@
 
 use super::Error;
 use super::Store;
-use super::engine::Metadata as _;
 use crate::meta::RowKey;
 use crate::meta::Stored;
 use crate::meta::Transaction;

@@ -14,14 +14,13 @@
 //! - Reads that started before a blob lost its last reference can finish: the reclaimer waits for them ([`blobs::active_reads`]).
 //!
 //! `ops` and `jobs` call this module. It has no HTTP code and checks no permissions. Only [`blocking`] starts
-//! work on blocking threads. The traits in [`engine`] hide where metadata and blobs are.
+//! work on blocking threads. The types in [`engines`] hide where metadata and blobs are.
 
 mod archive;
 mod blobs;
 mod blocking;
 mod buckets;
 mod commit;
-mod engine;
 mod engines;
 mod error;
 mod event_targets;
@@ -65,8 +64,6 @@ use blobs::uncommitted_blobs::UncommittedBlobs;
 use blobs::upload_buffers::UploadBuffers;
 use buckets::BucketCache;
 use commit::RowLocks;
-use engine::Metadata as _;
-use engine::PartFiles as _;
 use engines::MetadataEngine;
 use engines::PartEngine;
 use jobs::Outbox;

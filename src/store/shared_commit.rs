@@ -3,12 +3,12 @@
 use super::Error;
 use super::commit::CommitterBlobs;
 use super::commit::StagedBlobs;
-use super::engine::TransactionOutcome;
+use super::engines::TransactionOutcome;
 use crate::meta::CommitError;
 use crate::meta::SqlMetadataStore;
 use crate::meta::Transaction;
 
-/// Commits a transaction like [`super::engine::Metadata::commit`].
+/// Commits a transaction like [`super::engines::MetadataEngine::commit`].
 pub(super) async fn commit(
     database: &SqlMetadataStore,
     transaction: Transaction,

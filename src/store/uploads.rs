@@ -26,7 +26,6 @@ use super::commit::CommitOutcome;
 use super::commit::StagedBlobs;
 use super::commit::bucket_transaction;
 use super::commit::versioned_transaction;
-use super::engine::Metadata as _;
 use super::objects::object::CommittedObject;
 use super::objects::object::NewObject;
 use super::objects::object::PendingObject;

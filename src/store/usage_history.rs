@@ -7,7 +7,6 @@ use std::collections::HashSet;
 
 use super::Error;
 use super::Store;
-use super::engine::Metadata as _;
 use crate::base::BucketId;
 use crate::meta::Expect;
 use crate::meta::ParsedKey;

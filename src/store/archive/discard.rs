@@ -12,7 +12,6 @@ use crate::meta::keys;
 use crate::meta::records::ArchiveDeleteTask;
 use crate::store::ArchiveQueue;
 use crate::store::Error;
-use crate::store::engine::Metadata as _;
 
 impl<'a> ArchiveQueue<'a> {
     /// Returns up to `limit` delete tasks after `after`. Their files are referenced by no object, or by none

@@ -31,7 +31,6 @@ use super::UpdateError;
 use super::commit::CommitOutcome;
 use super::commit::StagedBlobs;
 use super::commit::bucket_transaction;
-use super::engine::Metadata as _;
 use super::objects::object::Object;
 use super::objects::versions::VersionedKey;
 use crate::base::BlobId;

@@ -18,9 +18,6 @@ use crate::store::ArchiveQueue;
 use crate::store::Error;
 use crate::store::Throttle;
 use crate::store::commit::StagedBlobs;
-use crate::store::engine::BlobReader as _;
-use crate::store::engine::Metadata as _;
-use crate::store::engine::PartFiles as _;
 use crate::sys::failpoint::failpoint;
 use crate::volume::BUFFER_BYTES;
 

@@ -21,7 +21,6 @@ use crate::meta::records::Empty;
 use crate::meta::records::RepairTask;
 use crate::store::BlobMaintenance;
 use crate::store::Error;
-use crate::store::engine::Metadata as _;
 use crate::store::volumes::local::VolumeMap;
 use crate::store::volumes::local::VolumeSlot;
 

@@ -22,8 +22,6 @@ use crate::store::BlobMaintenance;
 use crate::store::Error;
 use crate::store::Shard;
 use crate::store::UploadTable;
-use crate::store::engine::Metadata as _;
-use crate::store::engine::PartFiles as _;
 use crate::sys::failpoint::failpoint;
 
 /// A reclaim row whose blob is deleted or still referenced, so that only the row is left to delete.

@@ -12,7 +12,6 @@ use crate::meta::records::RepairTask;
 use crate::store::BlobMaintenance;
 use crate::store::Error;
 use crate::store::Throttle;
-use crate::store::engine::Metadata as _;
 use crate::store::volumes::local::CopyState;
 use crate::store::volumes::local::LocalMetadata;
 

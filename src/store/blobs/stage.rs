@@ -48,8 +48,6 @@ use crate::store::Digests;
 use crate::store::Error;
 use crate::store::ExpectedDigests;
 use crate::store::Store;
-use crate::store::engine::BlobWriter as _;
-use crate::store::engine::PartFiles as _;
 use crate::store::engines::Sink;
 use crate::store::engines::Writes;
 use crate::sys::disk::ALIGNMENT;

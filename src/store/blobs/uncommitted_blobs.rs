@@ -9,8 +9,6 @@ use super::redundancy::BlobCounters;
 use crate::base::BlobId;
 use crate::store::BlobStore;
 use crate::store::Error;
-use crate::store::engine::BlobWriter as _;
-use crate::store::engine::PartFiles as _;
 use crate::store::engines::PartEngine;
 use crate::store::engines::Sink;
 use crate::store::shared_mode::Reservation;

@@ -35,7 +35,6 @@ use crate::store::JobState;
 use crate::store::Original;
 use crate::store::Outbox;
 use crate::store::Store;
-use crate::store::engine::Metadata as _;
 use crate::store::objects::versions::VersionedKey;
 
 /// Number of events that are written at once. Each commit numbers its events with a byte.

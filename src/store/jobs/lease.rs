@@ -16,7 +16,6 @@ use crate::meta::keys;
 use crate::meta::records::Lease;
 use crate::store::Error;
 use crate::store::JobState;
-use crate::store::engine::Metadata as _;
 
 /// Duration of a lease. Its holder renews it after a third of this time.
 pub const LEASE: Duration = Duration::from_secs(15);

@@ -22,7 +22,6 @@ use crate::store::Error;
 use crate::store::JobState;
 use crate::store::Outbox;
 use crate::store::Shard;
-use crate::store::engine::Metadata as _;
 use crate::store::objects::versions::VersionedKey;
 
 /// Delay between a change of the rules and the scan of all keys. Requests that still use the old rules are

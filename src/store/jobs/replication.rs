@@ -29,7 +29,6 @@ use crate::store::ChangeOrigin;
 use crate::store::Error;
 use crate::store::JobState;
 use crate::store::Outbox;
-use crate::store::engine::Metadata as _;
 use crate::store::objects::object::Object;
 use crate::store::objects::replica::changed_at;
 use crate::store::objects::versions::VersionedKey;

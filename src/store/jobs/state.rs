@@ -6,7 +6,6 @@ use crate::meta::records::Empty;
 use crate::meta::records::Job;
 use crate::store::Error;
 use crate::store::JobState;
-use crate::store::engine::Metadata as _;
 
 impl<'a> JobState<'a> {
     /// Loads the state of a job. Returns `None` if the job has never run.

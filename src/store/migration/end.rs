@@ -24,7 +24,6 @@ use crate::meta::records::Usage;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::Throttle;
-use crate::store::engine::Metadata as _;
 use crate::sys::failpoint::failpoint;
 
 /// Writes are paused once a catch-up round takes less than this.

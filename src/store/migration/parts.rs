@@ -16,8 +16,6 @@ use crate::meta::records::ReclaimTask;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::Throttle;
-use crate::store::engine::BlobReader as _;
-use crate::store::engine::PartFiles as _;
 use crate::volume::BUFFER_BYTES;
 
 /// Number of parts that are copied at the same time. Each uses up to 12 MiB.

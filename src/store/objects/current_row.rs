@@ -17,7 +17,6 @@ use crate::s3::name::ObjectKey;
 use crate::store::Error;
 use crate::store::ObjectIndex;
 use crate::store::Store;
-use crate::store::engine::Metadata as _;
 
 /// Row of a current object, which is used at most once. Clones share it.
 #[derive(Debug, Clone, Default)]

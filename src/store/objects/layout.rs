@@ -17,7 +17,6 @@ use crate::meta::records::RepairTask;
 use crate::store::Error;
 use crate::store::ObjectIndex;
 use crate::store::Outbox;
-use crate::store::engine::Metadata as _;
 
 /// Layout of an object, its parts, and the inline bodies to write with it.
 pub(in crate::store) type SharedLayout = (Layout, Vec<PartEntry>, Vec<(BlobId, Bytes)>);

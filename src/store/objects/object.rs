@@ -44,7 +44,6 @@ use crate::store::commit::CommitOutcome;
 use crate::store::commit::StagedBlobs;
 use crate::store::commit::bucket_transaction;
 use crate::store::commit::versioned_transaction;
-use crate::store::engine::Metadata as _;
 use crate::store::jobs::events::ObjectChange;
 
 /// Version of an object as it was read.

@@ -44,7 +44,6 @@ use crate::store::buckets::Bucket;
 use crate::store::commit::CommitOutcome;
 use crate::store::commit::StagedBlobs;
 use crate::store::commit::versioned_transaction;
-use crate::store::engine::Metadata as _;
 use crate::store::jobs::events::ObjectChange;
 
 /// Number of versions that a search reads at a time.

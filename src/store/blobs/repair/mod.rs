@@ -30,7 +30,6 @@ use crate::meta::records::RepairTask;
 use crate::store::BlobMaintenance;
 use crate::store::Error;
 use crate::store::Throttle;
-use crate::store::engine::Metadata as _;
 use crate::sys::failpoint::failpoint;
 
 use inspect::BlobRepair;

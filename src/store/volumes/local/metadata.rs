@@ -42,8 +42,7 @@ use crate::store::blocking::PendingTask;
 use crate::store::blocking::ThreadPool;
 use crate::store::commit::CommitterBlobs;
 use crate::store::commit::StagedBlobs;
-use crate::store::engine::Metadata;
-use crate::store::engine::TransactionOutcome;
+use crate::store::engines::TransactionOutcome;
 
 /// Time after which a commit or a read fails, so that the client tries again. It is longer than the queue of
 /// a disk that works, and shorter than the timeouts of clients.
@@ -235,10 +234,8 @@ impl LocalMetadata {
             .or_insert_with(|| Arc::new(ThreadPool::new(format!("metadata-{replica}"), self.threads)));
         Arc::clone(pool)
     }
-}
 
-impl Metadata for LocalMetadata {
-    async fn get<R: Record>(&self, key: &RowKey) -> Result<Option<Stored<R>>, Error> {
+    pub(in crate::store) async fn get<R: Record>(&self, key: &RowKey) -> Result<Option<Stored<R>>, Error> {
         match self.meta.get::<R>(key, ReadLevel::Cached)? {
             Lookup::Found(row) => Ok(Some(row)),
             Lookup::Absent => Ok(None),
@@ -249,7 +246,7 @@ impl Metadata for LocalMetadata {
         }
     }
 
-    async fn inline(&self, blob: BlobId) -> Result<Option<Bytes>, Error> {
+    pub(in crate::store) async fn inline(&self, blob: BlobId) -> Result<Option<Bytes>, Error> {
         match self.meta.get_inline(blob, ReadLevel::Cached)? {
             Lookup::Found(bytes) => Ok(Some(bytes)),
             Lookup::Absent => Ok(None),
@@ -260,7 +257,7 @@ impl Metadata for LocalMetadata {
         }
     }
 
-    async fn scan<R: Record>(
+    pub(in crate::store) async fn scan<R: Record>(
         &self,
         prefix: RowKey,
         after: Option<RowKey>,
@@ -269,15 +266,19 @@ impl Metadata for LocalMetadata {
         self.read(move |reader| reader.scan::<R>(&prefix, after.as_ref(), limit)).await
     }
 
-    async fn list(&self, bucket: BucketId, query: ListQuery) -> Result<ListPage, Error> {
+    pub(in crate::store) async fn list(&self, bucket: BucketId, query: ListQuery) -> Result<ListPage, Error> {
         self.read(move |reader| reader.list(bucket, &query)).await
     }
 
-    async fn list_versions(&self, bucket: BucketId, query: ListVersionsQuery) -> Result<VersionPage, Error> {
+    pub(in crate::store) async fn list_versions(
+        &self,
+        bucket: BucketId,
+        query: ListVersionsQuery,
+    ) -> Result<VersionPage, Error> {
         self.read(move |reader| reader.list_versions(bucket, &query)).await
     }
 
-    async fn commit(
+    pub(in crate::store) async fn commit(
         &self,
         transaction: Transaction,
         staged_blobs: StagedBlobs,
@@ -312,35 +313,35 @@ impl Metadata for LocalMetadata {
         result.map_err(|_| Error::unavailable("the committer has stopped"))?
     }
 
-    async fn list_uploads(&self, bucket: BucketId, query: UploadQuery) -> Result<UploadPage, Error> {
+    pub(in crate::store) async fn list_uploads(
+        &self,
+        bucket: BucketId,
+        query: UploadQuery,
+    ) -> Result<UploadPage, Error> {
         self.read(move |reader| reader.list_uploads(bucket, &query)).await
     }
 
-    async fn usage(&self, bucket: BucketId) -> Result<Option<Usage>, Error> {
+    pub(in crate::store) async fn usage(&self, bucket: BucketId) -> Result<Option<Usage>, Error> {
         Ok(self.get::<Usage>(&keys::usage(bucket)).await?.map(|row| row.record))
     }
 
-    fn start_commit(&self, transaction: Transaction) {
+    pub(in crate::store) fn start_commit(&self, transaction: Transaction) {
         self.meta.submit(transaction, |_| {});
     }
 
-    async fn refresh(&self) -> Result<(), Error> {
-        Ok(())
-    }
-
-    fn newest_commit(&self) -> u64 {
+    pub(in crate::store) fn newest_commit(&self) -> u64 {
         self.meta.newest_commit()
     }
 
-    fn bucket_generation(&self) -> u64 {
+    pub(in crate::store) fn bucket_generation(&self) -> u64 {
         self.meta.bucket_generation()
     }
 
-    fn identity_generation(&self) -> u64 {
+    pub(in crate::store) fn identity_generation(&self) -> u64 {
         self.meta.identity_generation()
     }
 
-    fn has_stopped(&self) -> bool {
+    pub(in crate::store) fn has_stopped(&self) -> bool {
         self.meta.has_stopped()
     }
 }

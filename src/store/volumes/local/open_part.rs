@@ -22,7 +22,6 @@ use super::slot::VolumeSlot;
 use crate::base::BlobId;
 use crate::store::Error;
 use crate::store::blobs::read_cache::ReadCache;
-use crate::store::engine::BlobReader;
 use crate::sys::metrics::Metrics;
 use crate::volume;
 use crate::volume::AlignedBuffer;
@@ -98,7 +97,7 @@ impl OpenPart {
     }
 
     /// Reads and verifies a range. If the current copy is bad or slow, this reads the next ones.
-    pub(super) async fn read(&mut self, range: Range<u64>) -> Result<Bytes, Error> {
+    pub(in crate::store) async fn read(&mut self, range: Range<u64>) -> Result<Bytes, Error> {
         let read_ahead = self.read_ahead.take().filter(|(ahead, _)| *ahead == range).map(|(_, read)| read);
         let first = read_ahead.or_else(|| self.start_current(&range));
         self.read_hedged(first, Some(range)).await.ok_or_else(|| self.no_copy_error())
@@ -242,26 +241,24 @@ impl OpenPart {
             failure => tracing::warn!(%blob, %volume, %failure, "a copy cannot be read"),
         }
     }
-}
 
-impl BlobReader for OpenPart {
-    fn length(&self) -> Option<u64> {
+    pub(in crate::store) fn length(&self) -> Option<u64> {
         self.current.as_ref().map(|(_, reader)| reader.footer().length)
     }
 
     /// This does not wait for a disk if some of the tail was read before.
-    fn tail(&self) -> Option<Vec<u8>> {
+    pub(in crate::store) fn tail(&self) -> Option<Vec<u8>> {
         self.current.as_ref().and_then(|(_, reader)| reader.tail().ok())
     }
 
-    fn take_bad(&mut self) -> usize {
+    pub(in crate::store) fn take_bad(&mut self) -> usize {
         let bad = std::mem::replace(&mut self.bad, 0);
         self.metrics.copies_bad.inc_by(bad as u64);
         bad
     }
 
     /// Nothing is started if the queue of the volume is full.
-    fn read_ahead(&mut self, range: Range<u64>) -> bool {
+    pub(in crate::store) fn read_ahead(&mut self, range: Range<u64>) -> bool {
         self.read_ahead = None;
         if let Some((candidate, reader)) = self.current.clone()
             && let Ok(call) = self.start(&candidate, Some(reader), Some(range.clone()))

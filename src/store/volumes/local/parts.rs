@@ -21,7 +21,6 @@ use crate::base::VolumeId;
 use crate::store::Error;
 use crate::store::Settings;
 use crate::store::blobs::upload_buffers::UploadBuffers;
-use crate::store::engine::PartFiles;
 use crate::store::volumes::membership::DiscoveredVolumes;
 use crate::sys::metrics::Metrics;
 use crate::volume::BufferPool;
@@ -124,35 +123,22 @@ impl LocalPartFiles {
         let stat = slot.call(move |volume| volume.stat(blob)).await.map_err(unavailable)?;
         Ok(stat.map(|stat| stat.modified))
     }
-}
 
-fn unavailable(failure: VolumeFailure) -> Error {
-    Error::unavailable(failure.to_string())
-}
-
-impl PartFiles for LocalPartFiles {
-    type Sink = Sink;
-    type Part = OpenPart;
-
-    async fn create(&self, blob: BlobId, length: Option<u64>) -> Result<Sink, Error> {
+    pub(in crate::store) async fn create(&self, blob: BlobId, length: Option<u64>) -> Result<Sink, Error> {
         let members = self.members();
         let copies = create(&members, blob, length).await?;
         Ok(Sink::new(blob, copies, members.replicas(), Arc::clone(&self.metrics)))
     }
 
-    async fn open(&self, blob: BlobId) -> Result<Option<OpenPart>, Error> {
+    pub(in crate::store) async fn open(&self, blob: BlobId) -> Result<Option<OpenPart>, Error> {
         OpenPart::open(blob, self.members().candidates(blob), Arc::clone(&self.metrics)).await
     }
 
-    async fn read(&self, part: &mut OpenPart, range: Range<u64>) -> Result<Bytes, Error> {
-        part.read(range).await
-    }
-
-    fn read_at_once(&self, part: &mut OpenPart, range: Range<u64>) -> Option<Bytes> {
+    pub(in crate::store) fn read_at_once(&self, part: &mut OpenPart, range: Range<u64>) -> Option<Bytes> {
         part.read_at_once(&range, self.page_cache_buffers.take())
     }
 
-    async fn remove(&self, blob: BlobId) -> Result<(), Error> {
+    pub(in crate::store) async fn remove(&self, blob: BlobId) -> Result<(), Error> {
         let remove = |slot: &Arc<VolumeSlot>| {
             let slot = Arc::clone(slot);
             async move { slot.call_for(DiskOperation::Write, move |volume| volume.remove(blob)).await }
@@ -167,7 +153,7 @@ impl PartFiles for LocalPartFiles {
     }
 
     /// Deletes every copy in the background. The sweep deletes the copies for which this fails.
-    fn remove_later(&self, blob: BlobId) {
+    pub(in crate::store) fn remove_later(&self, blob: BlobId) {
         for slot in self.members().slots() {
             let Some(volume) = slot.volume() else { continue };
             let started = slot.pool.start(move || volume.remove(blob));
@@ -177,13 +163,13 @@ impl PartFiles for LocalPartFiles {
         }
     }
 
-    fn replicas(&self) -> usize {
+    pub(in crate::store) fn replicas(&self) -> usize {
         self.members().replicas()
     }
 
     /// Checks a majority of the volumes with metadata. Absent volumes count as free: if their votes are missing, the
     /// commit fails. The free space may be some seconds old.
-    fn has_room_for_rows(&self) -> bool {
+    pub(in crate::store) fn has_room_for_rows(&self) -> bool {
         let members = self.members();
         let (mut voters, mut with_space) = (0, 0);
         for slot in members.voters() {
@@ -194,7 +180,7 @@ impl PartFiles for LocalPartFiles {
         voters == 0 || with_space > voters / 2
     }
 
-    fn check_ready(&self) -> Result<(), Error> {
+    pub(in crate::store) fn check_ready(&self) -> Result<(), Error> {
         let members = self.members();
         let (answering, quorum) =
             (members.slots().iter().filter(|slot| slot.may_write()).count(), members.quorum());
@@ -205,4 +191,8 @@ impl PartFiles for LocalPartFiles {
             ))),
         }
     }
+}
+
+fn unavailable(failure: VolumeFailure) -> Error {
+    Error::unavailable(failure.to_string())
 }

@@ -20,7 +20,6 @@ use super::slot::VolumeSlot;
 use crate::base::BlobId;
 use crate::store::Error;
 use crate::store::blobs::upload_buffers::SharedBuffer;
-use crate::store::engine::BlobWriter;
 use crate::sys::metrics::Metrics;
 use crate::volume;
 use crate::volume::DiskOperation;
@@ -150,16 +149,12 @@ impl Sink {
     const fn quorum(&self) -> usize {
         self.replicas / 2 + 1
     }
-}
 
-impl BlobWriter for Sink {
-    type Writes = Writes;
-
-    fn id(&self) -> BlobId {
+    pub(in crate::store) fn id(&self) -> BlobId {
         self.id
     }
 
-    fn write(&mut self, buffer: SharedBuffer, offset: u64) -> Writes {
+    pub(in crate::store) fn write(&mut self, buffer: SharedBuffer, offset: u64) -> Writes {
         let (memory, permit) = buffer.into_parts();
         let started = self.start(DiskOperation::Write, move |writer| writer.write_at(&memory, offset));
         Writes { started, operation: DiskOperation::Write, _permit: Some(permit) }
@@ -167,7 +162,7 @@ impl BlobWriter for Sink {
 
     /// Waits for writes, and gives up the copies that failed or are late. Returns an error if fewer copies
     /// than the quorum are left.
-    async fn settle(&mut self, writes: Writes) -> Result<(), Error> {
+    pub(in crate::store) async fn settle(&mut self, writes: Writes) -> Result<(), Error> {
         let Writes { started, operation, _permit } = writes;
         self.copies.iter_mut().for_each(|copy| copy.state = WriteState::Failed);
         for (index, _, write) in &started {
@@ -224,14 +219,7 @@ impl BlobWriter for Sink {
         }
     }
 
-    /// Every buffer is written at once, so none is collected.
-    fn send_held(&mut self) {}
-
-    async fn release(&mut self) -> Result<(), Error> {
-        Ok(())
-    }
-
-    async fn finish(mut self, tail: Tail) -> Result<usize, Error> {
+    pub(in crate::store) async fn finish(mut self, tail: Tail) -> Result<usize, Error> {
         let tail = Arc::new(tail);
         let started = self.start(DiskOperation::Sync, move |writer| writer.finish(&tail));
         self.settle(Writes { started, operation: DiskOperation::Sync, _permit: None }).await?;
