@@ -142,8 +142,8 @@ impl FrontEnd for Console {
     }
 
     fn add_headers(&self, request: &Request<'_>, _: &RequestLog, reply: &mut Reply) {
-        reply.set("x-content-type-options", "nosniff");
         if request.path.starts_with(LINK_PATH) {
+            reply.set("x-content-type-options", "nosniff");
             reply.set("referrer-policy", "no-referrer");
         }
     }
