@@ -41,7 +41,7 @@ pub(super) async fn answer(
 
 /// Checks the name of a bucket.
 pub(super) fn bucket_name(name: &str) -> Result<BucketName, Error> {
-    BucketName::new(name).map_err(|_| Error::new(ErrorCode::NoSuchBucket).element("BucketName", name))
+    BucketName::new(name).map_err(|_| Error::no_such_bucket(name))
 }
 
 /// Returns the reply with an archive of these keys and folders.
@@ -52,6 +52,7 @@ pub(super) async fn archive(
 ) -> Result<Reply, Error> {
     let mut reply = Reply::empty(StatusCode::OK);
     reply.set("content-type", "application/zip");
+    reply.set("x-content-type-options", "nosniff");
     reply.set("cache-control", "no-store");
     reply.body = ReplyBody::Stream(None, admitted.zip(bucket, items).await?);
     Ok(reply)

@@ -5,6 +5,7 @@ use actix_web::http::StatusCode;
 use super::wire;
 use crate::auth::AuthError;
 use crate::ops;
+use crate::store;
 
 /// An error reply of the admin API.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -111,6 +112,15 @@ impl From<AuthError> for AdminError {
         let kind =
             if error.code.status() == 403 { AdminErrorKind::Forbidden } else { AdminErrorKind::Invalid };
         Self { kind, code: error.code.as_str(), message: error.message.into_owned() }
+    }
+}
+
+impl From<store::Error> for AdminError {
+    fn from(error: store::Error) -> Self {
+        use store::Error as E;
+        let is_transient = matches!(error, E::Unavailable { .. } | E::Overloaded | E::NoSpace);
+        let kind = if is_transient { AdminErrorKind::Unavailable } else { AdminErrorKind::Internal };
+        Self::new(kind, error.to_string())
     }
 }
 

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use super::replication_control::ReplicationControl;
-use super::server_control::store_error;
 use crate::api::admin::AdminError;
 use crate::api::admin::AdminErrorKind;
 use crate::api::admin::ReplicationCommand;
@@ -28,7 +27,7 @@ impl RemoteTargets for ServerTargets {
     fn list(&self) -> TargetFuture<'_, Vec<ReplicationTarget>> {
         Box::pin(async {
             let targets = self.store.job_state().replication_targets().await;
-            let targets = targets.map_err(|error| error_of(&store_error(&error)))?;
+            let targets = targets.map_err(|error| error_of(&error.into()))?;
             Ok(targets.into_iter().map(|target| target.record).collect())
         })
     }

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use super::server_control::store_error;
 use crate::api::admin::AdminError;
 use crate::api::admin::AdminErrorKind;
 use crate::api::admin::ReplicationCommand;
@@ -24,6 +23,7 @@ use crate::s3::date;
 use crate::s3::name::BucketName;
 use crate::s3::replication::NewRule;
 use crate::s3::versioning::Versioning;
+use crate::store;
 use crate::store::Store;
 use crate::store::records::BucketObjectLock;
 use crate::store::records::BucketReplication;
@@ -83,9 +83,7 @@ impl ReplicationControl {
         match command {
             ReplicationCommand::List => {
                 let mut all = Vec::new();
-                for target in
-                    store.job_state().replication_targets().await.map_err(|error| store_error(&error))?
-                {
+                for target in store.job_state().replication_targets().await? {
                     all.push(self.document(store, target.record).await?);
                 }
                 Ok(all)
@@ -115,8 +113,8 @@ impl ReplicationControl {
                 if let Ok(bucket) = BucketName::new(&target.bucket) {
                     service.forget_replication_rules(&bucket, &target.arn()).await?;
                 }
-                let forgotten = store.job_state().forget_replication_target(&target).await;
-                forgotten.map(|()| Vec::new()).map_err(|error| store_error(&error))
+                store.job_state().forget_replication_target(&target).await?;
+                Ok(Vec::new())
             }
             ReplicationCommand::Check(id) => {
                 let target = find(store, &id).await?;
@@ -132,8 +130,7 @@ impl ReplicationControl {
                     begun: self.clock.now(),
                     ..ReplicationScan::default()
                 };
-                let begun = store.job_state().put_replication_scan(&id, &scan).await;
-                begun.map_err(|error| store_error(&error))?;
+                store.job_state().put_replication_scan(&id, &scan).await?;
                 Ok(vec![self.document(store, target).await?])
             }
         }
@@ -147,11 +144,11 @@ impl ReplicationControl {
         target: &ReplicationTarget,
     ) -> Result<TargetKind, AdminError> {
         let name = BucketName::new(&target.bucket).map_err(|error| AdminError::invalid(error.to_string()))?;
-        let bucket = store.buckets().get(&name).await.map_err(|error| store_error(&error))?;
+        let bucket = store.buckets().get(&name).await?;
         let bucket = bucket.ok_or_else(|| AdminError::unknown(format!("there is no bucket {name}")))?;
         let has_lock = bucket.record.configuration::<BucketObjectLock>();
-        let has_lock = has_lock.map_err(|error| store_error(&error.into()))?.is_some();
-        let versioning = bucket.record.versioning().map_err(|error| store_error(&error.into()))?;
+        let has_lock = has_lock.map_err(store::Error::from)?.is_some();
+        let versioning = bucket.record.versioning().map_err(store::Error::from)?;
         if versioning != Versioning::Enabled {
             let reason = format!("the bucket {name} has no versioning; enable it first");
             return Err(AdminError::new(AdminErrorKind::Conflict, reason));
@@ -178,7 +175,7 @@ impl ReplicationControl {
         new: &wire::NewReplicationTarget,
     ) -> Result<ReplicationTarget, AdminError> {
         let (endpoint, remote_bucket) = place(&new.url)?;
-        let existing = store.job_state().replication_targets().await.map_err(|error| store_error(&error))?;
+        let existing = store.job_state().replication_targets().await?;
         let is_same = |target: &ReplicationTarget| {
             (&target.bucket, &target.endpoint, &target.remote_bucket)
                 == (&new.bucket, &endpoint, &remote_bucket)
@@ -202,7 +199,7 @@ impl ReplicationControl {
         };
         target.secret = service.seal_secret(new.secret_key.as_bytes(), &target.arn());
         target.kind = self.probe(store, service, &target).await?;
-        store.job_state().put_replication_target(&target).await.map_err(|error| store_error(&error))?;
+        store.job_state().put_replication_target(&target).await?;
         Ok(target)
     }
 
@@ -212,19 +209,18 @@ impl ReplicationControl {
         target: ReplicationTarget,
     ) -> Result<wire::ReplicationTarget, AdminError> {
         let (arn, jobs) = (target.arn(), store.job_state());
-        let waiting = jobs.events_for(&arn, None, WAITING_MAX).await.map_err(|error| store_error(&error))?;
-        let refused = jobs.waiting_events(&[refused_queue(&arn)]).await;
-        let refused = refused.map_err(|error| store_error(&error))?;
-        let pass = jobs.replication_scan(&target.id).await.map_err(|error| store_error(&error))?;
+        let waiting = jobs.events_for(&arn, None, WAITING_MAX).await?;
+        let refused = jobs.waiting_events(&[refused_queue(&arn)]).await?;
+        let pass = jobs.replication_scan(&target.id).await?;
         let results = self.results.of(&arn);
         let has_rule = match BucketName::new(&target.bucket) {
-            Ok(name) => match store.buckets().get(&name).await.map_err(|error| store_error(&error))? {
+            Ok(name) => match store.buckets().get(&name).await? {
                 Some(bucket) => bucket.record.shared::<BucketReplication>(),
                 None => Ok(None),
             },
             Err(_) => Ok(None),
         };
-        let has_rule = has_rule.map_err(|error| store_error(&error.into()))?;
+        let has_rule = has_rule.map_err(store::Error::from)?;
         let has_rule = has_rule.is_some_and(|rules| rules.0.has_destination(&arn));
         let without_rule = || "no replication rule of the bucket names this target".to_owned();
         let bytes = |event: &crate::store::records::Event| event.content.map_or(0, |(size, _)| size);
@@ -277,7 +273,7 @@ fn with_hint(reason: String) -> String {
 }
 
 async fn find(store: &Store, id: &str) -> Result<ReplicationTarget, AdminError> {
-    let targets = store.job_state().replication_targets().await.map_err(|error| store_error(&error))?;
+    let targets = store.job_state().replication_targets().await?;
     let found = targets.into_iter().map(|target| target.record).find(|target| target.id == id);
     found.ok_or_else(|| {
         AdminError::unknown(format!(

@@ -89,7 +89,7 @@ impl admin::AdminBackend for ServerControl {
     fn redundancy(&self) -> BackendFuture<'_, wire::Redundancy> {
         Box::pin(async {
             let redundancy = self.store()?.maintenance().redundancy().await;
-            redundancy.map(redundancy_document).map_err(|error| store_error(&error))
+            redundancy.map(redundancy_document).map_err(AdminError::from)
         })
     }
 
@@ -108,12 +108,12 @@ impl admin::AdminBackend for ServerControl {
     fn event_targets(&self) -> BackendFuture<'_, Vec<wire::EventTarget>> {
         Box::pin(async {
             let (store, service) = (self.store()?, self.identities()?);
-            let added = service.added_event_targets().await.map_err(|error| store_error(&error))?;
+            let added = service.added_event_targets().await?;
             self.event_targets.update(added);
             let mut targets = Vec::new();
             for status in self.event_targets.status() {
                 let target = event_target_document(&store, status).await;
-                targets.push(target.map_err(|error| store_error(&error))?);
+                targets.push(target?);
             }
             Ok(targets)
         })
@@ -122,7 +122,7 @@ impl admin::AdminBackend for ServerControl {
     fn send_test_event(&self, arn: String) -> BackendFuture<'_, ()> {
         Box::pin(async move {
             let sent = self.store()?.job_state().send_test_event(&arn).await;
-            sent.map_err(|error| store_error(&error))
+            sent.map_err(AdminError::from)
         })
     }
 
@@ -136,10 +136,10 @@ impl admin::AdminBackend for ServerControl {
             let connect = self.connect;
             // The connection waits for the database, and this thread also answers health checks.
             let connected = ThreadPool::new("migrate", 1).run(move || connect(engines)).await;
-            let target = connected.map_err(|error| store_error(&error))??;
+            let target = connected??;
             store.migrate(target).await.map_err(|error| match error {
                 MigrationError::Refused(reason) => AdminError::new(AdminErrorKind::Conflict, reason),
-                MigrationError::Store(error) => store_error(&error),
+                MigrationError::Store(error) => error.into(),
             })?;
             self.command("migrate", Command::Start)
         })
@@ -156,7 +156,7 @@ impl admin::AdminBackend for ServerControl {
     ) -> BackendFuture<'_, Option<lifecycle::Preview>> {
         Box::pin(async move {
             let preview = lifecycle::preview(&*self.store()?, &bucket, options).await;
-            preview.map_err(|error| store_error(&error))
+            preview.map_err(AdminError::from)
         })
     }
 
@@ -213,16 +213,6 @@ fn membership_error(error: &MembershipError) -> AdminError {
         | MembershipError::Metadata(_)
         | MembershipError::TooFew { .. } => AdminErrorKind::Conflict,
         MembershipError::Store(error) => return store_error(error),
-    };
-    AdminError::new(kind, error.to_string())
-}
-
-pub(crate) fn store_error(error: &store::Error) -> AdminError {
-    let kind = match error {
-        store::Error::Unavailable { .. } | store::Error::Overloaded | store::Error::NoSpace => {
-            AdminErrorKind::Unavailable
-        }
-        _ => AdminErrorKind::Internal,
     };
     AdminError::new(kind, error.to_string())
 }

@@ -89,7 +89,7 @@ impl Websites {
         let name = bucket_of(host, &self.domains).unwrap_or_else(|| name_of_host(host));
         match BucketName::new(name.as_str()) {
             Ok(bucket) => Ok(Target { bucket: Some(bucket), key: None }),
-            Err(_) => Err(Error::new(ErrorCode::NoSuchBucket).element("BucketName", name)),
+            Err(_) => Err(Error::no_such_bucket(&name)),
         }
     }
 }

@@ -46,7 +46,7 @@ impl WebsiteRequest<'_, '_> {
     pub async fn run(&self) -> Result<Reply, WebsiteError> {
         let path = self.request.path;
         let path = decoded(path.strip_prefix('/').unwrap_or(path))?.into_owned();
-        let missing = || Error::new(ErrorCode::NoSuchBucket).element("BucketName", self.bucket.as_str());
+        let missing = || Error::no_such_bucket(self.bucket.as_str());
         let bucket = self.admitted.buckets.target().ok_or_else(missing)?;
         match website(&bucket.record)? {
             Website::RedirectAllRequests(host) => {
