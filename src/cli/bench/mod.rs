@@ -5,7 +5,7 @@
 //! - Failed operations count as errors, never as throughput.
 //! - All bodies are different (`content`), so servers cannot deduplicate or compress them.
 //!
-//! `client` sends signed HTTP requests, `workload` has a file per operation, `runner` measures the time,
+//! `client` sends signed HTTP requests, `workload` has the operations, `runner` measures the time,
 //! `report` and `compare` write the results. Only `process` reads files below `/proc`.
 
 mod args;

@@ -20,8 +20,6 @@ use crate::cli::bench::target::Target;
 use crate::cli::bench::versions;
 use crate::cli::bench::workload::ObjectPath;
 use crate::cli::bench::workload::Workload;
-use crate::cli::bench::workload::delete;
-use crate::cli::bench::workload::put;
 
 /// Number of connections that create and delete objects.
 const WORKERS: usize = 16;
@@ -74,9 +72,7 @@ async fn create_bucket(target: &Target, bucket: &str) -> anyhow::Result<bool> {
 /// # Errors
 /// The server rejects the request.
 pub async fn remove_bucket(target: &Target, bucket: &str) -> anyhow::Result<()> {
-    let path = format!("/{bucket}");
-    let call = Call { method: "DELETE", path: &path, query: "", body: Body::Empty, keep: Keep::Nothing };
-    let removed = target.connection(0).send(&call).await;
+    let removed = target.connection(0).send(&Call::new("DELETE", &format!("/{bucket}"), "")).await;
     removed.map(drop).with_context(|| format!("{}: cannot delete bucket {bucket}", target.name))
 }
 
@@ -88,8 +84,10 @@ pub async fn objects(target: &Target, workload: &Workload, client: &ClientArgs) 
     let bar = progress::bar(workload.objects, &format!("{}: preparing", target.name), client.quiet);
     let (bucket, prefix) = (workload.bucket(&client.bucket), workload.prefix());
     let write = async |connection: &mut Connection, index: u64| {
-        let (body_id, length) = (workload.prepared_body(index), workload.sizes.of(index));
-        put(connection, ObjectPath::new(&bucket, &prefix).of(index), body_id, length).await.map(drop)
+        let body =
+            Body::Generated { body_id: workload.prepared_body(index), length: workload.sizes.of(index) };
+        let mut path = ObjectPath::new(&bucket, &prefix);
+        connection.send(&Call { body, ..Call::new("PUT", path.of(index), "") }).await.map(drop)
     };
     let written = for_each(target, workload.sizes.most(), 0..workload.objects, &bar, write).await;
     written.with_context(|| format!("{}: cannot prepare objects", target.name))
@@ -108,8 +106,8 @@ pub async fn clear(
 ) -> anyhow::Result<()> {
     let bar = progress::bar(numbers.end - numbers.start, &format!("{}: clearing", target.name), quiet);
     let delete = async |connection: &mut Connection, number: u64| {
-        let deleted = delete(connection, ObjectPath::new(bucket, prefix).of(number)).await;
-        match deleted {
+        let mut path = ObjectPath::new(bucket, prefix);
+        match connection.send(&Call::new("DELETE", path.of(number), "")).await {
             Ok(_) | Err(Failure::Status(404, _)) => Ok(()),
             Err(failure) => Err(failure),
         }

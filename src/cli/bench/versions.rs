@@ -5,8 +5,8 @@
 //! measure something else there and leave their objects behind.
 
 use anyhow::Context as _;
-use percent_encoding::utf8_percent_encode;
 
+use crate::auth::sign::encoded;
 use crate::cli::bench::client::Body;
 use crate::cli::bench::client::Call;
 use crate::cli::bench::client::Connection;
@@ -15,7 +15,6 @@ use crate::cli::bench::client::Keep;
 use crate::cli::bench::prepare;
 use crate::cli::bench::progress;
 use crate::cli::bench::target::Target;
-use crate::cli::bench::workload::ENCODED;
 use crate::cli::bench::workload::ObjectPath;
 use crate::s3::xml::read::Element;
 use crate::s3::xml::read::parse;
@@ -37,7 +36,7 @@ pub struct Version {
 impl Version {
     /// Returns a version with the server's version id.
     pub fn new(object: u64, id: &str, length: u64) -> Self {
-        Self { object, query: format!("versionId={}", utf8_percent_encode(id, ENCODED)), length }
+        Self { object, query: format!("versionId={}", encoded(id)), length }
     }
 }
 
@@ -83,9 +82,7 @@ pub async fn clear(target: &Target, bucket: &str, prefix: &str, quiet: bool) -> 
     let bar = progress::bar(versions.len() as u64, &format!("{}: clearing", target.name), quiet);
     let delete = async |connection: &mut Connection, version: Version| {
         let mut path = ObjectPath::new(bucket, prefix);
-        let (path, query) = (path.of(version.object), version.query.as_str());
-        let call = Call { method: "DELETE", path, query, body: Body::Empty, keep: Keep::Nothing };
-        connection.send(&call).await.map(drop)
+        connection.send(&Call::new("DELETE", path.of(version.object), &version.query)).await.map(drop)
     };
     let cleared = prepare::for_each(target, 0, versions, &bar, delete).await;
     cleared.with_context(|| format!("{}: cannot delete versions", target.name))
@@ -98,7 +95,6 @@ async fn page(
     prefix: &str,
     (key, version): (&str, &str),
 ) -> Result<Element, Failure> {
-    let encoded = |text| utf8_percent_encode(text, ENCODED);
     let mut query = format!("prefix={}&versions=", encoded(prefix));
     if !key.is_empty() {
         let (key, version) = (encoded(key), encoded(version));

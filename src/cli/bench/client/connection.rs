@@ -42,6 +42,13 @@ pub struct Call<'a> {
     pub keep: Keep,
 }
 
+impl<'a> Call<'a> {
+    /// Returns a request without a body, whose reply body is discarded.
+    pub(crate) const fn new(method: &'a str, path: &'a str, query: &'a str) -> Self {
+        Self { method, path, query, body: Body::Empty, keep: Keep::Nothing }
+    }
+}
+
 /// The body of a request.
 #[derive(Clone, Copy)]
 pub enum Body<'a> {

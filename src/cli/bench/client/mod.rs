@@ -1,7 +1,7 @@
 //! A small HTTP/1.1 client with one connection and very little overhead.
 //!
 //! General HTTP clients use more CPU time for a small request than a fast server does. This client supports
-//! only the replies that S3 servers send (a length or chunks, keep-alive), and no redirects or pipelining. The commands that call the admin API use it too (`cli::remote`).
+//! only the replies that S3 servers send (a length or chunks, keep-alive), and no redirects or pipelining.
 
 mod connection;
 mod endpoint;

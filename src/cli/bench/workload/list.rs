@@ -1,26 +1,19 @@
 //! ListObjectsV2: lists all prepared objects page by page, and then starts again.
 
 use std::fmt::Write as _;
-use std::rc::Rc;
 
 use memchr::memmem;
-use percent_encoding::AsciiSet;
-use percent_encoding::NON_ALPHANUMERIC;
-use percent_encoding::utf8_percent_encode;
 
 use super::RunState;
+use crate::auth::sign::encoded;
 use crate::cli::bench::client::Body;
 use crate::cli::bench::client::Call;
 use crate::cli::bench::client::Connection;
 use crate::cli::bench::client::Failure;
 use crate::cli::bench::client::Keep;
 
-/// All characters except those that Signature Version 4 does not encode.
-pub const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
-
 /// Lists the prepared objects and checks their number.
 pub struct List {
-    state: Rc<RunState>,
     bucket_path: String,
     prefix: String,
     token: Option<String>,
@@ -28,13 +21,13 @@ pub struct List {
 }
 
 impl List {
-    pub(super) fn new(state: &Rc<RunState>) -> Self {
+    pub(super) fn new(state: &RunState) -> Self {
         let bucket_path = format!("/{}", state.bucket);
         let prefix = state.workload.prefix();
-        Self { state: Rc::clone(state), bucket_path, prefix, token: None, listed: 0 }
+        Self { bucket_path, prefix, token: None, listed: 0 }
     }
 
-    pub(super) async fn step(&mut self, connection: &mut Connection) -> Result<u64, Failure> {
+    pub(super) async fn step(&mut self, connection: &mut Connection, objects: u64) -> Result<u64, Failure> {
         let page = list_page(connection, &self.bucket_path, &self.prefix, self.token.as_deref()).await;
         if page.is_err() {
             self.token = None;
@@ -45,7 +38,7 @@ impl List {
         self.token = page.next;
         if self.token.is_none() {
             let listed = std::mem::take(&mut self.listed);
-            if listed != self.state.workload.objects {
+            if listed != objects {
                 return Err(Failure::Wrong("number of keys in the listing"));
             }
         }
@@ -71,9 +64,9 @@ async fn list_page(
 ) -> Result<Page, Failure> {
     let mut query = String::new();
     if let Some(token) = token {
-        let _ = write!(query, "continuation-token={}&", utf8_percent_encode(token, ENCODED));
+        let _ = write!(query, "continuation-token={}&", encoded(token));
     }
-    let _ = write!(query, "list-type=2&max-keys=1000&prefix={}", utf8_percent_encode(prefix, ENCODED));
+    let _ = write!(query, "list-type=2&max-keys=1000&prefix={}", encoded(prefix));
     let call = Call { method: "GET", path: bucket_path, query: &query, body: Body::Empty, keep: Keep::Body };
     let reply = connection.send(&call).await?;
     let document = connection.body();

@@ -1,36 +1,27 @@
-//! Workloads, with one file per operation.
+//! Workloads and their operations.
 //!
 //! Each worker has its own task. A step of a task is one operation as a user would count it. The runner
 //! measures the time of a step.
 
-mod delete;
-mod get;
-mod head;
 mod list;
 mod mixed;
 mod multipart;
 mod path;
-mod put;
-mod versioned;
+mod task;
 
 use std::cell::Cell;
 use std::ops::Range;
-use std::rc::Rc;
 
 use crate::cli::bench::args::ClientArgs;
 use crate::cli::bench::args::Operation;
-use crate::cli::bench::client::Connection;
-use crate::cli::bench::client::Failure;
 use crate::cli::bench::content::mix;
 use crate::cli::bench::content::random_number;
 use crate::cli::bench::sizes::Sizes;
 use crate::cli::bench::versions::Version;
 use crate::cli::human;
 
-pub use delete::delete;
-pub use list::ENCODED;
 pub use path::ObjectPath;
-pub use put::put;
+pub use task::Task;
 
 /// Operation, sizes and number of objects of a measurement.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -195,75 +186,6 @@ impl RunState {
                 (self.workload.prefix(), 0..0)
             }
         }
-    }
-
-    /// Returns the paths of the prepared objects.
-    pub fn prepared_path(&self) -> ObjectPath {
-        ObjectPath::new(&self.bucket, &self.workload.prefix())
-    }
-
-    /// Returns the paths of the objects that this run writes.
-    pub fn written_path(&self) -> ObjectPath {
-        ObjectPath::new(&self.bucket, &self.written_prefix)
-    }
-}
-
-/// Result of one operation.
-pub struct Step {
-    /// The operation.
-    pub operation: Operation,
-    /// Bytes of transferred bodies, or the reason of the failure.
-    pub result: Result<u64, Failure>,
-}
-
-/// Task of one worker.
-pub enum Task {
-    /// Runs [`put`].
-    Put(put::Put),
-    /// Runs [`get`].
-    Get(get::Get),
-    /// Runs [`head`].
-    Head(head::Head),
-    /// Runs [`delete`].
-    Delete(delete::Delete),
-    /// Runs [`list`].
-    List(list::List),
-    /// Runs [`mixed`].
-    Mixed(mixed::Mixed),
-    /// Runs [`versioned`].
-    Versioned(versioned::Versioned),
-    /// Runs [`multipart`].
-    Multipart(multipart::Multipart),
-}
-
-impl Task {
-    /// Returns the task of a worker.
-    pub fn new(state: &Rc<RunState>, worker: usize) -> Self {
-        match state.workload.operation {
-            Operation::Put => Task::Put(put::Put::new(state)),
-            Operation::Get => Task::Get(get::Get::new(state, worker)),
-            Operation::Head => Task::Head(head::Head::new(state, worker)),
-            Operation::Delete => Task::Delete(delete::Delete::new(state)),
-            Operation::List => Task::List(list::List::new(state)),
-            Operation::Mixed => Task::Mixed(mixed::Mixed::new(state, worker)),
-            Operation::Versioned => Task::Versioned(versioned::Versioned::new(state, worker)),
-            Operation::Multipart => Task::Multipart(multipart::Multipart::new(state)),
-        }
-    }
-
-    /// Runs one operation; `None` if there are no objects left.
-    pub async fn step(&mut self, connection: &mut Connection) -> Option<Step> {
-        let (operation, result) = match self {
-            Task::Put(task) => (Operation::Put, task.step(connection).await),
-            Task::Get(task) => (Operation::Get, task.step(connection).await),
-            Task::Head(task) => (Operation::Head, task.step(connection).await),
-            Task::Delete(task) => (Operation::Delete, task.step(connection).await?),
-            Task::List(task) => (Operation::List, task.step(connection).await),
-            Task::Mixed(task) => task.step(connection).await,
-            Task::Versioned(task) => task.step(connection).await,
-            Task::Multipart(task) => (Operation::Multipart, task.step(connection).await),
-        };
-        Some(Step { operation, result })
     }
 }
 

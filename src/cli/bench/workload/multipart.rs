@@ -1,13 +1,10 @@
 //! Multipart upload: creates an upload, sends its parts one after the other, and completes it.
 
 use std::fmt::Write as _;
-use std::rc::Rc;
-
-use percent_encoding::utf8_percent_encode;
 
 use super::ObjectPath;
 use super::RunState;
-use super::list::ENCODED;
+use crate::auth::sign::encoded;
 use crate::cli::bench::client::Body;
 use crate::cli::bench::client::Call;
 use crate::cli::bench::client::Connection;
@@ -17,35 +14,24 @@ use crate::cli::bench::content::mix;
 use crate::s3::xml::read::Element;
 use crate::s3::xml::read::parse;
 
-/// Writes objects with multipart uploads.
-pub struct Multipart {
-    state: Rc<RunState>,
-    path: ObjectPath,
-}
-
-impl Multipart {
-    pub(super) fn new(state: &Rc<RunState>) -> Self {
-        Self { state: Rc::clone(state), path: state.written_path() }
+/// Writes the next object with a multipart upload.
+pub(super) async fn upload(
+    state: &RunState,
+    paths: &mut ObjectPath,
+    connection: &mut Connection,
+) -> Result<u64, Failure> {
+    let index = state.next();
+    let path = paths.of(index);
+    connection.send(&Call { keep: Keep::Body, ..Call::new("POST", path, "uploads=") }).await?;
+    let upload = document(connection, "InitiateMultipartUploadResult")?;
+    let upload = encoded(upload.text_of("UploadId").ok_or(Failure::Wrong("no upload id"))?);
+    let written = write(state, index, path, &upload, connection).await;
+    if written.is_err() {
+        // The upload is aborted, so that no parts are left behind. Errors are ignored, because the first
+        // failure is reported.
+        let _ = connection.send(&Call::new("DELETE", path, &format!("uploadId={upload}"))).await;
     }
-
-    pub(super) async fn step(&mut self, connection: &mut Connection) -> Result<u64, Failure> {
-        let index = self.state.next();
-        let path = self.path.of(index);
-        let call = Call { method: "POST", path, query: "uploads=", body: Body::Empty, keep: Keep::Body };
-        connection.send(&call).await?;
-        let upload = document(connection, "InitiateMultipartUploadResult")?;
-        let upload = upload.text_of("UploadId").ok_or(Failure::Wrong("no upload id"))?;
-        let upload = utf8_percent_encode(upload, ENCODED).to_string();
-        let written = write(&self.state, index, path, &upload, connection).await;
-        if written.is_err() {
-            // The upload is aborted, so that no parts are left behind. Errors are ignored, because the first
-            // failure is reported.
-            let query = format!("uploadId={upload}");
-            let call = Call { method: "DELETE", path, query: &query, body: Body::Empty, keep: Keep::Nothing };
-            let _ = connection.send(&call).await;
-        }
-        written
-    }
+    written
 }
 
 async fn write(
