@@ -6,7 +6,6 @@ use clap::Subcommand;
 use super::human;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
-use super::volume::print_json;
 use crate::api::admin::identity::wire::Account;
 use crate::api::admin::identity::wire::AccountNames;
 use crate::api::admin::identity::wire::Accounts;
@@ -75,11 +74,7 @@ pub(super) fn run(args: &AccountArgs) -> anyhow::Result<()> {
     let account: Account = match &args.command {
         Command::List => {
             let accounts: Accounts = remote.get("/admin/v1/accounts")?;
-            if args.remote.json {
-                return print_json(&accounts);
-            }
-            print!("{}", table(&accounts.accounts));
-            return Ok(());
+            return args.remote.print(&accounts, table(&accounts.accounts));
         }
         Command::Delete { account } => {
             remote.delete(&path_of(account), "")?;
@@ -91,11 +86,7 @@ pub(super) fn run(args: &AccountArgs) -> anyhow::Result<()> {
             remote.change("PUT", &path_of(account), Some(&document(names)))?
         }
     };
-    if args.remote.json {
-        return print_json(&account);
-    }
-    println!("The account {} has the id {}.", account.name, account.id);
-    Ok(())
+    args.remote.print(&account, format!("The account {} has the id {}.\n", account.name, account.id))
 }
 
 fn table(accounts: &[Account]) -> String {

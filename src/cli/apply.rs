@@ -4,9 +4,9 @@ use std::path::PathBuf;
 
 use clap::Args;
 
+use super::human;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
-use super::volume::print_json;
 use crate::api::admin::identity::wire::Applied;
 use crate::config::read_setup;
 
@@ -43,13 +43,9 @@ pub(super) fn run(args: &ApplyArgs) -> anyhow::Result<()> {
         }
         all.extend(changes);
     }
-    if args.remote.json {
-        return print_json(&Applied { changes: all });
-    }
-    match all.len() {
-        0 => println!("No changes: everything already matches the file."),
-        1 => println!("1 change."),
-        count => println!("{count} changes."),
-    }
-    Ok(())
+    let summary = match all.len() {
+        0 => "No changes: everything already matches the file".to_owned(),
+        changes => human::count(changes as u64, "change", "changes"),
+    };
+    args.remote.print(&Applied { changes: all }, format!("{summary}.\n"))
 }

@@ -3,15 +3,14 @@
 use std::io::IsTerminal as _;
 use std::path::PathBuf;
 
-use anyhow::Context as _;
 use clap::Args;
 use clap::Subcommand;
 
 use super::bench::units::parse_size;
+use super::common::read_file;
 use super::human;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
-use super::volume::print_json;
 use crate::api::admin::wire::Bucket;
 use crate::api::admin::wire::Buckets;
 use crate::api::admin::wire::LifecyclePreview;
@@ -19,7 +18,6 @@ use crate::api::admin::wire::LifecyclePreviewRequest;
 use crate::api::admin::wire::PreviewedLifecycleAction;
 use crate::api::admin::wire::Quota;
 use crate::auth::sign::encoded;
-use crate::sys::disk::read_text_file;
 
 /// Manage the buckets of a running server
 #[derive(Debug, Args)]
@@ -93,10 +91,8 @@ pub(super) fn run(args: &BucketArgs) -> anyhow::Result<()> {
     match &args.command {
         Command::List => {
             let buckets = all(&mut remote)?;
-            if args.remote.json {
-                return print_json(&Buckets { buckets, next: None });
-            }
-            print!("{}", table(&buckets));
+            let text = table(&buckets);
+            args.remote.print(&Buckets { buckets, next: None }, text)
         }
         Command::Quota { bucket, limits } => {
             // A limit that is not set on the command line keeps its current value.
@@ -110,21 +106,14 @@ pub(super) fn run(args: &BucketArgs) -> anyhow::Result<()> {
             let quota =
                 Quota { objects: limits.objects.or(current.objects), bytes: limits.size.or(current.bytes) };
             let bucket: Bucket = remote.change("PUT", &format!("{}/quota", path(bucket)), Some(&quota))?;
-            if args.remote.json {
-                return print_json(&bucket);
-            }
-            print!("{}", table(&[bucket]));
+            args.remote.print(&bucket, table(std::slice::from_ref(&bucket)))
         }
         Command::Lifecycle { bucket, days, rules } => {
-            let read = |path: &PathBuf| {
-                read_text_file(path).with_context(|| format!("cannot read {}", path.display()))
-            };
-            let configuration = rules.as_ref().map(read).transpose()?;
+            let configuration = rules.as_deref().map(read_file).transpose()?;
             let options = LifecyclePreviewRequest { configuration, days: *days, after: None };
-            preview(&mut remote, &format!("{}/lifecycle", path(bucket)), options, args.remote.json)?;
+            preview(&mut remote, &format!("{}/lifecycle", path(bucket)), options, args.remote.json)
         }
     }
-    Ok(())
 }
 
 fn all(remote: &mut AdminClient) -> anyhow::Result<Vec<Bucket>> {

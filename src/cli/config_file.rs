@@ -7,7 +7,7 @@ use clap::Args;
 use clap::Subcommand;
 use serde::Serialize;
 
-use super::USAGE;
+use super::exit_code;
 use super::human;
 use super::serve::ServeArgs;
 use super::settings;
@@ -69,10 +69,7 @@ struct ShowArgs {
 pub(super) fn run(args: &ConfigArgs) -> ExitCode {
     match &args.command {
         Command::Check(args) => check(args),
-        Command::Show(args) => show(args).unwrap_or_else(|error| {
-            eprintln!("holdall: {error:#}");
-            if error.is::<config::Error>() { ExitCode::from(USAGE) } else { ExitCode::FAILURE }
-        }),
+        Command::Show(args) => exit_code(show(args)),
     }
 }
 
@@ -97,7 +94,7 @@ fn check(args: &CheckFileArgs) -> ExitCode {
     }
 }
 
-fn show(args: &ShowArgs) -> anyhow::Result<ExitCode> {
+fn show(args: &ShowArgs) -> anyhow::Result<()> {
     let (loaded, _) = config::load_checked(&args.serve.sources(), &Machine::observe())?;
     let mut settings = loaded.effective();
     settings.retain(|setting| !args.changed || setting.origin != Origin::Default);
@@ -105,7 +102,7 @@ fn show(args: &ShowArgs) -> anyhow::Result<ExitCode> {
         true => print_json(&settings.iter().map(Document::new).collect::<Vec<_>>())?,
         false => print!("{}", table(&settings)),
     }
-    Ok(ExitCode::SUCCESS)
+    Ok(())
 }
 
 fn table(settings: &[EffectiveSetting]) -> String {

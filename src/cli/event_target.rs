@@ -4,17 +4,17 @@ use std::path::PathBuf;
 use std::time::Duration;
 use std::time::Instant;
 
-use anyhow::Context as _;
 use anyhow::bail;
 use clap::Args;
 use clap::Subcommand;
 use zeroize::Zeroizing;
 
+use super::common::force_query;
+use super::common::read_file;
 use super::human;
 use super::remote::AdminClient;
 use super::remote::NOTHING;
 use super::remote::RemoteArgs;
-use super::volume::print_json;
 use crate::api::admin::wire::EventTarget;
 use crate::api::admin::wire::EventTargetUrl;
 use crate::api::admin::wire::EventTargets;
@@ -22,7 +22,6 @@ use crate::auth::sign::encoded;
 use crate::base::Timestamp;
 use crate::sys::clock::Clock as _;
 use crate::sys::clock::SystemClock;
-use crate::sys::disk::read_text_file;
 
 /// Time to wait for the delivery of a test message.
 const DELIVERY_MAX: Duration = Duration::from_secs(20);
@@ -94,51 +93,36 @@ Examples:
 /// The server cannot be reached, or the target does not take the message.
 pub(super) fn run(args: &EventTargetArgs) -> anyhow::Result<()> {
     let mut remote = AdminClient::new(&args.remote)?;
-    let is_json = args.remote.json;
     match &args.command {
         Command::List => {
             let targets: EventTargets = remote.get("/admin/v1/event-targets")?;
-            match is_json {
-                true => print_json(&targets)?,
-                false => print!("{}", table(&targets.targets, SystemClock.now())),
-            }
+            args.remote.print(&targets, table(&targets.targets, SystemClock.now()))
         }
         Command::Add { id, url, url_file, force } => {
             let url = match url_file {
-                Some(file) => {
-                    read_text_file(file).with_context(|| format!("cannot read {}", file.display()))?
-                }
+                Some(file) => read_file(file)?,
                 None => url.clone().unwrap_or_default(),
             };
             let url = EventTargetUrl { url: Zeroizing::new(url.trim().to_owned()) };
-            let target = format!("{}?{}", path(id), query(*force));
+            let target = format!("{}?{}", path(id), force_query(*force));
             let target: EventTarget = remote.change("PUT", &target, Some(&url))?;
-            match is_json {
-                true => print_json(&target)?,
-                false => println!("The target {id} is ready. Notification rules name it as {}", target.arn),
-            }
+            let text = format!("The target {id} is ready. Notification rules name it as {}\n", target.arn);
+            args.remote.print(&target, text)
         }
         Command::Remove { id, force } => {
-            remote.delete(&path(id), query(*force))?;
+            remote.delete(&path(id), force_query(*force))?;
             println!("Removed the target {id}.");
+            Ok(())
         }
         Command::Test { id } => {
             let targets = test(&mut remote, id)?;
-            match is_json {
-                true => print_json(&targets)?,
-                false => println!("The target {id} has confirmed the test message."),
-            }
+            args.remote.print(&targets, format!("The target {id} has confirmed the test message.\n"))
         }
     }
-    Ok(())
 }
 
 fn path(id: &str) -> String {
     format!("/admin/v1/event-targets/{}", encoded(id))
-}
-
-const fn query(force: bool) -> &'static str {
-    if force { "force=true" } else { "" }
 }
 
 /// Sends a test message to the targets with this id, and waits until their queues are empty.
@@ -161,16 +145,14 @@ fn test(remote: &mut AdminClient, id: &str) -> anyhow::Result<EventTargets> {
 
 /// Returns a table with one line per target.
 pub(super) fn table(targets: &[EventTarget], now: Timestamp) -> String {
-    let ago =
-        |date: &Option<String>| date.as_ref().map_or_else(|| "-".to_owned(), |date| human::ago(date, now));
     let row = |target: &EventTarget| {
         vec![
             target.arn.clone(),
             target.waiting.to_string(),
-            ago(&target.oldest),
+            human::ago_or_dash(target.oldest.as_deref(), now),
             format!("{:.1}/s", target.rate),
             target.delivered.to_string(),
-            ago(&target.last_delivered),
+            human::ago_or_dash(target.last_delivered.as_deref(), now),
             target.last_error.clone().unwrap_or_default(),
         ]
     };

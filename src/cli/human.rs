@@ -46,6 +46,11 @@ pub(super) fn ago(text: &str, now: Timestamp) -> String {
     }
 }
 
+/// Like [`ago`], for a cell of a table that may have no date.
+pub(super) fn ago_or_dash(text: Option<&str>, now: Timestamp) -> String {
+    text.map_or_else(|| "-".to_owned(), |text| ago(text, now))
+}
+
 /// Formats a number with the singular or plural of a word.
 pub(super) fn count(number: u64, one: &str, many: &str) -> String {
     format!("{number} {}", if number == 1 { one } else { many })

@@ -10,10 +10,10 @@ use super::human;
 use super::remote::AdminClient;
 use super::remote::NOTHING;
 use super::remote::RemoteArgs;
-use super::volume::print_json;
 use crate::api::admin::wire::Job;
 use crate::api::admin::wire::Jobs;
 use crate::api::admin::wire::Rate;
+use crate::auth::sign::encoded;
 use crate::base::Timestamp;
 use crate::sys::clock::Clock as _;
 use crate::sys::clock::SystemClock;
@@ -76,28 +76,21 @@ pub(super) fn parse_rate(text: &str) -> Result<u64, String> {
 pub(super) fn run(args: &JobArgs) -> anyhow::Result<()> {
     let mut remote = AdminClient::new(&args.remote)?;
     let mut post = |name: &str, command: &str| -> anyhow::Result<Job> {
-        remote.change("POST", &format!("/admin/v1/jobs/{}/{command}", segment(name)), NOTHING)
+        remote.change("POST", &format!("/admin/v1/jobs/{}/{command}", encoded(name)), NOTHING)
     };
     let job = match &args.command {
         Command::List => {
             let jobs: Jobs = remote.get("/admin/v1/jobs")?;
-            if args.remote.json {
-                return print_json(&jobs);
-            }
-            print!("{}", table(&jobs.jobs, SystemClock.now()));
-            return Ok(());
+            return args.remote.print(&jobs, table(&jobs.jobs, SystemClock.now()));
         }
         Command::Start { name } => post(name, "start")?,
         Command::Pause { name } => post(name, "pause")?,
         Command::Resume { name } => post(name, "resume")?,
         Command::Rate { name, rate } => {
             let body = Rate { bytes_per_second: *rate };
-            remote.change("PUT", &format!("/admin/v1/jobs/{}/rate", segment(name)), Some(&body))?
+            remote.change("PUT", &format!("/admin/v1/jobs/{}/rate", encoded(name)), Some(&body))?
         }
     };
-    if args.remote.json {
-        return print_json(&job);
-    }
     let done = match &args.command {
         Command::List => String::new(),
         Command::Start { .. } => "has started a pass".to_owned(),
@@ -105,13 +98,7 @@ pub(super) fn run(args: &JobArgs) -> anyhow::Result<()> {
         Command::Resume { .. } => "continues".to_owned(),
         Command::Rate { .. } => format!("has the rate {}", human::rate(job.rate_bytes_per_second)),
     };
-    println!("The job {} {done}.", job.name);
-    Ok(())
-}
-
-/// Encodes a name as a path segment.
-fn segment(name: &str) -> String {
-    crate::auth::sign::encoded(name)
+    args.remote.print(&job, format!("The job {} {done}.\n", job.name))
 }
 
 /// Returns a table with one line per job.
@@ -123,7 +110,7 @@ pub(super) fn table(jobs: &[Job], now: Timestamp) -> String {
             human::rate(job.rate_bytes_per_second),
             progress(job),
             job.eta_seconds.map_or_else(|| "-".to_owned(), |it| human::duration(Duration::from_secs(it))),
-            job.last_finished.as_ref().map_or_else(|| "-".to_owned(), |date| human::ago(date, now)),
+            human::ago_or_dash(job.last_finished.as_deref(), now),
             job.last_error.clone().unwrap_or_default(),
         ]
     };

@@ -1,22 +1,19 @@
 //! `holdall key`: manages access keys of users, root users and service accounts.
 
-use std::path::Path;
 use std::path::PathBuf;
 
-use anyhow::Context as _;
 use clap::Args;
 use clap::Subcommand;
 
+use super::common::read_file;
 use super::human;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
-use super::volume::print_json;
 use crate::api::admin::identity::wire::AccessKey;
 use crate::api::admin::identity::wire::AccessKeys;
 use crate::api::admin::identity::wire::KeyState;
 use crate::api::admin::identity::wire::NewAccessKey;
 use crate::auth::sign::encoded;
-use crate::sys::disk::read_text_file;
 
 /// Manage the access keys of a running server
 #[derive(Debug, Args)]
@@ -115,35 +112,25 @@ pub(super) fn run(args: &KeyArgs) -> anyhow::Result<()> {
         Command::List { user } => {
             let user = user.as_ref().map(|user| format!("&user={}", encoded(user))).unwrap_or_default();
             let keys: AccessKeys = remote.get(&format!("/admin/v1/keys?{account}{user}"))?;
-            if args.remote.json {
-                return print_json(&keys);
-            }
-            print!("{}", table(&keys.keys));
-            return Ok(());
+            return args.remote.print(&keys, table(&keys.keys));
         }
     };
-    if args.remote.json {
-        return print_json(&key);
-    }
-    match &key.secret_key {
-        Some(secret) => {
-            println!("access key  {}\nsecret key  {secret}\n\nThe secret is not shown again.", key.access_key)
-        }
-        None => println!("The key {} is {}.", key.access_key, state(&key)),
-    }
-    Ok(())
+    let id = &key.access_key;
+    let text = match &key.secret_key {
+        Some(secret) => format!("access key  {id}\nsecret key  {secret}\n\nThe secret is not shown again.\n"),
+        None => format!("The key {id} is {}.\n", state(&key)),
+    };
+    args.remote.print(&key, text)
 }
 
 impl Create {
     fn document(&self) -> anyhow::Result<NewAccessKey> {
-        let read =
-            |path: &Path| read_text_file(path).with_context(|| format!("cannot read {}", path.display()));
-        let secret_key = self.secret_key_file.as_deref().map(read).transpose()?;
+        let secret_key = self.secret_key_file.as_deref().map(read_file).transpose()?;
         Ok(NewAccessKey {
             user: self.user.clone(),
             access_key: self.access_key.clone(),
             secret_key: secret_key.map(|secret| secret.trim_end().to_owned()),
-            policy: self.policy.as_deref().map(read).transpose()?,
+            policy: self.policy.as_deref().map(read_file).transpose()?,
             description: self.description.clone(),
             expires: self.expires.clone(),
         })

@@ -9,7 +9,6 @@ use super::human;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
 use super::settings;
-use super::volume::print_json;
 use crate::api::admin::wire::Engines;
 use crate::api::admin::wire::Job;
 use crate::config;
@@ -74,11 +73,9 @@ pub(super) fn run(args: &MigrateArgs) -> anyhow::Result<()> {
         region: args.parts_region.clone(),
     };
     let job: Job = remote.change("POST", "/admin/v1/migration", Some(&engines))?;
-    if args.remote.json {
-        return print_json(&job);
-    }
-    println!("The deployment is moving. `holdall job list` shows the progress of the job {}.", job.name);
-    Ok(())
+    let text =
+        format!("The deployment is moving. `holdall job list` shows the progress of the job {}.\n", job.name);
+    args.remote.print(&job, text)
 }
 
 /// Copies the data of shared engines to volumes of this machine.

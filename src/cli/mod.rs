@@ -13,6 +13,7 @@ mod apply;
 pub mod bench;
 mod bucket;
 mod check;
+mod common;
 mod config_file;
 mod doctor;
 mod event_target;
@@ -118,11 +119,13 @@ pub fn main() -> ExitCode {
         Command::Bench(args) => bench::run(args),
         Command::Manual(args) => manual::run(&args, Cli::command()),
     };
+    exit_code(outcome)
+}
+
+/// Returns the exit code of a command, and prints its error.
+fn exit_code(outcome: anyhow::Result<()>) -> ExitCode {
     match outcome {
         Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            eprintln!("holdall: {error:#}");
-            if error.is::<config::Error>() { ExitCode::from(USAGE) } else { ExitCode::FAILURE }
-        }
+        Err(error) => common::fail(&error, if error.is::<config::Error>() { USAGE } else { 1 }),
     }
 }

@@ -10,6 +10,8 @@ use anyhow::Context as _;
 use clap::Args;
 use clap::Subcommand;
 
+use super::common::fail;
+use super::common::read_file;
 use crate::base::AccountId;
 use crate::base::Caller;
 use crate::base::Identity;
@@ -31,7 +33,6 @@ use crate::policy::evaluate;
 use crate::s3::name::BucketName;
 use crate::sys::clock::Clock as _;
 use crate::sys::clock::SystemClock;
-use crate::sys::disk::read_text_file;
 
 /// Exit code if the request is denied.
 const DENIED: u8 = 1;
@@ -107,10 +108,7 @@ pub(super) fn run(args: &PolicyArgs) -> ExitCode {
             println!("{text}");
             if is_allowed { ExitCode::SUCCESS } else { ExitCode::from(DENIED) }
         }
-        Err(error) => {
-            eprintln!("holdall: {error:#}");
-            ExitCode::from(UNKNOWN)
-        }
+        Err(error) => fail(&error, UNKNOWN),
     }
 }
 
@@ -264,7 +262,7 @@ fn resource_policy(args: &SimulateArgs) -> anyhow::Result<Option<PolicyDocument>
 }
 
 fn read(path: &Path, purpose: PolicyType<'_>) -> anyhow::Result<PolicyDocument> {
-    let text = read_text_file(path).with_context(|| format!("cannot read {}", path.display()))?;
+    let text = read_file(path)?;
     PolicyDocument::parse(&text, purpose).with_context(|| format!("{} is not valid", path.display()))
 }
 

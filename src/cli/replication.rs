@@ -8,12 +8,12 @@ use anyhow::bail;
 use clap::Args;
 use clap::Subcommand;
 
+use super::common::force_query;
 use super::human;
 use super::job::parse_rate;
 use super::remote::AdminClient;
 use super::remote::NOTHING;
 use super::remote::RemoteArgs;
-use super::volume::print_json;
 use crate::api::admin::wire::Job;
 use crate::api::admin::wire::NewReplicationPass;
 use crate::api::admin::wire::NewReplicationTarget;
@@ -179,31 +179,25 @@ pub(super) fn run(args: &ReplicationArgs) -> anyhow::Result<()> {
             pass(&mut remote, id, NewReplicationPass { compare: true, repair: *repair })?
         }
         Command::Remove { id, force } => {
-            remote.delete(&place(id), if *force { "force=true" } else { "" })?;
+            remote.delete(&place(id), force_query(*force))?;
             println!("Removed the target {id}. Its copies stay.");
             return Ok(());
         }
         Command::Limit { rate } => {
             let body = Rate { bytes_per_second: *rate };
             let job: Job = remote.change("PUT", "/admin/v1/jobs/replication/rate", Some(&body))?;
-            if args.remote.json {
-                return print_json(&job);
-            }
-            match job.rate_bytes_per_second {
-                0 => println!("Copies have no limit."),
-                rate => println!("Copies are limited to {}.", human::rate(rate)),
-            }
-            return Ok(());
+            let text = match job.rate_bytes_per_second {
+                0 => "Copies have no limit.\n".to_owned(),
+                rate => format!("Copies are limited to {}.\n", human::rate(rate)),
+            };
+            return args.remote.print(&job, text);
         }
     };
-    if args.remote.json {
-        print_json(&targets)?;
-    } else {
-        targets.targets.iter().for_each(|target| print!("{}", description(&args.command, target)));
-        if matches!(args.command, Command::List) {
-            print!("{}", table(&targets.targets, SystemClock.now()));
-        }
-    }
+    let text = match &args.command {
+        Command::List => table(&targets.targets, SystemClock.now()),
+        command => targets.targets.iter().map(|target| description(command, target)).collect(),
+    };
+    args.remote.print(&targets, text)?;
     let pass = targets.targets.first().and_then(|target| target.pass.as_ref());
     match (&args.command, pass.map(differences)) {
         (Command::Verify { repair: false, .. }, Some(1..)) => bail!("both sides are different"),
@@ -263,8 +257,6 @@ fn description(command: &Command, target: &ReplicationTarget) -> String {
 
 /// Returns a table with one line per target.
 fn table(targets: &[ReplicationTarget], now: Timestamp) -> String {
-    let ago =
-        |date: &Option<String>| date.as_ref().map_or_else(|| "-".to_owned(), |date| human::ago(date, now));
     let row = |target: &ReplicationTarget| {
         vec![
             target.id.clone(),
@@ -272,7 +264,7 @@ fn table(targets: &[ReplicationTarget], now: Timestamp) -> String {
             target.url.clone(),
             target.waiting.saturating_sub(target.refused).to_string(),
             human::size(target.waiting_bytes),
-            ago(&target.oldest),
+            human::ago_or_dash(target.oldest.as_deref(), now),
             target.refused.to_string(),
             target.copied.to_string(),
             target.last_error.clone().unwrap_or_default(),

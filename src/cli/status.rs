@@ -5,13 +5,13 @@ use std::process::ExitCode;
 
 use clap::Args;
 
+use super::common::fail;
 use super::event_target;
 use super::human;
 use super::human::count;
 use super::job;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
-use super::volume::print_json;
 use super::volume::table_of;
 use crate::api::admin::wire::Job;
 use crate::api::admin::wire::Redundancy;
@@ -41,18 +41,12 @@ pub(super) struct StatusArgs {
 
 /// Runs `holdall status`.
 pub(super) fn run(args: &StatusArgs) -> ExitCode {
-    show(args).unwrap_or_else(|error| {
-        eprintln!("holdall: {error:#}");
-        ExitCode::from(UNKNOWN)
-    })
+    show(args).unwrap_or_else(|error| fail(&error, UNKNOWN))
 }
 
 fn show(args: &StatusArgs) -> anyhow::Result<ExitCode> {
     let status: Status = AdminClient::new(&args.remote)?.get("/admin/v1/status")?;
-    match args.remote.json {
-        true => print_json(&status)?,
-        false => print!("{}", screen(&status, SystemClock.now())),
-    }
+    args.remote.print(&status, screen(&status, SystemClock.now()))?;
     Ok(if status.healthy { ExitCode::SUCCESS } else { ExitCode::from(DEGRADED) })
 }
 

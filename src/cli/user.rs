@@ -6,7 +6,6 @@ use clap::Subcommand;
 use super::human;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
-use super::volume::print_json;
 use crate::api::admin::identity::wire::NewUser;
 use crate::api::admin::identity::wire::User;
 use crate::api::admin::identity::wire::Users;
@@ -67,29 +66,22 @@ pub(super) fn run(args: &UserArgs) -> anyhow::Result<()> {
     match &args.command {
         Command::List => {
             let users = all(&mut remote, &account)?;
-            if args.remote.json {
-                return print_json(&Users { users, next: None });
-            }
-            print!("{}", table(&users));
+            let text = table(&users);
+            args.remote.print(&Users { users, next: None }, text)
         }
         Command::Create { name, policies } => {
             let new = NewUser { name: name.clone(), policies: policies.clone() };
             let user: User = remote.change("POST", &format!("/admin/v1/users?{account}"), Some(&new))?;
-            if args.remote.json {
-                return print_json(&user);
-            }
-            println!(
-                "Created the user {}. Use `holdall key create --user {name}` to create a key.",
-                user.arn
-            );
+            let hint = format!("Use `holdall key create --user {name}` to create a key.");
+            args.remote.print(&user, format!("Created the user {}. {hint}\n", user.arn))
         }
         Command::Delete { name, force } => {
             remote
                 .delete(&format!("/admin/v1/users/{}", encoded(name)), &format!("{account}&force={force}"))?;
             println!("Deleted the user {name}.");
+            Ok(())
         }
     }
-    Ok(())
 }
 
 fn all(remote: &mut AdminClient, account: &str) -> anyhow::Result<Vec<User>> {

@@ -14,6 +14,7 @@ use anyhow::Context as _;
 use clap::ArgGroup;
 use clap::Args;
 
+use super::common::fail;
 use super::settings;
 use crate::check;
 use crate::check::rebuild;
@@ -99,10 +100,7 @@ pub(super) fn run(args: &CheckArgs) -> ExitCode {
         None if args.rebuild_metadata => rebuild(args, &config),
         None => check(args, &config),
     });
-    outcome.unwrap_or_else(|error| {
-        eprintln!("holdall: {error:#}");
-        ExitCode::from(UNCHECKED)
-    })
+    outcome.unwrap_or_else(|error| fail(&error, UNCHECKED))
 }
 
 fn config_of(args: &CheckArgs) -> anyhow::Result<Config> {

@@ -7,23 +7,16 @@ use crate::check::rebuild::MISSING;
 use crate::check::rebuild::Plan;
 use crate::check::rebuild::Rebuilt;
 use crate::check::vote::SoleVoter;
-
-/// Formats a size in the largest unit that gives at least 1.
-pub(super) fn show_bytes(bytes: u64) -> String {
-    let units = [(40, "TiB"), (30, "GiB"), (20, "MiB"), (10, "KiB")];
-    match units.iter().find(|(shift, _)| bytes >= 1 << shift) {
-        Some((shift, unit)) => format!("{:.1} {unit}", bytes as f64 / (1_u64 << shift) as f64),
-        None => format!("{bytes} B"),
-    }
-}
+use crate::cli::human;
+use crate::cli::human::size;
 
 /// Returns the summary and the findings. Writing to a string cannot fail.
 pub(super) fn report(report: &Report) -> String {
     let mut text = String::new();
-    let copies = if report.copies == 1 { "1 copy" } else { &format!("{} copies", report.copies) };
+    let copies = human::count(report.copies as u64, "copy", "copies");
     let _ = writeln!(text, "deployment {}, {copies} of each blob\n", report.deployment);
     for volume in &report.volumes {
-        let (path, bytes) = (volume.path.display(), show_bytes(volume.bytes));
+        let (path, bytes) = (volume.path.display(), size(volume.bytes));
         let _ =
             writeln!(text, "  volume     {path}: {} part files of {bytes}, {} bad", volume.files, volume.bad);
     }
@@ -41,7 +34,7 @@ pub(super) fn report(report: &Report) -> String {
         "  rows       {} buckets, {} objects of {}, {} open uploads of {} parts, {} inline bodies",
         counts.buckets,
         counts.objects,
-        show_bytes(counts.bytes),
+        size(counts.bytes),
         counts.uploads,
         counts.parts,
         counts.inline
@@ -63,7 +56,7 @@ pub(super) fn report(report: &Report) -> String {
         );
     }
     let depth = match report.deep {
-        true => format!("every block was read, {}", show_bytes(counts.verified_bytes)),
+        true => format!("every block was read, {}", size(counts.verified_bytes)),
         false => "part files were opened, not read; --deep reads every block".to_owned(),
     };
     let _ = writeln!(text, "  depth      {depth}\n");
@@ -166,7 +159,7 @@ pub(super) fn rebuilt(rebuilt: &Rebuilt, seconds: f64) -> String {
         text,
         "Restored {} objects with {} in {} buckets, {rate:.0} objects/s\n",
         rebuilt.objects,
-        show_bytes(rebuilt.bytes),
+        size(rebuilt.bytes),
         rebuilt.buckets
     );
     let lines = [

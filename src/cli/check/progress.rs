@@ -9,8 +9,8 @@ use std::time::Instant;
 use indicatif::ProgressBar;
 use indicatif::ProgressStyle;
 
-use super::output::show_bytes;
 use crate::check::ProgressReporter;
+use crate::cli::human::size;
 
 /// The progress bar of a check.
 pub(super) struct Bar {
@@ -56,11 +56,7 @@ impl ProgressReporter for Bar {
         // than reading the body.
         if before >> 24 != (before + bytes) >> 24 {
             let rate = (before + bytes) as f64 / self.begun.elapsed().as_secs_f64().max(0.001);
-            self.bar.set_message(format!(
-                "{} read, {}/s",
-                show_bytes(before + bytes),
-                show_bytes(rate as u64)
-            ));
+            self.bar.set_message(format!("{} read, {}/s", size(before + bytes), size(rate as u64)));
         }
     }
 }

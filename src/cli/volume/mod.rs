@@ -10,6 +10,7 @@ use anyhow::bail;
 use clap::Args;
 use clap::Subcommand;
 
+use super::common::force_query;
 use super::remote::AdminClient;
 use super::remote::NOTHING;
 use super::remote::RemoteArgs;
@@ -125,21 +126,13 @@ struct WaitArgs {
 pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
     let mut remote = AdminClient::new(&args.remote)?;
     let is_json = args.remote.json;
-    let done = |volume: &Volume, what: &str| match is_json {
-        true => print_json(volume),
-        false => {
-            println!("The volume {} ({}) {what}.", short(&volume.id), volume.path);
-            Ok(())
-        }
+    let done = |volume: &Volume, what: &str| {
+        args.remote.print(volume, format!("The volume {} ({}) {what}.\n", short(&volume.id), volume.path))
     };
     match &args.command {
         Command::List => {
             let volumes: Volumes = remote.get("/admin/v1/volumes")?;
-            if is_json {
-                return print_json(&volumes);
-            }
-            print!("{}", list::table(&volumes.volumes));
-            Ok(())
+            args.remote.print(&volumes, list::table(&volumes.volumes))
         }
         Command::Add { path, waiting } => {
             let place = Place { path: absolute(path)? };
@@ -149,18 +142,23 @@ pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
         }
         Command::Drain { selector, force, waiting } => {
             let id = find(&mut remote, &selector.volume)?.id;
-            let volume =
-                remote.change("POST", &format!("/admin/v1/volumes/{id}/drain?{}", query(*force)), NOTHING)?;
+            let volume = remote.change(
+                "POST",
+                &format!("/admin/v1/volumes/{id}/drain?{}", force_query(*force)),
+                NOTHING,
+            )?;
             let volume = finish(&mut remote, volume, *waiting, is_json)?;
             let is_done = volume.progress.as_ref().is_some_and(|progress| progress.done);
             done(&volume, drained(&volume.health, is_done))
         }
         Command::Undrain { selector } => {
-            done(&post(&mut remote, selector, "undrain", NOTHING)?, "is no longer being drained")
+            let id = find(&mut remote, &selector.volume)?.id;
+            let volume = remote.change("POST", &format!("/admin/v1/volumes/{id}/undrain"), NOTHING)?;
+            done(&volume, "is no longer being drained")
         }
         Command::Remove { selector, force } => {
             let volume = find(&mut remote, &selector.volume)?;
-            remote.delete(&format!("/admin/v1/volumes/{}", volume.id), query(*force))?;
+            remote.delete(&format!("/admin/v1/volumes/{}", volume.id), force_query(*force))?;
             done(&volume, "was removed from the deployment")
         }
         Command::Replace { selector, path, waiting } => {
@@ -194,20 +192,6 @@ fn drained(health: &str, is_done: bool) -> &'static str {
              `holdall volume remove --force`"
         }
     }
-}
-
-const fn query(force: bool) -> &'static str {
-    if force { "force=true" } else { "" }
-}
-
-fn post(
-    remote: &mut AdminClient,
-    selector: &VolumeSelector,
-    command: &str,
-    body: Option<&impl serde::Serialize>,
-) -> anyhow::Result<Volume> {
-    let id = find(remote, &selector.volume)?.id;
-    remote.change("POST", &format!("/admin/v1/volumes/{id}/{command}"), body)
 }
 
 fn finish(

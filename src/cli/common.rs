@@ -1,0 +1,39 @@
+//! Steps that several commands share.
+
+use std::fmt::Display;
+use std::path::Path;
+use std::process::ExitCode;
+
+use anyhow::Context as _;
+use serde::Serialize;
+
+use super::remote::RemoteArgs;
+use super::volume::print_json;
+use crate::sys::disk::read_text_file;
+
+impl RemoteArgs {
+    /// Prints a reply of the admin API: the document with `--json`, otherwise the text.
+    pub(super) fn print(&self, document: &impl Serialize, text: impl Display) -> anyhow::Result<()> {
+        if self.json {
+            return print_json(document);
+        }
+        print!("{text}");
+        Ok(())
+    }
+}
+
+/// Reads a text file that the command line names.
+pub(super) fn read_file(path: &Path) -> anyhow::Result<String> {
+    read_text_file(path).with_context(|| format!("cannot read {}", path.display()))
+}
+
+/// Returns the query for the option `--force`.
+pub(super) const fn force_query(force: bool) -> &'static str {
+    if force { "force=true" } else { "" }
+}
+
+/// Prints an error with all its causes, and returns the exit code.
+pub(super) fn fail(error: &anyhow::Error, code: u8) -> ExitCode {
+    eprintln!("holdall: {error:#}");
+    ExitCode::from(code)
+}
