@@ -48,29 +48,15 @@ impl StartupBanner {
         config: &Config,
         opened: &OpenedStorage,
         root: &LoadedCredentials,
-        addresses: Addresses,
-    ) -> Self {
-        match opened {
-            OpenedStorage::Volumes(opened) => Self::of_volumes(config, opened, root, addresses),
-            OpenedStorage::Shared(_) => Self::of_engines(config, root, addresses),
-        }
-    }
-
-    /// Describes a server that shares its engines with others.
-    fn of_engines(
-        config: &Config,
-        root: &LoadedCredentials,
         (address, admin_address, websites, console): Addresses,
     ) -> Self {
-        let engines = &config.storage.engines;
-        let parts = engines.parts.clone().unwrap_or_default();
-        Self {
-            engines: Some((engines.database().to_owned(), parts)),
+        let mut banner = Self {
+            engines: None,
             volumes: Vec::new(),
             warnings: Vec::new(),
             copies: 1,
             active: 0,
-            is_strict: true,
+            is_strict: config.storage.strict,
             is_new: false,
             region: config.s3.region.clone(),
             address,
@@ -81,41 +67,31 @@ impl StartupBanner {
             access_key: root.access_key.clone(),
             secret_key: None,
             origin: root.origin.clone(),
+        };
+        match opened {
+            OpenedStorage::Volumes(opened) => banner.describe_volumes(config, opened, root),
+            OpenedStorage::Shared(_) => {
+                let engines = &config.storage.engines;
+                banner.engines =
+                    Some((engines.database().to_owned(), engines.parts.clone().unwrap_or_default()));
+            }
         }
+        banner
     }
 
-    fn of_volumes(
-        config: &Config,
-        opened: &OpenedDeployment,
-        root: &LoadedCredentials,
-        (address, admin_address, websites, console): Addresses,
-    ) -> Self {
+    fn describe_volumes(&mut self, config: &Config, opened: &OpenedDeployment, root: &LoadedCredentials) {
         let spaces = opened.volumes.iter().map(|volume| volume.space().ok());
-        let volumes = opened.roots().into_iter().zip(spaces);
-        let active = opened.roster.belonging().filter(|member| member.state == VolumeState::Active).count();
+        self.volumes = opened.roots().into_iter().zip(spaces).collect();
         let absent = opened.absent.iter().map(|absent| {
             let Absent { volume, path, reason } = absent;
             format!("the volume {volume} is absent: {}: {reason}", path.display())
         });
+        self.warnings = absent.chain(shared_file_systems(&opened.roots())).collect();
+        self.active = opened.roster.belonging().filter(|member| member.state == VolumeState::Active).count();
+        self.copies = config.storage.copies().min(self.active);
+        self.is_new = opened.is_new;
         let is_generated = matches!(root.origin, CredentialOrigin::Generated(_));
-        Self {
-            engines: None,
-            volumes: volumes.collect(),
-            warnings: absent.chain(shared_file_systems(&opened.roots())).collect(),
-            copies: config.storage.copies().min(active),
-            active,
-            is_strict: config.storage.strict,
-            is_new: opened.is_new,
-            region: config.s3.region.clone(),
-            address,
-            admin_address,
-            websites,
-            console,
-            schemes: schemes(config),
-            access_key: root.access_key.clone(),
-            secret_key: is_generated.then(|| root.secret_key.expose().to_owned()),
-            origin: root.origin.clone(),
-        }
+        self.secret_key = is_generated.then(|| root.secret_key.expose().to_owned());
     }
 
     /// Describes the number of copies and of all volumes of the deployment, including those that were not

@@ -109,9 +109,8 @@ use credentials::LoadedCredentials;
 use listeners::Listeners;
 use reports::ReportEncryptor;
 use services::CertificateJob;
-use services::IdentityProviderJob;
-use services::OldServerJob;
-use services::VaultJob;
+use services::Dependency;
+use services::DependencyJob;
 use storage::OpenedStorage;
 use volumes::OpenHandles;
 
@@ -363,24 +362,23 @@ fn start_jobs(
     let (clock, entropy) = (Arc::clone(&machine.clock), Arc::clone(&machine.entropy));
     let inventories = InventoryJob::new(Arc::clone(store), clock, entropy);
     let inventories = inventories.encrypting(Arc::new(ReportEncryptor(Arc::clone(service))));
-    let (vault, providers) = (VaultJob(Arc::clone(service)), IdentityProviderJob(Arc::clone(service)));
     let (store_for_jobs, clock) = (Arc::clone(store), Arc::clone(&machine.clock));
     let events = events::jobs(&live_settings.event_limits, targets, service, store, &clock);
-    let old_server = service.has_old_server().then(|| OldServerJob(Arc::clone(service)));
     let certificates = tls.map(|tls| CertificateJob::new(tls, machine));
     let (replication, service) = (replication.clone(), Arc::clone(service));
     let make = move || -> Vec<Box<dyn Job>> {
+        let check = |dependency| Box::new(DependencyJob(dependency, Arc::clone(&service))) as Box<dyn Job>;
         let mut jobs: Vec<Box<dyn Job>> = vec![
             Box::new(ReclaimJob::new(Arc::clone(&store_for_jobs))),
             Box::new(access_logs),
             Box::new(inventories),
             Box::new(LifecycleJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock))),
             Box::new(UsageHistoryJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock))),
-            Box::new(vault),
-            Box::new(providers),
+            check(Dependency::Vault),
+            check(Dependency::IdentityProviders),
             Box::new(OrphanSweepJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock), sweep)),
         ];
-        jobs.extend(old_server.map(|job| Box::new(job) as Box<dyn Job>));
+        jobs.extend(service.has_old_server().then(|| check(Dependency::ImportSource)));
         jobs.extend(events());
         jobs.extend(certificates.map(|job| Box::new(job) as Box<dyn Job>));
         jobs.push(Box::new(replication.job(Arc::clone(&store_for_jobs), service)));

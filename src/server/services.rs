@@ -26,14 +26,18 @@ use crate::tls::Reload;
 /// Time between two checks.
 const PAUSE: Duration = Duration::from_secs(10);
 
-/// Renews the token of the Vault, and checks that it seals data keys.
-pub(super) struct VaultJob(pub(super) Arc<Service>);
+/// Checks another server that requests depend on.
+pub(super) struct DependencyJob(pub(super) Dependency, pub(super) Arc<Service>);
 
-/// Checks that the keys of the identity providers can be read.
-pub(super) struct IdentityProviderJob(pub(super) Arc<Service>);
-
-/// Checks that the old server of an import answers.
-pub(super) struct OldServerJob(pub(super) Arc<Service>);
+/// What a [`DependencyJob`] checks.
+pub(super) enum Dependency {
+    /// The Vault seals data keys. The job also renews its token.
+    Vault,
+    /// The keys of the identity providers can be read.
+    IdentityProviders,
+    /// The source of an import answers.
+    ImportSource,
+}
 
 /// Lets the listeners use new certificates when their files change, and checks that none of them ends soon.
 pub(super) struct CertificateJob {
@@ -77,13 +81,13 @@ pub(super) fn old_server(settings: &config::Import, machine: &Machine) -> Option
     Some(Arc::new(OldServerTransport::new(connection, Arc::clone(&machine.clock))))
 }
 
-fn outcome(checked: Result<(), String>) -> Result<Step, Error> {
-    checked.map(|()| Step::Idle).map_err(|reason| Error::Unavailable { reason })
-}
-
-impl Job for VaultJob {
+impl Job for DependencyJob {
     fn name(&self) -> &'static str {
-        "vault"
+        match self.0 {
+            Dependency::Vault => "vault",
+            Dependency::IdentityProviders => "identity-providers",
+            Dependency::ImportSource => "old-server",
+        }
     }
 
     fn pause(&self) -> Duration {
@@ -91,21 +95,14 @@ impl Job for VaultJob {
     }
 
     fn step<'a>(&'a mut self, _control: &'a JobControl) -> StepFuture<'a> {
-        Box::pin(async { outcome(self.0.check_key_service().await.map_err(|error| error.to_string())) })
-    }
-}
-
-impl Job for OldServerJob {
-    fn name(&self) -> &'static str {
-        "old-server"
-    }
-
-    fn pause(&self) -> Duration {
-        PAUSE
-    }
-
-    fn step<'a>(&'a mut self, _control: &'a JobControl) -> StepFuture<'a> {
-        Box::pin(async { outcome(self.0.check_old_server().await) })
+        Box::pin(async move {
+            let checked = match self.0 {
+                Dependency::Vault => self.1.check_key_service().await.map_err(|error| error.to_string()),
+                Dependency::IdentityProviders => self.1.iam().check_providers().await,
+                Dependency::ImportSource => self.1.check_old_server().await,
+            };
+            checked.map(|()| Step::Idle).map_err(|reason| Error::Unavailable { reason })
+        })
     }
 }
 
@@ -121,19 +118,5 @@ impl Job for CertificateJob {
     fn step<'a>(&'a mut self, control: &'a JobControl) -> StepFuture<'a> {
         let checked = self.check(control.take_request());
         Box::pin(async { checked.map(|()| Step::Idle).map_err(|reason| Error::internal("TLS", reason)) })
-    }
-}
-
-impl Job for IdentityProviderJob {
-    fn name(&self) -> &'static str {
-        "identity-providers"
-    }
-
-    fn pause(&self) -> Duration {
-        PAUSE
-    }
-
-    fn step<'a>(&'a mut self, _control: &'a JobControl) -> StepFuture<'a> {
-        Box::pin(async { outcome(self.0.iam().check_providers().await) })
     }
 }
