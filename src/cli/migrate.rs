@@ -19,7 +19,7 @@ use crate::sys::machine::Machine;
 /// Move the data of a running server to a database and a part store that several servers can share
 #[derive(Args)]
 #[command(after_help = "\
-Clients use the server meanwhile. At the end, writes pause for some seconds. Then the old server replies
+Clients use the server meanwhile. At the end, writes pause for some seconds. Then this server replies
 503 to all requests, and servers with the new engines take over: start them before the end, and they wait.
 Run the command again after an interruption. `holdall job list` shows the progress of the job migrate.
 

@@ -1,4 +1,4 @@
-//! Settings of the distributed engines that several servers share.
+//! Settings of the engines that several servers share.
 
 use std::fmt;
 use std::time::Duration;
@@ -53,7 +53,7 @@ impl fmt::Debug for Engines {
 }
 
 impl Engines {
-    /// Returns whether metadata and part files are in distributed engines.
+    /// Returns whether metadata and part files are in shared engines.
     pub const fn are_distributed(&self) -> bool {
         self.metadata.is_some() && self.parts.is_some()
     }
@@ -75,14 +75,14 @@ impl Config {
             (None, None) => return,
             (Some(_), None) => ("storage.engines.metadata", "storage.engines.parts"),
             (None, Some(_)) => ("storage.engines.parts", "storage.engines.metadata"),
-            (Some(_), Some(_)) => return self.check_distributed(problems),
+            (Some(_), Some(_)) => return self.check_shared(problems),
         };
         problems.push(format!(
             "{set} is set, but {missing} is not; set both, or neither to keep the data on this machine"
         ));
     }
 
-    fn check_distributed(&self, problems: &mut Vec<String>) {
+    fn check_shared(&self, problems: &mut Vec<String>) {
         let defaults = super::Storage::default();
         let is_s3 = self.storage.engines.parts.as_ref().is_some_and(|parts| parts.starts_with("s3"));
         let has_keys = self.storage.engines.access_key.is_some() && self.storage.engines.secret_key.is_some();

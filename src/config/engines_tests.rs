@@ -49,7 +49,7 @@ fn unknown_engines_are_refused() {
 }
 
 #[test]
-fn distributed_engines_exclude_what_needs_volumes() {
+fn shared_engines_exclude_what_needs_volumes() {
     let check = |text: &str| {
         let (config, problems) = read(text);
         assert!(problems.is_empty(), "{problems:?}");

@@ -1,4 +1,4 @@
-//! Settings of the old server, which has objects that have not been imported yet.
+//! Settings of the source of an import, which has objects that have not been imported yet.
 
 use std::fmt;
 
@@ -11,13 +11,13 @@ use super::given::Given;
 /// The S3 server whose data is being imported. Requests for objects that have not arrived go on to it.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Import {
-    /// Address of the server, such as `http://minio.example.com:9000`. `None` if there is no old server.
+    /// Address of the server, such as `http://minio.example.com:9000`. `None` if there is no import.
     pub source: Option<String>,
     /// Region for the signatures of requests; `us-east-1`.
     pub region: String,
-    /// Access key of the old server.
+    /// Access key of the source.
     pub access_key: Option<String>,
-    /// Secret key of the old server.
+    /// Secret key of the source.
     pub secret_key: Option<Zeroizing<String>>,
 }
 

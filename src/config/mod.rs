@@ -136,7 +136,7 @@ pub struct Config {
     pub encryption: Encryption,
     /// The archive tier.
     pub archive: Archive,
-    /// The old server, during an import.
+    /// The source of an import.
     pub import: Import,
     /// Event notifications.
     pub events: Events,

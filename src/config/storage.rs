@@ -38,7 +38,7 @@ pub struct Storage {
     pub state_directories: Vec<PathBuf>,
     /// Creates a deployment also in empty directories that were volumes before; false.
     pub new_deployment: bool,
-    /// Distributed engines for metadata and part files; none.
+    /// Shared engines for metadata and part files; none.
     pub engines: Engines,
 }
 
@@ -53,7 +53,7 @@ impl Storage {
         self.inline_limit.unwrap_or(self.inline_default())
     }
 
-    /// Returns the value of [`Storage::inline_bytes`] if nothing is set: 64 KiB, or 4 KiB with distributed engines.
+    /// Returns the value of [`Storage::inline_bytes`] if nothing is set: 64 KiB, or 4 KiB with shared engines.
     pub(super) const fn inline_default(&self) -> usize {
         if self.engines.are_distributed() { INLINE_DEFAULT_SHARED } else { INLINE_DEFAULT }
     }

@@ -72,7 +72,7 @@ impl CertificateJob {
     }
 }
 
-/// Returns the client of the old server of an import, if the settings name one.
+/// Returns the client of the source of an import, if the settings name one.
 pub(super) fn old_server(settings: &config::Import, machine: &Machine) -> Option<Arc<dyn OldServerClient>> {
     let config::Import { source, region, access_key, secret_key } = settings.clone();
     let secret = Secret::new(secret_key?.to_string());

@@ -1,5 +1,5 @@
 //! Waits while a migration fills the database of this server. Meanwhile, all requests get status 503, so a load balancer sends
-//! them to the old server.
+//! them to the source of the migration.
 
 use std::net::TcpListener as StdListener;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Settings of the archive, the old server, event notifications, background jobs, logs, traces and the set-up file.
+//! Settings of the archive, the source of an import, event notifications, background jobs, logs, traces and the set-up file.
 
 use crate::config::Level;
 use crate::config::Records;
@@ -75,7 +75,7 @@ pub(super) const BACKGROUND: &[Setting] = &[
     Setting {
         key: "import.source",
         variable: "HOLDALL_IMPORT_SOURCE",
-        meaning: "The old server during an import: Holdall reads from it what has not arrived yet, and sends it deletes",
+        meaning: "The source of an import: Holdall reads from it what has not arrived yet, and sends it deletes",
         default: "none",
         allowed: "a URL without a path, such as http://minio.example.com:9000",
         apply: crate::config::import::apply_source,
@@ -84,7 +84,7 @@ pub(super) const BACKGROUND: &[Setting] = &[
     Setting {
         key: "import.region",
         variable: "HOLDALL_IMPORT_REGION",
-        meaning: "Region for the signatures of requests to the old server",
+        meaning: "Region for the signatures of requests to the source",
         default: "us-east-1",
         allowed: "letters, digits and hyphens",
         apply: crate::config::import::apply_region,
@@ -93,7 +93,7 @@ pub(super) const BACKGROUND: &[Setting] = &[
     Setting {
         key: "import.access_key",
         variable: "HOLDALL_IMPORT_ACCESS_KEY",
-        meaning: "Access key for the old server, with permission to read and delete everything",
+        meaning: "Access key for the source, with permission to read and delete everything",
         default: "none",
         allowed: "visible ASCII characters",
         is_secret: true,
@@ -103,7 +103,7 @@ pub(super) const BACKGROUND: &[Setting] = &[
     Setting {
         key: "import.secret_key",
         variable: "HOLDALL_IMPORT_SECRET_KEY",
-        meaning: "Secret key for the old server",
+        meaning: "Secret key for the source",
         default: "none",
         allowed: "visible ASCII characters",
         is_secret: true,
