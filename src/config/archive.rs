@@ -64,8 +64,7 @@ impl Archive {
             ("archive.access_key", self.access_key.is_some()),
             ("archive.secret_key", self.secret_key.is_some()),
         ];
-        let is_configured = required.iter().any(|(_, is_set)| *is_set);
-        required.into_iter().filter(|(_, is_set)| is_configured && !is_set).map(|(key, _)| key).collect()
+        missing(&required)
     }
 }
 
@@ -85,7 +84,7 @@ pub(super) fn region(given: &Given) -> Option<String> {
 
 /// Returns an access key or a secret key of another server.
 pub(super) fn key(given: &Given) -> Option<String> {
-    given.text().filter(|key| is_visible(key)).map(str::to_owned)
+    given.visible().map(str::to_owned)
 }
 
 pub(super) fn apply_endpoint(config: &mut Config, given: &Given) -> Option<()> {
@@ -136,6 +135,8 @@ fn is_name(text: &str, extra: &[u8]) -> bool {
     !text.is_empty() && text.bytes().all(allowed)
 }
 
-fn is_visible(text: &str) -> bool {
-    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_graphic())
+/// Returns the required settings that are not set, if at least one of them is set.
+pub(super) fn missing(required: &[(&'static str, bool)]) -> Vec<&'static str> {
+    let is_configured = required.iter().any(|(_, is_set)| *is_set);
+    required.iter().filter(|(_, is_set)| is_configured && !is_set).map(|(key, _)| *key).collect()
 }

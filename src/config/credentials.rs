@@ -49,8 +49,8 @@ pub(super) fn apply_access_key(config: &mut Config, given: &Given) -> Option<()>
 }
 
 pub(super) fn apply_secret_key(config: &mut Config, given: &Given) -> Option<()> {
-    let key = given.text()?;
-    let usable = (8..=128).contains(&key.len()) && key.bytes().all(|byte| byte.is_ascii_graphic());
+    let key = given.visible()?;
+    let usable = (8..=128).contains(&key.len());
     usable.then(|| config.credentials.secret_key = Some(Zeroizing::new(key.to_owned())))
 }
 

@@ -88,9 +88,7 @@ pub(super) fn apply_s3_key(config: &mut Config, given: &Given) -> Option<()> {
 }
 
 pub(super) fn apply_vault_token(config: &mut Config, given: &Given) -> Option<()> {
-    let token = given.text()?;
-    let usable = !token.is_empty() && token.bytes().all(|byte| byte.is_ascii_graphic());
-    usable.then(|| config.encryption.vault_token = Some(Zeroizing::new(token.to_owned())))
+    given.visible().map(|token| config.encryption.vault_token = Some(Zeroizing::new(token.to_owned())))
 }
 
 fn is_name(text: &str, extra: &[u8]) -> bool {

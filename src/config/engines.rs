@@ -120,31 +120,26 @@ impl Config {
 }
 
 pub(super) fn apply_metadata(config: &mut Config, given: &Given) -> Option<()> {
-    let url = given.text()?;
+    let url = given.visible()?;
     let is_postgresql = ["postgresql://", "postgres://"].iter().any(|scheme| url.starts_with(scheme));
-    (is_postgresql && is_visible(url))
-        .then(|| config.storage.engines.metadata = Some(Zeroizing::new(url.to_owned())))
+    is_postgresql.then(|| config.storage.engines.metadata = Some(Zeroizing::new(url.to_owned())))
 }
 
 /// Schemes of the stores for part files.
 const PART_SCHEMES: [&str; 6] = ["s3://", "s3+http://", "rados:", "hdfs://", "gs://", "az://"];
 
 pub(super) fn apply_parts(config: &mut Config, given: &Given) -> Option<()> {
-    let url = given.text()?;
+    let url = given.visible()?;
     let is_known = PART_SCHEMES.iter().any(|scheme| url.len() > scheme.len() && url.starts_with(scheme));
-    (is_known && is_visible(url)).then(|| config.storage.engines.parts = Some(url.to_owned()))
+    is_known.then(|| config.storage.engines.parts = Some(url.to_owned()))
 }
 
 pub(super) fn apply_access_key(config: &mut Config, given: &Given) -> Option<()> {
-    let key = given.text().filter(|key| is_visible(key))?;
-    config.storage.engines.access_key = Some(key.to_owned());
-    Some(())
+    given.visible().map(|key| config.storage.engines.access_key = Some(key.to_owned()))
 }
 
 pub(super) fn apply_secret_key(config: &mut Config, given: &Given) -> Option<()> {
-    let key = given.text().filter(|key| is_visible(key))?;
-    config.storage.engines.secret_key = Some(Zeroizing::new(key.to_owned()));
-    Some(())
+    given.visible().map(|key| config.storage.engines.secret_key = Some(Zeroizing::new(key.to_owned())))
 }
 
 pub(super) fn apply_region(config: &mut Config, given: &Given) -> Option<()> {
@@ -152,10 +147,6 @@ pub(super) fn apply_region(config: &mut Config, given: &Given) -> Option<()> {
     let is_name =
         !region.is_empty() && region.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
     is_name.then(|| region.clone_into(&mut config.storage.engines.region))
-}
-
-fn is_visible(text: &str) -> bool {
-    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_graphic())
 }
 
 #[cfg(test)]

@@ -28,6 +28,11 @@ impl Given {
         }
     }
 
+    /// Returns the text, if it is not empty and has only visible ASCII characters.
+    pub(super) fn visible(&self) -> Option<&str> {
+        self.text().filter(|text| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_graphic()))
+    }
+
     pub(super) fn parsed<T: FromStr>(&self) -> Option<T> {
         self.text()?.trim().parse().ok()
     }

@@ -47,8 +47,7 @@ impl Import {
             ("import.access_key", self.access_key.is_some()),
             ("import.secret_key", self.secret_key.is_some()),
         ];
-        let is_configured = required.iter().any(|(_, is_set)| *is_set);
-        required.into_iter().filter(|(_, is_set)| is_configured && !is_set).map(|(key, _)| key).collect()
+        archive::missing(&required)
     }
 }
 
