@@ -126,8 +126,7 @@ impl Expression {
                 Row::Record(_) | Row::Value(_) => Value::Missing,
             },
             Self::Negative(number) => {
-                let zero = Self::Constant(Value::integer(0));
-                combine(Operator::Subtract, &zero.evaluate(row)?, &number.evaluate(row)?)?
+                combine(Operator::Subtract, &Value::integer(0), &number.evaluate(row)?)?
             }
             Self::Arithmetic(operator, sides) => {
                 combine(*operator, &sides[0].evaluate(row)?, &sides[1].evaluate(row)?)?

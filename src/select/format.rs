@@ -7,21 +7,6 @@ use super::Error;
 use super::ion_timestamp::IonTimestamp;
 use crate::s3::error_code::ErrorCode;
 
-const MONTHS: [&str; 12] = [
-    "January",
-    "February",
-    "March",
-    "April",
-    "May",
-    "June",
-    "July",
-    "August",
-    "September",
-    "October",
-    "November",
-    "December",
-];
-
 /// Formats a timestamp with `pattern`. Text in single quotation marks is literal; two single quotation marks
 /// give one.
 pub fn format(timestamp: &IonTimestamp, pattern: &str) -> Result<String, Error> {
@@ -55,7 +40,7 @@ fn quoted<'a>(rest: &'a str, out: &mut String) -> Result<&'a str, Error> {
 fn field(timestamp: &IonTimestamp, symbol: char, length: usize, out: &mut String) -> Result<(), Error> {
     let at = timestamp.local();
     let month = u8::from(at.month());
-    let name = MONTHS[usize::from(month) - 1];
+    let name = || at.month().to_string();
     let hour = (at.hour() + 11) % 12 + 1;
     let mut padded = |number: u32, width: usize| {
         let _ = write!(out, "{number:0width$}");
@@ -71,9 +56,9 @@ fn field(timestamp: &IonTimestamp, symbol: char, length: usize, out: &mut String
         ('s', 1 | 2) => padded(at.second().into(), length),
         ('S', 1..=9) => padded(at.nanosecond() / 10_u32.pow(9 - length as u32), length),
         ('n', 1) => padded(at.nanosecond(), 1),
-        ('M', 3) => out.push_str(&name[..3]),
-        ('M', 4) => out.push_str(name),
-        ('M', 5) => out.push_str(&name[..1]),
+        ('M', 3) => out.push_str(&name()[..3]),
+        ('M', 4) => out.push_str(&name()),
+        ('M', 5) => out.push_str(&name()[..1]),
         ('a', 1) => out.push_str(if at.hour() < 12 { "AM" } else { "PM" }),
         ('X', 1..=5) if at.offset().is_utc() => out.push('Z'),
         ('X' | 'x', 1..=5) => {

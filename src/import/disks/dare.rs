@@ -42,8 +42,8 @@ impl<R: Read> Decrypted<R> {
 
     /// Reads the next package. Returns `false` at the end.
     fn next_package(&mut self) -> io::Result<bool> {
-        let mut header = [0; HEADER];
-        let length = read_up_to(&mut self.source, &mut header)?;
+        let mut header = Vec::with_capacity(HEADER);
+        let length = self.source.by_ref().take(HEADER as u64).read_to_end(&mut header)?;
         if length == 0 && (self.is_complete || self.nonce.is_none()) {
             return Ok(false);
         }
@@ -97,15 +97,4 @@ pub fn open(cipher: u8, key: &Key, nonce: [u8; 12], sealed: &[u8], additional: &
         1 => ChaCha20Poly1305::new((&**key).into()).decrypt(&nonce.into(), payload).ok(),
         _ => None,
     }
-}
-
-fn read_up_to(source: &mut impl Read, buffer: &mut [u8]) -> io::Result<usize> {
-    let mut length = 0;
-    while length < buffer.len() {
-        match source.read(&mut buffer[length..])? {
-            0 => break,
-            count => length += count,
-        }
-    }
-    Ok(length)
 }
