@@ -366,7 +366,8 @@ impl ReusedConnection {
     /// Sends a request and records a reply that differs from the expected one.
     pub fn expect(&mut self, request: &str, case: &str, (status, code): ExpectedReply) {
         let reply = self.send(request);
-        let text = reply.text();
+        // The reply to a query is binary.
+        let text = String::from_utf8_lossy(&reply.body);
         let found = text.split("<Code>").nth(1).and_then(|rest| rest.split('<').next()).unwrap_or_default();
         let code = if request.starts_with("HEAD") { "" } else { code };
         if (reply.status, found) != (status, code) {
