@@ -20,6 +20,19 @@ pub(super) struct PendingBlocks<'a> {
 
 /// Compresses all blocks of all messages.
 pub(super) fn compress_many(mut messages: Vec<PendingBlocks<'_>>) {
+    // Unit tests give the kernels whole messages.
+    if cfg!(all(debug_assertions, not(test))) {
+        let heads = messages.iter_mut().map(|PendingBlocks { state, blocks }| PendingBlocks {
+            state,
+            blocks: blocks.split_off(..DEBUG_BLOCKS).unwrap_or_else(|| std::mem::take(blocks)),
+        });
+        compress_together(heads.collect());
+        return messages.into_iter().for_each(|rest| md5::block_api::compress(rest.state, rest.blocks));
+    }
+    compress_together(messages);
+}
+
+fn compress_together(mut messages: Vec<PendingBlocks<'_>>) {
     messages.retain(|message| !message.blocks.is_empty());
     while let Some(kernel) = best_kernel(messages.len()).filter(|kernel| kernel.lanes > 1) {
         let lanes = kernel.lanes.min(messages.len());
@@ -29,7 +42,7 @@ pub(super) fn compress_many(mut messages: Vec<PendingBlocks<'_>>) {
     messages.into_iter().for_each(compress_one);
 }
 
-/// Number of blocks at the start of each call that a debug build compresses with our kernel, as a release build
+/// Number of blocks at the start of each call that a debug build compresses with our kernels, as a release build
 /// does with all of them. Every test that checks an ETag therefore checks the kernel. The crate compresses the
 /// rest, because debug builds optimise only the dependencies, and tests upload gigabytes.
 const DEBUG_BLOCKS: usize = 16;
