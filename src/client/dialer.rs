@@ -80,7 +80,7 @@ impl Proxy {
 pub(super) fn refusal(status: u16) -> io::Error {
     let advice = match status {
         _ if super::is_transient(status, "") => return io::Error::other(format!("it returned {status}")),
-        407 => "write the right user and password into its URL in HTTPS_PROXY and HTTP_PROXY",
+        401 | 407 => "write the right user and password into its URL in HTTPS_PROXY and HTTP_PROXY",
         _ => "allow this server and port there, or add the server to NO_PROXY",
     };
     io::Error::new(io::ErrorKind::PermissionDenied, format!("it returned {status}; {advice}"))

@@ -86,7 +86,15 @@ impl ErrorReply {
         let body = response.body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&response.body);
         let document = parse(body).unwrap_or_default();
         let text = |name| document.text_of(name).unwrap_or_default().to_owned();
-        Self { code: text("Code"), message: text("Message"), response }
+        // Servers in Go and nginx answer plain HTTP on a port with TLS like this.
+        let expects_tls = response.status == 400 && memchr::memmem::find(body, b" HTTPS ").is_some();
+        let message = match text("Message") {
+            none if none.is_empty() && expects_tls => {
+                "the server expects TLS: begin its URL with https://".to_owned()
+            }
+            message => message,
+        };
+        Self { code: text("Code"), message, response }
     }
 }
 

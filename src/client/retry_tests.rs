@@ -50,3 +50,14 @@ fn the_pause_is_a_number_of_seconds_or_a_date() {
         assert_eq!(pause, seconds.map(Duration::from_secs), "{code} {value}");
     }
 }
+
+#[test]
+fn a_server_that_expects_tls_is_recognised() {
+    let body = "Client sent an HTTP request to an HTTPS server.\n".into();
+    let reply = crate::client::ErrorReply::new(crate::client::BufferedResponse {
+        status: 400,
+        headers: Vec::new(),
+        body,
+    });
+    assert!(reply.to_string().contains("https://"), "{reply}");
+}

@@ -54,8 +54,12 @@ pub(crate) fn begin_entry(
         request_id: request_log.id().to_string(),
         operation: name(protocol, request.method, request_log.operation.unwrap_or(Operation::HeadBucket)),
         key: target.key.as_ref().map(|key| in_url(key.as_str()).into_owned()),
-        line: request_line(request),
-        referer: text("referer"),
+        line: format!("{} {} HTTP/1.1", request.method, without_secrets(request.path, request.raw_query)),
+        // A page that was opened with a presigned URL sends that URL for each of its images.
+        referer: text("referer").map(|url| {
+            let (path, query) = url.split_once('?').unwrap_or((&url, ""));
+            without_secrets(path, query)
+        }),
         user_agent: text("user-agent"),
         version: request.query.get("versionId").map(|version| in_url(version).into_owned()),
         host_id: HOST_ID,
@@ -76,9 +80,9 @@ fn requester(identity: &Identity) -> Option<String> {
     Some(if caller.is_root() { caller.canonical_id.to_string() } else { caller.arn.clone() })
 }
 
-/// Returns the request line with signatures, session tokens and SSE-C keys removed from the query. Otherwise
-/// a reader of the log could use a presigned URL.
-fn request_line(request: &Request<'_>) -> String {
+/// Returns a URL without signatures, session tokens, SSE-C keys and the token of a share link. Otherwise a reader
+/// of the log could use the URL.
+fn without_secrets(path: &str, query: &str) -> String {
     let is_secret = |name: &str| {
         ["signature", "x-amz-signature", "x-amz-security-token"]
             .iter()
@@ -89,7 +93,10 @@ fn request_line(request: &Request<'_>) -> String {
         Some((name, _)) if is_secret(name) => format!("{name}=-"),
         _ => parameter.to_owned(),
     };
-    let query: Vec<String> = request.raw_query.split('&').map(redacted).collect();
-    let separator = if request.raw_query.is_empty() { "" } else { "?" };
-    format!("{} {}{separator}{} HTTP/1.1", request.method, logged_path(request.path), query.join("&"))
+    let separator = if query.is_empty() { "" } else { "?" };
+    format!(
+        "{}{separator}{}",
+        logged_path(path),
+        query.split('&').map(redacted).collect::<Vec<_>>().join("&")
+    )
 }

@@ -14,6 +14,7 @@ use super::ClientInfo;
 use super::Gateway;
 use super::proof::VerifiedSender;
 use super::rate_limit::ByteAccounts;
+use super::rate_limit::RETRY_AFTER;
 use super::refusal::denies_access;
 use super::request::latin1;
 use crate::auth::UnverifiedCredentials;
@@ -34,6 +35,9 @@ use crate::sys::trace;
 
 /// Anonymous calls whose `AccessDenied` is in the audit log already, with the user or role that they name.
 const AUDITED_BY_IAM: [&str; 2] = ["sign-in", "AssumeRoleWithWebIdentity"];
+
+/// Name in metrics and audit records for the limits that `iam` has on passwords and registrations.
+const ATTEMPTS_LIMIT: &str = "attempts";
 
 /// A request that has passed [`Gateway::admit`].
 pub(crate) struct Admitted<'a> {
@@ -97,9 +101,16 @@ impl<'r> Admitted<'r> {
         match run(&self.gateway.service, self.context(name, arrival.request)).await {
             Err(error) if is_anonymous && denies_access(error.code) => {
                 Err(match error.code == ErrorCode::AccessDenied && AUDITED_BY_IAM.contains(&name) {
-                    true => limiter.count_failure(arrival.request, &arrival.client, error),
+                    true => {
+                        limiter.count_failure(arrival.request, &arrival.client, error.code).unwrap_or(error)
+                    }
                     false => arrival.refuse(limiter, None, error),
                 })
+            }
+            Err(error) if error.element_value(RETRY_AFTER).is_some() => {
+                self.gateway.metrics.limited(ATTEMPTS_LIMIT);
+                arrival.audit(self.identity().caller(), &error, Some(ATTEMPTS_LIMIT));
+                Err(error)
             }
             result => result,
         }

@@ -16,13 +16,17 @@ impl Arrival<'_> {
     /// authenticated. Returns the error to send. Other errors are returned unchanged.
     pub(crate) fn refuse(&self, limiter: &RateLimiter, caller: Option<&Caller>, error: Error) -> Error {
         let is_failure = caller.is_none() && denies_access(error.code);
-        if is_failure || error.element_value(LIMIT_ELEMENT).is_some() {
-            self.audit(caller, &error);
+        let slow_down =
+            is_failure.then(|| limiter.count_failure(self.request, &self.client, error.code)).flatten();
+        let limit = slow_down.as_ref().unwrap_or(&error).element_value(LIMIT_ELEMENT);
+        if is_failure || limit.is_some() {
+            self.audit(caller, &error, limit);
         }
-        if is_failure { limiter.count_failure(self.request, &self.client, error) } else { error }
+        slow_down.unwrap_or(error)
     }
 
-    fn audit(&self, caller: Option<&Caller>, error: &Error) {
+    /// Writes the audit record. `rule` is the limit that the request exceeds.
+    pub(super) fn audit(&self, caller: Option<&Caller>, error: &Error, rule: Option<&str>) {
         if !audit::logs_denials() {
             return;
         }
@@ -40,7 +44,7 @@ impl Arrival<'_> {
             action: permission.action,
             resource: &permission.resource.arn(),
         };
-        entry.refused(error.code.as_str(), error.element_value(LIMIT_ELEMENT));
+        entry.refused(error.code.as_str(), rule);
     }
 }
 

@@ -158,11 +158,7 @@ impl<'a> Request<'a> {
     /// Returns the URL that the client used, without its query. Scheme, host and port come from the headers of a
     /// trusted proxy, if there is one.
     pub fn url(&self, client: &ClientInfo) -> String {
-        // Each proxy appends its value, so the first one is that of the client.
-        let first = |name| {
-            let value = self.bytes(name).map(latin1)?;
-            value.split(',').next().map(|value| value.trim().to_owned()).filter(|value| !value.is_empty())
-        };
+        let first = |name| self.first_item(name).map(str::to_owned);
         let mut host = first("host").unwrap_or_default();
         if client.proxied_scheme.is_some() {
             host = first("x-forwarded-host").unwrap_or(host);
@@ -174,6 +170,12 @@ impl<'a> Request<'a> {
         }
         let own_scheme = if client.is_secure { "https" } else { "http" };
         format!("{}://{host}{}", client.proxied_scheme.unwrap_or(own_scheme), self.path)
+    }
+
+    /// Returns the first item of a header with a list. Each proxy appends its item, so this is the one of the client.
+    pub(super) fn first_item(&self, name: &str) -> Option<&str> {
+        let value = std::str::from_utf8(self.bytes(name)?).ok()?;
+        value.split(',').next().map(str::trim).filter(|value| !value.is_empty())
     }
 
     /// Parses a query parameter that must be a number of at least `min`. An empty parameter counts as absent.

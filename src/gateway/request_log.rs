@@ -2,6 +2,7 @@
 //!
 //! Headers and the query are not logged, because both can contain signatures.
 
+use std::borrow::Cow;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -36,9 +37,11 @@ pub(crate) trait RequestSummary {
     fn caller_trace(&self) -> CallerTrace<'_>;
 }
 
-/// Returns the path that logs may contain. The path of a share link gives access to files.
-pub(super) fn logged_path(path: &str) -> &str {
-    if path.starts_with("/-/s/") { "/-/s/…" } else { path }
+/// Returns a path without the token of a share link, which gives access to files. A client or a proxy may have put
+/// something in front of the path of the link.
+pub(super) fn logged_path(path: &str) -> Cow<'_, str> {
+    let link = ["/-/s/", "#/s/"].iter().find_map(|start| Some(path.find(start)? + start.len()));
+    link.map_or(Cow::Borrowed(path), |end| format!("{}…", &path[..end]).into())
 }
 
 /// Log data of one request. The entry is written on drop, so cancelled requests are logged too.
@@ -98,7 +101,7 @@ impl RequestLog {
             Box::new(RequestFields {
                 remote: client.address,
                 method: method.to_owned(),
-                path: logged_path(path).to_owned(),
+                path: logged_path(path).into_owned(),
                 trace_id: trace
                     .as_ref()
                     .map_or_else(|| request.caller_trace().id(), |trace| Some(trace.id())),

@@ -43,14 +43,9 @@ pub(crate) fn verify<T>(
 /// Returns the hosts that the client may have signed: that of `X-Forwarded-Host`, and the same name with the port of
 /// `X-Forwarded-Port`. Hosts with another bucket than the received one are left out.
 fn forwarded_hosts(request: &Request<'_>, domains: &[String]) -> Vec<String> {
-    // Each proxy appends its value, so the first one is that of the client.
-    let first = |name| {
-        let value = std::str::from_utf8(request.bytes(name)?).ok()?;
-        value.split(',').next().map(str::trim).filter(|value| !value.is_empty())
-    };
-    let Some(received) = first("host") else { return Vec::new() };
-    let host = first("x-forwarded-host").unwrap_or(received);
-    let with_port = first("x-forwarded-port").map(|port| format!("{}:{port}", name_of_host(host)));
+    let Some(received) = request.first_item("host") else { return Vec::new() };
+    let host = request.first_item("x-forwarded-host").unwrap_or(received);
+    let with_port = request.first_item("x-forwarded-port").map(|port| format!("{}:{port}", name_of_host(host)));
     let mut hosts: Vec<String> = [host.to_owned()].into_iter().chain(with_port).collect();
     hosts.retain(|host| host != received && bucket_of(host, domains) == bucket_of(received, domains));
     hosts

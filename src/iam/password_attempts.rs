@@ -96,7 +96,7 @@ impl PasswordAttempts {
     }
 }
 
-fn slow_down(what: &str, wait: Duration) -> Error {
+pub(super) fn slow_down(what: &str, wait: Duration) -> Error {
     let seconds = wait.as_secs() + 1;
     let message = format!("Too many {what}. Try again in {seconds} seconds.");
     Error::with(ErrorCode::SlowDown, message).element("RetryAfterSeconds", seconds.to_string())

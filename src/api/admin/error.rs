@@ -4,6 +4,7 @@ use actix_web::http::StatusCode;
 
 use super::wire;
 use crate::auth::AuthError;
+use crate::gateway::rate_limit::RETRY_AFTER;
 use crate::ops;
 use crate::store;
 
@@ -14,6 +15,8 @@ pub struct AdminError {
     /// The S3 error code if S3 has one for this error, otherwise the code of the kind.
     code: &'static str,
     message: String,
+    /// Seconds after which a request that exceeded a limit may be repeated.
+    pub(super) retry_after: Option<String>,
 }
 
 /// Kinds of errors. Each has an HTTP status.
@@ -67,7 +70,7 @@ impl AdminErrorKind {
 impl AdminError {
     /// Creates an error with the code of its kind.
     pub fn new(kind: AdminErrorKind, message: impl Into<String>) -> Self {
-        Self { kind, code: kind.code().1, message: message.into() }
+        Self { kind, code: kind.code().1, message: message.into(), retry_after: None }
     }
 
     /// Creates an error for a resource that does not exist.
@@ -111,7 +114,7 @@ impl From<AuthError> for AdminError {
     fn from(error: AuthError) -> Self {
         let kind =
             if error.code.status() == 403 { AdminErrorKind::Forbidden } else { AdminErrorKind::Invalid };
-        Self { kind, code: error.code.as_str(), message: error.message.into_owned() }
+        Self { kind, code: error.code.as_str(), message: error.message.into_owned(), retry_after: None }
     }
 }
 
@@ -136,7 +139,8 @@ impl From<ops::Error> for AdminError {
             500.. => AdminErrorKind::Internal,
             _ => AdminErrorKind::Invalid,
         };
-        Self { kind, code: error.code.as_str(), message: error.message.into_owned() }
+        let retry_after = error.element_value(RETRY_AFTER).map(str::to_owned);
+        Self { kind, code: error.code.as_str(), message: error.message.into_owned(), retry_after }
     }
 }
 

@@ -117,6 +117,9 @@ fn error_reply(error: &AdminError) -> HttpResponse {
         let scheme = HeaderValue::from_static("AWS4-HMAC-SHA256");
         response.headers_mut().insert(header::WWW_AUTHENTICATE, scheme);
     }
+    if let Some(seconds) = error.retry_after.as_deref().and_then(|seconds| seconds.parse().ok()) {
+        response.headers_mut().insert(header::RETRY_AFTER, seconds);
+    }
     response.head_mut().set_connection_type(ConnectionType::Close);
     response
 }

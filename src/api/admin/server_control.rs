@@ -170,7 +170,7 @@ impl admin::AdminBackend for ServerControl {
                 MembershipChange::Remove(id, force) => store.volumes().remove(id, force).await.map(|()| id),
                 MembershipChange::Replace(id, path) => store.volumes().replace(id, &path).await,
             };
-            changed.map_err(|error| membership_error(&error))
+            changed.map_err(membership_error)
         })
     }
 }
@@ -199,7 +199,7 @@ async fn event_target_document(
     })
 }
 
-fn membership_error(error: &MembershipError) -> AdminError {
+fn membership_error(error: MembershipError) -> AdminError {
     let kind = match error {
         MembershipError::Unknown(_) => AdminErrorKind::Unknown,
         MembershipError::Path { .. }
@@ -212,7 +212,7 @@ fn membership_error(error: &MembershipError) -> AdminError {
         | MembershipError::FewerCopies { .. }
         | MembershipError::Metadata(_)
         | MembershipError::TooFew { .. } => AdminErrorKind::Conflict,
-        MembershipError::Store(error) => return store_error(error),
+        MembershipError::Store(error) => return error.into(),
     };
     AdminError::new(kind, error.to_string())
 }

@@ -243,6 +243,10 @@ async fn every_entrance_counts_audits_and_limits_wrong_credentials() {
         assert_eq!(visitor.metric("holdall_failed_sign_ins_total"), 5, "{entrance:?}");
         let refusals = visitor.records(audit::REFUSALS);
         assert_eq!(refusals.len(), 5, "{entrance:?}");
+        assert_eq!(
+            (&refusals[2]["rule"], &refusals[3]["rule"]),
+            (&Value::Null, &json!("rate.failed_sign_ins"))
+        );
         let (takes, _, in_access_log) = expected(entrance);
         if takes != Takes::Token {
             assert_eq!(refusals[0]["access_key"], visitor.user.0.access_key, "{entrance:?}");
@@ -320,6 +324,45 @@ async fn wrong_passwords_and_tokens_in_a_body_are_counted_and_audited_once() {
     assert_eq!(server.api(None, "GET", "settings", &Value::Null).await.0, 200);
     assert_eq!(server.api(None, "POST", "share-links-open", &json!({ "token": locked })).await.0, 200);
     assert_eq!(counts(), (8, 8));
+}
+
+#[actix_rt::test]
+async fn attempts_after_too_many_wrong_passwords_are_counted_and_audited() {
+    let visitor = Visitor::with(|_| ()).await;
+    let locked = json!({ "bucket": "bkt", "key": "docs/a", "access": "read", "password": "right" });
+    let locked = &visitor.server.share(&root(), locked).await["token"];
+    let calls = [("sign-in", "user", &json!("ann")), ("share-links-open", "token", locked)];
+    for (number, (name, field, value)) in (1..).zip(calls) {
+        let (uri, body) =
+            (format!("/-/api/{name}"), json!({ field: value, "password": "guessed" }).to_string());
+        let mut reply = visitor.server.on_console(None, "POST", &uri, &[], body.as_bytes()).await;
+        for _ in 0..100 {
+            if reply.status == 403 {
+                reply = visitor.server.on_console(None, "POST", &uri, &[], body.as_bytes()).await;
+            }
+        }
+        assert_eq!((reply.status, reply.header("retry-after").is_some()), (503, true), "{name}");
+        assert_eq!(visitor.metric("holdall_limited_total{limit=\"attempts\"}"), number, "{name}");
+        let record = visitor.records(audit::REFUSALS).pop().unwrap();
+        assert_eq!((&record["operation"], &record["rule"]), (&json!(name), &json!("attempts")));
+    }
+}
+
+#[actix_rt::test]
+async fn logs_have_no_secrets_of_urls() {
+    let visitor = Visitor::with(|_| ()).await;
+    let (server, token) = (&visitor.server, &visitor.token);
+    let presigned =
+        "http://a/bkt/page?X-Amz-Signature=guessed&X-Amz-Security-Token=guessed&Signature=guessed&kept=1";
+    for referer in [presigned, &format!("http://a/-/s/{token}"), &format!("http://a/#/s/{token}")] {
+        server.raw("GET", "/bkt/docs/a", &[("host", HOST), ("referer", referer)], b"").await;
+    }
+    let lines = server.log_lines().concat();
+    assert!(lines.contains("&kept=1") && !lines.contains("guessed") && !lines.contains(token), "{lines}");
+    for start in ["//", "/behind/a/proxy/"] {
+        server.on_console(None, "GET", &format!("{start}-/s/{token}"), &[CURL], b"").await;
+    }
+    assert_eq!(visitor.records("holdall::access").len(), 5);
 }
 
 #[actix_rt::test]

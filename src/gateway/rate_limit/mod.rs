@@ -135,14 +135,19 @@ impl RateLimiter {
         Ok(())
     }
 
-    /// Counts a failed authentication. Returns the error to send: `SlowDown` if the address failed too often.
-    pub(super) fn count_failure(&self, request: &Request<'_>, client: &ClientInfo, error: Error) -> Error {
-        self.metrics.failed_sign_in(error.code.as_str());
+    /// Counts a failed authentication. Returns `SlowDown` if the address failed too often.
+    pub(super) fn count_failure(
+        &self,
+        request: &Request<'_>,
+        client: &ClientInfo,
+        code: ErrorCode,
+    ) -> Option<Error> {
+        self.metrics.failed_sign_in(code.as_str());
         let host = request.bytes("host").map(latin1).unwrap_or_default();
-        let (address, seen) =
-            (client.rate_limit_address(), SeenRequest::new(&host, logged_path(request.path)));
-        let recorded = self.configured.read().auth_failures.record(address, error.code, seen, Instant::now());
-        recorded.map_or_else(|exceeded| self.slow_down(exceeded), |()| error)
+        let path = logged_path(request.path);
+        let (address, seen) = (client.rate_limit_address(), SeenRequest::new(&host, &path));
+        let recorded = self.configured.read().auth_failures.record(address, code, seen, Instant::now());
+        recorded.err().map(|exceeded| self.slow_down(exceeded))
     }
 
     fn slow_down(&self, exceeded: Exceeded) -> Error {

@@ -13,6 +13,7 @@ use crate::auth::verify_password;
 use crate::base::Timestamp;
 use crate::iam::Error;
 use crate::iam::IamService;
+use crate::iam::password_attempts::slow_down;
 use crate::s3::error_code::ErrorCode;
 
 /// Wrong passwords for one link from one address in [`WINDOW`].
@@ -56,8 +57,7 @@ impl PasswordChecks {
                 *attempts = (now, 0);
             }
             if attempts.1 >= *max {
-                let message = "Too many wrong passwords. Try again in ten minutes.";
-                return Err(Error::with(ErrorCode::SlowDown, message));
+                return Err(slow_down("wrong passwords", WINDOW.saturating_sub(now.since(attempts.0))));
             }
         }
         Ok(counters.map(|(counter, _)| {

@@ -8,6 +8,7 @@ use crate::harness::client::Client;
 use crate::harness::raw::RawConnection;
 use crate::harness::raw::Reply;
 use crate::harness::server::ACCESS_KEY;
+use crate::harness::server::SECRET_KEY;
 use crate::harness::server::Server;
 
 /// Number of requests that exceeds the limit of [`ONE`] per second, even if a slow machine sends them.
@@ -127,4 +128,18 @@ fn only_trusted_proxies_can_set_the_client_address() {
         });
         assert_eq!(statuses.all(|status| status == 200), is_trusted);
     }
+}
+
+#[test]
+fn the_admin_listener_counts_and_limits_wrong_keys_but_no_requests() {
+    let server = Server::with(1, |config| {
+        (config.rate.failed_sign_ins, config.rate.per_address) = (Some(1), ONE);
+    });
+    let guesser = Client::new(server.admin_address(), ACCESS_KEY, "a-guessed-secret");
+    assert_eq!(guesser.get("/admin/v1/jobs").status, 403);
+    let limited = guesser.get("/admin/v1/jobs");
+    assert_eq!((limited.status, limited.header("retry-after").is_some()), (503, true), "{limited:?}");
+    assert!(metrics(&server).contains("holdall_failed_sign_ins_total{reason=\"SignatureDoesNotMatch\"} 2"));
+    let operator = Client::new(server.admin_address(), ACCESS_KEY, SECRET_KEY);
+    assert!((0..MANY).all(|_| operator.get("/admin/v1/jobs").status == 200));
 }
