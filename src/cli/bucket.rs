@@ -7,8 +7,8 @@ use clap::Args;
 use clap::Subcommand;
 
 use super::bench::units::parse_size;
-use super::common::read_file;
 use super::human;
+use super::input_output::read_file;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
 use crate::api::admin::wire::Bucket;

@@ -9,9 +9,9 @@ use clap::Args;
 use clap::Subcommand;
 use zeroize::Zeroizing;
 
-use super::common::force_query;
-use super::common::read_file;
 use super::human;
+use super::input_output::force_query;
+use super::input_output::read_file;
 use super::remote::AdminClient;
 use super::remote::NOTHING;
 use super::remote::RemoteArgs;

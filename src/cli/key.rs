@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use clap::Args;
 use clap::Subcommand;
 
-use super::common::read_file;
 use super::human;
+use super::input_output::read_file;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
 use crate::api::admin::identity::wire::AccessKey;

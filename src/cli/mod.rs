@@ -13,12 +13,12 @@ mod apply;
 pub mod bench;
 mod bucket;
 mod check;
-mod common;
 mod config_file;
 mod doctor;
 mod event_target;
 mod human;
 mod import;
+mod input_output;
 mod job;
 mod key;
 mod manual;
@@ -126,6 +126,6 @@ pub fn main() -> ExitCode {
 fn exit_code(outcome: anyhow::Result<()>) -> ExitCode {
     match outcome {
         Ok(()) => ExitCode::SUCCESS,
-        Err(error) => common::fail(&error, if error.is::<config::Error>() { USAGE } else { 1 }),
+        Err(error) => input_output::fail(&error, if error.is::<config::Error>() { USAGE } else { 1 }),
     }
 }

@@ -10,8 +10,8 @@ use anyhow::Context as _;
 use clap::Args;
 use clap::Subcommand;
 
-use super::common::fail;
-use super::common::read_file;
+use super::input_output::fail;
+use super::input_output::read_file;
 use crate::base::AccountId;
 use crate::base::Caller;
 use crate::base::Identity;

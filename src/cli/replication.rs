@@ -8,8 +8,8 @@ use anyhow::bail;
 use clap::Args;
 use clap::Subcommand;
 
-use super::common::force_query;
 use super::human;
+use super::input_output::force_query;
 use super::job::parse_rate;
 use super::remote::AdminClient;
 use super::remote::NOTHING;

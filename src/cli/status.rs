@@ -5,10 +5,10 @@ use std::process::ExitCode;
 
 use clap::Args;
 
-use super::common::fail;
 use super::event_target;
 use super::human;
 use super::human::count;
+use super::input_output::fail;
 use super::job;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;

@@ -29,7 +29,7 @@ const PAUSE: Duration = Duration::from_secs(10);
 /// Checks another server that requests depend on.
 pub(super) struct DependencyJob(pub(super) Dependency, pub(super) Arc<Service>);
 
-/// What a [`DependencyJob`] checks.
+/// Subject of a [`DependencyJob`].
 pub(super) enum Dependency {
     /// The Vault seals data keys. The job also renews its token.
     Vault,

@@ -14,7 +14,7 @@ use anyhow::Context as _;
 use clap::ArgGroup;
 use clap::Args;
 
-use super::common::fail;
+use super::input_output::fail;
 use super::settings;
 use crate::check;
 use crate::check::rebuild;

@@ -10,7 +10,7 @@ use anyhow::bail;
 use clap::Args;
 use clap::Subcommand;
 
-use super::common::force_query;
+use super::input_output::force_query;
 use super::remote::AdminClient;
 use super::remote::NOTHING;
 use super::remote::RemoteArgs;

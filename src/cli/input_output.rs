@@ -1,4 +1,4 @@
-//! Steps that several commands share.
+//! Input and output that several commands share: files, options, replies and errors.
 
 use std::fmt::Display;
 use std::path::Path;
