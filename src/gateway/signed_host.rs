@@ -45,7 +45,8 @@ pub(crate) fn verify<T>(
 fn forwarded_hosts(request: &Request<'_>, domains: &[String]) -> Vec<String> {
     let Some(received) = request.first_item("host") else { return Vec::new() };
     let host = request.first_item("x-forwarded-host").unwrap_or(received);
-    let with_port = request.first_item("x-forwarded-port").map(|port| format!("{}:{port}", name_of_host(host)));
+    let with_port =
+        request.first_item("x-forwarded-port").map(|port| format!("{}:{port}", name_of_host(host)));
     let mut hosts: Vec<String> = [host.to_owned()].into_iter().chain(with_port).collect();
     hosts.retain(|host| host != received && bucket_of(host, domains) == bucket_of(received, domains));
     hosts

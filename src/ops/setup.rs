@@ -31,6 +31,7 @@ use crate::ops::Service;
 use crate::ops::bucket::create;
 use crate::ops::event_target::PutEventTargetOutcome;
 use crate::policy::PrincipalPolicies;
+use crate::s3::error::existing;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
 use crate::s3::operation::Operation;
@@ -71,15 +72,6 @@ struct SetupRun<'a> {
     service: &'a Service,
     operator: &'a RequestContext<'a>,
     changes: Vec<String>,
-}
-
-/// Turns the error `NoSuchEntity` into `None`.
-fn existing<T>(result: Result<T, Error>) -> Result<Option<T>, Error> {
-    match result {
-        Ok(entity) => Ok(Some(entity)),
-        Err(error) if error.code == ErrorCode::NoSuchEntity => Ok(None),
-        Err(error) => Err(error),
-    }
 }
 
 fn parse_name(text: &str) -> Result<Name, Error> {

@@ -6,7 +6,6 @@ use super::call::Answer;
 use super::call::Call;
 use super::call::name;
 use super::error::CallError;
-use super::error::existing;
 use super::groups;
 use super::policies;
 use super::users;
@@ -16,6 +15,7 @@ use crate::iam::Paging;
 use crate::iam::group;
 use crate::iam::user;
 use crate::s3::date;
+use crate::s3::error::existing;
 use crate::store::records::Group;
 use crate::store::records::User;
 

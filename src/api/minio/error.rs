@@ -56,11 +56,3 @@ pub(super) fn missing(code: &'static str) -> impl Fn(Error) -> CallError {
         _ => error.into(),
     }
 }
-
-/// Converts the error about a missing entity to `None`.
-pub(super) fn existing<T>(result: Result<T, Error>) -> Result<Option<T>, Error> {
-    match result {
-        Err(error) if error.code == ErrorCode::NoSuchEntity => Ok(None),
-        result => result.map(Some),
-    }
-}

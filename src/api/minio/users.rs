@@ -11,7 +11,6 @@ use super::call::all_pages;
 use super::call::done;
 use super::error::CallError;
 use super::error::NO_SUCH_USER;
-use super::error::existing;
 use super::error::missing;
 use super::policies;
 use crate::auth::Secret;
@@ -24,6 +23,7 @@ use crate::iam::access_key::AccessKeyChange;
 use crate::iam::access_key::CreateAccessKeyInput;
 use crate::iam::access_key::TargetUser;
 use crate::iam::user;
+use crate::s3::error::existing;
 use crate::store::records::User;
 
 /// Shortest secret key of a new or changed access key.
