@@ -3,6 +3,8 @@
 
 use std::sync::Arc;
 
+use percent_encoding::percent_decode_str;
+
 use super::request::Request;
 use super::request::latin1;
 use super::request_log::RequestLog;
@@ -18,6 +20,9 @@ use crate::s3::operation::Operation;
 use crate::s3::target::Target;
 use crate::store::AccessLogs;
 use crate::store::Bucket;
+
+/// Text in lower case that a secret follows in a URL.
+const SECRETS: [&str; 5] = ["signature=", "security-token=", "customer-key=", "/-/s/", "#/s/"];
 
 /// Entry of the server access log that lacks the result of the request.
 pub struct PendingLogEntry {
@@ -83,15 +88,14 @@ fn requester(identity: &Identity) -> Option<String> {
 /// Returns a URL without signatures, session tokens, SSE-C keys and the token of a share link. Otherwise a reader
 /// of the log could use the URL.
 fn without_secrets(path: &str, query: &str) -> String {
-    let is_secret = |name: &str| {
-        ["signature", "x-amz-signature", "x-amz-security-token"]
-            .iter()
-            .any(|secret| name.eq_ignore_ascii_case(secret))
-            || name.to_ascii_lowercase().ends_with("customer-key")
-    };
-    let redacted = |parameter: &str| match parameter.split_once('=') {
-        Some((name, _)) if is_secret(name) => format!("{name}=-"),
-        _ => parameter.to_owned(),
+    let redacted = |parameter: &str| {
+        // The value can be another URL, in which these words are percent-encoded.
+        let text = percent_decode_str(parameter).decode_utf8_lossy().to_ascii_lowercase();
+        let has_secret = SECRETS.iter().any(|secret| text.contains(secret));
+        match parameter.split_once('=') {
+            Some((name, _)) if has_secret => format!("{name}=-"),
+            _ => parameter.to_owned(),
+        }
     };
     let separator = if query.is_empty() { "" } else { "?" };
     format!(

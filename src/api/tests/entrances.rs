@@ -27,6 +27,7 @@ use super::sharing::root;
 use super::website::PAGES;
 use super::website::website;
 use crate::auth::sign::SignedPayload;
+use crate::auth::sign::encoded;
 use crate::config;
 use crate::config::Allowance;
 use crate::gateway::Entrance;
@@ -354,7 +355,8 @@ async fn logs_have_no_secrets_of_urls() {
     let (server, token) = (&visitor.server, &visitor.token);
     let presigned =
         "http://a/bkt/page?X-Amz-Signature=guessed&X-Amz-Security-Token=guessed&Signature=guessed&kept=1";
-    for referer in [presigned, &format!("http://a/-/s/{token}"), &format!("http://a/#/s/{token}")] {
+    let viewer = format!("http://a/view?url={}", encoded(presigned));
+    for referer in [presigned, &viewer, &format!("http://a/-/s/{token}"), &format!("http://a/#/s/{token}")] {
         server.raw("GET", "/bkt/docs/a", &[("host", HOST), ("referer", referer)], b"").await;
     }
     let lines = server.log_lines().concat();
@@ -362,7 +364,7 @@ async fn logs_have_no_secrets_of_urls() {
     for start in ["//", "/behind/a/proxy/"] {
         server.on_console(None, "GET", &format!("{start}-/s/{token}"), &[CURL], b"").await;
     }
-    assert_eq!(visitor.records("holdall::access").len(), 5);
+    assert_eq!(visitor.records("holdall::access").len(), 6);
 }
 
 #[actix_rt::test]
