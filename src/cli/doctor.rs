@@ -1,8 +1,5 @@
 //! `holdall doctor`: finds problems of the machine, the settings and the running server.
 
-use std::net::IpAddr;
-use std::net::Ipv4Addr;
-use std::net::Ipv6Addr;
 use std::net::SocketAddr;
 use std::process::ExitCode;
 
@@ -18,6 +15,7 @@ use crate::api::admin::wire::Status;
 use crate::auth::sign::Credentials;
 use crate::config;
 use crate::config::Config;
+use crate::server::banner::reachable;
 use crate::server::doctor;
 use crate::server::doctor::Diagnosis;
 use crate::server::doctor::ServerState;
@@ -108,7 +106,7 @@ fn ask_server(config: &Config, listening: &[SocketAddr]) -> Option<ServerState> 
         secret,
         region,
     });
-    let mut client = AdminClient::local(local(address), config, None).ok()?;
+    let mut client = AdminClient::local(reachable(address), config, None).ok()?;
     let metrics = client.text("/metrics").map(|(_, text)| text).filter(|text| text.contains("\nholdall_"));
     let Some(metrics) = metrics else {
         // A listener that requires client certificates does not answer, so its state stays unknown.
@@ -117,7 +115,7 @@ fn ask_server(config: &Config, listening: &[SocketAddr]) -> Option<ServerState> 
     let open_files = metrics.lines().find_map(|line| line.strip_prefix("process_max_fds "));
     let not_ready = client.text("/health/ready").filter(|(status, _)| *status != 200);
     let status = credentials.and_then(|credentials| {
-        let mut client = AdminClient::local(local(address), config, Some(credentials)).ok()?;
+        let mut client = AdminClient::local(reachable(address), config, Some(credentials)).ok()?;
         client.get::<Status>("/admin/v1/status").ok()
     });
     Some(ServerState {
@@ -133,16 +131,6 @@ fn reason(reply: &str) -> String {
     document
         .and_then(|document| document["reason"].as_str().map(str::to_owned))
         .unwrap_or_else(|| reply.to_owned())
-}
-
-/// Returns an address of this machine for a listener on all addresses.
-fn local(address: SocketAddr) -> SocketAddr {
-    let ip = match address.ip() {
-        IpAddr::V4(ip) if ip.is_unspecified() => IpAddr::V4(Ipv4Addr::LOCALHOST),
-        IpAddr::V6(ip) if ip.is_unspecified() => IpAddr::V6(Ipv6Addr::LOCALHOST),
-        ip => ip,
-    };
-    SocketAddr::new(ip, address.port())
 }
 
 fn text(document: &Document) -> String {

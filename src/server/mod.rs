@@ -15,7 +15,7 @@
 //! `cli` calls this module.
 
 mod audit_file;
-mod banner;
+pub(crate) mod banner;
 mod credentials;
 pub mod doctor;
 mod error;
