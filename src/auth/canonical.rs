@@ -92,14 +92,22 @@ pub(super) enum ValueOrder {
     Sent,
 }
 
+/// Returns the names and values in a query, still encoded. memchr needs a fraction of the instructions of `split`.
+pub(super) fn raw_parameters(query: &str) -> impl Iterator<Item = (&str, &str)> {
+    let ends = memchr::memchr_iter(b'&', query.as_bytes()).chain([query.len()]);
+    let parameters = ends.scan(0, |start, end| Some(&query[std::mem::replace(start, end + 1)..end]));
+    parameters.filter(|text| !text.is_empty()).map(|text| {
+        memchr::memchr(b'=', text.as_bytes()).map_or((text, ""), |at| (&text[..at], &text[at + 1..]))
+    })
+}
+
 /// Appends the query parameters with normalized encoding, sorted by name and value. The signature is left
 /// out.
 pub(super) fn push_query(raw: &str, order: ValueOrder, out: &mut Vec<u8>) {
     let mut text = Vec::with_capacity(raw.len() + 16);
     // Start, equals sign and end of each parameter in `text`.
     let mut spans: Vec<(usize, usize, usize)> = Vec::new();
-    for parameter in raw.split('&').filter(|parameter| !parameter.is_empty()) {
-        let (name, value) = parameter.split_once('=').unwrap_or((parameter, ""));
+    for (name, value) in raw_parameters(raw) {
         let begin = text.len();
         push_reencoded(name.as_bytes(), UriPart::QueryParameter, &mut text);
         if text[begin..].eq_ignore_ascii_case(SIGNATURE_PARAMETER) {

@@ -6,6 +6,7 @@ use std::borrow::Cow;
 use percent_encoding::percent_decode_str;
 
 use super::AuthError;
+use super::canonical::raw_parameters;
 use crate::s3::error_code::ErrorCode;
 
 /// Decoded authentication parameters of a query. Case does not matter in their names.
@@ -40,8 +41,7 @@ impl<'a> Parameters<'a> {
     /// `AuthorizationQueryParametersError` if a parameter occurs twice or is not UTF-8.
     pub(super) fn parse(query: &'a str) -> Result<Self, AuthError> {
         let mut parameters = Self::default();
-        for parameter in query.split('&') {
-            let (name, value) = parameter.split_once('=').unwrap_or((parameter, ""));
+        for (name, value) in raw_parameters(query) {
             parameters.version2 |= matches!(name, "AWSAccessKeyId" | "Signature");
             if let Some(field) = parameters.parameter_mut(name)
                 && field.replace(decoded(value)?).is_some()

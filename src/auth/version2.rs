@@ -21,6 +21,7 @@ use super::PayloadVerification;
 use super::RequestHead;
 use super::ResolvedCredentials;
 use super::Secret;
+use super::canonical::raw_parameters;
 use super::credential::AuthType;
 use super::credential::check_skew;
 use super::payload::ContentSha256;
@@ -304,10 +305,6 @@ fn parameters(query: &str) -> impl Iterator<Item = (&str, String)> {
 /// Returns the decoded value of one parameter. Every request is searched, so nothing else is decoded.
 fn parameter(query: &str, name: &str) -> Option<String> {
     raw_parameters(query).find(|(given, _)| *given == name).map(|(_, value)| decoded(value))
-}
-
-fn raw_parameters(query: &str) -> impl Iterator<Item = (&str, &str)> {
-    query.split('&').map(|parameter| parameter.split_once('=').unwrap_or((parameter, "")))
 }
 
 fn decoded(value: &str) -> String {
