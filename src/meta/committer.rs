@@ -1,5 +1,7 @@
 //! Queue to the sequencer's thread.
 
+use std::panic::AssertUnwindSafe;
+use std::panic::catch_unwind;
 use std::sync::Arc;
 use std::sync::mpsc;
 use std::thread::JoinHandle;
@@ -29,6 +31,12 @@ pub(super) struct PendingCommit {
     pub(super) done: CommitCallback,
 }
 
+impl PendingCommit {
+    fn refuse(self) {
+        (self.done)(Err(CommitError::Unavailable(Error::stopped("the committer has stopped"))));
+    }
+}
+
 /// Queue to the thread that commits.
 pub(super) struct Committer {
     queue: Option<Sender<PendingCommit>>,
@@ -54,7 +62,11 @@ impl Committer {
         let sequencer = Sequencer::new(start, opened)?;
         let thread = std::thread::Builder::new()
             .name("commit".to_owned())
-            .spawn(move || sequencer.run(&waiting))
+            .spawn(move || {
+                // After a panic, the queue would keep its transactions, and their callers would wait for ever.
+                let _ = catch_unwind(AssertUnwindSafe(|| sequencer.run(&waiting)));
+                waiting.into_iter().for_each(PendingCommit::refuse);
+            })
             .map_err(|error| Error::stopped(error.to_string()))?;
         let committer = Self { queue: Some(queue), thread: Some(thread) };
         opening.recv().unwrap_or_else(|_| Err(Error::stopped("the committer has stopped")))?;
@@ -66,9 +78,7 @@ impl Committer {
         match queue.try_send(PendingCommit { transaction, done }) {
             Ok(()) => {}
             Err(TrySendError::Full(waiting)) => (waiting.done)(Err(CommitError::Overloaded)),
-            Err(TrySendError::Disconnected(waiting)) => {
-                (waiting.done)(Err(CommitError::Unavailable(Error::stopped("the committer has stopped"))));
-            }
+            Err(TrySendError::Disconnected(waiting)) => waiting.refuse(),
         }
     }
 }

@@ -147,7 +147,20 @@ fn the_only_replica_recovers_after_a_failed_write() {
 fn a_stopped_committer_is_detected() {
     let places = Places::new("dead", 1);
     let meta = places.open();
-    meta.submit(put("a", 1), |_| panic!("as a bug would"));
+    let ((entered, is_in_callback), (go_on, may_panic)) =
+        (std::sync::mpsc::channel(), std::sync::mpsc::channel());
+    meta.submit(put("a", 1), move |_| {
+        entered.send(()).unwrap();
+        may_panic.recv().unwrap();
+        panic!("as a bug would")
+    });
+    is_in_callback.recv().unwrap();
+    // This transaction is in the queue when the committer stops.
+    let (answer, answered) = std::sync::mpsc::channel();
+    meta.submit(put("queued", 1), move |result| answer.send(result).unwrap());
+    go_on.send(()).unwrap();
+    let refused = answered.recv_timeout(std::time::Duration::from_secs(60));
+    assert!(matches!(refused, Ok(Err(CommitError::Unavailable(_)))), "{refused:?}");
     wait_for("it has stopped", || meta.has_stopped());
     assert!(matches!(meta.commit(put("b", 1)), Err(CommitError::Unavailable(_))));
 }
