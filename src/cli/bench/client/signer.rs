@@ -150,11 +150,8 @@ fn mac(key: &[u8]) -> Option<HmacSha256> {
 }
 
 fn write_hex(digest: &Sha256Digest, out: &mut [u8; 64]) {
-    const DIGITS: &[u8; 16] = b"0123456789abcdef";
-    for (byte, place) in digest.iter().zip(out.chunks_exact_mut(2)) {
-        place[0] = DIGITS[usize::from(byte >> 4)];
-        place[1] = DIGITS[usize::from(byte & 15)];
-    }
+    // This fails only for other lengths.
+    let _ = hex::encode_to_slice(digest, out);
 }
 
 #[cfg(test)]
