@@ -14,6 +14,8 @@ mod home_list;
 mod names;
 #[path = "tidy/security.rs"]
 mod security;
+#[path = "tidy/terminal.rs"]
+mod terminal;
 
 use std::fmt::Write as _;
 use std::fs;

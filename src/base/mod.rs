@@ -6,6 +6,7 @@
 mod id;
 mod identity;
 mod network;
+mod printable;
 mod signed_by;
 mod text;
 mod time;
@@ -29,6 +30,8 @@ pub use identity::SignIn;
 pub use identity::SignInMethod;
 pub use network::Network;
 pub use network::ParseNetworkError;
+pub(crate) use printable::Escaping;
+pub(crate) use printable::printable;
 pub use signed_by::SignatureInfo;
 pub use signed_by::Version2Requests;
 pub use text::decode_text;

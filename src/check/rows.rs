@@ -19,6 +19,7 @@ use super::tally::Tally;
 use crate::base::BlobId;
 use crate::base::BucketId;
 use crate::base::UploadId;
+use crate::base::printable;
 use crate::meta::ColumnFamily;
 use crate::meta::Error;
 use crate::meta::OfflineDatabase;
@@ -391,8 +392,8 @@ impl<'a> RowCheck<'a> {
     /// Returns the name of an object for reports.
     pub(super) fn object_name(&self, bucket: BucketId, key: &str) -> String {
         match self.buckets.get(&bucket) {
-            Some(bucket) => format!("{}/{}", bucket.name, key.escape_debug()),
-            None => format!("(bucket {:016x})/{}", bucket.0, key.escape_debug()),
+            Some(bucket) => format!("{}/{}", bucket.name, printable(key)),
+            None => format!("(bucket {:016x})/{}", bucket.0, printable(key)),
         }
     }
 

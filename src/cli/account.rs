@@ -6,6 +6,8 @@ use clap::Subcommand;
 use super::human;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
+use super::terminal::Lines;
+use super::terminal::say;
 use crate::api::admin::identity::wire::Account;
 use crate::api::admin::identity::wire::AccountNames;
 use crate::api::admin::identity::wire::Accounts;
@@ -78,7 +80,7 @@ pub(super) fn run(args: &AccountArgs) -> anyhow::Result<()> {
         }
         Command::Delete { account } => {
             remote.delete(&path_of(account), "")?;
-            println!("Deleted the account {account} with its users, roles, policies and keys.");
+            say!("Deleted the account {account} with its users, roles, policies and keys.");
             return Ok(());
         }
         Command::Create { names } => remote.change("POST", "/admin/v1/accounts", Some(&document(names)))?,
@@ -86,10 +88,10 @@ pub(super) fn run(args: &AccountArgs) -> anyhow::Result<()> {
             remote.change("PUT", &path_of(account), Some(&document(names)))?
         }
     };
-    args.remote.print(&account, format!("The account {} has the id {}.\n", account.name, account.id))
+    args.remote.print(&account, format!("The account {} has the id {}.", account.name, account.id))
 }
 
-fn table(accounts: &[Account]) -> String {
+fn table(accounts: &[Account]) -> Lines {
     let row = |account: &Account| {
         let email = account.email.clone().unwrap_or_else(|| "-".to_owned());
         vec![account.name.clone(), account.id.clone(), email, account.canonical_id.clone()]

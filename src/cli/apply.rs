@@ -7,6 +7,8 @@ use clap::Args;
 use super::human;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
+use super::terminal::say;
+use super::terminal::say_aside;
 use crate::api::admin::identity::wire::Applied;
 use crate::config::read_setup;
 
@@ -33,13 +35,13 @@ pub(super) struct ApplyArgs {
 /// made stay.
 pub(super) fn run(args: &ApplyArgs) -> anyhow::Result<()> {
     let setup = read_setup(&args.file)?;
-    setup.warnings.iter().for_each(|warning| eprintln!("holdall: {warning}"));
+    setup.warnings.iter().for_each(|warning| say_aside!("holdall: {warning}"));
     let mut remote = AdminClient::new(&args.remote)?;
     let mut all = Vec::new();
     for piece in setup.pieces() {
         let Applied { changes } = remote.change("POST", "/admin/v1/setup", Some(&piece))?;
         if !args.remote.json {
-            changes.iter().for_each(|change| println!("{change}"));
+            changes.iter().for_each(|change| say!("{change}"));
         }
         all.extend(changes);
     }
@@ -47,5 +49,5 @@ pub(super) fn run(args: &ApplyArgs) -> anyhow::Result<()> {
         0 => "No changes: everything already matches the file".to_owned(),
         changes => human::count(changes as u64, "change", "changes"),
     };
-    args.remote.print(&Applied { changes: all }, format!("{summary}.\n"))
+    args.remote.print(&Applied { changes: all }, format!("{summary}."))
 }

@@ -11,6 +11,9 @@ use super::human;
 use super::input_output::read_file;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
+use super::terminal;
+use super::terminal::Lines;
+use super::terminal::say;
 use crate::api::admin::wire::Bucket;
 use crate::api::admin::wire::Buckets;
 use crate::api::admin::wire::LifecyclePreview;
@@ -140,15 +143,15 @@ fn preview(
         let page: LifecyclePreview = remote.change("POST", path, Some(&options))?;
         for planned in &page.planned {
             match json {
-                true => println!("{}", serde_json::to_string(planned)?),
-                false => println!("{}", line(planned)),
+                true => terminal::print_json_line(planned)?,
+                false => say!("{}", line(planned)),
             }
             bytes += planned.bytes;
         }
         keys += page.keys;
         found += page.planned.len();
         if std::io::stderr().is_terminal() {
-            eprint!("\r{keys} keys checked, {found} actions found\r");
+            terminal::print_progress(&format!("{keys} keys checked, {found} actions found"));
         }
         match page.next {
             Some(next) => options.after = Some(next),
@@ -156,7 +159,7 @@ fn preview(
         }
     }
     if !json {
-        println!("{found} actions on {keys} keys, {}", human::size(bytes));
+        say!("{found} actions on {keys} keys, {}", human::size(bytes));
     }
     Ok(())
 }
@@ -167,7 +170,7 @@ fn line(planned: &PreviewedLifecycleAction) -> String {
     format!("{at}  {action}{class}  {key}  {version}  {}  rule {rule}", human::size(*bytes))
 }
 
-fn table(buckets: &[Bucket]) -> String {
+fn table(buckets: &[Bucket]) -> Lines {
     let limits = |limits: Option<String>| limits.unwrap_or_else(|| "unlimited".to_owned());
     let row = |bucket: &Bucket| {
         let quota = bucket.quota;

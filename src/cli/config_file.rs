@@ -11,7 +11,11 @@ use super::exit_code;
 use super::human;
 use super::serve::ServeArgs;
 use super::settings;
-use super::volume::print_json;
+use super::terminal;
+use super::terminal::Lines;
+use super::terminal::print_json;
+use super::terminal::say;
+use super::terminal::say_aside;
 use crate::config;
 use crate::config::EffectiveSetting;
 use crate::config::Origin;
@@ -76,19 +80,19 @@ pub(super) fn run(args: &ConfigArgs) -> ExitCode {
 fn check(args: &CheckFileArgs) -> ExitCode {
     let sources = settings::sources(args.file.as_ref(), Vec::new());
     let Some(file) = sources.file.as_ref().map(|path| path.display().to_string()) else {
-        eprintln!("holdall: name a configuration file, or set HOLDALL_CONFIG");
+        say_aside!("holdall: name a configuration file, or set HOLDALL_CONFIG");
         return ExitCode::FAILURE;
     };
     match config::load_checked(&sources, &Machine::observe()) {
         Ok((loaded, report)) => {
-            loaded.warnings.iter().chain(&report.warnings).for_each(|line| println!("warning: {line}"));
-            println!("{file} is valid.");
+            loaded.warnings.iter().chain(&report.warnings).for_each(|line| say!("warning: {line}"));
+            say!("{file} is valid.");
             ExitCode::SUCCESS
         }
         Err(error) => {
-            error.problems().iter().for_each(|problem| println!("{problem}"));
+            error.problems().iter().for_each(|problem| say!("{problem}"));
             let problems = human::count(error.problems().len() as u64, "problem", "problems");
-            println!("{file} is not valid: {problems}.");
+            say!("{file} is not valid: {problems}.");
             ExitCode::FAILURE
         }
     }
@@ -100,12 +104,12 @@ fn show(args: &ShowArgs) -> anyhow::Result<()> {
     settings.retain(|setting| !args.changed || setting.origin != Origin::Default);
     match args.json {
         true => print_json(&settings.iter().map(Document::new).collect::<Vec<_>>())?,
-        false => print!("{}", table(&settings)),
+        false => terminal::print(table(&settings)),
     }
     Ok(())
 }
 
-fn table(settings: &[EffectiveSetting]) -> String {
+fn table(settings: &[EffectiveSetting]) -> Lines {
     let row = |EffectiveSetting { setting, value, origin }: &EffectiveSetting| {
         let value = value.clone().unwrap_or_else(|| "(hidden)".to_owned());
         vec![setting.key.to_owned(), value, origin.to_string()]

@@ -10,7 +10,10 @@ use super::human;
 use super::remote::AdminClient;
 use super::serve::ServeArgs;
 use super::settings;
-use super::volume::print_json;
+use super::terminal;
+use super::terminal::Lines;
+use super::terminal::print_json;
+use super::terminal::say_aside;
 use crate::api::admin::wire::Status;
 use crate::auth::sign::Credentials;
 use crate::config;
@@ -60,10 +63,10 @@ pub(super) fn run(args: &DoctorArgs) -> ExitCode {
     match args.json {
         true => {
             if let Err(error) = print_json(&document) {
-                eprintln!("holdall: {error:#}");
+                say_aside!("holdall: {error:#}");
             }
         }
-        false => print!("{}", text(&document)),
+        false => terminal::print(text(&document)),
     }
     match document.findings.iter().map(|finding| finding.urgency).max() {
         None => ExitCode::SUCCESS,
@@ -133,13 +136,13 @@ fn reason(reply: &str) -> String {
         .unwrap_or_else(|| reply.to_owned())
 }
 
-fn text(document: &Document) -> String {
-    let findings = document.findings.iter().map(|Diagnosis { urgency, area, problem, change }| {
+fn text(document: &Document) -> Lines {
+    let findings = document.findings.iter().flat_map(|Diagnosis { urgency, area, problem, change }| {
         let urgency = match urgency {
             Urgency::Error => "error",
             Urgency::Warning => "warning",
         };
-        format!("{urgency:<8} {area}: {problem}\n         → {change}\n\n")
+        [format!("{urgency:<8} {area}: {problem}"), format!("         → {change}"), String::new()]
     });
     let server =
         if document.server_is_running { "The server is running" } else { "The server is not running" };
@@ -147,5 +150,5 @@ fn text(document: &Document) -> String {
         0 => "there are no findings".to_owned(),
         number => human::count(number, "finding", "findings"),
     };
-    findings.chain([format!("{server}; {count}.\n")]).collect()
+    findings.chain([format!("{server}; {count}.")]).collect()
 }

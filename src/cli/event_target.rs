@@ -15,6 +15,8 @@ use super::input_output::read_file;
 use super::remote::AdminClient;
 use super::remote::NOTHING;
 use super::remote::RemoteArgs;
+use super::terminal::Lines;
+use super::terminal::say;
 use crate::api::admin::wire::EventTarget;
 use crate::api::admin::wire::EventTargetUrl;
 use crate::api::admin::wire::EventTargets;
@@ -106,17 +108,17 @@ pub(super) fn run(args: &EventTargetArgs) -> anyhow::Result<()> {
             let url = EventTargetUrl { url: Zeroizing::new(url.trim().to_owned()) };
             let target = format!("{}?{}", path(id), force_query(*force));
             let target: EventTarget = remote.change("PUT", &target, Some(&url))?;
-            let text = format!("The target {id} is ready. Notification rules name it as {}\n", target.arn);
+            let text = format!("The target {id} is ready. Notification rules name it as {}", target.arn);
             args.remote.print(&target, text)
         }
         Command::Remove { id, force } => {
             remote.delete(&path(id), force_query(*force))?;
-            println!("Removed the target {id}.");
+            say!("Removed the target {id}.");
             Ok(())
         }
         Command::Test { id } => {
             let targets = test(&mut remote, id)?;
-            args.remote.print(&targets, format!("The target {id} has confirmed the test message.\n"))
+            args.remote.print(&targets, format!("The target {id} has confirmed the test message."))
         }
     }
 }
@@ -144,7 +146,7 @@ fn test(remote: &mut AdminClient, id: &str) -> anyhow::Result<EventTargets> {
 }
 
 /// Returns a table with one line per target.
-pub(super) fn table(targets: &[EventTarget], now: Timestamp) -> String {
+pub(super) fn table(targets: &[EventTarget], now: Timestamp) -> Lines {
     let row = |target: &EventTarget| {
         vec![
             target.arn.clone(),

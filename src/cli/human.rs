@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
+use super::terminal::Lines;
 use crate::base::Timestamp;
+use crate::base::printable;
 use crate::s3::date;
 
 /// Formats a size with one decimal digit, in the largest unit that gives at least 1.
@@ -57,7 +59,8 @@ pub(super) fn count(number: u64, one: &str, many: &str) -> String {
 }
 
 /// Formats a table. Columns are two spaces apart, and numbers are aligned to the right.
-pub(super) fn table(titles: &[&str], rows: &[Vec<String>]) -> String {
+pub(super) fn table(titles: &[&str], rows: &[Vec<String>]) -> Lines {
+    let rows: Vec<Vec<String>> = rows.iter().map(|row| row.iter().map(printable).collect()).collect();
     let width = |column: usize| {
         let cells = rows.iter().filter_map(|row| row.get(column)).map(|cell| cell.chars().count());
         cells.chain([titles[column].chars().count()]).max().unwrap_or_default()
@@ -75,11 +78,10 @@ pub(super) fn table(titles: &[&str], rows: &[Vec<String>]) -> String {
             false => format!("{text:<width$}", width = widths[column]),
         };
         let cells: Vec<String> = cells.into_iter().enumerate().map(cell).collect();
-        cells.join("  ").trim_end().to_owned() + "\n"
+        cells.join("  ").trim_end().to_owned()
     };
-    let mut text = line(titles.to_vec());
-    text.extend(rows.iter().map(|row| line(row.iter().map(String::as_str).collect())));
-    text
+    let rows = rows.iter().map(|row| line(row.iter().map(String::as_str).collect()));
+    [line(titles.to_vec())].into_iter().chain(rows).collect()
 }
 
 #[cfg(test)]

@@ -29,7 +29,7 @@ fn dates_are_shown_as_the_time_since_then() {
 #[test]
 fn columns_are_aligned() {
     let rows = [["a", "long path", "1.0 KiB"], ["bcd", "p", "-"]].map(|row| row.map(str::to_owned).to_vec());
-    let text = table(&["ID", "PATH", "SIZE"], &rows);
+    let text = table(&["ID", "PATH", "SIZE"], &rows).to_owned();
     assert_eq!(text, "ID   PATH          SIZE\na    long path  1.0 KiB\nbcd  p                -\n");
-    assert_eq!(table(&["ID", "PATH"], &[]), "ID  PATH\n");
+    assert_eq!(table(&["ID", "PATH"], &[]).to_owned(), "ID  PATH\n");
 }

@@ -1,6 +1,5 @@
 //! Input and output that several commands share: files, options, replies and errors.
 
-use std::fmt::Display;
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -8,16 +7,19 @@ use anyhow::Context as _;
 use serde::Serialize;
 
 use super::remote::RemoteArgs;
-use super::volume::print_json;
+use super::terminal;
+use super::terminal::Lines;
+use super::terminal::print_json;
+use crate::config;
 use crate::sys::disk::read_text_file;
 
 impl RemoteArgs {
-    /// Prints a reply of the admin API: the document with `--json`, otherwise the text.
-    pub(super) fn print(&self, document: &impl Serialize, text: impl Display) -> anyhow::Result<()> {
+    /// Prints a reply of the admin API: the document with `--json`, otherwise the text. A `String` is one line.
+    pub(super) fn print(&self, document: &impl Serialize, text: impl Into<Lines>) -> anyhow::Result<()> {
         if self.json {
             return print_json(document);
         }
-        print!("{text}");
+        terminal::print(text);
         Ok(())
     }
 }
@@ -34,6 +36,11 @@ pub(super) const fn force_query(force: bool) -> &'static str {
 
 /// Prints an error with all its causes, and returns the exit code.
 pub(super) fn fail(error: &anyhow::Error, code: u8) -> ExitCode {
-    eprintln!("holdall: {error:#}");
+    let text = format!("holdall: {error:#}");
+    // The problems of the operator's own settings have one line each.
+    match error.chain().any(|cause| cause.downcast_ref::<config::Error>().is_some()) {
+        true => terminal::print_aside(Lines::of_own_text(&text)),
+        false => terminal::print_aside(text),
+    }
     ExitCode::from(code)
 }

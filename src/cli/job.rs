@@ -10,6 +10,7 @@ use super::human;
 use super::remote::AdminClient;
 use super::remote::NOTHING;
 use super::remote::RemoteArgs;
+use super::terminal::Lines;
 use crate::api::admin::wire::Job;
 use crate::api::admin::wire::Jobs;
 use crate::api::admin::wire::Rate;
@@ -98,11 +99,11 @@ pub(super) fn run(args: &JobArgs) -> anyhow::Result<()> {
         Command::Resume { .. } => "continues".to_owned(),
         Command::Rate { .. } => format!("has the rate {}", human::rate(job.rate_bytes_per_second)),
     };
-    args.remote.print(&job, format!("The job {} {done}.\n", job.name))
+    args.remote.print(&job, format!("The job {} {done}.", job.name))
 }
 
 /// Returns a table with one line per job.
-pub(super) fn table(jobs: &[Job], now: Timestamp) -> String {
+pub(super) fn table(jobs: &[Job], now: Timestamp) -> Lines {
     let row = |job: &Job| {
         vec![
             job.name.clone(),

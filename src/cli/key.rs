@@ -9,6 +9,8 @@ use super::human;
 use super::input_output::read_file;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
+use super::terminal::Lines;
+use super::terminal::say;
 use crate::api::admin::identity::wire::AccessKey;
 use crate::api::admin::identity::wire::AccessKeys;
 use crate::api::admin::identity::wire::KeyState;
@@ -106,7 +108,7 @@ pub(super) fn run(args: &KeyArgs) -> anyhow::Result<()> {
         }
         Command::Delete { key } => {
             remote.delete(&path_of(key), "")?;
-            println!("Deleted the key {key}.");
+            say!("Deleted the key {key}.");
             return Ok(());
         }
         Command::List { user } => {
@@ -117,8 +119,13 @@ pub(super) fn run(args: &KeyArgs) -> anyhow::Result<()> {
     };
     let id = &key.access_key;
     let text = match &key.secret_key {
-        Some(secret) => format!("access key  {id}\nsecret key  {secret}\n\nThe secret is not shown again.\n"),
-        None => format!("The key {id} is {}.\n", state(&key)),
+        Some(secret) => Lines::from_iter([
+            &format!("access key  {id}"),
+            &format!("secret key  {secret}"),
+            "",
+            "The secret is not shown again.",
+        ]),
+        None => format!("The key {id} is {}.", state(&key)).into(),
     };
     args.remote.print(&key, text)
 }
@@ -141,7 +148,7 @@ fn state(key: &AccessKey) -> &'static str {
     if key.active { "enabled" } else { "disabled" }
 }
 
-fn table(keys: &[AccessKey]) -> String {
+fn table(keys: &[AccessKey]) -> Lines {
     let row = |key: &AccessKey| {
         let kind = if key.limited { "service account" } else { "user" };
         let expires = key.expires.clone().unwrap_or_else(|| "never".to_owned());

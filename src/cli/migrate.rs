@@ -9,6 +9,7 @@ use super::human;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
 use super::settings;
+use super::terminal::say;
 use crate::api::admin::wire::Engines;
 use crate::api::admin::wire::Job;
 use crate::config;
@@ -74,7 +75,7 @@ pub(super) fn run(args: &MigrateArgs) -> anyhow::Result<()> {
     };
     let job: Job = remote.change("POST", "/admin/v1/migration", Some(&engines))?;
     let text =
-        format!("The deployment is moving. `holdall job list` shows the progress of the job {}.\n", job.name);
+        format!("The deployment is moving. `holdall job list` shows the progress of the job {}.", job.name);
     args.remote.print(&job, text)
 }
 
@@ -95,10 +96,10 @@ fn move_back(args: &MigrateArgs) -> anyhow::Result<()> {
     loaded.config.check(&machine)?;
     settings::apply_outgoing(&loaded)?;
     machine::keep_files_private();
-    println!("Copying all data. The servers can be used meanwhile.");
+    say!("Copying all data. The servers can be used meanwhile.");
     let copied = server::migrate_to_volumes(&loaded.config, args.to_volumes.clone());
     let copied = copied.context("the data could not be moved; run the command again to continue")?;
-    println!(
+    say!(
         "{} rows and {} in parts were copied, and writes paused for {:.1} s. Start `holdall serve` with these volumes.",
         copied.rows,
         human::size(copied.bytes),

@@ -4,6 +4,7 @@
 //! every other error. (`check`, `status` and `policy` use 1 for findings and 2 for all errors.
 //! `config check` uses 1 for every problem.
 //! `doctor` uses 1 for warnings and 2 for errors.)
+//! All output passes `terminal`, which escapes control characters.
 //! An error is a single paragraph on standard error with the failed operation and all its causes.
 //!
 //! `main` calls [`main`]. This module can import every other module, and no module imports it.
@@ -29,6 +30,7 @@ mod replication;
 mod serve;
 mod settings;
 mod status;
+mod terminal;
 mod user;
 mod volume;
 

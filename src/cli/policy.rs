@@ -12,6 +12,7 @@ use clap::Subcommand;
 
 use super::input_output::fail;
 use super::input_output::read_file;
+use super::terminal;
 use crate::base::AccountId;
 use crate::base::Caller;
 use crate::base::Identity;
@@ -105,7 +106,7 @@ pub(super) fn run(args: &PolicyArgs) -> ExitCode {
     let Command::Simulate(args) = &args.command;
     match simulate(args) {
         Ok((is_allowed, text)) => {
-            println!("{text}");
+            terminal::print(text);
             if is_allowed { ExitCode::SUCCESS } else { ExitCode::from(DENIED) }
         }
         Err(error) => fail(&error, UNKNOWN),

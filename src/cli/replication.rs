@@ -14,6 +14,8 @@ use super::job::parse_rate;
 use super::remote::AdminClient;
 use super::remote::NOTHING;
 use super::remote::RemoteArgs;
+use super::terminal::Lines;
+use super::terminal::say;
 use crate::api::admin::wire::Job;
 use crate::api::admin::wire::NewReplicationPass;
 use crate::api::admin::wire::NewReplicationTarget;
@@ -180,22 +182,22 @@ pub(super) fn run(args: &ReplicationArgs) -> anyhow::Result<()> {
         }
         Command::Remove { id, force } => {
             remote.delete(&place(id), force_query(*force))?;
-            println!("Removed the target {id}. Its copies stay.");
+            say!("Removed the target {id}. Its copies stay.");
             return Ok(());
         }
         Command::Limit { rate } => {
             let body = Rate { bytes_per_second: *rate };
             let job: Job = remote.change("PUT", "/admin/v1/jobs/replication/rate", Some(&body))?;
             let text = match job.rate_bytes_per_second {
-                0 => "Copies have no limit.\n".to_owned(),
-                rate => format!("Copies are limited to {}.\n", human::rate(rate)),
+                0 => "Copies have no limit.".to_owned(),
+                rate => format!("Copies are limited to {}.", human::rate(rate)),
             };
             return args.remote.print(&job, text);
         }
     };
     let text = match &args.command {
         Command::List => table(&targets.targets, SystemClock.now()),
-        command => targets.targets.iter().map(|target| description(command, target)).collect(),
+        command => targets.targets.iter().flat_map(|target| description(command, target)).collect(),
     };
     args.remote.print(&targets, text)?;
     let pass = targets.targets.first().and_then(|target| target.pass.as_ref());
@@ -225,8 +227,8 @@ const fn differences(pass: &ReplicationPass) -> u64 {
     pass.missing + pass.different
 }
 
-/// Returns the result of a command about one target.
-fn description(command: &Command, target: &ReplicationTarget) -> String {
+/// Returns the lines with the result of a command about one target.
+fn description(command: &Command, target: &ReplicationTarget) -> Vec<String> {
     let ids = match target.exact {
         true => "Copies have the version ids and dates of their originals.",
         false => "This server gives copies version ids and dates of its own.",
@@ -234,29 +236,29 @@ fn description(command: &Command, target: &ReplicationTarget) -> String {
     let (bucket, url, id) = (&target.bucket, &target.url, &target.id);
     match (command, &target.pass) {
         (Command::Add(_), _) => {
-            format!("{bucket} is copied to {url}. The id of the target is {id}.\n{ids}\n")
+            vec![format!("{bucket} is copied to {url}. The id of the target is {id}."), ids.to_owned()]
         }
-        (Command::Check { .. }, _) => format!("{url} can be used. {ids}\n"),
+        (Command::Check { .. }, _) => vec![format!("{url} can be used. {ids}")],
         (Command::Copy { .. }, Some(pass)) => {
-            format!("{} of {} versions were not copied before and wait now.\n", pass.queued, pass.checked)
+            vec![format!("{} of {} versions were not copied before and wait now.", pass.queued, pass.checked)]
         }
         (Command::Verify { .. }, Some(pass)) => {
             let ReplicationPass { checked, missing, different, extra, queued, .. } = pass;
-            let mut text: String = pass.examples.iter().map(|example| format!("{example}\n")).collect();
-            text.push_str(&format!(
-                "{checked} versions: {missing} are missing at the target, {different} are different, {extra} are only there.\n"
+            let mut text = pass.examples.clone();
+            text.push(format!(
+                "{checked} versions: {missing} are missing at the target, {different} are different, {extra} are only there."
             ));
             if pass.repair && *queued > 0 {
-                text.push_str(&format!("{queued} versions are copied again.\n"));
+                text.push(format!("{queued} versions are copied again."));
             }
             text
         }
-        _ => String::new(),
+        _ => Vec::new(),
     }
 }
 
 /// Returns a table with one line per target.
-fn table(targets: &[ReplicationTarget], now: Timestamp) -> String {
+fn table(targets: &[ReplicationTarget], now: Timestamp) -> Lines {
     let row = |target: &ReplicationTarget| {
         vec![
             target.id.clone(),

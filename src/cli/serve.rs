@@ -1,7 +1,6 @@
 //! `holdall serve`: starts the server and runs it until a signal.
 
 use std::io::IsTerminal as _;
-use std::io::Write as _;
 use std::path::PathBuf;
 use std::time::Duration;
 use std::time::Instant;
@@ -13,6 +12,8 @@ use tokio::signal::unix::SignalKind;
 use tokio::signal::unix::signal;
 
 use super::settings;
+use super::terminal;
+use super::terminal::Lines;
 use crate::config;
 use crate::config::Loaded;
 use crate::config::Sources;
@@ -167,8 +168,8 @@ fn serve(settings: (Sources, Machine, Loaded), log: &LogFilters) -> anyhow::Resu
     let (running, startup_message) = server::start(config).context("the server could not start")?;
     tracing::info!("{}", startup_message.copies());
     startup_message.warnings().iter().for_each(|line| tracing::warn!("{line}"));
-    // Errors are ignored, because the parent process may have closed standard output.
-    let _ = write!(std::io::stdout().lock(), "{startup_message}");
+    // The parent process may have closed standard output.
+    terminal::print_if_open(Lines::of_own_text(&startup_message.to_string()));
     drop(startup_message);
     let websites = running.website_address.map(tracing::field::display);
     tracing::info!(address = %running.address, admin = %running.admin_address, websites, "ready");

@@ -12,6 +12,7 @@ use super::input_output::fail;
 use super::job;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
+use super::terminal::Lines;
 use super::volume::table_of;
 use crate::api::admin::wire::Job;
 use crate::api::admin::wire::Redundancy;
@@ -51,19 +52,18 @@ fn show(args: &StatusArgs) -> anyhow::Result<ExitCode> {
 }
 
 /// Formats the status for a terminal.
-fn screen(status: &Status, now: Timestamp) -> String {
-    let mut text = String::new();
-    // Writing to a string cannot fail.
+fn screen(status: &Status, now: Timestamp) -> Lines {
+    let mut text = Lines::default();
     match status.healthy {
-        true => drop(writeln!(text, "Healthy. There are no known problems.\n")),
+        true => text.push("Healthy. There are no known problems."),
         false => {
-            let _ = writeln!(text, "DEGRADED");
+            text.push("DEGRADED");
             for reason in &status.reasons {
-                let _ = writeln!(text, "  - {reason}");
+                text.push(format_args!("  - {reason}"));
             }
-            text.push('\n');
         }
     }
+    text.gap();
     let redundancy = &status.redundancy;
     for (title, line) in [
         ("copies", copies(redundancy, now)),
@@ -71,16 +71,19 @@ fn screen(status: &Status, now: Timestamp) -> String {
         ("last scrub", scrub(redundancy, now)),
         ("metadata", metadata(status)),
     ] {
-        let _ = writeln!(text, "{title:<14}{line}");
+        text.push(format_args!("{title:<14}{line}"));
     }
-    let _ = write!(text, "\n{}", table_of(&status.volumes));
+    text.gap();
+    text.append(&table_of(&status.volumes));
     if !status.event_targets.is_empty() {
-        let _ = write!(text, "\n{}", event_target::table(&status.event_targets, now));
+        text.gap();
+        text.append(&event_target::table(&status.event_targets, now));
     }
     let busy: Vec<Job> = status.jobs.iter().filter(|job| job.state != "idle").cloned().collect();
+    text.gap();
     match busy.is_empty() {
-        true => text.push_str("\nNo job is running.\n"),
-        false => drop(write!(text, "\n{}", job::table(&busy, now))),
+        true => text.push("No job is running."),
+        false => text.append(&job::table(&busy, now)),
     }
     text
 }

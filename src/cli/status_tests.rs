@@ -19,7 +19,7 @@ fn status() -> Status {
 }
 
 fn screen_of(status: &Status) -> String {
-    screen(status, crate::s3::date::parse_iso("2026-01-31T12:00:00.000Z").unwrap())
+    screen(status, crate::s3::date::parse_iso("2026-01-31T12:00:00.000Z").unwrap()).to_owned()
 }
 
 #[test]

@@ -6,6 +6,8 @@ use clap::Subcommand;
 use super::human;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
+use super::terminal::Lines;
+use super::terminal::say;
 use crate::api::admin::identity::wire::NewUser;
 use crate::api::admin::identity::wire::User;
 use crate::api::admin::identity::wire::Users;
@@ -73,12 +75,12 @@ pub(super) fn run(args: &UserArgs) -> anyhow::Result<()> {
             let new = NewUser { name: name.clone(), policies: policies.clone() };
             let user: User = remote.change("POST", &format!("/admin/v1/users?{account}"), Some(&new))?;
             let hint = format!("Use `holdall key create --user {name}` to create a key.");
-            args.remote.print(&user, format!("Created the user {}. {hint}\n", user.arn))
+            args.remote.print(&user, format!("Created the user {}. {hint}", user.arn))
         }
         Command::Delete { name, force } => {
             remote
                 .delete(&format!("/admin/v1/users/{}", encoded(name)), &format!("{account}&force={force}"))?;
-            println!("Deleted the user {name}.");
+            say!("Deleted the user {name}.");
             Ok(())
         }
     }
@@ -96,7 +98,7 @@ fn all(remote: &mut AdminClient, account: &str) -> anyhow::Result<Vec<User>> {
     }
 }
 
-fn table(users: &[User]) -> String {
+fn table(users: &[User]) -> Lines {
     let name = |arn: &String| arn.rsplit('/').next().unwrap_or_default().to_owned();
     let row = |user: &User| {
         let policies: Vec<String> =

@@ -13,12 +13,14 @@ use tracing::span::Id;
 use tracing::span::Record as SpanRecord;
 use tracing_subscriber::Layer;
 use tracing_subscriber::Registry;
+use tracing_subscriber::field::RecordFields;
 use tracing_subscriber::filter::LevelFilter;
 use tracing_subscriber::filter::Targets;
 use tracing_subscriber::fmt;
 use tracing_subscriber::fmt::FmtContext;
 use tracing_subscriber::fmt::FormatEvent;
 use tracing_subscriber::fmt::FormatFields;
+use tracing_subscriber::fmt::format::DefaultFields;
 use tracing_subscriber::fmt::format::Writer;
 use tracing_subscriber::layer::Context;
 use tracing_subscriber::layer::SubscriberExt as _;
@@ -28,6 +30,7 @@ use tracing_subscriber::util::SubscriberInitExt as _;
 
 use super::audit_file;
 use super::audit_file::AuditFlushGuard;
+use crate::base::Escaping;
 use crate::config::Audit;
 use crate::config::Level;
 use crate::config::Log;
@@ -101,8 +104,7 @@ pub fn start(log: &Log, audit: &Audit) -> Result<RunningLog, String> {
             registry.with(Destination { layer, filter }).try_init()
         }
         false => {
-            let is_terminal = std::io::stderr().is_terminal();
-            let layer = fmt::layer().with_ansi(is_terminal).with_writer(std::io::stderr);
+            let layer = text_layer(std::io::stderr().is_terminal()).with_writer(std::io::stderr);
             registry.with(Destination { layer, filter }).try_init()
         }
     };
@@ -110,6 +112,11 @@ pub fn start(log: &Log, audit: &Audit) -> Result<RunningLog, String> {
     filters.apply(log, audit.records);
     std::panic::set_hook(Box::new(log_panic));
     Ok(RunningLog { filters, _flush_guard: flush_guard })
+}
+
+/// Returns the format of the text log.
+fn text_layer<S>(has_colors: bool) -> fmt::Layer<S, PrintableFields> {
+    fmt::layer().with_ansi(has_colors).fmt_fields(PrintableFields)
 }
 
 /// Returns the filter of the server log, without audit records.
@@ -151,6 +158,15 @@ impl<S: Subscriber, L: Layer<S>> Layer<S> for Destination<L> {
 
     fn on_record(&self, span: &Id, values: &SpanRecord<'_>, context: Context<'_, S>) {
         self.layer.on_record(span, values, context);
+    }
+}
+
+/// Format of the message and the fields in the text log. It escapes control characters, so each event is one line.
+struct PrintableFields;
+
+impl<'writer> FormatFields<'writer> for PrintableFields {
+    fn format_fields<R: RecordFields>(&self, writer: Writer<'writer>, fields: R) -> std::fmt::Result {
+        DefaultFields::new().format_fields(Writer::new(&mut Escaping(writer)), fields)
     }
 }
 

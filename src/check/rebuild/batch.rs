@@ -14,6 +14,7 @@ use crate::base::BlobId;
 use crate::base::BucketId;
 use crate::base::Timestamp;
 use crate::base::VersionId;
+use crate::base::printable;
 use crate::meta::CommitError;
 use crate::meta::MetadataStore;
 use crate::meta::ReadLevel;
@@ -214,9 +215,8 @@ fn is_newer(found_blob: &FoundBlob, existing: Timestamp, blob: BlobId) -> bool {
 
 fn count_superseded(owner: &BlobOwner, blob: BlobId, rebuilt: &mut Rebuilt) {
     rebuilt.superseded += 1;
-    rebuilt.leave_out(|| {
-        format!("{blob}, an older version of {}/{}", owner.bucket_name, owner.key.escape_debug())
-    });
+    rebuilt
+        .leave_out(|| format!("{blob}, an older version of {}/{}", owner.bucket_name, printable(&owner.key)));
 }
 
 pub(super) fn drop_blob(transaction: &mut Transaction, blob: BlobId, row: &RowKey) {

@@ -10,6 +10,7 @@ use super::batch::drop_blob;
 use crate::base::BlobId;
 use crate::base::BucketId;
 use crate::base::VersionId;
+use crate::base::printable;
 use crate::check::ProgressReporter;
 use crate::config::Config;
 use crate::meta::MetadataStore;
@@ -230,7 +231,7 @@ impl Finish<'_, '_> {
         self.rebuilt.uploads_as_objects += 1;
         let name = self.batch.buckets.get(&bucket).map_or("", |bucket| bucket.name.as_str());
         self.rebuilt.assume(|| {
-            let (key, head) = (key.escape_debug(), &object.head);
+            let (key, head) = (printable(&key), &object.head);
             format!("{name}/{key}: {} bytes in {} parts, ETag {}", head.size, entries.len(), head.etag)
         });
         transaction.put(row, &object);

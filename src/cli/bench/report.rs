@@ -7,6 +7,7 @@ use std::rc::Rc;
 use anyhow::Context as _;
 use serde::Serialize;
 
+use crate::base::printable;
 use crate::cli::bench::args::ClientArgs;
 use crate::cli::bench::args::Operation;
 use crate::cli::bench::args::SingleArgs;
@@ -21,6 +22,8 @@ use crate::cli::bench::units::mebibytes;
 use crate::cli::bench::versions;
 use crate::cli::bench::workload::RunState;
 use crate::cli::bench::workload::Workload;
+use crate::cli::terminal;
+use crate::cli::terminal::Lines;
 use crate::sys::disk;
 use crate::sys::disk::RealDisk;
 
@@ -143,7 +146,7 @@ impl Run {
         lines.push(format!("machine         {:.0} % busy{others}", self.busy_percent));
         lines.push(format!("connections     {}", self.connects));
         for (reason, count) in &self.errors {
-            lines.push(format!("error           {count} x {reason}"));
+            lines.push(format!("error           {count} x {}", printable(reason)));
         }
         lines.join("\n")
     }
@@ -190,7 +193,7 @@ pub async fn run(operation: Operation, args: SingleArgs) -> anyhow::Result<()> {
         prepare::objects(&target, &workload, client).await?;
     }
     let run = measure(&target, &workload, client).await?;
-    println!("{}", run.text());
+    terminal::print(Lines::of_own_text(&run.text()));
     if let Some(path) = &args.json {
         write_json(path, &run)?;
     }

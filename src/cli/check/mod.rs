@@ -5,12 +5,10 @@ mod progress;
 
 use std::io::BufRead as _;
 use std::io::IsTerminal as _;
-use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Instant;
 
-use anyhow::Context as _;
 use clap::ArgGroup;
 use clap::Args;
 
@@ -20,6 +18,8 @@ use crate::check;
 use crate::check::rebuild;
 use crate::check::rebuild::RebuildOptions;
 use crate::check::vote;
+use crate::cli::terminal;
+use crate::cli::terminal::say_aside;
 use crate::config;
 use crate::config::Config;
 use crate::sys::machine;
@@ -122,17 +122,17 @@ fn check(args: &CheckArgs, config: &Config) -> anyhow::Result<ExitCode> {
     let report = check::run(config, options, &bar);
     bar.finish();
     let report = report?;
-    print(&match args.json {
-        true => serde_json::to_string_pretty(&report).context("the report cannot be written as JSON")? + "\n",
-        false => output::report(&report),
-    });
+    match args.json {
+        true => terminal::print_json_if_open(&report)?,
+        false => terminal::print_if_open(output::report(&report)),
+    }
     Ok(if report.is_clean() { ExitCode::SUCCESS } else { ExitCode::from(FINDINGS) })
 }
 
 fn rebuild(args: &CheckArgs, config: &Config) -> anyhow::Result<ExitCode> {
     let plan = rebuild::plan(config)?;
     if !args.json {
-        print(&output::plan(&plan));
+        terminal::print_if_open(output::plan(&plan));
     }
     if let Some((path, commit)) = plan.usable.first().filter(|_| !args.force) {
         anyhow::bail!(
@@ -149,28 +149,29 @@ fn rebuild(args: &CheckArgs, config: &Config) -> anyhow::Result<ExitCode> {
     let rebuilt = rebuild::run(config, RebuildOptions { include_uploads: args.include_uploads }, &bar);
     bar.finish();
     let rebuilt = rebuilt?;
-    print(&match args.json {
-        true => {
-            serde_json::to_string_pretty(&rebuilt).context("the result cannot be written as JSON")? + "\n"
-        }
-        false => output::rebuilt(&rebuilt, begun.elapsed().as_secs_f64()),
-    });
+    match args.json {
+        true => terminal::print_json_if_open(&rebuilt)?,
+        false => terminal::print_if_open(output::rebuilt(&rebuilt, begun.elapsed().as_secs_f64())),
+    }
     Ok(ExitCode::SUCCESS)
 }
 
 fn keep_replica(args: &CheckArgs, config: &Config, volume: &str) -> anyhow::Result<ExitCode> {
     let plan = vote::plan(config, volume)?;
     if !args.json {
-        print(&output::sole_voter(&plan));
+        terminal::print_if_open(output::sole_voter(&plan));
     }
     if !is_confirmed(args, CONFIRM_KEEP_ONE) {
         return Ok(ExitCode::from(UNCHECKED));
     }
     let sole = vote::run(config, volume)?;
-    print(&match args.json {
-        true => serde_json::to_string_pretty(&sole).context("the result cannot be written as JSON")? + "\n",
-        false => format!("The deployment continues with only the metadata on {}.\n", sole.volume.display()),
-    });
+    match args.json {
+        true => terminal::print_json_if_open(&sole)?,
+        false => terminal::print_if_open(format!(
+            "The deployment continues with only the metadata on {}.",
+            sole.volume.display()
+        )),
+    }
     Ok(ExitCode::SUCCESS)
 }
 
@@ -179,17 +180,11 @@ fn is_confirmed(args: &CheckArgs, confirmation: &str) -> bool {
     let mut answer = String::new();
     let is_confirmed = args.yes
         || std::io::stdin().is_terminal() && {
-            print(&format!("Type \"{confirmation}\" to continue: "));
+            terminal::prompt(&format!("Type \"{confirmation}\" to continue: "));
             std::io::stdin().lock().read_line(&mut answer).is_ok() && answer.trim() == confirmation
         };
     if !is_confirmed {
-        eprintln!("Nothing was changed. Use --yes to confirm.");
+        say_aside!("Nothing was changed. Use --yes to confirm.");
     }
     is_confirmed
-}
-
-/// Prints to standard output. Errors are ignored, because the reader may have closed the pipe.
-fn print(text: &str) {
-    let mut out = std::io::stdout().lock();
-    let _ = out.write_all(text.as_bytes()).and_then(|()| out.flush());
 }

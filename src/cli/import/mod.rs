@@ -26,6 +26,7 @@ use crate::api::admin::wire::Quota;
 use crate::auth::Secret;
 use crate::auth::sign::Credentials;
 use crate::auth::sign::encoded;
+use crate::cli::terminal::say;
 use crate::client::S3Endpoint;
 use crate::config;
 use crate::import::copy::Copier;
@@ -133,7 +134,7 @@ pub(super) fn run(args: &ImportArgs) -> anyhow::Result<()> {
             "--delete needs a running server: a missing or damaged disk can hide versions that were not deleted"
         );
     }
-    println!("Reading {} at {} …", copier.source.description(), args.sides.source.join(" "));
+    say!("Reading {} at {} …", copier.source.description(), args.sides.source.join(" "));
     let mut buckets = system.block_on(chosen_buckets(&copier, &args.sides.buckets))?;
     let mut identities = match args.objects_only {
         true => None,
@@ -141,7 +142,7 @@ pub(super) fn run(args: &ImportArgs) -> anyhow::Result<()> {
     }
     .map(|identities| identities.plan(args.sides.access_key.as_deref().unwrap_or_default()));
     let totals = system.block_on(Totals::of(&copier, &buckets))?;
-    println!("{totals}");
+    say!("{totals}");
     print_list("Read this first:", &copier.source.warnings());
     if !is_confirmed(args, &buckets, identities.as_ref()) {
         bail!("nothing was copied; confirm with --yes");
@@ -251,15 +252,15 @@ fn is_confirmed(args: &ImportArgs, buckets: &[SourceBucket], identities: Option<
     if args.yes || !std::io::stdin().is_terminal() {
         return args.yes;
     }
-    println!("Copy everything else to {}? [y/N]", args.sides.to);
+    say!("Copy everything else to {}? [y/N]", args.sides.to);
     let mut answer = String::new();
     std::io::stdin().lock().read_line(&mut answer).is_ok() && matches!(answer.trim(), "y" | "Y" | "yes")
 }
 
 fn print_list(title: &str, lines: &[String]) {
     if !lines.is_empty() {
-        println!("{title}");
-        lines.iter().for_each(|line| println!("  {line}"));
+        say!("{title}");
+        lines.iter().for_each(|line| say!("  {line}"));
     }
 }
 
@@ -285,5 +286,5 @@ fn create_identities(admin: &mut AdminClient, plan: IdentityPlan, refused: &mut 
         let set = admin.change::<AccessKey>("PUT", &path, Some(&KeyState { active: false }));
         refused.extend(set.err().map(|error| error.to_string()));
     }
-    println!("Identities: {}.", human::count(changes as u64, "change", "changes"));
+    say!("Identities: {}.", human::count(changes as u64, "change", "changes"));
 }

@@ -9,6 +9,8 @@ use indicatif::ProgressBar;
 use indicatif::ProgressStyle;
 
 use crate::cli::human;
+use crate::cli::terminal::say;
+use crate::cli::terminal::say_aside;
 use crate::import::copy::Copier;
 use crate::import::pass::Progress;
 use crate::import::server::RequestError;
@@ -90,7 +92,7 @@ pub(super) async fn passes(
             () = show(&progress, totals, began, number == 1) => {}
         }
         let (copied, bytes) = (progress.copied.get(), progress.bytes.get());
-        println!(
+        say!(
             "Pass {number}: {} copied ({}), {} updated, {} deleted, {} compared, {}.",
             human::count(copied, "version", "versions"),
             human::size(bytes),
@@ -105,12 +107,12 @@ pub(super) async fn passes(
             before = changes;
             continue;
         }
-        progress.failures.borrow().iter().for_each(|failure| println!("Not copied: {failure}"));
+        progress.failures.borrow().iter().for_each(|failure| say!("Not copied: {failure}"));
         print_kept(&progress, copier.source.proves_deletes());
         match changes {
-            0 if failed == 0 => println!("Nothing is new."),
-            0 => println!("Nothing else is new."),
-            _ => println!(
+            0 if failed == 0 => say!("Nothing is new."),
+            0 => say!("Nothing else is new."),
+            _ => say!(
                 "Clients still write to the source. After the switch, run the command again with --objects-only."
             ),
         }
@@ -124,11 +126,11 @@ fn print_kept(progress: &Progress, can_delete: bool) {
     let (kept, locked) = (progress.kept.get(), progress.locked.get());
     if kept > 0 {
         let hint = if can_delete { " --delete deletes those that were imported." } else { "" };
-        println!("Kept: {} that the source does not have.{hint}", human::count(kept, "version", "versions"));
+        say!("Kept: {} that the source does not have.{hint}", human::count(kept, "version", "versions"));
     }
     if locked > 0 {
         let versions = human::count(locked, "version", "versions");
-        println!("Not deleted, because of a retention or legal hold: {versions}.");
+        say!("Not deleted, because of a retention or legal hold: {versions}.");
     }
 }
 
@@ -159,7 +161,7 @@ async fn show(progress: &Progress, totals: &Totals, began: Instant, is_first: bo
         bar.set_position(compared);
         bar.set_message(text.clone());
         if bar.is_hidden() && last_line.elapsed() >= LINE_INTERVAL {
-            eprintln!("{compared} of {} versions, {text}", totals.versions + totals.markers);
+            say_aside!("{compared} of {} versions, {text}", totals.versions + totals.markers);
             last_line = Instant::now();
         }
     }

@@ -3,6 +3,7 @@
 use anyhow::bail;
 
 use crate::cli::human;
+use crate::cli::terminal::say;
 use crate::import::compare::KeyChanges;
 use crate::import::copy::Copier;
 use crate::import::source::SourceVersion;
@@ -22,7 +23,7 @@ pub(super) async fn run(copier: &Copier, names: &[String]) -> anyhow::Result<()>
     let mut counts = Counts::default();
     for bucket in super::chosen_buckets(copier, names).await? {
         let print = |what: &str, version: &SourceVersion| {
-            println!("{what}: {}/{} (version {})", bucket.name, version.key, version.id);
+            say!("{what}: {}/{} (version {})", bucket.name, version.key, version.id);
         };
         let visit = |changes: KeyChanges| {
             let KeyChanges { missing, mut different, deleted, other_tags, newer, extra, equal } = changes;
@@ -41,7 +42,7 @@ pub(super) async fn run(copier: &Copier, names: &[String]) -> anyhow::Result<()>
         copier.verify(&bucket.name, visit).await?;
     }
     let Counts { compared, missing, different, newer, extra } = counts;
-    println!(
+    say!(
         "{}: {missing} missing here, {different} different, {newer} newer here, {extra} only here.",
         human::count(compared as u64, "version", "versions")
     );

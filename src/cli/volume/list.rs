@@ -3,9 +3,10 @@
 use crate::api::admin::wire::Replica;
 use crate::api::admin::wire::Volume;
 use crate::cli::human;
+use crate::cli::terminal::Lines;
 
 /// Returns a table with one line per volume.
-pub fn table(volumes: &[Volume]) -> String {
+pub(in crate::cli) fn table(volumes: &[Volume]) -> Lines {
     let row = |volume: &Volume| {
         let Volume { id, path, state, health, capacity_bytes, available_bytes, .. } = volume;
         let free = available_bytes.map_or_else(|| "-".to_owned(), human::size);

@@ -17,6 +17,7 @@ use super::remote::RemoteArgs;
 use crate::api::admin::wire::Place;
 use crate::api::admin::wire::Volume;
 use crate::api::admin::wire::Volumes;
+use crate::cli::terminal::say;
 
 /// Manage the volumes of a running server
 #[derive(Debug, Args)]
@@ -127,7 +128,7 @@ pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
     let mut remote = AdminClient::new(&args.remote)?;
     let is_json = args.remote.json;
     let done = |volume: &Volume, what: &str| {
-        args.remote.print(volume, format!("The volume {} ({}) {what}.\n", short(&volume.id), volume.path))
+        args.remote.print(volume, format!("The volume {} ({}) {what}.", short(&volume.id), volume.path))
     };
     match &args.command {
         Command::List => {
@@ -171,7 +172,7 @@ pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
             let Volumes { volumes } = remote.get("/admin/v1/volumes")?;
             if let Some(old) = volumes.iter().find(|volume| volume.id == old).filter(|_| !is_json) {
                 let (id, path) = (short(&old.id), &old.path);
-                println!(
+                say!(
                     "The old volume ({path}) is being drained. Keep its disk until it is empty: `holdall status` \
                      shows the progress. Then remove it with `holdall volume remove {id}`."
                 );
@@ -250,12 +251,6 @@ pub(super) fn short(id: &str) -> &str {
 }
 
 pub(super) use list::table as table_of;
-
-/// Prints a document of the admin API as JSON.
-pub(super) fn print_json(document: &impl serde::Serialize) -> anyhow::Result<()> {
-    println!("{}", serde_json::to_string_pretty(document).context("the document cannot be written as JSON")?);
-    Ok(())
-}
 
 #[cfg(test)]
 #[path = "volume_tests.rs"]

@@ -58,7 +58,7 @@ fn the_table_shows_size_state_and_metadata_role() {
         total_bytes: Some(200),
         reason: None,
     });
-    let text = list::table(&[volume("abc1", "/mnt/a"), absent]);
+    let text = list::table(&[volume("abc1", "/mnt/a"), absent]).to_owned();
     let lines: Vec<&str> = text.lines().collect();
     assert_eq!(lines[0], "ID            PATH        SIZE     FREE  STATE   HEALTH            METADATA");
     assert_eq!(lines[1], "abc100000000  /mnt/a  10.0 GiB  1.5 GiB  active  healthy           -");

@@ -9,8 +9,10 @@ use indicatif::ProgressStyle;
 
 use crate::api::admin::wire::Progress;
 use crate::api::admin::wire::Volume;
+use crate::base::printable;
 use crate::cli::human;
 use crate::cli::remote::AdminClient;
+use crate::cli::terminal::say_aside;
 
 /// Time between two requests for the progress.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -58,13 +60,13 @@ impl ProgressDisplay {
     fn show(&mut self, progress: &Progress) {
         match &self.bar {
             Some(bar) => {
-                bar.set_prefix(progress.job.clone());
+                bar.set_prefix(printable(&progress.job));
                 bar.set_length(progress.done_bytes + progress.left_bytes.unwrap_or_default());
                 bar.set_position(progress.done_bytes);
-                bar.set_message(note(progress));
+                bar.set_message(printable(note(progress)));
             }
             None if !self.is_quiet && self.line.is_none_or(|line| line.elapsed() >= LINE_INTERVAL) => {
-                eprintln!("{}", line_of(progress));
+                say_aside!("{}", line_of(progress));
                 self.line = Some(Instant::now());
             }
             None => {}

@@ -7,3 +7,4 @@ mod event_targets;
 #[path = "../../../src/api/admin/tests/schema.rs"]
 mod schema;
 mod settings;
+mod terminal;

@@ -19,6 +19,9 @@ use crate::cli::bench::report;
 use crate::cli::bench::report::Run;
 use crate::cli::bench::target::Target;
 use crate::cli::bench::workload::Workload;
+use crate::cli::terminal;
+use crate::cli::terminal::Lines;
+use crate::cli::terminal::say_aside;
 
 /// The standard workloads: operations on small, medium and large objects. The defaults for connections and
 /// number of objects are in [`Workload::new`].
@@ -87,7 +90,7 @@ pub async fn run(args: CompareArgs) -> anyhow::Result<()> {
     for (target, bucket) in created.iter().filter(|_| !client.keep) {
         prepare::remove_bucket(target, bucket).await?;
     }
-    println!("{}", table::markdown(&comparison));
+    terminal::print(Lines::of_own_text(&(table::markdown(&comparison) + "\n")));
     Ok(())
 }
 
@@ -106,7 +109,7 @@ async fn alternate(
             }
             tokio::time::sleep(args.settle).await;
             let run = report::measure(target, workload, client).await?;
-            eprintln!("{}", progress_line(round, workload, &run));
+            say_aside!("{}", progress_line(round, workload, &run));
             runs.push(run);
         }
     }
