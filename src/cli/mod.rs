@@ -27,6 +27,8 @@ mod migrate;
 mod policy;
 mod remote;
 mod replication;
+#[cfg(feature = "select")]
+mod select_child;
 mod serve;
 mod settings;
 mod status;
@@ -94,6 +96,10 @@ enum Command {
     /// Write the man pages and the completions for bash, zsh and fish
     #[command(hide = true)]
     Manual(manual::ManualArgs),
+    /// Run one query over a Parquet file for a server
+    #[cfg(feature = "select")]
+    #[command(hide = true, name = crate::select::child::SUBCOMMAND)]
+    SelectChild,
 }
 
 /// Runs the command of this process.
@@ -120,6 +126,8 @@ pub fn main() -> ExitCode {
         Command::Policy(args) => return policy::run(&args),
         Command::Bench(args) => bench::run(args),
         Command::Manual(args) => manual::run(&args, Cli::command()),
+        #[cfg(feature = "select")]
+        Command::SelectChild => select_child::run(),
     };
     exit_code(outcome)
 }

@@ -143,6 +143,8 @@ pub(super) fn run(args: &ServeArgs) -> anyhow::Result<()> {
     loaded.warnings.iter().chain(&report.warnings).for_each(|line| tracing::warn!("{line}"));
     settings::apply_outgoing(&loaded).context("the server could not start")?;
     machine::keep_files_private();
+    #[cfg(feature = "select")]
+    crate::select::child::enable(machine.memory_bytes);
     serve((sources, machine, loaded), &log.filters)
 }
 

@@ -6,6 +6,7 @@ use std::cmp::Ordering;
 use super::Error;
 use super::expression::Expression;
 use super::expression::Row;
+use super::fuel::Fuel;
 use super::value::Number;
 use super::value::Operator;
 use super::value::Value;
@@ -61,8 +62,8 @@ impl Accumulator {
     }
 
     /// Adds a row. Rows in which the argument is NULL or MISSING are ignored.
-    pub fn add(&mut self, row: Row<'_>) -> Result<(), Error> {
-        let value = self.argument.evaluate(row)?;
+    pub fn add(&mut self, row: Row<'_>, fuel: &Fuel) -> Result<(), Error> {
+        let value = self.argument.evaluate(row, fuel)?;
         if value.is_unknown() {
             return Ok(());
         }
@@ -71,7 +72,7 @@ impl Accumulator {
             return Ok(());
         }
         let message = "Aggregate functions other than COUNT need numbers.";
-        let next = value.number().ok_or(Error::with(ErrorCode::InvalidDataType, message))?;
+        let next = value.number().ok_or_else(|| Error::with(ErrorCode::InvalidDataType, message))?;
         self.number = Some(match (self.number, self.aggregate) {
             (None, _) => next,
             (Some(known), Aggregate::Largest) if next.compare(known) == Some(Ordering::Greater) => next,

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::io::BufRead as _;
 use std::io::BufReader;
+use std::io::Read as _;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -29,6 +30,9 @@ use crate::s3::error_code::ErrorCode;
 
 const BUFFER_BYTES: usize = 64 << 10;
 
+/// The bytes with which Windows programs begin UTF-8.
+const BYTE_ORDER_MARK: [u8; 3] = [0xef, 0xbb, 0xbf];
+
 /// Calls `visit` for each row: the values at the end of `path` in the documents that begin within `range`.
 pub fn each(
     path: &[PathStep],
@@ -46,11 +50,18 @@ pub fn each(
         meter.begin_record();
         bytes.skip_until(b'\n').map_err(|error| parse_error(&error))?;
     }
+    let mark_bytes = if range.start == 0 {
+        skip_byte_order_mark(&mut bytes).map_err(|error| parse_error(&error))?
+    } else {
+        0
+    };
     let mut rows = RowEmitter { visit, meter, end: None };
     loop {
         meter.begin_record();
         let has_value = skip_space(&mut bytes).map_err(|error| parse_error(&error))?;
         let at = begin + meter.processed() - bytes.buffer().len() as u64;
+        // The mark belongs to the first value, because a range that begins inside the mark skips that line.
+        let at = if at == mark_bytes { 0 } else { at };
         if !has_value || compression == Compression::None && at >= range.end {
             return Ok(());
         }
@@ -60,6 +71,20 @@ pub fn each(
             return end;
         }
         result.map_err(|error| parse_error(&error))?;
+    }
+}
+
+/// Skips a byte order mark. Returns its length, or 0 if there is none.
+fn skip_byte_order_mark(bytes: &mut BufReader<DecompressingReader>) -> std::io::Result<u64> {
+    if bytes.fill_buf()?.first() != BYTE_ORDER_MARK.first() {
+        return Ok(0);
+    }
+    let mut mark = [0; BYTE_ORDER_MARK.len()];
+    bytes.read_exact(&mut mark)?;
+    if mark == BYTE_ORDER_MARK {
+        Ok(mark.len() as u64)
+    } else {
+        Err(std::io::Error::other("expected a value"))
     }
 }
 
@@ -196,6 +221,15 @@ impl<'de> Deserialize<'de> for Value {
     }
 }
 
+/// Frees the spare room of a vector with one element. A record of deeply nested lists would otherwise take 64
+/// times its length in memory.
+fn compact<T>(mut all: Vec<T>) -> Vec<T> {
+    if all.len() == 1 {
+        all.shrink_to_fit();
+    }
+    all
+}
+
 /// Deserializes a complete value.
 struct ValueVisitor;
 
@@ -211,7 +245,7 @@ impl<'de> Visitor<'de> for ValueVisitor {
         while let Some(field) = fields.next_entry()? {
             all.push(field);
         }
-        Ok(Value::Struct(all))
+        Ok(Value::Struct(compact(all)))
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut elements: A) -> Result<Value, A::Error> {
@@ -219,7 +253,7 @@ impl<'de> Visitor<'de> for ValueVisitor {
         while let Some(element) = elements.next_element()? {
             all.push(element);
         }
-        Ok(Value::List(all))
+        Ok(Value::List(compact(all)))
     }
 
     fn visit_bool<E>(self, value: bool) -> Result<Value, E> {

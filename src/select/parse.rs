@@ -1,30 +1,30 @@
-//! Parser: text of a query → its clauses. sqlparser reads the expressions. FROM with its paths and IS MISSING
-//! are specific to this dialect and are parsed here
+//! Parser: text of a query → its clauses. sqlparser reads the expressions. FROM with its paths is specific to
+//! this dialect and is parsed here
 //! (<https://docs.aws.amazon.com/AmazonS3/latest/userguide/s3-glacier-select-sql-reference-select.html>).
 
-use sqlparser::ast::BinaryOperator;
+use std::cell::Cell;
+
 use sqlparser::ast::Expr;
 use sqlparser::ast::Ident;
 use sqlparser::ast::SelectItem;
-use sqlparser::ast::UnaryOperator;
-use sqlparser::ast::Value;
 use sqlparser::dialect::Dialect;
 use sqlparser::keywords::Keyword;
 use sqlparser::parser::Parser;
 use sqlparser::parser::ParserError;
 use sqlparser::tokenizer::Token;
-use sqlparser::tokenizer::Tokenizer;
 
 use super::Error;
+use super::error::excerpt;
 use super::expression::Name;
+use super::tokens::tokenize;
 use crate::s3::error_code::ErrorCode;
 
-/// Maximum length of a query in bytes.
-const EXPRESSION_BYTES_MAX: usize = 256 << 10;
+/// Maximum number of times that the parser begins an operand. It tries several readings of some words, so a
+/// nested operand can be read many times. The longest list of constants needs about half of this number.
+const OPERANDS_MAX: usize = 120_000;
 
-/// Maximum number of tokens in a query, without constants and commas. Each token can add one level of
-/// nesting, and [`super::STACK_BYTES`] is large enough for this depth.
-const TOKENS_MAX: usize = 5000;
+/// Length of a name or constant that counts as one more operand, in bytes.
+const OPERAND_BYTES: usize = 64;
 
 /// Maximum nesting depth of parentheses and function calls.
 const DEPTH_MAX: usize = 100;
@@ -64,12 +64,12 @@ pub enum PathStep {
     Fields,
 }
 
-/// Name of the custom operator that represents `IS MISSING`, because sqlparser has no expression for it.
-pub const IS_MISSING: &str = "IS MISSING";
-
 /// The SQL dialect: identifiers in double quotation marks, Ion literals in backquotes.
-#[derive(Debug)]
-struct S3Select;
+#[derive(Debug, Default)]
+struct S3Select {
+    /// Number of operands that the parser has begun.
+    operands: Cell<usize>,
+}
 
 impl Dialect for S3Select {
     fn is_identifier_start(&self, symbol: char) -> bool {
@@ -84,43 +84,30 @@ impl Dialect for S3Select {
         true
     }
 
-    fn parse_infix(&self, parser: &mut Parser<'_>, left: &Expr, _: u8) -> Option<Result<Expr, ParserError>> {
-        let is_word = |token: &Token, text: &str| matches!(token, Token::Word(word) if word.value.eq_ignore_ascii_case(text));
-        let negated = is_word(&parser.peek_nth_token(1).token, "not");
-        let is = is_word(&parser.peek_token().token, "is");
-        if !is || !is_word(&parser.peek_nth_token(if negated { 2 } else { 1 }).token, "missing") {
-            return None;
-        }
-        for _ in 0..if negated { 3 } else { 2 } {
-            parser.next_token();
-        }
-        let (op, right) = (BinaryOperator::Custom(IS_MISSING.to_owned()), Expr::value(Value::Null));
-        let missing = Expr::BinaryOp { left: Box::new(left.clone()), op, right: Box::new(right) };
-        Some(Ok(match negated {
-            true => Expr::UnaryOp { op: UnaryOperator::Not, expr: Box::new(missing) },
-            false => missing,
-        }))
+    fn parse_prefix(&self, parser: &mut Parser<'_>) -> Option<Result<Expr, ParserError>> {
+        let bytes = match &parser.peek_token_ref().token {
+            Token::Word(word) => word.value.len(),
+            Token::Number(text, _) | Token::SingleQuotedString(text) => text.len(),
+            _ => 0,
+        };
+        self.operands.set(self.operands.get() + 1 + bytes / OPERAND_BYTES);
+        // After any other error, the parser would try the next reading.
+        (self.operands.get() > OPERANDS_MAX).then_some(Err(ParserError::RecursionLimitExceeded))
     }
 }
 
 /// Parses a query.
 pub fn parse(expression: &str) -> Result<Statement, Error> {
-    if expression.len() > EXPRESSION_BYTES_MAX {
-        return Err(Error::new(ErrorCode::ExpressionTooLong));
+    let dialect = S3Select::default();
+    let tokens = tokenize(&dialect, expression)?;
+    let parsed = statement(
+        &mut Parser::new(&dialect).with_recursion_limit(DEPTH_MAX).with_tokens_with_locations(tokens),
+    );
+    if dialect.operands.get() > OPERANDS_MAX {
+        let message = format!("The query needs more than the limit of {OPERANDS_MAX} steps to be parsed.");
+        return Err(Error::with(ErrorCode::MaxOperatorsExceeded, message));
     }
-    let tokens = Tokenizer::new(&S3Select, expression).tokenize();
-    let tokens = tokens.map_err(|error| Error::with(ErrorCode::LexerInvalidChar, error.to_string()))?;
-    let is_flat = |token: &&Token| {
-        matches!(
-            token,
-            Token::Comma | Token::Whitespace(_) | Token::Number(..) | Token::SingleQuotedString(_)
-        )
-    };
-    if tokens.len() - tokens.iter().filter(is_flat).count() > TOKENS_MAX {
-        return Err(Error::new(ErrorCode::MaxOperatorsExceeded));
-    }
-    let mut parser = Parser::new(&S3Select).with_recursion_limit(DEPTH_MAX).with_tokens(tokens);
-    statement(&mut parser)
+    parsed
 }
 
 fn statement(parser: &mut Parser<'_>) -> Result<Statement, Error> {
@@ -213,10 +200,10 @@ impl From<Ident> for Name {
 }
 
 fn unexpected(parser: &Parser<'_>, expected: &str) -> Error {
-    let found = parser.peek_token();
+    let found = excerpt(&parser.peek_token().to_string());
     Error::with(ErrorCode::ParseUnexpectedToken, format!("Expected {expected}, found {found}."))
 }
 
 fn syntax_error(error: &ParserError) -> Error {
-    Error::with(ErrorCode::ParseUnexpectedToken, error.to_string())
+    Error::with(ErrorCode::ParseUnexpectedToken, excerpt(&error.to_string()))
 }

@@ -5,14 +5,18 @@ use std::sync::Arc;
 use std::time::Duration;
 use std::time::Instant;
 
+use super::Client;
 use super::Error;
-use super::MessageSink;
 use super::bind::Names;
 use super::bind::Query;
 use super::expression::Row;
+use super::fuel::Fuel;
+use super::fuel::NODE_STEPS;
+use super::fuel::check_query;
 use super::message;
 use super::output::Record;
-use super::request::Output;
+use super::request::Format;
+use super::request::Request;
 use super::source::Meter;
 use super::value::Value;
 use crate::s3::error_code::ErrorCode;
@@ -23,82 +27,93 @@ const MESSAGE_BYTES: usize = 128 << 10;
 /// Maximum length of a result record in bytes.
 const RECORD_BYTES_MAX: usize = 1 << 20;
 
-/// Number of rows between two checks of the clock.
-const ROWS_PER_CLOCK_CHECK: u32 = 256;
+/// Number of steps between two checks of the client, the clock and the limit of the query.
+const STEPS_PER_CHECK: u64 = 100_000;
+
+/// Steps for reading a row, without its bytes.
+const ROW_STEPS: u64 = 64;
 
 /// Maximum delay of collected records.
 const RECORDS_DELAY: Duration = Duration::from_millis(500);
-
-/// Maximum time without a message to the client. Then a keep-alive message is sent.
-const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Time between two progress messages.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 
 /// State of a reply while the query runs.
-pub struct QueryReply<'a> {
+pub struct QueryReply<'a, 'c> {
     query: Query,
     names: &'a Names,
-    output: &'a Output,
-    client: &'a mut dyn MessageSink,
+    request: &'a Request,
+    client: &'a mut Client<'c>,
     meter: Arc<Meter>,
-    progress_enabled: bool,
+    object_bytes: u64,
     records: Vec<u8>,
     remaining: u64,
     returned: u64,
-    rows: u32,
-    last_message: Instant,
+    /// Steps of all rows so far, without those for reading the bytes of the object.
+    steps: u64,
+    next_check: u64,
     last_progress: Instant,
 }
 
-impl<'a> QueryReply<'a> {
+impl<'a, 'c> QueryReply<'a, 'c> {
     /// Begins a reply.
     pub fn new(
         (query, names): (Query, &'a Names),
-        (output, progress_enabled): (&'a Output, bool),
-        client: &'a mut dyn MessageSink,
+        request: &'a Request,
+        client: &'a mut Client<'c>,
         meter: Arc<Meter>,
+        object_bytes: u64,
     ) -> Self {
-        let (remaining, now) = (query.limit.unwrap_or(u64::MAX), Instant::now());
-        let records = Vec::with_capacity(MESSAGE_BYTES);
-        let (returned, rows, last_message, last_progress) = (0, 0, now, now);
         Self {
+            remaining: query.limit.unwrap_or(u64::MAX),
             query,
             names,
-            output,
+            request,
             client,
             meter,
-            progress_enabled,
-            records,
-            remaining,
-            returned,
-            rows,
-            last_message,
-            last_progress,
+            object_bytes,
+            records: Vec::with_capacity(MESSAGE_BYTES),
+            returned: 0,
+            steps: 0,
+            next_check: 0,
+            last_progress: Instant::now(),
         }
     }
 
     /// Processes a row. Returns false when no more rows are needed.
     pub fn row(&mut self, row: Row<'_>) -> Result<bool, Error> {
-        self.rows += 1;
-        if self.rows.is_multiple_of(ROWS_PER_CLOCK_CHECK) {
-            self.send_due_messages()?;
-        }
         if self.remaining == 0 {
             return Ok(false);
         }
-        let matches = self.query.filter.as_ref().map_or(Ok(Some(true)), |filter| filter.holds(row))?;
-        if matches != Some(true) {
-            return Ok(true);
+        let steps = self.steps + self.meter.processed();
+        if steps >= self.next_check {
+            self.next_check = steps + STEPS_PER_CHECK;
+            // A query can read a tiny column of a large Parquet file, and the same page many times.
+            let is_parquet = self.request.input == Format::Parquet;
+            check_query(steps, if is_parquet { self.object_bytes } else { self.meter.scanned() })?;
+            self.send_due_messages()?;
         }
-        if !self.query.accumulators.is_empty() {
-            for accumulator in &mut self.query.accumulators {
-                accumulator.add(row)?;
-            }
-            return Ok(true);
-        }
-        self.write(row)?;
+        let fuel = Fuel::default();
+        self.evaluate(row, &fuel)?;
+        self.steps += ROW_STEPS + fuel.used();
         Ok(self.remaining > 0)
+    }
+
+    /// Adds steps that were needed to read the next row.
+    pub const fn add_steps(&mut self, steps: usize) {
+        self.steps += steps as u64;
+    }
+
+    fn evaluate(&mut self, row: Row<'_>, fuel: &Fuel) -> Result<(), Error> {
+        let matches = self.query.filter.as_ref().map_or(Ok(Some(true)), |filter| filter.holds(row, fuel))?;
+        if matches != Some(true) {
+            return Ok(());
+        }
+        if self.query.accumulators.is_empty() {
+            return self.write(row, fuel);
+        }
+        self.query.accumulators.iter_mut().try_for_each(|accumulator| accumulator.add(row, fuel))
     }
 
     /// Sends the results of aggregate functions, the statistics and the end message.
@@ -106,26 +121,29 @@ impl<'a> QueryReply<'a> {
         if !self.query.accumulators.is_empty() && self.remaining > 0 {
             let results = self.query.accumulators.iter().map(super::aggregate::Accumulator::result);
             let results = results.collect::<Result<Vec<Value>, Error>>()?;
-            self.write(Row::Aggregates(&results))?;
+            self.write(Row::Aggregates(&results), &Fuel::default())?;
         }
         self.send_records()?;
-        if self.progress_enabled {
-            self.send(&message::progress(&self.meter, self.returned))?;
+        if self.request.progress_enabled {
+            self.client.send(&message::progress(&self.meter, self.returned))?;
         }
-        self.send(&message::stats(&self.meter, self.returned))?;
-        self.send(&message::end())
+        self.client.send(&message::stats(&self.meter, self.returned))?;
+        self.client.send(&message::end())
     }
 
-    fn write(&mut self, row: Row<'_>) -> Result<(), Error> {
-        let mut record = Record::begin(self.output, &mut self.records);
+    fn write(&mut self, row: Row<'_>, fuel: &Fuel) -> Result<(), Error> {
+        let begin = self.records.len();
+        let mut record = Record::begin(&self.request.output, &mut self.records);
+        // The check runs after each field, because a query can repeat a long field or delimiter many times.
+        let check = |record: &Record<'_>| match record.len() > RECORD_BYTES_MAX {
+            true => Err(Error::new(ErrorCode::OverMaxRecordSize)),
+            false => fuel.pay(NODE_STEPS),
+        };
         match (&self.query.columns, row) {
             (Some(columns), _) => {
                 for (name, value) in columns {
-                    record.value(name, &value.evaluate(row)?)?;
-                    // The check runs after each column, because a query can repeat a long field many times.
-                    if record.len() > RECORD_BYTES_MAX {
-                        return Err(Error::new(ErrorCode::OverMaxRecordSize));
-                    }
+                    record.value(name, &value.evaluate(row, fuel)?)?;
+                    check(&record)?;
                 }
             }
             (None, Row::Record(fields)) => {
@@ -136,17 +154,23 @@ impl<'a> QueryReply<'a> {
                         }
                         _ => record.text(&format!("_{}", index + 1), field),
                     }
+                    check(&record)?;
                 }
             }
             (None, Row::Value(Value::Struct(fields))) => {
                 for (name, value) in fields {
                     record.value(name, value)?;
+                    check(&record)?;
                 }
             }
-            (None, Row::Value(value)) => record.value("_1", value)?,
+            (None, Row::Value(value)) => {
+                record.value("_1", value)?;
+                check(&record)?;
+            }
             (None, Row::Aggregates(_)) => {}
         }
         record.end();
+        fuel.pay(self.records.len() - begin)?;
         self.remaining -= 1;
         if self.records.len() >= MESSAGE_BYTES {
             self.send_records()?;
@@ -156,17 +180,14 @@ impl<'a> QueryReply<'a> {
 
     fn send_due_messages(&mut self) -> Result<(), Error> {
         let now = Instant::now();
-        if now - self.last_message >= RECORDS_DELAY {
+        if self.client.silence() >= RECORDS_DELAY {
             self.send_records()?;
         }
-        if self.progress_enabled && now - self.last_progress >= PROGRESS_INTERVAL {
+        if self.request.progress_enabled && now - self.last_progress >= PROGRESS_INTERVAL {
             self.last_progress = now;
-            self.send(&message::progress(&self.meter, self.returned))?;
+            self.client.send(&message::progress(&self.meter, self.returned))?;
         }
-        if now - self.last_message >= KEEP_ALIVE_INTERVAL {
-            self.send(&message::keep_alive())?;
-        }
-        Ok(())
+        self.client.keep_alive()
     }
 
     fn send_records(&mut self) -> Result<(), Error> {
@@ -176,11 +197,6 @@ impl<'a> QueryReply<'a> {
         self.returned += self.records.len() as u64;
         let message = message::records(&self.records);
         self.records.clear();
-        self.send(&message)
-    }
-
-    fn send(&mut self, message: &[u8]) -> Result<(), Error> {
-        self.last_message = Instant::now();
-        self.client.send(message)
+        self.client.send(&message)
     }
 }

@@ -76,7 +76,7 @@ pub enum Header {
 }
 
 /// Format of the result.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub enum Output {
     /// CSV.
     Csv {
@@ -100,7 +100,7 @@ pub enum Output {
 
 /// The bytes of the object in which rows may begin. Both ends are inclusive. Without a start, it is the last
 /// `end` bytes of the object.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct ScanRange {
     /// First byte.
     pub start: Option<u64>,

@@ -6,6 +6,8 @@
 pub mod allocator;
 pub(crate) mod backoff;
 pub mod clock;
+#[cfg(feature = "select")]
+pub(crate) mod confine;
 pub mod disk;
 pub mod entropy;
 pub mod failpoint;

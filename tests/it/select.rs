@@ -1,9 +1,17 @@
 //! SelectObjectContent through the S3 API.
 
+use std::sync::Arc;
 use std::time::Duration;
 use std::time::Instant;
 
+use parquet::basic::Compression;
+use parquet::data_type::Int64Type;
+use parquet::file::properties::WriterProperties;
+use parquet::file::writer::SerializedFileWriter;
+use parquet::schema::parser::parse_message_type;
+
 use crate::harness::client::Client;
+use crate::harness::process::Process;
 use crate::harness::raw::RawConnection;
 use crate::harness::raw::Reply;
 use crate::harness::server::Server;
@@ -106,4 +114,63 @@ fn disconnected_clients_do_not_block_other_queries() {
     let begun = Instant::now();
     assert_eq!(records(&select(&client, "key", "select count(*) from s3object", CSV)), "1000000\n");
     assert!(begun.elapsed() < Duration::from_secs(25), "{:?}", begun.elapsed());
+}
+
+#[test]
+fn a_caller_that_reads_no_replies_leaves_a_thread_for_others() {
+    // The turns of callers belong to the process, so other tests must not share it.
+    let process = Process::start(1, &[]);
+    let client = process.s3();
+    client.put("/bkt", "");
+    client.put("/bkt/key", "a\n".repeat(1000));
+    let policy = r#"{"Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::bkt/*"}]}"#;
+    client.request("DELETE", "/bkt?publicAccessBlock").send();
+    assert!(client.put("/bkt?policy", policy).status < 300);
+    let query = document(&format!("select '{}' from s3object", "x".repeat(100_000)), CSV);
+    let head = format!(
+        "POST /bkt/key?select&select-type=2 HTTP/1.1\r\nhost: localhost\r\ncontent-length: {}\r\n\r\n",
+        query.len()
+    );
+    let connect = |_| {
+        let mut raw = RawConnection::connect(process.address);
+        raw.send(format!("{head}{query}"));
+        std::thread::sleep(Duration::from_millis(100));
+        raw
+    };
+    let _anonymous: Vec<RawConnection> = (0..8).map(connect).collect();
+    assert_eq!(records(&select(&client, "key", "select count(*) from s3object", CSV)), "1000\n");
+}
+
+/// Returns a Parquet file with the numbers below `count` in the column `id`.
+fn parquet_file(count: i64) -> Vec<u8> {
+    let schema = Arc::new(parse_message_type("message rows { required int64 id; }").unwrap());
+    let properties = Arc::new(WriterProperties::builder().set_compression(Compression::SNAPPY).build());
+    let mut writer = SerializedFileWriter::new(Vec::new(), schema, properties).unwrap();
+    let mut group = writer.next_row_group().unwrap();
+    let mut column = group.next_column().unwrap().unwrap();
+    column.typed::<Int64Type>().write_batch(&(0..count).collect::<Vec<_>>(), None, None).unwrap();
+    column.close().unwrap();
+    group.close().unwrap();
+    writer.into_inner().unwrap()
+}
+
+#[test]
+fn parquet_with_false_sizes_ends_only_its_query() {
+    let process = Process::start(1, &[]);
+    let client = process.s3();
+    client.put("/bkt", "");
+    let mut file = parquet_file(7);
+    // The header of the first page has its type, and then its length after decompression: 56 bytes become 2 GiB.
+    assert_eq!(file[4..8], [0x15, 4, 0x15, 112]);
+    file.splice(7..8, [0xfe, 0xff, 0xff, 0xff, 0x0f]);
+    client.put("/bkt/false", file);
+    let reply = select(&client, "false", "select * from s3object", "<Parquet/>");
+    assert_eq!((reply.status, reply.code().as_str()), (400, "OverMaxParquetBlockSize"));
+    assert!(String::from_utf8_lossy(&reply.body).contains("MiB of memory"));
+
+    client.put("/bkt/true", parquet_file(100_000));
+    let all: Vec<String> = (0..100_000).map(|number| format!("{number}\n")).collect();
+    assert_eq!(records(&select(&client, "true", "select * from s3object", "<Parquet/>")), all.concat());
+    let reply = select(&client, "true", "select lower(id) from s3object", "<Parquet/>");
+    assert_eq!((reply.status, reply.code().as_str()), (400, "IncorrectSqlFunctionArgumentType"));
 }

@@ -2,13 +2,14 @@
 //!
 //! Queries run on a small thread pool. The stream that sends the reply also reads the object: the query
 //! requests byte ranges and waits for their content. A slow client therefore delays only its own query, and
-//! the query ends if the client disconnects.
+//! the query ends if the client disconnects. `turns` keeps one caller from taking all threads.
+
+#[path = "select_turns.rs"]
+mod turns;
 
 use std::io;
 use std::io::Read;
 use std::ops::Range;
-use std::panic::AssertUnwindSafe;
-use std::panic::catch_unwind;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::Context;
@@ -63,26 +64,32 @@ pub fn threads() -> ThreadPool {
 /// Starts a query. An error before the first message is an error of the operation. Later errors are sent as a
 /// message.
 pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<SelectReply, Error> {
+    select::check_length(&input.request.expression)
+        .map_err(|error| Error::with(error.code, error.message))?;
     let (_, object) = call.object(&input.name).await?;
     let encryption = object.record.body.encryption.as_deref();
     let data_key = call.data_key(encryption, input.customer_key.as_ref()).await?;
+    let deadline = tokio::time::Instant::now() + START_WAIT_MAX;
+    let processes = select::child::limits_for(&input.request).map(|limits| limits.processes);
+    let turn = tokio::time::timeout_at(deadline, turns::take(call.context.identity, processes)).await;
+    let turn = turn.map_err(|_| Error::new(ErrorCode::Busy))??;
     let (requests, range_requests) = mpsc::unbounded_channel();
     let (messages, answer) = mpsc::channel(BUFFERED_MAX);
     let source: Arc<dyn select::Source> = Arc::new(ObjectSource { size: object.record.head.size, requests });
     let (request, now) = (input.request, call.service.clock.now());
     let query = call.service.query_threads.start_wanted(move || {
-        let mut client = MessageChannel(messages);
-        let run = AssertUnwindSafe(|| select::run(&request, &source, &mut client, now));
-        // The Parquet reader can panic on malformed files from clients.
-        let panicked = |_| Err(select::Error::new(ErrorCode::InternalError));
-        if let Err(error) = catch_unwind(run).unwrap_or_else(panicked) {
+        let _turn = turn;
+        let mut client = MessageChannel(messages.clone());
+        if let Err(error) =
+            select::run_guarded(&request, &source, &mut client, now, &|| !messages.is_closed())
+        {
             // Sending fails only if the client has disconnected.
-            let _ = client.0.blocking_send(Err(error));
+            let _ = messages.blocking_send(Err(error));
         }
     })?;
     let reading = Box::pin(serve_ranges(Arc::clone(&call.service.store), (object, data_key), range_requests));
     let mut answer = SelectReply { messages: answer, reading: Some(reading), first: None, _query: query };
-    match tokio::time::timeout(START_WAIT_MAX, answer.next()).await {
+    match tokio::time::timeout_at(deadline, answer.next()).await {
         Ok(Some(Ok(first))) => answer.first = Some(first),
         Ok(Some(Err(error))) => return Err(Error::with(error.code, error.message)),
         Ok(None) => return Err(Error::new(ErrorCode::InternalError)),

@@ -113,3 +113,46 @@ fn progress_and_stats_messages_contain_byte_counts() {
         "<BytesScanned>8</BytesScanned><BytesProcessed>8</BytesProcessed><BytesReturned>4</BytesReturned>";
     assert!(stats.contains(counts), "{stats}");
 }
+
+#[test]
+fn json_can_begin_with_a_byte_order_mark() {
+    let lines = "\u{feff}{\"a\":1}\n{\"a\":2}\n";
+    assert_eq!(json("select * from s3object", lines).unwrap(), &lines[3..]);
+    assert_eq!(json("select * from s3object", "\u{feff}").unwrap(), "");
+    assert_eq!(code(json("select * from s3object", "\u{ff21}1")), ErrorCode::JSONParsingError);
+    let byte = |at| {
+        let range = format!("<ScanRange><Start>{at}</Start><End>{at}</End></ScanRange>");
+        select("select a from s3object", lines.as_bytes(), "<JSON><Type>LINES</Type></JSON>", "CSV", &range)
+    };
+    assert_eq!((0..lines.len()).map(|at| byte(at).unwrap()).collect::<String>(), "1\n2\n");
+}
+
+#[test]
+fn a_field_that_is_no_number_fails_a_comparison_with_one() {
+    for condition in
+        ["_2 > 50", "50 <> _2", "_2 between 50 and 70", "_2 in (60)", "case _2 when 60 then true end"]
+    {
+        let error = csv(&format!("select _1 from s3object where {condition}"), "a,60\nb,n/a\n").unwrap_err();
+        assert_eq!(error.code, ErrorCode::CastFailed, "{condition}");
+        assert!(error.message.contains("'n/a'"), "{error}");
+    }
+    assert_eq!(csv("select _1 from s3object where _2 > 50", "a,60\nb,\nc, \nd\n").unwrap(), "a\n");
+    assert_eq!(csv("select _1 from s3object where _2 <> 'n/a' and _2 > 50", "a,60\nb,n/a\n").unwrap(), "a\n");
+    // JSON has types, so there a text is unequal to a number.
+    assert_eq!(
+        json("select a from s3object where a > 50", r#"{"a":"n/a"} {"a":60}"#).unwrap(),
+        "{\"a\":60}\n"
+    );
+}
+
+#[test]
+fn the_error_for_an_unknown_column_lists_the_columns() {
+    let input = "<CSV><FileHeaderInfo>USE</FileHeaderInfo></CSV>";
+    let message = |header: &str| {
+        select("select sum from s3object", header.as_bytes(), input, "CSV", "").unwrap_err().message
+    };
+    assert_eq!(message("id;sum"), r#"The file has no column sum. Its only column is "id;sum"."#);
+    assert_eq!(message("id, sum"), r#"The file has no column sum. Its columns are "id", " sum"."#);
+    let long = message(&("x".repeat(5000) + ",").repeat(100));
+    assert!(long.len() < 5000 && long.ends_with("and 81 more."), "{long}");
+}

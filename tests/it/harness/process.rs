@@ -26,7 +26,7 @@ const LOG: &str = "log";
 /// A server in its own process. Dropping it kills the process and deletes its data.
 pub struct Process {
     child: Child,
-    address: SocketAddr,
+    pub address: SocketAddr,
     admin_address: SocketAddr,
     directory: TempDir,
     /// Environment variables of the server, also after [`Self::resume`].
