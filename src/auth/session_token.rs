@@ -12,6 +12,7 @@ use zeroize::Zeroizing;
 use super::CredentialError;
 use super::Secret;
 use crate::base::AccountId;
+use crate::base::Lineage;
 use crate::base::SignIn;
 use crate::base::Timestamp;
 use crate::crypto::MasterKey;
@@ -82,6 +83,15 @@ pub enum SessionSource {
     },
 }
 
+/// The JSON document in a token. Tokens of format 3 and before have no lineage.
+#[derive(Serialize, Deserialize)]
+struct TokenDocument {
+    #[serde(flatten)]
+    session: SessionToken,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    lineage: Option<Lineage>,
+}
+
 /// The encryption key changes every day.
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1000;
 
@@ -97,9 +107,19 @@ impl SessionToken {
 
     /// Encrypts the token.
     pub fn seal(&self, master: &MasterKey, entropy: &dyn Entropy) -> String {
-        let day = day(self.issued);
+        self.seal_with(None, master, entropy)
+    }
+
+    /// Encrypts the token with the lineage of the session.
+    pub(crate) fn seal_with(
+        &self,
+        lineage: Option<Lineage>,
+        master: &MasterKey,
+        entropy: &dyn Entropy,
+    ) -> String {
+        let (day, document) = (day(self.issued), TokenDocument { session: self.clone(), lineage });
         // Serialization into memory fails only for types that cannot be serialized at all.
-        let json = Zeroizing::new(serde_json::to_vec(self).unwrap_or_default());
+        let json = Zeroizing::new(serde_json::to_vec(&document).unwrap_or_default());
         let sealed = day_key(master, day).seal(&json, &self.access_key, entropy);
         URL_SAFE_NO_PAD.encode([&day.to_be_bytes()[..], &sealed].concat())
     }
@@ -112,20 +132,31 @@ impl SessionToken {
         master: &MasterKey,
         now: Timestamp,
     ) -> Result<Self, CredentialError> {
+        let (token, _) = Self::open_with_lineage(token, access_key, master, now)?;
+        match now < token.expires && day(now).saturating_sub(day(token.issued)) <= DAYS_MAX {
+            true => Ok(token),
+            false => Err(CredentialError::ExpiredToken),
+        }
+    }
+
+    /// Decrypts a token, even if it has expired.
+    pub(crate) fn open_with_lineage(
+        token: &str,
+        access_key: &str,
+        master: &MasterKey,
+        now: Timestamp,
+    ) -> Result<(Self, Option<Lineage>), CredentialError> {
         let bytes = URL_SAFE_NO_PAD.decode(token).map_err(|_| CredentialError::InvalidToken)?;
         let (issued, sealed) = bytes.split_first_chunk().ok_or(CredentialError::InvalidToken)?;
         let issued = u32::from_be_bytes(*issued);
-        let today = day(now);
-        if issued > today {
+        if issued > day(now) {
             return Err(CredentialError::InvalidToken);
         }
         let opened =
             day_key(master, issued).open(sealed, access_key).map_err(|_| CredentialError::InvalidToken)?;
-        let token: Self = serde_json::from_slice(&opened).map_err(|_| CredentialError::InvalidToken)?;
-        match now < token.expires && today - issued <= DAYS_MAX {
-            true => Ok(token),
-            false => Err(CredentialError::ExpiredToken),
-        }
+        let TokenDocument { session, lineage } =
+            serde_json::from_slice(&opened).map_err(|_| CredentialError::InvalidToken)?;
+        Ok((session, lineage))
     }
 }
 

@@ -5,6 +5,7 @@
 
 mod id;
 mod identity;
+mod lineage;
 mod network;
 mod printable;
 mod signed_by;
@@ -28,8 +29,12 @@ pub use identity::Principal;
 pub use identity::Session;
 pub use identity::SignIn;
 pub use identity::SignInMethod;
+pub(crate) use lineage::CredentialSource;
+pub(crate) use lineage::EntityKind;
+pub use lineage::Lineage;
 pub use network::Network;
 pub use network::ParseNetworkError;
+pub(crate) use network::subscriber_address;
 pub(crate) use printable::Escaping;
 pub(crate) use printable::printable;
 pub use signed_by::SignatureInfo;

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::net::IpAddr;
+use std::net::Ipv6Addr;
 use std::str::FromStr;
 
 /// An IP network such as `10.0.0.0/8`: all addresses with the same prefix (RFC 4632, RFC 4291). A single
@@ -28,6 +29,16 @@ impl Network {
     /// Returns whether the network contains all addresses of its IP version.
     pub const fn is_everything(&self) -> bool {
         self.prefix == 0
+    }
+}
+
+/// Returns the address by which limits count a client: an IPv4 address, or the upper 64 bits of an IPv6 address,
+/// because a subscriber can use any address below them (RFC 6177). All clients without a known address share one value.
+pub(crate) fn subscriber_address(address: Option<IpAddr>) -> IpAddr {
+    match address.map(|address| address.to_canonical()) {
+        Some(IpAddr::V6(address)) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
+        Some(address) => address,
+        None => Ipv6Addr::UNSPECIFIED.into(),
     }
 }
 

@@ -33,7 +33,9 @@ use crate::meta::records::AccessKeyUse;
 use crate::meta::records::Account;
 use crate::meta::records::AccountName;
 use crate::meta::records::AccountPublicAccess;
+use crate::meta::records::AwaitedId;
 use crate::meta::records::Bucket;
+use crate::meta::records::CredentialState;
 use crate::meta::records::Empty;
 use crate::meta::records::EndedUpload;
 use crate::meta::records::Group;
@@ -45,6 +47,8 @@ use crate::meta::records::Object;
 use crate::meta::records::OidcProvider;
 use crate::meta::records::Part;
 use crate::meta::records::PasswordPolicy;
+use crate::meta::records::PrincipalIds;
+use crate::meta::records::QuotaCharge;
 use crate::meta::records::Record;
 use crate::meta::records::Role;
 use crate::meta::records::ShareLink;
@@ -119,11 +123,11 @@ impl<'a> RowCheck<'a> {
         self.versions()?;
         self.each(ColumnFamily::Upload, Self::upload)?;
         self.each(ColumnFamily::Part, Self::part)?;
-        // After all objects and versions are counted.
+        self.each(ColumnFamily::System, Self::system)?;
+        // After all objects, versions and charges are counted.
         self.each(ColumnFamily::Usage, Self::usage)?;
         self.each(ColumnFamily::Due, Self::due)?;
         self.each(ColumnFamily::Identity, Self::identity)?;
-        self.each(ColumnFamily::System, Self::system)?;
         self.check_usage_rows();
         Ok(())
     }
@@ -312,10 +316,21 @@ impl<'a> RowCheck<'a> {
         Ok(())
     }
 
-    /// Checks the usage history. Unlike other system rows, a server does not read it when it starts.
+    /// Checks the system rows that a server does not read when it starts, and counts the charges.
     fn system(&mut self, row: &Row, parsed: Option<ParsedKey>) -> Result<(), Error> {
-        if matches!(parsed, Some(ParsedKey::System(name)) if name.starts_with("usage-history/")) {
-            self.decode::<UsageHistory>(row);
+        let Some(ParsedKey::System(name)) = parsed else { return Ok(()) };
+        match name.split('/').next() {
+            Some("usage-history") => drop(self.decode::<UsageHistory>(row)),
+            Some("credential") => drop(self.decode::<CredentialState>(row)),
+            Some("principals") => drop(self.decode::<PrincipalIds>(row)),
+            Some("awaited") => drop(self.decode::<AwaitedId>(row)),
+            Some("charge") => {
+                let bytes = self.decode::<QuotaCharge>(row).map_or(0, |charge| charge.bytes);
+                if let Some(bucket) = keys::bucket_of_charge(&name).and_then(|id| self.buckets.get_mut(&id)) {
+                    bucket.counted.bytes += bytes as i64;
+                }
+            }
+            _ => {}
         }
         Ok(())
     }

@@ -80,7 +80,8 @@ pub(super) async fn serve(
         return Err(Error::with(ErrorCode::AccessDenied, "Visitors of a share link cannot do this."));
     }
     let answered = admitted.call(name, async |service, context| {
-        let body = &body.document(request, payload, BODY_BYTES_MAX).await?;
+        let _document = admitted.reserve_document(BODY_BYTES_MAX).await?;
+        let body = &body.text_document(request, payload, BODY_BYTES_MAX).await?;
         let (admin, settings) = (console.admin.as_deref(), &console.settings);
         let (query, address) = (request.raw_query, admitted.client().rate_limit_address());
         answer(&Call { service, admin, settings, context, query, body, address }, request.method, name).await

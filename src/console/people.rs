@@ -13,7 +13,6 @@ use super::sessions;
 use crate::auth::Secret;
 use crate::http::reply::Reply;
 use crate::iam::Name;
-use crate::iam::home;
 use crate::iam::invitation;
 use crate::iam::invitation::InvitationInput;
 use crate::iam::invitation::Registration;
@@ -193,8 +192,6 @@ struct Home {
 /// Gives a user a home folder, or changes its quota.
 pub async fn set_home(call: &Call<'_>) -> Result<Reply, Error> {
     let Home { user, quota } = call.document()?;
-    let context = call.iam("iam:PutUserPolicy")?;
-    let user = home::set(&context, &name(&user, Name::LONG)?, quota).await?;
-    let bucket = call.service.home_folder(&user).await?;
+    let bucket = call.service.set_home(&call.context, &name(&user, Name::LONG)?, quota).await?;
     Ok(reply(&json!({ "bucket": bucket, "quota": quota })))
 }

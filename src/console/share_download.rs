@@ -66,13 +66,20 @@ pub(super) async fn answer(
     let route = Route { operation, target: Target::default() };
     let (admitted, info) =
         pipeline.gateway.admit(Entrance::ShareLink, request, Some(&route), LinkToken(token), log).await?;
-    let mut reply = match info.link.is_folder() {
-        true => read_folder(&admitted, operation, &info.link).await?,
-        false => read_file(pipeline, &admitted, request, operation, &info.link, body).await?,
+    let is_used_up = info.link.downloads_max.is_some_and(|max| info.used.count >= max);
+    let read = match info.link.is_folder() {
+        true => read_folder(&admitted, operation, &info.link).await,
+        false => read_file(pipeline, &admitted, request, operation, &info.link, body).await,
     };
-    if operation == Operation::GetObject && reply.status.is_success() {
-        count_download(&admitted, &info.id, request.has("range")).await?;
-    }
+    let mut reply = match read {
+        Ok(reply) if operation == Operation::GetObject && reply.status.is_success() => {
+            count_download(&admitted, &info.id, &reply).await?;
+            reply
+        }
+        // A link that is used up only continues downloads. Other replies would tell something about the file.
+        _ if is_used_up => return Err(link_ended()),
+        read => read?,
+    };
     reply.set("cache-control", "private, no-cache");
     Ok(reply)
 }
@@ -83,10 +90,14 @@ pub(super) fn error_reply(error: &Error) -> Reply {
     Reply::bytes("text/plain; charset=utf-8", text.into_bytes()).with_error_status(error.code.status())
 }
 
-/// Counts a download of a link. Returns an error if the link allows no more.
-async fn count_download(admitted: &Admitted<'_>, link: &str, is_range: bool) -> Result<(), Error> {
+/// Counts a download of a link. Returns an error if the link allows no more. A client continues its download if it asks
+/// for a range of the same content.
+async fn count_download(admitted: &Admitted<'_>, link: &str, reply: &Reply) -> Result<(), Error> {
+    let header = |name| reply.headers.get(name).and_then(|value| value.to_str().ok());
+    let is_range = header("content-range").is_some();
     // The address is not stored, only a digest for this link.
-    let client = format!("{link}/{}", admitted.client().rate_limit_address());
+    let client =
+        format!("{link}/{}/{}", admitted.client().rate_limit_address(), header("etag").unwrap_or_default());
     let client = Sha256::digest(client).first_chunk().copied();
     let counted = admitted.call("ShareLink", async |service, _| {
         service.iam().count_share_link_use(link, client, is_range).await

@@ -10,6 +10,8 @@
 //!   POST   share-links-download   a visitor gets credentials for one download, which is counted
 //! ```
 
+use std::time::Duration;
+
 use serde::Deserialize;
 use serde_json::Value;
 use serde_json::json;
@@ -19,7 +21,6 @@ use super::calls::json as reply;
 use super::calls::unknown_call;
 use super::zip::bucket_name;
 use crate::http::reply::Reply;
-use crate::iam::IamService;
 use crate::iam::session::TemporaryCredentials;
 use crate::iam::share_link;
 use crate::iam::share_link::ShareLinkInfo;
@@ -30,8 +31,12 @@ use crate::s3::date::iso;
 use crate::s3::date::parse_iso;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
+use crate::store::records::ShareLink;
 use crate::store::records::ShareLinkOwner;
 use crate::store::records::SharedAccess;
+
+/// Validity of a new link whose document has no field `expires`.
+const VALIDITY: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
 /// A new link.
 #[derive(Deserialize)]
@@ -51,13 +56,22 @@ enum Access {
     Upload,
 }
 
-/// Properties that can be changed.
+/// Properties that can be changed. `null` removes a limit. A missing field keeps its value.
 #[derive(Deserialize)]
+#[expect(clippy::option_option, reason = "a missing field differs from `null`")]
 struct Settings {
-    expires: Option<String>,
-    downloads_max: Option<u64>,
+    #[serde(default, deserialize_with = "present")]
+    expires: Option<Option<String>>,
+    #[serde(default, deserialize_with = "present")]
+    downloads_max: Option<Option<u64>>,
     /// An empty password removes the old one. Without this field, it stays.
     password: Option<String>,
+}
+
+fn present<'de, D: serde::Deserializer<'de>, T: Deserialize<'de>>(
+    deserializer: D,
+) -> Result<Option<T>, D::Error> {
+    T::deserialize(deserializer).map(Some)
 }
 
 /// Input of a visitor.
@@ -76,11 +90,14 @@ pub async fn answer(call: &Call<'_>, method: &str, name: &str) -> Result<Reply, 
     match (method, name, id) {
         ("GET", "share-links", _) => {
             let links = share_link::list_own(service, &call.context).await?;
-            Ok(reply(&json!({ "links": links.iter().map(describe).collect::<Vec<_>>() })))
+            Ok(reply(&json!({ "links": describe_all(call, &links).await? })))
         }
         ("POST", "share-links", _) => create(call).await,
         ("PUT", _, Some(id)) => {
-            let settings = settings(service, call.document()?).await?;
+            let ShareLink { expires, downloads_max, .. } =
+                share_link::own(service, &call.context, id).await?;
+            let before = ShareLinkSettings { expires, downloads_max, password: None };
+            let settings = settings(call, call.document()?, before).await?;
             share_link::change(service, &call.context, id, settings).await?;
             Ok(reply(&json!({})))
         }
@@ -91,7 +108,7 @@ pub async fn answer(call: &Call<'_>, method: &str, name: &str) -> Result<Reply, 
         ("GET", "share-links-of-all", _) => {
             let after = call.context.request.parameter("after");
             let page = share_link::list_all(&call.iam("holdall:ListShareLinks")?, after).await?;
-            let links: Vec<_> = page.links.iter().map(describe).collect();
+            let links = describe_all(call, &page.links).await?;
             Ok(reply(&json!({ "links": links, "next": page.next })))
         }
         ("POST", "share-links-open", _) => open(call).await,
@@ -100,21 +117,34 @@ pub async fn answer(call: &Call<'_>, method: &str, name: &str) -> Result<Reply, 
     }
 }
 
-async fn settings(service: &IamService, input: Settings) -> Result<ShareLinkSettings, Error> {
+/// Applies a document to the settings of a link. The caller has been authorized, because this computes a hash.
+async fn settings(
+    call: &Call<'_>,
+    input: Settings,
+    before: ShareLinkSettings,
+) -> Result<ShareLinkSettings, Error> {
     let invalid = || Error::with(ErrorCode::InvalidRequest, "The date cannot be read.");
-    let expires = input.expires.map(|text| parse_iso(&text).ok_or_else(invalid)).transpose()?;
-    if input.downloads_max == Some(0) {
+    let expires = match input.expires {
+        Some(text) => text.map(|text| parse_iso(&text).ok_or_else(invalid)).transpose()?,
+        None => before.expires,
+    };
+    let downloads_max = input.downloads_max.unwrap_or(before.downloads_max);
+    if downloads_max == Some(0) {
         return Err(Error::with(ErrorCode::InvalidRequest, "A link must allow at least one download."));
     }
+    let (service, holder) = (call.service.iam(), call.context.budget_holder());
     let password = match input.password {
         None => None,
         Some(password) if password.is_empty() => Some(None),
-        Some(password) => Some(Some(service.hash_link_password(password).await?)),
+        Some(password) => Some(Some(service.hash_link_password_for(&holder, password).await?)),
     };
-    Ok(ShareLinkSettings { expires, downloads_max: input.downloads_max, password })
+    Ok(ShareLinkSettings { expires, downloads_max, password })
 }
 
 async fn create(call: &Call<'_>) -> Result<Reply, Error> {
+    if call.context.identity.caller().is_none() {
+        return Err(Error::new(ErrorCode::AccessDenied));
+    }
     let new: NewLink = call.document()?;
     let bucket = bucket_name(&new.bucket)?;
     let access = match new.access {
@@ -124,9 +154,24 @@ async fn create(call: &Call<'_>) -> Result<Reply, Error> {
     let service = call.service;
     service.check_shareable(&call.context, &bucket, &new.key, access).await?;
     let resource = SharedResource { bucket: new.bucket, key: new.key, access };
-    let settings = settings(service.iam(), new.settings).await?;
+    let defaults = ShareLinkSettings {
+        expires: Some(service.clock().now().plus(VALIDITY)),
+        ..ShareLinkSettings::default()
+    };
+    let settings = settings(call, new.settings, defaults).await?;
     let created = share_link::create(service.iam(), &call.context, resource, settings).await?;
     Ok(reply(&describe(&created)))
+}
+
+/// Returns links for a list, which also shows those that have ended with their credentials or their bucket.
+async fn describe_all(call: &Call<'_>, links: &[ShareLinkInfo]) -> Result<Vec<Value>, Error> {
+    let mut described = Vec::with_capacity(links.len());
+    for info in links {
+        let mut link = describe(info);
+        link["revoked"] = call.service.iam().is_link_revoked(&info.id).await?.into();
+        described.push(link);
+    }
+    Ok(described)
 }
 
 /// Returns a link for its owner or an administrator.

@@ -56,6 +56,12 @@ impl MasterKey {
         Self::new(derive_key(&self.key, purpose.as_bytes()))
     }
 
+    /// Returns a digest of a secret. Without this key, the digest does not help to guess the secret.
+    pub(crate) fn fingerprint(&self, secret: &str) -> u64 {
+        let digest = derive_key(&self.derive("fingerprint").key, secret.as_bytes());
+        digest.first_chunk().copied().map_or(0, u64::from_be_bytes)
+    }
+
     /// Encrypts a secret. It can only be decrypted for the same purpose, such as the id of its access key.
     pub fn seal(&self, secret: &[u8], purpose: &str, entropy: &dyn Entropy) -> Vec<u8> {
         let mut nonce = [0; NONCE_BYTES];

@@ -17,8 +17,8 @@ use super::rate_limit::ByteAccounts;
 use super::rate_limit::RETRY_AFTER;
 use super::refusal::denies_access;
 use super::request::latin1;
-use crate::auth::UnverifiedCredentials;
 use crate::base::Identity;
+use crate::base::Lineage;
 use crate::ops::OperationContext;
 use crate::ops::OperationRequest;
 use crate::ops::RequestBuckets;
@@ -41,8 +41,8 @@ const ATTEMPTS_LIMIT: &str = "attempts";
 
 /// A request that has passed [`Gateway::admit`].
 pub(crate) struct Admitted<'a> {
-    gateway: &'a Gateway,
-    arrival: Arrival<'a>,
+    pub(super) gateway: &'a Gateway,
+    pub(super) arrival: Arrival<'a>,
     sender: VerifiedSender,
     /// Row of the bucket that the request is sent to.
     pub buckets: RequestBuckets,
@@ -54,6 +54,26 @@ pub(crate) struct Admitted<'a> {
 pub(crate) struct PendingOperation<'a, 'r> {
     admitted: &'a Admitted<'r>,
     context: RequestContext<'a>,
+}
+
+/// Headers and parameters of a call, with the lineage of the credentials that were verified for it.
+struct CallValues<'a> {
+    request: &'a dyn RequestValues,
+    lineage: Option<&'a Lineage>,
+}
+
+impl RequestValues for CallValues<'_> {
+    fn header(&self, name: &str) -> Option<Cow<'_, str>> {
+        self.request.header(name)
+    }
+
+    fn parameter(&self, name: &str) -> Option<&str> {
+        self.request.parameter(name)
+    }
+
+    fn lineage(&self) -> Option<&Lineage> {
+        self.lineage
+    }
 }
 
 impl<'r> Admitted<'r> {
@@ -98,7 +118,8 @@ impl<'r> Admitted<'r> {
             self.count()?;
         }
         let (limiter, arrival) = (&self.gateway.limiter, Arrival { operation: name, ..self.arrival });
-        match run(&self.gateway.service, self.context(name, arrival.request)).await {
+        let values = CallValues { request: arrival.request, lineage: self.sender.caller.lineage() };
+        match run(&self.gateway.service, self.context(name, &values)).await {
             Err(error) if is_anonymous && denies_access(error.code) => {
                 Err(match error.code == ErrorCode::AccessDenied && AUDITED_BY_IAM.contains(&name) {
                     true => {
@@ -118,18 +139,12 @@ impl<'r> Admitted<'r> {
 
     /// Starts an archive of these keys and folders. The archive authorizes each of its objects.
     pub(crate) async fn zip(&self, bucket: BucketName, items: Vec<String>) -> Result<ZipStream, Error> {
-        let (arrival, VerifiedSender { identity, caller, signed, visit }) = (self.arrival, &self.sender);
-        let of_request = || {
-            arrival.request.with_head(UnverifiedCredentials::of).map(|credentials| UnverifiedCredentials {
-                access_key: Cow::Owned(credentials.access_key.into_owned()),
-                token: credentials.token.map(|token| Cow::Owned(token.into_owned())),
-            })
-        };
+        let (arrival, VerifiedSender { identity, caller, signed, .. }) = (self.arrival, &self.sender);
         let header = |name: &'static str| Some((name, latin1(arrival.request.bytes(name)?).into_owned()));
         let input = zip::Input {
             bucket,
             items,
-            credentials: visit.as_ref().map(|visit| visit.credentials.clone()).or_else(of_request),
+            credentials: None,
             identity: identity.clone(),
             caller: caller.clone(),
             source_ip: arrival.client.address,
@@ -143,7 +158,11 @@ impl<'r> Admitted<'r> {
         Ok(archive)
     }
 
-    fn context<'a>(&'a self, operation: &'a str, request: &'a dyn RequestValues) -> RequestContext<'a> {
+    pub(super) fn context<'a>(
+        &'a self,
+        operation: &'a str,
+        request: &'a dyn RequestValues,
+    ) -> RequestContext<'a> {
         let VerifiedSender { identity, caller, signed, .. } = &self.sender;
         RequestContext {
             identity,
@@ -177,6 +196,6 @@ impl PendingOperation<'_, '_> {
         let buckets = service.with_source(admitted.buckets.clone(), source).await?;
         let operation = service.call(&self.context, request, buckets.clone()).await?;
         admitted.count()?;
-        Ok((operation, buckets))
+        Ok((operation.sent_by(service, &admitted.sender.caller), buckets))
     }
 }

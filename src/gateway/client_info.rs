@@ -1,7 +1,7 @@
 //! Origin of a request.
 
+use crate::base::subscriber_address;
 use std::net::IpAddr;
-use std::net::Ipv6Addr;
 
 /// Address and TLS state of the client. Policies read them as `aws:SourceIp` and `aws:SecureTransport`; rate
 /// limits use the address.
@@ -24,10 +24,6 @@ impl ClientInfo {
     /// address, because a subscriber can use any address below them (RFC 6177). All clients without a known
     /// address share one value.
     pub fn rate_limit_address(&self) -> IpAddr {
-        match self.address {
-            Some(IpAddr::V6(address)) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
-            Some(address) => address,
-            None => Ipv6Addr::UNSPECIFIED.into(),
-        }
+        subscriber_address(self.address)
     }
 }

@@ -16,6 +16,7 @@
 
 pub mod access_log;
 mod admitted;
+mod budgets;
 mod client_info;
 mod entrance;
 pub(crate) mod proof;
@@ -63,6 +64,7 @@ pub(crate) struct Gateway {
     pub entropy: Arc<dyn Entropy>,
     pub limiter: Arc<RateLimiter>,
     pub tracer: Option<SdkTracer>,
+    budgets: budgets::RequestBudgets,
 }
 
 /// A request whose sender is not authenticated yet, as the audit log describes it.
@@ -107,7 +109,16 @@ impl Gateway {
         limiter: Arc<RateLimiter>,
     ) -> Self {
         let domains = domains.iter().map(|domain| domain.to_ascii_lowercase()).collect();
-        Self { service, verifier, metrics, domains, entropy, limiter, tracer: None }
+        Self {
+            service,
+            verifier,
+            metrics,
+            domains,
+            entropy,
+            limiter,
+            tracer: None,
+            budgets: budgets::RequestBudgets::new(),
+        }
     }
 
     /// Returns the id of a new request.
@@ -152,7 +163,7 @@ impl Gateway {
         let mut target = arrival.target;
         if let Some(visit) = sender.and_then(|sender| sender.visit.as_ref()) {
             // Only the link says which bucket the request reads.
-            target = &visit.target;
+            target = visit;
             buckets = Box::pin(self.service.request_buckets(target.bucket.as_ref())).await?;
         }
         log.bucket = buckets.target().cloned();

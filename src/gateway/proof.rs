@@ -42,13 +42,8 @@ pub(crate) struct VerifiedSender {
     /// Contains the policies of the sender.
     pub(super) caller: ClaimedCaller,
     pub(super) signed: Option<SignatureInfo>,
-    pub(super) visit: Option<Box<LinkVisit>>,
-}
-
-/// The credentials that the visitor of a share link gets, and the file or folder of the link.
-pub(super) struct LinkVisit {
-    pub credentials: UnverifiedCredentials<'static>,
-    pub target: Target,
+    /// File or folder of the share link that the sender visits.
+    pub(super) visit: Option<Box<Target>>,
 }
 
 /// Credentials are ignored, and the sender is anonymous.
@@ -197,7 +192,7 @@ impl Proof for LinkToken<'_> {
             bucket: BucketName::new(link.bucket.as_str()).ok(),
             key: ObjectKey::new(link.key.as_str()).ok(),
         };
-        let visit = Some(Box::new(LinkVisit { credentials, target }));
+        let visit = Some(Box::new(target));
         Ok((VerifiedSender { identity, caller, signed, visit }, info))
     }
 }

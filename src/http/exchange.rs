@@ -2,6 +2,7 @@
 
 use std::future::poll_fn;
 use std::pin::pin;
+use std::rc::Rc;
 
 use actix_web::HttpMessage as _;
 use actix_web::HttpRequest;
@@ -28,6 +29,7 @@ use crate::gateway::request_log::RequestLog;
 use crate::s3::HOST_ID;
 use crate::s3::error::Error;
 use crate::s3::operation::Operation;
+use crate::sys::peer::Peer;
 
 /// The application of a listener.
 pub(crate) trait FrontEnd {
@@ -54,10 +56,10 @@ pub(crate) async fn serve(
     payload: dev::Payload,
 ) -> HttpResponse {
     let log = gateway.begin_log(gateway.limiter.client(head), head);
-    let scope = log.scope().clone();
+    let (scope, id, peer) = (log.scope().clone(), log.id(), head.conn_data::<Rc<Peer>>());
     let mut served = pin!(serve_logged(front_end, head, payload, log));
     poll_fn(|cx| {
-        let _entered = scope.enter();
+        let _entered = (scope.enter(), peer.map(|peer| peer.enter(id.0)));
         served.as_mut().poll(cx)
     })
     .await

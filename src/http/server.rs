@@ -22,6 +22,7 @@ use crate::http::guard;
 use crate::http::guard::AppHandle;
 use crate::http::limits::Limits;
 use crate::sys::metrics::Metrics;
+use crate::sys::peer;
 use crate::tls::Acceptor;
 
 /// Connections that wait in the kernel until a worker accepts them.
@@ -50,6 +51,8 @@ pub fn bind(address: SocketAddr) -> io::Result<TcpListener> {
     let socket = Socket::new(Domain::for_address(address), Type::STREAM, None)?;
     // A restarted server can bind its port again while old connections are still in TIME_WAIT.
     socket.set_reuse_address(true)?;
+    // Connections inherit this. Without it, a request counts as sent when it is read.
+    let _ = peer::record_receive_times(&socket);
     socket.bind(&address.into())?;
     socket.listen(BACKLOG)?;
     Ok(socket.into())

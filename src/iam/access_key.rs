@@ -3,11 +3,13 @@
 
 use super::Error;
 use super::context::IamContext;
+use super::derived_key;
 use super::document;
 use super::document::limit_exceeded;
 use super::entity::Entity;
 use super::entity::root_arn;
 use super::id;
+use super::lineage::earliest;
 use super::name::Name;
 use super::transaction::IamTransaction;
 use super::transaction::no_such;
@@ -62,7 +64,7 @@ impl TargetUser {
     }
 
     /// The name in rows: empty for the root user.
-    fn row_name(&self) -> &str {
+    pub(super) fn row_name(&self) -> &str {
         match self {
             Self::Root => "",
             Self::User(name) => name,
@@ -144,7 +146,8 @@ pub async fn create(
     call.change(async |transaction| {
         let found = owner.find(transaction).await?;
         // A new key is limited by the policies of the key that creates it.
-        let mut policies = inherited(transaction).await?;
+        let limits = call.inherited_limits().await?;
+        let mut policies = limits.policies;
         policies.extend(new.policy.clone());
         check_count(transaction, owner, policies.is_empty()).await?;
         let entropy = call.service.entropy.as_ref();
@@ -164,12 +167,13 @@ pub async fn create(
             },
             is_active: true,
             created: call.service.clock.now(),
-            expires: new.expires,
+            expires: earliest(new.expires, limits.expires.filter(|_| derived_key::is_own(call, owner))),
             description: new.description.clone(),
             policies,
             name: new.name.clone(),
         };
         transaction.put_row(key, &record);
+        derived_key::derive(transaction, owner, &id).await?;
         transaction.put_empty(identity_keys::key_of(call.account, owner.row_name(), &id));
         match &found {
             OwnerRow::User(user) => transaction.put(user),
@@ -198,13 +202,6 @@ pub fn check_import(call: &IamContext<'_>, id: &str, secret: &Secret) -> Result<
         return Err(Error::with(ErrorCode::EntityAlreadyExists, message));
     }
     Ok(())
-}
-
-/// Returns the policies of the access key that the call is signed with, or that its caller has signed in with.
-async fn inherited(transaction: &mut IamTransaction<'_>) -> Result<Vec<String>, Error> {
-    let Some(key) = transaction.call.caller.permanent_access_key() else { return Ok(Vec::new()) };
-    let key = identity_keys::access_key(key);
-    Ok(transaction.read::<AccessKey>(key).await?.map(|key| key.policies).unwrap_or_default())
 }
 
 async fn check_count(
@@ -245,7 +242,11 @@ pub async fn matches(
 pub async fn list(call: &IamContext<'_>, owner: &TargetUser) -> Result<Vec<AccessKeyMetadata>, Error> {
     let mut transaction = call.begin();
     owner.find(&mut transaction).await?;
-    read_all(&mut transaction, owner).await
+    let mut keys = Vec::new();
+    for AccessKeyMetadata { id, record } in read_all(&mut transaction, owner).await? {
+        keys.push(derived_key::shown(call, id, record).await?);
+    }
+    Ok(keys)
 }
 
 async fn read_all(
@@ -294,7 +295,7 @@ pub struct AccessKeyChange {
 }
 
 /// Changes a key. A caller whose own key is limited by a policy can neither change secrets nor policies, because it could use a key
-/// with more permissions afterwards.
+/// with more permissions afterwards. For the same reason, a key that expires cannot extend the keys of its user.
 pub async fn edit(
     call: &IamContext<'_>,
     owner: &TargetUser,
@@ -310,11 +311,21 @@ pub async fn edit(
     call.change(async |transaction| {
         owner.find(transaction).await?;
         let mut record = read(transaction, owner, id).await?;
-        let gives_access = change.secret.is_some() || change.policy.is_some();
-        if gives_access && !inherited(transaction).await?.is_empty() {
-            return Err(call.deny(call.action, &format!("arn:aws:iam::{}:access-key/{id}", call.account)));
+        authorize_change(call, owner, (id, &record), change).await?;
+        let is_other = |secret: &&Secret| {
+            !call.service.decrypt_secret(id, &record.secret).is_ok_and(|old| old.matches(secret))
+        };
+        let secret = change.secret.as_ref().filter(is_other);
+        if secret.is_some() || record.is_active && change.is_active == Some(false) {
+            derived_key::keep_successors(transaction, owner, id).await?;
+            transaction.end_sessions_of_key(id).await?;
         }
-        if let Some(secret) = &change.secret {
+        let is_revived = change.is_active == Some(true)
+            && call.service.has_ended(&identity_keys::access_key_state(id)).await?;
+        if secret.is_some() || is_revived {
+            derived_key::derive(transaction, owner, id).await?;
+        }
+        if let Some(secret) = secret {
             let entropy = call.service.entropy.as_ref();
             record.secret = call.service.root.master_key.seal(secret.expose().as_bytes(), id, entropy);
         }
@@ -331,11 +342,32 @@ pub async fn edit(
     .await
 }
 
+/// Checks that a change gives the caller nothing that its own access key does not have.
+async fn authorize_change(
+    call: &IamContext<'_>,
+    owner: &TargetUser,
+    (id, key): (&str, &AccessKey),
+    change: &AccessKeyChange,
+) -> Result<(), Error> {
+    let limits = call.inherited_limits().await?;
+    let expires = change.expires.unwrap_or(key.expires);
+    let is_extended = earliest(expires, key.expires) != expires;
+    let outlives_caller = derived_key::is_own(call, owner) && earliest(expires, limits.expires) != expires;
+    let gives_access = change.secret.is_some() || change.policy.is_some();
+    match gives_access && !limits.policies.is_empty()
+        || outlives_caller && (is_extended || change.secret.is_some())
+    {
+        true => Err(call.deny(call.action, &format!("arn:aws:iam::{}:access-key/{id}", call.account))),
+        false => Ok(()),
+    }
+}
+
 /// DeleteAccessKey.
 pub async fn delete(call: &IamContext<'_>, owner: &TargetUser, id: &str) -> Result<(), Error> {
     call.change(async |transaction| {
         owner.find(transaction).await?;
         read(transaction, owner, id).await?;
+        derived_key::keep_successors(transaction, owner, id).await?;
         remove(transaction, owner.row_name(), id);
         Ok(())
     })
@@ -365,6 +397,7 @@ async fn read(
 pub(super) fn remove(transaction: &mut IamTransaction<'_>, name: &str, id: &str) {
     transaction.delete(identity_keys::access_key(id));
     transaction.delete(identity_keys::access_key_use(id));
+    transaction.delete(identity_keys::access_key_state(id));
     transaction.delete(identity_keys::key_of(transaction.call.account, name, id));
 }
 
@@ -396,6 +429,7 @@ pub async fn last_used(
 /// Returns a key of the account with its owner.
 pub async fn get(call: &IamContext<'_>, id: &str) -> Result<(TargetUser, AccessKey), Error> {
     let record = find(&mut call.begin(), id).await?;
+    let record = derived_key::shown(call, id.to_owned(), record).await?.record;
     let owner = TargetUser::of_row(&record.holder);
     Ok((owner.ok_or_else(|| no_such_key(id))?, record))
 }

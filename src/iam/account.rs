@@ -175,11 +175,13 @@ async fn purge(call: &IamContext<'_>, id: AccountId) -> Result<(), Error> {
                     let access_key = identity_keys::names(&key).get(1).copied().unwrap_or_default();
                     transaction.delete(identity_keys::access_key(access_key));
                     transaction.delete(identity_keys::access_key_use(access_key));
+                    transaction.delete(identity_keys::access_key_state(access_key));
                 }
                 if prefix == identity_keys::all_share_links_of(id) {
                     let link = identity_keys::names(&key).get(1).copied().unwrap_or_default();
                     transaction.delete(identity_keys::share_link(link));
                     transaction.delete(identity_keys::share_link_use(link));
+                    transaction.delete(identity_keys::share_link_state(link));
                 }
                 transaction.delete(key);
             }

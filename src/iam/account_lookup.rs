@@ -96,7 +96,7 @@ impl IamService {
     }
 
     /// Returns the id of the account with this canonical id.
-    async fn account_of(&self, canonical_id: &str) -> Result<Option<AccountId>, Error> {
+    pub(super) async fn account_of(&self, canonical_id: &str) -> Result<Option<AccountId>, Error> {
         if canonical_id == MAIN_CANONICAL_ID {
             return Ok(Some(AccountId::MAIN));
         }

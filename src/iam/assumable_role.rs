@@ -52,6 +52,7 @@ impl AssumableRole {
             tracing::error!(arn, %error, "a stored trust policy cannot be read");
             Error::new(ErrorCode::InternalError)
         })?;
+        let trust_policy = trust_policy.bound(&service.trusted_ids(account, &role).await?.0);
         Ok(Some(Self { account, owner, role, arn: arn.to_owned(), trust_policy }))
     }
 

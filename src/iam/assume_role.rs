@@ -6,6 +6,7 @@ use super::assumable_role::AssumableRole;
 use super::assumable_role::AssumedRole;
 use super::context::ConditionKeys;
 use super::context::IamContext;
+use super::lineage::with_principal;
 use super::name::Name;
 use super::session;
 use super::session::SessionPolicies;
@@ -61,7 +62,8 @@ pub async fn assume(call: &IamContext<'_>, mut input: AssumeRoleInput) -> Result
         claims: source_identity.into_iter().collect(),
         ..session::new(call.service, role.account, role.source(&input.session), expires, input.policies)
     };
-    Ok(role.assumed(&input.session, session::issue(call.service, session)?))
+    let lineage = with_principal(call.lineage(), call.caller);
+    Ok(role.assumed(&input.session, session::issue(call.service, session, lineage)?))
 }
 
 /// Checks that the trust policy allows the caller to assume the role with these tags and this source
@@ -88,7 +90,9 @@ fn authorize(call: &IamContext<'_>, role: &AssumableRole, input: &AssumeRoleInpu
 
 /// Adds the transitive tags and the source identity of the caller's own session.
 fn inherit(call: &IamContext<'_>, input: &mut AssumeRoleInput) -> Result<(), Error> {
-    let Some(token) = call.context.request.header("x-amz-security-token") else { return Ok(()) };
+    let request = call.context.request;
+    let presigned = || request.parameter("X-Amz-Security-Token").map(Into::into);
+    let Some(token) = request.header("x-amz-security-token").or_else(presigned) else { return Ok(()) };
     let (master, now) = (&call.service.root.master_key, call.service.clock.now());
     let session = SessionToken::open(&token, &call.caller.access_key, master, now);
     let session = session.map_err(|_| Error::new(ErrorCode::InvalidToken))?;

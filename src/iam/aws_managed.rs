@@ -33,6 +33,14 @@ macro_rules! allows {
 /// Policy document that allows everything, as the root user of an account is allowed.
 pub const EVERYTHING: &str = allows!("*");
 
+/// Returns whether a policy is [`EVERYTHING`], in any spelling.
+pub(crate) fn allows_everything(policy: &str) -> bool {
+    let parsed = |text: &str| {
+        serde_json::from_str::<serde_json::Value>(&text.replace("[\"*\"]", "\"*\"")).unwrap_or_default()
+    };
+    parsed(policy) == parsed(EVERYTHING)
+}
+
 /// All AWS managed policies, sorted by name.
 pub const POLICIES: &[AwsManaged] = &[
     AwsManaged {

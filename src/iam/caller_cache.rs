@@ -20,7 +20,9 @@ use crate::auth::ResolvedCredentials;
 use crate::auth::Secret;
 use crate::auth::UnverifiedCredentials;
 use crate::base::Caller;
+use crate::base::CredentialSource;
 use crate::base::Identity;
+use crate::base::Lineage;
 use crate::base::Timestamp;
 use crate::policy::PrincipalPolicies;
 use crate::store;
@@ -47,6 +49,10 @@ pub(super) struct CachedCaller {
     pub(super) token: Option<String>,
     /// End of validity.
     pub(super) expires: Option<Timestamp>,
+    /// The credentials, with their sources.
+    pub(super) lineage: Lineage,
+    /// Time at which an access key or share link among the sources expires.
+    pub(super) ends: Option<Timestamp>,
     /// Size of all policy texts.
     pub(super) policy_bytes: u64,
     /// Time of the last record of its use, in milliseconds since 1970.
@@ -62,6 +68,8 @@ impl CachedCaller {
             permissions: PrincipalPolicies::default(),
             token: None,
             expires: None,
+            lineage: root.lineage(),
+            ends: None,
             policy_bytes: 0,
             use_recorded_at: AtomicU64::new(0),
         }
@@ -70,11 +78,15 @@ impl CachedCaller {
     /// Checks the session token of a request, and that the credentials have not expired.
     fn check(&self, token: Option<&str>, now: Timestamp) -> Result<(), CredentialError> {
         let is_expired = self.expires.is_some_and(|expires| expires <= now);
+        let has_ended = self.ends.is_some_and(|ends| ends <= now);
         match token {
             // The access key of a session does not exist without its token, whether it is in the cache or not.
-            None if self.token.is_some() || is_expired => Err(CredentialError::InvalidAccessKeyId),
+            None if self.token.is_some() || is_expired || has_ended => {
+                Err(CredentialError::InvalidAccessKeyId)
+            }
             Some(_) if self.token.as_deref() != token => Err(CredentialError::InvalidToken),
             Some(_) if is_expired => Err(CredentialError::ExpiredToken),
+            Some(_) if has_ended => Err(CredentialError::InvalidToken),
             _ => Ok(()),
         }
     }
@@ -128,6 +140,11 @@ impl ClaimedCaller {
     /// Returns the secret key that signs the requests of the caller.
     pub fn secret(&self) -> Option<&Secret> {
         self.caller.as_ref().ok().map(|caller| &caller.secret)
+    }
+
+    /// Returns the lineage of the credentials.
+    pub(crate) fn lineage(&self) -> Option<&Lineage> {
+        self.caller.as_ref().ok().map(|caller| &caller.lineage)
     }
 
     /// Returns the policies of the caller. `identity` is the result of the signature check: anonymous callers have none.
@@ -204,6 +221,37 @@ impl IamService {
         Ok(ClaimedCaller { access_key: claimed.access_key.into_owned(), caller })
     }
 
+    /// Loads a caller again, for a request that lasts long. Returns `None` if its credentials were revoked. A session that
+    /// has only expired is returned, because a transfer that has begun may end.
+    pub(crate) async fn reload_caller(
+        &self,
+        claimed: &ClaimedCaller,
+    ) -> Result<Option<(Identity, ClaimedCaller)>, Error> {
+        let Ok(before) = &claimed.caller else { return Ok(Some((Identity::Anonymous, claimed.clone()))) };
+        let (access_key, token) = (claimed.access_key.clone(), before.token.as_deref());
+        let found = match (self.find_caller(&access_key, token).await, token) {
+            (Err(LookupError::Credential(CredentialError::ExpiredToken)), Some(token)) => {
+                Box::pin(self.load_session(&access_key, token, true)).await.map(Arc::new)
+            }
+            (found, _) => found,
+        };
+        match found {
+            Ok(caller) if caller.secret.matches(&before.secret) => {
+                Ok(Some((caller.identity.clone(), ClaimedCaller { access_key, caller: Ok(caller) })))
+            }
+            Ok(_) | Err(LookupError::Credential(_)) => Ok(None),
+            Err(LookupError::Store(error)) => Err(error),
+        }
+    }
+
+    /// Returns the lineage of the credentials with this access key, if they are in the cache.
+    pub(super) fn cached_lineage(&self, access_key: &str) -> Option<Lineage> {
+        match access_key == self.root.access_key {
+            true => Some(self.root_caller.lineage.clone()),
+            false => self.callers.callers.get(access_key).map(|(_, caller)| caller.lineage.clone()),
+        }
+    }
+
     /// Returns the caller with these credentials, from the cache if IAM data has not changed since.
     async fn find_caller(
         &self,
@@ -222,8 +270,8 @@ impl IamService {
             Some((loaded_at, caller)) if loaded_at == generation => caller,
             outdated => {
                 let mut caller = match token {
-                    Some(token) => self.load_session(access_key, token).await?,
-                    None => self.load_access_key(access_key).await?,
+                    Some(token) => Box::pin(self.load_session(access_key, token, false)).await?,
+                    None => Box::pin(self.load_access_key(access_key)).await?,
                 };
                 if let Some((_, outdated)) = outdated {
                     caller.use_recorded_at = outdated.use_recorded_at.load(Ordering::Relaxed).into();
@@ -234,6 +282,14 @@ impl IamService {
             }
         };
         caller.check(token, self.clock.now())?;
+        // The deletion of a bucket is no change of IAM data.
+        for source in &caller.lineage.sources {
+            if let CredentialSource::Bucket { name, .. } = source
+                && Box::pin(self.bucket_source(name)).await?.as_ref() != Some(source)
+            {
+                return Err(CredentialError::InvalidToken.into());
+            }
+        }
         Ok(caller)
     }
 }

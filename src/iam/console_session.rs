@@ -3,7 +3,7 @@
 //! Like all temporary credentials, they are not stored: the session token contains the sign-in. They differ from those of
 //! STS in three ways:
 //! - They can be used for IAM, because a person has signed in and not a program that was given some permissions. Access keys
-//!   that are created with them outlive them.
+//!   that are created with them outlive them, but not the password or key of the sign-in.
 //! - They can be renewed, until the sign-in is seven days old.
 //! - All sessions of a person can be ended at once. This increases a number in the person's [`Login`] that every session
 //!   contains. A number needs no clocks, which could differ between servers.
@@ -18,12 +18,15 @@ use super::context::ConditionKeys;
 use super::context::authorize;
 use super::entity::Entity as _;
 use super::entity::arn;
+use super::lineage::fingerprint;
 use super::login;
 use super::session;
 use super::session::SessionPolicies;
 use super::session::TemporaryCredentials;
 use crate::auth::SessionSource;
 use crate::base::Caller;
+use crate::base::CredentialSource;
+use crate::base::Lineage;
 use crate::base::Principal;
 use crate::base::Session;
 use crate::base::SignIn;
@@ -32,6 +35,7 @@ use crate::policy::RequiredPermission;
 use crate::s3::error_code::ErrorCode;
 use crate::store::identity_keys;
 use crate::store::records::Login;
+use crate::store::records::Password;
 use crate::store::records::User;
 
 /// Length of a session. The page renews it early.
@@ -75,7 +79,24 @@ pub async fn start(service: &IamService, context: &RequestContext<'_>) -> Result
             return Err(Error::with(ErrorCode::AccessDenied, message));
         }
     };
-    issue(service, context, sign_in).await
+    let lineage = lineage(service.lineage_of(context), caller, &sign_in, None);
+    issue(service, context, sign_in, lineage).await
+}
+
+/// Adds a sign-in to a lineage, with the password that was used for it.
+pub(super) fn lineage(
+    mut lineage: Lineage,
+    caller: &Caller,
+    sign_in: &SignIn,
+    password: Option<&Password>,
+) -> Lineage {
+    let (account, user) = (caller.account, if caller.is_root() { String::new() } else { caller.user_id() });
+    if let Some(password) = password {
+        let fingerprint = fingerprint(&password.hash);
+        lineage = lineage.with(CredentialSource::Password { account, user: user.clone(), fingerprint });
+    }
+    lineage.signed_in = Some(sign_in.at);
+    lineage.with(CredentialSource::SignIn { account, user, ended_sessions: sign_in.ended_sessions })
 }
 
 /// Issues the credentials of a sign-in for the caller in `context`.
@@ -83,6 +104,7 @@ pub(super) async fn issue(
     service: &IamService,
     context: &RequestContext<'_>,
     sign_in: SignIn,
+    lineage: Lineage,
 ) -> Result<ConsoleSession, Error> {
     let caller = context.require_caller()?;
     let now = service.clock.now();
@@ -93,7 +115,7 @@ pub(super) async fn issue(
     let source = SessionSource::SignIn(sign_in);
     let session = session::new(service, caller.account, source, expires, SessionPolicies::default());
     Ok(ConsoleSession {
-        credentials: session::issue(service, session)?,
+        credentials: session::issue(service, session, lineage)?,
         lifetime: expires.since(now),
         caller: caller.clone(),
         is_administrator: is_administrator(service, context, caller),

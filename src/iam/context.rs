@@ -4,6 +4,7 @@ use super::Error;
 use super::IamService;
 use super::RequestContext;
 use super::entity::root_arn;
+use super::share_link::is_visitor;
 use crate::base::AccountId;
 use crate::base::Caller;
 use crate::base::Principal;
@@ -12,10 +13,29 @@ use crate::policy::AccessRequest;
 use crate::policy::Authorized;
 use crate::policy::ConditionContext;
 use crate::policy::Denied;
-use crate::policy::Reason;
 use crate::policy::RequiredPermission;
 use crate::policy::ResourcePolicies;
 use crate::s3::error_code::ErrorCode;
+
+/// Actions of MinIO's admin API, with the actions of IAM that do the same. A Deny for these also denies the former.
+const IAM_EQUIVALENTS: [(&str, &str); 16] = [
+    ("admin:CreateUser", "iam:CreateUser"),
+    ("admin:CreateUser", "iam:CreateAccessKey"),
+    ("admin:DeleteUser", "iam:DeleteUser"),
+    ("admin:EnableUser", "iam:UpdateUser"),
+    ("admin:AddUserToGroup", "iam:AddUserToGroup"),
+    ("admin:EnableGroup", "iam:UpdateGroup"),
+    ("admin:CreatePolicy", "iam:CreatePolicy"),
+    ("admin:CreatePolicy", "iam:CreatePolicyVersion"),
+    ("admin:DeletePolicy", "iam:DeletePolicy"),
+    ("admin:UpdatePolicyAssociation", "iam:AttachUserPolicy"),
+    ("admin:UpdatePolicyAssociation", "iam:AttachGroupPolicy"),
+    ("admin:AttachUserOrGroupPolicy", "iam:AttachUserPolicy"),
+    ("admin:AttachUserOrGroupPolicy", "iam:AttachGroupPolicy"),
+    ("admin:CreateServiceAccount", "iam:CreateAccessKey"),
+    ("admin:UpdateServiceAccount", "iam:UpdateAccessKey"),
+    ("admin:RemoveServiceAccount", "iam:DeleteAccessKey"),
+];
 
 /// An authenticated call of IAM or STS.
 pub struct IamContext<'a> {
@@ -75,6 +95,10 @@ impl<'a> IamContext<'a> {
         action: &'a str,
     ) -> Result<Self, Error> {
         let caller = context.require_caller()?;
+        // Even GetCallerIdentity would tell a visitor the name of the link's owner.
+        if is_visitor(caller) {
+            return Err(Error::with(ErrorCode::AccessDenied, "Visitors of a share link cannot do this."));
+        }
         // Temporary credentials of a user must not create access keys, which would outlive them. People who have signed in
         // themselves may.
         let is_borrowed = caller.session.as_ref().is_some_and(|session| session.sign_in.is_none())
@@ -124,19 +148,62 @@ impl<'a> IamContext<'a> {
     ) -> Result<Authorized, Error> {
         let access = RequiredPermission::named(self.action, resource.to_owned());
         let result = authorize(self.service, self.context, access, tags, conditions, None);
-        result.map_err(|_| self.deny(self.action, resource))
+        let authorized = result.map_err(|_| self.deny(self.action, resource))?;
+        let equivalents = IAM_EQUIVALENTS.iter().filter(|(minio, _)| *minio == self.action);
+        for (_, action) in equivalents {
+            if !(IamContext { action, ..*self }).is_not_denied(resource, tags, conditions) {
+                return Err(self.deny(action, resource));
+            }
+        }
+        Ok(authorized)
+    }
+
+    /// Refuses a caller whose policies do not mention the action, before the work that it takes to learn the resource.
+    pub(crate) fn require_possible(&self) -> Result<(), Error> {
+        match self.context.may_be_allowed(self.action) {
+            true => Ok(()),
+            false => Err(self.deny(self.action, "*")),
+        }
+    }
+
+    /// Checks that no policy denies the action for some of the resources whose ARNs begin with `prefix`.
+    pub(super) fn require_no_deny_below(
+        &self,
+        prefix: &str,
+        conditions: &ConditionKeys<'_>,
+    ) -> Result<(), Error> {
+        match self.with_request(prefix, &[], conditions, policy::may_deny_below) {
+            true => Err(self.deny(self.action, &format!("{prefix}*"))),
+            false => Ok(()),
+        }
     }
 
     /// Returns whether nothing forbids the action, although nothing has to allow it.
     pub(super) fn allows_unless_denied(&self, resource: &str, tags: &[(String, String)]) -> bool {
+        self.is_not_denied(resource, tags, &ConditionKeys::default())
+    }
+
+    fn is_not_denied(
+        &self,
+        resource: &str,
+        tags: &[(String, String)],
+        conditions: &ConditionKeys<'_>,
+    ) -> bool {
+        self.with_request(resource, tags, conditions, policy::is_not_denied)
+    }
+
+    fn with_request<T>(
+        &self,
+        resource: &str,
+        tags: &[(String, String)],
+        conditions: &ConditionKeys<'_>,
+        decide: impl FnOnce(&AccessRequest<'_>) -> T,
+    ) -> T {
         let permission = RequiredPermission::named(self.action, resource.to_owned());
-        let conditions =
-            &ConditionContext { resource_tags: tags, ..self.context.conditions(self.service.clock.now()) };
+        let base = self.context.conditions(self.service.clock.now());
+        let conditions = &ConditionContext { resource_tags: tags, others: &conditions.keys, ..base };
         let RequestContext { identity, permissions, .. } = *self.context;
-        let request =
-            AccessRequest { identity, permissions, permission, resource_policies: None, conditions };
-        let decision = policy::evaluate(&request);
-        decision.is_allowed || matches!(decision.reason, Reason::ImplicitDeny(_))
+        decide(&AccessRequest { identity, permissions, permission, resource_policies: None, conditions })
     }
 
     /// Logs a denied call and returns its error. The message is that of AWS and contains nothing that the

@@ -41,5 +41,5 @@ pub async fn issue(
     let expires = call.session_expiry(call.session_seconds(input.seconds)?).await?;
     let mut session = session::new(call.service, call.account, source, expires, input.policies);
     session.tags = input.tags;
-    Ok((session::issue(call.service, session)?, arn))
+    Ok((session::issue(call.service, session, call.lineage())?, arn))
 }

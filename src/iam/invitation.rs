@@ -1,7 +1,8 @@
 //! Invitations: links that let people create their own user, once. The link contains a secret code; the server stores only its
 //! digest.
 //!
-//! A caller who may create a user with everything that an invitation gives may also create the invitation. To read an invitation
+//! A caller who may create a user with everything that an invitation gives may also create the invitation. It ends with the
+//! credentials of that caller, and with the groups and policies that it gives. To read an invitation
 //! does not use it up, because mail programs open links before people do.
 //!
 //! A new user, its password, its groups and policies, and the claim to a home folder are one transaction, which also deletes
@@ -14,6 +15,7 @@ use super::Error;
 use super::IamService;
 use super::RequestContext;
 use super::attachment;
+use super::aws_managed;
 use super::context::ConditionKeys;
 use super::context::IamContext;
 use super::entity::Entity as _;
@@ -21,19 +23,25 @@ use super::entity::arn;
 use super::group;
 use super::home;
 use super::id;
+use super::lineage;
 use super::login;
 use super::login_profile;
 use super::name::Name;
 use super::password_policy;
+use super::policy::name_in_arn;
+use super::principal_ids;
 use super::transaction::IamTransaction;
 use super::user;
 use crate::auth::Secret;
 use crate::base::AccountId;
+use crate::base::EntityKind;
+use crate::base::Lineage;
 use crate::s3::error_code::ErrorCode;
 use crate::store::identity_keys;
 use crate::store::records::Group;
 use crate::store::records::Invitation;
 use crate::store::records::Login;
+use crate::store::records::ManagedPolicy;
 use crate::store::records::User;
 
 /// Digits of the account at the beginning of a code.
@@ -41,6 +49,23 @@ const ACCOUNT_DIGITS: usize = 12;
 
 /// Invitations of an account.
 const INVITATIONS_MAX: usize = 1000;
+
+/// Groups of an invitation, and policies of an invitation.
+const GIFTS_MAX: usize = 50;
+
+/// Names that people cannot choose for themselves, because others would take them for the operator.
+const RESERVED_NAMES: [&str; 10] = [
+    "root",
+    "admin",
+    "administrator",
+    "operator",
+    "main",
+    "holdall",
+    "system",
+    "support",
+    "anonymous",
+    "minioadmin",
+];
 
 /// Longest validity of an invitation.
 const VALIDITY_MAX: Duration = Duration::from_secs(90 * 24 * 60 * 60);
@@ -73,19 +98,24 @@ pub async fn create(call: &IamContext<'_>, input: &InvitationInput) -> Result<(S
     if input.validity.is_zero() || input.validity > VALIDITY_MAX {
         return Err(Error::with(ErrorCode::ValidationError, "An invitation is valid for 1 to 90 days."));
     }
-    authorize_gifts(call, input)?;
+    let lineage = authorize_gifts(call, input).await?;
     let code = format!("{}{}", call.account, id::secret(call.service.entropy.as_ref()));
     call.change(async |transaction| {
         authorize(transaction, input.name.as_ref())?;
         let listed =
             transaction.scan::<Invitation>(identity_keys::invitations(call.account), INVITATIONS_MAX).await?;
-        if listed.len() >= INVITATIONS_MAX {
+        let now = call.service.clock.now();
+        let (expired, valid): (Vec<_>, Vec<_>) =
+            listed.iter().partition(|(_, invitation)| invitation.expires <= now);
+        for (key, _) in expired {
+            remove(transaction, identity_keys::names(key).first().copied().unwrap_or_default());
+        }
+        if valid.len() >= INVITATIONS_MAX {
             return Err(super::document::limit_exceeded("Invitations", INVITATIONS_MAX));
         }
         if let Some(name) = &input.name {
             transaction.require_absent::<User>(name).await?;
         }
-        let now = call.service.clock.now();
         let invitation = Invitation {
             name: input.name.as_ref().map(ToString::to_string),
             created: now,
@@ -96,7 +126,10 @@ pub async fn create(call: &IamContext<'_>, input: &InvitationInput) -> Result<(S
             has_home: input.home.is_some(),
             quota: input.home.flatten(),
         };
-        transaction.put_row(identity_keys::invitation(call.account, &id::of_secret(&code)), &invitation);
+        let id = id::of_secret(&code);
+        transaction.put_row(identity_keys::invitation(call.account, &id), &invitation);
+        let state = identity_keys::invitation_state(call.account, &id);
+        transaction.edit_state(state, |state| state.lineage = lineage.clone()).await?;
         Ok((code.clone(), invitation))
     })
     .await
@@ -110,23 +143,50 @@ fn authorize(transaction: &mut IamTransaction<'_>, name: Option<&Name>) -> Resul
     transaction.authorize(arn(account, User::KIND, "/", name))
 }
 
-/// Checks that the caller may give a user everything that the invitation gives.
-fn authorize_gifts(call: &IamContext<'_>, input: &InvitationInput) -> Result<(), Error> {
-    let user = arn(call.account, User::KIND, "/", input.name.as_ref().map_or("*", |name| name));
-    let check = |action: &str, resource: &str, conditions: ConditionKeys<'_>| {
-        IamContext { action, ..*call }.authorize(resource, &[], &conditions).map(drop)
+/// Checks that the caller may give a user everything that the invitation gives. Returns the lineage of the invitation.
+async fn authorize_gifts(call: &IamContext<'_>, input: &InvitationInput) -> Result<Lineage, Error> {
+    let (service, account) = (call.service, call.account);
+    let check_user = |action: &str, conditions: ConditionKeys<'_>| {
+        let call = IamContext { action, ..*call };
+        let user = arn(account, User::KIND, "/", input.name.as_ref().map_or("*", |name| name));
+        call.authorize(&user, &[], &conditions)?;
+        match input.name {
+            Some(_) => Ok(()),
+            None => call.require_no_deny_below(&arn(account, User::KIND, "/", ""), &conditions),
+        }
     };
-    check("iam:CreateLoginProfile", &user, ConditionKeys::default())?;
+    check_user(call.action, ConditionKeys::default())?;
+    check_user("iam:CreateLoginProfile", ConditionKeys::default())?;
+    call.require_unlimited_key().await?;
+    if input.groups.len().max(input.policies.len()) > GIFTS_MAX {
+        return Err(super::document::limit_exceeded("GroupsOrPoliciesPerInvitation", GIFTS_MAX));
+    }
+    if input.home.is_some() {
+        check_user("iam:PutUserPolicy", ConditionKeys::default())?;
+    }
+    let mut lineage = lineage::with_principal(call.lineage(), call.caller).lasting();
     for name in &input.groups {
-        check("iam:AddUserToGroup", &arn(call.account, Group::KIND, "/", name), ConditionKeys::default())?;
+        let group: Group = IamContext { action: "iam:AddUserToGroup", ..*call }.begin().find(name).await?;
+        lineage = lineage.with(lineage::entity_source(account, EntityKind::Group, &group.name, &group.id));
     }
-    for policy in &input.policies {
-        check("iam:AttachUserPolicy", &user, ConditionKeys::key("iam:PolicyARN", policy))?;
+    for arn in &input.policies {
+        check_user("iam:AttachUserPolicy", ConditionKeys::key("iam:PolicyARN", arn))?;
+        if aws_managed::document(arn).is_none() {
+            let found = service.entity::<ManagedPolicy>(account, &name_in_arn(account, arn)?).await?;
+            let policy = found
+                .filter(|policy| policy.arn(account) == *arn)
+                .ok_or_else(|| super::policy::no_such(arn))?;
+            lineage =
+                lineage.with(lineage::entity_source(account, EntityKind::Policy, &policy.name, &policy.id));
+        }
     }
-    match input.home {
-        Some(_) => check("iam:PutUserPolicy", &user, ConditionKeys::default()),
-        None => Ok(()),
-    }
+    Ok(lineage)
+}
+
+/// Deletes the rows of an invitation.
+fn remove(transaction: &mut IamTransaction<'_>, id: &str) {
+    transaction.delete(identity_keys::invitation(transaction.call.account, id));
+    transaction.delete(identity_keys::invitation_state(transaction.call.account, id));
 }
 
 /// Lists the invitations that have not ended, for callers who may list users.
@@ -149,11 +209,11 @@ pub async fn list(call: &IamContext<'_>) -> Result<Vec<ListedInvitation>, Error>
 pub async fn revoke(call: &IamContext<'_>, id: &str) -> Result<(), Error> {
     call.change(async |transaction| {
         let key = identity_keys::invitation(call.account, id);
-        let invitation = transaction.read::<Invitation>(key.clone()).await?;
+        let invitation = transaction.read::<Invitation>(key).await?;
         let name = invitation.as_ref().and_then(|invitation| invitation.name.as_deref());
         authorize(transaction, name.and_then(|name| Name::new(name, Name::SHORT)).as_ref())?;
         invitation.ok_or_else(ended)?;
-        transaction.delete(key);
+        remove(transaction, id);
         Ok(())
     })
     .await
@@ -162,6 +222,8 @@ pub async fn revoke(call: &IamContext<'_>, id: &str) -> Result<(), Error> {
 /// Returns the invitation with this code, for the person who has the link.
 pub async fn read(service: &IamService, code: &str) -> Result<Invitation, Error> {
     let invitation = service.record(&identity_key(code)?).await?;
+    let state = identity_keys::invitation_state(account_of(code).ok_or_else(ended)?, &id::of_secret(code));
+    let invitation = if service.has_ended(&state).await? { None } else { invitation };
     invitation.filter(|found: &Invitation| found.expires > service.clock.now()).ok_or_else(ended)
 }
 
@@ -189,14 +251,11 @@ pub async fn register(
     input: &Registration<'_>,
 ) -> Result<(AccountId, Name), Error> {
     let invitation = match input.code {
-        Some(code) => Some((identity_key(code)?, read(service, code).await?)),
+        Some(code) => Some((code, read(service, code).await?)),
         None => None,
     };
     let invited = invitation.as_ref().and_then(|(_, invitation)| invitation.name.as_deref());
-    let name = invited.or(input.name).and_then(|name| Name::new(name, Name::SHORT)).ok_or_else(|| {
-        let message = "A name has 1 to 64 letters, digits, and characters of _+=,.@-";
-        Error::with(ErrorCode::ValidationError, message)
-    })?;
+    let name = new_name(service, invited, input.name)?;
     let account = input.code.and_then(account_of).unwrap_or(AccountId::MAIN);
     let policy = service.password_policy(account).await?;
     password_policy::check(policy.as_ref(), input.password, &name)?;
@@ -207,19 +266,29 @@ pub async fn register(
     let root = service.root_caller.as_ref();
     let context = &RequestContext { identity: &root.identity, permissions: &root.permissions, ..*context };
     let call = &IamContext::new(service, context, "iam:CreateUser")?.about(account)?;
-    let new = user::new_record(call, &user::CreateUserInput::named(name.clone()));
-    let hash = service.hash_password(input.password, &new.id).await?;
+    call.begin().require_absent::<User>(&name).await?;
+    let mut new = user::new_record(call, &user::CreateUserInput::named(name.clone()));
+    if invited.is_some() {
+        // Only to learn the id, for which the hash is sealed.
+        principal_ids::take_awaited::<User>(&mut call.begin(), ("/", &name), &mut new.id).await?;
+    }
+    let turn = service.passwords.turn_of_stranger(context.source_ip).await?;
+    let hash = service.hash_password(&turn, input.password, &new.id).await?;
+    drop(turn);
     call.change(async |transaction| {
         transaction.authorize(new.arn(account))?;
         transaction.require_absent::<User>(&name).await?;
         let mut user = new.clone();
+        if invited.is_some() {
+            principal_ids::take_awaited::<User>(transaction, ("/", &name), &mut String::new()).await?;
+        }
         let password = Some(login_profile::new_password(service, &hash, false));
         let mut login = Login { password, ..Login::default() };
         let quota = match &invitation {
-            Some((key, invitation)) => {
+            Some((code, invitation)) => {
                 // Another person may have used it meanwhile.
-                transaction.read::<Invitation>(key.clone()).await?.ok_or_else(ended)?;
-                transaction.delete(key.clone());
+                transaction.read::<Invitation>(identity_key(code)?).await?.ok_or_else(ended)?;
+                remove(transaction, &id::of_secret(code));
                 give(transaction, &mut user, invitation).await?;
                 invitation.has_home.then_some(invitation.quota)
             }
@@ -234,6 +303,22 @@ pub async fn register(
     })
     .await?;
     Ok((account, name))
+}
+
+/// Returns the name in the invitation, or else the name that the person has chosen.
+fn new_name(service: &IamService, invited: Option<&str>, chosen: Option<&str>) -> Result<Name, Error> {
+    let name = invited.or(chosen).and_then(|name| Name::new(name, Name::SHORT)).ok_or_else(|| {
+        let message = "A name has 1 to 64 letters, digits, and characters of _+=,.@-";
+        Error::with(ErrorCode::ValidationError, message)
+    })?;
+    let mut reserved = RESERVED_NAMES.into_iter().chain([service.root_access_key()]);
+    match invited.is_none() && reserved.any(|reserved| reserved.eq_ignore_ascii_case(&name)) {
+        true => Err(Error::with(
+            ErrorCode::EntityAlreadyExists,
+            format!("The name {name} is reserved. Choose another one."),
+        )),
+        false => Ok(name),
+    }
 }
 
 /// Adds the groups and policies of an invitation to a new user.

@@ -9,6 +9,7 @@ use super::context::ConditionKeys;
 use super::context::IamContext;
 use super::login;
 use super::name::Name;
+use super::password_hasher::HashTurn;
 use super::password_policy;
 use crate::auth::Secret;
 use crate::base::AccountId;
@@ -141,12 +142,14 @@ pub async fn change_own(call: &IamContext<'_>, old: &Secret, new: &Secret) -> Re
     let password = login.password.as_ref().ok_or_else(|| missing(name))?;
     authorize_own(call, password).await?;
     let (attempts, subject) = (&call.service.password_attempts, login::subject(Some(call.account), name));
+    let turn = call.service.passwords.turn_of(&call.context.budget_holder()).await?;
     attempts.check(&subject, address, Instant::now())?;
-    if !call.service.verify_password(old, id, &[&password.hash]).await? {
+    if !call.service.verify_password(&turn, old, id, &[&password.hash]).await? {
         attempts.failed(&subject, address, Instant::now());
         return Err(Error::with(ErrorCode::AccessDenied, "The old password is wrong."));
     }
-    set_own(call, password, new).await
+    drop(turn);
+    set_own(call, password, new).await.map(drop)
 }
 
 /// Checks that the caller may change its own password: by a permission, or because the password policy allows it to all users.
@@ -164,15 +167,17 @@ pub(super) async fn authorize_own(call: &IamContext<'_>, password: &Password) ->
     }
 }
 
-/// Replaces the caller's own password. `old` has been verified, and the change has been authorized.
-pub(super) async fn set_own(call: &IamContext<'_>, old: &Password, new: &Secret) -> Result<(), Error> {
+/// Replaces the caller's own password. `old` has been verified, and the change has been authorized. Returns the new hash.
+pub(super) async fn set_own(call: &IamContext<'_>, old: &Password, new: &Secret) -> Result<Vec<u8>, Error> {
     let Principal::User { name, id, .. } = &call.caller.principal else {
         return Err(Error::new(ErrorCode::InvalidUserType));
     };
     let policy = call.service.password_policy(call.account).await?;
     password_policy::check(policy.as_ref(), new, name)?;
-    check_reuse(call.service, policy.as_ref(), (id, old), new).await?;
-    let hash = call.service.hash_password(new, id).await?;
+    let turn = call.service.passwords.turn_of(&call.context.budget_holder()).await?;
+    check_reuse(call.service, &turn, policy.as_ref(), (id, old), new).await?;
+    let hash = call.service.hash_password(&turn, new, id).await?;
+    drop(turn);
     call.change(async |transaction| {
         transaction.authorize_for_self();
         let id = login::own_id(transaction).await?;
@@ -185,7 +190,7 @@ pub(super) async fn set_own(call: &IamContext<'_>, old: &Password, new: &Secret)
             password.must_change = false;
         }
         login::put(transaction, &id, &login);
-        Ok(())
+        Ok(hash.clone())
     })
     .await
 }
@@ -193,13 +198,14 @@ pub(super) async fn set_own(call: &IamContext<'_>, old: &Password, new: &Secret)
 /// Checks that a new password is not the current one, nor one of those that the policy remembers.
 async fn check_reuse(
     service: &IamService,
+    turn: &HashTurn<'_>,
     policy: Option<&PasswordPolicy>,
     (user_id, old): (&str, &Password),
     new: &Secret,
 ) -> Result<(), Error> {
     let remembered = policy.and_then(|policy| policy.reuse_prevention).unwrap_or(1) as usize;
     let hashes: Vec<&Vec<u8>> = std::iter::once(&old.hash).chain(&old.previous).take(remembered).collect();
-    match service.verify_password(new, user_id, &hashes).await? {
+    match service.verify_password(turn, new, user_id, &hashes).await? {
         true => Err(Error::with(ErrorCode::PasswordPolicyViolation, "Password should not be an earlier one")),
         false => Ok(()),
     }
@@ -221,7 +227,9 @@ fn replace(login: &mut Login, hash: &[u8], now: Timestamp) {
 /// Returns the hash of a password that an administrator sets for a user. Only callers who may do this cost a computation.
 async fn hash_for(call: &IamContext<'_>, name: &Name, password: &Secret) -> Result<Vec<u8>, Error> {
     let user: User = call.begin().find(name).await?;
+    call.require_unlimited_key().await?;
     let policy = call.service.password_policy(call.account).await?;
     password_policy::check(policy.as_ref(), password, &user.name)?;
-    call.service.hash_password(password, &user.id).await
+    let turn = call.service.passwords.turn_of(&call.context.budget_holder()).await?;
+    call.service.hash_password(&turn, password, &user.id).await
 }

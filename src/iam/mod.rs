@@ -12,6 +12,7 @@
 //! - A row that depends on another one (an access key on its user, a user on its group, an attachment on its policy) is added
 //!   in a transaction that also writes the other row. A concurrent deletion of that row then fails and is tried again.
 //! - All row keys contain the account of the call. Only the trust policy of a role gives access to another account.
+//! - A credential that derives from another one has a lineage, and ends with it (`lineage`).
 //! - Policy documents are valid when they are stored, secrets are encrypted, and every change is in the audit log.
 //!
 //! This module does not use objects, HTTP or volumes. It reads buckets only to check that an account has none before its
@@ -29,6 +30,7 @@ pub mod boundary;
 mod caller_cache;
 pub mod console_session;
 mod context;
+mod derived_key;
 mod document;
 pub mod entity;
 pub mod federation_token;
@@ -37,7 +39,9 @@ pub mod home;
 mod id;
 pub mod inline;
 pub mod invitation;
+mod lineage;
 mod load_caller;
+mod load_session;
 mod login;
 pub mod login_profile;
 mod name;
@@ -48,6 +52,7 @@ mod password_hasher;
 pub mod password_policy;
 pub mod policy;
 pub mod policy_version;
+mod principal_ids;
 mod provider_keys;
 mod request_context;
 pub mod role;
@@ -58,6 +63,7 @@ pub mod simulation;
 pub mod summary;
 pub mod tag;
 mod transaction;
+mod upgrade;
 pub mod user;
 pub mod web_identity;
 
@@ -70,6 +76,7 @@ use crate::crypto::MasterKey;
 use crate::policy::NoRequestValues;
 use crate::store::Machine;
 use crate::store::Store;
+use crate::store::budget::Budget;
 use crate::sys::clock::Clock;
 use crate::sys::entropy::Entropy;
 
@@ -115,6 +122,7 @@ pub struct IamService {
     passwords: PasswordHasher,
     password_attempts: PasswordAttempts,
     link_passwords: PasswordChecks,
+    link_changes: Budget,
 }
 
 impl IamService {
@@ -133,6 +141,7 @@ impl IamService {
             password_attempts: PasswordAttempts::new(),
             clock,
             link_passwords: PasswordChecks::new(),
+            link_changes: Budget::new(share_link::CREATIONS),
         }
     }
 

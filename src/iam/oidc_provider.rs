@@ -54,6 +54,7 @@ impl IamService {
 
 /// CreateOpenIDConnectProvider. Returns the ARN. The provider is contacted only when the first token arrives.
 pub async fn create(call: &IamContext<'_>, new: &CreateProviderInput) -> Result<String, Error> {
+    call.require_unlimited_key().await?;
     tag::check(&new.tags)?;
     check_lists(&new.client_ids, &new.thumbprints)?;
     let (name, is_plain) = parse_url(&new.url)?;
@@ -145,6 +146,7 @@ pub async fn delete(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
 
 /// AddClientIDToOpenIDConnectProvider. No change if the provider already has the client id.
 pub async fn add_client_id(call: &IamContext<'_>, name: &Name, id: &str) -> Result<(), Error> {
+    call.require_unlimited_key().await?;
     edit(call, name, |provider| {
         if !provider.client_ids.iter().any(|known| known == id) {
             provider.client_ids.push(id.to_owned());

@@ -1,7 +1,8 @@
 //! Limits wrong passwords, by address and by user.
 //!
 //! No user is locked out for good. Failures are forgotten with time, and a person who has signed in from an address before has
-//! a count of their own there: strangers who try passwords for this user do not use it up. Users who do not exist are counted
+//! a count of their own there: strangers who try passwords for this user do not use it up. One address cannot use up the count
+//! of a user either. Users who do not exist are counted
 //! like all others, so the limits do not reveal who exists.
 
 use std::convert::Infallible;
@@ -13,12 +14,16 @@ use std::time::Instant;
 use quick_cache::sync::Cache;
 
 use super::Error;
+use crate::base::subscriber_address;
 use crate::s3::error_code::ErrorCode;
 use crate::sys::token_bucket::Rate;
 use crate::sys::token_bucket::TokenBucket;
 
-/// Failures for one user: ten at once, and then one each minute.
+/// Failures for one user from one address, and addresses with failures for one user: ten at once, and then one each minute.
 const PER_USER: Rate = Rate { tokens: 10, per: Duration::from_secs(600) };
+
+/// An address counts once in this time for a user.
+const ONCE: Rate = Rate { tokens: 1, per: PER_USER.per };
 
 /// Failures from one address, which many people can share.
 const PER_ADDRESS: Rate = Rate { tokens: 100, per: Duration::from_secs(600) };
@@ -33,20 +38,30 @@ const COUNTS_MAX: usize = 1 << 16;
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 enum Subject {
     Address(IpAddr),
+    /// The addresses from which wrong passwords for a user came.
     User(String),
-    /// A user at an address from which the right password came before.
-    KnownUser(String, IpAddr),
-    Registration(Option<IpAddr>),
+    /// Wrong passwords for a user from an address.
+    UserAt(String, IpAddr),
+    /// Shows whether an address was counted for a user.
+    Counted(String, IpAddr),
+    Registration(IpAddr),
 }
 
 /// Failed attempts of the last minutes.
 pub(super) struct PasswordAttempts {
     failures: Cache<Subject, Arc<TokenBucket>>,
+    /// Users with the addresses from which their right password came. Failures cannot push them out.
+    known: Cache<(String, IpAddr), ()>,
 }
 
 impl PasswordAttempts {
     pub(super) fn new() -> Self {
-        Self { failures: Cache::new(COUNTS_MAX) }
+        Self { failures: Cache::new(COUNTS_MAX), known: Cache::new(COUNTS_MAX) }
+    }
+
+    /// Returns whether the right password of a user has come from this address before.
+    pub(super) fn is_known(&self, user: &str, address: Option<IpAddr>) -> bool {
+        self.known.get(&(user.to_owned(), subscriber_address(address))).is_some()
     }
 
     /// Checks that a password may be tried. `user` is the account and the name, as the request gives them.
@@ -54,7 +69,7 @@ impl PasswordAttempts {
     /// # Errors
     /// `SlowDown` with the time to wait.
     pub(super) fn check(&self, user: &str, address: Option<IpAddr>, now: Instant) -> Result<(), Error> {
-        for (subject, rate) in self.subjects(user, address) {
+        for (subject, rate) in self.subjects(user, address, now) {
             let Some(failures) = self.failures.get(&subject) else { continue };
             failures.check(rate, now).map_err(|wait| slow_down("wrong passwords", wait))?;
         }
@@ -63,35 +78,42 @@ impl PasswordAttempts {
 
     /// Counts a wrong password.
     pub(super) fn failed(&self, user: &str, address: Option<IpAddr>, now: Instant) {
-        for (subject, rate) in self.subjects(user, address) {
-            self.bucket(subject, now).charge(1, rate, now);
+        for (subject, rate) in self.subjects(user, address, now) {
+            if matches!(subject, Subject::User(_)) {
+                let counted = Subject::Counted(user.to_owned(), subscriber_address(address));
+                self.bucket(&counted, now).charge(2, ONCE, now);
+            }
+            self.bucket(&subject, now).charge(1, rate, now);
         }
     }
 
     /// Remembers the address of a person who knows the password.
-    pub(super) fn succeeded(&self, user: &str, address: Option<IpAddr>, now: Instant) {
-        if let Some(address) = address {
-            self.bucket(Subject::KnownUser(user.to_owned(), address), now);
-        }
+    pub(super) fn succeeded(&self, user: &str, address: Option<IpAddr>) {
+        self.known.insert((user.to_owned(), subscriber_address(address)), ());
     }
 
     /// Counts a registration without an invitation.
     pub(super) fn register(&self, address: Option<IpAddr>, now: Instant) -> Result<(), Error> {
-        let registrations = self.bucket(Subject::Registration(address), now);
+        let registrations = self.bucket(&Subject::Registration(subscriber_address(address)), now);
         registrations.take(REGISTRATIONS, now).map_err(|wait| slow_down("new users", wait))
     }
 
-    fn subjects(&self, user: &str, address: Option<IpAddr>) -> Vec<(Subject, Rate)> {
-        let known = address.map(|address| Subject::KnownUser(user.to_owned(), address));
-        let known = known.filter(|known| self.failures.get(known).is_some());
-        let mut subjects = vec![(known.unwrap_or_else(|| Subject::User(user.to_owned())), PER_USER)];
-        subjects.extend(address.map(|address| (Subject::Address(address), PER_ADDRESS)));
+    fn subjects(&self, user: &str, address: Option<IpAddr>, now: Instant) -> Vec<(Subject, Rate)> {
+        let (is_known, address) = (self.is_known(user, address), subscriber_address(address));
+        let mut subjects = vec![(Subject::UserAt(user.to_owned(), address), PER_USER)];
+        if !is_known {
+            subjects.push((Subject::Address(address), PER_ADDRESS));
+            let counted = self.failures.get(&Subject::Counted(user.to_owned(), address));
+            if counted.is_none_or(|counted| counted.check(ONCE, now).is_ok()) {
+                subjects.push((Subject::User(user.to_owned()), PER_USER));
+            }
+        }
         subjects
     }
 
-    fn bucket(&self, subject: Subject, now: Instant) -> Arc<TokenBucket> {
+    fn bucket(&self, subject: &Subject, now: Instant) -> Arc<TokenBucket> {
         let new = || Ok::<_, Infallible>(Arc::new(TokenBucket::new(now)));
-        let Ok(bucket) = self.failures.get_or_insert_with(&subject, new);
+        let Ok(bucket) = self.failures.get_or_insert_with(subject, new);
         bucket
     }
 }

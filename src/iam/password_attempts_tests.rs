@@ -36,7 +36,7 @@ fn guesses_from_many_addresses_count_for_the_user() {
 #[test]
 fn strangers_do_not_lock_out_a_person_who_has_signed_in_before() {
     let (attempts, start) = (PasswordAttempts::new(), Instant::now());
-    attempts.succeeded("0/alice", HOME, start);
+    attempts.succeeded("0/alice", HOME);
     tries(&attempts, "0/alice", stranger, start);
     attempts.check("0/alice", HOME, start).unwrap();
     assert_eq!(tries(&attempts, "0/alice", |_| HOME, start), 11, "the address has a limit, too");
@@ -51,4 +51,19 @@ fn one_address_cannot_try_all_users() {
         tried += 1;
     }
     assert_eq!(tried, 101);
+}
+
+#[test]
+fn one_stranger_does_not_lock_out_a_user() {
+    let (attempts, start) = (PasswordAttempts::new(), Instant::now());
+    assert_eq!(tries(&attempts, "0/alice", |_| stranger(1), start), 11);
+    attempts.check("0/alice", HOME, start).unwrap();
+}
+
+#[test]
+fn all_addresses_of_an_ipv6_subscriber_count_as_one() {
+    let (attempts, start) = (PasswordAttempts::new(), Instant::now());
+    let subscriber = |number: u8| Some(IpAddr::from([0x2001, 0xdb8, 0, 0, 0, 0, 0, u16::from(number)]));
+    assert_eq!(tries(&attempts, "0/alice", subscriber, start), 11);
+    attempts.check("0/alice", HOME, start).unwrap();
 }

@@ -5,11 +5,13 @@ use std::net::IpAddr;
 use super::Error;
 use super::audit;
 use super::audit::AuditEntry;
+use super::share_link::is_visitor;
 use crate::base::Caller;
 use crate::base::Identity;
 use crate::base::RequestId;
 use crate::base::SignatureInfo;
 use crate::base::Timestamp;
+use crate::base::subscriber_address;
 use crate::policy::ConditionContext;
 use crate::policy::PrincipalPolicies;
 use crate::policy::RequestValues;
@@ -41,6 +43,21 @@ impl<'a> RequestContext<'a> {
     /// Returns the caller of a request that must not be anonymous.
     pub(super) fn require_caller(&self) -> Result<&'a Caller, Error> {
         self.identity.caller().ok_or_else(|| Error::new(ErrorCode::MissingAuthenticationToken))
+    }
+
+    /// Returns whether the caller's own policies allow an action for any resource.
+    pub(crate) fn may_be_allowed(&self, action: &str) -> bool {
+        self.identity.caller().is_some_and(Caller::is_root)
+            || self.permissions.identity_policies.iter().any(|policy| policy.may_allow(action))
+    }
+
+    /// Returns the name under which budgets count the request: that of a user, a role session or an address.
+    pub(crate) fn budget_holder(&self) -> String {
+        let Some(caller) = self.identity.caller() else {
+            return subscriber_address(self.source_ip).to_string();
+        };
+        // The visitors of all links of a user share one budget, which is not that of the user.
+        format!("{}{}", caller.user_id(), if is_visitor(caller) { "/visitors" } else { "" })
     }
 
     /// Returns the values of the condition keys that depend neither on the resource nor on the action.

@@ -14,9 +14,11 @@ use super::name::Path;
 use super::page;
 use super::page::Page;
 use super::page::Paging;
+use super::principal_ids;
 use super::tag;
 use crate::policy::PolicyType;
 use crate::s3::error_code::ErrorCode;
+use crate::store::identity_keys;
 use crate::store::records::EntityPolicies;
 use crate::store::records::Role;
 use crate::store::records::Tags;
@@ -51,7 +53,7 @@ pub async fn create(call: &IamContext<'_>, new: &CreateRoleInput) -> Result<Role
     call.change(async |transaction| {
         transaction.authorize_with(arn(call.account, Role::KIND, &new.path, &new.name), &[], &conditions)?;
         transaction.require_absent::<Role>(&new.name).await?;
-        let role = Role {
+        let mut role = Role {
             id: id::unique("AROA", call.service.entropy.as_ref()),
             name: new.name.to_string(),
             path: new.path.to_string(),
@@ -66,6 +68,8 @@ pub async fn create(call: &IamContext<'_>, new: &CreateRoleInput) -> Result<Role
         if let Some(arn) = &new.boundary {
             boundary::add_reference::<Role>(transaction, &new.name, arn).await?;
         }
+        principal_ids::take_awaited::<Role>(transaction, (&new.path, &new.name), &mut role.id).await?;
+        principal_ids::bind_trust(transaction, &role).await?;
         transaction.put(&role);
         Ok(role)
     })
@@ -74,13 +78,17 @@ pub async fn create(call: &IamContext<'_>, new: &CreateRoleInput) -> Result<Role
 
 /// GetRole.
 pub async fn get(call: &IamContext<'_>, name: &Name) -> Result<Role, Error> {
-    call.begin().find(name).await
+    call.service.show_role(call.account, call.begin().find(name).await?).await
 }
 
 /// ListRoles.
 pub async fn list(call: &IamContext<'_>, path_prefix: &str, paging: &Paging) -> Result<Page<Role>, Error> {
     call.begin().authorize(arn(call.account, Role::KIND, path_prefix, ""))?;
-    page::entities(call, path_prefix, paging).await
+    let mut page: Page<Role> = page::entities(call, path_prefix, paging).await?;
+    for role in &mut page.items {
+        *role = call.service.show_role(call.account, role.clone()).await?;
+    }
+    Ok(page)
 }
 
 /// UpdateRole, UpdateRoleDescription.
@@ -105,8 +113,11 @@ pub async fn update(
 /// UpdateAssumeRolePolicy.
 pub async fn update_trust(call: &IamContext<'_>, name: &Name, trust: &str) -> Result<(), Error> {
     document::check(trust, PolicyType::Trust, TRUST_CHARS_MAX)?;
-    call.edit(name, |role: &mut Role| {
+    call.change(async |transaction| {
+        let mut role: Role = transaction.find(name).await?;
         trust.clone_into(&mut role.trust);
+        principal_ids::bind_trust(transaction, &role).await?;
+        transaction.put(&role);
         Ok(())
     })
     .await
@@ -124,6 +135,7 @@ pub async fn delete(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
             attachment::remove_reference(transaction, arn, &attachment::boundary_kind(Role::KIND), name)
                 .await?;
         }
+        transaction.delete(identity_keys::trusted_ids(call.account, &role.id));
         transaction.delete(Role::KEY(call.account, name));
         Ok(())
     })

@@ -12,6 +12,7 @@ use crate::auth::Secret;
 use crate::auth::SessionSource;
 use crate::auth::SessionToken;
 use crate::base::AccountId;
+use crate::base::Lineage;
 use crate::base::Timestamp;
 use crate::policy::PolicyType;
 use crate::s3::error_code::ErrorCode;
@@ -31,9 +32,11 @@ const SECONDS: u32 = 43_200;
 /// seconds.
 pub(super) const SECONDS_MAX_SHORT: u32 = 3600;
 
-/// Longest session token in bytes. Requests send it in a header, and all headers together can have twice this
-/// size.
+/// Longest session token in bytes, without its lineage. Requests send it in a header.
 const TOKEN_BYTES_MAX: usize = 8 << 10;
+
+/// Keys, users and roles that one session can derive from.
+const SOURCES_MAX: usize = 16;
 
 /// Characters of a session policy, without white space.
 const POLICY_CHARS_MAX: usize = 2048;
@@ -106,14 +109,23 @@ pub(super) fn new(
     }
 }
 
-/// Issues the credentials of a session.
-pub(super) fn issue(service: &IamService, contents: SessionToken) -> Result<TemporaryCredentials, Error> {
-    let token = contents.seal(&service.root.master_key, service.entropy.as_ref());
-    if token.len() > TOKEN_BYTES_MAX {
+/// Issues the credentials of a session, which end with the sources in `lineage`.
+pub(super) fn issue(
+    service: &IamService,
+    contents: SessionToken,
+    lineage: Lineage,
+) -> Result<TemporaryCredentials, Error> {
+    let (master_key, entropy) = (&service.root.master_key, service.entropy.as_ref());
+    let packed_bytes = contents.seal(master_key, entropy).len();
+    if packed_bytes > TOKEN_BYTES_MAX {
         return Err(Error::new(ErrorCode::PackedPolicyTooLarge));
     }
+    if lineage.sources.len() > SOURCES_MAX {
+        return Err(document::limit_exceeded("CredentialsInChain", SOURCES_MAX));
+    }
+    let token = contents.seal_with(Some(lineage), master_key, entropy);
     Ok(TemporaryCredentials {
-        packed_percent: (token.len() * 100 / TOKEN_BYTES_MAX) as u64,
+        packed_percent: (packed_bytes * 100 / TOKEN_BYTES_MAX) as u64,
         secret: contents.secret(),
         access_key: contents.access_key,
         expires: contents.expires,
@@ -171,5 +183,9 @@ pub async fn issue_for_caller(
     call.require_long_term_credentials()?;
     let source = SessionSource::Holder { access_key: call.caller.access_key.clone() };
     let expires = call.session_expiry(call.session_seconds(seconds)?).await?;
-    issue(call.service, new(call.service, call.account, source, expires, SessionPolicies::default()))
+    issue(
+        call.service,
+        new(call.service, call.account, source, expires, SessionPolicies::default()),
+        call.lineage(),
+    )
 }

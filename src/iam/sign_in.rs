@@ -20,6 +20,7 @@ use super::password_policy;
 use crate::auth::Secret;
 use crate::base::AccountId;
 use crate::base::Identity;
+use crate::base::Lineage;
 use crate::base::Principal;
 use crate::base::SignIn;
 use crate::base::SignInMethod;
@@ -52,10 +53,16 @@ pub async fn sign_in(
         context.entry(ACTION, user).refused(ErrorCode::AccessDenied.as_str(), None);
         Error::with(ErrorCode::AccessDenied, "The name or the password is wrong.")
     };
-    // A text that is no name may be a password in the wrong field, so it is not logged.
+    // A text that is not a user's name may be a password in the wrong field, so it is not logged.
     let name = Name::new(&credentials.user, Name::SHORT).ok_or_else(|| wrong("*"))?;
     let account = service.account_to_sign_in(credentials.account.as_deref()).await?;
     let (attempts, subject) = (&service.password_attempts, login::subject(account, &name));
+    attempts.check(&subject, context.source_ip, Instant::now())?;
+    let turn = match attempts.is_known(&subject, context.source_ip) {
+        true => service.passwords.turn_of(&subject).await?,
+        false => service.passwords.turn_of_stranger(context.source_ip).await?,
+    };
+    // Attempts that had their turn meanwhile have been counted.
     attempts.check(&subject, context.source_ip, Instant::now())?;
     let user = match account {
         Some(account) => service.load_user_with_password(account, &name).await?,
@@ -65,13 +72,14 @@ pub async fn sign_in(
         Some((user, password)) => (user.id(), vec![&password.hash]),
         None => ("", Vec::new()),
     };
-    let is_right = service.verify_password(&credentials.password, id, &hashes).await?;
+    let is_right = service.verify_password(&turn, &credentials.password, id, &hashes).await?;
+    let arn = user.as_ref().map_or_else(|| "*".to_owned(), |(user, _)| user.caller.arn.clone());
     let Some((user, password)) = user.filter(|_| is_right) else {
         attempts.failed(&subject, context.source_ip, Instant::now());
-        let arn = format!("arn:aws:iam::{}:user/{name}", account.unwrap_or(AccountId::MAIN));
         return Err(wrong(&arn));
     };
-    attempts.succeeded(&subject, context.source_ip, Instant::now());
+    attempts.succeeded(&subject, context.source_ip);
+    drop(turn);
     start_session(service, context, (user, password), credentials.new_password.as_ref()).await
 }
 
@@ -82,7 +90,7 @@ pub(super) const ACTION: &str = "console:SignIn";
 async fn start_session(
     service: &IamService,
     context: &RequestContext<'_>,
-    (user, password): (LoadedCaller, Password),
+    (user, mut password): (LoadedCaller, Password),
     new_password: Option<&Secret>,
 ) -> Result<ConsoleSession, Error> {
     let identity = Identity::Authenticated(Arc::new(user.caller.clone()));
@@ -99,7 +107,7 @@ async fn start_session(
             if !is_expired {
                 login_profile::authorize_own(&call, &password).await?;
             }
-            login_profile::set_own(&call, &password, new).await?;
+            password.hash = login_profile::set_own(&call, &password, new).await?;
         }
         None if is_expired || password.must_change => {
             return Err(Error::new(ErrorCode::PasswordResetRequired));
@@ -112,7 +120,8 @@ async fn start_session(
         at: service.clock.now(),
         ended_sessions: login.ended_sessions,
     };
-    let session = console_session::issue(service, context, sign_in).await?;
+    let lineage = console_session::lineage(Lineage::default(), &user.caller, &sign_in, Some(&password));
+    let session = console_session::issue(service, context, sign_in, lineage).await?;
     context.entry(ACTION, &user.caller.arn).changed();
     Ok(session)
 }

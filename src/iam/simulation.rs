@@ -105,7 +105,13 @@ pub async fn simulate(
     let simulation = Simulation::load(call, input).await?;
     let pairs = input.actions.iter().flat_map(|action| input.resources.iter().map(move |arn| (action, arn)));
     let page = Page::of(pairs.collect(), paging);
-    Ok(page.map(|(action, resource)| simulation.run(call, input, action, resource)))
+    let mut items = Vec::with_capacity(page.items.len());
+    for (action, resource) in page.items {
+        items.push(simulation.run(call, input, action, resource));
+        // A thousand evaluations would hold the worker.
+        tokio::task::yield_now().await;
+    }
+    Ok(Page { items, next: page.next })
 }
 
 impl Simulation {

@@ -15,6 +15,7 @@ use super::name::Path;
 use super::page;
 use super::page::Page;
 use super::page::Paging;
+use super::principal_ids;
 use super::share_link;
 use super::tag;
 use super::transaction::IamTransaction;
@@ -55,10 +56,14 @@ pub async fn create(call: &IamContext<'_>, new: &CreateUserInput) -> Result<User
         transaction.authorize_with(arn(call.account, User::KIND, &new.path, &new.name), &[], &conditions)?;
         transaction.require_absent::<User>(&new.name).await?;
         let mut user = new_record(call, new);
+        principal_ids::take_awaited::<User>(transaction, (&new.path, &new.name), &mut user.id).await?;
         if let Some(arn) = &new.boundary {
             boundary::add_reference::<User>(transaction, &new.name, arn).await?;
         }
         for arn in &new.policies {
+            let attach = IamContext { action: "iam:AttachUserPolicy", ..*call };
+            let conditions = ConditionKeys::key("iam:PolicyARN", arn).with_boundary(new.boundary.as_deref());
+            attach.authorize(&user.arn(call.account), &new.tags, &conditions)?;
             attachment::add(transaction, &mut user, arn).await?;
         }
         transaction.put(&user);
@@ -82,17 +87,34 @@ pub(super) fn new_record(call: &IamContext<'_>, new: &CreateUserInput) -> User {
     }
 }
 
-/// Disables a user with all of its credentials, or enables it again. Its access keys keep their own state.
+/// Disables a user with all of its credentials, or enables it again. Its access keys keep their own state. Its sessions
+/// end for good.
 pub async fn set_disabled(call: &IamContext<'_>, name: &Name, is_disabled: bool) -> Result<(), Error> {
     call.change(async |transaction| {
         let mut user: User = transaction.find(name).await?;
-        if user.is_disabled != is_disabled {
-            user.is_disabled = is_disabled;
-            transaction.put(&user);
+        if user.is_disabled == is_disabled {
+            return Ok(());
+        }
+        user.is_disabled = is_disabled;
+        transaction.put(&user);
+        if is_disabled {
+            end_sessions(transaction, &user).await?;
         }
         Ok(())
     })
     .await
+}
+
+async fn end_sessions(transaction: &mut IamTransaction<'_>, user: &User) -> Result<(), Error> {
+    for id in access_key::ids(transaction, &user.name).await? {
+        transaction.end_sessions_of_key(&id).await?;
+    }
+    let mut login = login::read(transaction, &user.id).await?;
+    if login.password.is_some() {
+        login.ended_sessions += 1;
+        login::put(transaction, &user.id, &login);
+    }
+    Ok(())
 }
 
 /// GetUser.

@@ -15,6 +15,7 @@ use super::assumable_role::AssumableRole;
 use super::assumable_role::AssumedRole;
 use super::context::ConditionKeys;
 use super::entity::Entity;
+use super::lineage;
 use super::name::Name;
 use super::provider_keys::KeyFreshness;
 use super::provider_keys::url_of;
@@ -26,7 +27,9 @@ use crate::auth::IdToken;
 use crate::auth::IdTokenError;
 use crate::auth::SessionToken;
 use crate::base::AccountId;
+use crate::base::EntityKind;
 use crate::base::Identity;
+use crate::base::Lineage;
 use crate::policy::PrincipalPolicies;
 use crate::s3::error_code::ErrorCode;
 use crate::store::records::OidcProvider;
@@ -100,7 +103,14 @@ pub async fn assume(
     let expires = service.clock.now().plus(Duration::from_secs(u64::from(seconds)));
     let new = session::new(service, role.account, role.source(&input.session), expires, input.policies);
     let session = SessionToken { tags, transitive_tags: transitive, claims: keys, ..new };
-    let role = role.assumed(&input.session, session::issue(service, session)?);
+    let source = lineage::entity_source(
+        account,
+        EntityKind::Provider,
+        &provider.url,
+        &lineage::provider_id(&provider),
+    );
+    let role =
+        role.assumed(&input.session, session::issue(service, session, Lineage::default().with(source))?);
     Ok(WebIdentityOutput { role, subject: claims.subject, audience: claims.audience, provider: provider.url })
 }
 

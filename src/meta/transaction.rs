@@ -99,6 +99,36 @@ impl Transaction {
         });
     }
 
+    /// Expects that the quota of a bucket permits all that the transaction has counted. Changes that add neither objects
+    /// nor bytes are always permitted.
+    pub(crate) fn expect_quota(&mut self, bucket: BucketId) {
+        let add = |sum: UsageDelta, write: &Write| match write {
+            Write::AddUsage(counted, more) if *counted == bucket => {
+                UsageDelta::new(sum.objects + more.objects, sum.bytes + more.bytes)
+            }
+            _ => sum,
+        };
+        let usage = self.writes.iter().fold(UsageDelta::default(), add);
+        if usage.objects > 0 || usage.bytes > 0 {
+            self.expect(Expect::Quota(bucket, usage));
+        }
+    }
+
+    /// Returns the rows that the transaction has read, and then writes or deletes. Only those for which `is_wanted` is
+    /// true are searched.
+    pub(crate) fn replaced_rows(&self, is_wanted: impl Fn(&RowKey) -> bool) -> Vec<RowKey> {
+        let is_written = |key: &RowKey| {
+            self.writes
+                .iter()
+                .any(|write| matches!(write, Write::Row(row, _) | Write::Delete(row) if row == key))
+        };
+        let read = self.expects.iter().filter_map(|expect| match expect {
+            Expect::Absent(key) | Expect::Revision(key, _) => Some(key),
+            _ => None,
+        });
+        read.filter(|key| is_wanted(key) && is_written(key)).cloned().collect()
+    }
+
     /// Returns the number of expectations.
     pub fn expectations(&self) -> usize {
         self.expects.len()
@@ -172,13 +202,14 @@ impl Transaction {
         self.writes.push(Write::DropUsage(bucket));
     }
 
-    /// Returns whether the transaction may add rows. Rows with an expected revision already exist.
+    /// Returns whether the transaction may add rows. Rows with an expected revision already exist. Rows of
+    /// `system` do not count: they only accompany other rows.
     pub fn adds_rows(&self) -> bool {
         let exists = |key: &RowKey| {
             self.expects.iter().any(|expect| matches!(expect, Expect::Revision(known, _) if known == key))
         };
         self.writes.iter().any(|write| match write {
-            Write::Row(key, _) => !exists(key),
+            Write::Row(key, _) => key.family() != ColumnFamily::System && !exists(key),
             Write::Event(..) | Write::Inline(..) => true,
             Write::Delete(_)
             | Write::AddUsage(..)

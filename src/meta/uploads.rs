@@ -45,6 +45,9 @@ impl ReplicaReader {
     }
 }
 
+/// Size of rows after which a page ends early, in bytes. A thousand uploads with the longest keys fit.
+const PAGE_BYTES_MAX: usize = 3 << 19;
+
 /// Returns a page of the bucket's open uploads. The cursor covers all keys with the prefix of the query.
 pub(super) fn list(
     mut cursor: impl RowCursor,
@@ -53,9 +56,9 @@ pub(super) fn list(
 ) -> Result<UploadPage, Error> {
     let start = keys::open_uploads_from(bucket, &query.prefix);
     cursor.seek(&first(bucket, query, start.bytes()));
-    let mut page = UploadPage::default();
+    let (mut page, mut row_bytes) = (UploadPage::default(), 0);
     while let Some((bytes, row)) = cursor.item() {
-        if page.uploads.len() + page.common_prefixes.len() == query.limit {
+        if page.uploads.len() + page.common_prefixes.len() == query.limit || row_bytes > PAGE_BYTES_MAX {
             page.truncated = true;
             break;
         }
@@ -70,6 +73,7 @@ pub(super) fn list(
             }
         } else {
             page.last = Some((upload.key.clone(), Some(upload.id)));
+            row_bytes += row.len();
             page.uploads.push(upload);
             cursor.next();
         }

@@ -62,6 +62,28 @@ impl Service {
         Err(denied(context, permission))
     }
 
+    /// Requires that no policy denies an action, for a call that does the same under another name.
+    pub(crate) fn require_not_denied(
+        &self,
+        context: &RequestContext<'_>,
+        permission: &RequiredPermission<'_>,
+    ) -> Result<(), Error> {
+        let (RequestContext { identity, permissions, .. }, conditions) =
+            (*context, &context.conditions(self.clock.now()));
+        let request = AccessRequest {
+            identity,
+            permissions,
+            permission: permission.clone(),
+            resource_policies: None,
+            conditions,
+        };
+        if policy::is_not_denied(&request) {
+            return Ok(());
+        }
+        context.log_denial(permission);
+        Err(denied(context, permission))
+    }
+
     /// Requires a permission of S3 on a bucket, in addition to that of the admin API.
     ///
     /// # Errors

@@ -20,6 +20,7 @@ pub mod encryption;
 mod error;
 pub mod event_target;
 mod home;
+mod lasting_access;
 pub mod multipart;
 pub mod object;
 pub mod old_server;
@@ -29,6 +30,8 @@ mod request_buckets;
 pub mod server_info;
 pub mod setup;
 mod share_link;
+mod staging;
+mod upgrade;
 mod usage_history;
 
 use std::cell::Cell;
@@ -51,6 +54,7 @@ use crate::store::Machine;
 use crate::store::Object;
 use crate::store::Original;
 use crate::store::Store;
+use crate::store::budget::Budget;
 use crate::sys::clock::Clock;
 use crate::sys::entropy::Entropy;
 
@@ -106,6 +110,8 @@ pub struct Service {
     /// Has the objects that have not been imported yet.
     old_server: Option<Box<OldServer>>,
     settings: Settings,
+    bodies_in_transit: Budget,
+    archive_memory: Budget,
     #[cfg(feature = "select")]
     query_threads: crate::store::ThreadPool,
 }
@@ -126,6 +132,8 @@ pub struct OperationContext<'a> {
     original: Option<Box<Original>>,
     /// `true` after the operation has found that its object does not exist here, but may be on the old server.
     may_be_elsewhere: Cell<bool>,
+    /// The service and the credentials, for operations that outlast their handler. The gateway sets them.
+    sender: Option<(&'a Arc<Service>, &'a ClaimedCaller)>,
 }
 
 impl Service {
@@ -146,6 +154,8 @@ impl Service {
             check_event_target: Box::new(|_| Ok(())),
             old_server: None,
             settings,
+            bodies_in_transit: Budget::new(staging::BODIES_IN_TRANSIT),
+            archive_memory: Budget::new(object::zip::MEMORY),
             #[cfg(feature = "select")]
             query_threads: object::select::threads(),
         }

@@ -15,7 +15,9 @@ use bytes::Bytes;
 use super::Error;
 use super::RequestContext;
 use super::Service;
+use super::bucket::configured;
 use super::object::ObjectRef;
+use crate::base::MAIN_CANONICAL_ID;
 pub use crate::client::BodyStream as ResponseBody;
 use crate::client::ErrorReply;
 use crate::client::OutgoingRequest;
@@ -27,12 +29,15 @@ pub use crate::client::StreamedResponse as OldServerResponse;
 use crate::client::is_transient;
 use crate::client::text_header;
 use crate::client::within;
+use crate::policy::RequiredPermission;
 use crate::s3::error_code::ErrorCode;
+use crate::s3::name::BucketName;
 use crate::s3::replication::ORIGINAL_HEADER;
 use crate::store::BodyError;
 use crate::store::Bucket;
 use crate::store::ByteSource;
 use crate::store::ExpectedDigests;
+use crate::store::records::BucketIsLocal;
 use crate::sys::clock::Clock;
 use crate::sys::metrics::Metrics;
 
@@ -229,6 +234,27 @@ impl OldServer {
     }
 }
 
+fn is_off(context: &RequestContext<'_>) -> bool {
+    context.request.header(READ_THROUGH_HEADER).is_some_and(|value| value == OFF)
+}
+
+/// Returns whether a request is only about what exists here. Copies of other servers are. A conditional write never
+/// is, because a policy can require its condition.
+fn is_only_about_here(context: &RequestContext<'_>) -> bool {
+    let has = |name| context.request.header(name).is_some();
+    let is_conditional_write =
+        || !matches!(context.operation, "GetObject" | "HeadObject") && has("if-none-match");
+    (is_off(context) || has(ORIGINAL_HEADER)) && !is_conditional_write()
+}
+
+/// Returns whether a key means the same on a server that cleans paths. Otherwise that server could use another key than
+/// the one that was authorized here.
+fn is_plain_path(key: &str) -> bool {
+    let path = key.strip_suffix('/').unwrap_or(key);
+    !path.split('/').any(str::is_empty)
+        && !path.split(['/', '\\']).any(|segment| matches!(segment.trim(), "." | ".."))
+}
+
 impl Service {
     /// Sets the old server of an import.
     #[must_use]
@@ -262,12 +288,27 @@ impl Service {
         }
     }
 
-    /// Returns the old server, unless the request is only about what exists here. Copies of other servers are.
-    pub(super) fn old_server_for(&self, context: &RequestContext<'_>) -> Option<&OldServer> {
-        let old_server = self.old_server.as_deref()?;
-        let header = |name| context.request.header(name);
-        let is_local = header(READ_THROUGH_HEADER).is_some_and(|value| value == OFF);
-        (!is_local && header(ORIGINAL_HEADER).is_none()).then_some(old_server)
+    /// Returns the old server if a request may reach this object on it. All requests to it use the operator's credentials.
+    pub(super) async fn old_server_for(
+        &self,
+        context: &RequestContext<'_>,
+        object: &ObjectRef,
+    ) -> Result<Option<&OldServer>, Error> {
+        let Some(old_server) = self.old_server.as_deref() else { return Ok(None) };
+        if is_only_about_here(context) || !is_plain_path(object.key.as_str()) {
+            return Ok(None);
+        }
+        let bucket = &self.bucket(&object.bucket).await?.record;
+        let is_imported = bucket.owner == MAIN_CANONICAL_ID && configured::<BucketIsLocal>(bucket)?.is_none();
+        Ok(is_imported.then_some(old_server))
+    }
+
+    /// Returns whether a new bucket must stay apart from the old server's bucket of the same name. Only the import and
+    /// administrators can join the two.
+    pub(super) fn is_new_bucket_local(&self, context: &RequestContext<'_>, name: &BucketName) -> bool {
+        let action = if is_off(context) { "s3:ReplicateObject" } else { "holdall:ReadThrough" };
+        let objects = RequiredPermission::named(action, format!("arn:aws:s3:::{name}/*"));
+        self.has_old_server() && !self.may_administer(context, &objects, MAIN_CANONICAL_ID)
     }
 
     /// Returns the old server if it can have an object that does not exist here. A delete marker here hides the object.
@@ -277,7 +318,7 @@ impl Service {
         bucket: &Bucket,
         object: &ObjectRef,
     ) -> Result<Option<&OldServer>, Error> {
-        let Some(old_server) = self.old_server_for(context) else { return Ok(None) };
+        let Some(old_server) = self.old_server_for(context, object).await? else { return Ok(None) };
         let is_hidden = object.version.is_none()
             && self.store.objects().delete_marker(bucket.record.id, &object.key).await?.is_some();
         Ok((!is_hidden).then_some(old_server))

@@ -30,7 +30,6 @@ use crate::ops::RequestContext;
 use crate::ops::Service;
 use crate::ops::bucket::create;
 use crate::ops::event_target::PutEventTargetOutcome;
-use crate::policy::PrincipalPolicies;
 use crate::s3::error::existing;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
@@ -75,7 +74,14 @@ struct SetupRun<'a> {
 }
 
 fn parse_name(text: &str) -> Result<Name, Error> {
-    let invalid = || Error::with(ErrorCode::ValidationError, format!("{text:?} is not a valid name."));
+    let invalid = || {
+        Error::with(
+            ErrorCode::ValidationError,
+            format!(
+                "{text:?} is not a valid name of a user, group or policy: it must have 1 to 64 letters, digits and characters of _+=,.@-"
+            ),
+        )
+    };
     Name::new(text, Name::SHORT).ok_or_else(invalid)
 }
 
@@ -180,15 +186,19 @@ impl<'a> SetupRun<'a> {
         name: &Name,
         policies: &[String],
     ) -> Result<(), Error> {
-        let call = self.call("iam:AttachPolicy", account)?;
+        let [list, attach, detach] = match E::KIND {
+            "group" => ["iam:ListAttachedGroupPolicies", "iam:AttachGroupPolicy", "iam:DetachGroupPolicy"],
+            _ => ["iam:ListAttachedUserPolicies", "iam:AttachUserPolicy", "iam:DetachUserPolicy"],
+        };
         let wanted: Vec<String> = policies.iter().map(|text| policy::arn_of(account, text)).collect();
-        let attached = attachment::list::<E>(&call, name, "/", &Paging::all()).await?.items;
+        let attached =
+            attachment::list::<E>(&self.call(list, account)?, name, "/", &Paging::all()).await?.items;
         for arn in wanted.iter().filter(|arn| !attached.contains(arn)) {
-            attachment::attach::<E>(&call, name, arn).await?;
+            attachment::attach::<E>(&self.call(attach, account)?, name, arn).await?;
             self.add_change(E::KIND, name, &format!("attached {arn}"));
         }
         for arn in attached.iter().filter(|arn| !wanted.contains(arn)) {
-            attachment::detach::<E>(&call, name, arn).await?;
+            attachment::detach::<E>(&self.call(detach, account)?, name, arn).await?;
             self.add_change(E::KIND, name, &format!("detached {arn}"));
         }
         Ok(())
@@ -207,7 +217,11 @@ impl<'a> SetupRun<'a> {
         let current = existing(access_key::owner(&call, id).await)?;
         let change = if current.is_some() { "updated" } else { "created" };
         if let Some(current) = current {
-            if current != (account, owner.clone()) {
+            let is_same_owner = match (&current.1, &owner) {
+                (TargetUser::User(current), TargetUser::User(wanted)) => current.eq_ignore_ascii_case(wanted),
+                (current, wanted) => current == wanted,
+            };
+            if current.0 != account || !is_same_owner {
                 let message = format!("The access key {id} belongs to another user or account.");
                 return Err(Error::with(ErrorCode::EntityAlreadyExists, message));
             }
@@ -258,8 +272,9 @@ impl<'a> SetupRun<'a> {
         }
         // The account that creates a bucket owns it, so the request is sent as root user of that account.
         let root = Caller::root(account.id, account.canonical_id.into(), "");
-        let (identity, permissions) = (Identity::Authenticated(Arc::new(root)), PrincipalPolicies::default());
-        let context = RequestContext { identity: &identity, permissions: &permissions, ..*self.operator };
+        // The policies of the operator's access key still apply.
+        let identity = Identity::Authenticated(Arc::new(root));
+        let context = RequestContext { identity: &identity, ..*self.operator };
         let operation_request = OperationRequest::new(Operation::CreateBucket, &bucket, None);
         let buckets = self.service.request_buckets(Some(&bucket)).await?;
         let call = self.service.call(&context, operation_request, buckets).await?;

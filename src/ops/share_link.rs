@@ -30,6 +30,9 @@ impl Service {
     ) -> Result<(), Error> {
         let is_folder = key.is_empty() || key.ends_with('/');
         let invalid = |_| Error::with(ErrorCode::InvalidRequest, "The name is too long.");
+        if !key.is_empty() {
+            ObjectKey::new(key).map_err(invalid)?;
+        }
         let (operation, object) = match (access, is_folder) {
             (SharedAccess::Read, true) => (Operation::ListObjects, None),
             (SharedAccess::Read, false) => {

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use super::AccessRequest;
+use super::decision::evaluate_within_limit;
 use super::evaluate;
+use super::evaluation_context::STEPS_MAX;
 use crate::base::Caller;
 use crate::base::Identity;
 
@@ -53,6 +55,17 @@ pub fn authorize(requests: &[AccessRequest<'_>]) -> Result<Authorized, Denied> {
     let is_allowed =
         |request: &AccessRequest<'_>| request.identity == identity && evaluate(request).is_allowed;
     if requests.iter().all(is_allowed) { Ok(Authorized::for_identity(identity)) } else { Err(Denied) }
+}
+
+/// The patterns of the policies take more steps for a request than one access may.
+#[derive(Debug, thiserror::Error)]
+#[error("Access Denied: the patterns of the policies take more than {STEPS_MAX} steps for this request")]
+pub(crate) struct TooManySteps;
+
+/// Authorizes one access request. `None` is a denial.
+pub(crate) fn authorize_one(request: &AccessRequest<'_>) -> Result<Option<Authorized>, TooManySteps> {
+    let decision = evaluate_within_limit(request).ok_or(TooManySteps)?;
+    Ok(decision.is_allowed.then(|| Authorized::for_identity(request.identity)))
 }
 
 /// Returns a proof of the identity alone. It is for operations on many items, each of which [`authorize`]

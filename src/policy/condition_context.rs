@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::net::IpAddr;
 
+use crate::base::Lineage;
 use crate::base::SignatureInfo;
 use crate::base::Timestamp;
 
@@ -13,6 +14,11 @@ pub trait RequestValues {
     fn header(&self, name: &str) -> Option<Cow<'_, str>>;
     /// Returns the value of a query parameter.
     fn parameter(&self, name: &str) -> Option<&str>;
+    /// Returns the lineage of the credentials as the gateway has verified them. Policies do not read it.
+    #[doc(hidden)]
+    fn lineage(&self) -> Option<&Lineage> {
+        None
+    }
 }
 
 /// For accesses that do not come from an HTTP request: no headers and no parameters.

@@ -77,15 +77,45 @@ pub enum PolicySource {
     Resource,
 }
 
-/// Evaluates all policies that apply to a request.
+/// Evaluates all policies that apply to a request. It is denied if their patterns take too many steps.
 pub fn evaluate<'a>(request: &AccessRequest<'a>) -> Decision<'a> {
+    evaluate_within_limit(request).unwrap_or_else(|| all_must_allow(&[]))
+}
+
+/// Returns whether no statement denies a request, although none has to allow it.
+pub(crate) fn is_not_denied(request: &AccessRequest<'_>) -> bool {
+    let decision = evaluate_within_limit(request);
+    decision.is_some_and(|decision| decision.is_allowed || matches!(decision.reason, Reason::ImplicitDeny(_)))
+}
+
+/// Returns whether a policy of the caller may deny the action on a resource whose ARN begins with that of the request.
+pub(crate) fn may_deny_below(request: &AccessRequest<'_>) -> bool {
+    let permission = action_and_arn(&request.permission);
+    let context = EvaluationContext::new(request, &permission);
+    let PrincipalPolicies { identity_policies, boundary, sessions } = request.permissions;
+    let mut documents = identity_policies.iter().chain(boundary).chain(sessions.iter().flatten());
+    documents.any(|document| document.may_deny_below(&context)) || context.is_exhausted()
+}
+
+/// Returns `None` if the patterns take too many steps.
+pub(super) fn evaluate_within_limit<'a>(request: &AccessRequest<'a>) -> Option<Decision<'a>> {
     let permission = action_and_arn(&request.permission);
     let context = EvaluationContext::new(request, &permission);
     let identity = evaluate_identity(request.permissions, &context);
     let boundary = evaluate_boundary(request.permissions, &context);
     let session = evaluate_sessions(request.permissions, &context);
-    let (resource, principal_match) = evaluate_resource(request.resource_policies.as_ref(), &context);
+    let was_exhausted = context.is_exhausted();
+    let resource = evaluate_resource(request.resource_policies.as_ref(), &context);
+    let is_complete = !was_exhausted && (!context.is_exhausted() || can_recover(&context));
+    is_complete.then(|| combine(request, &context, [identity, boundary, session], resource))
+}
 
+fn combine<'a>(
+    request: &AccessRequest<'a>,
+    context: &EvaluationContext<'_>,
+    [identity, boundary, session]: [SourceResult<'a>; 3],
+    (resource, principal_match): (SourceResult<'a>, Option<PrincipalMatch>),
+) -> Decision<'a> {
     for result in [identity, boundary, session, resource] {
         if let SourceResult::ExplicitDeny(reason) = result {
             return Decision { is_allowed: false, reason };
@@ -210,6 +240,11 @@ fn evaluate_documents<'a>(
 const POLICY_RECOVERY_ACTIONS: [&str; 3] =
     ["s3:getbucketpolicy", "s3:putbucketpolicy", "s3:deletebucketpolicy"];
 
+fn can_recover(context: &EvaluationContext<'_>) -> bool {
+    context.caller().is_some_and(|caller| caller.is_root() && context.is_owner(caller))
+        && POLICY_RECOVERY_ACTIONS.contains(&context.action)
+}
+
 /// Evaluates the bucket or trust policy and the access control list. Also returns by which name they allow
 /// the caller.
 fn evaluate_resource<'a>(
@@ -219,10 +254,9 @@ fn evaluate_resource<'a>(
     let not_allowed = (SourceResult::ImplicitDeny(PolicySource::Resource), None);
     let Some(policies) = policies else { return not_allowed };
     let owner = context.caller().filter(|caller| context.is_owner(caller));
-    let can_recover = owner.is_some_and(Caller::is_root) && POLICY_RECOVERY_ACTIONS.contains(&context.action);
     let result = policies.policy.map_or(PolicyResult::NoMatch, |policy| policy.evaluate(context));
     let by_policy = match result {
-        PolicyResult::ExplicitDeny(statement) if !can_recover => {
+        PolicyResult::ExplicitDeny(statement) if !can_recover(context) => {
             let reason = Reason::statement(PolicySource::Resource, statement);
             return (SourceResult::ExplicitDeny(reason), None);
         }

@@ -1,6 +1,7 @@
 //! An access request, prepared once for the evaluation of many statements.
 
 use std::borrow::Cow;
+use std::cell::Cell;
 
 use super::AccessRequest;
 use super::ConditionContext;
@@ -10,6 +11,9 @@ use super::ResourcePolicies;
 use super::arn::Arn;
 use crate::base::Caller;
 use crate::base::Identity;
+
+/// Steps that all patterns can take for one access. A step compares up to 16 bytes.
+pub(crate) const STEPS_MAX: usize = 1_000_000;
 
 /// An access request as statements read it.
 pub(super) struct EvaluationContext<'a> {
@@ -21,6 +25,8 @@ pub(super) struct EvaluationContext<'a> {
     pub resource: Arn<'a>,
     /// `true` if the caller has a permissions boundary.
     pub has_boundary: bool,
+    /// Steps that patterns have taken.
+    steps: Cell<usize>,
 }
 
 impl<'a> EvaluationContext<'a> {
@@ -34,7 +40,19 @@ impl<'a> EvaluationContext<'a> {
             // A policy cannot name a resource without an ARN.
             resource: Arn::parse(resource).unwrap_or(EMPTY_ARN),
             has_boundary: request.permissions.boundary.is_some(),
+            steps: Cell::new(0),
         }
+    }
+
+    /// Counts steps of a pattern before they are taken. Returns `false` if they exceed [`STEPS_MAX`].
+    pub fn spend(&self, steps: usize) -> bool {
+        self.steps.set(self.steps.get().saturating_add(steps));
+        !self.is_exhausted()
+    }
+
+    /// Returns whether a pattern was not compared to its end. The request must then be denied.
+    pub fn is_exhausted(&self) -> bool {
+        self.steps.get() > STEPS_MAX
     }
 
     /// Returns the caller; `None` if the request is anonymous.

@@ -88,7 +88,7 @@ impl Pattern {
             Self::Prefix(start) => text.starts_with(&**start),
             Self::General(pieces) => {
                 let pieces: Option<Vec<_>> = pieces.iter().map(|piece| piece.resolve(context)).collect();
-                pieces.is_some_and(|pieces| is_match(&pieces, text))
+                pieces.is_some_and(|pieces| is_match(&pieces, text, |steps| context.spend(steps)))
             }
         }
     }
@@ -101,7 +101,7 @@ impl Pattern {
             Self::Prefix(start) => text.starts_with(&**start),
             Self::General(pieces) => {
                 let pieces: Vec<_> = pieces.iter().map(Piece::with_any_value).collect();
-                is_match(&pieces, text)
+                is_match(&pieces, text, |_| true)
             }
         }
     }
@@ -195,17 +195,27 @@ impl Piece<'_> {
     fn resolve<'a>(&'a self, context: &'a EvaluationContext<'_>) -> Option<Piece<'a>> {
         let Piece::Variable { key, default } = self else { return Some(self.with_any_value()) };
         let value = key.values(context).into_one().map(Value::into_text);
-        value.or_else(|| default.as_deref().map(Cow::Borrowed)).map(Piece::Text)
+        let value = value.or_else(|| default.as_deref().map(Cow::Borrowed))?;
+        context.spend(value.len()).then_some(Piece::Text(value))
     }
 }
 
 /// Returns whether the pieces match the text. After a mismatch, only the last `*` is extended: a longer match
 /// of an earlier `*` cannot succeed if this fails. The time is therefore at most the product of both lengths.
-fn is_match(pieces: &[Piece<'_>], text: &str) -> bool {
+/// `spend` is asked before each step, and can end the comparison.
+fn is_match(pieces: &[Piece<'_>], text: &str, spend: impl Fn(usize) -> bool) -> bool {
     let (mut at, mut rest) = (0, text);
     // The piece after the last `*`, and the text at which it was last tried.
     let mut retry: Option<(usize, &str)> = None;
     loop {
+        let bytes = match pieces.get(at) {
+            Some(Piece::Text(own)) => own.len(),
+            Some(Piece::AnyCharacters(count)) => count * 4,
+            _ => 0,
+        };
+        if !spend(1 + bytes / 16) {
+            return false;
+        }
         let after = match pieces.get(at) {
             None if rest.is_empty() => return true,
             Some(Piece::Wildcard) => {

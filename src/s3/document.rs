@@ -6,6 +6,8 @@ use super::acl::Permission;
 use super::acl::RequestedGrantee;
 use super::checksum::Checksum;
 use super::checksum::ChecksumAlgorithm;
+use super::error::Error;
+use super::error_code::ErrorCode;
 use super::ownership::ObjectOwnership;
 use super::public_access::PublicAccessBlock;
 use super::tagging::Tags;
@@ -269,6 +271,19 @@ pub(super) fn grant(grant: &Element) -> Result<(RequestedGrantee, Permission), I
 /// Parses a document. Returns an error if its root has another name.
 pub(super) fn root(document: &[u8], name: &str) -> Result<Element, Malformed> {
     parse(document).and_then(|root| if root.name == name { Ok(root) } else { Err(Malformed) })
+}
+
+/// Checks the number of rules in a configuration before they are compared with each other. The parser of the
+/// configuration reports all other faults.
+pub(crate) fn check_rule_count(document: &[u8], max: usize) -> Result<(), Error> {
+    let is_rule = |child: &&Element| child.name.ends_with("Rule") || !child.children.is_empty();
+    match parse(document).map_or(0, |root| root.children.iter().filter(is_rule).count()) {
+        count if count > max => Err(Error::with(
+            ErrorCode::MalformedXML,
+            format!("The configuration has {count} rules. At most {max} are allowed."),
+        )),
+        _ => Ok(()),
+    }
 }
 
 #[cfg(test)]

@@ -20,7 +20,7 @@ pub const ORIGINAL_HEADER: &str = "x-holdall-original";
 const BUCKET_ARN: &str = "arn:aws:s3:::";
 
 /// Maximum number of rules of a bucket.
-const RULES_MAX: usize = 1000;
+pub(crate) const RULES_MAX: usize = 1000;
 
 /// Maximum length of a rule's id in bytes.
 const ID_BYTES_MAX: usize = 255;

@@ -59,6 +59,7 @@ use request::ScanRange;
 use source::Meter;
 
 pub use error::Error;
+pub(crate) use message::keep_alive;
 pub use request::Request;
 pub use source::Source;
 pub(crate) use tokens::check_length;

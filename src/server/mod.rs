@@ -297,13 +297,17 @@ impl RunningServer {
     }
 }
 
-/// Applies the setup file before the listeners start.
+/// Upgrades data of earlier formats and applies the setup file, before the listeners start.
 fn apply_setup(config: &Config, service: &Service) -> Result<(), Error> {
+    let runtime = storage::runtime()?;
+    // A server with full disks must start, so that its users can delete objects.
+    if let Err(error) = runtime.block_on(service.upgrade()) {
+        tracing::warn!(%error, "stored policies and home folders were not upgraded; the next start tries again");
+    }
     let Some(path) = &config.setup_file else { return Ok(()) };
     let failed = |reason: String| Error::Other(format!("the setup file cannot be applied: {reason}"));
     let setup = config::read_setup(path).map_err(|error| failed(error.to_string()))?;
     setup.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
-    let runtime = storage::runtime()?;
     let operator = service.operator("ApplySetup", None);
     let applied = runtime.block_on(ops::setup::apply(service, &operator, &setup));
     for change in applied.map_err(|error| failed(error.to_string()))? {

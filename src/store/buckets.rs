@@ -197,6 +197,9 @@ impl<'a> BucketCatalog<'a> {
             transaction.expect(Expect::Revision(key.clone(), row.revision));
             transaction.set_quota(row.record.id, quota);
             if self.store.try_commit(transaction).await? {
+                if quota.bytes.is_some() {
+                    self.store.charge_open_uploads(row.record.id).await?;
+                }
                 return Ok(());
             }
         }

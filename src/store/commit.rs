@@ -200,6 +200,7 @@ impl Store {
         staged_blobs: &mut StagedBlobs,
     ) -> Result<CommitOutcome, Error> {
         let _activity = self.client_activity.enter();
+        self.check_in_time(&mut transaction).await?;
         let quota = transaction.expected(|expect| matches!(expect, Expect::Quota(..)));
         let reservations = staged_blobs.redeem(&mut transaction);
         failpoint!("store::commit::before_submit");
@@ -225,7 +226,8 @@ impl Store {
     }
 
     /// Commits a transaction that references no new blob. Returns `false` after a conflict.
-    pub(super) async fn try_commit(&self, transaction: Transaction) -> Result<bool, Error> {
+    pub(super) async fn try_commit(&self, mut transaction: Transaction) -> Result<bool, Error> {
+        self.check_in_time(&mut transaction).await?;
         let outcome = self.metadata.commit(transaction, StagedBlobs::default()).await?;
         Ok(matches!(outcome, TransactionOutcome::Committed(_)))
     }

@@ -103,12 +103,15 @@ impl<'a> UploadTable<'a> {
         self.store.check_room()?;
         let mut transaction = bucket_transaction(bucket.record.id);
         transaction.put(keys::open_upload(bucket.record.id, &upload.key, &upload.id), upload);
-        self.store.outbox().schedule_key(&mut transaction, &bucket.record, &upload.key)?;
+        self.store.outbox().schedule_abortion(&mut transaction, &bucket.record, upload)?;
+        self.store.charge_upload(&mut transaction, (bucket.record.id, upload), None, None).await?;
+        transaction.expect_quota(bucket.record.id);
         match self.store.commit_with_blobs(transaction, &mut StagedBlobs::default()).await? {
             CommitOutcome::Committed => Ok(()),
-            CommitOutcome::BucketChanged | CommitOutcome::Conflict | CommitOutcome::OverQuota => {
-                Err(UpdateError::NoSuchBucket)
-            }
+            CommitOutcome::OverQuota => Err(UpdateError::OverQuota),
+            CommitOutcome::BucketChanged => Err(UpdateError::NoSuchBucket),
+            // Another request has just started the same copy of a replicated object.
+            CommitOutcome::Conflict => Err(Error::Overloaded.into()),
         }
     }
 
@@ -131,6 +134,20 @@ impl<'a> UploadTable<'a> {
         number: u16,
         staged: Staged,
     ) -> Result<PutPartOutcome, Error> {
+        self.put_part_within_quota(bucket, (key, id), number, staged).await.map_err(|error| match error {
+            UpdateError::Store(error) => error,
+            _ => Error::unavailable("the part exceeds the quota of its bucket"),
+        })
+    }
+
+    /// The same, with an error that tells a full quota from a failure.
+    pub(crate) async fn put_part_within_quota(
+        self,
+        bucket: BucketId,
+        (key, id): (&ObjectKey, &UploadId),
+        number: u16,
+        staged: Staged,
+    ) -> Result<PutPartOutcome, UpdateError<std::convert::Infallible>> {
         let Staged { size, digests, body } = staged;
         let (body, inline, guard) = match body {
             StagedBody::Empty => (PartBody::Empty, None, None),
@@ -143,7 +160,8 @@ impl<'a> UploadTable<'a> {
         let degraded = guard.as_ref().and_then(BlobGuard::degraded);
         let mut staged_blobs = StagedBlobs::new(guard);
         let row = keys::part(id, number);
-        let mut retry = self.store.commit_retry(&row);
+        // All parts of an upload change its charge.
+        let mut retry = self.store.commit_retry(&keys::upload_charge(bucket, id));
         loop {
             retry.next_attempt().await?;
             let Some(upload) = self.get(bucket, key, id).await? else {
@@ -153,13 +171,16 @@ impl<'a> UploadTable<'a> {
             let mut transaction = bucket_transaction(bucket);
             transaction
                 .expect(Expect::Revision(keys::open_upload(bucket, key.as_str(), id), upload.revision));
-            match self.store.metadata.get::<Part>(&row).await? {
-                None => transaction.expect(Expect::Absent(row.clone())),
-                Some(old) => {
-                    transaction.expect(Expect::Revision(row.clone(), old.revision));
-                    self.store.objects().release_part(&mut transaction, &old.record.body, &row);
-                }
+            let old = self.store.metadata.get::<Part>(&row).await?;
+            transaction.expect_unchanged(row.clone(), old.as_ref().map(|old| old.revision));
+            let old = old.map(|old| old.record);
+            if let Some(old) = &old {
+                self.store.objects().release_part(&mut transaction, &old.body, &row);
             }
+            self.store
+                .charge_upload(&mut transaction, (bucket, &upload.record), Some(&part), old.as_ref())
+                .await?;
+            transaction.expect_quota(bucket);
             if let PartBody::Blob(blob) = part.body {
                 transaction.put_empty(keys::blobref(blob, &row));
             }
@@ -174,9 +195,15 @@ impl<'a> UploadTable<'a> {
                 CommitOutcome::Committed => return Ok(PutPartOutcome::Done { modified }),
                 // Uploads are deleted with their bucket.
                 CommitOutcome::BucketChanged => return Ok(PutPartOutcome::NoSuchUpload),
-                CommitOutcome::Conflict | CommitOutcome::OverQuota => {}
+                CommitOutcome::Conflict => {}
+                CommitOutcome::OverQuota => return Err(UpdateError::OverQuota),
             }
         }
+    }
+
+    /// Returns the size of a part, or `None` if it does not exist.
+    pub(crate) async fn part_size(self, id: &UploadId, number: u16) -> Result<Option<u64>, Error> {
+        Ok(self.store.metadata.get::<Part>(&keys::part(id, number)).await?.map(|part| part.record.size))
     }
 
     /// Lists the parts with numbers above `after`, in order. The boolean is `true` if there are more.
@@ -232,6 +259,7 @@ impl<'a> UploadTable<'a> {
             }
             let mut transaction = versioned_transaction(&versioned_key);
             self.consume_parts(&mut transaction, &rows, &pending.parts);
+            let was_charged = self.store.discharge_upload(&mut transaction, bucket.record.id, id).await?;
             self.store
                 .objects()
                 .put_latest_within_quota(&mut transaction, &versioned_key, &mut pending, &check)
@@ -239,13 +267,26 @@ impl<'a> UploadTable<'a> {
             let committed = CommittedObject::of(&versioned_key, &pending.object);
             self.end_upload(&mut transaction, bucket.record.id, &upload, completed_outcome(&committed));
             match self.store.commit_with_blobs(transaction, &mut StagedBlobs::default()).await? {
-                CommitOutcome::Committed => return Ok(CompleteOutcome::Done(committed)),
+                CommitOutcome::Committed => {
+                    self.limit_ended_uploads(bucket.record.id, was_charged).await;
+                    return Ok(CompleteOutcome::Done(committed));
+                }
                 CommitOutcome::BucketChanged => {
                     versioned_key = self.store.objects().versioned_key(bucket, key).await?
                 }
                 CommitOutcome::Conflict => {}
                 CommitOutcome::OverQuota => return Err(UpdateError::OverQuota),
             }
+        }
+    }
+
+    /// Trims the rows of ended uploads after every 16th upload that had a charge, on average.
+    async fn limit_ended_uploads(self, bucket: BucketId, was_charged: bool) {
+        if was_charged
+            && self.store.new_inline_id().as_bytes()[15].is_multiple_of(16)
+            && let Err(error) = Box::pin(self.store.trim_ended_uploads(bucket)).await
+        {
+            tracing::warn!(%error, "the rows of ended uploads cannot be deleted; the sweep will delete them");
         }
     }
 
@@ -343,7 +384,9 @@ impl<'a> UploadTable<'a> {
             let mut transaction = Transaction::new();
             self.consume_parts(&mut transaction, &rows, &[]);
             self.end_upload(&mut transaction, bucket, &upload, UploadOutcome::Aborted);
+            let was_charged = self.store.discharge_upload(&mut transaction, bucket, id).await?;
             if self.store.try_commit(transaction).await? {
+                self.limit_ended_uploads(bucket, was_charged).await;
                 return Ok(true);
             }
         }
@@ -357,6 +400,9 @@ impl<'a> UploadTable<'a> {
         transaction.expect(Expect::Revision(key.clone(), revision));
         self.consume_parts(&mut transaction, &rows, &[]);
         transaction.delete(key.clone());
+        if let Some(bucket) = keys::bucket_of_upload(key) {
+            self.store.discharge_upload(&mut transaction, bucket, &id).await?;
+        }
         // After a conflict, the next pass of the sweep finds the row again.
         self.store.try_commit(transaction).await.map(|_| ())
     }

@@ -14,6 +14,7 @@ pub mod failpoint;
 pub mod machine;
 pub mod metrics;
 pub mod network;
+pub(crate) mod peer;
 pub mod rados;
 pub mod service_manager;
 #[cfg(debug_assertions)]

@@ -361,3 +361,27 @@ fn a_body_that_breaks_off_there_breaks_off_here() {
     assert!(received.to_lowercase().contains("content-length: 1000"), "{received}");
     assert!(received.ends_with("\r\n\r\nonly this"), "{received}");
 }
+
+#[test]
+fn only_plain_keys_of_imported_buckets_reach_the_old_server() {
+    let (old, new, there, here) = start();
+    for key in ["/secret", "a//b", "a/%2E%2E/b"] {
+        assert_eq!(there.put(&format!("/bkt/{key}"), "old").status, 200);
+        assert_eq!(here.get(&format!("/bkt/{key}")).status, 404, "{key}");
+        here.delete(&format!("/bkt/{key}"));
+        assert_eq!(there.get(&format!("/bkt/{key}")).status, 200, "{key}");
+    }
+    let creators =
+        [Actor::of_new_account(&new, "blue"), Actor(here.clone()).user("ann", &allows("\"s3:*\""))];
+    for (Actor(creator), bucket) in creators.iter().zip(["payroll", "contracts"]) {
+        let file = format!("/{bucket}/file");
+        old.client_with_bucket(bucket).put(&file, "old");
+        assert_eq!(creator.put(&format!("/{bucket}"), "").status, 200);
+        assert_eq!(creator.get(&file).status, 404);
+        creator.delete(&file);
+        assert_eq!(there.get(&file).status, 200);
+    }
+    there.put("/bkt/contract", "old");
+    let put = here.request("PUT", "/bkt/contract").header("if-none-match", "*");
+    assert_eq!(put.header("x-holdall-read-through", "off").body("new").send().status, 412);
+}

@@ -115,10 +115,15 @@ pub async fn serve(
         let length = request.text("content-length")?.and_then(|length| length.parse().ok());
         let is_large = request.with_head(UnverifiedCredentials::of).is_some()
             && length.is_none_or(|length: usize| length > BYTES_MAX_ANONYMOUS);
-        let busy = |_| Error::new(ErrorCode::SlowDown);
+        let busy = |_| {
+            Error::with(
+                ErrorCode::SlowDown,
+                format!("Too many calls with more than {BYTES_MAX_ANONYMOUS} bytes are under way."),
+            )
+        };
         _permit = is_large.then(|| pipeline.large_forms.0.try_acquire()).transpose().map_err(busy)?;
         let bytes_max = if is_large { BYTES_MAX } else { BYTES_MAX_ANONYMOUS };
-        body.document(request, PayloadVerification::Unsigned, bytes_max).await
+        body.text_document(request, PayloadVerification::Unsigned, bytes_max).await
     });
     let entrance = if is_signed_for_sts(request) { Entrance::Sts } else { Entrance::Iam };
     let route = Route { operation: Operation::Iam, target: Target::default() };

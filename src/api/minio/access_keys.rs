@@ -26,6 +26,7 @@ use crate::iam::access_key::AccessKeyMetadata;
 use crate::iam::access_key::CreateAccessKeyInput;
 use crate::iam::access_key::TargetUser;
 use crate::iam::aws_managed::EVERYTHING;
+use crate::iam::aws_managed::allows_everything;
 use crate::s3::date;
 use crate::s3::error_code::ErrorCode;
 
@@ -130,13 +131,6 @@ async fn find(iam: &IamContext<'_>, id: &str) -> Result<(TargetUser, AccessKeyMe
             Err(CallError::new(NO_SUCH_ACCESS_KEY, ErrorCode::NoSuchEntity, message))
         }
     }
-}
-
-/// Returns whether a policy is [`EVERYTHING`], in any spelling.
-fn allows_everything(policy: &str) -> bool {
-    let parsed =
-        |text: &str| serde_json::from_str::<Value>(&text.replace("[\"*\"]", "\"*\"")).unwrap_or_default();
-    parsed(policy) == parsed(EVERYTHING)
 }
 
 fn document(key: AccessKeyMetadata, parent: &str) -> ServiceAccount {

@@ -59,7 +59,8 @@ pub async fn serve(
         pipeline.gateway.admit(Entrance::MinioAdmin, request, None, RequiredSignature, log).await?;
     let path = request.path.strip_prefix("/minio/").unwrap_or_default();
     let answered = admitted.call(path, async |service, context| {
-        let body = body.document(request, payload, BODY_BYTES_MAX).await?;
+        let _document = admitted.reserve_document(BODY_BYTES_MAX).await?;
+        let body = body.text_document(request, payload, BODY_BYTES_MAX).await?;
         let (started, remote_targets) = (pipeline.started, pipeline.remote_targets.as_deref());
         let call = Call { service, context, request, started, remote_targets, secret: &secret, body };
         Ok(dispatch::answer(&call, path).await)
@@ -76,7 +77,10 @@ pub async fn serve(
 impl<'a> Call<'a> {
     /// Returns the context for functions of `iam`, which require this action of MinIO.
     pub fn iam(&'a self, action: &'a str) -> Result<IamContext<'a>, CallError> {
-        Ok(IamContext::new(self.service.iam(), &self.context, action)?)
+        let iam = IamContext::new(self.service.iam(), &self.context, action)?;
+        // The key for an encrypted document takes 64 MiB to compute.
+        iam.require_possible()?;
+        Ok(iam)
     }
 
     /// Requires an action about the whole deployment, or about a bucket.

@@ -161,7 +161,7 @@ pub(super) async fn change_attachments(call: &Call<'_>, attaches: bool) -> Answe
 }
 
 /// Returns the context of a call that changes who has which policies. Either of two actions allows it.
-fn attachment_context<'a>(call: &'a Call<'a>) -> Result<IamContext<'a>, CallError> {
+pub(super) fn attachment_context<'a>(call: &'a Call<'a>) -> Result<IamContext<'a>, CallError> {
     let [newer, older] = ["admin:UpdatePolicyAssociation", "admin:AttachUserOrGroupPolicy"];
     call.iam(if call.allows(older) { older } else { newer })
 }

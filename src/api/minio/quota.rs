@@ -8,6 +8,7 @@ use super::call::Call;
 use super::call::done;
 use super::error::CallError;
 use crate::http::reply::Reply;
+use crate::policy::RequiredPermission;
 use crate::store::records::Quota;
 
 /// The only type of quota: writes that exceed it are refused.
@@ -40,6 +41,10 @@ pub(super) async fn set(call: &Call<'_>) -> Answer {
     const ACTION: &str = "admin:SetBucketQuota";
     let bucket = call.bucket()?;
     call.authorize(ACTION, Some(&bucket))?;
+    call.service.require_not_denied(
+        &call.context,
+        &RequiredPermission::new("holdall:SetQuota", Some(&bucket), None),
+    )?;
     let new: BucketQuota = call.plain_document()?;
     if new.rate > 0 || new.requests > 0 {
         let message =

@@ -108,6 +108,7 @@ pub(super) async fn add(call: &Call<'_>) -> Answer {
         )));
     }
     access_key::check_import(&iam, &name, &secret)?;
+    let attaching = (!new.policy.is_empty()).then(|| policies::attachment_context(call)).transpose()?;
     let is_new = existing(user::get(&iam, &name).await)?.is_none();
     if is_new {
         user::create(&iam, &user::CreateUserInput::named(name.clone())).await?;
@@ -120,8 +121,10 @@ pub(super) async fn add(call: &Call<'_>) -> Answer {
         return Err(error.into());
     }
     user::set_disabled(&iam, &name, is_disabled).await?;
-    for policy in new.policy.split(',').filter(|policy| !policy.is_empty()) {
-        policies::attach::<User>(&iam, &name, policy).await?;
+    if let Some(attaching) = attaching {
+        for policy in new.policy.split(',').filter(|policy| !policy.is_empty()) {
+            policies::attach::<User>(&attaching, &name, policy).await?;
+        }
     }
     Ok(done())
 }

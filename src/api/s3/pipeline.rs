@@ -41,10 +41,12 @@ use crate::gateway::proof::NoCredentials;
 use crate::gateway::rate_limit::RateLimiter;
 use crate::gateway::request::Request;
 use crate::gateway::request_log::RequestLog;
+use crate::http::body::document::LIST_BYTES_MAX;
 use crate::http::body::request_body::RequestBody;
 use crate::http::exchange;
 use crate::http::exchange::FrontEnd;
 use crate::http::reply::Reply;
+use crate::http::reply::ReplyBody;
 use crate::ops::OperationRequest;
 use crate::ops::RequestBuckets;
 use crate::ops::Service;
@@ -56,8 +58,12 @@ use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
 use crate::s3::target::Route;
+use crate::store::budget::BudgetUnits;
 use crate::sys::entropy::Entropy;
 use crate::sys::metrics::Metrics;
+
+/// Longest page that is sent without a budget, in bytes. An ordinary page of a thousand keys fits.
+const SMALL_REPLY_BYTES: usize = 512 << 10;
 
 /// The application of the S3 listener. The console and websites share its gateway.
 pub struct Pipeline {
@@ -121,9 +127,17 @@ impl Pipeline {
         self.check_owners(request, &buckets).await?;
         refuse_unsupported(request, route.operation)?;
         let is_charged = is_charged_to_requester(request, admitted.identity(), &buckets)?;
+        let units = reserve(admitted, route.operation).await?;
         let (is_signed, client) = (*admitted.identity() != Identity::Anonymous, admitted.client());
         let mut reply =
             dispatch(AuthorizedRequest { request, route, call, is_signed, client, payload }, body).await?;
+        if let (true, ReplyBody::Bytes(page)) = (is_listing(route.operation), &mut reply.body)
+            && page.len() > SMALL_REPLY_BYTES
+        {
+            let units = admitted.reserve_bytes(page.len()).await?;
+            reply.body = ReplyBody::holding(std::mem::take(page), units);
+        }
+        drop(units);
         if is_charged {
             reply.set("x-amz-request-charged", "requester");
         }
@@ -245,6 +259,25 @@ pub(crate) fn report_unread<'a>(
     if cfg!(debug_assertions) && request.has(REPORT) && !reply.headers.contains_key(REPORT) {
         reply.set(REPORT, &unread().join(","));
     }
+}
+
+/// Reserves the memory that an operation holds while it runs. Objects pass through buffers of their own.
+async fn reserve(admitted: &Admitted<'_>, operation: Operation) -> Result<Option<BudgetUnits>, Error> {
+    match operation {
+        Operation::PutObject | Operation::UploadPart | Operation::GetObject | Operation::HeadObject => {
+            Ok(None)
+        }
+        _ if is_listing(operation) => admitted.reserve_listing().await.map(Some),
+        _ => admitted.reserve_document(LIST_BYTES_MAX).await,
+    }
+}
+
+const fn is_listing(operation: Operation) -> bool {
+    use Operation as O;
+    matches!(
+        operation,
+        O::ListObjects | O::ListObjectsV2 | O::ListObjectVersions | O::ListMultipartUploads | O::ListParts
+    )
 }
 
 fn operation_request<'a>(route: &'a Route, source: Option<&'a ObjectRef>) -> OperationRequest<'a> {

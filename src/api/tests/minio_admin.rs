@@ -34,7 +34,7 @@ impl Server {
     }
 
     /// Sends a call with an encrypted document.
-    async fn minio_encrypted(
+    pub(super) async fn minio_encrypted(
         &self,
         caller: &Credentials,
         method: &str,

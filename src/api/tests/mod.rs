@@ -3,7 +3,9 @@
 
 mod access;
 mod accounts;
+mod actors;
 mod buckets;
+mod budgets;
 mod checksums;
 mod configurations;
 mod console;
@@ -20,7 +22,11 @@ mod multipart;
 mod notifications;
 mod objects;
 mod people;
+mod quotas;
+mod revocation;
+mod revocation_model;
 mod sharing;
+mod side_effects;
 mod tags;
 mod website;
 
@@ -86,8 +92,17 @@ impl Server {
     }
 
     fn of(store: Arc<Store>, fixture: Fixture, encryption: crate::ops::encryption::Settings) -> Self {
+        Self::with_secret(store, fixture, encryption, secret())
+    }
+
+    fn with_secret(
+        store: Arc<Store>,
+        fixture: Fixture,
+        encryption: crate::ops::encryption::Settings,
+        secret_key: Secret,
+    ) -> Self {
         let master_key = MasterKey::new([7; 32]);
-        let root = RootCredentials { access_key: ACCESS_KEY.to_owned(), secret_key: secret(), master_key };
+        let root = RootCredentials { access_key: ACCESS_KEY.to_owned(), secret_key, master_key };
         let settings = crate::ops::Settings {
             region: "us-east-1".to_owned(),
             any_region: true,
@@ -260,7 +275,8 @@ struct Head<'a> {
 impl<'a> Head<'a> {
     fn new(method: &'a str, uri: &'a str, headers: &[(&'a str, &'a str)]) -> Self {
         let (path, query) = uri.split_once('?').unwrap_or((uri, ""));
-        let signed = headers.iter().filter(|(name, _)| name.starts_with("x-amz-"));
+        let signed =
+            headers.iter().filter(|(name, _)| name.starts_with("x-amz-") || *name == "x-holdall-original");
         let mut headers: Vec<(&str, &[u8])> = signed.map(|(name, value)| (*name, value.as_bytes())).collect();
         headers.push(("host", HOST.as_bytes()));
         Self { method, path, query, headers }

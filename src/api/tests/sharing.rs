@@ -44,7 +44,7 @@ pub(super) fn field<'a>(reply: &'a Response, name: &str) -> &'a str {
 }
 
 /// Credentials in the reply to a visitor.
-fn visitor(reply: &Value) -> Caller {
+pub(super) fn visitor(reply: &Value) -> Caller {
     let text = |name: &str| reply["credentials"][name].as_str().unwrap();
     caller(text("id"), text("secret"), Some(text("token")))
 }
@@ -111,7 +111,7 @@ impl Server {
     }
 
     /// Opens a link as a visitor.
-    async fn visit(&self, link: &Value) -> (u16, Value) {
+    pub(super) async fn visit(&self, link: &Value) -> (u16, Value) {
         self.api(None, "POST", "share-links-open", &json!({ "token": link["token"] })).await
     }
 
@@ -220,7 +220,7 @@ async fn a_visitor_can_upload_new_files_and_nothing_else() {
     ] {
         assert!(put(uri, &[]).await >= 400, "{uri}");
     }
-    assert_eq!(put("/bkt/photos/a.txt", &[new, ("x-amz-write-offset-bytes", "12")]).await, 412);
+    assert_eq!(put("/bkt/photos/a.txt", &[new, ("x-amz-write-offset-bytes", "12")]).await, 403);
     assert_eq!(put("/bkt/photos/moved.txt", &[new, ("x-amz-copy-source", "bkt/photos/a.txt")]).await, 403);
     assert_eq!(
         put("/bkt/photos/moved.txt?renameObject", &[new, ("x-amz-rename-source", "photos/a.txt")]).await,

@@ -63,6 +63,19 @@ impl RequestBody {
         document::read(self.open(headers::parse_body_headers(request, payload)?)?, max).await
     }
 
+    /// The same for a document that is not XML.
+    pub(crate) async fn text_document(
+        &mut self,
+        request: &Request<'_>,
+        payload: auth::PayloadVerification,
+        max: usize,
+    ) -> Result<Vec<u8>, Error> {
+        self.document(request, payload, max).await.map_err(|error| match error.code {
+            ErrorCode::MalformedXML => Error { code: ErrorCode::InvalidRequest, ..error },
+            _ => error,
+        })
+    }
+
     /// Reads the document of CompleteMultipartUpload. A checksum in the headers is that of the object.
     pub async fn list_of_parts(
         &mut self,

@@ -28,7 +28,7 @@ use super::connection::Connection;
 use super::direct_body::DirectBody;
 use super::direct_reply;
 use super::direct_reply::DirectReply;
-use super::stream::DRAIN;
+use super::drain::DRAIN;
 use crate::sys::metrics::Metrics;
 
 /// Maximum number of unread body bytes that are read after the handler has ended, so that the connection can

@@ -6,8 +6,7 @@
 //!   it calls the service is an error reply of its own.
 //! - Bytes after the end of a body are held back. Bytes that break the chunked encoding are never passed to
 //!   actix.
-//! - If a connection is closed while unread bytes are left, it is drained first for a short time. Otherwise
-//!   the kernel would reset the connection and the client would lose the reply.
+//! - A connection is drained before it is closed ([`drain`]).
 
 use std::cell::RefCell;
 use std::io;
@@ -16,15 +15,12 @@ use std::rc::Rc;
 use std::task::Context;
 use std::task::Poll;
 use std::task::ready;
-use std::time::Duration;
 
 use bytes::Buf as _;
 use bytes::BytesMut;
 use tokio::io::AsyncRead;
-use tokio::io::AsyncReadExt as _;
 use tokio::io::AsyncWrite;
 use tokio::io::ReadBuf;
-use tokio::net::TcpStream;
 
 use super::batch::YieldPoint;
 use super::connection::Connection;
@@ -32,18 +28,17 @@ use super::connection::Phase;
 use super::connection::TimeoutKind;
 use super::direct_body::DirectBody;
 use super::direct_reply::DirectReply;
+use super::drain::drain;
 use super::framing::Framing;
 use super::head;
 use super::head::Scan;
 use super::protocol_error::ProtocolError;
 use crate::s3::error_code::ErrorCode;
+use crate::sys::peer::Peer;
 use crate::tls::Socket;
 
 /// Size of a read in bytes while a head is incomplete.
 const PIECE_BYTES: usize = 4096;
-
-/// Maximum time for draining a closed connection, so that its client can read the reply.
-pub(super) const DRAIN: Duration = Duration::from_secs(1);
 
 /// Socket of a connection. `None` after it was handed to the drain task.
 pub(super) type SharedSocket = Rc<RefCell<Option<Socket>>>;
@@ -52,6 +47,7 @@ pub(super) type SharedSocket = Rc<RefCell<Option<Socket>>>;
 pub(super) struct Stream {
     socket: SharedSocket,
     connection: Rc<Connection>,
+    peer: Rc<Peer>,
     bounds: Bounds,
     /// Received bytes that were not passed to actix yet.
     pending: BytesMut,
@@ -63,7 +59,6 @@ pub(super) struct Stream {
     error_reply: BytesMut,
     /// Reply whose body this stream writes.
     direct_reply: Option<Box<DirectReply>>,
-    drain: bool,
     before_write: YieldPoint,
 }
 
@@ -79,6 +74,7 @@ pub(super) struct Bounds {
 impl Stream {
     pub(super) fn new(socket: Socket, connection: Rc<Connection>, bounds: Bounds) -> Self {
         Self {
+            peer: Peer::new(socket.tcp()),
             socket: Rc::new(RefCell::new(Some(socket))),
             connection,
             bounds,
@@ -88,13 +84,16 @@ impl Stream {
             framing: Framing::Complete,
             error_reply: BytesMut::new(),
             direct_reply: None,
-            drain: false,
             before_write: YieldPoint::default(),
         }
     }
 
     pub(super) fn connection(&self) -> &Rc<Connection> {
         &self.connection
+    }
+
+    pub(super) const fn peer(&self) -> &Rc<Peer> {
+        &self.peer
     }
 
     pub(super) fn uses_tls(&self) -> bool {
@@ -128,13 +127,16 @@ impl Stream {
             reply.truncate(end);
         }
         self.error_reply.extend_from_slice(&reply);
-        self.drain = true;
         self.pending.clear();
         self.connection.close();
     }
 
     fn poll_head(&mut self, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         if self.pending.is_empty() {
+            if self.socket.borrow().as_ref().is_some_and(|socket| socket.tcp().poll_read_ready(cx).is_ready())
+            {
+                self.peer.note_arrival();
+            }
             let before = buf.filled().len();
             if ready!(self.receive(cx, buf))? == 0 {
                 return Poll::Ready(Ok(()));
@@ -386,7 +388,6 @@ impl AsyncRead for Stream {
             if is_over && this.head_left == 0 {
                 // actix would drain the connection while it keeps its large buffers. The drain task needs
                 // only a small one.
-                this.drain = true;
                 return Poll::Ready(Ok(()));
             }
             if this.head_left == 0 && this.connection.is_window_full() {
@@ -467,6 +468,9 @@ impl AsyncWrite for Stream {
             this.connection.count_sent(0);
         }
         this.before_write = YieldPoint::default();
+        if this.connection.phase() == Phase::Flushing {
+            this.peer.note_reply();
+        }
         // actix flushes when it has written everything.
         this.connection.flushed(|| this.is_idle(cx));
         Poll::Ready(Ok(()))
@@ -484,9 +488,8 @@ impl AsyncWrite for Stream {
 impl Drop for Stream {
     fn drop(&mut self) {
         self.connection.set_closed();
-        let has_unread = self.drain || self.connection.body_left() != Some(0) || !self.pending.is_empty();
-        let reply_timed_out = self.connection.timeout() == Some(TimeoutKind::Reply);
-        if !has_unread || reply_timed_out {
+        self.peer.forget_socket();
+        if self.connection.timeout() == Some(TimeoutKind::Reply) {
             return;
         }
         if let (Some(socket), Ok(runtime)) =
@@ -496,20 +499,4 @@ impl Drop for Stream {
             drop(runtime.spawn(drain(socket)));
         }
     }
-}
-
-/// Closes the write side, then reads until the client closes the connection or the time is over.
-async fn drain(mut socket: Socket) {
-    use tokio::io::AsyncWriteExt as _;
-
-    // If this fails or takes longer, the client has disconnected or does not read.
-    if !matches!(tokio::time::timeout(DRAIN, socket.shutdown()).await, Ok(Ok(()))) {
-        return;
-    }
-    // With TLS, the unread bytes are not decrypted.
-    let mut socket: TcpStream = socket.into_tcp();
-    let mut sink = [0; PIECE_BYTES];
-    let reading = async { while socket.read(&mut sink).await.is_ok_and(|read| read > 0) {} };
-    // The connection is closed in both cases.
-    let _ = tokio::time::timeout(DRAIN, reading).await;
 }

@@ -46,6 +46,19 @@ pub enum ReplyBody {
     Length(u64),
 }
 
+impl ReplyBody {
+    /// Returns a body that keeps `reservation` until the client has taken most of the document.
+    pub(crate) fn holding(document: Vec<u8>, reservation: impl Sized + 'static) -> Self {
+        const PIECE_BYTES: usize = 64 << 10;
+        let (length, mut rest) = (document.len() as u64, Bytes::from(document));
+        let pieces = std::iter::from_fn(move || {
+            let _held = &reservation;
+            (!rest.is_empty()).then(|| Ok(rest.split_to(rest.len().min(PIECE_BYTES))))
+        });
+        Self::Stream(Some(length), Box::pin(futures_util::stream::iter(pieces)))
+    }
+}
+
 impl Reply {
     /// Creates a reply without a body.
     pub fn empty(status: StatusCode) -> Self {

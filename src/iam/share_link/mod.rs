@@ -4,13 +4,19 @@
 //! limits ([`policy`]). Then the visitor sends the same requests as everyone else.
 //!
 //! Invariants:
-//! - A link never gives more than its owner has when it is used. It ends when the owner is deleted or cannot sign in any more.
+//! - A link never gives more than its owner has when it is used. It ends when the owner is deleted or cannot sign in any more,
+//!   with the password or access key that has created it, and with its bucket.
 //! - Only the owner and the token's digest lead to a link. The token itself is encrypted.
 //! - Credentials that are limited by a policy of their own manage no links, because the links would not have these limits.
 
 mod password;
 mod policy;
 mod visitor;
+
+use crate::base::Lineage;
+use crate::store::budget::BudgetLimits;
+use crate::store::records::CredentialState;
+use std::time::Duration;
 
 use super::Error;
 use super::IamService;
@@ -38,11 +44,21 @@ use crate::store::records::User;
 pub(super) use password::PasswordChecks;
 pub(super) use policy::visitor_policy;
 pub use visitor::VISITOR_KEY;
+pub(crate) use visitor::counted_at;
 pub use visitor::is_visitor;
 pub(crate) use visitor::link_ended;
 
 /// Links that one person can have.
 const LINKS_MAX: usize = 1000;
+
+/// Limits of the calls that create links: one at a time for each owner.
+pub(super) const CREATIONS: BudgetLimits = BudgetLimits {
+    total: 1024,
+    share: 1,
+    requests: 256,
+    wait: Duration::from_secs(10),
+    refusal: "A user creates one share link at a time, and too many are waiting. Try again.",
+};
 
 /// Links in one page of the list of all links.
 const PAGE: usize = 1000;
@@ -140,6 +156,8 @@ pub async fn create(
 ) -> Result<ShareLinkInfo, Error> {
     let mut owner = Owner::new(context)?;
     let identities = service.store.identities();
+    // Simultaneous calls of one owner would all pass the count.
+    let _turn = service.link_changes.reserve(&context.budget_holder(), 1).await?;
     let mine = identity_keys::share_links_of(owner.account, &owner.id);
     if identities.scan::<Empty>(mine, None, LINKS_MAX).await?.len() >= LINKS_MAX {
         return Err(limit_exceeded("ShareLinksPerUser", LINKS_MAX));
@@ -168,11 +186,35 @@ pub async fn create(
     transaction.expect(Expect::Absent(identity_keys::share_link(&id)));
     transaction.put(identity_keys::share_link(&id), &link);
     transaction.put_empty(identity_keys::share_link_of(owner.account, &owner.id, &id));
+    let state =
+        CredentialState { lineage: lineage(service, context, &link).await?, ..CredentialState::default() };
+    transaction.put(identity_keys::share_link_state(&id), &state);
     if !identities.commit(transaction).await? {
         return Err(Error::new(ErrorCode::SlowDown));
     }
     context.entry("holdall:CreateShareLink", &link.arn(&id)).changed();
     Ok(ShareLinkInfo { id, token: Some(token), link, used: ShareLinkUse::default() })
+}
+
+/// Returns the lineage of a link that the caller creates.
+async fn lineage(
+    service: &IamService,
+    context: &RequestContext<'_>,
+    link: &ShareLink,
+) -> Result<Lineage, Error> {
+    let bucket = service.bucket_source(&link.bucket).await?;
+    Ok(bucket.into_iter().fold(service.lineage_of(context).lasting(), Lineage::with))
+}
+
+/// Returns a link of the caller.
+pub(crate) async fn own(
+    service: &IamService,
+    context: &RequestContext<'_>,
+    id: &str,
+) -> Result<ShareLink, Error> {
+    let owner = Owner::new(context)?;
+    let link = service.record(&identity_keys::share_link(id)).await?;
+    link.filter(|link| owner.owns(link)).ok_or_else(no_such_link)
 }
 
 /// Returns the links of the caller.
@@ -210,7 +252,7 @@ pub async fn list_all(call: &IamContext<'_>, after: Option<&str>) -> Result<Shar
     Ok(ShareLinkPage { links, next: last.filter(|_| rows.len() == PAGE) })
 }
 
-/// Changes a link of the caller.
+/// Changes a link of the caller. A link that has ended with one of its sources derives from the caller afterwards.
 pub async fn change(
     service: &IamService,
     context: &RequestContext<'_>,
@@ -223,10 +265,16 @@ pub async fn change(
     let row = row.filter(|row| owner.owns(&row.record)).ok_or_else(no_such_link)?;
     let mut link = row.record;
     (link.expires, link.downloads_max) = (settings.expires, settings.downloads_max);
+    let mut state = service.credential_state(&identity_keys::share_link_state(id)).await?;
+    if service.check_lineage(&state.lineage).await?.is_none() {
+        state.lineage = lineage(service, context, &link).await?;
+    }
     if let Some(password) = settings.password {
+        state.changed = password.as_ref().map(|_| service.clock.now()).or(state.changed);
         link.password = password;
     }
     let mut transaction = Transaction::new();
+    transaction.put(identity_keys::share_link_state(id), &state);
     transaction.expect(Expect::Revision(key.clone(), row.revision));
     transaction.put(key, &link);
     if !service.store.identities().commit(transaction).await? {
@@ -249,6 +297,7 @@ pub async fn revoke(call: &IamContext<'_>, id: &str) -> Result<(), Error> {
     let mut transaction = Transaction::new();
     transaction.delete(identity_keys::share_link(id));
     transaction.delete(identity_keys::share_link_use(id));
+    transaction.delete(identity_keys::share_link_state(id));
     transaction.delete(identity_keys::share_link_of(info.link.account, &info.link.owner.id(), id));
     call.service.store.identities().commit(transaction).await?;
     call.context.entry(call.action, &info.link.arn(id)).changed();
@@ -260,6 +309,7 @@ pub(super) async fn delete_all(transaction: &mut IamTransaction<'_>, user: &User
     for id in ids(transaction, user).await? {
         transaction.delete(identity_keys::share_link(&id));
         transaction.delete(identity_keys::share_link_use(&id));
+        transaction.delete(identity_keys::share_link_state(&id));
         transaction.delete(identity_keys::share_link_of(transaction.call.account, &user.id, &id));
     }
     Ok(())
@@ -288,6 +338,11 @@ impl IamService {
         let Some(link) = self.record(&identity_keys::share_link(id)).await? else { return Ok(None) };
         let used = self.record(&identity_keys::share_link_use(id)).await?.unwrap_or_default();
         Ok(Some(ShareLinkInfo { id: id.to_owned(), token: None, link, used }))
+    }
+
+    /// Returns whether a link has ended with the credentials that have created it, or with its bucket.
+    pub(crate) async fn is_link_revoked(&self, id: &str) -> Result<bool, Error> {
+        self.has_ended(&identity_keys::share_link_state(id)).await
     }
 
     fn open_token(&self, info: &ShareLinkInfo) -> Result<String, Error> {

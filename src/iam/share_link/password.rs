@@ -70,12 +70,24 @@ impl PasswordChecks {
 impl IamService {
     /// Returns the hash of the password of a new link.
     pub async fn hash_link_password(&self, password: String) -> Result<String, Error> {
+        self.hash_link_password_for("", password).await
+    }
+
+    /// Returns the hash of the password of a link, within the budget of this holder.
+    pub(crate) async fn hash_link_password_for(
+        &self,
+        holder: &str,
+        password: String,
+    ) -> Result<String, Error> {
         if password.len() > PASSWORD_BYTES_MAX {
-            return Err(Error::with(ErrorCode::InvalidRequest, "The password is too long."));
+            return Err(Error::with(
+                ErrorCode::InvalidRequest,
+                format!("A password has at most {PASSWORD_BYTES_MAX} bytes."),
+            ));
         }
         let entropy = Arc::clone(&self.entropy);
         let hash = move || hash_password(&Secret::new(password), entropy.as_ref());
-        let hash = self.passwords.run(hash).await?;
+        let hash = self.passwords.turn_of(holder).await?.run(hash).await?;
         hash.ok_or_else(|| Error::new(ErrorCode::InternalError))
     }
 
@@ -90,12 +102,13 @@ impl IamService {
         password: String,
         address: IpAddr,
     ) -> Result<(), Error> {
+        let turn = self.passwords.turn_of_stranger(Some(address)).await?;
         let attempts = self.link_passwords.begin(link, address, self.clock.now())?;
         let hash = hash.to_owned();
         let verify = move || {
             password.len() <= PASSWORD_BYTES_MAX && verify_password(&Secret::new(password), Some(&hash))
         };
-        if !self.passwords.run(verify).await? {
+        if !turn.run(verify).await? {
             return Err(Error::with(ErrorCode::AccessDenied, "The password is wrong."));
         }
         for counter in attempts {

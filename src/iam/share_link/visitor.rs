@@ -5,11 +5,14 @@ use std::time::Duration;
 use super::ShareLinkInfo;
 use crate::auth::SessionSource;
 use crate::base::Caller;
+use crate::base::CredentialSource;
+use crate::base::Lineage;
 use crate::base::Timestamp;
 use crate::iam::Error;
 use crate::iam::IamService;
 use crate::iam::caller_cache::LookupError;
 use crate::iam::id;
+use crate::iam::lineage::fingerprint;
 use crate::iam::session;
 use crate::iam::session::SessionPolicies;
 use crate::iam::session::TemporaryCredentials;
@@ -23,6 +26,9 @@ use crate::store::records::ShareLinkUse;
 
 /// Condition key with the id of the link. Only visitors have it, so a policy can deny them access.
 pub const VISITOR_KEY: &str = "holdall:ShareLink";
+
+/// Claim of the credentials for one download from a link with a limit.
+const COUNTED_KEY: &str = "holdall:CountedDownload";
 
 /// Length of a visitor's session.
 const SESSION: Duration = Duration::from_secs(12 * 60 * 60);
@@ -39,6 +45,12 @@ const ATTEMPTS_MAX: usize = 64;
 /// Returns whether a caller is a visitor of a share link.
 pub fn is_visitor(caller: &Caller) -> bool {
     caller.session.iter().flat_map(|session| &session.claims).any(|(name, _)| name == VISITOR_KEY)
+}
+
+/// Returns the time at which the download of a visitor was counted. It includes no files that were written later.
+pub(crate) fn counted_at(caller: &Caller) -> Option<Timestamp> {
+    let session = caller.session.as_ref()?;
+    session.claims.iter().any(|(name, _)| name == COUNTED_KEY).then_some(session.issued)
 }
 
 /// Returns the error for a link that cannot be used any more, or never existed.
@@ -74,7 +86,12 @@ impl IamService {
             session.claims.clone_from(claims);
         }
         session.claims.push((VISITOR_KEY.to_owned(), info.id.clone()));
-        session::issue(self, session)
+        if download.is_some() && info.link.downloads_max.is_some() {
+            session.claims.push((COUNTED_KEY.to_owned(), "true".to_owned()));
+        }
+        let fingerprint = info.link.password.as_ref().map_or(0, |hash| fingerprint(hash.as_bytes()));
+        let password = CredentialSource::LinkPassword { link: info.id.clone(), fingerprint };
+        session::issue(self, session, Lineage::default().with(password))
     }
 
     /// Counts a use of a link. Returns `false` if the link allows no more. `client` identifies the client and the file of a download.

@@ -51,6 +51,11 @@ impl DiskReader {
         let compression = object.record.internal("compression");
         let reason = if parts.end > count {
             Some(format!("it has {count} parts"))
+        } else if secret.is_none()
+            && compression.is_none()
+            && object.record.original_sizes() != object.record.part_sizes
+        {
+            Some("its metadata has two different sizes for a part".into())
         } else if let Some(tier) = object.record.remote_tier() {
             Some(format!("its content is in the remote tier {tier}"))
         } else {

@@ -346,7 +346,7 @@ impl ScanPhase {
     const fn letter(self) -> char {
         match self {
             Self::Versions => 'o',
-            Self::Uploads => 'u',
+            Self::Uploads => DueLifecycleTask::UPLOADS,
         }
     }
 

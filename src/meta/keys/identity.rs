@@ -4,6 +4,7 @@
 
 use super::ColumnFamily;
 use super::RowKey;
+use super::system;
 use crate::base::AccountId;
 
 macro_rules! kinds {
@@ -206,13 +207,44 @@ pub fn all_keys_of(account: AccountId) -> RowKey {
     key(Kind::KeyOf, Some(account), &[])
 }
 
+/// Returns the key of the state of an access key. Rows that format 4 has added are in the column family `system`.
+pub(crate) fn access_key_state(id: &str) -> RowKey {
+    system(&format!("credential/key/{id}"))
+}
+
+/// Returns the key of the state of a share link.
+pub(crate) fn share_link_state(id: &str) -> RowKey {
+    system(&format!("credential/link/{id}"))
+}
+
+/// Returns the key of the state of an invitation.
+pub(crate) fn invitation_state(account: AccountId, digest: &str) -> RowKey {
+    system(&format!("credential/invitation/{account}/{digest}"))
+}
+
+/// Returns the key of the root credentials as they were at the first start with format 4.
+pub(crate) fn root_state() -> RowKey {
+    system("credential/root")
+}
+
+/// Returns the key of the unique ids in the trust policy of the role with this unique id.
+pub(crate) fn trusted_ids(account: AccountId, role_id: &str) -> RowKey {
+    system(&format!("principals/{account}/{role_id}"))
+}
+
+/// Returns the key of the unique id for a future user or role. `resource` is the last field of its ARN.
+pub(crate) fn awaited_id(account: AccountId, resource: &str) -> RowKey {
+    system(&format!("awaited/{account}/{resource}"))
+}
+
 /// Returns the prefixes of all rows that belong to an account, except its own row, its names, and its access
 /// keys. [`all_keys_of`] returns the prefix of the rows with the ids of the access keys.
 pub fn belongings(account: AccountId) -> impl Iterator<Item = RowKey> {
     use Kind as K;
     let kinds = [K::KeyOf, K::User, K::Group, K::Member, K::Role, K::Policy, K::Attachment, K::OidcProvider];
     let of_logins = [K::Login, K::PasswordPolicy, K::Invitation, K::ShareLinkOf];
-    kinds.into_iter().chain(of_logins).map(move |kind| key(kind, Some(account), &[]))
+    let others = [invitation_state(account, ""), trusted_ids(account, ""), awaited_id(account, "")];
+    kinds.into_iter().chain(of_logins).map(move |kind| key(kind, Some(account), &[])).chain(others)
 }
 
 /// Returns the names in a key that contains an account, in lower case if they are case-insensitive. For a row
@@ -225,7 +257,7 @@ pub fn names(key: &RowKey) -> Vec<&str> {
 }
 
 /// Returns whether identities or permissions of callers depend on this row.
-pub(in crate::meta) fn decides(key: &RowKey) -> bool {
+pub(crate) fn decides(key: &RowKey) -> bool {
     key.family == ColumnFamily::Identity
         && !matches!(kind(&key.bytes), Some(Kind::AccessKeyUse | Kind::ShareLinkUse))
 }

@@ -5,6 +5,7 @@
 //! the order: a key that ends sorts before all longer ones, because `00 00` is less than `00 FF`.
 //! `docs/format.md` lists every key.
 
+use sha2::Digest as _;
 use twox_hash::XxHash64;
 
 use crate::base::BlobId;
@@ -178,6 +179,11 @@ pub fn ended_uploads() -> RowKey {
     RowKey::from_parts(ColumnFamily::Upload, vec![ENDED])
 }
 
+/// Returns the prefix of the markers of a bucket's ended uploads.
+pub(crate) fn ended_uploads_of(bucket: BucketId) -> RowKey {
+    RowKey::from_parts(ColumnFamily::Upload, [&[ENDED][..], &bucket.0.to_be_bytes()].concat())
+}
+
 /// Returns the prefix of the open uploads of all buckets.
 pub fn all_open_uploads() -> RowKey {
     RowKey::from_parts(ColumnFamily::Upload, vec![OPEN])
@@ -197,7 +203,7 @@ pub fn bucket_of_upload(key: &RowKey) -> Option<BucketId> {
 }
 
 /// Returns the prefix of a bucket's open uploads.
-pub(super) fn open_uploads(bucket: BucketId) -> RowKey {
+pub(crate) fn open_uploads(bucket: BucketId) -> RowKey {
     let mut bytes = vec![OPEN];
     bytes.extend_from_slice(&bucket.0.to_be_bytes());
     RowKey::from_parts(ColumnFamily::Upload, bytes)
@@ -393,6 +399,27 @@ pub fn system(name: &str) -> RowKey {
     RowKey::from_parts(ColumnFamily::System, name.as_bytes().to_vec())
 }
 
+/// Returns the key of the quota charge of an open upload.
+pub(crate) fn upload_charge(bucket: BucketId, upload: &UploadId) -> RowKey {
+    system(&format!("charge/{:016x}/{}", bucket.0, hex::encode(upload.as_bytes())))
+}
+
+/// Returns the key of the quota charge of a version. `owner` is the [key](owner) by which blobs reference it.
+pub(crate) fn version_charge(bucket: BucketId, owner: &RowKey) -> RowKey {
+    let digest = sha2::Sha256::new().chain_update(owner.family.name()).chain_update(&owner.bytes).finalize();
+    system(&format!("charge/{:016x}/{}", bucket.0, hex::encode(&digest[..20])))
+}
+
+/// Returns the bucket of the key of a quota charge.
+pub(crate) fn bucket_of_charge(name: &str) -> Option<BucketId> {
+    u64::from_str_radix(name.strip_prefix("charge/")?.get(..16)?, 16).ok().map(BucketId)
+}
+
+/// Returns the key of the last change in the slot of a row. There are 65,536 slots.
+pub(crate) fn last_change(row: &RowKey) -> RowKey {
+    system(&format!("changed/{:04x}", XxHash64::oneshot(0, &row.bytes) as u16))
+}
+
 /// Returns the key of the saved state of a job.
 pub fn job(name: &str) -> RowKey {
     system(&format!("job/{name}"))
@@ -431,7 +458,9 @@ pub fn is_portable(key: &RowKey) -> bool {
             let is_job = key.bytes.starts_with(b"job/") && key.bytes != b"job/migrate";
             let is_target = key.bytes.starts_with(b"event-target/") || key.bytes.starts_with(b"replication-");
             let is_history = key.bytes.starts_with(b"usage-history/");
-            is_job || is_target || is_history || key.bytes == b"master-key"
+            let kinds = ["credential/", "principals/", "awaited/", "charge/"];
+            let is_data = kinds.iter().any(|kind| key.bytes.starts_with(kind.as_bytes()));
+            is_job || is_target || is_history || is_data || key.bytes == b"master-key"
         }
         ColumnFamily::Outbox => !key.bytes.starts_with(&[REPAIR]),
         ColumnFamily::Usage => false,

@@ -88,6 +88,16 @@ configurations! {
     BucketEncryption(Rule) "encryption";
 }
 
+/// Marks a bucket that is not the old server's bucket of the same name, because an ordinary user has created it during an import.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct BucketIsLocal;
+
+impl Record for BucketIsLocal {}
+
+impl Configuration for BucketIsLocal {
+    const SUB_RESOURCE: &'static str = "local";
+}
+
 /// Lifecycle rules.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BucketLifecycle(pub LifecycleConfiguration);

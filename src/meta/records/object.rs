@@ -176,6 +176,31 @@ pub struct ContentHeaders {
     pub website_redirect: Option<String>,
 }
 
+impl ContentHeaders {
+    /// Returns the size of all values in bytes.
+    pub(crate) fn bytes(&self) -> usize {
+        let Self {
+            content_type,
+            cache_control,
+            content_disposition,
+            content_encoding,
+            content_language,
+            expires,
+            website_redirect,
+        } = self;
+        let values = [
+            content_type,
+            cache_control,
+            content_disposition,
+            content_encoding,
+            content_language,
+            expires,
+            website_redirect,
+        ];
+        values.into_iter().flatten().map(String::len).sum()
+    }
+}
+
 /// Location of an object's data.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Layout {

@@ -24,7 +24,7 @@ impl Record for Empty {
 pub struct Usage {
     /// Number of objects, which includes all versions and delete markers.
     pub objects: i64,
-    /// Total size of the objects in bytes.
+    /// Total size of the objects in bytes, with all charges for open uploads and large metadata.
     pub bytes: i64,
     /// Versioning state, the same as in the bucket's row.
     pub versioning: Versioning,
@@ -49,6 +49,43 @@ pub struct Quota {
     pub bytes: Option<u64>,
 }
 
+impl Quota {
+    /// Bytes of a quota for each object that it allows, if it has no limit on objects.
+    pub(crate) const BYTES_PER_OBJECT: u64 = 1024;
+
+    /// Objects that the smallest quota on bytes allows.
+    pub(crate) const OBJECTS_MIN: u64 = 1000;
+
+    /// Returns the limit on objects. A quota on bytes implies one, because empty objects take space too.
+    pub(crate) fn objects_max(self) -> Option<u64> {
+        self.objects.or_else(|| Some((self.bytes? / Self::BYTES_PER_OBJECT).max(Self::OBJECTS_MIN)))
+    }
+}
+
+/// Bytes that the usage of a bucket contains for an open upload, or for the metadata of a version.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub(crate) struct QuotaCharge {
+    /// Bytes in the usage.
+    pub bytes: u64,
+    /// Number of parts of the upload.
+    pub parts: u64,
+    /// Size of these parts in bytes.
+    pub part_bytes: u64,
+}
+
+impl Record for QuotaCharge {}
+
+/// The last deletion or change of any row in one slot. Unlike the date of an object, it remains after a deletion.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct LastChange {
+    /// Time of the change.
+    pub at: Timestamp,
+    /// Id of the request that made it.
+    pub request: u64,
+}
+
+impl Record for LastChange {}
+
 impl Usage {
     /// Returns whether the bucket is empty, so that it can be deleted.
     pub const fn is_empty(&self) -> bool {
@@ -61,7 +98,7 @@ impl Usage {
         let fits = |now: i64, more: i64, max: Option<u64>| {
             more <= 0 || max.is_none_or(|max| i128::from(now) + i128::from(more) <= i128::from(max))
         };
-        fits(self.objects, delta.objects, self.quota.objects)
+        fits(self.objects, delta.objects, self.quota.objects_max())
             && fits(self.bytes, delta.bytes, self.quota.bytes)
     }
 }

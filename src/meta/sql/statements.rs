@@ -12,6 +12,7 @@ use tokio_postgres::types::Type;
 use tokio_postgres::types::to_sql_checked;
 
 use crate::meta::keys::ColumnFamily;
+use crate::meta::records::Quota;
 
 /// Beginning of the text in the error of a failed expectation.
 pub(super) const REFUSED: &str = "holdall: ";
@@ -230,6 +231,12 @@ impl Statement {
 
     /// Returns the SQL of a statement that changes or checks the counters of a bucket.
     fn usage_text(self) -> String {
+        // As `Quota::objects_max`.
+        let objects_max = format!(
+            "coalesce(objects_max, CASE WHEN bytes_max IS NOT NULL THEN greatest(bytes_max / {}, {}) END)",
+            Quota::BYTES_PER_OBJECT,
+            Quota::OBJECTS_MIN
+        );
         match self {
             Self::CreateSlot => "INSERT INTO holdall.usage (bucket, slot, versioning, objects, bytes) \
                  SELECT bucket, $2::int, versioning, 0, 0 FROM holdall.usage \
@@ -239,7 +246,7 @@ impl Statement {
             Self::Count => format!(
                 "WITH w AS (UPDATE holdall.usage SET objects = objects + $3::bigint, bytes = bytes + $4::bigint \
                  WHERE bucket = $1::bigint AND slot = $2::int AND versioning = coalesce($5::int, versioning) \
-                 AND ($6::bigint <= 0 OR objects_max IS NULL OR $6::bigint <= objects_max - objects) \
+                 AND ($6::bigint <= 0 OR coalesce($6::bigint <= {objects_max} - objects, true)) \
                  AND ($7::bigint <= 0 OR bytes_max IS NULL OR $7::bigint <= bytes_max - bytes) \
                  RETURNING objects_max IS NOT NULL OR bytes_max IS NOT NULL AS has_quota) \
                  SELECT CASE count(*) WHEN 1 THEN {NOW} ELSE ('{REFUSED}' || coalesce((SELECT {} \
@@ -253,7 +260,7 @@ impl Statement {
                 "WITH w AS (SELECT * FROM holdall.usage WHERE bucket = $1::bigint ORDER BY slot FOR UPDATE) \
                  SELECT CASE WHEN count(*) > 0 AND min(versioning) = coalesce($2::int, min(versioning)) \
                  AND (NOT $3::boolean OR sum(objects) = 0) \
-                 AND ($4::bigint <= 0 OR max(objects_max) IS NULL OR $4::bigint <= max(objects_max) - sum(objects)) \
+                 AND ($4::bigint <= 0 OR coalesce($4::bigint <= max({objects_max}) - sum(objects), true)) \
                  AND ($5::bigint <= 0 OR max(bytes_max) IS NULL OR $5::bigint <= max(bytes_max) - sum(bytes)) \
                  THEN {NOW} ELSE ('{REFUSED}' || CASE count(*) WHEN 0 THEN '' ELSE {} END)::bigint END FROM w",
                 state("min(versioning)", "sum(objects)", "sum(bytes)", "max(objects_max)", "max(bytes_max)")

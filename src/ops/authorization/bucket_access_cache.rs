@@ -21,6 +21,7 @@ use crate::store::records::BucketAcl;
 use crate::store::records::BucketOwnership;
 use crate::store::records::BucketPolicy;
 use crate::store::records::BucketPublicAccess;
+use crate::store::records::PrincipalIds;
 
 /// Maximum size of the cache: bytes of policy text. Parsed policies need several times as much memory.
 const CACHE_BYTES_MAX: u64 = 4 << 20;
@@ -95,9 +96,11 @@ impl BucketAccessSettings {
         let block = configured::<BucketPublicAccess>(row)?;
         let acl = configured::<BucketAcl>(row)?;
         let policy = configured::<BucketPolicy>(row)?;
+        let ids = configured::<PrincipalIds>(row)?.unwrap_or_default();
+        let policy = policy.map(|policy| CompiledPolicy::read(&policy.0, &row.name)).transpose()?;
         Ok(Self {
             revision: bucket.revision,
-            policy: policy.map(|policy| CompiledPolicy::read(&policy.0, &row.name)).transpose()?,
+            policy: policy.map(|policy| policy.bound(&ids)),
             // Without a document, the default for new buckets applies. A document without a value means that
             // the setting was removed: then the rules from before S3 had the setting apply.
             ownership: ownership
@@ -118,6 +121,11 @@ impl CompiledPolicy {
             Self::compile(&deny_all_policy(bucket), &name)
         });
         compiled.map_err(|error| Error::with(ErrorCode::InternalError, error.message))
+    }
+
+    fn bound(self, PrincipalIds(ids): &PrincipalIds) -> Self {
+        let deny_statements = self.deny_statements.map(|document| document.bound(ids));
+        Self { document: self.document.bound(ids), deny_statements, ..self }
     }
 
     fn compile(text: &str, bucket: &BucketName) -> Result<Self, InvalidPolicy> {

@@ -23,6 +23,7 @@ use super::multipart::is_initiator;
 use crate::base::BucketId;
 use crate::base::Identity;
 use crate::base::VersionId;
+use crate::iam::share_link::is_visitor;
 use crate::ops::original;
 use crate::policy;
 use crate::policy::AccessRequest;
@@ -45,6 +46,9 @@ use bucket_access::AccessTarget;
 use bucket_access::AccessTargetState;
 use bucket_access::BucketAccessControl;
 use required_permissions::OperationRequest;
+
+/// Size from which a document is not read for a caller who has no permission for any of its items.
+const LARGE_DOCUMENT_BYTES: u64 = 128 << 10;
 
 /// Changes of the request that policy conditions can depend on.
 #[derive(Clone, Copy, Default)]
@@ -87,6 +91,9 @@ impl Service {
         let authorizer = Authorizer { service: self, context, buckets: &buckets };
         let authorized = authorizer.authorize(&operation_request).await?;
         let original = original::read(operation_request.operation, context.request)?;
+        if let Some(original) = &original {
+            original.check_date(self.clock.now())?;
+        }
         let (buckets, may_be_elsewhere) = (RefCell::new(buckets), Cell::new(false));
         Ok(OperationContext {
             service: self,
@@ -96,6 +103,7 @@ impl Service {
             buckets,
             original,
             may_be_elsewhere,
+            sender: None,
         })
     }
 
@@ -136,11 +144,12 @@ impl Authorizer<'_> {
                 return self.defer(operation_request).await;
             }
             // The body contains the tags of the new bucket, which policy conditions can depend on.
-            Operation::CreateBucket if *self.context.identity != Identity::Anonymous => {
+            Operation::CreateBucket if !self.is_hopeless(Operation::CreateBucket) => {
                 return Ok(policy::defer_authorization(self.context.identity));
             }
             _ => {}
         }
+        self.refuse_probes(operation_request.operation)?;
         let tags = match self.context.request.header("x-amz-tagging") {
             // Tags that cannot be parsed are refused with the request.
             Some(text) => tagging::of_new_object(&text).unwrap_or_default(),
@@ -158,6 +167,15 @@ impl Authorizer<'_> {
         Ok(authorized)
     }
 
+    /// Refuses the writes with which the visitor of an upload link could test guesses of a file's size or MD5.
+    fn refuse_probes(&self, operation: Operation) -> Result<(), Error> {
+        let has = |name| self.context.request.header(name).is_some();
+        let is_probe = self.context.identity.caller().is_some_and(is_visitor)
+            && !matches!(operation, Operation::GetObject | Operation::HeadObject)
+            && (has("if-match") || has("x-amz-write-offset-bytes"));
+        if is_probe { Err(Error::new(ErrorCode::AccessDenied)) } else { Ok(()) }
+    }
+
     /// Refuses callers outside the bucket owner's account, whatever the bucket policy allows them. Otherwise a policy for `s3:*`
     /// would let them replace the policy itself.
     async fn require_owner_account(&self, operation_request: &OperationRequest<'_>) -> Result<(), Error> {
@@ -173,10 +191,23 @@ impl Authorizer<'_> {
         Err(Error::with(ErrorCode::MethodNotAllowed, message))
     }
 
-    /// Defers authorization when the objects or tags are named in the body (DeleteObjects, PutObjectTagging). Anonymous requests
-    /// to private buckets are denied here, before the body is read.
+    /// Returns whether a request is anonymous, or has a large document and a caller whose policies never allow the operation.
+    fn is_hopeless(&self, operation: Operation) -> bool {
+        let request = self.context.request;
+        let length = request.header("content-length").and_then(|length| length.parse::<u64>().ok());
+        let is_large = length.is_some_and(|length| length > LARGE_DOCUMENT_BYTES);
+        let operation =
+            if operation == Operation::DeleteObjects { Operation::DeleteObject } else { operation };
+        let may_be_allowed =
+            |is_version| self.context.may_be_allowed(required_permissions::action(operation, is_version));
+        *self.context.identity == Identity::Anonymous
+            || is_large && !may_be_allowed(false) && !may_be_allowed(true)
+    }
+
+    /// Defers authorization when the objects or tags are named in the body (DeleteObjects, PutObjectTagging). Requests
+    /// to private buckets are denied here, before the body is read, if they are anonymous, or large and cannot be allowed.
     async fn defer(&self, operation_request: &OperationRequest<'_>) -> Result<Authorized, Error> {
-        if let (Identity::Anonymous, Some(name)) = (self.context.identity, operation_request.bucket)
+        if let Some(name) = operation_request.bucket.filter(|_| self.is_hopeless(operation_request.operation))
             && self.service.access_control(&self.bucket(name).await?).await?.is_private()
         {
             self.context.log_denial(&RequiredPermission::new(
@@ -198,7 +229,7 @@ impl Authorizer<'_> {
         let mut all = None;
         for permission in permissions {
             let target = self.load_target(permission, change).await?;
-            if let Some(authorized) = self.evaluate(permission, target.as_ref(), change) {
+            if let Some(authorized) = self.evaluate(permission, target.as_ref(), change)? {
                 all = Some(authorized);
                 continue;
             }
@@ -219,7 +250,7 @@ impl Authorizer<'_> {
     pub(super) async fn is_allowed(&self, permission: &RequiredPermission<'_>) -> Result<bool, Error> {
         let change = RequestedChange::default();
         let target = self.load_target(permission, change).await?;
-        Ok(self.evaluate(permission, target.as_ref(), change).is_some())
+        Ok(self.evaluate(permission, target.as_ref(), change)?.is_some())
     }
 
     /// Returns whether the caller has a permission for one version, as if the request named this version.
@@ -328,7 +359,7 @@ impl Authorizer<'_> {
         permission: &RequiredPermission<'_>,
         target: Option<&LoadedTarget<'_>>,
         change: RequestedChange<'_>,
-    ) -> Option<Authorized> {
+    ) -> Result<Option<Authorized>, Error> {
         let RequestContext { identity, permissions, .. } = *self.context;
         let existing_tags = target.map_or(&[][..], |target| target.state.tags());
         let is_step =
@@ -350,7 +381,10 @@ impl Authorizer<'_> {
             resource_policies,
             conditions: &conditions,
         };
-        policy::authorize(&[request]).ok()
+        policy::authorize_one(&request).map_err(|error| {
+            self.context.log_denial(permission);
+            Error::with(ErrorCode::AccessDenied, error.to_string())
+        })
     }
 
     /// Returns the object of a denied permission if it does not exist. Only callers that are allowed to list

@@ -23,6 +23,7 @@ use crate::store::Bucket;
 use crate::store::identity_keys;
 use crate::store::records;
 use crate::store::records::BucketAcl;
+use crate::store::records::BucketIsLocal;
 use crate::store::records::BucketObjectLock;
 use crate::store::records::BucketOwnership;
 use crate::store::records::BucketPublicAccess;
@@ -69,6 +70,9 @@ pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<Output, Er
     set_acl(&mut record, acl.as_ref());
     if !input.tags.is_empty() {
         record.configure(&BucketTags(input.tags.clone()));
+    }
+    if call.service.is_new_bucket_local(call.context, &input.bucket) {
+        record.configure(&BucketIsLocal);
     }
     if input.object_lock {
         record.configure(&BucketVersioning(Versioning::Enabled));

@@ -5,6 +5,7 @@
 
 use crate::ops::Error;
 use crate::ops::OperationContext;
+use crate::s3::document::check_rule_count;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::lifecycle;
 use crate::s3::lifecycle::LifecycleConfiguration;
@@ -33,6 +34,7 @@ pub async fn put(
         call.service.entropy.fill(&mut id);
         hex::encode(id)
     };
+    check_rule_count(document, lifecycle::RULES_MAX)?;
     let rules = BucketLifecycle(LifecycleConfiguration { minimum, ..lifecycle::read(document, name)? });
     call.configure(bucket, |row| row.configure(&rules)).await
 }

@@ -1,9 +1,10 @@
 //! ListenBucketNotification, an extension of MinIO for `mc watch`: sends events to a client as they happen.
 //!
 //! A client that listens is a notification rule with a queue of its own, for as long as it is connected. So it also gets the events of
-//! other servers that share the metadata.
+//! other servers that share the metadata. The client is authorized again before each message.
 
 use std::pin::Pin;
+use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 use std::time::Instant;
@@ -14,18 +15,23 @@ use futures_util::stream;
 
 use crate::ops::Error;
 use crate::ops::OperationContext;
+use crate::ops::OperationRequest;
+use crate::ops::lasting_access::LastingAccess;
+use crate::s3::error_code::ErrorCode;
 use crate::s3::event::MessageFormat;
 use crate::s3::name::BucketName;
 use crate::s3::notification::DestinationType;
 use crate::s3::notification::NotificationRule;
 use crate::s3::notification::Notifications;
 use crate::s3::notification::is_event;
+use crate::s3::operation::Operation;
 use crate::store::Bucket;
 use crate::store::LISTENER;
 use crate::store::Store;
 use crate::store::listens_until;
 use crate::store::records::BucketListeners;
 use crate::sys::clock::Clock;
+use crate::sys::peer::Peer;
 
 /// Time until a rule ends if it is not renewed, because the client or this server has gone.
 const LIFETIME: Duration = Duration::from_secs(60);
@@ -66,6 +72,8 @@ struct Listener {
     renewed: Instant,
     sent: Instant,
     ping: Duration,
+    access: Option<LastingAccess>,
+    peer: Option<Rc<Peer>>,
 }
 
 /// Adds the rule, and returns the messages, which only end with an error.
@@ -93,12 +101,33 @@ pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<Messages, 
         renewed: now,
         sent: now,
         ping: input.ping,
+        access: call.lasting_access(),
+        peer: Peer::current(),
     };
     listener.renew().await?;
     Ok(Box::pin(stream::unfold(listener, |mut listener| async {
         let next = listener.next().await;
         next.map(|bytes| (bytes, listener))
     })))
+}
+
+impl Drop for Listener {
+    /// Frees the place of the client. If this fails, the rule ends by itself.
+    fn drop(&mut self) {
+        let (store, bucket, arn) =
+            (Arc::clone(&self.store), Arc::clone(&self.bucket), std::mem::take(&mut self.rule.arn));
+        let remove = move |row: &mut crate::store::records::Bucket| {
+            let mut listeners = super::configured::<BucketListeners>(row)?
+                .ok_or_else(|| Error::new(ErrorCode::NoSuchBucket))?;
+            let own = listeners.0.rules.iter().position(|rule| rule.arn == arn);
+            listeners.0.rules.remove(own.ok_or_else(|| Error::new(ErrorCode::NoSuchBucket))?);
+            row.configure(&listeners);
+            Ok::<_, Error>(())
+        };
+        if let Ok(runtime) = tokio::runtime::Handle::try_current() {
+            drop(runtime.spawn(async move { drop(store.buckets().change(&bucket, remove).await) }));
+        }
+    }
 }
 
 impl Listener {
@@ -113,7 +142,7 @@ impl Listener {
             rules.retain(|rule| listens_until(rule) > now && rule.arn != self.rule.arn);
             if rules.len() >= LISTENERS_MAX {
                 let message = format!("{LISTENERS_MAX} clients already listen to this bucket");
-                return Err(Error::with(crate::s3::error_code::ErrorCode::SlowDown, message));
+                return Err(Error::with(ErrorCode::SlowDown, message));
             }
             rules.push(self.rule.clone());
             row.configure(&BucketListeners(Notifications { rules, event_bus: false }));
@@ -122,7 +151,26 @@ impl Listener {
         Ok(self.store.buckets().change(&self.bucket, change).await?)
     }
 
-    /// Returns the next messages, or a space after some time. `None` if the bucket was deleted or the server stops.
+    /// Checks that the client could begin to listen now.
+    async fn authorize(&mut self) -> Result<(), Error> {
+        let Some(access) = &mut self.access else { return Ok(()) };
+        let name =
+            BucketName::new(&self.bucket.record.name).map_err(|_| Error::new(ErrorCode::NoSuchBucket))?;
+        // This also fetches the changes of other servers.
+        let buckets = access.service.request_buckets(Some(&name)).await?;
+        let is_valid = access.refresh().await?;
+        let session = access.identity.caller().and_then(|caller| caller.session.as_ref());
+        if !is_valid || session.is_some_and(|session| session.expires <= self.clock.now()) {
+            return Err(Error::new(ErrorCode::AccessDenied));
+        }
+        let (values, operation) =
+            (access.values(self.rule.prefix.as_deref()), Operation::ListenBucketNotification);
+        let context = access.context(&values, operation);
+        access.service.call(&context, OperationRequest::new(operation, &name, None), buckets).await.map(drop)
+    }
+
+    /// Returns the next messages, or a space after some time. `None` if the bucket was deleted, the client has lost its
+    /// permission, or the server stops.
     async fn next(&mut self) -> Option<Bytes> {
         loop {
             if self.store.has_ended_listening() {
@@ -139,12 +187,22 @@ impl Listener {
                 .iter()
                 .map(|(_, event)| event.record.message(event.revision, MessageFormat::Listening) + "\n")
                 .collect();
+            // Only a write shows whether a client that has closed its sending side is still there.
+            let is_ping_due =
+                self.sent.elapsed() >= self.ping || self.peer.as_ref().is_some_and(|peer| peer.has_closed());
+            if (is_ping_due || !messages.is_empty())
+                && let Err(error) = self.authorize().await
+            {
+                tracing::debug!(bucket = self.bucket.record.name, %error, "a client must not listen any more");
+                return None;
+            }
             if !messages.is_empty() {
                 self.store.job_state().forget_events(events.into_iter().map(|(row, _)| row)).await.ok()?;
                 self.sent = Instant::now();
                 return Some(messages.into());
             }
-            if self.sent.elapsed() >= self.ping {
+            if is_ping_due {
+                tokio::time::sleep(INTERVAL).await;
                 self.sent = Instant::now();
                 return Some(Bytes::from_static(b" "));
             }

@@ -13,17 +13,21 @@ use crate::policy::PolicyType;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
 use crate::store::records::BucketPolicy;
+use crate::store::records::PrincipalIds;
 
 use super::configured;
 
 /// Maximum length of a bucket policy, in bytes: 20 KiB.
 pub const POLICY_BYTES_MAX: usize = 20 << 10;
 
-/// Returns the policy text as the client sent it, without a byte order mark.
+/// Returns the policy text as the client sent it, without a byte order mark. Users and roles that were deleted
+/// since appear as their unique ids.
 pub async fn get(call: &OperationContext<'_>, bucket: &BucketName) -> Result<String, Error> {
-    let policy = configured::<BucketPolicy>(&call.bucket(bucket).await?.record)?;
+    let row = &call.bucket(bucket).await?.record;
     let missing = || Error::new(ErrorCode::NoSuchBucketPolicy).element("BucketName", bucket.as_str());
-    policy.map(|policy| policy.0).ok_or_else(missing)
+    let text = configured::<BucketPolicy>(row)?.ok_or_else(missing)?.0;
+    let ids = configured::<PrincipalIds>(row)?.unwrap_or_default();
+    call.service.iam.show_bucket_policy(text, &ids, &row.owner).await
 }
 
 /// Replaces the policy.
@@ -44,7 +48,12 @@ pub async fn put(call: &OperationContext<'_>, bucket: &BucketName, text: &[u8]) 
         return Err(Error::with(ErrorCode::AccessDenied, message));
     }
     let policy_row = BucketPolicy(text.into_owned());
-    call.configure(bucket, |row| row.configure(&policy_row)).await
+    let ids = call.service.iam.bucket_principal_ids(&policy, &row.record.owner).await?;
+    call.configure(bucket, |row| {
+        row.configure(&policy_row);
+        if ids.0.is_empty() { row.forget::<PrincipalIds>() } else { row.configure(&ids) }
+    })
+    .await
 }
 
 /// Checks that all identities exist that a policy names. A statement with a misspelt name would protect nothing.
@@ -74,7 +83,11 @@ async fn check_identities(
 
 /// Deletes the policy. This succeeds if there is none.
 pub async fn delete(call: &OperationContext<'_>, bucket: &BucketName) -> Result<(), Error> {
-    call.configure(bucket, |row| row.forget::<BucketPolicy>()).await
+    call.configure(bucket, |row| {
+        row.forget::<BucketPolicy>();
+        row.forget::<PrincipalIds>();
+    })
+    .await
 }
 
 /// Returns whether the policy or the bucket ACL gives access to the public.

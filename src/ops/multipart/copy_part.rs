@@ -11,6 +11,7 @@ use crate::ops::object::BODY_BYTES_MAX;
 use crate::ops::object::copy::CopySource;
 use crate::ops::object::copy_not_arrived;
 use crate::ops::object::public_version;
+use crate::ops::staging::BodyPlace;
 use crate::s3::checksum::Checksum;
 use crate::s3::encryption::CustomerKey;
 use crate::s3::error_code::ErrorCode;
@@ -66,7 +67,8 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
     let owner = call.part_blob_owner(&open, &input.target.key, number);
     let algorithm = open.upload.checksum.map(|(algorithm, _)| algorithm);
     let options = StageOptions { max_bytes: BODY_BYTES_MAX, algorithm, owner, cipher };
-    let staged = call.store().blobs().stage(reader.as_mut(), options).await?;
+    let staged =
+        call.stage((&open.bucket, BodyPlace::Part(&open.id, number)), reader.as_mut(), options).await?;
     let (etag, checksum) = (ETag::plain(staged.digests.md5), staged.digests.checksum.clone());
     let modified = upload_part::commit(call, &open, &input.target, number, staged).await?;
     let encryption = EncryptionInfo::of(open.upload.encryption.as_deref(), input.customer_key.as_ref());

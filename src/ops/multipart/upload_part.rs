@@ -4,6 +4,7 @@ use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::encryption::EncryptionInfo;
 use crate::ops::object::BODY_BYTES_MAX;
+use crate::ops::staging::BodyPlace;
 use crate::s3::checksum::Checksum;
 use crate::s3::checksum::ChecksumAlgorithm;
 use crate::s3::encryption::CustomerKey;
@@ -54,7 +55,7 @@ pub async fn run(
     let cipher = call.part_cipher(&open.upload, input.customer_key.as_ref()).await?;
     let owner = call.part_blob_owner(&open, &input.target.key, number);
     let options = StageOptions { max_bytes: BODY_BYTES_MAX, algorithm, owner, cipher };
-    let staged = call.store().blobs().stage(body, options).await?;
+    let staged = call.stage((&open.bucket, BodyPlace::Part(&open.id, number)), body, options).await?;
     let (etag, checksum) = (ETag::plain(staged.digests.md5), staged.digests.checksum.clone());
     commit(call, &open, &input.target, number, staged).await?;
     let encryption = EncryptionInfo::of(open.upload.encryption.as_deref(), input.customer_key.as_ref());
@@ -86,7 +87,7 @@ pub(super) async fn commit(
     match call
         .store()
         .uploads()
-        .put_part(open.bucket.record.id, &target.key, &open.id, number, staged)
+        .put_part_within_quota(open.bucket.record.id, (&target.key, &open.id), number, staged)
         .await?
     {
         PutPartOutcome::Done { modified } => Ok(modified),

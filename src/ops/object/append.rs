@@ -5,6 +5,7 @@
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::encryption::EncryptionInfo;
+use crate::ops::staging::BodyPlace;
 use crate::s3::encryption::EncryptionRequest;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
@@ -63,12 +64,13 @@ pub async fn run(
         }
         None => call.encrypt(&bucket, &mut new, &requested).await?,
     };
+    let parts = current.as_ref().and_then(|current| current.record.body.layout.parts_count()).unwrap_or(0);
     // An append changes no tags.
     let tags = current.map_or_else(|| new.tags.clone(), |current| current.record.body.tags);
     let owner = call.blob_owner(&bucket, &input.key, &new);
     let algorithm = input.algorithm.or(existing_checksum.map(|(algorithm, _)| algorithm));
     let options = StageOptions { max_bytes: BODY_BYTES_MAX, algorithm, owner, cipher };
-    let staged = call.store().blobs().stage(body, options).await?;
+    let staged = call.stage((&bucket, BodyPlace::End(offset, parts)), body, options).await?;
     if staged.size == 0 && offset > 0 {
         let message = "Request body cannot be empty when 'write offset' is specified.";
         return Err(Error::with(ErrorCode::InvalidRequest, message));

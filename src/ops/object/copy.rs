@@ -12,6 +12,7 @@ use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::authorization::RequestedChange;
 use crate::ops::encryption::EncryptionInfo;
+use crate::ops::staging::BodyPlace;
 use crate::policy::RequiredPermission;
 use crate::s3::checksum::ChecksumAlgorithm;
 use crate::s3::checksum::ChecksumType;
@@ -308,7 +309,7 @@ pub(super) async fn write(
     let cipher = call.encrypt(bucket, &mut new, &input.attributes.encryption).await?;
     let owner = call.blob_owner(bucket, &input.key, &new);
     let options = StageOptions { max_bytes: OBJECT_BYTES_MAX, algorithm, owner, cipher };
-    let staged = call.store().blobs().stage(content, options).await?;
+    let staged = call.stage((bucket, BodyPlace::Object(&input.key)), content, options).await?;
     let elsewhere = call.current_elsewhere(bucket, (&input.bucket, &input.key), &input.conditions).await?;
     let check_current = |current: Option<&_>| {
         check_write_conditions(&input.conditions, &input.key, current, elsewhere.as_ref())

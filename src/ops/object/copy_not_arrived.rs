@@ -46,7 +46,9 @@ pub(in crate::ops) async fn open(
     range: Option<&str>,
     missing: Error,
 ) -> Result<Source, Error> {
-    let Some(old_server) = call.service.old_server_for(call.context) else { return Err(missing) };
+    let Some(old_server) = call.service.old_server_for(call.context, &source.name).await? else {
+        return Err(missing);
+    };
     let mut headers: Vec<(&str, String)> =
         range.map(|range| ("range", range.to_owned())).into_iter().collect();
     headers.extend(source.customer_key.iter().flat_map(key_headers));

@@ -72,6 +72,8 @@ async fn delete_one(
     let version = object.version.as_deref().map(str::parse).transpose();
     let version = version.map_err(|_| Error::new(ErrorCode::NoSuchVersion))?;
     let name = ObjectRef { bucket: name.clone(), key, version };
+    // A thousand denials would hold the worker, because none of them waits for anything.
+    tokio::task::coop::consume_budget().await;
     // Authorization was deferred until the body was read, because the body names the objects.
     call.require(&[name.permission(Operation::DeleteObject)], RequestedChange::default()).await?;
     let input = delete::Input { name, if_match: object.etag.clone(), bypass_governance };

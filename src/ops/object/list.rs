@@ -64,8 +64,7 @@ pub(super) async fn page(
         return Ok(Output { items, is_truncated: false, next_marker: None, owner: None, metadata });
     }
     let query = ListQuery { prefix: input.prefix.clone(), delimiter: input.delimiter.clone(), after, limit };
-    let page = call.store().objects().list(bucket.record.id, query).await?;
-    let next_marker = page.truncated.then(|| page.items.last().map(|item| item.name().to_owned())).flatten();
+    let mut page = call.store().objects().list(bucket.record.id, query).await?;
     let access_control = call.service.access_control(&bucket).await?;
     let owner = (!access_control.acls_enabled()).then(|| access_control.owner().to_owned());
     let entries = page.items.iter().map(|item| match item {
@@ -74,5 +73,7 @@ pub(super) async fn page(
     });
     let metadata =
         Box::pin(listed_metadata::load(call, &input.bucket, entries, (input.parts, false))).await?;
+    page.truncated |= listed_metadata::cut_page(&mut page.items, &metadata);
+    let next_marker = page.truncated.then(|| page.items.last().map(|item| item.name().to_owned())).flatten();
     Ok(Output { items: page.items, is_truncated: page.truncated, next_marker, owner, metadata })
 }

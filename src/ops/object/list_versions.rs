@@ -55,11 +55,12 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
         version_marker,
         limit,
     };
-    let page = call.store().objects().list_versions(bucket.record.id, query).await?;
+    let mut page = call.store().objects().list_versions(bucket.record.id, query).await?;
     let entries = page.items.iter().map(|item| match item {
         VersionItem::Version { key, head, .. } if !head.is_delete_marker => Some((key.as_str(), head)),
         _ => None,
     });
     let metadata = Box::pin(listed_metadata::load(call, &base.bucket, entries, (base.parts, true))).await?;
+    page.truncated |= listed_metadata::cut_page(&mut page.items, &metadata);
     Ok(Output { items: page.items, is_truncated: page.truncated, owner, metadata })
 }

@@ -13,6 +13,9 @@ use crate::store::records::ObjectHead;
 use super::ObjectRef;
 use super::Restoration;
 
+/// Size of keys and metadata after which a page with metadata ends early, in bytes.
+const PAGE_BYTES_MAX: usize = 512 << 10;
+
 /// Optional parts that a request asks for.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct ListedParts {
@@ -33,8 +36,26 @@ pub struct ListedMetadata {
     pub restoration: Option<Restoration>,
 }
 
+impl ListedMetadata {
+    fn bytes(&self) -> usize {
+        let pairs = self.metadata.iter().flat_map(|(_, pairs)| pairs).chain(&self.tags);
+        let headers = self.metadata.as_ref().map_or(0, |(headers, _)| headers.bytes());
+        headers + pairs.map(|(name, value)| name.len() + value.len()).sum::<usize>()
+    }
+}
+
+/// Ends a page after the last entry whose optional parts were loaded. Returns whether it has removed entries.
+pub(super) fn cut_page<T>(items: &mut Vec<T>, loaded: &[ListedMetadata]) -> bool {
+    let is_cut = !loaded.is_empty() && loaded.len() < items.len();
+    if is_cut {
+        items.truncate(loaded.len());
+    }
+    is_cut
+}
+
 /// Returns these parts of listed objects in the same order, or nothing if the request asks for none. Other entries, such as
-/// common prefixes, are `None` and get none. `with_version` is set for listings of versions.
+/// common prefixes, are `None` and get none. `with_version` is set for listings of versions. If the result is
+/// shorter than the page, the page must end with it.
 pub(super) async fn load<'a>(
     call: &OperationContext<'_>,
     bucket: &BucketName,
@@ -45,8 +66,11 @@ pub(super) async fn load<'a>(
         return Ok(Vec::new());
     }
     let row = call.bucket(bucket).await?;
-    let mut listed = Vec::new();
+    let (mut listed, mut bytes) = (Vec::new(), 0);
     for entry in entries {
+        if parts.metadata && bytes > PAGE_BYTES_MAX {
+            break;
+        }
         let mut metadata = ListedMetadata::default();
         // Only objects with a storage class can be archived.
         if let Some((key, head)) = entry.filter(|(_, head)| parts.metadata || !head.storage_class.is_empty())
@@ -70,6 +94,7 @@ pub(super) async fn load<'a>(
                 }
             }
         }
+        bytes += entry.map_or(0, |(key, _)| key.len()) + metadata.bytes();
         listed.push(metadata);
     }
     Ok(listed)

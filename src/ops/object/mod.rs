@@ -30,6 +30,7 @@ use std::sync::Arc;
 
 use crate::base::Timestamp;
 use crate::base::VersionId;
+use crate::iam::share_link::counted_at;
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::authorization::required_permissions;
@@ -240,6 +241,9 @@ impl OperationContext<'_> {
         let access_control = self.service.access_control(bucket).await?;
         let (owner, acl) = self.new_object_acl(&access_control, attributes.acl.as_ref()).await?;
         let retention = self.new_object_retention(bucket, attributes.retention, attributes.legal_hold)?;
+        if retention.is_none() && self.original.is_some() {
+            Box::pin(self.authorize_without_default_retention(bucket)).await?;
+        }
         Ok(NewObject {
             storage_class: storage_class(attributes.storage_class.as_deref())?,
             headers: attributes.headers,
@@ -356,6 +360,12 @@ impl OperationContext<'_> {
                 continue;
             }
             let head = &object.record.head;
+            if self.authorized.caller().and_then(counted_at).is_some_and(|counted| counted < head.modified) {
+                return Err(Error::with(
+                    ErrorCode::AccessDenied,
+                    "The file was changed after this download had begun.",
+                ));
+            }
             if head.is_delete_marker {
                 return Err(Error::new(ErrorCode::MethodNotAllowed)
                     .element("ResourceType", "DeleteMarker")

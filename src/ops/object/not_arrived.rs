@@ -79,7 +79,9 @@ pub(super) async fn read(
     input: &get::Input,
     missing: Error,
 ) -> Result<Box<OldServerResponse>, Error> {
-    let Some(old_server) = call.service.old_server_for(call.context) else { return Err(missing) };
+    let Some(old_server) = call.service.old_server_for(call.context, &input.name).await? else {
+        return Err(missing);
+    };
     let parameter = match input.selection {
         Selection::Part(number) => Some(("partNumber", number.to_string())),
         Selection::Whole | Selection::Range(_) => None,
@@ -157,7 +159,9 @@ pub(super) async fn tags(
     name: &ObjectRef,
     missing: Error,
 ) -> Result<(Tags, Option<VersionId>), Error> {
-    let Some(old_server) = call.service.old_server_for(call.context) else { return Err(missing) };
+    let Some(old_server) = call.service.old_server_for(call.context, name).await? else {
+        return Err(missing);
+    };
     read_tags(old_server, name).await?.ok_or(missing)
 }
 
@@ -208,7 +212,9 @@ async fn head(
     name: &ObjectRef,
     missing: Error,
 ) -> Result<OldServerResponse, Error> {
-    let Some(old_server) = call.service.old_server_for(call.context) else { return Err(missing) };
+    let Some(old_server) = call.service.old_server_for(call.context, name).await? else {
+        return Err(missing);
+    };
     existing(old_server.send(head_request(name)).await?, missing)
 }
 
@@ -237,7 +243,9 @@ pub(super) async fn delete(
     bucket: &Bucket,
     input: &delete::Input,
 ) -> Result<Option<ETag>, Error> {
-    let Some(old_server) = call.service.old_server_for(call.context) else { return Ok(None) };
+    let Some(old_server) = call.service.old_server_for(call.context, &input.name).await? else {
+        return Ok(None);
+    };
     let name = &input.name;
     // Conditions and locks here must refuse the delete before the other server deletes anything.
     let here = call.service.find_object(bucket.record.id, &name.key, name.version).await?;
@@ -281,7 +289,7 @@ impl Service {
         (name, key, version): (&BucketName, &ObjectKey, Option<VersionId>),
     ) -> Result<Tags, Error> {
         let name = ObjectRef { bucket: name.clone(), key: key.clone(), version };
-        let Some(old_server) = self.old_server_for(context) else {
+        let Some(old_server) = self.old_server_for(context, &name).await? else {
             return Ok(Vec::new());
         };
         Ok(read_tags(old_server, &name).await?.map(|(tags, _)| tags).unwrap_or_default())

@@ -5,6 +5,7 @@ use crate::base::VersionId;
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::encryption::EncryptionInfo;
+use crate::ops::staging::BodyPlace;
 use crate::s3::checksum::ChecksumAlgorithm;
 use crate::s3::checksum::ObjectChecksum;
 use crate::s3::condition::WriteConditions;
@@ -67,7 +68,7 @@ pub async fn run(
     let cipher = call.encrypt(&bucket, &mut new, &requested).await?;
     let owner = call.blob_owner(&bucket, &input.key, &new);
     let options = StageOptions { max_bytes: BODY_BYTES_MAX, algorithm: input.algorithm, owner, cipher };
-    let staged = call.store().blobs().stage(body, options).await?;
+    let staged = call.stage((&bucket, BodyPlace::Object(&input.key)), body, options).await?;
     let check_current = |current: Option<&_>| {
         check_write_conditions(&input.conditions, &input.key, current, elsewhere.as_ref())
     };

@@ -11,6 +11,7 @@ use std::io;
 use std::io::Read;
 use std::ops::Range;
 use std::pin::Pin;
+use std::rc::Rc;
 use std::sync::Arc;
 use std::task::Context;
 use std::task::Poll;
@@ -35,12 +36,16 @@ use crate::store::OpenError;
 use crate::store::PendingTask;
 use crate::store::Store;
 use crate::store::ThreadPool;
+use crate::sys::peer::Peer;
 
 /// Number of concurrent queries. Each uses a full core, unless its client is slow.
 const QUERIES_MAX: usize = 4;
 
 /// Maximum time that a request waits for its query to start.
 const START_WAIT_MAX: Duration = Duration::from_secs(30);
+
+/// Time between two looks at the connection while a query is silent.
+const PROBE_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Maximum number of buffered chunks of the object, and of buffered messages for the client.
 const BUFFERED_MAX: usize = 2;
@@ -88,7 +93,9 @@ pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<SelectRepl
         }
     })?;
     let reading = Box::pin(serve_ranges(Arc::clone(&call.service.store), (object, data_key), range_requests));
-    let mut answer = SelectReply { messages: answer, reading: Some(reading), first: None, _query: query };
+    let probe = Peer::current().map(|peer| (peer, Box::pin(tokio::time::sleep(PROBE_INTERVAL))));
+    let mut answer =
+        SelectReply { messages: answer, reading: Some(reading), first: None, probe, _query: query };
     match tokio::time::timeout_at(deadline, answer.next()).await {
         Ok(Some(Ok(first))) => answer.first = Some(first),
         Ok(Some(Err(error))) => return Err(Error::with(error.code, error.message)),
@@ -104,6 +111,8 @@ pub struct SelectReply {
     /// Reads the object for the query. It runs while the stream is polled.
     reading: Option<Pin<Box<dyn Future<Output = ()>>>>,
     first: Option<Bytes>,
+    /// The client, and the time of the next look at its connection.
+    probe: Option<(Rc<Peer>, Pin<Box<tokio::time::Sleep>>)>,
     /// Cancels a query that has not started when the stream is dropped.
     _query: PendingTask<()>,
 }
@@ -118,7 +127,17 @@ impl Stream for SelectReply {
         if self.reading.as_mut().is_some_and(|reading| reading.as_mut().poll(cx).is_ready()) {
             self.reading = None;
         }
-        self.messages.poll_recv(cx)
+        let message = self.messages.poll_recv(cx);
+        while let (Poll::Pending, Some((peer, timer))) = (&message, &mut self.probe)
+            && timer.as_mut().poll(cx).is_ready()
+        {
+            timer.as_mut().reset(tokio::time::Instant::now() + PROBE_INTERVAL);
+            // Only a write shows whether a client that has closed its sending side is still there.
+            if peer.has_closed() {
+                return Poll::Ready(Some(Ok(select::keep_alive().into())));
+            }
+        }
+        message
     }
 }
 

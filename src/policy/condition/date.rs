@@ -15,6 +15,11 @@ pub(super) fn parse(text: &str) -> Option<Timestamp> {
     };
     let (clock, zone) = time.split_at(time.find(['Z', '+', '-']).unwrap_or(time.len()));
     let seconds = if clock.len() == "15:16".len() { ":00" } else { "" };
-    let zone = if zone.is_empty() { "Z" } else { zone };
+    let zone = match zone.split_at_checked(3) {
+        _ if zone.is_empty() => "Z".to_owned(),
+        // The basic format of ISO 8601: `+0100` or `+01`.
+        Some((hours, minutes)) if matches!(minutes.len(), 0 | 2) => format!("{hours}:{minutes:0>2}"),
+        _ => zone.to_owned(),
+    };
     date::parse_iso(&format!("{day}T{clock}{seconds}{zone}"))
 }

@@ -1,6 +1,7 @@
 //! Policy documents: parsed, validated for their type, and compiled once for many evaluations.
 
 mod action;
+pub(crate) mod binding;
 mod elements;
 mod error;
 mod json;
@@ -142,6 +143,21 @@ impl PolicyDocument {
     /// other policies allow.
     pub(super) fn is_trust(&self) -> bool {
         self.is_trust
+    }
+
+    /// Returns whether a statement allows an action, for any resource and under any condition.
+    pub(crate) fn may_allow(&self, action: &str) -> bool {
+        let action = action.to_ascii_lowercase();
+        self.statements
+            .iter()
+            .any(|statement| statement.effect == Effect::Allow && statement.has_action(&action))
+    }
+
+    /// Returns whether a statement may deny a request for a resource whose ARN begins with that of the request.
+    pub(super) fn may_deny_below(&self, context: &EvaluationContext<'_>) -> bool {
+        self.statements
+            .iter()
+            .any(|statement| statement.effect == Effect::Deny && statement.may_apply_below(context))
     }
 
     /// Returns the condition keys that have no value in a request.

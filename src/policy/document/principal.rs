@@ -1,8 +1,10 @@
 //! The `Principal` element of a statement
 //! (<https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_elements_principal.html>).
 
+use super::Effect;
 use super::IdentityReference;
 use super::PolicyError;
+use super::binding;
 use super::elements::Elements;
 use super::elements::NegatableElement;
 use super::elements::strings;
@@ -12,6 +14,7 @@ use crate::base::Caller;
 use crate::base::Principal as CallerPrincipal;
 use crate::policy::EvaluationContext;
 use crate::policy::arn::Arn;
+use std::collections::BTreeMap;
 
 /// `Principal` or `NotPrincipal`.
 #[derive(Debug, Clone)]
@@ -40,8 +43,10 @@ enum Principal {
     Account(ArnAccount),
     /// The account with this canonical user id.
     CanonicalUser(Box<str>),
-    /// A user, a role or a session: account and last field of the ARN.
-    Arn(ArnAccount, Box<str>),
+    /// A user, a role or a session: account and last field of the ARN, and the unique id that it is bound to.
+    Arn(ArnAccount, Box<str>, Option<Box<str>>),
+    /// The unique id of a user or role, or that of a role with the name of a session.
+    UniqueId(Box<str>),
     /// Callers that this identity provider has authenticated.
     Federated(Box<str>),
     Service(Box<str>),
@@ -53,6 +58,15 @@ enum ArnAccount {
     /// The ARN has no account. It belongs to the owner of the resource.
     ResourceOwner,
     Id(AccountId),
+}
+
+impl ArnAccount {
+    const fn id(self) -> Option<AccountId> {
+        match self {
+            Self::ResourceOwner => None,
+            Self::Id(id) => Some(id),
+        }
+    }
 }
 
 impl Principals {
@@ -80,24 +94,29 @@ impl Principals {
     }
 
     /// Returns whether the statement applies to the caller, and by which name.
-    pub fn include(&self, context: &EvaluationContext<'_>) -> Option<PrincipalMatch> {
+    pub fn include(&self, context: &EvaluationContext<'_>, effect: Effect) -> Option<PrincipalMatch> {
         match self.is_negated {
-            false => self.list.iter().filter_map(|principal| principal.match_caller(context)).max(),
+            false => self.list.iter().filter_map(|principal| principal.match_caller(context, effect)).max(),
             true => (!self.exempts(context)).then_some(PrincipalMatch::Caller),
+        }
+    }
+
+    /// Binds the ARNs to unique ids.
+    pub fn bind(&mut self, ids: &BTreeMap<String, String>) {
+        for principal in &mut self.list {
+            if let Principal::Arn(account, name, id) = principal {
+                *id = ids.get(&binding::key(account.id(), name)).map(|id| id.as_str().into());
+            }
         }
     }
 
     /// Returns the identities that the element names. Services and foreign identity providers cannot be checked.
     pub fn identities(&self) -> impl Iterator<Item = IdentityReference<'_>> {
-        let id = |account: &ArnAccount| match account {
-            ArnAccount::ResourceOwner => None,
-            ArnAccount::Id(id) => Some(*id),
-        };
-        self.list.iter().filter_map(move |principal| match principal {
-            Principal::Everyone | Principal::Service(_) => None,
-            Principal::Account(account) => Some(IdentityReference::Account(id(account))),
+        self.list.iter().filter_map(|principal| match principal {
+            Principal::Everyone | Principal::Service(_) | Principal::UniqueId(_) => None,
+            Principal::Account(account) => Some(IdentityReference::Account(account.id())),
             Principal::CanonicalUser(id) => Some(IdentityReference::CanonicalUser(id)),
-            Principal::Arn(account, name) => Some(IdentityReference::Arn(id(account), name)),
+            Principal::Arn(account, name, _) => Some(IdentityReference::Arn(account.id(), name)),
             Principal::Federated(provider) => {
                 let arn = Arn::parse(provider)?;
                 Some(IdentityReference::Arn(arn.account.parse().ok(), arn.resource))
@@ -118,7 +137,9 @@ impl Principals {
     /// account. A caller with a permissions boundary is never exempt
     /// (<https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_elements_notprincipal.html>).
     fn exempts(&self, context: &EvaluationContext<'_>) -> bool {
-        let has = |name| self.list.iter().any(|principal| principal.match_caller(context) == Some(name));
+        let has = |name| {
+            self.list.iter().any(|principal| principal.match_caller(context, Effect::Allow) == Some(name))
+        };
         match context.caller() {
             _ if self.list.contains(&Principal::Everyone) => true,
             None => has(PrincipalMatch::Caller),
@@ -145,6 +166,7 @@ impl Principal {
             return match name.parse() {
                 _ if name == "*" => Some(Self::Everyone),
                 Ok(account) => Some(Self::Account(ArnAccount::Id(account))),
+                Err(_) if binding::is_unique_id(name) => Some(Self::UniqueId(name.into())),
                 Err(_) => Self::parse_arn(&Arn::parse(name)?),
             };
         }
@@ -170,17 +192,19 @@ impl Principal {
         match (arn.partition, arn.service, arn.region, kind) {
             ("aws", "iam", "", "root") if name.is_empty() => Some(Self::Account(account)),
             ("aws", "iam", "", "user" | "role") | ("aws", "sts", "", "federated-user") if has_full_name => {
-                Some(Self::Arn(account, arn.resource.into()))
+                Some(Self::Arn(account, arn.resource.into(), None))
             }
             ("aws", "sts", "", "assumed-role") if has_full_name && name.contains('/') => {
-                Some(Self::Arn(account, arn.resource.into()))
+                Some(Self::Arn(account, arn.resource.into(), None))
             }
             _ => None,
         }
     }
 
     /// Returns the name by which this principal matches the caller; `None` if it is another principal.
-    fn match_caller(&self, context: &EvaluationContext<'_>) -> Option<PrincipalMatch> {
+    ///
+    /// A bound ARN allows only the user or role with its unique id. It denies a later one of the same name, too.
+    fn match_caller(&self, context: &EvaluationContext<'_>, effect: Effect) -> Option<PrincipalMatch> {
         let is_in_account = |account: &ArnAccount, caller: &Caller| match account {
             ArnAccount::ResourceOwner => context.is_owner(caller),
             ArnAccount::Id(account) => *account == caller.account,
@@ -194,15 +218,36 @@ impl Principal {
             Self::CanonicalUser(id) => {
                 caller.filter(|caller| *caller.canonical_id == **id).map(|_| PrincipalMatch::Account)
             }
-            Self::Arn(account, name) => {
-                match_arn(caller.filter(|caller| is_in_account(account, caller))?, name)
+            Self::Arn(account, name, id) => {
+                let caller = caller.filter(|caller| is_in_account(account, caller))?;
+                let by_name = || match_arn(caller, name).filter(|_| id.is_none() || effect == Effect::Deny);
+                id.as_ref().and_then(|id| match_id(caller, id)).or_else(by_name)
             }
+            Self::UniqueId(id) => match_id(caller?, id),
             Self::Federated(provider) => {
                 (*context.identity_provider()? == **provider).then_some(PrincipalMatch::SessionIssuer)
             }
             Self::Service(service) => {
                 (*context.service_principal()? == **service).then_some(PrincipalMatch::Caller)
             }
+        }
+    }
+}
+
+/// Compares a unique id with those of a caller.
+fn match_id(caller: &Caller, text: &str) -> Option<PrincipalMatch> {
+    match &caller.principal {
+        CallerPrincipal::Root => None,
+        CallerPrincipal::User { id, .. } => (id == text).then_some(PrincipalMatch::Caller),
+        CallerPrincipal::AssumedRole { id, session, .. } => match text.strip_prefix(id.as_str())? {
+            "" => Some(PrincipalMatch::SessionIssuer),
+            rest => (rest.strip_prefix(':')? == session).then_some(PrincipalMatch::Caller),
+        },
+        CallerPrincipal::FederatedUser { .. } => {
+            let mut claims = caller.session.iter().flat_map(|session| &session.claims);
+            claims
+                .any(|(name, id)| name == binding::ISSUER_ID && id == text)
+                .then_some(PrincipalMatch::SessionIssuer)
         }
     }
 }

@@ -57,6 +57,15 @@ impl Resources {
         is_listed != self.is_negated
     }
 
+    /// Returns whether the statement may apply to a resource whose ARN begins with that of the request.
+    pub fn may_include_below(&self, context: &EvaluationContext<'_>) -> bool {
+        let may_match = |arn: &ArnPattern| {
+            let [_, service, _, _, resource] = arn.fields();
+            service.may_match(context.resource.service) && resource.may_have_prefix(context.resource.resource)
+        };
+        self.include(context) || !self.is_negated && self.arns.iter().any(may_match)
+    }
+
     /// Returns which resources of a bucket the element matches. A bucket policy can name only the bucket
     /// itself and its objects.
     pub fn kinds_in_bucket(&self, bucket: &BucketName) -> Result<ResourceKinds, PolicyError> {

@@ -37,7 +37,7 @@ pub(in crate::policy) struct Statement {
     pub effect: Effect,
     /// Present in bucket and trust policies. Identity-based policies apply to the user, group or role that
     /// they are attached to.
-    principals: Option<Principals>,
+    pub(super) principals: Option<Principals>,
     actions: Actions,
     /// Absent in trust policies, which apply to their role.
     resources: Option<Resources>,
@@ -145,11 +145,23 @@ impl Statement {
         let principal_match = self
             .principals
             .as_ref()
-            .map_or(Some(PrincipalMatch::Caller), |principals| principals.include(context))?;
+            .map_or(Some(PrincipalMatch::Caller), |principals| principals.include(context, self.effect))?;
         self.conditions
             .iter()
             .all(|condition| condition.holds(context, self.effect))
             .then_some(principal_match)
+    }
+
+    /// Returns whether the statement applies to an action, which is in lower case.
+    pub(super) fn has_action(&self, action: &str) -> bool {
+        self.actions.include(action)
+    }
+
+    /// Returns whether the statement may apply to a resource whose ARN begins with that of the request.
+    pub(super) fn may_apply_below(&self, context: &EvaluationContext<'_>) -> bool {
+        self.has_action(context.action)
+            && self.resources.as_ref().is_none_or(|resources| resources.may_include_below(context))
+            && self.conditions.iter().all(|condition| condition.holds(context, self.effect))
     }
 
     /// Returns whether an action has no resource for this statement. On MinIO, only those about buckets have one, but policies with

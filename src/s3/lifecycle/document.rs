@@ -26,7 +26,7 @@ use crate::s3::xml::read::Malformed;
 use crate::s3::xml::write::Writer;
 
 /// Maximum number of rules of a bucket.
-const RULES_MAX: usize = 1000;
+pub(crate) const RULES_MAX: usize = 1000;
 
 /// Maximum length of a rule's id in bytes.
 const ID_BYTES_MAX: usize = 255;

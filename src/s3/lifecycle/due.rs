@@ -159,6 +159,23 @@ impl LifecycleConfiguration {
         rules.flat_map(|rule| rule.action_times(calendar, now)).min()
     }
 
+    /// The same without the rules that only abort uploads.
+    pub(crate) fn first_due_for_versions(
+        &self,
+        key: &str,
+        calendar: Calendar,
+        now: Timestamp,
+    ) -> Option<Timestamp> {
+        let only_aborts = |rule: &LifecycleRule| {
+            rule.expiration.is_none()
+                && rule.noncurrent.is_none()
+                && rule.transitions.is_empty()
+                && rule.noncurrent_transitions.is_empty()
+        };
+        let rules = self.enabled_rules().filter(|rule| !only_aborts(rule) && rule.filter.has_prefix(key));
+        rules.flat_map(|rule| rule.action_times(calendar, now)).min()
+    }
+
     fn enabled_rules(&self) -> impl Iterator<Item = &LifecycleRule> {
         self.rules.iter().filter(|rule| rule.is_enabled)
     }

@@ -8,6 +8,7 @@ use super::tagging::Tags;
 use crate::base::Timestamp;
 
 pub use document::InvalidLifecycle;
+pub(crate) use document::RULES_MAX;
 pub use document::read;
 pub use document::write;
 pub use due::Action;

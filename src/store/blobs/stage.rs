@@ -129,6 +129,24 @@ impl<'a> BlobStore<'a> {
         source: &mut dyn ByteSource,
         options: StageOptions,
     ) -> Result<Staged, StageError> {
+        self.stage_with(source, options, self.store.settings.inline_limit).await
+    }
+
+    /// The same, but even a short body gets a part file.
+    pub(crate) async fn stage_in_file(
+        self,
+        source: &mut dyn ByteSource,
+        options: StageOptions,
+    ) -> Result<Staged, StageError> {
+        self.stage_with(source, options, 0).await
+    }
+
+    async fn stage_with(
+        self,
+        source: &mut dyn ByteSource,
+        options: StageOptions,
+        inline_limit: usize,
+    ) -> Result<Staged, StageError> {
         if let Some(length) = source.length()
             && length > options.max_bytes
         {
@@ -140,7 +158,7 @@ impl<'a> BlobStore<'a> {
         let algorithm =
             options.algorithm.or(expected_digests.algorithm).unwrap_or(ChecksumAlgorithm::Crc64Nvme);
         let hasher = BodyHasher::new(algorithm, expected_digests.sha256.is_some());
-        match self.read_first_chunks(source, options.max_bytes).await? {
+        match self.read_first_chunks(source, options.max_bytes, inline_limit).await? {
             FirstChunks::Complete(body) => {
                 self.stage_inline(body, hasher, &source.expected_digests(), options.cipher).await
             }
@@ -160,8 +178,8 @@ impl<'a> BlobStore<'a> {
         self,
         source: &mut dyn ByteSource,
         max_bytes: u64,
+        limit: usize,
     ) -> Result<FirstChunks, StageError> {
-        let limit = self.store.settings.inline_limit;
         let mut chunks: Vec<Bytes> = Vec::new();
         let mut length = 0;
         while let Some(chunk) = next_chunk(source).await {

@@ -42,6 +42,9 @@ pub struct DueLifecycleTask {
 }
 
 impl DueLifecycleTask {
+    /// First character of the cursor of a scan that has reached the uploads.
+    pub(crate) const UPLOADS: char = 'u';
+
     /// Returns the name of the bucket.
     pub fn bucket_name(&self) -> &str {
         &self.task.record.bucket
@@ -68,18 +71,31 @@ impl<'a> Outbox<'a> {
         transaction: &mut Transaction,
         versioned_key: &VersionedKey<'_>,
     ) -> Result<(), Error> {
-        self.schedule_key(transaction, versioned_key.bucket(), versioned_key.key.as_str())
+        let (bucket, key) = (versioned_key.bucket(), versioned_key.key.as_str());
+        let Some(lifecycle) = bucket.shared::<BucketLifecycle>()? else { return Ok(()) };
+        if let Some(at) =
+            lifecycle.0.first_due_for_versions(key, self.store.calendar(), self.store.clock.now())
+        {
+            put_task(transaction, (at, bucket.id, key), &bucket.name);
+        }
+        Ok(())
     }
 
-    pub(in crate::store) fn schedule_key(
+    /// Schedules a scan of the bucket's uploads for the day on which a rule aborts a new upload. All uploads of a day
+    /// share this row.
+    pub(in crate::store) fn schedule_abortion(
         self,
         transaction: &mut Transaction,
         bucket: &records::Bucket,
-        key: &str,
+        upload: &records::Upload,
     ) -> Result<(), Error> {
         let Some(lifecycle) = bucket.shared::<BucketLifecycle>()? else { return Ok(()) };
-        if let Some(at) = lifecycle.0.first_due(key, self.store.calendar(), self.store.clock.now()) {
-            put_task(transaction, (at, bucket.id, key), &bucket.name);
+        if let Some((at, _)) = lifecycle.0.abortion(&upload.key, upload.initiated, self.store.calendar()) {
+            let task = LifecycleTask {
+                bucket: bucket.name.clone(),
+                cursor: Some(DueLifecycleTask::UPLOADS.to_string()),
+            };
+            transaction.put(keys::due(at, bucket.id, ""), &task);
         }
         Ok(())
     }

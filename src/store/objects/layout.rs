@@ -111,6 +111,7 @@ impl<'a> ObjectIndex<'a> {
         object: &records::Object,
     ) -> Result<(), Error> {
         let owner = &versioned_key.owner(object.head.version);
+        self.store.discharge_version(transaction, (versioned_key.bucket, owner), object).await?;
         let (is_on_volumes, mut has_files) = (object.body.is_on_volumes(), false);
         match &object.body.layout {
             Layout::Empty => {}

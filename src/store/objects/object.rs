@@ -13,7 +13,6 @@ use crate::meta::ListPage;
 use crate::meta::ListQuery;
 use crate::meta::RowKey;
 use crate::meta::Transaction;
-use crate::meta::UsageDelta;
 use crate::meta::keys;
 use crate::meta::records;
 use crate::meta::records::ContentHeaders;
@@ -198,6 +197,19 @@ impl<'a> ObjectIndex<'a> {
         let versioned_key = self.versioned_key(bucket, key).await?;
         let mut transaction = bucket_transaction(bucket.record.id);
         transaction.expect(Expect::Revision(updated.row.clone(), updated.revision));
+        let Some(old) =
+            self.read_row(updated.row.clone()).await?.filter(|old| old.revision == updated.revision)
+        else {
+            return Ok(false);
+        };
+        let (id, owner) = (bucket.record.id, versioned_key.owner(updated.record.head.version));
+        self.store.discharge_version(&mut transaction, (id, &owner), &old.record).await?;
+        self.store.charge_version(&mut transaction, (id, owner), &updated.record).await?;
+        if old.record.body.tags != updated.record.body.tags || old.record.body.acl != updated.record.body.acl
+        {
+            transaction.expect_quota(id);
+        }
+        self.store.note_change(&mut transaction, &updated.row);
         let replicated =
             self.store.outbox().replicate_change(&mut transaction, &versioned_key, cause, &updated.record)?;
         transaction.put(updated.row.clone(), replicated.as_ref().unwrap_or(&updated.record));
@@ -211,7 +223,8 @@ impl<'a> ObjectIndex<'a> {
         )?;
         match self.store.commit_with_blobs(transaction, &mut StagedBlobs::default()).await? {
             CommitOutcome::Committed => Ok(true),
-            CommitOutcome::Conflict | CommitOutcome::OverQuota => Ok(false),
+            CommitOutcome::Conflict => Ok(false),
+            CommitOutcome::OverQuota => Err(UpdateError::OverQuota),
             CommitOutcome::BucketChanged => Err(UpdateError::NoSuchBucket),
         }
     }
@@ -305,50 +318,50 @@ impl<'a> ObjectIndex<'a> {
         pending: &mut PendingObject,
         check: &impl Fn(Option<&ObjectHead>) -> Result<(), R>,
     ) -> Result<(), UpdateError<R>> {
-        let usage = self.put_latest(transaction, versioned_key, pending, check).await?;
-        expect_quota(transaction, versioned_key.bucket, usage);
+        self.put_latest(transaction, versioned_key, pending, check).await?;
+        transaction.expect_quota(versioned_key.bucket);
         Ok(())
     }
 
     /// Adds the rows that make `pending` the latest version of a key to `transaction`, without a quota check.
-    /// Returns the change of the bucket's usage.
     pub(in crate::store) async fn put_latest<R>(
         self,
         transaction: &mut Transaction,
         versioned_key: &VersionedKey<'_>,
         pending: &mut PendingObject,
         check: &impl Fn(Option<&ObjectHead>) -> Result<(), R>,
-    ) -> Result<UsageDelta, UpdateError<R>> {
-        if let Some(original) = pending.cause.original().cloned() {
-            return Box::pin(self.put_replica(transaction, versioned_key, pending, &original)).await;
-        }
+    ) -> Result<(), UpdateError<R>> {
         let latest = self.latest(versioned_key).await?;
         let current = latest.as_ref().map(|latest| &latest.record.head).filter(|head| !head.is_delete_marker);
         check(current).map_err(UpdateError::Refused)?;
+        if let Some(original) = pending.cause.original().cloned() {
+            return Box::pin(self.put_replica(transaction, (versioned_key, latest), pending, &original))
+                .await;
+        }
         let change = self.demote_latest(transaction, versioned_key, latest, &pending.object.head).await?;
         change.stamp(&mut pending.object.head);
         self.apply_latest_change(transaction, versioned_key, &change).await?;
         self.store.outbox().replicate(transaction, versioned_key, &pending.cause, &mut pending.object)?;
         // Write the new references after the old version is released: a copy of an object onto itself
         // references the same blobs again.
-        self.write_pending(transaction, versioned_key, pending, versioned_key.current());
+        self.write_pending(transaction, versioned_key, pending, versioned_key.current()).await?;
         self.store.outbox().record_event(
             transaction,
             versioned_key,
             (ObjectChange::Written, &pending.cause),
             &pending.object,
         )?;
-        Ok(change.usage)
+        Ok(())
     }
 
     /// Adds the row of a new version, and everything that it references.
-    pub(super) fn write_pending(
+    pub(super) async fn write_pending(
         self,
         transaction: &mut Transaction,
         versioned_key: &VersionedKey<'_>,
         pending: &PendingObject,
         row: RowKey,
-    ) {
+    ) -> Result<(), Error> {
         let owner = versioned_key.owner(pending.object.head.version);
         if let Layout::Blob(id) = pending.object.body.layout {
             transaction.put_empty(keys::blobref(id, &owner));
@@ -366,13 +379,6 @@ impl<'a> ObjectIndex<'a> {
         }
         self.store.outbox().schedule_move(transaction, versioned_key, &pending.object);
         transaction.put(row, &pending.object);
-    }
-}
-
-/// Requires that the quota of a bucket permits this change of its usage. Changes that add neither objects nor
-/// bytes are always permitted.
-pub(super) fn expect_quota(transaction: &mut Transaction, bucket: BucketId, usage: UsageDelta) {
-    if usage.objects > 0 || usage.bytes > 0 {
-        transaction.expect(Expect::Quota(bucket, usage));
+        self.store.charge_version(transaction, (versioned_key.bucket, owner), &pending.object).await
     }
 }

@@ -3,10 +3,8 @@
 use super::object::CommittedObject;
 use super::object::Object;
 use super::object::PendingObject;
-use super::object::expect_quota;
 use super::versions::VersionedKey;
 use crate::meta::Transaction;
-use crate::meta::UsageDelta;
 use crate::meta::records::ObjectHead;
 use crate::s3::name::ObjectKey;
 use crate::s3::object_lock::Retention;
@@ -58,10 +56,11 @@ impl<'a> ObjectIndex<'a> {
             retry.next_attempt().await?;
             let target = self.versioned_key(input.bucket, input.to).await?;
             let mut transaction = versioned_transaction(&target);
-            let added = self.write_new_key(&mut transaction, &target, &mut pending, &check).await?;
-            let removed = self.remove_old_key(&mut transaction, &target.with_key(input.from), &input).await?;
-            let usage = UsageDelta::new(added.objects + removed.objects, added.bytes + removed.bytes);
-            expect_quota(&mut transaction, target.bucket, usage);
+            self.write_new_key(&mut transaction, &target, &mut pending, &check).await?;
+            self.remove_old_key(&mut transaction, &target.with_key(input.from), &input).await?;
+            transaction.expect_quota(target.bucket);
+            // The object keeps its date.
+            self.store.note_change(&mut transaction, &target.current());
             match self.store.commit_with_blobs(transaction, &mut StagedBlobs::default()).await? {
                 CommitOutcome::Committed => {
                     return Ok(CopyOutcome::Done(CommittedObject::of(&target, &pending.object)));
@@ -87,14 +86,14 @@ impl<'a> ObjectIndex<'a> {
         Ok(Some(PendingObject { object, parts, inline, degraded: Vec::new(), cause }))
     }
 
-    /// Makes `pending` the latest version of the new key. Returns the change of the bucket's usage.
+    /// Makes `pending` the latest version of the new key.
     async fn write_new_key<R>(
         self,
         transaction: &mut Transaction,
         target: &VersionedKey<'_>,
         pending: &mut PendingObject,
         check: &impl Fn(Option<&ObjectHead>) -> Result<(), R>,
-    ) -> Result<UsageDelta, UpdateError<R>> {
+    ) -> Result<(), UpdateError<R>> {
         if target.versioning != Versioning::Never {
             // The previous version of the new key becomes noncurrent at this date.
             pending.object.head.modified = self.store.clock.now();
@@ -103,24 +102,19 @@ impl<'a> ObjectIndex<'a> {
     }
 
     /// Deletes the source, or makes a delete marker the latest version of the old key if the bucket has
-    /// versioning. Returns the change of the bucket's usage.
+    /// versioning.
     async fn remove_old_key(
         self,
         transaction: &mut Transaction,
         old_key: &VersionedKey<'_>,
         input: &RenameInput<'_>,
-    ) -> Result<UsageDelta, Error> {
+    ) -> Result<(), Error> {
         let source = input.source.clone();
         match old_key.versioning {
-            Versioning::Never => {
-                let usage = UsageDelta::new(-1, -(source.record.head.size as i64));
-                self.delete_version_row(transaction, old_key, source, input.cause).await?;
-                Ok(usage)
-            }
+            Versioning::Never => self.delete_version_row(transaction, old_key, source, input.cause).await,
             Versioning::Enabled | Versioning::Suspended => {
                 let by = (input.owner, input.cause);
-                let (_, usage) = self.put_delete_marker(transaction, old_key, Some(source), by).await?;
-                Ok(usage)
+                self.put_delete_marker(transaction, old_key, Some(source), by).await.map(drop)
             }
         }
     }

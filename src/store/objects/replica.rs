@@ -17,7 +17,6 @@ use crate::base::VersionId;
 use crate::meta::Expect;
 use crate::meta::RowKey;
 use crate::meta::Transaction;
-use crate::meta::UsageDelta;
 use crate::meta::records;
 use crate::meta::records::ObjectHead;
 use crate::meta::records::ObjectReplication;
@@ -54,6 +53,16 @@ const CLOCK_DIFFERENCE_MAX: Duration = Duration::from_secs(24 * 3600);
 
 /// Last field of the text of an original that is imported.
 const IMPORT: &str = "import";
+
+impl Original {
+    /// Checks that the date is not in the future. Later versions and changes cannot have an earlier one.
+    pub(crate) fn check_date(&self, now: Timestamp) -> Result<(), UpdateError<std::convert::Infallible>> {
+        match self.modified <= now.plus(CLOCK_DIFFERENCE_MAX) {
+            true => Ok(()),
+            false => Err(UpdateError::CannotReplicate("its date is in the future; compare the clocks")),
+        }
+    }
+}
 
 /// `VERSION MILLISECONDS ETAG`, with a hyphen for a missing ETag. For versions that were imported, their UUID follows,
 /// or a hyphen. `import` is the last field if the version is imported now.
@@ -192,24 +201,24 @@ impl ObjectIndex<'_> {
         }
     }
 
-    /// Adds the rows of a copied version to `transaction`. Returns the change of the bucket's usage.
+    /// Adds the rows of a copied version to `transaction`.
     pub(super) async fn put_replica<R>(
         self,
         transaction: &mut Transaction,
-        versioned_key: &VersionedKey<'_>,
+        (versioned_key, latest): (&VersionedKey<'_>, Option<Object>),
         pending: &mut PendingObject,
         original: &Original,
-    ) -> Result<UsageDelta, UpdateError<R>> {
-        let (row, usage) =
-            self.place_replica(transaction, versioned_key, &mut pending.object, original).await?;
-        self.write_pending(transaction, versioned_key, pending, row);
+    ) -> Result<(), UpdateError<R>> {
+        let row =
+            self.place_replica(transaction, (versioned_key, latest), &mut pending.object, original).await?;
+        self.write_pending(transaction, versioned_key, pending, row).await?;
         self.store.outbox().record_event(
             transaction,
             versioned_key,
             (ObjectChange::Written, &pending.cause),
             &pending.object,
         )?;
-        Ok(usage)
+        Ok(())
     }
 
     /// Creates a delete marker that another server has created.
@@ -231,8 +240,13 @@ impl ObjectIndex<'_> {
                 return Ok(created);
             }
             let mut transaction = versioned_transaction(&versioned_key);
-            let (row, _) =
-                self.place_replica(&mut transaction, &versioned_key, &mut marker, original).await?;
+            let latest = self.latest(&versioned_key).await?;
+            let hides_object = latest.as_ref().is_some_and(|latest| !latest.record.head.is_delete_marker);
+            let row =
+                self.place_replica(&mut transaction, (&versioned_key, latest), &mut marker, original).await?;
+            if !hides_object {
+                transaction.expect_quota(versioned_key.bucket);
+            }
             transaction.put(row, &marker);
             self.store.outbox().record_event(
                 &mut transaction,
@@ -250,14 +264,14 @@ impl ObjectIndex<'_> {
     }
 
     /// Gives a copied version the identity of its original, and makes room for its row: that of the latest version if no newer one
-    /// exists. Returns the row and the change of the bucket's usage.
+    /// exists. Returns the row.
     async fn place_replica<R>(
         self,
         transaction: &mut Transaction,
-        versioned_key: &VersionedKey<'_>,
+        (versioned_key, latest): (&VersionedKey<'_>, Option<Object>),
         object: &mut records::Object,
         original: &Original,
-    ) -> Result<(RowKey, UsageDelta), UpdateError<R>> {
+    ) -> Result<RowKey, UpdateError<R>> {
         let mut version = original.version;
         if versioned_key.versioning == Versioning::Never {
             if !version.is_null() {
@@ -278,7 +292,6 @@ impl ObjectIndex<'_> {
         let (is_imported, is_replica) = (original.is_import, !original.is_import);
         object.body.replication =
             Some(Box::new(ObjectReplication { is_replica, is_imported, ..ObjectReplication::default() }));
-        let latest = self.latest(versioned_key).await?;
         let is_older = |latest: &Object| {
             let latest = latest.record.head.version;
             latest.position() < version.position() || latest.is_same(version)
@@ -299,7 +312,7 @@ impl ObjectIndex<'_> {
             }
         };
         self.apply_latest_change(transaction, versioned_key, &change).await?;
-        Ok((row, change.usage))
+        Ok(row)
     }
 
     /// Makes room for a version that is not the latest. A null version replaces the older one.

@@ -124,7 +124,7 @@ pub(super) struct LatestChange {
     /// Version that the new one replaces, if it does not become noncurrent.
     removed: Option<records::Object>,
     /// Change of the bucket's counters.
-    pub(super) usage: UsageDelta,
+    usage: UsageDelta,
 }
 
 impl LatestChange {
@@ -393,9 +393,13 @@ impl<'a> ObjectIndex<'a> {
                     DeleteOutcome { existed, version: None, is_delete_marker: false }
                 }
                 (Versioning::Enabled | Versioning::Suspended, latest) => {
-                    let (marker, _) = self
+                    let marker = self
                         .put_delete_marker(&mut transaction, &versioned_key, latest, (owner, cause))
                         .await?;
+                    // A full bucket allows deletions, but no markers that delete nothing.
+                    if !existed {
+                        transaction.expect_quota(versioned_key.bucket);
+                    }
                     DeleteOutcome { existed, version: Some(marker), is_delete_marker: true }
                 }
             };
@@ -480,6 +484,7 @@ impl<'a> ObjectIndex<'a> {
         Object { row, revision, record }: Object,
         cause: &ChangeOrigin,
     ) -> Result<(), Error> {
+        self.store.note_change(transaction, &versioned_key.current());
         transaction.delete(row.clone());
         transaction.expect(Expect::Revision(row, revision));
         self.release(transaction, versioned_key, &record).await?;
@@ -508,15 +513,14 @@ impl<'a> ObjectIndex<'a> {
         Ok(())
     }
 
-    /// Makes a new delete marker of `owner` the latest version. Returns its id and the change of the bucket's
-    /// usage.
+    /// Makes a new delete marker of `owner` the latest version. Returns its id.
     pub(in crate::store) async fn put_delete_marker(
         self,
         transaction: &mut Transaction,
         versioned_key: &VersionedKey<'_>,
         latest: Option<Object>,
         (owner, cause): (&str, &ChangeOrigin),
-    ) -> Result<(VersionId, UsageDelta), Error> {
+    ) -> Result<VersionId, Error> {
         let mut marker = self.new_delete_marker(owner);
         let change = self.demote_latest(transaction, versioned_key, latest, &marker.head).await?;
         change.stamp(&mut marker.head);
@@ -534,7 +538,7 @@ impl<'a> ObjectIndex<'a> {
             (ObjectChange::DeleteMarkerCreated, cause),
             &marker,
         )?;
-        Ok((marker.head.version, change.usage))
+        Ok(marker.head.version)
     }
 
     /// Returns a delete marker without a version id.

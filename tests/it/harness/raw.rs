@@ -90,6 +90,13 @@ impl RawConnection {
         self.stream.shutdown(Shutdown::Write).unwrap();
     }
 
+    /// Sends bytes and closes the sending side in the same packet, so that the server sees both at once.
+    pub fn send_last(&mut self, bytes: impl AsRef<[u8]>) {
+        socket2::SockRef::from(&self.stream).set_tcp_cork(true).unwrap();
+        self.send(bytes);
+        self.finish();
+    }
+
     /// Reads the next reply.
     pub fn reply(&mut self) -> Reply {
         self.read_reply(true)

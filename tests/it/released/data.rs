@@ -98,6 +98,9 @@ impl Deployment {
         assert!(status.unwrap().success(), "tar does not unpack the fixture {name}");
         let answers = std::fs::read(directory.path().join("answers.json")).unwrap();
         let mut answers: Answers = serde_json::from_slice(&answers).unwrap();
+        if release == "ebf53def" {
+            answers.requests.iter_mut().for_each(give_home_its_limits);
+        }
         let archive = answers.archive.as_deref().map(|name| Box::new(Self::unpack(release, name)));
         let engines = (answers.volumes == 0).then(|| Engines::restore(directory.path()));
         answers.settings.extend(engines.iter().flat_map(Engines::settings));
@@ -167,17 +170,14 @@ impl Deployment {
     }
 
     /// Runs `holdall check`, which must find nothing. It applies to volumes only.
-    fn check(&self, when: &str) {
+    pub fn check(&self, when: &str) {
         if self.engines.is_some() {
             return;
         }
         let checked = run(&["check", "--deep", "--json"], self.volumes());
         let report: Value =
             serde_json::from_str(&checked.out).unwrap_or_else(|_| panic!("{when}: {checked:?}"));
-        // The check compares the counters of a bucket before it has counted the versions in it.
-        let findings =
-            report["findings"].as_array().unwrap().iter().filter(|one| one["kind"] != "usage-wrong");
-        let findings: Vec<&Value> = findings.collect();
+        let findings = report["findings"].as_array().unwrap();
         assert!(findings.is_empty(), "holdall check {when}: {findings:#?}");
     }
 
@@ -261,6 +261,26 @@ impl Deployment {
             compare("body", expected.text.as_deref(), Some(&body));
         }
         lines
+    }
+}
+
+/// Changes an answer about a home folder of ebf53def as the upgrade to format 4 must.
+fn give_home_its_limits(Recorded { target, answer, .. }: &mut Recorded) {
+    if target.starts_with("/admin/v1/buckets/home-") {
+        let quota = &mut answer.json.as_mut().unwrap()["quota"];
+        quota["objects"] = if quota["bytes"].is_null() { 1_000_000 } else { 1_000 }.into();
+    }
+    if target.starts_with("/home-") && target.ends_with("?lifecycle") {
+        let text = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<LifecycleConfiguration xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">\
+                    <Rule><ID>holdall-abort-old-uploads</ID><Filter><Prefix></Prefix></Filter><Status>Enabled</Status>\
+                    <AbortIncompleteMultipartUpload><DaysAfterInitiation>7</DaysAfterInitiation></AbortIncompleteMultipartUpload>\
+                    </Rule></LifecycleConfiguration>";
+        let minimum = ("x-amz-transition-default-minimum-object-size", "all_storage_classes_128K".to_owned());
+        answer.headers.extend(
+            [minimum, ("content-length", text.len().to_string())]
+                .map(|(name, value)| (name.to_owned(), value)),
+        );
+        (answer.status, answer.code, answer.text) = (200, None, Some(text.to_owned()));
     }
 }
 
@@ -391,4 +411,17 @@ fn a_killed_server_of_ebf53def() {
 fn postgresql_of_ebf53def() {
     answers_stay("ebf53def", "postgres");
     work_goes_on("ebf53def", "postgres");
+}
+
+#[test]
+fn a_killed_server_of_format_4() {
+    answers_stay("format-4", "killed");
+    work_goes_on("format-4", "killed");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
+fn postgresql_of_format_4() {
+    answers_stay("format-4", "postgres");
+    work_goes_on("format-4", "postgres");
 }

@@ -6,6 +6,7 @@ mod candidates;
 mod data;
 mod engines;
 mod format_2;
+mod format_4;
 mod imported;
 mod library;
 mod people;

@@ -4,6 +4,7 @@ mod body;
 mod echo_server;
 mod expect;
 mod heads;
+mod late;
 mod leaderless;
 mod many;
 mod pieces;

@@ -17,6 +17,7 @@ use crate::ops::bucket;
 use crate::s3::configuration;
 use crate::s3::configuration::Kind;
 use crate::s3::cors;
+use crate::s3::document::check_rule_count;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::logging;
@@ -25,6 +26,7 @@ use crate::s3::replication;
 use crate::s3::website;
 
 pub(super) async fn put_cors(input: RequestWithDocument<'_>) -> ReplyResult {
+    check_rule_count(&input.document, cors::RULES_MAX)?;
     bucket::cors::put(&input.context, &input.bucket()?, cors::read(&input.document)?).await?;
     Ok(Reply::empty(StatusCode::OK))
 }
@@ -40,6 +42,7 @@ pub(super) async fn put_logging(input: RequestWithDocument<'_>) -> ReplyResult {
 }
 
 pub(super) async fn put_replication(input: RequestWithDocument<'_>) -> ReplyResult {
+    check_rule_count(&input.document, replication::RULES_MAX)?;
     let replication = replication::read(&input.document)?;
     bucket::replication::put(&input.context, &input.bucket()?, replication).await?;
     Ok(Reply::empty(StatusCode::OK))
@@ -80,6 +83,7 @@ pub(super) async fn listen(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
 }
 
 pub(super) async fn put_notifications(input: RequestWithDocument<'_>) -> ReplyResult {
+    check_rule_count(&input.document, notification::RULES_MAX)?;
     let notifications = notification::read(&input.document)?;
     bucket::notification::put(&input.context, &input.bucket()?, notifications).await?;
     Ok(Reply::empty(StatusCode::OK))

@@ -18,10 +18,14 @@ use crate::s3::error_code::ErrorCode;
 use crate::s3::object_lock::Retention;
 use crate::s3::object_lock::RetentionMode;
 use crate::s3::object_lock::is_on;
+use crate::s3::replication::ORIGINAL_HEADER;
 
 /// Maximum size of the user metadata in bytes: names without their prefix, and values
 /// (<https://docs.aws.amazon.com/AmazonS3/latest/userguide/UsingMetadata.html>).
 pub const USER_METADATA_BYTES_MAX: usize = 2048;
+
+/// Maximum size of the content headers of an object in bytes.
+const CONTENT_HEADER_BYTES_MAX: usize = 8 << 10;
 
 /// Source of object attributes: request headers or form fields.
 pub trait Source {
@@ -64,6 +68,13 @@ pub fn attributes(source: &impl Source) -> Result<NewObjectAttributes, Error> {
         expires: checked_text("expires")?,
         website_redirect: website_redirect_location(checked_text("x-amz-website-redirect-location")?)?,
     };
+    // Other servers copy objects that were stored without this limit.
+    if headers.bytes() > CONTENT_HEADER_BYTES_MAX && source.joined_text(ORIGINAL_HEADER).is_none() {
+        let message = format!(
+            "Content-Type, Cache-Control and the other stored headers have at most {CONTENT_HEADER_BYTES_MAX} bytes together."
+        );
+        return Err(Error::with(ErrorCode::MetadataTooLarge, message));
+    }
     Ok(NewObjectAttributes {
         headers,
         user_metadata: user_metadata(source)?,

@@ -66,7 +66,7 @@ pub(crate) async fn upload(
     let proof = FormSignature(async {
         let boundary = multipart_form::boundary(request.text("content-type")?.unwrap_or_default())?;
         let (mut form, file) = multipart_form::read(request_body.take_raw()?, &boundary).await?;
-        expand_filename(&mut form);
+        expand_filename(&mut form)?;
         Ok((form, file))
     });
     let (admitted, (form, file, authenticated)) =
@@ -147,13 +147,22 @@ impl Source for PostForm {
 }
 
 /// Replaces `${filename}` in all fields with the name of the file.
-fn expand_filename(form: &mut PostForm) {
+fn expand_filename(form: &mut PostForm) -> Result<(), Error> {
     let filename = form.filename.clone();
+    let uses = form.fields.iter().map(|(_, value)| value.matches("${filename}").count()).sum::<usize>();
+    if uses * filename.len() > multipart_form::FIELDS_BYTES_MAX {
+        let message = format!(
+            "${{filename}} must not add more than {} bytes to the fields.",
+            multipart_form::FIELDS_BYTES_MAX
+        );
+        return Err(Error::with(ErrorCode::InvalidArgument, message));
+    }
     for (_, value) in form.fields.iter_mut().filter(|(name, _)| !is_signature(name)) {
         if value.contains("${filename}") {
             *value = value.replace("${filename}", &filename);
         }
     }
+    Ok(())
 }
 
 /// Returns whether a field belongs to the signature. These fields must not be changed.

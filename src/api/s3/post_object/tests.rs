@@ -33,7 +33,7 @@ fn header(reply: &Reply, name: &str) -> Option<String> {
 fn the_file_name_is_expanded_except_in_signature_fields() {
     let mut form =
         form(&[("key", "u/${filename}"), ("policy", "${filename}"), ("x-amz-meta-n", "${filename}!")]);
-    expand_filename(&mut form);
+    expand_filename(&mut form).unwrap();
     assert_eq!(form.get("key"), Some("u/photo.jpg"));
     assert_eq!(form.get("policy"), Some("${filename}"));
     assert_eq!(form.get("x-amz-meta-n"), Some("photo.jpg!"));

@@ -28,7 +28,7 @@ export default function Account() {
         <input type="text" name="username" autocomplete="username" value=${person.name} hidden readonly />
         <${Field} label=${t('people.oldPassword')} name="password" type="password" autocomplete="current-password" required />
         <${Field} label=${t('people.newPassword')} name="next" type="password" autocomplete="new-password" hint=${t('people.passwordHint')} required />
-      <//></section>`}
+      <//><p class="muted">${t('people.changePasswordHint')}</p></section>`}
     ${!isRole && html`<${AccessKeys} />
       <section class="people"><header><h2>${t('people.sessions')}</h2>
         <${Ask} isDangerous label=${t('people.endSessions')} onSubmit=${endSessions}><p>${t('people.endSessionsHint')}</p><//></header>

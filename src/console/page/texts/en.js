@@ -219,6 +219,7 @@ export default {
     firstPasswordHint: 'The user chooses another one at the first sign-in.',
     changed: 'Changed',
     changePassword: 'Change password',
+    changePasswordHint: 'A new password ends the links and access keys that you created with the old one. To use a link again, save it. To use a key again, activate it.',
     oldPassword: 'Current password',
     newPassword: 'New password',
     passwordHint: 'At least 8 characters, with three of these: uppercase letters, lowercase letters, numbers, symbols.',

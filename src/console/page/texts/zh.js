@@ -216,6 +216,7 @@ export default {
     firstPasswordHint: '用户首次登录时需要更换密码。',
     changed: '更改时间',
     changePassword: '更改密码',
+    changePasswordHint: '更改密码后，使用旧密码创建的链接和访问密钥将失效。重新保存链接或重新启用密钥即可继续使用。',
     oldPassword: '当前密码',
     newPassword: '新密码',
     passwordHint: '至少 8 个字符，并包含以下三类：大写字母、小写字母、数字、符号。',

@@ -6,6 +6,7 @@ pub mod retention;
 use crate::base::Timestamp;
 use crate::ops::Error;
 use crate::ops::OperationContext;
+use crate::ops::authorization::RequestedChange;
 use crate::ops::bucket::configured;
 use crate::policy::RequiredPermission;
 use crate::s3::error_code::ErrorCode;
@@ -45,6 +46,18 @@ impl OperationContext<'_> {
         let default =
             lock.and_then(|lock| lock.0.default).map(|default| default.from(self.service.clock.now()));
         Ok(requested.or(default))
+    }
+
+    /// Checks that the caller may import a version that gets no retention, although the bucket has a default.
+    pub(super) async fn authorize_without_default_retention(&self, bucket: &Bucket) -> Result<(), Error> {
+        if configured::<BucketObjectLock>(&bucket.record)?.is_none_or(|lock| lock.0.default.is_none()) {
+            return Ok(());
+        }
+        let request = &self.operation_request;
+        let permission = RequiredPermission::new("s3:PutObjectRetention", request.bucket, request.key);
+        self.require(&[permission], RequestedChange { is_new: true, ..RequestedChange::default() })
+            .await
+            .map(drop)
     }
 
     pub(super) fn check_future(&self, retention: Retention) -> Result<(), Error> {

@@ -39,6 +39,11 @@ impl EntryNames {
         self.add_file(entry)
     }
 
+    /// Returns the memory of the hashes in bytes.
+    pub fn bytes(&self) -> usize {
+        self.taken.capacity() * 10 + self.numbers.capacity() * 20
+    }
+
     fn add_file(&mut self, entry: String) -> String {
         let mut candidate = entry.clone();
         while self.is_taken(&candidate) {

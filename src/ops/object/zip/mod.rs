@@ -10,20 +10,19 @@ mod format;
 #[cfg(test)]
 pub mod reader;
 
-use std::borrow::Cow;
+use std::collections::HashSet;
 use std::collections::VecDeque;
 use std::fmt::Write as _;
 use std::future::poll_fn;
 use std::net::IpAddr;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::Stream;
 use futures_util::stream;
 
-use crate::auth::CredentialError;
-use crate::auth::CredentialProvider as _;
 use crate::auth::UnverifiedCredentials;
 use crate::base::Identity;
 use crate::base::RequestId;
@@ -31,10 +30,9 @@ use crate::base::SignatureInfo;
 use crate::ops::ClaimedCaller;
 use crate::ops::Error;
 use crate::ops::OperationRequest;
-use crate::ops::RequestContext;
 use crate::ops::Service;
 use crate::ops::bucket::request_payment::check_requester_pays;
-use crate::policy::RequestValues;
+use crate::ops::lasting_access::LastingAccess;
 use crate::s3::checksum::ChecksumAlgorithm;
 use crate::s3::checksum::ChecksumType;
 use crate::s3::condition::Conditions;
@@ -44,6 +42,8 @@ use crate::s3::name::ObjectKey;
 use crate::s3::operation::Operation;
 use crate::store::ListItem;
 use crate::store::ObjectReader;
+use crate::store::budget::BudgetLimits;
+use crate::store::budget::BudgetUnits;
 
 use super::ObjectInfo;
 use super::ObjectRef;
@@ -56,8 +56,20 @@ use entry_names::EntryNames;
 use format::Entry;
 use format::ZipWriter;
 
-/// Largest directory of an archive in bytes. A file needs about 80 bytes and its path.
-const DIRECTORY_BYTES_MAX: usize = 64 << 20;
+/// Limits of the memory of archives in bytes. In the directory, a file needs about 100 bytes and its path.
+pub(in crate::ops) const MEMORY: BudgetLimits = BudgetLimits {
+    total: 96 << 20,
+    share: 64 << 20,
+    requests: 160,
+    wait: Duration::from_secs(5),
+    refusal: "The lists of files in ZIP archives can take 64 MiB for one caller, and 96 MiB for all. Download fewer files at once.",
+};
+
+/// Memory that an archive reserves at its start, and then at a time.
+const MEMORY_STEP: u32 = 512 << 10;
+
+/// Keys that are listed at a time. They take at most half of [`MEMORY_STEP`].
+const KEYS_PER_PAGE: usize = 250;
 
 /// Name of the file that lists objects that could not be read.
 const LEFT_OUT_NAME: &str = "NOT INCLUDED.txt";
@@ -74,7 +86,7 @@ pub struct Input {
     pub bucket: BucketName,
     /// Keys of objects, and prefixes of folders: empty or with a slash at their end.
     pub items: Vec<String>,
-    /// Credentials of the caller. They are looked up again for each object.
+    /// Credentials of the request. Not used: `caller` is loaded again for each object.
     pub credentials: Option<UnverifiedCredentials<'static>>,
     /// The caller, as the server has authenticated it.
     pub identity: Identity,
@@ -99,18 +111,34 @@ pub struct Input {
 pub async fn run(service: Arc<Service>, input: Input) -> Result<ZipStream, Error> {
     let first = input.items.first().map(String::as_str).unwrap_or_default();
     let base = first.strip_suffix('/').unwrap_or(first).rfind('/').map_or(0, |slash| slash + 1);
+    let base = first[..base].to_owned();
+    let Input { bucket, items, identity, caller, source_ip, is_secure, signed, request_id, headers, .. } =
+        input;
     let mut archive = Archive {
-        service,
-        base: first[..base].to_owned(),
-        items: input.items.iter().cloned().collect(),
-        input,
+        access: LastingAccess {
+            service,
+            identity,
+            caller,
+            source_ip,
+            is_secure,
+            signed,
+            request_id,
+            headers,
+        },
+        bucket,
+        base,
+        is_whole_bucket: items.iter().any(String::is_empty),
+        items: distinct(&items),
+        memory: Vec::new(),
         listing: None,
         keys: VecDeque::new(),
         names: EntryNames::default(),
         zip: Some(ZipWriter::default()),
+        directory: Bytes::new(),
         current: None,
         left_out: String::new(),
     };
+    archive.reserve_memory().await?;
     archive.find_keys().await?;
     if archive.keys.is_empty() {
         return Err(Error::with(ErrorCode::NoSuchKey, "There are no files in this folder."));
@@ -124,9 +152,23 @@ pub async fn run(service: Arc<Service>, input: Input) -> Result<ZipStream, Error
     })))
 }
 
+/// Returns the items without those that another item contains.
+fn distinct(items: &[String]) -> VecDeque<String> {
+    let all: HashSet<&str> = items.iter().map(String::as_str).collect();
+    let is_in_folder = |item: &str| {
+        let mut folders = std::iter::once(0).chain(item.match_indices('/').map(|(slash, _)| slash + 1));
+        folders.any(|end| end < item.len() && all.contains(&item[..end]))
+    };
+    let mut seen = HashSet::new();
+    items.iter().filter(|item| !is_in_folder(item) && seen.insert(item.as_str())).cloned().collect()
+}
+
 struct Archive {
-    service: Arc<Service>,
-    input: Input,
+    access: LastingAccess,
+    bucket: BucketName,
+    is_whole_bucket: bool,
+    /// Reserved memory, in steps of [`MEMORY_STEP`].
+    memory: Vec<BudgetUnits>,
     /// Folder of the first item. Names in the archive begin after it.
     base: String,
     /// Items that were not listed yet.
@@ -138,6 +180,8 @@ struct Archive {
     names: EntryNames,
     /// `None` after the end of the archive.
     zip: Option<ZipWriter>,
+    /// Rest of the directory, after the end of the archive.
+    directory: Bytes,
     current: Option<OpenFile>,
     /// Lines about objects that could not be read.
     left_out: String,
@@ -158,7 +202,10 @@ impl Archive {
             if let Some(bytes) = self.read().await? {
                 return Ok(Some(bytes));
             }
+            self.reserve_memory().await?;
             self.find_keys().await?;
+            // Small files and denied ones never make the archive wait, so it would hold the worker.
+            tokio::task::coop::consume_budget().await;
             let Some(key) = self.keys.pop_front() else { return Ok(self.finish()) };
             match self.open(&key).await {
                 Ok(bytes) => return Ok(Some(bytes)),
@@ -166,6 +213,20 @@ impl Archive {
                 Err(error) => return Err(error),
             }
         }
+    }
+
+    /// Reserves the memory that the archive needs for its next file.
+    async fn reserve_memory(&mut self) -> Result<(), Error> {
+        let used = self.zip.as_ref().map_or(0, ZipWriter::directory_bytes)
+            + self.names.bytes()
+            + self.left_out.len();
+        while used + MEMORY_STEP as usize / 2 >= self.memory.len() * MEMORY_STEP as usize {
+            let holder = self.access.context(&self.access.values(None), Operation::GetObject).budget_holder();
+            let reserved = self.access.service.archive_memory.reserve(&holder, MEMORY_STEP).await;
+            let log = |error: &Error| tracing::warn!(bucket = self.bucket.as_str(), %error, "an archive was refused or broken off");
+            self.memory.push(reserved.inspect_err(log)?);
+        }
+        Ok(())
     }
 
     /// Returns the next bytes of the open file, or `None` if no file is open.
@@ -208,19 +269,20 @@ impl Archive {
                 },
             };
             self.refresh_caller().await?;
-            let (bucket, parts) = (self.input.bucket.clone(), ListedParts::default());
+            let (bucket, parts) = (self.bucket.clone(), ListedParts::default());
             let query =
-                list::Input { bucket, prefix, delimiter: None, marker, max_keys: list::MAX_KEYS, parts };
-            let values = Values { headers: &self.input.headers, prefix: &query.prefix };
-            let context = self.context(&values, Operation::ListObjectsV2);
+                list::Input { bucket, prefix, delimiter: None, marker, max_keys: KEYS_PER_PAGE, parts };
+            let values = self.access.values(Some(&query.prefix));
+            let context = self.access.context(&values, Operation::ListObjectsV2);
             let operation = OperationRequest::new(Operation::ListObjectsV2, &query.bucket, None);
-            let buckets = self.service.request_buckets(Some(&query.bucket)).await?;
-            let page = list::run(&self.service.call(&context, operation, buckets).await?, &query).await?;
+            let buckets = self.access.service.request_buckets(Some(&query.bucket)).await?;
+            let page =
+                list::run(&self.access.service.call(&context, operation, buckets).await?, &query).await?;
             self.keys.extend(page.items.into_iter().filter_map(|item| match item {
                 ListItem::Object(key, _) => Some(key),
                 ListItem::CommonPrefix(_) => None,
             }));
-            self.listing = page.next_marker.map(|last| (query.prefix, last));
+            self.listing = page.next_marker.map(|last| (query.prefix.clone(), last));
         }
         Ok(())
     }
@@ -229,8 +291,8 @@ impl Archive {
     async fn open(&mut self, key: &str) -> Result<Bytes, Error> {
         self.refresh_caller().await?;
         let (info, mut reader) = self.get(key).await?;
-        let name = match self.input.items.iter().any(String::is_empty) {
-            true => self.names.add(&format!("{}/{key}", self.input.bucket.as_str())),
+        let name = match self.is_whole_bucket {
+            true => self.names.add(&format!("{}/{key}", self.bucket.as_str())),
             false => self.names.add(key.strip_prefix(&self.base).unwrap_or(key)),
         };
         let inline = reader.take_inline();
@@ -245,13 +307,6 @@ impl Archive {
             return Ok(self.add(&entry, &bytes));
         }
         let Some(zip) = &mut self.zip else { return Ok(Bytes::new()) };
-        if zip.directory_bytes() > DIRECTORY_BYTES_MAX {
-            tracing::warn!(
-                bucket = self.input.bucket.as_str(),
-                "an archive was broken off: it has too many files"
-            );
-            return Err(Error::new(ErrorCode::InternalError));
-        }
         let header = zip.begin(&entry);
         let left = entry.size;
         self.current = Some(OpenFile { entry, reader, crc: crc32fast::Hasher::new(), left });
@@ -261,18 +316,18 @@ impl Archive {
     /// Runs GetObject.
     async fn get(&self, key: &str) -> Result<(Box<ObjectInfo>, ObjectReader), Error> {
         let name = ObjectRef {
-            bucket: self.input.bucket.clone(),
+            bucket: self.bucket.clone(),
             key: ObjectKey::new(key).map_err(|_| Error::no_such_key(key))?,
             version: None,
         };
-        let values = Values { headers: &self.input.headers, prefix: "" };
-        let context = self.context(&values, Operation::GetObject);
+        let values = self.access.values(Some(""));
+        let context = self.access.context(&values, Operation::GetObject);
         let operation = OperationRequest::new(Operation::GetObject, &name.bucket, Some(&name.key));
-        let buckets = self.service.request_buckets_for(&name.bucket, &name.key, true).await?;
+        let buckets = self.access.service.request_buckets_for(&name.bucket, &name.key, true).await?;
         if let Some(bucket) = buckets.target() {
-            check_requester_pays(&self.input.identity, bucket, false)?;
+            check_requester_pays(&self.access.identity, bucket, false)?;
         }
-        let call = self.service.call(&context, operation, buckets).await?;
+        let call = self.access.service.call(&context, operation, buckets).await?;
         let (selection, conditions) = (Selection::Whole, Conditions::default());
         let input = get::Input { name: name.clone(), selection, conditions, customer_key: None };
         match get::run(&call, &input).await? {
@@ -291,22 +346,24 @@ impl Archive {
         bytes.into()
     }
 
-    /// Returns the end of the archive, once.
+    /// Returns the next piece of the end of the archive: the list of left out files, and then the directory.
     fn finish(&mut self) -> Option<Bytes> {
         let left_out = std::mem::take(&mut self.left_out);
-        let list = match left_out.is_empty() {
-            true => Bytes::new(),
-            false => {
-                let entry = Entry {
-                    name: self.names.add(LEFT_OUT_NAME),
-                    modified: self.service.clock.now(),
-                    size: left_out.len() as u64,
-                    crc: Some(crc32fast::hash(left_out.as_bytes())),
-                };
-                self.add(&entry, left_out.as_bytes())
-            }
-        };
-        self.zip.take().map(|zip| [&list[..], &zip.finish()].concat().into())
+        if !left_out.is_empty() {
+            let entry = Entry {
+                name: self.names.add(LEFT_OUT_NAME),
+                modified: self.access.service.clock.now(),
+                size: left_out.len() as u64,
+                crc: Some(crc32fast::hash(left_out.as_bytes())),
+            };
+            return Some(self.add(&entry, left_out.as_bytes()));
+        }
+        if let Some(zip) = self.zip.take() {
+            self.directory = zip.finish().into();
+        }
+        // In pieces, because the server copies each into its buffer.
+        let piece = self.directory.split_to(self.directory.len().min(MEMORY_STEP as usize / 2));
+        (!piece.is_empty()).then_some(piece)
     }
 
     fn leave_out(&mut self, key: &str, error: &Error) {
@@ -316,33 +373,11 @@ impl Archive {
         }
     }
 
-    /// Loads the current permissions of the caller. A session that has expired meanwhile keeps those that it had, because a
-    /// download that has begun may end.
+    /// Loads the current permissions of the caller.
     async fn refresh_caller(&mut self) -> Result<(), Error> {
-        let Some(credentials) = &self.input.credentials else { return Ok(()) };
-        let caller = self.service.look_up_caller(Some(credentials.clone())).await?;
-        match caller.find(&credentials.access_key, None) {
-            Ok(resolved) => (self.input.identity, self.input.caller) = (resolved.identity, caller),
-            Err(CredentialError::ExpiredToken) => {}
-            // The status makes sure that the archive is broken off.
-            Err(_) => {
-                return Err(Error::with(ErrorCode::ServiceUnavailable, "The credentials were revoked."));
-            }
-        }
-        Ok(())
-    }
-
-    fn context<'a>(&'a self, values: &'a Values<'a>, operation: Operation) -> RequestContext<'a> {
-        RequestContext {
-            identity: &self.input.identity,
-            permissions: self.input.caller.permissions(&self.input.identity),
-            request: values,
-            source_ip: self.input.source_ip,
-            is_secure: self.input.is_secure,
-            signed: self.input.signed,
-            request_id: self.input.request_id,
-            operation: operation.name(),
-        }
+        // The status makes sure that the archive is broken off.
+        let revoked = || Error::with(ErrorCode::ServiceUnavailable, "The credentials were revoked.");
+        self.access.refresh().await?.then_some(()).ok_or_else(revoked)
     }
 }
 
@@ -351,20 +386,4 @@ fn known_crc(info: &ObjectInfo) -> Option<u32> {
     let known = info.checksum.as_ref().filter(|checksum| checksum.kind == ChecksumType::FullObject)?;
     let crc = Some(&known.checksum).filter(|checksum| checksum.algorithm() == ChecksumAlgorithm::Crc32)?;
     crc.value().try_into().ok().map(u32::from_be_bytes)
-}
-
-/// Values of the request for policy conditions.
-struct Values<'a> {
-    headers: &'a [(&'static str, String)],
-    prefix: &'a str,
-}
-
-impl RequestValues for Values<'_> {
-    fn header(&self, name: &str) -> Option<Cow<'_, str>> {
-        self.headers.iter().find(|(known, _)| *known == name).map(|(_, value)| value.into())
-    }
-
-    fn parameter(&self, name: &str) -> Option<&str> {
-        (name == "prefix").then_some(self.prefix)
-    }
 }

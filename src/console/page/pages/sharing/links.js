@@ -18,6 +18,7 @@ import { nameOf as nameOfKey } from '../files/listing.js';
  * @property {boolean} has_password
  * @property {number} [downloads_max]
  * @property {number} uses
+ * @property {boolean} [revoked] the link has ended with the password or key that created it, or with its bucket
  * @property {string} [last_use]
  */
 
@@ -30,8 +31,8 @@ import { nameOf as nameOfKey } from '../files/listing.js';
 export const addressOf = token => new URL(`-/s/${token}`, document.baseURI).href;
 
 /** Whether a link cannot be used any more. @param {ShareLink} link */
-export const hasEnded = ({ expires, downloads_max: max, uses }) =>
-  (expires && Date.parse(expires) <= Date.now()) || (max && uses >= max) || false;
+export const hasEnded = ({ expires, downloads_max: max, uses, revoked }) =>
+  revoked || (expires && Date.parse(expires) <= Date.now()) || (max && uses >= max) || false;
 
 /** @param {string} key @param {string} bucket name of a folder that is the whole bucket */
 export const nameOf = (key, bucket) => nameOfKey(key) || bucket;

@@ -1,0 +1,41 @@
+//! Records that tie credentials and policies to unique ids.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+use serde::Serialize;
+
+use super::Configuration;
+use super::Record;
+use crate::base::Lineage;
+use crate::base::Timestamp;
+
+/// Origin and history of an access key, share link or invitation. Without this row, all fields have their defaults.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct CredentialState {
+    /// The credentials that this one derives from.
+    pub lineage: Lineage,
+    /// Number of times that all sessions of an access key were ended.
+    pub generation: u32,
+    /// Time at which this was last done. Sessions of format 3 have no generation, and end if they are older.
+    pub changed: Option<Timestamp>,
+}
+
+impl Record for CredentialState {}
+
+/// Unique ids of the users and roles that a bucket policy or trust policy named when it was stored. The key is the
+/// end of the ARN: `account:resource`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct PrincipalIds(pub BTreeMap<String, String>);
+
+impl Record for PrincipalIds {}
+
+impl Configuration for PrincipalIds {
+    const SUB_RESOURCE: &'static str = "principals";
+}
+
+/// Unique id for a user or role that a trust policy names and an administrator has not created yet.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct AwaitedId(pub String);
+
+impl Record for AwaitedId {}
