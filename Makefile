@@ -4,7 +4,7 @@
 SHELL := /usr/bin/env bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help run build check test test-all select conformance s3-tests model bench profile instructions drill fleet races image package
+.PHONY: help run build check test test-all select conformance s3-tests model bench profile instructions drill fleet races route-costs image package
 
 # Installs and builds what the machine lacks, and sets the environment of a build in the recipe.
 environment := environment=$$(setup/env.sh) && eval "$$environment"
@@ -26,6 +26,7 @@ help:
 	@echo "make drill        break disks in every known way and count what was lost (ARGS=\"--only frozen\")"
 	@echo "make fleet        break servers, databases and part stores of a deployment with several servers (ARGS=\"--only leader\")"
 	@echo "make races        16 writers on three keys, and a search for an order that explains the results (RACES_SECONDS=600)"
+	@echo "make route-costs  peak memory and CPU time of every route, under a cap of 512 MiB (ARGS=\"--only zip\")"
 	@echo "make bench        rates and latencies, also of other servers if they are installed"
 	@echo "make profile      CPU time of the five main workloads (ARGS=\"--only get:4KiB\")"
 	@echo "make instructions instructions of frequent operations, compared with the recorded ones (ARGS=--record)"
@@ -64,6 +65,9 @@ fleet:
 
 races:
 	@$(quick) && RACES_SECONDS=$${RACES_SECONDS:-600} conformance/run.sh races
+
+route-costs:
+	@$(quick) && conformance/costs/route_costs.py $(ARGS)
 
 model:
 	@$(environment) && HOLDALL_MODEL_OPERATIONS=$${HOLDALL_MODEL_OPERATIONS:-1000000} HOLDALL_SWEEP=long \
