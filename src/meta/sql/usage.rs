@@ -235,7 +235,9 @@ pub(super) fn usage(state: i64, objects: i64, bytes: i64, max: [Option<i64>; 2])
 /// Returns the counters in the error of an expectation that is not met, or `None` if there are none.
 pub(super) fn parse(message: &str) -> Option<Usage> {
     let state = message.split_once(REFUSED)?.1;
-    let numbers: Vec<i64> = state.split([' ', '"']).map_while(|number| number.parse().ok()).collect();
+    // The quotation mark after the last number depends on the language of the database.
+    let is_between = |char: char| !char.is_ascii_digit() && char != '-';
+    let numbers: Vec<i64> = state.split(is_between).map_while(|number| number.parse().ok()).collect();
     let [state, objects, bytes, objects_max, bytes_max] = numbers.try_into().ok()?;
     let max = |max: i64| (max >= 0).then_some(max);
     Some(usage(state, objects, bytes, [max(objects_max), max(bytes_max)]))

@@ -6,6 +6,7 @@ mod outages;
 mod plans;
 mod races;
 mod same_answers;
+mod settings;
 
 pub(crate) use database::TestDatabase;
 
