@@ -298,13 +298,13 @@ pub(super) fn table(family: ColumnFamily) -> String {
 
 /// Returns the SQL for a current object and its inline body.
 ///
-/// In the row of an object without ACL, tags, lock, encryption and archive, the id of the body is followed by six zeros. For other rows,
+/// In the row of an object without ACL, tags, lock, encryption and archive, the id of the body is followed by seven zeros. For other rows,
 /// this finds no body, and it is read with its own statement.
 fn with_body() -> String {
     format!(
         "SELECT c.v, g.buckets, g.identities, {NOW}, i.k, i.v FROM holdall.generation AS g \
          LEFT JOIN holdall.current AS c ON c.k = $1::bytea \
-         LEFT JOIN holdall.inline AS i ON i.k = substr(c.v, length(c.v) - 21, 16) WHERE g.id = 1"
+         LEFT JOIN holdall.inline AS i ON i.k = substr(c.v, length(c.v) - 22, 16) WHERE g.id = 1"
     )
 }
 

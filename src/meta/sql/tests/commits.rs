@@ -151,3 +151,22 @@ fn the_time_follows_the_clock_of_a_new_primary() {
     freshness.note([1, 1], 4_900_000);
     assert_eq!(freshness.newest(), 4_900_000);
 }
+
+#[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
+fn the_read_of_a_small_object_brings_its_body() {
+    let database = TestDatabase::create("with_body");
+    let (store, blob, key) =
+        (database.connect(), BlobId::from_bytes([9; 16]), keys::current(BucketId(1), "small"));
+    let mut transaction = Transaction::new();
+    transaction.put(key.clone(), &Object { body: ObjectBody::new(Layout::Inline(blob)), ..object(4) });
+    transaction.put_inline(blob, &Bytes::from_static(b"body"));
+    database.run(async {
+        store.commit(transaction).await.unwrap();
+        store.get_with_body::<Object>(&key).await.unwrap().unwrap();
+    });
+    assert!(
+        store.engine.prefetched.take(blob).is_some(),
+        "a new field of the record moves the id of the body"
+    );
+}
