@@ -59,8 +59,41 @@ pub(super) async fn open(engine: &Engine) -> Result<(), Error> {
         return Err(Error::new("open", "the schema holdall", MetadataErrorKind::Newer(format as u16)));
     }
     link.batch(&settings()).await.map_err(|error| failure("configure", &error))?;
+    require_durability(engine, &link).await?;
     engine.health.answered();
     Ok(())
+}
+
+/// Makes the database sync each commit of this role, and warns of settings that only its operator can change.
+async fn require_durability(engine: &Engine, link: &Link) -> Result<(), Error> {
+    let is_off = async |link: &Link, setting: &str| {
+        let found = link.number(&format!("SELECT (current_setting('{setting}') = 'off')::int")).await;
+        Ok::<_, Error>(found.map_err(|error| failure("open", &error))? == Some(1))
+    };
+    for setting in ["fsync", "full_page_writes"] {
+        if is_off(link, setting).await? {
+            tracing::warn!(
+                setting,
+                "the database has this setting off: a power failure can lose acknowledged writes"
+            );
+        }
+    }
+    if !is_off(link, "synchronous_commit").await? {
+        return Ok(());
+    }
+    tracing::warn!(
+        "synchronous_commit is off, so a crash would lose acknowledged writes; it is turned on for this role"
+    );
+    let set = format!(
+        "BEGIN; SELECT pg_advisory_xact_lock({CREATING}); SET LOCAL synchronous_commit TO on; DO $$ BEGIN EXECUTE \
+         format('ALTER ROLE CURRENT_USER IN DATABASE %I SET synchronous_commit TO on', current_database()); END $$; COMMIT"
+    );
+    link.batch(&set).await.map_err(|error| failure("configure", &error))?;
+    let reason = "synchronous_commit stays off; remove it from the options of the URL, or restart pgbouncer";
+    match is_off(&engine.connect().await?, "synchronous_commit").await? {
+        true => Err(Error::database("open", "the database", reason)),
+        false => Ok(()),
+    }
 }
 
 /// Returns whether the data has moved out of the database.
@@ -85,9 +118,11 @@ async fn format(link: &Link) -> Result<Option<i32>, Error> {
 }
 
 /// Returns the SQL that creates all tables, in one transaction. If another server was first, it changes nothing.
+/// `CREATE SCHEMA IF NOT EXISTS` would need the permission to create a schema even if there is one.
 fn definition() -> String {
     let mut sql = format!(
-        "BEGIN; SELECT pg_advisory_xact_lock({CREATING}); CREATE SCHEMA IF NOT EXISTS holdall; \
+        "BEGIN; SELECT pg_advisory_xact_lock({CREATING}); \
+         DO $$ BEGIN IF NOT EXISTS (SELECT FROM pg_namespace WHERE nspname = 'holdall') THEN CREATE SCHEMA holdall; END IF; END $$; \
          CREATE TABLE IF NOT EXISTS holdall.usage (bucket bigint, slot int, versioning int NOT NULL, \
          objects bigint NOT NULL, bytes bigint NOT NULL, objects_max bigint, bytes_max bigint, \
          PRIMARY KEY (bucket, slot)) WITH (fillfactor = 20); \
