@@ -132,7 +132,15 @@ impl Store {
             // After a conflict, another new server has written the row.
             self.replace_row(key.clone(), None, &Cursor { position: self.random_bytes().to_vec() }).await?;
         };
+        // Read before the part store, because another new server writes it after the part store.
+        let mark = keys::system("part-store");
+        let has_part_store = self.metadata.get::<Empty>(&mark).await?.is_some();
         let bound = parts.deployment().await?;
+        if bound.is_none() && has_part_store {
+            return Err(Error::unavailable(
+                "the part store is empty, but the database has another one: is this the right part store?",
+            ));
+        }
         let references = keys::all(ColumnFamily::BlobRef);
         if bound.is_none() && !self.metadata.scan::<Empty>(references, None, 1).await?.is_empty() {
             return Err(Error::unavailable(
@@ -140,12 +148,15 @@ impl Store {
             ));
         }
         match bound {
-            Some(bound) if bound == deployment => Ok(()),
+            Some(bound) if bound == deployment => {}
             Some(_) => {
-                Err(Error::unavailable("the database and the part store belong to different deployments"))
+                return Err(Error::unavailable(
+                    "the database and the part store belong to different deployments",
+                ));
             }
-            None => parts.bind(deployment).await,
+            None => parts.bind(deployment).await?,
         }
+        if has_part_store { Ok(()) } else { self.put_row(mark, &Empty).await }
     }
 
     /// Returns the right to create a part in shared engines. On one machine, there is none.
@@ -282,6 +293,10 @@ impl<'a> BlobMaintenance<'a> {
             failpoint!("store::reclaim::before_unlink");
             self.store.parts.remove(blob).await?;
             failpoint!("store::reclaim::after_unlink");
+            // A part that no longer exists is not damaged.
+            if let Some(repair) = self.store.metadata.get::<Empty>(&keys::repair(blob)).await? {
+                self.store.delete_row(keys::repair(blob), Some(repair.revision)).await?;
+            }
         }
         // If the part has lost its last reference in the meantime, its row is new and stays.
         self.store.delete_row(key.clone(), Some(revision)).await

@@ -273,10 +273,29 @@ fn a_server_with_the_wrong_part_store_does_not_start() {
     }
     let mistyped = server(&servers.database, &Arc::new(Memory::default()));
     servers.database.run(async {
+        let error = mistyped.check_shared_engines().await.unwrap_err().to_string();
+        assert!(error.contains("the database has another one"), "before the first part: {error}");
         let bucket = servers.bucket().await;
         let (staged, new) = (stage(&servers.first, &body(1, LARGE)).await, NewObject::default());
         servers.first.objects().put(&bucket, &name("large"), new, staged, always).await.unwrap();
         let error = mistyped.check_shared_engines().await.unwrap_err().to_string();
         assert!(error.contains("the part store is empty"), "{error}");
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
+fn the_damage_of_a_deleted_part_is_forgotten() {
+    let servers = Servers::start("forgotten");
+    let first = &servers.first;
+    servers.database.run(async {
+        let upload = first.blobs().register_new().await.unwrap();
+        let (row, mut transaction) = (keys::repair(upload.id()), crate::meta::Transaction::new());
+        first.outbox().enqueue_repair(&mut transaction, upload.id(), 1);
+        assert!(first.try_commit(transaction).await.unwrap());
+        std::mem::forget(upload);
+        tokio::time::sleep(DELAY * 2).await;
+        reclaim(first).await;
+        assert!(first.metadata.get::<records::Empty>(&row).await.unwrap().is_none());
     });
 }
