@@ -5,6 +5,8 @@
 
 use std::time::Duration;
 
+use futures_util::TryFutureExt as _;
+
 use super::Error;
 use super::OperationContext;
 use crate::base::UploadId;
@@ -16,6 +18,7 @@ use crate::store::ByteSource;
 use crate::store::StageError;
 use crate::store::StageOptions;
 use crate::store::Staged;
+use crate::store::Store;
 use crate::store::UsageDelta;
 use crate::store::budget::BudgetLimits;
 use crate::store::budget::BudgetUnits;
@@ -50,35 +53,49 @@ pub(super) enum BodyPlace<'a> {
     End(u64, usize),
 }
 
-impl OperationContext<'_> {
-    /// Reads a body and makes it durable.
-    pub(super) async fn stage(
+/// Permission to write one body to the volumes.
+pub(super) struct BodyRoom<'a> {
+    store: &'a Store,
+    /// Largest size that can fit, and the reservation for the body, if the bucket has a quota on bytes.
+    quota: Option<Box<(u64, BudgetUnits)>>,
+    may_be_inline: bool,
+}
+
+impl BodyRoom<'_> {
+    /// Reads the body and makes it durable. This is no `async fn`, because that would hold two more copies of `options`
+    /// in the future of every request.
+    pub(super) fn stage(
         &self,
-        (bucket, place): (&Bucket, BodyPlace<'_>),
         body: &mut dyn ByteSource,
         mut options: StageOptions,
-    ) -> Result<Staged, Error> {
-        let length = body.length();
-        let is_checked = length.is_none_or(|length| length > UNCHECKED_BYTES_MAX)
-            || self.context.request.header("expect").is_some();
-        // A copy from another server may exist here already, and a body that is too large has an error of its own.
-        let is_checked =
-            is_checked && self.original.is_none() && length.is_none_or(|length| length <= options.max_bytes);
-        let room = if is_checked { Box::pin(self.reserve_room(bucket, place, length)).await? } else { None };
-        let room_bytes = room.as_ref().map(|(bytes, _)| *bytes).filter(|bytes| *bytes < options.max_bytes);
-        options.max_bytes = room_bytes.unwrap_or(options.max_bytes);
-        let staged = match place {
-            BodyPlace::End(size, parts) if size > INLINE_APPENDS_BYTES_MAX && parts >= 16 => {
-                Box::pin(self.store().blobs().stage_in_file(body, options)).await
-            }
-            _ => self.store().blobs().stage(body, options).await,
-        };
-        match staged {
-            Err(StageError::TooLarge { .. }) if room_bytes.is_some() => {
-                Err(Error::new(ErrorCode::QuotaExceeded))
-            }
-            staged => Ok(staged?),
-        }
+    ) -> impl Future<Output = Result<Staged, Error>> {
+        let room = self.quota.as_ref().map(|quota| quota.0).filter(|bytes| *bytes < options.max_bytes);
+        options.max_bytes = room.unwrap_or(options.max_bytes);
+        self.store.blobs().stage_with(body, options, self.may_be_inline).map_err(move |error| match error {
+            StageError::TooLarge { .. } if room.is_some() => Error::new(ErrorCode::QuotaExceeded),
+            error => error.into(),
+        })
+    }
+}
+
+impl OperationContext<'_> {
+    /// Finds room for a body of this length.
+    pub(super) async fn room_for(
+        &self,
+        bucket: &Bucket,
+        place: BodyPlace<'_>,
+        length: Option<u64>,
+    ) -> Result<BodyRoom<'_>, Error> {
+        let is_large = length.is_none_or(|length| length > UNCHECKED_BYTES_MAX);
+        // A copy from another server may exist here already.
+        let quota =
+            match self.original.is_none() && (is_large || self.context.request.header("expect").is_some()) {
+                true => Box::pin(self.reserve_room(bucket, place, length)).await?.map(Box::new),
+                false => None,
+            };
+        let has_many_parts =
+            matches!(place, BodyPlace::End(size, parts) if size > INLINE_APPENDS_BYTES_MAX && parts >= 16);
+        Ok(BodyRoom { store: self.store(), quota, may_be_inline: !has_many_parts })
     }
 
     /// Refuses a body that cannot fit. Returns the largest size that can, if the bucket has a quota on bytes.

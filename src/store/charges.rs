@@ -117,13 +117,13 @@ impl Store {
     pub(super) async fn discharge_version(
         &self,
         transaction: &mut Transaction,
-        (bucket, owner): (BucketId, &RowKey),
+        (bucket, owner): (BucketId, impl FnOnce() -> RowKey),
         version: &records::Object,
     ) -> Result<(), Error> {
         if version_bytes(version) == 0 {
             return Ok(());
         }
-        let row = keys::version_charge(bucket, owner);
+        let row = keys::version_charge(bucket, &owner());
         if let Some(old) = Box::pin(self.metadata.get::<QuotaCharge>(&row)).await? {
             replace(transaction, bucket, row, old.record.bytes, None);
         }

@@ -12,7 +12,7 @@
 //! Nothing is visible before step 3, and nothing is lost after it.
 
 use std::hash::DefaultHasher;
-use std::hash::Hash as _;
+use std::hash::Hash;
 use std::hash::Hasher as _;
 
 use tokio::sync::Mutex;
@@ -185,7 +185,7 @@ pub(super) fn versioned_transaction(versioned_key: &VersionedKey<'_>) -> Transac
 
 impl Store {
     /// Returns the retry loop for changes of `row`.
-    pub(super) fn commit_retry(&self, row: &RowKey) -> CommitRetry<'_> {
+    pub(super) fn commit_retry(&self, row: &impl Hash) -> CommitRetry<'_> {
         let mut hasher = DefaultHasher::new();
         row.hash(&mut hasher);
         let row_lock = &self.row_locks.0[hasher.finish() as usize % LOCKS];

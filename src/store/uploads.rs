@@ -239,7 +239,7 @@ impl<'a> UploadTable<'a> {
         check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
     ) -> Result<CompleteOutcome, UpdateError<R>> {
         let mut versioned_key = self.store.objects().versioned_key(bucket, key).await?;
-        let mut retry = self.store.commit_retry(&versioned_key.current());
+        let mut retry = self.store.commit_retry(&versioned_key.lock());
         loop {
             retry.next_attempt().await?;
             let Some(upload) = self.get(bucket.record.id, key, id).await? else {

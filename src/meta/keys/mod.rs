@@ -417,7 +417,9 @@ pub(crate) fn bucket_of_charge(name: &str) -> Option<BucketId> {
 
 /// Returns the key of the last change in the slot of a row. There are 65,536 slots.
 pub(crate) fn last_change(row: &RowKey) -> RowKey {
-    system(&format!("changed/{:04x}", XxHash64::oneshot(0, &row.bytes) as u16))
+    let slot = XxHash64::oneshot(0, &row.bytes);
+    let digits = [12, 8, 4, 0].map(|shift| b"0123456789abcdef"[(slot >> shift & 15) as usize]);
+    RowKey::from_parts(ColumnFamily::System, [&b"changed/"[..], &digits].concat())
 }
 
 /// Returns the key of the saved state of a job.

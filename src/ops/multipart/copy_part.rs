@@ -64,11 +64,11 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
     let open = call.open_upload(&input.target).await?;
     let cipher = call.part_cipher(&open.upload, input.customer_key.as_ref()).await?;
     let (mut reader, source_version) = open_source(call, input).await?;
+    let room = call.room_for(&open.bucket, BodyPlace::Part(&open.id, number), reader.length()).await?;
     let owner = call.part_blob_owner(&open, &input.target.key, number);
     let algorithm = open.upload.checksum.map(|(algorithm, _)| algorithm);
     let options = StageOptions { max_bytes: BODY_BYTES_MAX, algorithm, owner, cipher };
-    let staged =
-        call.stage((&open.bucket, BodyPlace::Part(&open.id, number)), reader.as_mut(), options).await?;
+    let staged = room.stage(reader.as_mut(), options).await?;
     let (etag, checksum) = (ETag::plain(staged.digests.md5), staged.digests.checksum.clone());
     let modified = upload_part::commit(call, &open, &input.target, number, staged).await?;
     let encryption = EncryptionInfo::of(open.upload.encryption.as_deref(), input.customer_key.as_ref());

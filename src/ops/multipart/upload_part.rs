@@ -53,9 +53,10 @@ pub async fn run(
     let open = call.open_upload(&input.target).await?;
     let algorithm = algorithm(&open, input.algorithm)?;
     let cipher = call.part_cipher(&open.upload, input.customer_key.as_ref()).await?;
+    let room = call.room_for(&open.bucket, BodyPlace::Part(&open.id, number), body.length()).await?;
     let owner = call.part_blob_owner(&open, &input.target.key, number);
     let options = StageOptions { max_bytes: BODY_BYTES_MAX, algorithm, owner, cipher };
-    let staged = call.stage((&open.bucket, BodyPlace::Part(&open.id, number)), body, options).await?;
+    let staged = room.stage(body, options).await?;
     let (etag, checksum) = (ETag::plain(staged.digests.md5), staged.digests.checksum.clone());
     commit(call, &open, &input.target, number, staged).await?;
     let encryption = EncryptionInfo::of(open.upload.encryption.as_deref(), input.customer_key.as_ref());

@@ -67,10 +67,11 @@ pub async fn run(
     let parts = current.as_ref().and_then(|current| current.record.body.layout.parts_count()).unwrap_or(0);
     // An append changes no tags.
     let tags = current.map_or_else(|| new.tags.clone(), |current| current.record.body.tags);
+    let room = call.room_for(&bucket, BodyPlace::End(offset, parts), body.length()).await?;
     let owner = call.blob_owner(&bucket, &input.key, &new);
     let algorithm = input.algorithm.or(existing_checksum.map(|(algorithm, _)| algorithm));
     let options = StageOptions { max_bytes: BODY_BYTES_MAX, algorithm, owner, cipher };
-    let staged = call.stage((&bucket, BodyPlace::End(offset, parts)), body, options).await?;
+    let staged = room.stage(body, options).await?;
     if staged.size == 0 && offset > 0 {
         let message = "Request body cannot be empty when 'write offset' is specified.";
         return Err(Error::with(ErrorCode::InvalidRequest, message));

@@ -307,9 +307,10 @@ pub(super) async fn write(
     mut new: NewObject,
 ) -> Result<CommittedObject, Error> {
     let cipher = call.encrypt(bucket, &mut new, &input.attributes.encryption).await?;
+    let room = call.room_for(bucket, BodyPlace::Object(&input.key), content.length()).await?;
     let owner = call.blob_owner(bucket, &input.key, &new);
     let options = StageOptions { max_bytes: OBJECT_BYTES_MAX, algorithm, owner, cipher };
-    let staged = call.stage((bucket, BodyPlace::Object(&input.key)), content, options).await?;
+    let staged = room.stage(content, options).await?;
     let elsewhere = call.current_elsewhere(bucket, (&input.bucket, &input.key), &input.conditions).await?;
     let check_current = |current: Option<&_>| {
         check_write_conditions(&input.conditions, &input.key, current, elsewhere.as_ref())

@@ -66,9 +66,10 @@ pub async fn run(
     let elsewhere = call.current_elsewhere(&bucket, (&input.bucket, &input.key), &input.conditions).await?;
     call.check_conditions_early(&bucket, &input.key, &input.conditions, elsewhere.as_ref()).await?;
     let cipher = call.encrypt(&bucket, &mut new, &requested).await?;
+    let room = call.room_for(&bucket, BodyPlace::Object(&input.key), body.length()).await?;
     let owner = call.blob_owner(&bucket, &input.key, &new);
     let options = StageOptions { max_bytes: BODY_BYTES_MAX, algorithm: input.algorithm, owner, cipher };
-    let staged = call.stage((&bucket, BodyPlace::Object(&input.key)), body, options).await?;
+    let staged = room.stage(body, options).await?;
     let check_current = |current: Option<&_>| {
         check_write_conditions(&input.conditions, &input.key, current, elsewhere.as_ref())
     };

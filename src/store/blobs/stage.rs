@@ -129,23 +129,15 @@ impl<'a> BlobStore<'a> {
         source: &mut dyn ByteSource,
         options: StageOptions,
     ) -> Result<Staged, StageError> {
-        self.stage_with(source, options, self.store.settings.inline_limit).await
+        self.stage_with(source, options, true).await
     }
 
-    /// The same, but even a short body gets a part file.
-    pub(crate) async fn stage_in_file(
+    /// The same. Unless `may_be_inline` is set, even a short body gets a part file.
+    pub(crate) async fn stage_with(
         self,
         source: &mut dyn ByteSource,
         options: StageOptions,
-    ) -> Result<Staged, StageError> {
-        self.stage_with(source, options, 0).await
-    }
-
-    async fn stage_with(
-        self,
-        source: &mut dyn ByteSource,
-        options: StageOptions,
-        inline_limit: usize,
+        may_be_inline: bool,
     ) -> Result<Staged, StageError> {
         if let Some(length) = source.length()
             && length > options.max_bytes
@@ -158,6 +150,7 @@ impl<'a> BlobStore<'a> {
         let algorithm =
             options.algorithm.or(expected_digests.algorithm).unwrap_or(ChecksumAlgorithm::Crc64Nvme);
         let hasher = BodyHasher::new(algorithm, expected_digests.sha256.is_some());
+        let inline_limit = if may_be_inline { self.store.settings.inline_limit } else { 0 };
         match self.read_first_chunks(source, options.max_bytes, inline_limit).await? {
             FirstChunks::Complete(body) => {
                 self.stage_inline(body, hasher, &source.expected_digests(), options.cipher).await

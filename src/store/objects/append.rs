@@ -59,7 +59,7 @@ impl<'a> ObjectIndex<'a> {
     ) -> Result<AppendOutcome, UpdateError<R>> {
         let (part, guard) = NewPart::from_staged(staged);
         let mut staged_blobs = StagedBlobs::new(guard);
-        let mut retry = self.store.commit_retry(&self.versioned_key::<R>(bucket, key).await?.current());
+        let mut retry = self.store.commit_retry(&self.versioned_key::<R>(bucket, key).await?.lock());
         loop {
             retry.next_attempt().await?;
             let versioned_key = self.versioned_key(bucket, key).await?;

@@ -110,7 +110,7 @@ impl<'a> ObjectIndex<'a> {
         versioned_key: &VersionedKey<'_>,
         object: &records::Object,
     ) -> Result<(), Error> {
-        let owner = &versioned_key.owner(object.head.version);
+        let owner = || versioned_key.owner(object.head.version);
         self.store.discharge_version(transaction, (versioned_key.bucket, owner), object).await?;
         let (is_on_volumes, mut has_files) = (object.body.is_on_volumes(), false);
         match &object.body.layout {
@@ -119,11 +119,12 @@ impl<'a> ObjectIndex<'a> {
             Layout::Blob(id) => {
                 has_files = true;
                 if is_on_volumes {
-                    self.store.outbox().drop_reference(transaction, *id, owner);
+                    self.store.outbox().drop_reference(transaction, *id, &owner());
                 }
             }
             layout @ (Layout::Parts(_) | Layout::Manifest { .. }) => {
                 let parts = self.part_entries(layout).await?.unwrap_or_default();
+                let owner = &owner();
                 for part in parts {
                     let is_file = matches!(part.body, PartBody::Blob(_));
                     has_files |= is_file;

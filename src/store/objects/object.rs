@@ -142,14 +142,14 @@ impl<'a> ObjectIndex<'a> {
     /// Makes `staged` the current object of `key`. `check` gets the current object and can refuse. After a
     /// conflict, it is called again with the new state. So the commit only happens on a state that has passed
     /// the check.
-    pub async fn put<R>(
+    pub fn put<R>(
         self,
         bucket: &Bucket,
         key: &ObjectKey,
         new: NewObject,
         staged: Staged,
         check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
-    ) -> Result<CommittedObject, UpdateError<R>> {
+    ) -> impl Future<Output = Result<CommittedObject, UpdateError<R>>> {
         let (layout, inline, guard) = match staged.body {
             StagedBody::Empty => (Layout::Empty, Vec::new(), None),
             StagedBody::Inline(id, bytes) => (Layout::Inline(id), vec![(id, bytes)], None),
@@ -162,24 +162,29 @@ impl<'a> ObjectIndex<'a> {
         let degraded = guard.iter().filter_map(BlobGuard::degraded).collect();
         let mut pending = PendingObject { object, parts: Vec::new(), inline, degraded, cause };
         let mut staged_blobs = StagedBlobs::new(guard);
-        let mut versioned_key = self.versioned_key(bucket, key).await?;
-        versioned_key.known_current = known_current;
-        let mut retry = self.store.commit_retry(&versioned_key.current());
-        loop {
-            retry.next_attempt().await?;
-            if let Some(original) = pending.cause.original()
-                && let Some(existing) =
-                    Box::pin(self.existing_copy(&versioned_key, original, &pending.object.head)).await?
-            {
-                return Ok(CommittedObject::of(&versioned_key, &existing));
-            }
-            let mut transaction = versioned_transaction(&versioned_key);
-            self.put_latest_within_quota(&mut transaction, &versioned_key, &mut pending, &check).await?;
-            match self.store.commit_with_blobs(transaction, &mut staged_blobs).await? {
-                CommitOutcome::Committed => return Ok(CommittedObject::of(&versioned_key, &pending.object)),
-                CommitOutcome::BucketChanged => versioned_key = self.versioned_key(bucket, key).await?,
-                CommitOutcome::Conflict => {}
-                CommitOutcome::OverQuota => return Err(UpdateError::OverQuota),
+        // An `async fn` would also keep `new` and `staged` in the future of every request.
+        async move {
+            let mut versioned_key = self.versioned_key(bucket, key).await?;
+            versioned_key.known_current = known_current;
+            let mut retry = self.store.commit_retry(&versioned_key.lock());
+            loop {
+                retry.next_attempt().await?;
+                if let Some(original) = pending.cause.original()
+                    && let Some(existing) =
+                        Box::pin(self.existing_copy(&versioned_key, original, &pending.object.head)).await?
+                {
+                    return Ok(CommittedObject::of(&versioned_key, &existing));
+                }
+                let mut transaction = versioned_transaction(&versioned_key);
+                self.put_latest_within_quota(&mut transaction, &versioned_key, &mut pending, &check).await?;
+                match self.store.commit_with_blobs(transaction, &mut staged_blobs).await? {
+                    CommitOutcome::Committed => {
+                        return Ok(CommittedObject::of(&versioned_key, &pending.object));
+                    }
+                    CommitOutcome::BucketChanged => versioned_key = self.versioned_key(bucket, key).await?,
+                    CommitOutcome::Conflict => {}
+                    CommitOutcome::OverQuota => return Err(UpdateError::OverQuota),
+                }
             }
         }
     }
@@ -203,7 +208,7 @@ impl<'a> ObjectIndex<'a> {
             return Ok(false);
         };
         let (id, owner) = (bucket.record.id, versioned_key.owner(updated.record.head.version));
-        self.store.discharge_version(&mut transaction, (id, &owner), &old.record).await?;
+        self.store.discharge_version(&mut transaction, (id, || owner.clone()), &old.record).await?;
         self.store.charge_version(&mut transaction, (id, owner), &updated.record).await?;
         if old.record.body.tags != updated.record.body.tags || old.record.body.acl != updated.record.body.acl
         {
@@ -249,7 +254,7 @@ impl<'a> ObjectIndex<'a> {
         let object = self.object_record(new, (from.head.size, from.head.etag), checksum, layout);
         let mut pending = PendingObject { object, parts, inline, degraded: Vec::new(), cause };
         let mut versioned_key = self.versioned_key(bucket, key).await?;
-        let mut retry = self.store.commit_retry(&versioned_key.current());
+        let mut retry = self.store.commit_retry(&versioned_key.lock());
         loop {
             retry.next_attempt().await?;
             let mut transaction = versioned_transaction(&versioned_key);

@@ -51,7 +51,7 @@ impl<'a> ObjectIndex<'a> {
             return Ok(CopyOutcome::SourceChanged);
         };
         let target = self.versioned_key::<R>(input.bucket, input.to).await?;
-        let mut retry = self.store.commit_retry(&target.current());
+        let mut retry = self.store.commit_retry(&target.lock());
         loop {
             retry.next_attempt().await?;
             let target = self.versioned_key(input.bucket, input.to).await?;

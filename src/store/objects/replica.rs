@@ -232,7 +232,7 @@ impl ObjectIndex<'_> {
         let created =
             DeleteOutcome { existed: true, version: Some(original.version), is_delete_marker: true };
         let mut versioned_key = self.versioned_key(bucket, key).await?;
-        let mut retry = self.store.commit_retry(&versioned_key.current());
+        let mut retry = self.store.commit_retry(&versioned_key.lock());
         loop {
             retry.next_attempt().await?;
             let mut marker = self.new_delete_marker(owner);

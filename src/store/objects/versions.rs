@@ -83,6 +83,11 @@ impl VersionedKey<'_> {
         }
     }
 
+    /// Returns the value by which writers of this key find their common lock.
+    pub(in crate::store) const fn lock(&self) -> (BucketId, &ObjectKey) {
+        (self.bucket, self.key)
+    }
+
     /// Returns the row of the bucket.
     pub(in crate::store) fn bucket(&self) -> &records::Bucket {
         &self.row.record
@@ -376,7 +381,7 @@ impl<'a> ObjectIndex<'a> {
         check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
     ) -> Result<DeleteOutcome, UpdateError<R>> {
         let mut versioned_key = self.versioned_key(bucket, key).await?;
-        let mut retry = self.store.commit_retry(&versioned_key.current());
+        let mut retry = self.store.commit_retry(&versioned_key.lock());
         loop {
             retry.next_attempt().await?;
             let latest = self.latest(&versioned_key).await?;
@@ -446,7 +451,7 @@ impl<'a> ObjectIndex<'a> {
         check: impl Fn(Option<&records::Object>) -> Result<(), R>,
     ) -> Result<DeleteOutcome, UpdateError<R>> {
         let mut versioned_key = self.versioned_key(bucket, key).await?;
-        let mut retry = self.store.commit_retry(&versioned_key.current());
+        let mut retry = self.store.commit_retry(&versioned_key.lock());
         loop {
             retry.next_attempt().await?;
             let found = self.version(versioned_key.bucket, key, id).await?;
@@ -484,7 +489,7 @@ impl<'a> ObjectIndex<'a> {
         Object { row, revision, record }: Object,
         cause: &ChangeOrigin,
     ) -> Result<(), Error> {
-        self.store.note_change(transaction, &versioned_key.current());
+        self.store.note_change(transaction, &row);
         transaction.delete(row.clone());
         transaction.expect(Expect::Revision(row, revision));
         self.release(transaction, versioned_key, &record).await?;

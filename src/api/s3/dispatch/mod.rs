@@ -119,7 +119,7 @@ pub async fn dispatch(
         O::GetObjectAttributes => Box::pin(object_attributes(&authorized)).await,
         O::SelectObjectContent => Box::pin(select::select(authorized, request_body)).await,
         O::CreateMultipartUpload => Box::pin(create_upload(&authorized)).await,
-        O::UploadPart => upload_part(authorized, request_body).await,
+        O::UploadPart => Box::pin(upload_part(authorized, request_body)).await,
         O::UploadPartCopy => Box::pin(copy_part(&authorized)).await,
         O::CompleteMultipartUpload => Box::pin(complete_upload(authorized, request_body)).await,
         O::AbortMultipartUpload => Box::pin(abort_upload(&authorized)).await,
@@ -275,14 +275,14 @@ async fn list_object_versions(authorized: &AuthorizedRequest<'_>) -> ReplyResult
 }
 
 async fn put_object(authorized: AuthorizedRequest<'_>, request_body: &mut RequestBody) -> ReplyResult {
-    let AuthorizedRequest { request, route, call, payload, .. } = authorized;
+    let AuthorizedRequest { request, route, ref call, payload, .. } = authorized;
     let input = extract::object::put(request, &route.target)?;
     let offset = extract::object::write_offset(request)?;
     let body = request_body.decode(request, payload)?;
     let Some(offset) = offset else {
-        return Ok(reply::object::put(&object::put::run(&call, input, body).await?));
+        return Ok(reply::object::put(&object::put::run(call, input, body).await?));
     };
-    Ok(reply::object::append(&Box::pin(object::append::run(&call, input, offset, body)).await?))
+    Ok(reply::object::append(&Box::pin(object::append::run(call, input, offset, body)).await?))
 }
 
 async fn rename_object(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
