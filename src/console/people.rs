@@ -61,8 +61,18 @@ pub async fn invite(call: &Call<'_>) -> Result<Reply, Error> {
         policies: new.policies,
         home: new.home.then_some(new.quota),
     };
+    if new.home {
+        authorize_new_home(call, new.quota)?;
+    }
     let (code, invitation) = invitation::create(&call.iam("iam:CreateUser")?, &input).await?;
     Ok(reply(&json!({ "code": code, "expires": iso(invitation.expires) })))
+}
+
+/// Checks that the caller is not denied what a new home folder needs: a bucket, and a quota other than the default.
+fn authorize_new_home(call: &Call<'_>, quota: Option<u64>) -> Result<(), Error> {
+    let iam = call.iam("iam:PutUserPolicy")?;
+    iam.require_no_deny_on_homes("s3:CreateBucket")?;
+    if quota == call.settings.home_quota { Ok(()) } else { iam.require_no_deny_on_homes("holdall:SetQuota") }
 }
 
 /// Lists the invitations of the account.
@@ -192,6 +202,10 @@ struct Home {
 /// Gives a user a home folder, or changes its quota.
 pub async fn set_home(call: &Call<'_>) -> Result<Reply, Error> {
     let Home { user, quota } = call.document()?;
-    let bucket = call.service.set_home(&call.context, &name(&user, Name::LONG)?, quota).await?;
+    let user = name(&user, Name::LONG)?;
+    if login_profile::overview(&call.iam("iam:PutUserPolicy")?, &user).await?.home.is_none() {
+        authorize_new_home(call, quota)?;
+    }
+    let bucket = call.service.set_home(&call.context, &user, quota).await?;
     Ok(reply(&json!({ "bucket": bucket, "quota": quota })))
 }

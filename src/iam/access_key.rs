@@ -145,9 +145,10 @@ pub async fn create(
     }
     call.change(async |transaction| {
         let found = owner.find(transaction).await?;
+        transaction.does("iam:CreateAccessKey")?;
         // A new key is limited by the policies of the key that creates it.
         let limits = call.inherited_limits().await?;
-        let mut policies = limits.policies;
+        let (mut policies, is_own) = (limits.policies, derived_key::is_own(call, owner).await?);
         policies.extend(new.policy.clone());
         check_count(transaction, owner, policies.is_empty()).await?;
         let entropy = call.service.entropy.as_ref();
@@ -167,7 +168,7 @@ pub async fn create(
             },
             is_active: true,
             created: call.service.clock.now(),
-            expires: earliest(new.expires, limits.expires.filter(|_| derived_key::is_own(call, owner))),
+            expires: earliest(new.expires, limits.expires.filter(|_| is_own)),
             description: new.description.clone(),
             policies,
             name: new.name.clone(),
@@ -316,6 +317,11 @@ pub async fn edit(
             !call.service.decrypt_secret(id, &record.secret).is_ok_and(|old| old.matches(secret))
         };
         let secret = change.secret.as_ref().filter(is_other);
+        transaction.does("iam:UpdateAccessKey")?;
+        if secret.is_some() {
+            // The caller can use the key afterwards, as if it had created it.
+            transaction.does("iam:CreateAccessKey")?;
+        }
         if secret.is_some() || record.is_active && change.is_active == Some(false) {
             derived_key::keep_successors(transaction, owner, id).await?;
             transaction.end_sessions_of_key(id).await?;
@@ -352,7 +358,8 @@ async fn authorize_change(
     let limits = call.inherited_limits().await?;
     let expires = change.expires.unwrap_or(key.expires);
     let is_extended = earliest(expires, key.expires) != expires;
-    let outlives_caller = derived_key::is_own(call, owner) && earliest(expires, limits.expires) != expires;
+    let outlives_caller =
+        derived_key::is_own(call, owner).await? && earliest(expires, limits.expires) != expires;
     let gives_access = change.secret.is_some() || change.policy.is_some();
     match gives_access && !limits.policies.is_empty()
         || outlives_caller && (is_extended || change.secret.is_some())
@@ -367,6 +374,7 @@ pub async fn delete(call: &IamContext<'_>, owner: &TargetUser, id: &str) -> Resu
     call.change(async |transaction| {
         owner.find(transaction).await?;
         read(transaction, owner, id).await?;
+        transaction.does("iam:DeleteAccessKey")?;
         derived_key::keep_successors(transaction, owner, id).await?;
         remove(transaction, owner.row_name(), id);
         Ok(())

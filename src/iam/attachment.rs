@@ -37,12 +37,19 @@ pub async fn attach<E: HasPolicies>(call: &IamContext<'_>, name: &Name, arn: &st
     call.change(async |transaction| {
         let mut entity: E = transaction.find_with(name, &ConditionKeys::key("iam:PolicyARN", arn)).await?;
         if !entity.policies().attached.iter().any(|attached| attached == arn) {
+            transaction.does(&action::<E>("Attach"))?;
             add(transaction, &mut entity, arn).await?;
             transaction.put(&entity);
         }
         Ok(())
     })
     .await
+}
+
+/// Returns an action such as `iam:AttachUserPolicy`.
+fn action<E: HasPolicies>(verb: &str) -> String {
+    let (first, rest) = E::KIND.split_at(1);
+    format!("iam:{verb}{}{rest}Policy", first.to_ascii_uppercase())
 }
 
 /// Attaches a policy to an entity. The caller of this function writes the entity.
@@ -65,6 +72,7 @@ pub(super) async fn add<E: HasPolicies>(
 pub async fn detach<E: HasPolicies>(call: &IamContext<'_>, name: &Name, arn: &str) -> Result<(), Error> {
     call.change(async |transaction| {
         let mut entity: E = transaction.find_with(name, &ConditionKeys::key("iam:PolicyARN", arn)).await?;
+        transaction.does(&action::<E>("Detach"))?;
         let attached = &mut entity.policies_mut().attached;
         let before = attached.len();
         attached.retain(|attached| attached != arn);

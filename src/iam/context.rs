@@ -17,24 +17,16 @@ use crate::policy::RequiredPermission;
 use crate::policy::ResourcePolicies;
 use crate::s3::error_code::ErrorCode;
 
-/// Actions of MinIO's admin API, with the actions of IAM that do the same. A Deny for these also denies the former.
-const IAM_EQUIVALENTS: [(&str, &str); 16] = [
-    ("admin:CreateUser", "iam:CreateUser"),
-    ("admin:CreateUser", "iam:CreateAccessKey"),
-    ("admin:DeleteUser", "iam:DeleteUser"),
-    ("admin:EnableUser", "iam:UpdateUser"),
-    ("admin:AddUserToGroup", "iam:AddUserToGroup"),
-    ("admin:EnableGroup", "iam:UpdateGroup"),
-    ("admin:CreatePolicy", "iam:CreatePolicy"),
-    ("admin:CreatePolicy", "iam:CreatePolicyVersion"),
-    ("admin:DeletePolicy", "iam:DeletePolicy"),
-    ("admin:UpdatePolicyAssociation", "iam:AttachUserPolicy"),
-    ("admin:UpdatePolicyAssociation", "iam:AttachGroupPolicy"),
-    ("admin:AttachUserOrGroupPolicy", "iam:AttachUserPolicy"),
-    ("admin:AttachUserOrGroupPolicy", "iam:AttachGroupPolicy"),
-    ("admin:CreateServiceAccount", "iam:CreateAccessKey"),
-    ("admin:UpdateServiceAccount", "iam:UpdateAccessKey"),
-    ("admin:RemoveServiceAccount", "iam:DeleteAccessKey"),
+/// Actions of MinIO's admin API that read, with the actions of IAM that show the same. A Deny for these also denies the
+/// former. Changes name their action of IAM themselves: `IamTransaction::does`.
+const IAM_EQUIVALENTS: [(&str, &str); 7] = [
+    ("admin:ListUsers", "iam:ListUsers"),
+    ("admin:GetUser", "iam:GetUser"),
+    ("admin:ListGroups", "iam:ListGroups"),
+    ("admin:GetGroup", "iam:GetGroup"),
+    ("admin:GetPolicy", "iam:GetPolicy"),
+    ("admin:ListUserPolicies", "iam:ListPolicies"),
+    ("admin:ListServiceAccounts", "iam:ListAccessKeys"),
 ];
 
 /// An authenticated call of IAM or STS.
@@ -166,6 +158,11 @@ impl<'a> IamContext<'a> {
         }
     }
 
+    /// Checks that no policy denies this action on a bucket that may become a home folder.
+    pub(crate) fn require_no_deny_on_homes(&self, action: &str) -> Result<(), Error> {
+        IamContext { action, ..*self }.require_no_deny_below("arn:aws:s3:::home-", &ConditionKeys::default())
+    }
+
     /// Checks that no policy denies the action for some of the resources whose ARNs begin with `prefix`.
     pub(super) fn require_no_deny_below(
         &self,
@@ -183,7 +180,7 @@ impl<'a> IamContext<'a> {
         self.is_not_denied(resource, tags, &ConditionKeys::default())
     }
 
-    fn is_not_denied(
+    pub(super) fn is_not_denied(
         &self,
         resource: &str,
         tags: &[(String, String)],

@@ -9,20 +9,47 @@ use super::access_key::AccessKeyMetadata;
 use super::access_key::TargetUser;
 use super::context::IamContext;
 use super::transaction::IamTransaction;
+use crate::base::CredentialSource;
 use crate::base::Lineage;
 use crate::base::Principal;
 use crate::store::identity_keys;
 use crate::store::records::AccessKey;
+use crate::store::records::AccessKeyOwner;
 use crate::store::records::CredentialState;
+use crate::store::records::User;
 
-/// Returns whether access keys belong to the caller's own user.
-pub(super) fn is_own(call: &IamContext<'_>, owner: &TargetUser) -> bool {
-    call.account == call.caller.account
-        && match (&call.caller.principal, owner) {
-            (Principal::Root, TargetUser::Root) => true,
-            (Principal::User { name, .. }, TargetUser::User(owner)) => name.eq_ignore_ascii_case(owner),
-            _ => false,
+/// Returns whether access keys belong to the caller's own user, or to the user who has assumed the caller's role.
+pub(super) async fn is_own(call: &IamContext<'_>, owner: &TargetUser) -> Result<bool, Error> {
+    let is_caller = match (&call.caller.principal, owner) {
+        (Principal::Root, TargetUser::Root) => true,
+        (Principal::User { name, .. }, TargetUser::User(owner)) => name.eq_ignore_ascii_case(owner),
+        (Principal::AssumedRole { .. }, TargetUser::User(owner)) => {
+            return has_assumed_role(call, owner).await;
         }
+        _ => false,
+    };
+    Ok(is_caller && call.account == call.caller.account)
+}
+
+/// Returns whether the caller's session of a role derives from a password or key of this user.
+async fn has_assumed_role(call: &IamContext<'_>, name: &str) -> Result<bool, Error> {
+    let Some(user) = call.service.entity::<User>(call.account, name).await? else { return Ok(false) };
+    for source in call.lineage().sources {
+        let is_of_user = match source {
+            CredentialSource::Password { user: id, .. } => id == user.id,
+            CredentialSource::AccessKey { id, .. } => {
+                let key = call.service.record::<AccessKey>(&identity_keys::access_key(&id)).await?;
+                key.is_some_and(|key| {
+                    key.account == call.account && matches!(key.holder, AccessKeyOwner::User(holder) if holder.eq_ignore_ascii_case(name))
+                })
+            }
+            _ => false,
+        };
+        if is_of_user {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Gives an access key the lineage of the caller, who has just set its secret or activated it. A key that signs the
@@ -33,7 +60,7 @@ pub(super) async fn derive(
     id: &str,
 ) -> Result<(), Error> {
     let call = transaction.call;
-    let lineage = match is_own(call, owner) {
+    let lineage = match is_own(call, owner).await? {
         true => call.lineage().lasting().without_key(&call.caller.access_key).without_key(id),
         false => Lineage::default(),
     };
@@ -48,7 +75,7 @@ pub(super) async fn keep_successors(
     revoked: &str,
 ) -> Result<(), Error> {
     let call = transaction.call;
-    if !is_own(call, owner) {
+    if !is_own(call, owner).await? {
         return Ok(());
     }
     let signed_in = call.lineage().signed_in;

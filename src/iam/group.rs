@@ -35,6 +35,7 @@ pub async fn create(call: &IamContext<'_>, name: &Name, path: &Path) -> Result<G
     call.change(async |transaction| {
         transaction.authorize(arn(call.account, Group::KIND, path, name))?;
         transaction.require_absent::<Group>(name).await?;
+        transaction.does("iam:CreateGroup")?;
         let group = Group {
             id: id::unique("AGPA", call.service.entropy.as_ref()),
             name: name.to_string(),
@@ -54,6 +55,7 @@ pub async fn set_disabled(call: &IamContext<'_>, name: &Name, is_disabled: bool)
     call.change(async |transaction| {
         let mut group: Group = transaction.find(name).await?;
         if group.is_disabled != is_disabled {
+            transaction.does("iam:UpdateGroup")?;
             group.is_disabled = is_disabled;
             transaction.put(&group);
         }
@@ -145,6 +147,7 @@ pub async fn delete(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
         if group.policies != EntityPolicies::default() {
             return conflict("Cannot delete entity, must delete and detach all policies first.");
         }
+        transaction.does("iam:DeleteGroup")?;
         transaction.delete(Group::KEY(call.account, name));
         Ok(())
     })
@@ -159,6 +162,7 @@ pub async fn add_user(call: &IamContext<'_>, name: &Name, user: &Name) -> Result
         if record.groups.iter().any(|known| known.eq_ignore_ascii_case(&group.name)) {
             return Ok(());
         }
+        transaction.does("iam:AddUserToGroup")?;
         join(transaction, &group, &mut record)?;
         transaction.put(&record);
         Ok(())
@@ -189,6 +193,7 @@ pub async fn remove_user(call: &IamContext<'_>, name: &Name, user: &Name) -> Res
         let before = record.groups.len();
         record.groups.retain(|known| !known.eq_ignore_ascii_case(name));
         if record.groups.len() < before {
+            transaction.does("iam:RemoveUserFromGroup")?;
             transaction.put(&record);
             transaction.delete(identity_keys::member(call.account, name, user));
         }

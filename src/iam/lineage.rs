@@ -106,6 +106,19 @@ impl IamService {
         Ok(Some(limits))
     }
 
+    /// Returns a stored lineage with the present generations of its access keys, so that sessions end for good with each.
+    pub(super) async fn with_generations(&self, mut lineage: Lineage) -> Result<Lineage, Error> {
+        for source in &mut lineage.sources {
+            if let CredentialSource::AccessKey { id, generation, .. } = source
+                && *id != self.root.access_key
+            {
+                *generation =
+                    Some(self.credential_state(&identity_keys::access_key_state(id)).await?.generation);
+            }
+        }
+        Ok(lineage)
+    }
+
     /// Returns whether the credential with the state in this row has ended with one of its sources.
     pub(super) async fn has_ended(&self, state: &RowKey) -> Result<bool, Error> {
         Ok(self.check_lineage(&self.credential_state(state).await?.lineage).await?.is_none())
@@ -176,7 +189,7 @@ impl IamService {
     }
 
     /// Returns the unique id of an entity. A disabled user has none.
-    async fn entity_id(
+    pub(super) async fn entity_id(
         &self,
         account: AccountId,
         kind: EntityKind,
@@ -255,11 +268,17 @@ impl IamTransaction<'_> {
         key: RowKey,
         edit: impl FnOnce(&mut CredentialState),
     ) -> Result<(), Error> {
-        let before: CredentialState = self.read(key.clone()).await?.unwrap_or_default();
+        let written =
+            self.states.iter().rev().find(|(written, _)| *written == key).map(|(_, state)| state.clone());
+        let before = match written {
+            Some(state) => state,
+            None => self.read(key.clone()).await?.unwrap_or_default(),
+        };
         let mut state = before.clone();
         edit(&mut state);
         if state != before {
-            self.put_row(key, &state);
+            self.put_row(key.clone(), &state);
+            self.states.push((key, state));
         }
         Ok(())
     }

@@ -147,7 +147,7 @@ impl IamService {
         let state = self.credential_state(&identity_keys::access_key_state(access_key)).await?;
         let limits = self.check_lineage(&state.lineage).await?.ok_or(CredentialError::InvalidAccessKeyId)?;
         let (id, fingerprint) = (access_key.to_owned(), fingerprint(&key.secret));
-        owner.lineage = state.lineage.with(CredentialSource::AccessKey {
+        owner.lineage = self.with_generations(state.lineage).await?.with(CredentialSource::AccessKey {
             id,
             fingerprint,
             generation: Some(state.generation),

@@ -141,6 +141,7 @@ pub async fn change_own(call: &IamContext<'_>, old: &Secret, new: &Secret) -> Re
     let (login, address) = (call.service.login_of(call.caller).await?, call.context.source_ip);
     let password = login.password.as_ref().ok_or_else(|| missing(name))?;
     authorize_own(call, password).await?;
+    call.require_unlimited_key().await?;
     let (attempts, subject) = (&call.service.password_attempts, login::subject(Some(call.account), name));
     let turn = call.service.passwords.turn_of(&call.context.budget_holder()).await?;
     attempts.check(&subject, address, Instant::now())?;

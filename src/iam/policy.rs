@@ -138,6 +138,7 @@ pub async fn delete(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
             let message = "Cannot delete a policy attached to entities.";
             return Err(Error::with(ErrorCode::DeleteConflict, message));
         }
+        transaction.does("iam:DeletePolicy")?;
         transaction.delete(ManagedPolicy::KEY(call.account, name));
         Ok(())
     })

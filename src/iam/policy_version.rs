@@ -42,6 +42,7 @@ pub async fn put(call: &IamContext<'_>, name: &Name, document: &str) -> Result<(
         let row = transaction.read::<ManagedPolicy>(ManagedPolicy::KEY(call.account, name)).await?;
         let Some(mut policy) = row else {
             transaction.authorize(arn(call.account, ManagedPolicy::KIND, "/", name))?;
+            transaction.does("iam:CreatePolicy")?;
             transaction.put(&policy::new_record(call, &policy::CreatePolicyInput::named(name, document)));
             return Ok(());
         };
@@ -49,6 +50,7 @@ pub async fn put(call: &IamContext<'_>, name: &Name, document: &str) -> Result<(
         if policy.document() == Some(document) {
             return Ok(());
         }
+        transaction.does("iam:CreatePolicyVersion")?;
         let oldest = policy.versions.iter().position(|version| version.number != policy.default_version);
         if let Some(oldest) = oldest.filter(|_| policy.versions.len() >= VERSIONS_MAX) {
             policy.versions.remove(oldest);
@@ -72,13 +74,16 @@ pub async fn set_default(call: &IamContext<'_>, name: &Name, number: u32) -> Res
 
 /// DeletePolicyVersion.
 pub async fn delete(call: &IamContext<'_>, name: &Name, number: u32) -> Result<(), Error> {
-    call.edit(name, |policy: &mut ManagedPolicy| {
-        find(policy, number)?;
+    call.change(async |transaction| {
+        let mut policy: ManagedPolicy = transaction.find(name).await?;
+        transaction.does("iam:DeletePolicyVersion")?;
+        find(&policy, number)?;
         if policy.default_version == number {
             let message = "Cannot delete the default version of a policy.";
             return Err(Error::with(ErrorCode::DeleteConflict, message));
         }
         policy.versions.retain(|version| version.number != number);
+        transaction.put(&policy);
         Ok(())
     })
     .await

@@ -101,7 +101,15 @@ impl IamService {
         for named in NamedPrincipal::all(policy, owner) {
             // Policies that were written for AWS name accounts of AWS.
             if self.canonical_id(named.account).await?.is_some() {
-                let id = self.current_id(&named).await?.unwrap_or_else(|| self.new_id(&named));
+                let id = self.current_id(&named).await?.unwrap_or_else(|| {
+                    let id = self.new_id(&named);
+                    tracing::warn!(
+                        principal = named.key,
+                        id,
+                        "a policy names a user or role that does not exist; it now has this unused id"
+                    );
+                    id
+                });
                 ids.insert(named.key.clone(), named.id(&id));
             }
         }

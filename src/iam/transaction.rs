@@ -15,8 +15,10 @@ use crate::store::RowKey;
 use crate::store::Transaction;
 use crate::store::identity_keys;
 use crate::store::records::Account;
+use crate::store::records::CredentialState;
 use crate::store::records::Empty;
 use crate::store::records::Record;
+use crate::store::records::Tags;
 
 /// Attempts to commit a change. If many calls change the same row, one succeeds in each round, so this many
 /// calls can run at once.
@@ -64,12 +66,26 @@ pub(super) struct IamTransaction<'a> {
     is_change: bool,
     /// ARN of the last resource that the call was authorized for. Without one, the commit is denied.
     allowed: Option<String>,
+    /// Tags of this resource, and the condition keys of its authorization.
+    allowed_with: (Tags, Tags),
+    /// `true` after [`Self::does`]. Without it, a call of MinIO's admin API is not committed.
+    has_iam_action: bool,
+    /// States of credentials as this transaction has written them.
+    pub(super) states: Vec<(RowKey, CredentialState)>,
 }
 
 impl IamContext<'_> {
     /// Begins a transaction. It needs no commit if it only reads.
     pub(super) fn begin(&self) -> IamTransaction<'_> {
-        IamTransaction { call: self, changes: Transaction::new(), is_change: false, allowed: None }
+        IamTransaction {
+            call: self,
+            changes: Transaction::new(),
+            is_change: false,
+            allowed: None,
+            allowed_with: Default::default(),
+            has_iam_action: false,
+            states: Vec::new(),
+        }
     }
 
     /// Runs `plan` in a transaction and commits it. Runs `plan` again if a row that it has read was changed
@@ -124,7 +140,26 @@ impl IamTransaction<'_> {
     ) -> Result<(), Error> {
         self.call.authorize(&arn, tags, conditions)?;
         self.allowed = Some(arn);
+        let keys = conditions.keys.iter().map(|(key, value)| ((*key).to_owned(), value.clone()));
+        self.allowed_with = (tags.to_vec(), keys.collect());
         Ok(())
+    }
+
+    /// Names the action of IAM that the transaction does to the authorized resource. A Deny for it refuses the call, even
+    /// if the call has another action.
+    pub(super) fn does(&mut self, action: &str) -> Result<(), Error> {
+        self.has_iam_action = true;
+        let ((tags, keys), resource) = (&self.allowed_with, self.allowed.as_deref().unwrap_or("*"));
+        let conditions = ConditionKeys {
+            tags: &[],
+            keys: keys.iter().map(|(key, value)| (key.as_str(), value.clone())).collect(),
+        };
+        match action == self.call.action
+            || (IamContext { action, ..*self.call }).is_not_denied(resource, tags, &conditions)
+        {
+            true => Ok(()),
+            false => Err(self.call.deny(action, resource)),
+        }
     }
 
     /// Permits a change of something that every caller may change for itself.
@@ -217,6 +252,9 @@ impl IamTransaction<'_> {
             return Ok(true);
         }
         let Some(resource) = self.allowed.take() else { return Err(Error::new(ErrorCode::AccessDenied)) };
+        if self.call.action.starts_with("admin:") && !self.has_iam_action {
+            return Err(self.call.deny(self.call.action, &resource));
+        }
         let account = self.call.account;
         // Nothing can be added to an account that is being deleted.
         if account != AccountId::MAIN

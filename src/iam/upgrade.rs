@@ -2,15 +2,21 @@
 
 use super::Error;
 use super::IamService;
+use super::lineage::entity_source;
 use crate::base::AccountId;
+use crate::base::EntityKind;
+use crate::base::Lineage;
 use crate::policy::PolicyDocument;
 use crate::policy::PolicyType;
 use crate::store::Expect;
+use crate::store::RowKey;
 use crate::store::Transaction;
 use crate::store::identity_keys;
 use crate::store::records::Account;
 use crate::store::records::CredentialState;
+use crate::store::records::Invitation;
 use crate::store::records::Login;
+use crate::store::records::Record;
 use crate::store::records::Role;
 
 impl IamService {
@@ -30,24 +36,61 @@ impl IamService {
             self.for_each_row(identity_keys::roles(account), |_, role: Role| roles.push(role)).await?;
             for role in roles {
                 let Ok(policy) = PolicyDocument::parse(&role.trust, PolicyType::Trust) else { continue };
-                let (key, mut transaction) =
-                    (identity_keys::trusted_ids(account, &role.id), Transaction::new());
-                transaction.expect(Expect::Absent(key.clone()));
-                transaction.put(key, &self.principal_ids(&policy, account).await?);
-                self.store.identities().commit(transaction).await?;
+                self.add_row(
+                    identity_keys::trusted_ids(account, &role.id),
+                    &self.principal_ids(&policy, account).await?,
+                )
+                .await?;
             }
+            self.upgrade_invitations(account).await?;
         }
         Ok(homes)
+    }
+
+    /// Makes the invitations of an account end with their creators.
+    async fn upgrade_invitations(&self, account: AccountId) -> Result<(), Error> {
+        let mut invitations = Vec::new();
+        let add = |key: &RowKey, invitation: Invitation| {
+            invitations.push((identity_keys::names(key).concat(), invitation.creator))
+        };
+        self.for_each_row(identity_keys::invitations(account), add).await?;
+        for (id, creator) in invitations {
+            let resource: Vec<&str> = creator.splitn(6, ':').last().unwrap_or_default().split('/').collect();
+            let (kind, name) = match resource[..] {
+                ["user", .., name] => (EntityKind::User, name),
+                ["assumed-role", name, ..] => (EntityKind::Role, name),
+                _ => (EntityKind::User, ""),
+            };
+            let lineage = match name {
+                "" if account == AccountId::MAIN => self.root_caller.lineage.clone(),
+                "" => continue,
+                // An empty id belongs to no entity.
+                name => {
+                    let id = self.entity_id(account, kind, name).await?.unwrap_or_default();
+                    Lineage::default().with(entity_source(account, kind, name, &id))
+                }
+            };
+            self.add_row(
+                identity_keys::invitation_state(account, &id),
+                &CredentialState { lineage, ..CredentialState::default() },
+            )
+            .await?;
+        }
+        Ok(())
     }
 
     /// Completes the upgrade. Root sessions of earlier formats end when the root credentials differ from the present ones.
     pub(crate) async fn finish_upgrade(&self) -> Result<(), Error> {
         let state =
             CredentialState { lineage: self.root_caller.lineage.clone(), ..CredentialState::default() };
+        self.add_row(identity_keys::root_state(), &state).await
+    }
+
+    /// Writes a row unless it exists.
+    async fn add_row(&self, key: RowKey, record: &impl Record) -> Result<(), Error> {
         let mut transaction = Transaction::new();
-        transaction.expect(Expect::Absent(identity_keys::root_state()));
-        transaction.put(identity_keys::root_state(), &state);
-        self.store.identities().commit(transaction).await?;
-        Ok(())
+        transaction.expect(Expect::Absent(key.clone()));
+        transaction.put(key, record);
+        Ok(self.store.identities().commit(transaction).await.map(drop)?)
     }
 }

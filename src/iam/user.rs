@@ -55,6 +55,7 @@ pub async fn create(call: &IamContext<'_>, new: &CreateUserInput) -> Result<User
     call.change(async |transaction| {
         transaction.authorize_with(arn(call.account, User::KIND, &new.path, &new.name), &[], &conditions)?;
         transaction.require_absent::<User>(&new.name).await?;
+        transaction.does("iam:CreateUser")?;
         let mut user = new_record(call, new);
         principal_ids::take_awaited::<User>(transaction, (&new.path, &new.name), &mut user.id).await?;
         if let Some(arn) = &new.boundary {
@@ -95,6 +96,7 @@ pub async fn set_disabled(call: &IamContext<'_>, name: &Name, is_disabled: bool)
         if user.is_disabled == is_disabled {
             return Ok(());
         }
+        transaction.does("iam:UpdateUser")?;
         user.is_disabled = is_disabled;
         transaction.put(&user);
         if is_disabled {
@@ -180,6 +182,13 @@ pub async fn delete(call: &IamContext<'_>, name: &Name, force: bool) -> Result<(
         if !force {
             let login = login::read(transaction, &user.id).await?;
             check_deletable(&user, !keys.is_empty(), login.password.is_some())?;
+        }
+        let has =
+            [true, !keys.is_empty(), !user.policies.inline.is_empty(), !user.policies.attached.is_empty()];
+        let actions =
+            ["iam:DeleteUser", "iam:DeleteAccessKey", "iam:DeleteUserPolicy", "iam:DetachUserPolicy"];
+        for (action, _) in actions.into_iter().zip(has).filter(|(_, has)| *has) {
+            transaction.does(action)?;
         }
         for id in keys {
             access_key::remove(transaction, name, &id);

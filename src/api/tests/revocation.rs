@@ -202,9 +202,22 @@ async fn an_invitation_ends_with_its_creator() {
     let clerk = server.person("clerk", &[statement("Allow", "iam:*", "*")], "first-secret").await;
     let (_, invited) = server.api(Some(&clerk), "POST", "invitations", &json!({ "home": false })).await;
     let read = async || server.api(None, "POST", "invitation", &json!({ "code": invited["code"] })).await.0;
-    assert_eq!(read().await, 200);
+    // Earlier formats have no lineage. The upgrade adds it.
+    let (_, listed) = server.api(Some(&root()), "GET", "invitations", &Value::Null).await;
+    let mut transaction = crate::store::Transaction::new();
+    transaction.delete(crate::store::identity_keys::invitation_state(
+        crate::base::AccountId::MAIN,
+        listed[0]["id"].as_str().unwrap(),
+    ));
+    server.fixture.store.identities().commit(transaction).await.unwrap();
+    server.service.upgrade().await.unwrap();
+    let (_, newer) = server.api(Some(&clerk), "POST", "invitations", &json!({ "home": false })).await;
+    let read = async || {
+        [read().await, server.api(None, "POST", "invitation", &json!({ "code": newer["code"] })).await.0]
+    };
+    assert_eq!(read().await, [200; 2]);
     server.remove_person("clerk").await;
-    assert_eq!(read().await, 404);
+    assert_eq!(read().await, [404; 2]);
 }
 
 #[actix_rt::test]
@@ -234,4 +247,24 @@ async fn a_listener_hears_nothing_after_its_secret_was_changed() {
     server.set_secret("lisa", "lisa", "second-secret").await;
     server.send("PUT", "/bkt/private", &[], b"").await;
     assert_eq!(next().await, None);
+}
+
+#[actix_rt::test]
+async fn a_key_that_a_user_makes_for_itself_through_a_role_ends_too() {
+    let server = Server::with_file().await;
+    let key = server.person("ann", &[statement("Allow", "s3:*", "*")], "first-secret").await;
+    server.add_role(&[arn("user/ann")]).await;
+    server
+        .administer(
+            "AttachRolePolicy",
+            &[("RoleName", "reader"), ("PolicyArn", "arn:aws:iam::aws:policy/IAMFullAccess")],
+        )
+        .await;
+    let planted = issued(
+        &server.act(&server.assume(&key).await.unwrap(), "CreateAccessKey", &[("UserName", "ann")]).await,
+    )
+    .unwrap();
+    assert!(server.reads(&planted).await);
+    server.set_secret("ann", "ann", "second-secret").await;
+    assert!(!server.reads(&planted).await);
 }

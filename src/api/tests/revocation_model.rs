@@ -108,12 +108,12 @@ impl AccessModel {
         });
     }
 
-    /// Ends the sessions that were started with one of these secrets. Enabling the secret does not bring them back.
+    /// Ends the sessions that derive from one of these secrets. Enabling the secret does not bring them back.
     fn end_sessions(&mut self, is_ended: impl Fn(usize, usize) -> bool) {
         for credential in &mut self.credentials {
             let is_session = matches!(credential.kind, CredentialKind::Console | CredentialKind::Sts);
             credential.has_ended |=
-                is_session && is_ended(credential.user, *credential.secrets.last().unwrap());
+                is_session && credential.secrets.iter().any(|secret| is_ended(credential.user, *secret));
         }
     }
 
@@ -227,7 +227,7 @@ impl AccessModel {
             2 => {
                 self.server.administer("UpdateAccessKey", &[key[0], key[1], ("Status", "Inactive")]).await;
                 self.secrets[secret].is_active = false;
-                self.end_sessions(|_, started_with| started_with == secret);
+                self.end_sessions(|_, source| source == secret);
             }
             _ => {
                 self.server.administer("UpdateAccessKey", &[key[0], key[1], ("Status", "Active")]).await;

@@ -117,3 +117,48 @@ async fn the_visitor_of_an_upload_link_learns_nothing_about_files_or_their_owner
     }
     assert_eq!(server.act(&guest, "GetCallerIdentity", &[]).await.status, 403);
 }
+
+#[actix_rt::test]
+async fn a_deny_in_iam_refuses_exactly_the_same_change_through_minio() {
+    let server = Server::new();
+    server.administer("CreateGroup", &[("GroupName", "staff")]).await;
+    for (number, (denied, group, is_remove, status)) in [
+        ("iam:RemoveUserFromGroup", "staff", false, 200),
+        ("iam:RemoveUserFromGroup", "staff", true, 403),
+        ("iam:AddUserToGroup", "staff", true, 200),
+        ("iam:AddUserToGroup", "staff", false, 403),
+        ("iam:CreateGroup", "staff", false, 200),
+        ("iam:CreateGroup", "new", false, 403),
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        let statements = [statement("Allow", "*", "*"), statement("Deny", denied, "*")];
+        let clerk = server.person(&format!("clerk{number}"), &statements, "any-secret").await;
+        let change = json!({ "group": group, "members": ["clerk0"], "isRemove": is_remove }).to_string();
+        let reply =
+            server.s3(&clerk, ("PUT", "/minio/admin/v3/update-group-members"), &[], change.as_bytes()).await;
+        assert_eq!(reply.status, status, "{denied}: {change}");
+    }
+}
+
+#[actix_rt::test]
+async fn a_new_home_is_no_way_round_a_deny_of_quotas_or_buckets() {
+    let server = Server::new();
+    let default = crate::config::Console::default().home_quota;
+    for (name, denied, statuses) in
+        [("clerk", "holdall:SetQuota", [403, 200]), ("second", "s3:CreateBucket", [403, 403])]
+    {
+        let clerk = server
+            .person(name, &[statement("Allow", "*", "*"), statement("Deny", denied, "*")], "any-secret")
+            .await;
+        for (quota, status) in [None, default].into_iter().zip(statuses) {
+            let invited = server
+                .api(Some(&clerk), "POST", "invitations", &json!({ "home": true, "quota": quota }))
+                .await;
+            let given =
+                server.api(Some(&clerk), "PUT", "home", &json!({ "user": name, "quota": quota })).await;
+            assert_eq!([invited.0, given.0], [status; 2], "{denied}: {quota:?}");
+        }
+    }
+}

@@ -364,9 +364,10 @@ fn answers_stay(release: &'static str, name: &str) {
 fn work_goes_on(release: &'static str, name: &str) {
     let mut deployment = Deployment::unpack(release, name);
     deployment.start();
-    people::sign_in(&deployment);
-    people::register(&deployment);
+    // Since format 4, links end when the last step changes the password of their owner.
     people::open_links(&deployment);
+    people::register(&deployment);
+    people::sign_in(&deployment);
     imported::versions_stay(&deployment);
     queues::deliver(&mut deployment);
     deployment.stop();
