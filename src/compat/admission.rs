@@ -84,5 +84,5 @@ pub async fn serve(
     body: &mut RequestBody,
     log: &mut RequestLog,
 ) -> Result<Reply, Error> {
-    post_object::upload(&pipeline.gateway, request, route, body, log).await
+    post_object::upload(pipeline, request, route, body, log).await
 }

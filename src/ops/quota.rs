@@ -70,6 +70,21 @@ impl Service {
         self.bucket_usage(&bucket.record).await
     }
 
+    /// Returns a `QuotaExceeded` error that names the limits of the bucket. It does not name the usage, which a caller who
+    /// may only write must not learn. Other errors stay as they are.
+    pub(crate) async fn naming_quota(&self, error: Error, bucket: Option<&Arc<Bucket>>) -> Error {
+        let Some(bucket) = bucket.filter(|_| error.code == ErrorCode::QuotaExceeded) else { return error };
+        let Ok(usage) = self.store.buckets().usage(bucket.record.id).await else { return error };
+        let limits = match (usage.quota.bytes, usage.quota.objects_max()) {
+            (_, None) => return error,
+            (None, Some(objects)) => format!("{objects} objects. Old versions count too"),
+            (Some(bytes), Some(objects)) => {
+                format!("{bytes} bytes and {objects} objects. Old versions and unfinished uploads count too")
+            }
+        };
+        Error::with(error.code, format!("The request exceeds the bucket's quota of {limits}."))
+    }
+
     pub(super) async fn bucket_by_name(&self, name: &str) -> Result<Arc<Bucket>, Error> {
         let missing = || Error::new(ErrorCode::NoSuchBucket);
         let name = BucketName::new(name).map_err(|_| missing())?;

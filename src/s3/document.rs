@@ -79,7 +79,21 @@ pub const DELETE_OBJECTS_MAX: usize = 1000;
 
 /// Parses `Delete` (<https://docs.aws.amazon.com/AmazonS3/latest/API/API_DeleteObjects.html>).
 pub fn delete(document: &[u8]) -> Result<Delete, Malformed> {
+    deletion(&root(document, "Delete")?)
+}
+
+/// Parses a DeleteObjects request like [`delete`]. The error for too many objects names the limit.
+pub(crate) fn limited_delete(document: &[u8]) -> Result<Delete, Error> {
     let root = root(document, "Delete")?;
+    let count = root.all("Object").count();
+    if count > DELETE_OBJECTS_MAX {
+        let message = format!("The request names {count} objects. At most {DELETE_OBJECTS_MAX} are allowed.");
+        return Err(Error::with(ErrorCode::MalformedXML, message));
+    }
+    Ok(deletion(&root)?)
+}
+
+fn deletion(root: &Element) -> Result<Delete, Malformed> {
     let objects: Vec<DeletedObject> = root.all("Object").map(deleted_object).collect::<Result<_, _>>()?;
     if objects.is_empty() || objects.len() > DELETE_OBJECTS_MAX {
         return Err(Malformed);

@@ -69,7 +69,7 @@ const SMALL_REPLY_BYTES: usize = 512 << 10;
 pub struct Pipeline {
     pub(crate) gateway: Gateway,
     /// For health checks and the facts in replies. Operations get their context from the gateway.
-    service: Arc<Service>,
+    pub(super) service: Arc<Service>,
     pub(crate) large_forms: LargeFormLimit,
     /// Time at which the server started.
     pub(crate) started: Timestamp,
@@ -129,8 +129,11 @@ impl Pipeline {
         let is_charged = is_charged_to_requester(request, admitted.identity(), &buckets)?;
         let units = reserve(admitted, route.operation).await?;
         let (is_signed, client) = (*admitted.identity() != Identity::Anonymous, admitted.client());
-        let mut reply =
-            dispatch(AuthorizedRequest { request, route, call, is_signed, client, payload }, body).await?;
+        let authorized = AuthorizedRequest { request, route, call, is_signed, client, payload };
+        let mut reply = match dispatch(authorized, body).await {
+            Ok(reply) => reply,
+            Err(error) => return Err(Box::pin(self.service.naming_quota(error, buckets.target())).await),
+        };
         if let (true, ReplyBody::Bytes(page)) = (is_listing(route.operation), &mut reply.body)
             && page.len() > SMALL_REPLY_BYTES
         {
@@ -197,9 +200,7 @@ impl FrontEnd for Pipeline {
         }
         let route = &self.route(request)?;
         match route.operation {
-            Operation::PostObject => {
-                Box::pin(post_object::upload(&self.gateway, request, route, body, log)).await
-            }
+            Operation::PostObject => Box::pin(post_object::upload(self, request, route, body, log)).await,
             Operation::Iam => Box::pin(iam::serve(self, request, body, log)).await,
             Operation::Preflight => Box::pin(self.preflight(request, route, log)).await,
             _ => {

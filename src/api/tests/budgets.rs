@@ -72,10 +72,12 @@ async fn too_many_rules_and_too_large_documents_name_their_limit() {
         ("replication", "ReplicationConfiguration", "Rule", 1000),
         ("notification", "NotificationConfiguration", "QueueConfiguration", 100),
         ("cors", "CORSConfiguration", "CORSRule", 100),
+        ("delete", "Delete", "Object", 1000),
     ] {
         let document = format!("<{root}>{}</{root}>", format!("<{rule}><Id/></{rule}>").repeat(max + 1));
+        let method = if resource == "delete" { "POST" } else { "PUT" };
         let message = server
-            .send("PUT", &format!("/bkt?{resource}"), &[], document.as_bytes())
+            .send(method, &format!("/bkt?{resource}"), &[], document.as_bytes())
             .await
             .element("Message");
         assert!(message.contains(&format!("At most {max} ")), "{resource}: {message}");

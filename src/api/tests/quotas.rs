@@ -67,6 +67,15 @@ async fn parts_count_until_their_upload_ends() {
 }
 
 #[actix_rt::test]
+async fn a_refusal_names_the_quota_before_and_after_the_body() {
+    let server = Server::with_quota(10 * KIB).await;
+    for bytes in [11 * KIB, 100 * KIB] {
+        let message = server.send("PUT", "/bkt/file", &[], &vec![0; bytes]).await.element("Message");
+        assert!(message.contains("quota of 10240 bytes and 1000 objects"), "{message}");
+    }
+}
+
+#[actix_rt::test]
 async fn a_new_quota_counts_the_uploads_that_are_open() {
     let server = Server::with_bucket().await;
     let upload = server.begin_upload().await;

@@ -28,6 +28,9 @@ const NAME_BYTES_MAX: usize = 1024;
 /// least one.
 const EMPTY_LINES_MAX: usize = 2;
 
+/// Code of the errors for too many or too large headers.
+pub(super) const TOO_LARGE: ErrorCode = ErrorCode::RequestHeaderSectionTooLarge;
+
 /// Name and value of a header as bytes.
 pub(super) type RawHeader = (Vec<u8>, Vec<u8>);
 
@@ -98,7 +101,7 @@ pub(super) fn validate(bytes: &[u8], headers_max: usize) -> Result<AcceptedHead,
         Ok(httparse::Status::Complete(length)) if length == bytes.len() => {}
         Ok(_) => return Err(ProtocolError::malformed("The request head is not well-formed.")),
         Err(httparse::Error::TooManyHeaders) => {
-            return Err(ProtocolError::new(ErrorCode::RequestHeaderSectionTooLarge));
+            return Err(ProtocolError::over_limit(TOO_LARGE, headers_max.min(HEADERS_CAP), "headers"));
         }
         Err(httparse::Error::Version) => {
             return Err(ProtocolError::malformed("Only HTTP/1.0 and HTTP/1.1 are supported."));
@@ -117,17 +120,16 @@ fn validate_request_line(request: &httparse::Request<'_, '_>) -> Result<(), Prot
     if method == "CONNECT" {
         return Err(ProtocolError::new(ErrorCode::MethodNotAllowed));
     }
+    if target.len() > TARGET_BYTES_MAX {
+        return Err(ProtocolError::over_limit(ErrorCode::InvalidURI, TARGET_BYTES_MAX, "bytes in its URI"));
+    }
     let has_valid_form = target.starts_with('/')
         || target.starts_with("http://")
         || target.starts_with("https://")
         || (target == "*" && method == "OPTIONS");
     // The URI parser of actix removes fragments: `a#b` would become the key `a`.
     let has_valid_bytes = target.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'#');
-    if has_valid_form && has_valid_bytes && target.len() <= TARGET_BYTES_MAX {
-        Ok(())
-    } else {
-        Err(ProtocolError::new(ErrorCode::InvalidURI))
-    }
+    if has_valid_form && has_valid_bytes { Ok(()) } else { Err(ProtocolError::new(ErrorCode::InvalidURI)) }
 }
 
 #[derive(Default)]
@@ -156,7 +158,13 @@ fn validate_headers(request: &httparse::Request<'_, '_>) -> Result<Framing, Prot
                 counts.codings += 1;
                 counts.coding = Some(header.value);
             }
-            NAME_BYTES_MAX.. => return Err(ProtocolError::new(ErrorCode::RequestHeaderSectionTooLarge)),
+            NAME_BYTES_MAX.. => {
+                return Err(ProtocolError::over_limit(
+                    TOO_LARGE,
+                    NAME_BYTES_MAX - 1,
+                    "bytes in a header name",
+                ));
+            }
             _ => {}
         }
     }

@@ -73,6 +73,18 @@ fn a_head_with_many_headers_is_shortened() {
 }
 
 #[test]
+fn a_head_past_a_limit_gets_the_limit_in_its_reply() {
+    for (head, limit) in [
+        (format!("GET /{} HTTP/1.1\r\nhost: h\r\n\r\n", "a".repeat(40_000)), "32768 bytes in its URI"),
+        (format!("{PLAIN}{}\r\n", "a: b\r\n".repeat(100)), "100 headers"),
+        (format!("{PLAIN}{}: b\r\n\r\n", "a".repeat(1024)), "1023 bytes in a header name"),
+    ] {
+        let reply = String::from_utf8(validate(head.as_bytes(), 100).unwrap_err().wire()).unwrap();
+        assert!(reply.contains(limit), "{reply}");
+    }
+}
+
+#[test]
 fn a_few_empty_lines_are_skipped() {
     assert_eq!(empty_lines(b"GET"), Ok(0));
     assert_eq!(empty_lines(b"\r\n\r\nGET"), Ok(4));

@@ -34,6 +34,11 @@ impl ProtocolError {
         Self { code: ErrorCode::BadRequest, message: Cow::Borrowed(message) }
     }
 
+    /// Creates an error for a request with more than `max` of something, such as "headers".
+    pub(super) fn over_limit(code: ErrorCode, max: usize, counted: &str) -> Self {
+        Self { code, message: Cow::Owned(format!("The request has more than {max} {counted}.")) }
+    }
+
     #[cfg(test)]
     pub(super) const fn code(&self) -> ErrorCode {
         self.code

@@ -214,8 +214,9 @@ impl Stream {
             }
         }
         let end = self.scan.end(&self.pending)?;
-        if end.unwrap_or(self.pending.len()) > self.bounds.header_bytes_max {
-            return Err(ProtocolError::new(ErrorCode::RequestHeaderSectionTooLarge));
+        let bytes_max = self.bounds.header_bytes_max;
+        if end.unwrap_or(self.pending.len()) > bytes_max {
+            return Err(ProtocolError::over_limit(head::TOO_LARGE, bytes_max, "bytes in its headers"));
         }
         let Some(length) = end else { return Ok(false) };
         let accepted = head::validate(&self.pending[..length], self.bounds.headers_max)?;
@@ -419,8 +420,7 @@ impl AsyncWrite for Stream {
                 // actix rejects a head that this module accepted. Its reply has no body, so an S3 error
                 // document is sent instead.
                 let too_large = buf.get(9..12) == Some(b"431".as_slice());
-                let code =
-                    if too_large { ErrorCode::RequestHeaderSectionTooLarge } else { ErrorCode::BadRequest };
+                let code = if too_large { head::TOO_LARGE } else { ErrorCode::BadRequest };
                 this.reply_with_error(&ProtocolError::new(code), &[]);
                 ready!(this.poll_error_reply(cx))?;
                 return Poll::Ready(Ok(buf.len()));

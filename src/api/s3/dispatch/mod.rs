@@ -320,7 +320,7 @@ async fn delete_objects(authorized: AuthorizedRequest<'_>, request_body: &mut Re
         return Err(Error::with(ErrorCode::InvalidRequest, message));
     }
     let text = crate::http::body::document::read(body, LIST_BYTES_MAX).await?;
-    let delete = document::delete(&text)?;
+    let delete = document::limited_delete(&text)?;
     let (quiet, bypass) = (delete.quiet, extract::switch(request, "x-amz-bypass-governance-retention")?);
     Ok(reply::object::delete_many(&object::delete_many::run(&call, &bucket, delete, bypass).await?, quiet))
 }

@@ -21,12 +21,12 @@ use bytes::Bytes;
 use super::extract::attributes;
 use super::extract::attributes::Source;
 use super::extract::bucket_of;
+use super::pipeline::Pipeline;
 use super::route::key_too_long;
 use crate::auth::AuthenticatedForm;
 use crate::auth::sign::encoded;
 use crate::base::Md5Digest;
 use crate::gateway::Entrance;
-use crate::gateway::Gateway;
 use crate::gateway::proof::FormSignature;
 use crate::gateway::request::Request;
 use crate::gateway::request::latin1;
@@ -56,7 +56,7 @@ use multipart_form::PostForm;
 
 /// Processes a POST form and stores its file.
 pub(crate) async fn upload(
-    gateway: &Gateway,
+    pipeline: &Pipeline,
     request: &Request<'_>,
     route: &Route,
     request_body: &mut RequestBody,
@@ -70,7 +70,7 @@ pub(crate) async fn upload(
         Ok((form, file))
     });
     let (admitted, (form, file, authenticated)) =
-        gateway.admit(Entrance::Form, request, Some(route), proof, request_log).await?;
+        pipeline.gateway.admit(Entrance::Form, request, Some(route), proof, request_log).await?;
     let key = key(&form)?;
     let operation_request = OperationRequest {
         operation: Operation::PostObject,
@@ -99,7 +99,10 @@ pub(crate) async fn upload(
         Upload { file, form: authenticated, received: 0, expected_digests: expected_digests(&form)? };
     let output = put::run(&call, input, &mut body).await;
     request_body.set_form_progress(body.received, body.file.has_ended());
-    Ok(post_reply.reply(&form, &output?))
+    match output {
+        Ok(output) => Ok(post_reply.reply(&form, &output)),
+        Err(error) => Err(pipeline.service.naming_quota(error, buckets.target()).await),
+    }
 }
 
 impl PostForm {
