@@ -104,6 +104,9 @@ pub(super) fn raw_parameters(query: &str) -> impl Iterator<Item = (&str, &str)> 
 /// Appends the query parameters with normalized encoding, sorted by name and value. The signature is left
 /// out.
 pub(super) fn push_query(raw: &str, order: ValueOrder, out: &mut Vec<u8>) {
+    if raw.is_empty() {
+        return;
+    }
     let mut text = Vec::with_capacity(raw.len() + 16);
     // Start, equals sign and end of each parameter in `text`.
     let mut spans: Vec<(usize, usize, usize)> = Vec::new();

@@ -129,8 +129,9 @@ impl Pipeline {
         let is_charged = is_charged_to_requester(request, admitted.identity(), &buckets)?;
         let units = reserve(admitted, route.operation).await?;
         let (is_signed, client) = (*admitted.identity() != Identity::Anonymous, admitted.client());
-        let authorized = AuthorizedRequest { request, route, call, is_signed, client, payload };
-        let mut reply = match dispatch(authorized, body).await {
+        let result =
+            dispatch(AuthorizedRequest { request, route, call, is_signed, client, payload }, body).await;
+        let mut reply = match result {
             Ok(reply) => reply,
             Err(error) => return Err(Box::pin(self.service.naming_quota(error, buckets.target())).await),
         };

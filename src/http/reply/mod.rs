@@ -62,7 +62,9 @@ impl ReplyBody {
 impl Reply {
     /// Creates a reply without a body.
     pub fn empty(status: StatusCode) -> Self {
-        Self { status, headers: HeaderMap::with_capacity(14), body: ReplyBody::Empty }
+        // The reply to a deletion has few headers, and room for one header takes 240 bytes.
+        let headers = if status == StatusCode::NO_CONTENT { 7 } else { 14 };
+        Self { status, headers: HeaderMap::with_capacity(headers), body: ReplyBody::Empty }
     }
 
     /// Creates a 200 reply with a small body.

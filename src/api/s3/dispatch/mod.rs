@@ -275,14 +275,14 @@ async fn list_object_versions(authorized: &AuthorizedRequest<'_>) -> ReplyResult
 }
 
 async fn put_object(authorized: AuthorizedRequest<'_>, request_body: &mut RequestBody) -> ReplyResult {
-    let AuthorizedRequest { request, route, ref call, payload, .. } = authorized;
+    let AuthorizedRequest { request, route, call, payload, .. } = authorized;
     let input = extract::object::put(request, &route.target)?;
     let offset = extract::object::write_offset(request)?;
     let body = request_body.decode(request, payload)?;
     let Some(offset) = offset else {
-        return Ok(reply::object::put(&object::put::run(call, input, body).await?));
+        return Ok(reply::object::put(&object::put::run(&call, input, body).await?));
     };
-    Ok(reply::object::append(&Box::pin(object::append::run(call, input, offset, body)).await?))
+    Ok(reply::object::append(&Box::pin(object::append::run(&call, input, offset, body)).await?))
 }
 
 async fn rename_object(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
