@@ -70,6 +70,12 @@ impl ClientError {
         }
     }
 
+    /// Returns whether the server asks for fewer requests.
+    pub(crate) fn is_throttling(&self) -> bool {
+        self.reply()
+            .is_some_and(|reply| matches!(reply.response.status, 429 | 503) || reply.code == "SlowDown")
+    }
+
     /// Returns the pause that the server demands before the next attempt, as seconds or as a date.
     pub(super) fn retry_after(&self) -> Option<Duration> {
         let response = &self.reply().filter(|_| self.is_transient())?.response;

@@ -180,7 +180,8 @@ fn pool(dialer: &Arc<Dialer>, uses_tls: bool) -> awc::Client {
                 Ok(Connection::new(target.request().clone(), socket))
             }
         });
-        let connector = awc::Connector::new().connector(connect).timeout(CONNECT_MAX);
+        // Callers limit their requests. With a limit here, slow downloads would keep all others from connecting.
+        let connector = awc::Connector::new().connector(connect).timeout(CONNECT_MAX).limit(0);
         let pool = awc::Client::builder().connector(connector).disable_redirects().disable_timeout().finish();
         pools.push((Arc::downgrade(dialer), uses_tls, pool.clone()));
         pool

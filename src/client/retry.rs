@@ -14,17 +14,28 @@ pub(crate) struct Retries {
     first_pause: Duration,
     /// If the server demands a longer pause, the request fails at once.
     pause_max: Duration,
+    /// Total of the pauses up to which a server that throttles gets more attempts.
+    patience: Duration,
 }
 
 impl Retries {
     /// For requests that a client or an operator waits for. The second attempt also covers a connection that
     /// the server has closed while the request was on its way.
-    pub(crate) const QUICK: Self =
-        Self { attempts: 2, first_pause: Duration::from_millis(50), pause_max: Duration::from_secs(2) };
+    pub(crate) const QUICK: Self = Self {
+        attempts: 2,
+        first_pause: Duration::from_millis(50),
+        pause_max: Duration::from_secs(2),
+        patience: Duration::ZERO,
+    };
 
-    /// For part files and the archive, where one failed request fails a whole transfer.
-    pub(crate) const STORAGE: Self =
-        Self { attempts: 3, first_pause: Duration::from_millis(200), pause_max: Duration::from_secs(5) };
+    /// For part files and the archive, where one failed request fails a whole transfer. Clouds throttle for
+    /// some seconds while they adapt to a load, and SDKs wait for a minute.
+    pub(crate) const STORAGE: Self = Self {
+        attempts: 3,
+        first_pause: Duration::from_millis(200),
+        pause_max: Duration::from_secs(5),
+        patience: Duration::from_secs(8),
+    };
 
     /// Repeats `attempt` after transient errors. Returns the result of the last one.
     pub(crate) async fn run<T>(
@@ -32,15 +43,20 @@ impl Retries {
         attempt: impl AsyncFn() -> Result<T, ClientError>,
     ) -> Result<T, ClientError> {
         let mut backoff = Backoff::new(self.first_pause, self.pause_max);
-        for _ in 1..self.attempts {
-            match attempt().await {
-                Err(error) if error.is_transient() && error.retry_after() <= Some(self.pause_max) => {
-                    tokio::time::sleep(error.retry_after().unwrap_or_default() + backoff.next_delay()).await;
-                }
+        let (mut attempts, mut paused) = (0, Duration::ZERO);
+        loop {
+            let error = match attempt().await {
+                Err(error) if error.is_transient() && error.retry_after() <= Some(self.pause_max) => error,
                 result => return result,
+            };
+            attempts += 1;
+            if attempts >= self.attempts && !(error.is_throttling() && paused < self.patience) {
+                return Err(error);
             }
+            let pause = error.retry_after().unwrap_or_default() + backoff.next_delay();
+            paused += pause;
+            tokio::time::sleep(pause).await;
         }
-        attempt().await
     }
 }
 

@@ -14,7 +14,8 @@ fn status(status: u16, code: &str, headers: &[(&str, &str)]) -> ClientError {
 
 #[tokio::test]
 async fn only_transient_errors_are_repeated() {
-    let retries = Retries { first_pause: Duration::from_millis(1), ..Retries::STORAGE };
+    let retries =
+        Retries { first_pause: Duration::from_millis(1), patience: Duration::ZERO, ..Retries::STORAGE };
     for (error, expected) in [
         (ClientError::Unavailable("the connection ended".to_owned()), 3),
         (status(503, "", &[]), 3),
@@ -33,6 +34,23 @@ async fn only_transient_errors_are_repeated() {
         };
         assert_eq!(retries.run(attempt).await.unwrap_err().to_string(), error.to_string());
         assert_eq!(attempts.get(), expected, "{error}");
+    }
+}
+
+#[tokio::test]
+async fn a_server_that_throttles_gets_more_attempts_for_a_limited_time() {
+    let (first_pause, patience) = (Duration::from_millis(1), Duration::from_millis(100));
+    let retries = Retries { first_pause, patience, ..Retries::STORAGE };
+    for (error, expected) in
+        [(status(503, "SlowDown", &[]), 8..=9), (status(429, "", &[]), 8..=9), (status(500, "", &[]), 3..=3)]
+    {
+        let attempts = Cell::new(0);
+        let attempt = async || {
+            attempts.set(attempts.get() + 1);
+            Err::<(), _>(error.clone())
+        };
+        assert!(retries.run(attempt).await.is_err());
+        assert!(expected.contains(&attempts.get()), "{error}: {}", attempts.get());
     }
 }
 

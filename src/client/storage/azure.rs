@@ -8,6 +8,7 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use bytes::Bytes;
 use md5::Md5;
 
+use super::RemoteChunks;
 use super::RemoteFuture;
 use super::RemoteStorage;
 use super::http;
@@ -17,6 +18,7 @@ use crate::client::BufferedResponse;
 use crate::client::ClientError;
 use crate::client::HttpClient;
 use crate::client::OutgoingRequest;
+use crate::client::StreamedResponse;
 use crate::client::byte_range;
 use crate::client::text_header;
 use crate::s3::date;
@@ -44,7 +46,7 @@ impl AzureClient {
         Self { client: HttpClient::default(), account, endpoint, path, clock }
     }
 
-    /// Signs and sends a request for a blob.
+    /// Sends a request for a blob, and repeats it after transient errors.
     async fn send(
         &self,
         method: &'static str,
@@ -52,40 +54,76 @@ impl AzureClient {
         range: Option<&Range<u64>>,
         body: &[Bytes],
     ) -> Result<BufferedResponse, ClientError> {
+        let md5 = match method {
+            "PUT" => BASE64.encode(http::digest::<Md5>(body).await),
+            _ => String::new(),
+        };
+        let attempt = async || self.request(method, name, range, body, &md5).await;
+        http::send(http::transferred(body, range) / http::PARTS_RATE_MIN, attempt).await
+    }
+
+    /// Sends a GET for a range once.
+    async fn request_range(&self, name: &str, range: &Range<u64>) -> Result<StreamedResponse, ClientError> {
+        self.request("GET", name, Some(range), &[], "").await
+    }
+
+    /// Signs a request for a blob, and sends it once. `md5` is that of the body of a PUT, and otherwise empty.
+    async fn request(
+        &self,
+        method: &'static str,
+        name: &str,
+        range: Option<&Range<u64>>,
+        body: &[Bytes],
+        md5: &str,
+    ) -> Result<StreamedResponse, ClientError> {
         let (path, length) = (format!("{}{name}", self.path), http::transferred(body, None));
-        let (mut signed, mut md5) = (Vec::new(), String::new());
+        let mut signed = Vec::new();
         if method == "PUT" {
             signed.push(("x-ms-blob-type", "BlockBlob".to_owned()));
-            md5 = BASE64.encode(http::digest::<Md5>(body).await);
         }
         signed.extend(range.map(|range| ("x-ms-range", byte_range(range))));
         signed.push(("x-ms-version", VERSION.to_owned()));
-        let attempt = async || {
-            // Without this header, the HTTP client adds one that the signature does not cover.
-            let date = date::http(self.clock.now());
-            let request =
-                AzureRequest { method, path: &path, length, md5: &md5, date: &date, headers: &signed };
-            let authorization = self.account.authorization(&request);
-            let others = [("content-md5", md5.clone()), ("date", date), ("authorization", authorization)];
-            let headers = signed.iter().cloned().chain(others).filter(|(_, value)| !value.is_empty());
-            let headers = headers.map(|(name, value)| text_header(name, value)).collect();
-            let (path, body) = (path.clone(), http::segments(body));
-            let request = OutgoingRequest { method, path, query: String::new(), headers, body };
-            self.client.request(&self.endpoint, request).await
-        };
-        http::send(http::transferred(body, range) / http::PARTS_RATE_MIN, attempt).await
+        // Without this header, the HTTP client adds one that the signature does not cover.
+        let date = date::http(self.clock.now());
+        let request = AzureRequest { method, path: &path, length, md5, date: &date, headers: &signed };
+        let authorization = self.account.authorization(&request);
+        let others = [("content-md5", md5.to_owned()), ("date", date), ("authorization", authorization)];
+        let headers = signed.into_iter().chain(others).filter(|(_, value)| !value.is_empty());
+        let headers = headers.map(|(name, value)| text_header(name, value)).collect();
+        let request =
+            OutgoingRequest { method, path, query: String::new(), headers, body: http::segments(body) };
+        self.client.request(&self.endpoint, request).await
     }
 }
 
 impl RemoteStorage for AzureClient {
     fn put<'a>(&'a self, name: &'a str, body: Vec<Bytes>) -> RemoteFuture<'a, ()> {
-        http::described(self, async move { http::stored(self.send("PUT", name, None, &body).await?, 201) })
+        http::described_write(
+            self,
+            async move { http::stored(self.send("PUT", name, None, &body).await?, 201) },
+        )
     }
 
     fn get<'a>(&'a self, name: &'a str, range: Option<Range<u64>>) -> RemoteFuture<'a, Option<Bytes>> {
         http::described(self, async move {
             http::read_object(self.send("GET", name, range.as_ref(), &[]).await, range, MISSING)
         })
+    }
+
+    fn get_chunks<'a>(
+        &'a self,
+        name: &'a str,
+        range: Range<u64>,
+        bytes_max: u64,
+    ) -> RemoteFuture<'a, Option<RemoteChunks<'a>>> {
+        http::described(self, async move {
+            let attempt = async || self.request_range(name, &range).await;
+            http::get_chunks(self, (&range, bytes_max), MISSING, attempt).await
+        })
+    }
+
+    fn probe<'a>(&'a self, name: &'a str) -> RemoteFuture<'a, ()> {
+        http::described(self, http::probe(MISSING, async move || self.request_range(name, &(0..1)).await))
     }
 
     fn place(&self) -> String {

@@ -4,11 +4,16 @@ use std::ops::Range;
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::StreamExt as _;
+use futures_util::stream;
 use sha2::Digest;
 use sha2::digest::Output;
 
+use super::RemoteChunks;
 use super::RemoteFuture;
 use super::RemoteStorage;
+use super::StorageRefusal;
+use super::range_body::RangeBody;
 use crate::client::BufferedResponse;
 use crate::client::ClientError;
 use crate::client::ErrorReply;
@@ -18,7 +23,7 @@ use crate::client::StreamedResponse;
 use crate::client::within;
 
 /// Time limit of an attempt that transfers no data.
-const BASE_TIME: Duration = match cfg!(test) {
+pub(super) const BASE_TIME: Duration = match cfg!(test) {
     true => Duration::from_secs(2),
     false => Duration::from_secs(10),
 };
@@ -35,12 +40,76 @@ pub(super) async fn send(
     Retries::STORAGE.run(async || within(BASE_TIME + Duration::from_secs(seconds), attempt()).await).await
 }
 
+/// Sends a GET for a range, and returns its body while it arrives. `missing` is the error code for an object that does not exist.
+pub(super) async fn get_chunks<'a>(
+    storage: &'a dyn RemoteStorage,
+    (range, bytes_max): (&Range<u64>, u64),
+    missing: &str,
+    request: impl AsyncFn() -> Result<StreamedResponse, ClientError>,
+) -> Result<Option<RemoteChunks<'a>>, ClientError> {
+    let attempt = async || match request().await?.success().await? {
+        response @ StreamedResponse { status: 200 | 206, .. } => RangeBody::new(response, range, bytes_max),
+        response => Err(ErrorReply::new(response.document().await?).into()),
+    };
+    let next = move |mut body: RangeBody| async move {
+        let chunk = body.next().await.map_err(|reason| format!("{}: {reason}", storage.place()))?;
+        Ok(chunk.map(|chunk| (chunk, body)))
+    };
+    match Retries::STORAGE.run(async || within(BASE_TIME, attempt()).await).await {
+        Ok(body) => Ok(Some(stream::try_unfold(body, next).boxed_local())),
+        // The object ends before the range begins.
+        Err(ClientError::Status(reply)) if reply.response.status == 416 => {
+            Ok(Some(stream::empty().boxed_local()))
+        }
+        Err(error) => if_missing(error, missing).map(|()| None),
+    }
+}
+
+/// Sends a GET for the first byte of an object, which need not exist. A busy storage is not asked again.
+pub(super) async fn probe(
+    missing: &str,
+    request: impl AsyncFn() -> Result<StreamedResponse, ClientError>,
+) -> Result<(), ClientError> {
+    let attempt = async || match request().await?.success().await {
+        Err(error) if error.is_throttling() => Ok(Err(error)),
+        response => Ok(Ok(response?.document().await?)),
+    };
+    read_object(Retries::QUICK.run(attempt).await.and_then(|response| response), None, missing).map(drop)
+}
+
 /// Boxes a request, and adds the place of the storage to its error.
 pub(super) fn described<'a, T>(
     storage: &'a dyn RemoteStorage,
     request: impl Future<Output = Result<T, ClientError>> + 'a,
 ) -> RemoteFuture<'a, T> {
-    Box::pin(async move { request.await.map_err(|error| format!("{}: {error}", storage.place())) })
+    Box::pin(async move { request.await.map_err(|error| describe(storage, &error)) })
+}
+
+/// Like [`described`] for a PUT, which can also fail because the storage is full.
+pub(super) fn described_write<'a>(
+    storage: &'a dyn RemoteStorage,
+    request: impl Future<Output = Result<(), ClientError>> + 'a,
+) -> RemoteFuture<'a, ()> {
+    Box::pin(async move {
+        request.await.map_err(|error| match error.reply().is_some_and(is_full) {
+            true => StorageRefusal::Full.because(format_args!("{}: {error}", storage.place())),
+            false => describe(storage, &error),
+        })
+    })
+}
+
+fn describe(storage: &dyn RemoteStorage, error: &ClientError) -> String {
+    let reason = format!("{}: {error}", storage.place());
+    if error.is_throttling() { StorageRefusal::Busy.because(reason) } else { reason }
+}
+
+/// Returns whether a write was refused because of full disks or a quota.
+fn is_full(reply: &ErrorReply) -> bool {
+    // MinIO has XMinioAdminBucketQuotaExceeded, and Ceph's gateway QuotaExceeded. Garage names its quota only in the message.
+    reply.response.status == 507
+        || reply.code == "XMinioStorageFull"
+        || reply.code.ends_with("QuotaExceeded")
+        || (reply.response.status == 403 && reply.message.contains("quota is reached"))
 }
 
 /// Returns the number of bytes that a request transfers.

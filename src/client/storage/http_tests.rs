@@ -58,3 +58,45 @@ async fn a_server_that_never_answers_is_an_error() {
         assert_eq!(result.unwrap_err().to_string(), "no response in time");
     }
 }
+
+#[test]
+fn full_disks_and_quotas_are_recognised() {
+    for (status, body, expected) in [
+        (507, "", true),
+        (507, "<Error><Code>XMinioStorageFull</Code></Error>", true),
+        (400, "<Error><Code>XMinioAdminBucketQuotaExceeded</Code></Error>", true),
+        (403, "<Error><Code>QuotaExceeded</Code></Error>", true),
+        (
+            403,
+            "<Error><Code>AccessDenied</Code><Message>Bucket size quota is reached</Message></Error>",
+            true,
+        ),
+        (403, "<Error><Code>AccessDenied</Code></Error>", false),
+        (503, "<Error><Code>SlowDown</Code></Error>", false),
+    ] {
+        assert_eq!(is_full(&ErrorReply::new(response(status, body))), expected, "{status} {body}");
+    }
+}
+
+#[tokio::test]
+async fn a_probe_does_not_ask_a_busy_server_again() {
+    for (status, body, is_ok, expected) in [
+        (206, "x", true, 1),
+        (404, "<Error><Code>NoSuchKey</Code></Error>", true, 1),
+        (503, "", false, 1),
+        (403, "", false, 1),
+        (500, "", false, 2),
+    ] {
+        let attempts = std::cell::Cell::new(0);
+        let request = async || {
+            attempts.set(attempts.get() + 1);
+            let body = Box::pin(stream::iter([Ok(Bytes::from(body))]));
+            Ok(StreamedResponse { status, headers: Vec::new(), body })
+        };
+        assert_eq!(
+            (probe("NoSuchKey", request).await.is_ok(), attempts.get()),
+            (is_ok, expected),
+            "{status}"
+        );
+    }
+}

@@ -2,15 +2,25 @@
 
 pub(crate) mod azure;
 mod http;
+mod range_body;
+mod refusal;
 pub(crate) mod s3;
 
 use std::ops::Range;
 use std::pin::Pin;
 
 use bytes::Bytes;
+use futures_util::Stream;
+use futures_util::StreamExt as _;
+use futures_util::stream;
+
+pub(crate) use refusal::StorageRefusal;
 
 /// Response of another storage system. The error is a reason for the log.
 pub type RemoteFuture<'a, T> = Pin<Box<dyn Future<Output = Result<T, String>> + 'a>>;
+
+/// Bytes of an object in another storage system, in order. No bytes follow an error.
+pub type RemoteChunks<'a> = Pin<Box<dyn Stream<Item = Result<Bytes, String>> + 'a>>;
 
 /// Storage of another system: a map from names to immutable objects.
 ///
@@ -21,6 +31,33 @@ pub trait RemoteStorage: Send + Sync {
     /// Reads an object, or a range within it. Returns `None` if the object does not exist. If the object ends within the
     /// range, the result is shorter.
     fn get<'a>(&'a self, name: &'a str, range: Option<Range<u64>>) -> RemoteFuture<'a, Option<Bytes>>;
+    /// Reads a range like [`Self::get`], in chunks of at most `bytes_max` bytes, which is all that the caller has memory for.
+    /// If the chunks end with an error, the caller asks for the rest again. The default sends one request for each chunk.
+    fn get_chunks<'a>(
+        &'a self,
+        name: &'a str,
+        range: Range<u64>,
+        bytes_max: u64,
+    ) -> RemoteFuture<'a, Option<RemoteChunks<'a>>> {
+        let read = move |from: u64| async move {
+            let end = range.end.min(from.saturating_add(bytes_max.max(1)));
+            let Some(bytes) = self.get(name, Some(from..end)).await? else { return Ok(None) };
+            let next = (bytes.len() as u64 == end - from && end < range.end).then_some(end);
+            Ok::<_, String>(Some((bytes, next)))
+        };
+        Box::pin(async move {
+            let Some((first, next)) = read(range.start).await? else { return Ok(None) };
+            let others = stream::try_unfold(next, move |from| async move {
+                let Some(from) = from else { return Ok(None) };
+                read(from).await?.map(Some).ok_or_else(|| format!("{name} was deleted while it was read"))
+            });
+            Ok(Some(stream::iter([Ok(first)]).chain(others).boxed_local()))
+        })
+    }
+    /// Finds out whether the storage answers a read of this object, which need not exist. It does not wait for a busy storage.
+    fn probe<'a>(&'a self, name: &'a str) -> RemoteFuture<'a, ()> {
+        Box::pin(async move { self.get(name, Some(0..1)).await.map(drop) })
+    }
     /// Lists some names that begin with `prefix`. The list is empty only if there are none. Only the archive uses this.
     fn list<'a>(&'a self, prefix: &'a str) -> RemoteFuture<'a, Vec<String>> {
         Box::pin(std::future::ready(Err(format!(

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use md5::Md5;
 use sha2::Sha256;
 
+use super::RemoteChunks;
 use super::RemoteFuture;
 use super::RemoteStorage;
 use super::http;
@@ -20,6 +21,7 @@ use crate::client::ClientError;
 use crate::client::S3Client;
 use crate::client::S3Endpoint;
 use crate::client::S3Request;
+use crate::client::StreamedResponse;
 use crate::client::byte_range;
 use crate::client::text_header;
 use crate::s3::xml::read::parse;
@@ -96,6 +98,14 @@ impl BucketClient {
         http::send(http::transferred(body, range) / self.rate_min, attempt).await
     }
 
+    /// Sends a GET for a range once.
+    async fn request_range(&self, name: &str, range: &Range<u64>) -> Result<StreamedResponse, ClientError> {
+        let key = format!("{}{name}", self.prefix);
+        let request =
+            S3Request::new("GET", &self.bucket, &key).with_headers([text_header("range", byte_range(range))]);
+        self.client.request(&self.server, request.encode()).await
+    }
+
     /// Returns the names on the first page that has any.
     async fn list_names(&self, prefix: &str) -> Result<Vec<String>, ClientError> {
         let (prefix, mut token) = (format!("{}{prefix}", self.prefix), String::new());
@@ -122,13 +132,32 @@ impl BucketClient {
 
 impl RemoteStorage for BucketClient {
     fn put<'a>(&'a self, name: &'a str, body: Vec<Bytes>) -> RemoteFuture<'a, ()> {
-        http::described(self, async move { http::stored(self.send("PUT", name, None, &body).await?, 200) })
+        http::described_write(
+            self,
+            async move { http::stored(self.send("PUT", name, None, &body).await?, 200) },
+        )
     }
 
     fn get<'a>(&'a self, name: &'a str, range: Option<Range<u64>>) -> RemoteFuture<'a, Option<Bytes>> {
         http::described(self, async move {
             http::read_object(self.send("GET", name, range.as_ref(), &[]).await, range, MISSING)
         })
+    }
+
+    fn get_chunks<'a>(
+        &'a self,
+        name: &'a str,
+        range: Range<u64>,
+        bytes_max: u64,
+    ) -> RemoteFuture<'a, Option<RemoteChunks<'a>>> {
+        http::described(self, async move {
+            let attempt = async || self.request_range(name, &range).await;
+            http::get_chunks(self, (&range, bytes_max), MISSING, attempt).await
+        })
+    }
+
+    fn probe<'a>(&'a self, name: &'a str) -> RemoteFuture<'a, ()> {
+        http::described(self, http::probe(MISSING, async move || self.request_range(name, &(0..1)).await))
     }
 
     fn list<'a>(&'a self, prefix: &'a str) -> RemoteFuture<'a, Vec<String>> {
