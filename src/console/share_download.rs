@@ -19,7 +19,6 @@ use crate::gateway::request::Request;
 use crate::gateway::request_log::RequestLog;
 use crate::http::body::request_body::RequestBody;
 use crate::http::reply::Reply;
-use crate::http::reply::ReplyBody;
 use crate::iam::share_link::link_ended;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
@@ -130,12 +129,10 @@ async fn read_folder(
     operation: Operation,
     link: &ShareLink,
 ) -> Result<Reply, Error> {
-    let mut reply = zip::archive(admitted, bucket_name(&link.bucket)?, vec![link.key.clone()]).await?;
+    let mut reply =
+        zip::archive(admitted, operation, bucket_name(&link.bucket)?, vec![link.key.clone()]).await?;
     let name = link.key.trim_end_matches('/').rsplit('/').next().filter(|name| !name.is_empty());
     reply.set("content-disposition", &disposition(&format!("{}.zip", name.unwrap_or(&link.bucket))));
-    if operation == Operation::HeadObject {
-        reply.body = ReplyBody::Empty;
-    }
     Ok(reply)
 }
 

@@ -2,6 +2,8 @@
 //! signature in the query, so that a browser can download it by itself.
 
 use actix_web::http::StatusCode;
+use futures_util::StreamExt as _;
+use futures_util::stream;
 
 use crate::gateway::Admitted;
 use crate::gateway::Entrance;
@@ -33,7 +35,7 @@ pub(super) async fn answer(
     let (admitted, _) = gateway.admit(Entrance::Zip, request, Some(&route), HeadSignature, log).await?;
     let items: Vec<String> = serde_json::from_str(request.query.get("items").unwrap_or_default())
         .map_err(|_| Error::with(ErrorCode::InvalidRequest, "items must be a list of keys and folders"))?;
-    let mut reply = archive(&admitted, bucket_name(bucket)?, items).await?;
+    let mut reply = archive(&admitted, Operation::GetObject, bucket_name(bucket)?, items).await?;
     // The browser takes the name of the file from the path.
     reply.set("content-disposition", "attachment");
     Ok(reply)
@@ -47,6 +49,7 @@ pub(super) fn bucket_name(name: &str) -> Result<BucketName, Error> {
 /// Returns the reply with an archive of these keys and folders.
 pub(super) async fn archive(
     admitted: &Admitted<'_>,
+    operation: Operation,
     bucket: BucketName,
     items: Vec<String>,
 ) -> Result<Reply, Error> {
@@ -54,6 +57,11 @@ pub(super) async fn archive(
     reply.set("content-type", "application/zip");
     reply.set("x-content-type-options", "nosniff");
     reply.set("cache-control", "no-store");
-    reply.body = ReplyBody::Stream(None, admitted.zip(bucket, items).await?);
+    let mut archive = admitted.zip(bucket, items).await?;
+    if operation == Operation::GetObject {
+        // If the first file cannot be read, the reply can still have an error status.
+        let first = archive.next().await.transpose()?;
+        reply.body = ReplyBody::Stream(None, Box::pin(stream::iter(first.map(Ok)).chain(archive)));
+    }
     Ok(reply)
 }

@@ -159,6 +159,7 @@ pub use remote::CephPool;
 pub use remote::CephStorage;
 #[cfg(feature = "hdfs")]
 pub use remote::HdfsStorage;
+pub use remote::RemoteChunks;
 pub use remote::RemoteFuture;
 pub use remote::RemotePartFiles;
 pub use remote::RemoteStorage;
@@ -242,6 +243,9 @@ pub struct Store {
     entropy: Arc<dyn Entropy>,
     settings: Settings,
     archive: Option<ArchiveTier>,
+    /// Connection for downloads from the archive, from the first one on.
+    archive_opener: Mutex<Option<Arc<remote::PartOpener>>>,
+    broken_reads: Arc<blobs::reply::BrokenReads>,
     /// Engines that the data must move to. The job `migrate` takes them.
     migration_target: Mutex<Option<BoundTarget>>,
     /// `None` if there are no volumes.
@@ -415,6 +419,8 @@ impl Store {
             entropy,
             settings,
             archive: None,
+            archive_opener: Mutex::default(),
+            broken_reads: Arc::default(),
             migration_target: Mutex::default(),
         }
     }

@@ -76,6 +76,8 @@ pub struct Metrics {
     replication_waiting: IntGaugeVec,
     replication_lag: IntGaugeVec,
     old_server_requests: IntCounterVec,
+    part_store_requests: IntCounterVec,
+    part_store_seconds: HistogramVec,
     /// Bytes restored from the archive.
     pub restored_bytes: IntCounter,
     lifecycle_actions: IntCounterVec,
@@ -242,6 +244,22 @@ impl Metrics {
                 "holdall_old_server_requests_total",
                 "Requests to the old server of an import",
                 &["result"],
+            )?,
+            part_store_requests: counters(
+                "holdall_part_store_requests_total",
+                "Requests to the part store",
+                &["operation", "result"],
+            )?,
+            part_store_seconds: register(
+                &registry,
+                HistogramVec::new(
+                    buckets(
+                        "holdall_part_store_request_duration_seconds",
+                        "Time until the part store answers",
+                        SECONDS,
+                    ),
+                    &["operation"],
+                ),
             )?,
             lifecycle_actions: counters(
                 "holdall_lifecycle_actions_total",
@@ -425,6 +443,13 @@ impl Metrics {
     /// Counts a request to the old server of an import: `done`, `missing`, `refused` or `failed`.
     pub fn old_server_request(&self, result: &str) {
         self.old_server_requests.with_label_values(&[result]).inc();
+    }
+
+    /// Records a request to the part store: `get`, `put` or `delete`.
+    pub(crate) fn part_store_request(&self, operation: &str, has_succeeded: bool, seconds: f64) {
+        let result = if has_succeeded { "ok" } else { "error" };
+        self.part_store_requests.with_label_values(&[operation, result]).inc();
+        self.part_store_seconds.with_label_values(&[operation]).observe(seconds);
     }
 
     /// Replaces the metrics of all event targets.

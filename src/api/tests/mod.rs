@@ -28,6 +28,7 @@ mod revocation_model;
 mod sharing;
 mod side_effects;
 mod tags;
+mod unreadable;
 mod website;
 
 use std::sync::Arc;

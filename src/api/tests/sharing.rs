@@ -457,7 +457,7 @@ async fn a_form_cannot_claim_that_it_replaces_nothing() {
 }
 
 /// Returns the path of an archive, signed as a browser uses it.
-fn archive(items: &Value, caller: &Caller) -> String {
+pub(super) fn archive(items: &Value, caller: &Caller) -> String {
     let query = format!("bucket=bkt&items={}", sign::encoded(&items.to_string()));
     let token = caller.1.as_ref().map(|token| format!("&X-Amz-Security-Token={}", sign::encoded(token)));
     let uri = format!("/-/zip/a.zip?{query}{}", token.unwrap_or_default());

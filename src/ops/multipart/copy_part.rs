@@ -96,7 +96,7 @@ async fn open_source(
         let range = copy_range(input.range.as_deref(), head.size)?;
         let encryption = object.record.body.encryption.as_deref();
         let data_key = call.data_key(encryption, source.customer_key.as_ref()).await?;
-        match call.store().blobs().open_with(&object, range, data_key.as_ref()).await {
+        match call.store().blobs().open_for_reply(&bucket, &object, range, data_key.as_ref()).await {
             Ok(reader) => return Ok((Box::new(reader), public_version(&bucket, head.version)?)),
             Err(OpenError::Changed) => {}
             Err(OpenError::Store(error)) => return Err(error.into()),

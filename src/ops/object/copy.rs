@@ -5,6 +5,8 @@
 //! source does not have, if the copy needs another encryption of the content, if the source is archived, or if
 //! it is a small multipart object.
 
+use std::sync::Arc;
+
 use crate::base::Timestamp;
 use crate::base::VersionId;
 use crate::crypto::DataKey;
@@ -130,7 +132,9 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
         refuse_unchanged_copy(input, &object.record, &new)?;
         authorize_tags(call, input, &object.record).await?;
         let tags = new.tags.clone();
-        if let CopyOutcome::Done(committed) = copy(call, input, &object, &bucket, new).await? {
+        if let CopyOutcome::Done(committed) =
+            copy(call, input, (&source_bucket, &object), &bucket, new).await?
+        {
             let source_version = public_version(&source_bucket, object.record.head.version)?;
             return output(call, input, (&bucket, committed, &tags), source_version);
         }
@@ -225,7 +229,7 @@ fn needs_content(algorithm: Option<ChecksumAlgorithm>, existing: Option<&ObjectC
 async fn copy(
     call: &OperationContext<'_>,
     input: &Input,
-    source: &Object,
+    (source_bucket, source): (&Arc<Bucket>, &Object),
     bucket: &Bucket,
     mut new: NewObject,
 ) -> Result<CopyOutcome, Error> {
@@ -241,7 +245,7 @@ async fn copy(
     if must_copy_content {
         // Boxed, because this future is large and rare. Otherwise it would increase the size of every
         // request.
-        return Box::pin(copy_content(call, input, (source, data_key), bucket, new)).await;
+        return Box::pin(copy_content(call, input, (source_bucket, source, data_key), bucket, new)).await;
     }
     if let (Some(holder), Some(key)) = (holder, data_key) {
         new.encryption = Some(call.seal_data_key(holder, &key, None).await?);
@@ -282,11 +286,12 @@ async fn copy_by_reference(
 async fn copy_content(
     call: &OperationContext<'_>,
     input: &Input,
-    (source, data_key): (&Object, Option<DataKey>),
+    (source_bucket, source, data_key): (&Arc<Bucket>, &Object, Option<DataKey>),
     bucket: &Bucket,
     new: NewObject,
 ) -> Result<CopyOutcome, Error> {
-    let opened = call.store().blobs().open_with(source, 0..source.record.head.size, data_key.as_ref()).await;
+    let range = 0..source.record.head.size;
+    let opened = call.store().blobs().open_for_reply(source_bucket, source, range, data_key.as_ref()).await;
     let mut reader = match opened {
         Ok(reader) => reader,
         Err(OpenError::Changed) => return Ok(CopyOutcome::SourceChanged),

@@ -98,7 +98,12 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
             return Ok(Output::NotModified(Box::new(ObjectInfo::of(&bucket, &object.record)?)));
         };
         let data_key = call.data_key(encryption, customer_key).await?;
-        match call.store().blobs().open_with(&object, selected.range.clone(), data_key.as_ref()).await {
+        match call
+            .store()
+            .blobs()
+            .open_for_reply(&bucket, &object, selected.range.clone(), data_key.as_ref())
+            .await
+        {
             Ok(reader) => {
                 let mut info = call.object_info(&input.name, &bucket, &object.record).await?;
                 info.encryption = EncryptionInfo::of(encryption, customer_key);

@@ -31,6 +31,7 @@ use crate::s3::encryption::CustomerKey;
 use crate::s3::error_code::ErrorCode;
 use crate::select;
 use crate::select::Request;
+use crate::store::Bucket;
 use crate::store::Object;
 use crate::store::OpenError;
 use crate::store::PendingTask;
@@ -71,7 +72,7 @@ pub fn threads() -> ThreadPool {
 pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<SelectReply, Error> {
     select::check_length(&input.request.expression)
         .map_err(|error| Error::with(error.code, error.message))?;
-    let (_, object) = call.object(&input.name).await?;
+    let (bucket, object) = call.object(&input.name).await?;
     let encryption = object.record.body.encryption.as_deref();
     let data_key = call.data_key(encryption, input.customer_key.as_ref()).await?;
     let deadline = tokio::time::Instant::now() + START_WAIT_MAX;
@@ -92,7 +93,8 @@ pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<SelectRepl
             let _ = messages.blocking_send(Err(error));
         }
     })?;
-    let reading = Box::pin(serve_ranges(Arc::clone(&call.service.store), (object, data_key), range_requests));
+    let reading =
+        Box::pin(serve_ranges(Arc::clone(&call.service.store), (bucket, object, data_key), range_requests));
     let probe = Peer::current().map(|peer| (peer, Box::pin(tokio::time::sleep(PROBE_INTERVAL))));
     let mut answer =
         SelectReply { messages: answer, reading: Some(reading), first: None, probe, _query: query };
@@ -150,11 +152,12 @@ struct RangeRequest {
 /// Reads the requested ranges, one after the other.
 async fn serve_ranges(
     store: Arc<Store>,
-    (object, data_key): (Object, Option<DataKey>),
+    (bucket, object, data_key): (Arc<Bucket>, Object, Option<DataKey>),
     mut range_requests: mpsc::UnboundedReceiver<RangeRequest>,
 ) {
     while let Some(RangeRequest { range, chunks }) = range_requests.recv().await {
-        let mut reader = match store.blobs().open_with(&object, range, data_key.as_ref()).await {
+        let mut reader = match store.blobs().open_for_reply(&bucket, &object, range, data_key.as_ref()).await
+        {
             Ok(reader) => reader,
             Err(error) => {
                 let code = match error {

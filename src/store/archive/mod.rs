@@ -17,7 +17,7 @@
 mod discard;
 mod put;
 mod read;
-mod remote;
+pub(super) mod remote;
 mod restore;
 
 use std::convert::Infallible;
@@ -109,7 +109,7 @@ impl Store {
     /// Adds an archive to the store.
     #[must_use]
     pub fn with_archive(self, archive: ArchiveTier) -> Self {
-        Self { archive: Some(archive), ..self }
+        Self { archive: Some(archive), archive_opener: Default::default(), ..self }
     }
 
     fn archive(&self) -> Result<&ArchiveTier, Error> {

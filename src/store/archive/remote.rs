@@ -16,6 +16,7 @@ use super::ArchiveTier;
 use crate::base::BlobId;
 use crate::store::Error;
 use crate::store::RemoteStorage;
+use crate::store::remote::ObjectRange;
 use crate::volume::PartTail;
 
 /// Payload bytes of one slice. It fits into memory, and can be sent again after an error.
@@ -30,8 +31,20 @@ fn slice(archived: BlobId, blob: BlobId, number: u64) -> String {
     format!("{archived}/{blob}/{number:05}")
 }
 
-fn tail(archived: BlobId, blob: BlobId) -> String {
+/// Returns the name of the tail of a part file.
+pub(in crate::store) fn tail(archived: BlobId, blob: BlobId) -> String {
     format!("{archived}/{blob}/tail")
+}
+
+/// Returns where a range of the payload of a part file is, in order.
+pub(in crate::store) fn locate(archived: BlobId, blob: BlobId, range: &Range<u64>) -> Vec<ObjectRange> {
+    let in_slice = |number| {
+        let begin = number * SLICE_BYTES;
+        let range = range.start.saturating_sub(begin)..(range.end - begin).min(SLICE_BYTES);
+        ObjectRange { name: slice(archived, blob, number), range }
+    };
+    let numbers = range.start / SLICE_BYTES..range.end.div_ceil(SLICE_BYTES);
+    numbers.map(in_slice).filter(|located| !located.range.is_empty()).collect()
 }
 
 pub(super) fn unavailable(reason: String) -> Error {
@@ -77,11 +90,9 @@ pub(super) async fn read_range(
     let blocks = tail.blocks_of(&range);
     let mut read = BytesMut::new();
     let mut from = blocks.start;
-    while from < blocks.end {
-        let (number, begin) = (from / SLICE_BYTES, from - from % SLICE_BYTES);
-        let end = blocks.end.min(begin + SLICE_BYTES);
-        let name = slice(archived, blob, number);
-        let bytes = remote.get(&name, Some(from - begin..end - begin)).await.map_err(unavailable)?;
+    for ObjectRange { name, range: within } in locate(archived, blob, &blocks) {
+        let end = from + within.end - within.start;
+        let bytes = remote.get(&name, Some(within)).await.map_err(unavailable)?;
         let bytes = bytes.ok_or_else(|| missing(blob, &name))?;
         if bytes.len() as u64 != end - from || !tail.is_sound(&bytes, from) {
             return Err(damaged(blob, format!("{name} in the archive is damaged")));

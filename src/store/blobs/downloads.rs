@@ -3,8 +3,12 @@
 //! A download holds one chunk that is being sent and one that is being read ahead. Its client may read slowly or not at
 //! all, so the total must not grow with the number of downloads. No download waits for memory that a slow client holds:
 //! new downloads get smaller chunks, and the next chunks of running downloads are smaller too.
+//!
+//! Downloads from other storage systems borrow the memory that the chunks leave over, to receive long ranges ahead. A
+//! download that gets none receives its ranges no faster than its client takes them.
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering;
 
@@ -25,12 +29,14 @@ const CHUNKS_PER_DOWNLOAD: u64 = 4;
 pub(in crate::store) struct Downloads {
     running: AtomicUsize,
     budget_bytes: u64,
+    /// Sum of all loans.
+    lent_bytes: AtomicU64,
 }
 
 impl Downloads {
     /// Creates an empty set of downloads with this budget.
     pub(in crate::store) const fn new(budget_bytes: u64) -> Self {
-        Self { running: AtomicUsize::new(0), budget_bytes }
+        Self { running: AtomicUsize::new(0), budget_bytes, lent_bytes: AtomicU64::new(0) }
     }
 
     /// Registers a download until the returned guard is dropped.
@@ -61,6 +67,58 @@ impl Download {
 impl Drop for Download {
     fn drop(&mut self) {
         self.0.running.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
+/// Running download that can borrow memory.
+pub(in crate::store) struct BorrowingDownload {
+    download: Download,
+    /// Sum of its loans.
+    borrowed_bytes: Arc<AtomicU64>,
+}
+
+/// Memory of the budget, which is free again when this is dropped.
+pub(in crate::store) struct MemoryLoan {
+    downloads: Arc<Downloads>,
+    borrowed_bytes: Arc<AtomicU64>,
+    bytes: u64,
+}
+
+impl BorrowingDownload {
+    pub(in crate::store) fn new(download: Download) -> Self {
+        Self { download, borrowed_bytes: Arc::default() }
+    }
+
+    /// Returns the size of the next chunk: [`Download::chunk_bytes`].
+    pub(in crate::store) fn chunk_bytes(&self) -> u64 {
+        self.download.chunk_bytes()
+    }
+
+    /// Borrows memory, if it is free now. Only the first loan may exceed the equal share of a download. A download that
+    /// is alone leaves half for the next ones, because its client may stop reading.
+    pub(in crate::store) fn borrow(&self, bytes: u64) -> Option<MemoryLoan> {
+        let downloads = &self.download.0;
+        let running = downloads.running.load(Ordering::Relaxed) as u64;
+        let spare = downloads.budget_bytes.saturating_sub(running * CHUNKS_PER_DOWNLOAD * self.chunk_bytes());
+        let borrowed = self.borrowed_bytes.load(Ordering::Relaxed);
+        if borrowed > 0 && borrowed + bytes > spare / running.max(2) {
+            return None;
+        }
+        let add = |lent: u64| Some(lent + bytes).filter(|lent| *lent <= spare);
+        downloads.lent_bytes.fetch_update(Ordering::Relaxed, Ordering::Relaxed, add).ok()?;
+        self.borrowed_bytes.fetch_add(bytes, Ordering::Relaxed);
+        Some(MemoryLoan {
+            downloads: Arc::clone(downloads),
+            borrowed_bytes: Arc::clone(&self.borrowed_bytes),
+            bytes,
+        })
+    }
+}
+
+impl Drop for MemoryLoan {
+    fn drop(&mut self) {
+        self.downloads.lent_bytes.fetch_sub(self.bytes, Ordering::Relaxed);
+        self.borrowed_bytes.fetch_sub(self.bytes, Ordering::Relaxed);
     }
 }
 

@@ -29,3 +29,19 @@ fn slow_clients_hold_at_most_twice_the_budget() {
         .collect();
     assert!(held < 2 * BUDGET, "{held}");
 }
+
+#[test]
+fn loans_stay_within_the_budget_and_leave_memory_for_other_downloads() {
+    let downloads = Arc::new(Downloads::new(64 << 20));
+    let borrow_all =
+        |download: &BorrowingDownload| Vec::from_iter(std::iter::from_fn(|| download.borrow(4 << 20)));
+    let first = BorrowingDownload::new(downloads.enter());
+    let of_first = borrow_all(&first);
+    let second = BorrowingDownload::new(downloads.enter());
+    let of_second = borrow_all(&second);
+    assert_eq!((of_first.len(), of_second.len()), (7, 7));
+    let third = BorrowingDownload::new(downloads.enter());
+    assert!(third.borrow(4 << 20).is_none());
+    drop(of_first);
+    assert_eq!(borrow_all(&third).len(), 4, "a third of the memory that the chunks leave over");
+}

@@ -4,7 +4,7 @@
 //! A read registers in [`super::active_reads`] and then reads the object row again. From then on, the reclaimer does not
 //! delete the blobs of this version until the read is dropped. Bytes in the page cache are sent in small pieces. Bytes from
 //! the disk are read one chunk ahead, so that the disk and the network work at the same time. A download holds at most two
-//! chunks. Their size depends on the number of downloads.
+//! chunks. Their size depends on the number of downloads. [`RemoteDownload`] reads from a part store and from the archive.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -15,8 +15,10 @@ use std::task::Poll;
 
 use bytes::Bytes;
 use futures_util::Stream;
+use futures_util::StreamExt as _;
 
 use super::active_reads::ReadGuard;
+use super::damage_report::DamageReport;
 use super::downloads::Download;
 use super::encryption;
 use super::encryption::Decryption;
@@ -25,10 +27,10 @@ use super::read_cache;
 use super::read_cache::EntryKind;
 use super::read_cache::PIECE_BYTES;
 use super::read_cache::ReadCache;
-use super::suspect_blobs::SuspectBlobs;
+use super::reply::ReadProgress;
 use crate::base::BlobId;
 use crate::crypto::DataKey;
-use crate::meta::Transaction;
+use crate::crypto::sealed_bytes;
 use crate::meta::keys;
 use crate::meta::records;
 use crate::meta::records::Archived;
@@ -36,20 +38,20 @@ use crate::meta::records::Layout;
 use crate::meta::records::PartBody;
 use crate::meta::records::PartEntry;
 use crate::meta::records::RepairTask;
-use crate::s3::error_code::ErrorCode;
+use crate::s3;
 use crate::store::BlobStore;
 use crate::store::BodyError;
+use crate::store::Bucket;
 use crate::store::ByteSource;
 use crate::store::Error;
 use crate::store::ExpectedDigests;
-use crate::store::commit::StagedBlobs;
-use crate::store::engines::MetadataEngine;
 use crate::store::engines::OpenPart;
 use crate::store::engines::PartEngine;
 use crate::store::jobs::throttle::ActivityGuard;
 use crate::store::objects::object::Object;
+use crate::store::remote::PartLocation;
+use crate::store::remote::RemoteDownload;
 use crate::store::volumes::local::AT_ONCE_BYTES;
-use crate::sys::clock::Clock;
 
 /// Reason why an object could not be opened.
 #[derive(Debug, thiserror::Error)]
@@ -65,12 +67,9 @@ pub enum OpenError {
 /// Reader of one version of an object, or of a range of it.
 pub struct ObjectReader {
     length: u64,
-    source: Source,
-}
-
-enum Source {
-    Inline(Option<Bytes>),
-    Streamed(ByteStream),
+    /// First bytes, if they were read and not returned yet. Without a stream, they are all bytes.
+    first: Option<Bytes>,
+    stream: Option<ByteStream>,
 }
 
 type ByteStream = Pin<Box<dyn Stream<Item = Result<Bytes, Error>>>>;
@@ -78,7 +77,7 @@ type ByteStream = Pin<Box<dyn Stream<Item = Result<Bytes, Error>>>>;
 impl ObjectReader {
     /// Creates a reader of bytes in memory.
     pub const fn from_bytes(bytes: Bytes) -> Self {
-        Self { length: bytes.len() as u64, source: Source::Inline(Some(bytes)) }
+        Self { length: bytes.len() as u64, first: Some(bytes), stream: None }
     }
 
     /// Returns the total number of bytes.
@@ -88,18 +87,24 @@ impl ObjectReader {
 
     /// Returns all bytes at once if they are already in memory.
     pub fn take_inline(&mut self) -> Option<Bytes> {
-        match &mut self.source {
-            Source::Inline(bytes) => bytes.take(),
-            Source::Streamed(_) => None,
+        self.first.take_if(|_| self.stream.is_none())
+    }
+
+    /// Reads the first bytes, and keeps them for [`Self::poll_next`].
+    pub(super) fn poll_begin(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Error>> {
+        if let Some(stream) = &mut self.stream {
+            self.first = std::task::ready!(stream.as_mut().poll_next(cx)).transpose()?;
+            self.stream.take_if(|_| self.first.is_none());
         }
+        Poll::Ready(Ok(()))
     }
 
     /// Returns the next bytes, which are verified. After an error, the remaining bytes cannot be read. The caller must then
     /// break off the reply, so that the client notices it.
     pub fn poll_next(&mut self, cx: &mut Context<'_>) -> Poll<Option<Result<Bytes, Error>>> {
-        match &mut self.source {
-            Source::Inline(bytes) => Poll::Ready(bytes.take().filter(|bytes| !bytes.is_empty()).map(Ok)),
-            Source::Streamed(stream) => stream.as_mut().poll_next(cx),
+        match (self.first.take().filter(|bytes| !bytes.is_empty()), &mut self.stream) {
+            (None, Some(stream)) => stream.as_mut().poll_next(cx),
+            (first, _) => Poll::Ready(first.map(Ok)),
         }
     }
 }
@@ -108,8 +113,7 @@ impl ObjectReader {
 impl ByteSource for ObjectReader {
     fn poll_chunk(&mut self, cx: &mut Context<'_>) -> Poll<Option<Result<Bytes, BodyError>>> {
         self.poll_next(cx).map_err(|error| {
-            tracing::error!(%error, "the source of a copy could not be read");
-            BodyError::new(ErrorCode::InternalError, "the source could not be read")
+            BodyError::new(s3::error::Error::from(error).code, "the source could not be read")
         })
     }
 
@@ -136,7 +140,8 @@ struct ReadPlan {
 }
 
 pub(in crate::store) enum SegmentBody {
-    Blob(BlobId),
+    /// Id of a part file, and the length of its payload.
+    Blob(BlobId, u64),
     /// Bytes of a part that is stored with its metadata. They are read when the object is opened, because the reclaimer
     /// waits only for reads of part files. Only the last part of an object can be so small.
     Inline(Bytes),
@@ -156,7 +161,18 @@ impl<'a> BlobStore<'a> {
         range: Range<u64>,
         data_key: Option<&DataKey>,
     ) -> Result<ObjectReader, OpenError> {
-        let length = range.end - range.start;
+        self.open_in(None, object, range, data_key).await
+    }
+
+    /// Opens a range of an object. If its bucket is given, the errors of the reader name the object.
+    pub(super) async fn open_in(
+        self,
+        bucket: Option<&Arc<Bucket>>,
+        object: &Object,
+        range: Range<u64>,
+        data_key: Option<&DataKey>,
+    ) -> Result<ObjectReader, OpenError> {
+        let Range { start, end } = range;
         if object.record.body.encryption.is_some() != data_key.is_some() {
             return Err(
                 Error::internal("open", "an encrypted object is read with its key, others without").into()
@@ -164,39 +180,59 @@ impl<'a> BlobStore<'a> {
         }
         if let Layout::Inline(id) = object.record.body.layout {
             let bytes = self.read_inline(id, object.record.head.size, &range, data_key).await?;
-            return Ok(ObjectReader { length, source: Source::Inline(Some(bytes)) });
+            return Ok(ObjectReader::from_bytes(bytes));
         }
-        let read_guard = self.store.active_reads.enter(self.store.metadata.newest_commit());
+        let mut read_guard = self.store.active_reads.enter(self.store.metadata.newest_commit());
         // The reclaim job of shared engines waits long enough for this read.
         if !self.store.is_shared() && self.store.objects().has_changed(object).await? {
             return Err(OpenError::Changed);
         }
         let ReadPlan { segments, encrypted_ranges } = self.plan(&object.record, range, data_key).await?;
-        let stream = self.open_stream(&object.record, segments, read_guard).await?;
-        if encrypted_ranges.is_empty() {
-            return Ok(ObjectReader { length, source: Source::Streamed(stream) });
-        }
-        let decryption = Decryption::new(stream, encrypted_ranges);
-        let decrypted = futures_util::stream::unfold(decryption, Decryption::step);
-        Ok(ObjectReader { length, source: Source::Streamed(Box::pin(decrypted)) })
+        let archived = self.archived_source(&object.record, &segments).await?.map(|archived| archived.id);
+        read_guard.pin_blobs(match archived {
+            Some(id) => vec![id],
+            None => segments.iter().filter_map(Segment::blob).collect(),
+        });
+        let progress = bucket.map(|bucket| ReadProgress::new(self.store, bucket, object, start));
+        let stream = if archived.is_none() && matches!(*self.store.parts, PartEngine::Local(_)) {
+            let stream = self.segment_stream(segments, read_guard);
+            content(futures_util::stream::unfold(stream, SegmentStream::step), encrypted_ranges, progress)
+        } else {
+            content(self.remote_stream(archived, segments, read_guard)?, encrypted_ranges, progress)
+        };
+        Ok(ObjectReader { length: end - start, first: None, stream: Some(stream) })
     }
 
-    /// Opens the segments of an object, from the volumes or from the archive.
-    async fn open_stream(
+    /// Returns the segments from the archived object with this id, or from the part store.
+    fn remote_stream(
         self,
-        object: &records::Object,
+        archived: Option<BlobId>,
         segments: VecDeque<Segment>,
-        mut read_guard: ReadGuard,
-    ) -> Result<ByteStream, Error> {
-        let Some(archived) = self.archived_source(object, &segments).await? else {
-            read_guard.pin_blobs(segments.iter().filter_map(Segment::blob).collect());
-            let stream = self.segment_stream(segments, read_guard);
-            return Ok(Box::pin(futures_util::stream::unfold(stream, SegmentStream::step)));
+        read_guard: ReadGuard,
+    ) -> Result<impl Stream<Item = Result<Bytes, Error>> + use<>, Error> {
+        let store = self.store;
+        let (opener, location, cache) = match (archived, &*store.parts) {
+            (Some(id), _) => (store.archive_queue().opener()?, PartLocation::Archive(id), None),
+            (None, PartEngine::Remote(parts)) => {
+                (Arc::clone(&parts.opener), PartLocation::PartStore, Some(Arc::clone(&store.read_cache)))
+            }
+            (None, PartEngine::Local(_)) => return Err(Error::internal("open", "the parts are on volumes")),
         };
-        read_guard.pin_blobs(vec![archived.id]);
-        // This future is large and rarely needed. The box keeps it from making the future of every read larger.
-        let opened = Box::pin(self.store.archive_queue().read_through(archived.id, segments, read_guard));
-        Ok(Box::pin(opened.await?))
+        let download = RemoteDownload::new((opener, location), segments, store.downloads.enter(), cache);
+        // The repair queue is about the part store or the volumes, and never about the archive.
+        let report = archived.is_none().then(|| (self.damage_report(), Arc::clone(&store.metrics)));
+        let guards = (read_guard, store.client_activity.enter());
+        Ok(futures_util::stream::unfold(
+            (download, report, guards),
+            async |(mut download, report, guards)| {
+                let chunk = download.next().await?;
+                if let (Err(Error::Damaged { blob, .. }), Some((report, metrics))) = (&chunk, &report) {
+                    metrics.copies_bad.inc();
+                    report.enqueue_repair(*blob, 1).await;
+                }
+                Some((chunk, (download, report, guards)))
+            },
+        ))
     }
 
     /// Returns the archived content of an object if the segments must be read from the archive: the part files are not on
@@ -222,9 +258,7 @@ impl<'a> BlobStore<'a> {
     fn segment_stream(self, segments: VecDeque<Segment>, read_guard: ReadGuard) -> SegmentStream {
         SegmentStream {
             parts: Arc::clone(&self.store.parts),
-            metadata: self.store.metadata.clone(),
-            clock: Arc::clone(&self.store.clock),
-            suspect_blobs: Arc::clone(&self.store.suspect_blobs),
+            report: self.damage_report(),
             segments,
             part: None,
             range_ahead: None,
@@ -310,7 +344,8 @@ impl<'a> BlobStore<'a> {
 impl ReadPlan {
     /// Adds a range of a body in a part file. `size` is the length of the complete body before encryption.
     fn add_blob(&mut self, id: BlobId, size: u64, range: Range<u64>, data_key: Option<&DataKey>) {
-        let segment = |range| Segment { body: SegmentBody::Blob(id), range };
+        let length = if data_key.is_some() { sealed_bytes(size) } else { size };
+        let segment = |range| Segment { body: SegmentBody::Blob(id, length), range };
         let Some(data_key) = data_key else {
             return self.segments.push_back(segment(range));
         };
@@ -324,7 +359,7 @@ impl Segment {
     /// Returns the blob of the segment, or `None` if the bytes are in memory.
     pub(in crate::store) const fn blob(&self) -> Option<BlobId> {
         match self.body {
-            SegmentBody::Blob(id) => Some(id),
+            SegmentBody::Blob(id, _) => Some(id),
             SegmentBody::Inline(_) => None,
         }
     }
@@ -336,12 +371,34 @@ pub(in crate::store) fn chunk_end(range: &Range<u64>, chunk_bytes: u64) -> u64 {
     range.end.min((range.start / chunk_bytes + 1) * chunk_bytes)
 }
 
-/// State of a stream of segments.
+/// Returns the content of an object from the bytes of its segments.
+fn content(
+    segments: impl Stream<Item = Result<Bytes, Error>> + 'static,
+    encrypted_ranges: VecDeque<EncryptedRange>,
+    progress: Option<ReadProgress>,
+) -> ByteStream {
+    if encrypted_ranges.is_empty() {
+        return followed(segments, progress);
+    }
+    let decryption = Decryption::new(segments.boxed_local(), encrypted_ranges);
+    followed(futures_util::stream::unfold(decryption, Decryption::step), progress)
+}
+
+/// Returns a stream that shows each of its chunks to `progress`.
+fn followed(
+    chunks: impl Stream<Item = Result<Bytes, Error>> + 'static,
+    mut progress: Option<ReadProgress>,
+) -> ByteStream {
+    Box::pin(chunks.map(move |chunk| match &mut progress {
+        Some(progress) => progress.follow(chunk),
+        None => chunk,
+    }))
+}
+
+/// State of a stream of segments from the volumes.
 struct SegmentStream {
     parts: Arc<PartEngine>,
-    metadata: MetadataEngine,
-    clock: Arc<dyn Clock>,
-    suspect_blobs: Arc<SuspectBlobs>,
+    report: DamageReport,
     /// Segments that are not sent yet. The range of the first one begins with the next byte to send.
     segments: VecDeque<Segment>,
     /// Open part of the first segment.
@@ -362,7 +419,7 @@ impl SegmentStream {
     async fn step(mut self) -> Option<(Result<Bytes, Error>, Self)> {
         let segment = self.segments.front_mut()?;
         match &segment.body {
-            SegmentBody::Blob(id) => {
+            SegmentBody::Blob(id, _) => {
                 let id = *id;
                 let chunk = self.next_chunk(id).await;
                 match chunk.is_ok() {
@@ -454,7 +511,7 @@ impl SegmentStream {
         }
         let bad_copies = part.take_bad();
         if bad_copies > 0 {
-            self.enqueue_repair(id, bad_copies).await;
+            self.report.enqueue_repair(id, bad_copies).await;
         }
         chunk
     }
@@ -469,27 +526,11 @@ impl SegmentStream {
         let part = opened.and_then(|part| part.ok_or(Error::Damaged { blob: id, reason }));
         if let Err(Error::Damaged { .. }) = &part {
             let copies = self.parts.replicas();
-            self.enqueue_repair(id, copies).await;
+            self.report.enqueue_repair(id, copies).await;
         }
         self.part.insert((id, part?)).1.cache_slow_reads(&self.read_cache);
         self.needs_disk = false;
         Ok(())
-    }
-
-    /// Adds a blob with bad copies to the repair queue. The read continues if this fails, because the scrub finds the copies
-    /// too.
-    async fn enqueue_repair(&self, blob: BlobId, bad_copies: usize) {
-        self.suspect_blobs.insert(blob);
-        // Nothing is written if the blob is already in the queue. Otherwise every read of a damaged object would write.
-        if let Ok(Some(_)) = self.metadata.get::<RepairTask>(&keys::repair(blob)).await {
-            return;
-        }
-        let missing = u8::try_from(bad_copies).unwrap_or(u8::MAX);
-        let mut transaction = Transaction::new();
-        transaction.put(keys::repair(blob), &RepairTask { blob, missing, at: self.clock.now() });
-        if let Err(error) = self.metadata.commit(transaction, StagedBlobs::default()).await {
-            tracing::warn!(%blob, %error, "a bad copy was noticed but could not be put on the repair queue");
-        }
     }
 
     /// Continues with the next segment if the first one is complete. Otherwise starts to read the next chunk ahead.

@@ -135,6 +135,11 @@ impl ReadCache {
         cut(&block.bytes, EntryKind::Block, range, bytes_max)
     }
 
+    /// Returns whether the piece at `offset` is cached. This does not count as a hit.
+    pub(in crate::store) fn has_piece(&self, blob: BlobId, offset: u64) -> bool {
+        self.entries.contains_key(&EntryKind::Piece.key(blob, offset))
+    }
+
     /// Returns whether the block at `offset` is cached. This does not count as a hit.
     pub(in crate::store) fn has_block(&self, blob: BlobId, offset: u64) -> bool {
         self.has_blocks.load(Ordering::Relaxed)

@@ -10,6 +10,7 @@ use tokio::sync::oneshot;
 
 use super::RemoteFuture;
 use super::RemoteStorage;
+use crate::client::storage::StorageRefusal;
 use crate::sys::rados::Pool;
 use crate::sys::rados::Rados;
 
@@ -55,7 +56,7 @@ impl CephStorage {
         match result.await {
             Ok(Ok(value)) => Ok(Some(value)),
             Ok(Err(error)) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            Ok(Err(error)) => Err(format!("Ceph pool {}: {error}", self.place.pool)),
+            Ok(Err(error)) => Err(describe(&self.place.pool, &error)),
             Err(_) => Err(format!("Ceph pool {}: the connection was closed", self.place.pool)),
         }
     }
@@ -70,6 +71,15 @@ impl CephStorage {
         thread.spawn(connect).map_err(|error| error.to_string())?;
         let connected = result.await.unwrap_or_else(|_| Err("the connection failed".to_owned()));
         connected.map_err(|reason| format!("Ceph: {reason}"))
+    }
+}
+
+/// Returns the reason for a failed request.
+pub(super) fn describe(pool: &str, error: &io::Error) -> String {
+    let reason = format!("Ceph pool {pool}: {error}");
+    match error.kind() {
+        io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => StorageRefusal::Full.because(reason),
+        _ => reason,
     }
 }
 

@@ -12,12 +12,15 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 use std::time::Instant;
 
-use parking_lot::Mutex;
 use tokio::sync::mpsc;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
 use super::RemoteStorage;
+use super::health::StorageHealth;
+use super::health::StorageRole;
+use super::health::no_response;
+use super::watched::WatchedStorage;
 use crate::store::Error;
 
 /// Maximum time of a request with all its attempts. A storage that needs longer does not answer at all.
@@ -26,15 +29,6 @@ const REQUEST_MAX: Duration = match cfg!(test) {
     false => Duration::from_secs(60),
 };
 
-/// Maximum time of a probe. It is short, because the caller of a failed request waits for it.
-const PROBE_MAX: Duration = Duration::from_secs(5);
-
-/// Time after a failure until the storage is asked again whether it answers.
-const PROBE_AFTER: Duration = Duration::from_secs(2);
-
-/// Name that is read to find out whether the storage answers. No object needs to have it.
-const PROBE_NAME: &str = "probe";
-
 type Request = Box<dyn FnOnce(Arc<dyn RemoteStorage>) -> Pin<Box<dyn Future<Output = ()>>> + Send>;
 
 /// Connection to a remote storage, shared by all requests.
@@ -42,7 +36,7 @@ pub(super) struct Connection {
     threads: Vec<SendingThread>,
     /// Number of started requests. They are spread over the threads in turn.
     started: AtomicUsize,
-    health: Arc<Health>,
+    health: Arc<StorageHealth>,
 }
 
 /// Thread that sends requests until the connection is dropped.
@@ -72,17 +66,23 @@ impl<T> Response<T> {
     pub(super) async fn wait(self) -> Result<T, Error> {
         self.result
             .await
-            .unwrap_or_else(|_| Err(Error::unavailable("the request to the part store was cancelled")))
+            .unwrap_or_else(|_| Err(Error::unavailable("the request to the other storage was cancelled")))
     }
 }
 
 impl Connection {
     /// Starts the threads. Sends no request.
-    pub(super) fn new(storage: Arc<dyn RemoteStorage>, threads: usize) -> Result<Self, Error> {
+    pub(super) fn new(
+        storage: Arc<dyn RemoteStorage>,
+        role: StorageRole,
+        threads: usize,
+    ) -> Result<Self, Error> {
+        let health = Arc::new(StorageHealth::new(storage, role));
+        let storage: Arc<dyn RemoteStorage> = Arc::new(WatchedStorage(Arc::clone(&health)));
         let threads = (0..threads).map(|_| start_thread(Arc::clone(&storage)));
         let threads: Result<_, std::io::Error> = threads.collect();
-        let threads = threads.map_err(|error| Error::internal("open the part store", error.to_string()))?;
-        Ok(Self { threads, started: AtomicUsize::new(0), health: Arc::default() })
+        let threads = threads.map_err(|error| Error::internal("start a thread", error.to_string()))?;
+        Ok(Self { threads, started: AtomicUsize::new(0), health })
     }
 
     /// Starts a request.
@@ -105,13 +105,18 @@ impl Connection {
         let health = Arc::clone(&self.health);
         self.send(Box::new(move |storage| {
             Box::pin(async move {
+                let begun = Instant::now();
                 let answered = tokio::select! {
-                    answered = series(Arc::clone(&storage)) => answered,
-                    () = reply.closed() => return,
+                    answered = series(storage) => Some(answered),
+                    () = reply.closed() => None,
                 };
-                health.record(storage.as_ref(), answered.is_ok()).await;
-                // The caller may have stopped waiting.
-                let _ = reply.send(answered.map_err(unavailable));
+                match answered {
+                    // The caller may have stopped waiting.
+                    Some(answered) => {
+                        drop(reply.send(answered.map_err(|reason| health.role().error(&reason))))
+                    }
+                    None => health.follow_up(begun).await,
+                }
             })
         }));
         Response { result }
@@ -128,14 +133,28 @@ impl Connection {
         let _ = self.threads[thread].requests.as_ref().map(|requests| requests.send(request));
     }
 
-    /// Returns an error if the storage did not answer the latest probe. Then this also asks it again, in the background.
+    /// Returns an error while the storage is away. Then this also asks it again, in the background.
     pub(super) fn check(&self) -> Result<(), Error> {
-        let Some((reason, is_probe_due)) = self.health.failure() else { return Ok(()) };
-        if is_probe_due {
+        if self.health.claim_probe() {
             let health = Arc::clone(&self.health);
-            self.start_detached(async move |storage| health.probe(storage.as_ref()).await);
+            self.start_detached(async move |_| health.probe().await);
         }
-        Err(unavailable(reason))
+        self.health.outage().map_or(Ok(()), |reason| Err(self.health.role().error(&reason)))
+    }
+
+    /// Asks the storage now whether it answers, within five seconds. A storage that throttles does answer.
+    pub(super) async fn probe(&self) -> Result<(), Error> {
+        let health = Arc::clone(&self.health);
+        let probe = self.start_series(async move |_| {
+            health.probe().await;
+            health.outage().map_or(Ok(()), Err)
+        });
+        probe.wait().await
+    }
+
+    /// Returns why the latest write has failed although the storage answers reads, until a write succeeds.
+    pub(super) fn write_failure(&self) -> Option<String> {
+        self.health.write_failure()
     }
 }
 
@@ -145,57 +164,6 @@ pub(super) async fn limited<T>(
     request: impl Future<Output = Result<T, String>>,
 ) -> Result<T, String> {
     timeout(REQUEST_MAX, request).await.unwrap_or_else(|_| Err(no_response(storage)))
-}
-
-fn no_response(storage: &dyn RemoteStorage) -> String {
-    format!("{}: no response in time", storage.place())
-}
-
-fn unavailable(reason: String) -> Error {
-    Error::unavailable(format!("the part store: {reason}"))
-}
-
-/// Result of the latest requests and probes.
-#[derive(Default)]
-struct Health {
-    /// Failure of the latest probe, if no request has succeeded since.
-    failure: Mutex<Option<Failure>>,
-}
-
-struct Failure {
-    reason: String,
-    /// Time of the latest probe.
-    asked: Instant,
-}
-
-impl Health {
-    /// Records the result of a request. One request can fail although the storage answers others, so a probe decides.
-    async fn record(&self, storage: &dyn RemoteStorage, has_succeeded: bool) {
-        let has_failed_before = self.failure.lock().is_some();
-        match (has_succeeded, has_failed_before) {
-            (true, true) => *self.failure.lock() = None,
-            (false, false) => self.probe(storage).await,
-            _ => {}
-        }
-    }
-
-    /// Asks the storage whether it answers.
-    async fn probe(&self, storage: &dyn RemoteStorage) {
-        let probed = timeout(PROBE_MAX, storage.get(PROBE_NAME, Some(0..1))).await;
-        let failure = probed.unwrap_or_else(|_| Err(no_response(storage))).err();
-        *self.failure.lock() = failure.map(|reason| Failure { reason, asked: Instant::now() });
-    }
-
-    /// Returns the reason of the latest failure, and whether a probe is due. Only one caller is told to probe.
-    fn failure(&self) -> Option<(String, bool)> {
-        let mut failure = self.failure.lock();
-        let failure = failure.as_mut()?;
-        let is_probe_due = failure.asked.elapsed() >= PROBE_AFTER;
-        if is_probe_due {
-            failure.asked = Instant::now();
-        }
-        Some((failure.reason.clone(), is_probe_due))
-    }
 }
 
 fn start_thread(storage: Arc<dyn RemoteStorage>) -> std::io::Result<SendingThread> {

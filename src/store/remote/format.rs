@@ -99,9 +99,9 @@ pub(super) struct Layout {
 
 /// Range of one object.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct ObjectRange {
-    pub(super) name: String,
-    pub(super) range: Range<u64>,
+pub(in crate::store) struct ObjectRange {
+    pub(in crate::store) name: String,
+    pub(in crate::store) range: Range<u64>,
 }
 
 impl Layout {

@@ -10,6 +10,7 @@ use hdfs_native::WriteOptions;
 
 use super::RemoteFuture;
 use super::RemoteStorage;
+use crate::client::storage::StorageRefusal;
 
 /// Number of digits of a blob id that name its directory. HDFS allows a million files in a directory, so 4096 directories are
 /// enough for every NameNode.
@@ -46,11 +47,20 @@ impl HdfsStorage {
             Ok(value) => Ok(Some(value)),
             Err(HdfsError::FileNotFound(_)) => Ok(None),
             Err(HdfsError::RPCError(class, _)) if class == "java.io.FileNotFoundException" => Ok(None),
-            // The other lines are where the NameNode found the error.
-            Err(error) => {
-                Err(format!("{}: {}", self.url, error.to_string().lines().next().unwrap_or_default()))
-            }
+            Err(error) => Err(describe(&self.url, &error)),
         }
+    }
+}
+
+/// Returns the reason for a failed request.
+pub(super) fn describe(url: &str, error: &HdfsError) -> String {
+    // The other lines are where the NameNode found the error.
+    let reason = format!("{url}: {}", error.to_string().lines().next().unwrap_or_default());
+    // There are quotas for names, for space, and for each type of storage.
+    let is_quota = |class: &str| class.contains("Quota") && class.ends_with("ExceededException");
+    match error {
+        HdfsError::RPCError(class, _) if is_quota(class) => StorageRefusal::Full.because(reason),
+        _ => reason,
     }
 }
 

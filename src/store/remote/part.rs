@@ -84,11 +84,13 @@ impl RemotePart {
             Some(started) => started,
             None => self.start(&range)?,
         };
-        match self.finish(first, &range).await {
+        let read = match self.finish(first, &range).await {
             // A copy of the other system may be damaged while its others are not.
             Err(Error::Damaged { .. }) => self.finish(self.start(&range)?, &range).await,
             read => read,
-        }
+        };
+        self.metrics.copies_bad.inc_by(u64::from(matches!(read, Err(Error::Damaged { .. }))));
+        read
     }
 
     /// Returns a range if the payload is in memory and the checksums are right.
@@ -128,7 +130,7 @@ impl RemotePart {
 
     /// Waits for the blocks, verifies them, and returns the range.
     async fn finish(&self, started: StartedRead, range: &Range<u64>) -> Result<Bytes, Error> {
-        let damaged = |reason: &str| damaged(self.blob, &self.metrics, reason.to_owned());
+        let damaged = |reason: &str| Error::Damaged { blob: self.blob, reason: reason.to_owned() };
         let mut pieces = Vec::with_capacity(started.responses.len());
         for (length, response) in started.responses {
             let piece = response.wait().await?.ok_or_else(|| damaged("a piece does not exist"))?;

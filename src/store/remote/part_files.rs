@@ -14,6 +14,8 @@ use super::format::HEADER_BYTES;
 use super::format::Header;
 use super::format::last_name;
 use super::format::piece_name;
+use super::health::StorageRole;
+use super::opening::PartOpener;
 use crate::base::BlobId;
 use crate::store::Error;
 use crate::store::Settings;
@@ -24,11 +26,12 @@ use crate::sys::metrics::Metrics;
 const REMOVING: usize = 8;
 
 /// Name of the object with the id of the deployment.
-const DEPLOYMENT: &str = "deployment";
+pub(super) const DEPLOYMENT: &str = "deployment";
 
 /// Part files in the storage of another system, which keeps the copies.
 pub struct RemotePartFiles {
     connection: Arc<Connection>,
+    pub(in crate::store) opener: Arc<PartOpener>,
     metrics: Arc<Metrics>,
 }
 
@@ -40,8 +43,9 @@ impl RemotePartFiles {
         settings: &Settings,
     ) -> Result<Self, Error> {
         // There are four store threads for each worker, because they wait for disks. These do not.
-        let connection = Arc::new(Connection::new(storage, (settings.threads / 4).max(1))?);
-        Ok(Self { connection, metrics })
+        let role = StorageRole::PartStore(Arc::clone(&metrics));
+        let connection = Arc::new(Connection::new(storage, role, (settings.threads / 4).max(1))?);
+        Ok(Self { opener: PartOpener::new(Arc::clone(&connection)), connection, metrics })
     }
 
     /// Returns the id of the deployment that the storage belongs to, if it belongs to one.
@@ -93,6 +97,18 @@ impl RemotePartFiles {
     /// Returns an error if the storage did not answer the latest requests. Sends no request that the caller waits for.
     pub fn check(&self) -> Result<(), Error> {
         self.connection.check()
+    }
+
+    /// Asks the storage now whether it answers, within five seconds.
+    #[cfg_attr(not(test), expect(dead_code, reason = "the status does not call it yet"))]
+    pub(crate) async fn probe(&self) -> Result<(), Error> {
+        self.connection.probe().await
+    }
+
+    /// Returns why the latest write has failed although the storage answers reads, until a write succeeds.
+    #[cfg_attr(not(test), expect(dead_code, reason = "the status does not call it yet"))]
+    pub(crate) fn write_failure(&self) -> Option<String> {
+        self.connection.write_failure()
     }
 }
 

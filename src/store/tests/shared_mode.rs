@@ -299,3 +299,30 @@ fn the_damage_of_a_deleted_part_is_forgotten() {
         assert!(first.metadata.get::<records::Empty>(&row).await.unwrap().is_none());
     });
 }
+
+#[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
+fn a_read_reports_each_kind_of_damage_of_a_part() {
+    let servers = Servers::start("damaged");
+    let store = &servers.first;
+    servers.database.run(async {
+        let bucket = servers.bucket().await;
+        let kinds = [("", None), (".0", None), (".0", Some(100)), (".0", Some(4 << 20)), ("", Some(4 << 20))];
+        for (count, (suffix, zeros)) in (1..).zip(kinds) {
+            let (key, staged) = (name("key"), stage(store, &body(count, 5 << 20)).await);
+            store.objects().put(&bucket, &key, NewObject::default(), staged, always).await.unwrap();
+            let object = store.objects().get(bucket.record.id, &key).await.unwrap().unwrap();
+            let records::Layout::Blob(blob) = object.record.body.layout else { panic!("it is inline") };
+            let piece = format!("{blob}{suffix}");
+            match zeros {
+                Some(length) => servers.parts.put(&piece, vec![vec![0; length].into()]).await.unwrap(),
+                None => servers.parts.delete(&piece).await.unwrap(),
+            }
+            let error = store.blobs().open_for_reply(&bucket, &object, 0..5 << 20, None).await.err().unwrap();
+            assert!(matches!(error, OpenError::Store(Error::Damaged { .. })), "{error}");
+            assert!(error.to_string().ends_with("(bucket shared, key \"key\", version null)"), "{error}");
+            let row = store.metadata.get::<records::RepairTask>(&keys::repair(blob)).await.unwrap().unwrap();
+            assert_eq!((row.record.missing, store.metrics.copies_bad.get()), (1, count));
+        }
+    });
+}

@@ -1,0 +1,67 @@
+//! An object that cannot be read gets an error status at every entrance, and not the beginning of a reply.
+#![allow(clippy::disallowed_methods, reason = "damage from outside")]
+
+use serde_json::json;
+
+use super::Server;
+use super::sharing::CURL;
+use super::sharing::archive;
+use super::sharing::root;
+use super::website::website;
+use crate::store::tests::LARGE;
+use crate::store::tests::body;
+use crate::store::tests::drain;
+
+/// Checks that each way to read the object `lost/file` gets status 500.
+async fn assert_all_reads_fail(server: &Server) {
+    let source = ("x-amz-copy-source", "/bkt/lost/file");
+    let upload = server.send("POST", "/bkt/copy?uploads", &[], b"").await.element("UploadId");
+    let link = server.share(&root(), json!({ "bucket": "bkt", "key": "lost/file", "access": "read" })).await;
+    let link = format!("/-/s/{}", link["token"].as_str().unwrap());
+    let replies = [
+        server.send("GET", "/bkt/lost/file", &[], b"").await,
+        server.send("GET", "/bkt/lost/file", &[("range", "bytes=5-9")], b"").await,
+        server.send("PUT", "/bkt/copy", &[source, ("x-amz-checksum-algorithm", "SHA256")], b"").await,
+        server.send("PUT", &format!("/bkt/copy?partNumber=1&uploadId={upload}"), &[source], b"").await,
+        server.get_page("/lost/file").await,
+        server.on_console(None, "GET", &link, &[CURL], b"").await,
+        server.on_console(None, "GET", &archive(&json!(["lost/"]), &root()), &[], b"").await,
+    ];
+    assert_eq!(replies.map(|reply| reply.status), [500; 7]);
+}
+
+#[actix_rt::test]
+async fn a_damaged_or_missing_part_is_an_error_status_at_every_entrance() {
+    let server = website("<IndexDocument><Suffix>index.html</Suffix></IndexDocument>").await;
+    server.send("PUT", "/bkt/lost/file", &[], &body(1, LARGE)).await;
+    let (_, path) = server.fixture.files().remove(0);
+    let mut bytes = std::fs::read(&path).unwrap();
+    bytes[7] ^= 1;
+    std::fs::write(&path, bytes).unwrap();
+    assert_all_reads_fail(&server).await;
+    std::fs::remove_file(&path).unwrap();
+    assert_all_reads_fail(&server).await;
+}
+
+#[actix_rt::test]
+async fn damage_further_on_breaks_off_one_reply_and_is_an_error_status_for_the_next() {
+    let server = Server::new();
+    let (fixture, content) = (&server.fixture, body(1, 3 << 20));
+    let bucket = fixture.bucket("bucket").await;
+    fixture.put(&bucket, "key", &content).await;
+    let object = fixture.object(&bucket, "key").await.unwrap();
+    let open = |range| fixture.store.blobs().open_for_reply(&bucket, &object, range, None);
+    let (_, path) = fixture.files().remove(0);
+    let sound = std::fs::read(&path).unwrap();
+    let mut damaged = sound.clone();
+    damaged[2_500_000] ^= 1;
+    std::fs::write(&path, damaged).unwrap();
+    let broken_off = drain(&mut open(0..3 << 20).await.unwrap()).await.unwrap_err().to_string();
+    let refused = open(0..3 << 20).await.err().unwrap().to_string();
+    for error in [broken_off, refused] {
+        assert_eq!(error.matches("(bucket bucket, key \"key\", version null)").count(), 1, "{error}");
+    }
+    assert!(open(0..1 << 20).await.is_ok(), "this range is sound");
+    std::fs::write(&path, sound).unwrap();
+    assert!(drain(&mut open(0..3 << 20).await.unwrap()).await.unwrap() == content);
+}

@@ -1,0 +1,48 @@
+//! Reads put the blobs that they find damaged into the repair queue.
+
+use std::sync::Arc;
+
+use super::suspect_blobs::SuspectBlobs;
+use crate::base::BlobId;
+use crate::meta::Transaction;
+use crate::meta::keys;
+use crate::meta::records::RepairTask;
+use crate::store::BlobStore;
+use crate::store::commit::StagedBlobs;
+use crate::store::engines::MetadataEngine;
+use crate::sys::clock::Clock;
+
+/// Access of a running read to the repair queue.
+pub(super) struct DamageReport {
+    metadata: MetadataEngine,
+    clock: Arc<dyn Clock>,
+    suspect_blobs: Arc<SuspectBlobs>,
+}
+
+impl BlobStore<'_> {
+    pub(super) fn damage_report(self) -> DamageReport {
+        DamageReport {
+            metadata: self.store.metadata.clone(),
+            clock: Arc::clone(&self.store.clock),
+            suspect_blobs: Arc::clone(&self.store.suspect_blobs),
+        }
+    }
+}
+
+impl DamageReport {
+    /// Adds a blob with bad copies to the repair queue. The read continues if this fails, because the scrub finds the copies
+    /// too.
+    pub(super) async fn enqueue_repair(&self, blob: BlobId, bad_copies: usize) {
+        self.suspect_blobs.insert(blob);
+        // Nothing is written if the blob is already in the queue. Otherwise every read of a damaged object would write.
+        if let Ok(Some(_)) = self.metadata.get::<RepairTask>(&keys::repair(blob)).await {
+            return;
+        }
+        let missing = u8::try_from(bad_copies).unwrap_or(u8::MAX);
+        let mut transaction = Transaction::new();
+        transaction.put(keys::repair(blob), &RepairTask { blob, missing, at: self.clock.now() });
+        if let Err(error) = self.metadata.commit(transaction, StagedBlobs::default()).await {
+            tracing::warn!(%blob, %error, "a bad copy was noticed but could not be put on the repair queue");
+        }
+    }
+}
