@@ -6,7 +6,7 @@
 #   setup/postgres.sh programs      prints only the environment that finds initdb, postgres and psql
 #
 # The server uses a free port of 127.0.0.1 and a folder of its own. It does not need root or systemd, and it does not touch a
-# PostgreSQL that the system runs. It never syncs, so its data does not survive a crash of the machine.
+# PostgreSQL that the system runs. It syncs its files, because servers refuse a database that does not.
 # HOLDALL_TEST_POSTGRES in the environment names another server; then nothing is started.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -63,8 +63,6 @@ listen_addresses = '127.0.0.1'
 port = $port
 unix_socket_directories = ''
 max_connections = 300
-fsync = off
-full_page_writes = off
 synchronous_commit = off
 jit = off
 END

@@ -25,7 +25,7 @@ from wire import Listener
 from wire import Request
 
 ADMIN = """
-    Live Ready Metrics Document GetStatus GetRedundancy
+    Live Ready ReadyForReads ReadyForWrites Metrics Document GetStatus GetRedundancy ListServers
     ListVolumes AddVolume GetVolume RemoveVolume DrainVolume UndrainVolume ReplaceVolume
     ListJobs GetJob StartJob PauseJob ResumeJob SetJobRate
     ListBuckets GetBucket SetQuota PreviewLifecycle GetUsage GetBucketUsage

@@ -129,6 +129,40 @@ groups:
           summary: "{{ $labels.instance }} last verified all copies {{ $value | humanizeDuration }} ago"
           runbook: docs/alerts.md#holdallscrubtooold
 
+      # Do the shared engines work?
+      - alert: HoldallEngineDown
+        expr: holdall_engine_up == 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The {{ $labels.engine }} of {{ $labels.instance }} serves no {{ $labels.operation }}"
+          runbook: docs/alerts.md#holdallenginedown
+      - alert: HoldallEnginesInDoubt
+        expr: holdall_engine_problems{kind="doubt"} > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} has found a second primary or a second part store"
+          runbook: docs/alerts.md#holdallenginesindoubt
+      - alert: HoldallDatabaseNotDurable
+        expr: holdall_engine_problems{kind="unsafe_setting"} > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The database of {{ $labels.instance }} can lose acknowledged writes"
+          runbook: docs/alerts.md#holdalldatabasenotdurable
+      - alert: HoldallSettingsDiffer
+        expr: max by (job) (holdall_engine_problems{kind="differing_setting"}) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The servers of {{ $labels.job }} differ in {{ $value }} settings"
+          runbook: docs/alerts.md#holdallsettingsdiffer
+
       # Is there room?
       - alert: HoldallDiskFull
         # The reserve below which writes are refused, and a tenth more, because a large write is refused earlier.

@@ -489,3 +489,60 @@ tests:
             exp_annotations:
               summary: The certificate /tls/old.pem of a:9001 ends in 2d 0h 0m 0s
               runbook: docs/alerts.md#holdallcertificateends
+
+  - name: shared engines with every problem, and a database that is away for one minute of a failover
+    interval: 1m
+    input_series:
+      - series: holdall_engine_up{job="holdall", instance="a:9001", engine="part_store", operation="write"}
+        values: 0x60
+      - series: holdall_engine_up{job="holdall", instance="a:9001", engine="database", operation="read"}
+        values: 1 1 0 1x57
+      - series: holdall_engine_problems{job="holdall", instance="a:9001", kind="doubt"}
+        values: 2x60
+      - series: holdall_engine_problems{job="holdall", instance="b:9001", kind="doubt"}
+        values: 0x60
+      - series: holdall_engine_problems{job="holdall", instance="a:9001", kind="unsafe_setting"}
+        values: 2x60
+      - series: holdall_engine_problems{job="holdall", instance="b:9001", kind="unsafe_setting"}
+        values: 0x60
+      - series: holdall_engine_problems{job="holdall", instance="a:9001", kind="differing_setting"}
+        values: 2x60
+      - series: holdall_engine_problems{job="holdall", instance="b:9001", kind="differing_setting"}
+        values: 0x60
+    alert_rule_test:
+      - alertname: HoldallEngineDown
+        eval_time: 1m
+      - alertname: HoldallEngineDown
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: holdall, instance: "a:9001", engine: part_store, operation: write}
+            exp_annotations:
+              summary: The part_store of a:9001 serves no write
+              runbook: docs/alerts.md#holdallenginedown
+      - alertname: HoldallEnginesInDoubt
+        eval_time: 1m
+      - alertname: HoldallEnginesInDoubt
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: holdall, instance: "a:9001", kind: doubt}
+            exp_annotations:
+              summary: a:9001 has found a second primary or a second part store
+              runbook: docs/alerts.md#holdallenginesindoubt
+      - alertname: HoldallDatabaseNotDurable
+        eval_time: 4m
+      - alertname: HoldallDatabaseNotDurable
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: holdall, instance: "a:9001", kind: unsafe_setting}
+            exp_annotations:
+              summary: The database of a:9001 can lose acknowledged writes
+              runbook: docs/alerts.md#holdalldatabasenotdurable
+      - alertname: HoldallSettingsDiffer
+        eval_time: 20m
+      - alertname: HoldallSettingsDiffer
+        eval_time: 31m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: holdall}
+            exp_annotations:
+              summary: The servers of holdall differ in 2 settings
+              runbook: docs/alerts.md#holdallsettingsdiffer

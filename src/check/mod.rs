@@ -1,5 +1,5 @@
 //! `holdall check`: compares metadata, references and part files with each other. It runs while no server
-//! does, and changes nothing.
+//! does, and changes nothing. `engines` is the check of shared engines.
 //!
 //! ```text
 //!   volumes locked ─▶ replicas compared ─▶ rows in order of keys ─┐
@@ -17,6 +17,7 @@
 //! is no metadata left, and [`vote`] when too few metadata replicas are left.
 
 mod blobs;
+pub(crate) mod engines;
 mod files;
 mod findings;
 mod open;

@@ -34,7 +34,8 @@ const ERRORS: u8 = 2;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Give the same options and environment variables as to holdall serve, and run the command as the
-user of the server. It only reads, and connects to nothing but the server on this machine.
+user of the server. It only reads, and connects to nothing but the server on this machine and
+to the database and the part store of storage.engines.
 
 Exit codes: 0 no findings, 1 warnings, 2 errors.
 
@@ -93,7 +94,8 @@ fn examine(args: &ServeArgs) -> Document {
     let listening = network::listening();
     let server = ask_server(&loaded.config, &listening);
     let found = doctor::examine((&loaded, &report), &listening, server.as_ref());
-    let findings = outgoing.into_iter().chain(found).collect();
+    let findings =
+        outgoing.into_iter().chain(doctor::engines::examine(&loaded.config)).chain(found).collect();
     Document { server_is_running: server.is_some(), findings }
 }
 

@@ -1,5 +1,6 @@
 //! Input and output that several commands share: files, options, replies and errors.
 
+use std::io::IsTerminal as _;
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -43,4 +44,13 @@ pub(super) fn fail(error: &anyhow::Error, code: u8) -> ExitCode {
         false => terminal::print_aside(text),
     }
     ExitCode::from(code)
+}
+
+/// Asks the operator to type a confirmation. Without a terminal, the answer is no.
+pub(super) fn is_confirmed(confirmation: &str) -> bool {
+    let mut answer = String::new();
+    std::io::stdin().is_terminal() && {
+        terminal::prompt(&format!("Type \"{confirmation}\" to continue: "));
+        std::io::stdin().read_line(&mut answer).is_ok() && answer.trim() == confirmation
+    }
 }

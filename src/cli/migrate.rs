@@ -25,7 +25,8 @@ Clients use the server meanwhile. At the end, writes pause for some seconds. The
 Run the command again after an interruption. `holdall job list` shows the progress of the job migrate.
 
 Keep passwords and keys off the command line: set HOLDALL_ENGINES_METADATA, HOLDALL_ENGINES_ACCESS_KEY and
-HOLDALL_ENGINES_SECRET_KEY.
+HOLDALL_ENGINES_SECRET_KEY. The running server connects to the database, so its PG variables, password file and
+certificates count, not those of this command.
 
 With --to-volumes, the data moves back to this machine while the servers with the engines run. At the end
 they reply 503 to all requests; then start `holdall serve` with these volumes.
@@ -98,7 +99,7 @@ fn move_back(args: &MigrateArgs) -> anyhow::Result<()> {
     machine::keep_files_private();
     say!("Copying all data. The servers can be used meanwhile.");
     let copied = server::migrate_to_volumes(&loaded.config, args.to_volumes.clone());
-    let copied = copied.context("the data could not be moved; run the command again to continue")?;
+    let copied = copied.context("the data could not be moved; run the command again to continue, after `holdall check` if a part is damaged")?;
     say!(
         "{} rows and {} in parts were copied, and writes paused for {:.1} s. Start `holdall serve` with these volumes.",
         copied.rows,

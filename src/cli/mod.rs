@@ -16,6 +16,7 @@ mod bucket;
 mod check;
 mod config_file;
 mod doctor;
+mod engines;
 mod event_target;
 mod human;
 mod import;
@@ -59,7 +60,7 @@ struct Cli {
 #[derive(Subcommand)]
 enum Command {
     /// Start the server
-    Serve(serve::ServeArgs),
+    Serve(serve::ServeCommand),
     /// Check the health and redundancy of a running server
     Status(status::StatusArgs),
     /// Show and change the volumes of a running server
@@ -83,7 +84,9 @@ enum Command {
     Import(import::ImportArgs),
     /// Move the data of a running server to engines that several servers can share
     Migrate(migrate::MigrateArgs),
-    /// Check the data of a stopped server, or rebuild lost metadata
+    /// List the servers that share a database and a part store, adopt a restore, or hold deletions
+    Engines(engines::EnginesArgs),
+    /// Check the data of a stopped server or of shared engines, or rebuild lost metadata
     Check(check::CheckArgs),
     /// Check a configuration file, or show the settings in force
     Config(config_file::ConfigArgs),
@@ -120,6 +123,7 @@ pub fn main() -> ExitCode {
         Command::Replication(args) => replication::run(&args),
         Command::Import(args) => import::run(&args),
         Command::Migrate(args) => migrate::run(&args),
+        Command::Engines(args) => engines::run(&args),
         Command::Check(args) => return check::run(&args),
         Command::Config(args) => return config_file::run(&args),
         Command::Doctor(args) => return doctor::run(&args),

@@ -33,8 +33,17 @@ const SECOND_SIGNAL: i32 = 128 + 15;
 const SAME_SIGNAL: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Args)]
+pub(super) struct ServeCommand {
+    #[command(flatten)]
+    settings: ServeArgs,
+    /// Open storage.engines read-only, to try a restored database or a standby: changes are refused, and no job runs
+    #[arg(long)]
+    trial: bool,
+}
+
+#[derive(Debug, Args)]
 #[command(after_help = "\
-Each option also exists as an environment variable and in the configuration file;
+Each option but --trial also exists as an environment variable and in the configuration file;
 docs/settings.md lists all settings. The command line overrides the environment, and the
 environment overrides the file.
 
@@ -131,9 +140,9 @@ impl ServeArgs {
 ///
 /// # Errors
 /// The settings are not valid ([`config::Error`]), or the server cannot start.
-pub(super) fn run(args: &ServeArgs) -> anyhow::Result<()> {
+pub(super) fn run(args: &ServeCommand) -> anyhow::Result<()> {
     let machine = Machine::observe();
-    let sources = args.sources();
+    let sources = args.settings.sources();
     let (mut loaded, report) = config::load_checked(&sources, &machine)?;
     let state_directories = config::default_state_directories(|name| std::env::var(name).ok());
     loaded.config.storage.state_directories.extend(state_directories);
@@ -145,11 +154,11 @@ pub(super) fn run(args: &ServeArgs) -> anyhow::Result<()> {
     machine::keep_files_private();
     #[cfg(feature = "select")]
     crate::select::child::enable(machine.memory_bytes);
-    serve((sources, machine, loaded), &log.filters)
+    serve((sources, machine, loaded), &log.filters, args.trial)
 }
 
 /// Runs the server. `settings` are the sources of the settings, the machine for which they were checked, and the settings.
-fn serve(settings: (Sources, Machine, Loaded), log: &LogFilters) -> anyhow::Result<()> {
+fn serve(settings: (Sources, Machine, Loaded), log: &LogFilters, is_trial: bool) -> anyhow::Result<()> {
     let config = &settings.2.config.clone();
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
     let runtime = runtime.context("the runtime cannot be started")?;
@@ -160,6 +169,9 @@ fn serve(settings: (Sources, Machine, Loaded), log: &LogFilters) -> anyhow::Resu
         Signals::new().context("signals cannot be received")?
     };
     let waited = runtime.block_on(async {
+        if is_trial {
+            return Some(Ok(()));
+        }
         tokio::select! {
             waited = server::wait_for_migration(config) => Some(waited),
             _ = signals.stop() => None,
@@ -167,7 +179,8 @@ fn serve(settings: (Sources, Machine, Loaded), log: &LogFilters) -> anyhow::Resu
     });
     let Some(waited) = waited else { return Ok(()) };
     waited.context("the server could not start")?;
-    let (running, startup_message) = server::start(config).context("the server could not start")?;
+    let started = if is_trial { server::start_trial(config) } else { server::start(config) };
+    let (running, startup_message) = started.context("the server could not start")?;
     tracing::info!("{}", startup_message.copies());
     startup_message.warnings().iter().for_each(|line| tracing::warn!("{line}"));
     // The parent process may have closed standard output.

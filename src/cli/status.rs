@@ -5,6 +5,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 
+use super::engines;
 use super::event_target;
 use super::human;
 use super::human::count;
@@ -14,6 +15,8 @@ use super::remote::AdminClient;
 use super::remote::RemoteArgs;
 use super::terminal::Lines;
 use super::volume::table_of;
+use crate::api::admin::engines::EngineStatus;
+use crate::api::admin::engines::FullStatus;
 use crate::api::admin::wire::Job;
 use crate::api::admin::wire::Redundancy;
 use crate::api::admin::wire::Status;
@@ -46,13 +49,56 @@ pub(super) fn run(args: &StatusArgs) -> ExitCode {
 }
 
 fn show(args: &StatusArgs) -> anyhow::Result<ExitCode> {
-    let status: Status = AdminClient::new(&args.remote)?.get("/admin/v1/status")?;
-    args.remote.print(&status, screen(&status, SystemClock.now()))?;
+    let full: FullStatus = AdminClient::new(&args.remote)?.get("/admin/v1/status")?;
+    let (status, now) = (&full.status, SystemClock.now());
+    let text = full
+        .engines
+        .as_ref()
+        .map_or_else(|| screen(status, now), |engines| shared_screen(status, engines, now));
+    args.remote.print(&full, text)?;
     Ok(if status.healthy { ExitCode::SUCCESS } else { ExitCode::from(DEGRADED) })
 }
 
-/// Formats the status for a terminal.
+/// Formats the status of a server with volumes for a terminal.
 fn screen(status: &Status, now: Timestamp) -> Lines {
+    let redundancy = &status.redundancy;
+    let facts = vec![
+        ("copies", copies(redundancy, now)),
+        ("repair queue", queue(redundancy)),
+        ("last scrub", scrub(redundancy, now)),
+        ("metadata", metadata(status)),
+    ];
+    layout(status, facts, &table_of(&status.volumes), now)
+}
+
+/// Formats the status of a server in shared mode.
+fn shared_screen(status: &Status, shared: &EngineStatus, now: Timestamp) -> Lines {
+    let serves = |reads, writes| match (reads, writes) {
+        (true, true) => "serves reads and writes",
+        (true, false) => "serves only reads",
+        (false, _) => "cannot be used",
+    };
+    let primary = shared.primary.iter().map(|primary| format!("; {primary}"));
+    let primary: String =
+        primary.chain(shared.timeline.map(|timeline| format!(", timeline {timeline}"))).collect();
+    let mut facts = vec![
+        ("database", format!("{}{primary}", serves(shared.database_reads, shared.database_writes))),
+        ("part store", serves(shared.part_store_reads, shared.part_store_writes).to_owned()),
+    ];
+    facts.extend(
+        (shared.database_reads && !shared.trial).then(|| ("last scrub", scrub(&status.redundancy, now))),
+    );
+    facts
+        .extend(shared.hold_until.iter().map(|until| ("hold", format!("no part is deleted before {until}"))));
+    let servers =
+        if shared.servers.is_empty() { Lines::default() } else { engines::table(&shared.servers, now) };
+    // Without the database, every job fails for the same reason.
+    let jobs = if shared.database_reads { status.jobs.clone() } else { Vec::new() };
+    layout(&Status { jobs, ..status.clone() }, facts, &servers, now)
+}
+
+/// Puts the reasons, some facts, a table, the event targets and the jobs on one screen.
+fn layout(status: &Status, facts: Vec<(&str, String)>, table: &Lines, now: Timestamp) -> Lines {
     let mut text = Lines::default();
     match status.healthy {
         true => text.push("Healthy. There are no known problems."),
@@ -64,17 +110,11 @@ fn screen(status: &Status, now: Timestamp) -> Lines {
         }
     }
     text.gap();
-    let redundancy = &status.redundancy;
-    for (title, line) in [
-        ("copies", copies(redundancy, now)),
-        ("repair queue", queue(redundancy)),
-        ("last scrub", scrub(redundancy, now)),
-        ("metadata", metadata(status)),
-    ] {
+    for (title, line) in facts {
         text.push(format_args!("{title:<14}{line}"));
     }
     text.gap();
-    text.append(&table_of(&status.volumes));
+    text.append(table);
     if !status.event_targets.is_empty() {
         text.gap();
         text.append(&event_target::table(&status.event_targets, now));

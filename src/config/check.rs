@@ -151,7 +151,13 @@ impl Config {
     }
 
     fn warn(&self, machine: &Machine, warnings: &mut Vec<String>) {
-        if !self.storage.strict {
+        if !self.storage.strict && self.storage.engines.are_distributed() {
+            warnings.push(
+                "durability is relaxed: a database with fsync or full_page_writes off is accepted, although a power cut can \
+                 then lose acknowledged writes; use this only for data that you can lose"
+                    .to_owned(),
+            );
+        } else if !self.storage.strict {
             warnings.push(
                 "durability is relaxed: writes are acknowledged before they are on disk, so a power cut loses the \
                  writes of the last seconds; use this only for data that you can lose"

@@ -6,12 +6,14 @@ use std::time::Duration;
 use zeroize::Zeroizing;
 
 use super::Config;
+use super::connection_string;
+use super::connection_string::ConnectionString;
 use super::given::Given;
 
 /// Database for metadata and store for part files. If neither is set, both are on the volumes of this machine.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Engines {
-    /// URL of the database. It can contain a password.
+    /// Connection string of the database. It can contain a password.
     pub metadata: Option<Zeroizing<String>>,
     /// URL of the store for part files.
     pub parts: Option<String>,
@@ -58,18 +60,23 @@ impl Engines {
         self.metadata.is_some() && self.parts.is_some()
     }
 
-    /// Returns the hosts and the name of the database, without user, password and parameters.
+    /// Returns the hosts and the name of the database, without user, password and parameters. Of pairs of
+    /// `keyword=value`, it returns only the hosts or the service.
     pub fn database(&self) -> &str {
-        let url = self.metadata.as_ref().map_or("", |url| url.as_str());
-        // A password can contain / and ?, so it is cut off first.
-        let place = url.rsplit_once('@').or_else(|| url.split_once("://")).map_or(url, |(_, place)| place);
-        place.split('?').next().unwrap_or_default()
+        self.metadata.as_ref().map_or("", |text| connection_string::place(text))
+    }
+
+    /// Describes a mistake in the syntax of the connection string.
+    pub(crate) fn syntax_problem(&self) -> Option<String> {
+        let error = ConnectionString::parse(self.metadata.as_ref()?).err()?;
+        Some(format!("storage.engines.metadata cannot be used: {error}"))
     }
 }
 
 impl Config {
     /// Adds the contradictions between the engines and other settings to `problems`.
     pub(super) fn check_engines(&self, problems: &mut Vec<String>) {
+        problems.extend(self.storage.engines.syntax_problem());
         let Engines { metadata, parts, .. } = &self.storage.engines;
         let (set, missing) = match (metadata, parts) {
             (None, None) => return,
@@ -96,10 +103,6 @@ impl Config {
                 "with storage.engines, the store of the part files makes the copies; remove storage.replicas",
             ),
             (
-                !self.storage.strict,
-                "with storage.engines, the database decides when a write is durable; remove storage.durability",
-            ),
-            (
                 self.archive.endpoint.is_some(),
                 "the archive needs volumes on this machine; remove the archive settings or storage.engines",
             ),
@@ -120,9 +123,9 @@ impl Config {
 }
 
 pub(super) fn apply_metadata(config: &mut Config, given: &Given) -> Option<()> {
-    let url = given.visible()?;
-    let is_postgresql = ["postgresql://", "postgres://"].iter().any(|scheme| url.starts_with(scheme));
-    is_postgresql.then(|| config.storage.engines.metadata = Some(Zeroizing::new(url.to_owned())))
+    let text = given.text().filter(|text| connection_string::has_form(text))?;
+    config.storage.engines.metadata = Some(Zeroizing::new(text.to_owned()));
+    Some(())
 }
 
 /// Schemes of the stores for part files.

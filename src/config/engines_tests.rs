@@ -56,7 +56,12 @@ fn shared_engines_exclude_what_needs_volumes() {
         config.check(&MACHINE).map(|_| ()).map_err(|error| error.to_string())
     };
     assert_eq!(check(SHARED), Ok(()));
+    assert_eq!(
+        check(&SHARED.replace("postgresql://holdall:wonderful-2@db/holdall", "host=db password='ü b'")),
+        Ok(())
+    );
     let cases = [
+        (SHARED.replace("wonderful-2", "wonder@ful"), "%40"),
         ("[storage.engines]\nparts = \"hdfs://node/x\"\n".to_owned(), "storage.engines.metadata is not"),
         (SHARED.replace("[credentials]", "[storage]\nreplicas = 2\n[credentials]"), "storage.replicas"),
         (SHARED.replace("[credentials]", "[storage]\nvolumes = \"/mnt/a\"\n[credentials]"), "remove one"),
@@ -79,6 +84,10 @@ fn the_place_of_the_database_has_no_secrets() {
         ("postgres://holdall:se/cr?et@db/holdall", "db/holdall"),
         ("postgresql://holdall:p@ss@db/holdall", "db/holdall"),
         ("postgresql://db/holdall?password=secret", "db/holdall"),
+        ("postgresql://db:5433/holdall?user=me&password=se@cret", "db:5433/holdall"),
+        ("password='se@cret host=x' host=db1,db2 user=holdall", "db1,db2"),
+        ("service=holdall password=postgresql://secret", "holdall"),
+        ("password=secret", ""),
     ] {
         let engines = Engines { metadata: Some(Zeroizing::new(url.to_owned())), ..Engines::default() };
         assert_eq!(engines.database(), place);

@@ -13,6 +13,7 @@ mod archive;
 mod audit;
 mod braces;
 mod check;
+pub(crate) mod connection_string;
 mod console;
 mod credentials;
 mod encryption;

@@ -1,4 +1,4 @@
-//! Deletes orphans: part files that no row references (a crash left them between write and commit), uploads
+//! Deletes orphans: part files that no row references (a crash or a restore left them), uploads
 //! of deleted buckets, and old rows of finished uploads.
 
 use std::sync::Arc;
@@ -17,6 +17,7 @@ use crate::config::LiveSetting;
 use crate::meta::RowKey;
 use crate::meta::records::UploadOutcome;
 use crate::store::Error;
+use crate::store::PartListing;
 use crate::store::Store;
 use crate::sys::clock::Clock;
 
@@ -29,6 +30,8 @@ const KEEP_COMPLETED: Duration = Duration::from_secs(24 * 3600);
 /// Position in a pass.
 enum Cursor {
     PartFiles(usize, Option<BlobId>),
+    /// The names come from [`OrphanSweepJob::listing`].
+    PartStore,
     OpenUploads(Option<RowKey>),
     FinishedUploads(Option<RowKey>),
 }
@@ -40,6 +43,7 @@ pub struct OrphanSweepJob {
     volumes: Vec<VolumeId>,
     settings: LiveSetting<SweepSettings>,
     cursor: Cursor,
+    listing: Option<PartListing>,
     removed: usize,
 }
 
@@ -73,6 +77,7 @@ impl OrphanSweepJob {
             volumes,
             settings: settings.into(),
             cursor: Cursor::PartFiles(0, None),
+            listing: None,
             removed: 0,
         }
     }
@@ -85,6 +90,7 @@ impl OrphanSweepJob {
         }
         self.cursor = match &self.cursor {
             Cursor::PartFiles(number, after) => self.sweep_part_files((*number, *after), control).await?,
+            Cursor::PartStore => self.sweep_part_store(control).await?,
             Cursor::OpenUploads(after) => match self.store.uploads().sweep(after.clone(), BATCH).await? {
                 Some(last) => Cursor::OpenUploads(Some(last)),
                 None => Cursor::FinishedUploads(None),
@@ -106,7 +112,10 @@ impl OrphanSweepJob {
         (number, after): (usize, Option<BlobId>),
         control: &JobControl,
     ) -> Result<Cursor, Error> {
-        let Some(volume) = self.volumes.get(number) else { return Ok(Cursor::OpenUploads(None)) };
+        let Some(volume) = self.volumes.get(number) else {
+            self.listing = self.store.maintenance().list_parts();
+            return Ok(Cursor::PartStore);
+        };
         let age = self.settings.get().age.as_millis() as u64;
         let before = Timestamp::from_millis(self.clock.now().as_millis().saturating_sub(age));
         let (last, removed) = match self.store.maintenance().sweep_volume(*volume, after, BATCH, before).await
@@ -128,6 +137,22 @@ impl OrphanSweepJob {
         })
     }
 
+    async fn sweep_part_store(&mut self, control: &JobControl) -> Result<Cursor, Error> {
+        let Some(listing) = &mut self.listing else { return Ok(Cursor::OpenUploads(None)) };
+        // A part store that cannot be listed must not block the other steps.
+        let page = listing.next().await.unwrap_or_else(|error| {
+            tracing::warn!(%error, "the part store could not be searched for orphans; the next pass will retry");
+            None
+        });
+        let Some(names) = page else {
+            self.listing = None;
+            return Ok(Cursor::OpenUploads(None));
+        };
+        control.advance(0, names.len() as u64);
+        self.removed += self.store.maintenance().sweep_parts(names).await?;
+        Ok(Cursor::PartStore)
+    }
+
     async fn delete_finished_uploads(&self, after: Option<RowKey>) -> Result<Option<RowKey>, Error> {
         let rows = self.store.uploads().ended(after, BATCH).await?;
         for (key, row) in &rows {
@@ -143,7 +168,12 @@ impl OrphanSweepJob {
     }
 
     fn log_removed(&mut self) {
-        if self.removed > 0 {
+        if self.removed > 0 && self.store.is_distributed() {
+            tracing::info!(
+                orphans = self.removed,
+                "found parts that no object references; they are deleted after the reclaim delay"
+            );
+        } else if self.removed > 0 {
             tracing::info!(removed = self.removed, "deleted part files that no object references");
         }
         self.removed = 0;
@@ -164,7 +194,7 @@ impl Job for OrphanSweepJob {
     }
 
     fn reset(&mut self) {
-        self.cursor = Cursor::PartFiles(0, None);
+        (self.cursor, self.listing) = (Cursor::PartFiles(0, None), None);
     }
 
     fn step<'a>(&'a mut self, control: &'a JobControl) -> StepFuture<'a> {

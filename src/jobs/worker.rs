@@ -211,7 +211,7 @@ async fn run(
             tokio::select! {
                 () = tokio::time::sleep_until(wake) => if let Some(lease) = &mut lease
                     && wake < until
-                    && !matches!(lease.hold().await, Ok(LeaseOutcome::Held))
+                    && !state_writer.may_rest(lease, control.name()).await
                 {
                     break;
                 },
@@ -343,6 +343,14 @@ impl JobStateWriter {
             control.clear_request();
         }
         Ok(())
+    }
+
+    /// Renews the lease of a job that rests. Returns `false` if the lease is lost, or if an operator has asked another server
+    /// for a pass.
+    async fn may_rest(&self, lease: &mut LeaseHolder, name: &str) -> bool {
+        matches!(lease.hold().await, Ok(LeaseOutcome::Held))
+            && (lease.shard().is_some()
+                || !matches!(self.store.job_state().has_request(name).await, Ok(true)))
     }
 
     /// Updates the metrics of the job.

@@ -18,6 +18,8 @@ use crate::jobs::JobControl;
 use crate::jobs::NoSuchJob;
 use crate::jobs::Progress;
 use crate::jobs::State;
+use crate::jobs::worker::Sharing;
+use crate::store::Store;
 use crate::store::Throttle as _;
 use crate::store::tests::Fixture;
 use crate::sys::clock::SystemClock;
@@ -71,6 +73,10 @@ impl Job for Walk {
         Duration::from_secs(3600)
     }
 
+    fn sharing(&self) -> Sharing {
+        Sharing::OneServer
+    }
+
     fn cursor(&self) -> Vec<u8> {
         vec![self.at as u8]
     }
@@ -85,9 +91,13 @@ impl Job for Walk {
 }
 
 fn start(fixture: &Fixture, passes: &Arc<AtomicUsize>) -> JobRunner {
+    start_on(&fixture.store, passes)
+}
+
+fn start_on(store: &Arc<Store>, passes: &Arc<AtomicUsize>) -> JobRunner {
     let passes = Arc::clone(passes);
     let make = move || -> Vec<Box<dyn Job>> { vec![Box::new(Walk::new(&passes))] };
-    JobRunner::start(Arc::clone(&fixture.store), Arc::new(SystemClock), make).unwrap()
+    JobRunner::start(Arc::clone(store), Arc::new(SystemClock), make).unwrap()
 }
 
 /// Waits for the thread of the jobs. Only a broken one takes minutes, not a busy machine.
@@ -129,6 +139,21 @@ async fn commands_are_done_and_settings_outlive_a_restart() {
     until(|| passes.load(Ordering::Relaxed) == 2).await;
     assert_eq!(status().done_bytes, 5000, "the pass continued at its cursor and finished");
     jobs.stop();
+}
+
+#[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
+fn a_resting_job_starts_after_a_command_to_another_server() {
+    let servers = crate::store::tests::shared_mode::Servers::start("requested");
+    let passes = Arc::new(AtomicUsize::new(0));
+    let holder = start_on(&servers.first, &passes);
+    holder.registry().command("walk", Command::Start).unwrap();
+    servers.database.run(until(|| passes.load(Ordering::Relaxed) == 1));
+    let other = start_on(&servers.second, &Arc::default());
+    other.registry().command("walk", Command::Start).unwrap();
+    servers.database.run(until(|| passes.load(Ordering::Relaxed) == 2));
+    other.stop();
+    holder.stop();
 }
 
 /// Polls once: a future that is ready did not have to wait.

@@ -4,11 +4,22 @@ use rocksdb::ErrorKind;
 
 /// Error of a read, or the reason why commits are refused.
 #[derive(Debug, Clone, thiserror::Error)]
-#[error("metadata {operation} {what}: {kind}")]
 pub struct Error {
     operation: &'static str,
     what: String,
     kind: MetadataErrorKind,
+}
+
+impl std::fmt::Display for Error {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self { operation, what, kind } = self;
+        match kind {
+            MetadataErrorKind::Refused(_) | MetadataErrorKind::Trial => kind.fmt(f),
+            MetadataErrorKind::Database(_) => write!(f, "cannot {operation} {what}: {kind}"),
+            _ if what.is_empty() => write!(f, "metadata {operation}: {kind}"),
+            _ => write!(f, "metadata {operation} {what}: {kind}"),
+        }
+    }
 }
 
 /// Cause of an error.
@@ -55,6 +66,12 @@ pub(super) enum MetadataErrorKind {
     /// The shared database does not answer or refuses.
     #[error("{0}")]
     Database(String),
+    /// The shared database answers, but this server must not use it.
+    #[error("{0}")]
+    Refused(String),
+    /// The shared database was opened read-only.
+    #[error("this server is a read-only trial")]
+    Trial,
     /// The replicas are being opened.
     #[error("the replicas are being opened")]
     Opening,
@@ -143,6 +160,8 @@ impl Error {
             | MetadataErrorKind::Stopped(_)
             | MetadataErrorKind::Quorum(_)
             | MetadataErrorKind::Database(_)
+            | MetadataErrorKind::Refused(_)
+            | MetadataErrorKind::Trial
             | MetadataErrorKind::Opening
             | MetadataErrorKind::Silence => ReplicaFault::None,
         }
@@ -165,6 +184,24 @@ impl Error {
 
     pub(super) fn database(operation: &'static str, what: &str, why: &str) -> Self {
         Self::new(operation, what, MetadataErrorKind::Database(why.to_owned()))
+    }
+
+    pub(super) fn refused(why: String) -> Self {
+        Self::new("open", "", MetadataErrorKind::Refused(why))
+    }
+
+    /// Returns whether this server must not use the shared database.
+    pub(super) const fn is_refusal(&self) -> bool {
+        matches!(self.kind, MetadataErrorKind::Refused(_) | MetadataErrorKind::Newer(_))
+    }
+
+    pub(super) fn trial() -> Self {
+        Self::new("commit", "", MetadataErrorKind::Trial)
+    }
+
+    /// Returns whether a change was refused because the server is a read-only trial.
+    pub(crate) const fn is_trial(&self) -> bool {
+        matches!(self.kind, MetadataErrorKind::Trial)
     }
 
     pub(super) fn opening() -> Self {

@@ -54,6 +54,11 @@ impl MetadataStore {
         self.set.closed().map_or(Ok(()), |error| Err(error.clone()))
     }
 
+    /// Returns an error if reads are refused, or if no replica is open.
+    pub(crate) fn check_readable(&self) -> Result<(), Error> {
+        self.check_open().and_then(|()| self.leader().map(drop))
+    }
+
     /// Reads a row even if reads are refused.
     pub fn get_closed<R: Record>(&self, key: &RowKey) -> Result<Option<Stored<R>>, Error> {
         Ok(self.leader()?.get(key, ReadLevel::Any)?.into_option())

@@ -216,6 +216,11 @@ impl Service {
         Ok(self.store.check_ready()?)
     }
 
+    /// Returns whether the metadata can be read, and whether a load balancer should send requests here.
+    pub(crate) fn reads_and_serves(&self) -> (bool, bool) {
+        (self.store.check_readable().is_ok(), self.store.check_serving().is_ok())
+    }
+
     /// Region of this server.
     pub fn region(&self) -> &str {
         &self.settings.region

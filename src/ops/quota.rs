@@ -38,11 +38,9 @@ impl Service {
     /// The store failed.
     pub async fn list_bucket_usage(&self, after: Option<&str>) -> Result<(Vec<BucketUsage>, bool), Error> {
         let (rows, more) = self.store.buckets().list(after, "", BUCKETS_MAX).await?;
-        let mut buckets = Vec::with_capacity(rows.len());
-        for row in &rows {
-            buckets.push(self.bucket_usage(row).await?);
-        }
-        Ok((buckets, more))
+        let ids: Vec<_> = rows.iter().map(|row| row.id).collect();
+        let usages = self.store.buckets().usages(&ids).await?;
+        Ok((rows.iter().zip(&usages).map(|(row, usage)| described(row, usage)).collect(), more))
     }
 
     /// Returns the usage of a bucket.
@@ -92,14 +90,17 @@ impl Service {
     }
 
     async fn bucket_usage(&self, row: &records::Bucket) -> Result<BucketUsage, Error> {
-        let usage = self.store.buckets().usage(row.id).await?;
-        Ok(BucketUsage {
-            name: row.name.clone(),
-            owner: row.owner.clone(),
-            created: row.created,
-            objects: usage.objects.max(0).unsigned_abs(),
-            bytes: usage.bytes.max(0).unsigned_abs(),
-            quota: usage.quota,
-        })
+        Ok(described(row, &self.store.buckets().usage(row.id).await?))
+    }
+}
+
+fn described(row: &records::Bucket, usage: &records::Usage) -> BucketUsage {
+    BucketUsage {
+        name: row.name.clone(),
+        owner: row.owner.clone(),
+        created: row.created,
+        objects: usage.objects.max(0).unsigned_abs(),
+        bytes: usage.bytes.max(0).unsigned_abs(),
+        quota: usage.quota,
     }
 }

@@ -43,7 +43,7 @@ pub enum Error {
     #[error(transparent)]
     Metadata(#[from] crate::meta::Error),
     /// The store cannot be opened.
-    #[error("store: {0}")]
+    #[error(transparent)]
     Store(#[from] crate::store::Error),
     /// The credentials file cannot be used.
     #[error("the root credentials in {} cannot be used: {reason}", path.display())]

@@ -125,6 +125,13 @@ pub(super) fn load_or_generate(
     Ok(MasterKey::new(*bytes))
 }
 
+/// Checks that the operator's key opens the stored key, if there is one. Changes nothing.
+pub(super) fn check(meta: &impl KeyRow, credentials: &Credentials) -> Result<(), Error> {
+    let Some(row) = meta.read(&keys::system(NAME))? else { return Ok(()) };
+    let operator_key = credentials.master_key.as_deref().map(|key| MasterKey::new(*key));
+    unseal(&row.record.position, operator_key.as_ref(), credentials).map(drop)
+}
+
 /// Returns the content of the first readable file on the volumes.
 fn read_files(volumes: &[PathBuf]) -> Option<Vec<u8>> {
     let read = |volume: &PathBuf| hex::decode(read_private_file(&volume.join(FILE)).ok()??.trim()).ok();

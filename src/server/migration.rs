@@ -9,6 +9,7 @@ use super::Error;
 use super::credentials;
 use super::open_store;
 use super::storage;
+use super::storage::EngineAccess;
 use super::storage::SharedEngines;
 use crate::api::admin::AdminError;
 use crate::api::admin::AdminErrorKind;
@@ -16,15 +17,12 @@ use crate::api::admin::wire;
 use crate::config::Config;
 use crate::config::Engines;
 use crate::meta::MetadataStore;
-use crate::store::Machine;
 use crate::store::migration::CopiedBack;
 use crate::store::migration::MigrationTarget;
 use crate::store::migration::Moved;
 use crate::store::migration::is_unfinished;
 use crate::store::migration::moved;
 use crate::sys::clock::SystemClock;
-use crate::sys::entropy::SystemEntropy;
-use crate::sys::metrics::Metrics;
 
 /// Connects to the engines in a request of an operator. Blocks the thread.
 pub(super) fn connect(engines: wire::Engines) -> Result<MigrationTarget, AdminError> {
@@ -37,9 +35,12 @@ pub(super) fn connect(engines: wire::Engines) -> Result<MigrationTarget, AdminEr
         ..Engines::default()
     };
     engines.region = region.unwrap_or(engines.region);
+    if let Some(problem) = engines.syntax_problem() {
+        return Err(AdminError::new(AdminErrorKind::Invalid, problem));
+    }
     let name =
         format!("postgresql://{} and {}", engines.database(), engines.parts.as_deref().unwrap_or_default());
-    match storage::connect(&engines, Arc::new(SystemClock)) {
+    match storage::connect(&engines, Arc::new(SystemClock), EngineAccess::Durable) {
         Ok(Some(SharedEngines { metadata, parts })) => Ok(MigrationTarget { name, metadata, parts }),
         Ok(None) => {
             Err(AdminError::new(AdminErrorKind::Invalid, "the database or the part store is missing"))
@@ -80,16 +81,16 @@ pub(super) fn check_moved(metadata: &MetadataStore) -> Result<bool, Error> {
 /// # Errors
 /// The message tells the operator what is wrong. The same call continues.
 pub fn migrate_to_volumes(config: &Config, volumes: Vec<PathBuf>) -> Result<CopiedBack, Error> {
-    let metrics = Metrics::new().map_err(|error| Error::Other(error.to_string()))?;
-    let (clock, entropy) = (Arc::new(SystemClock), Arc::new(SystemEntropy));
-    let machine = Machine { clock, entropy, metrics: Arc::new(metrics) };
-    let engines = storage::connect(&config.storage.engines, Arc::clone(&machine.clock))?;
+    let machine = super::system_machine()?;
+    // The data leaves this database, so its settings do not matter.
+    let engines =
+        storage::connect(&config.storage.engines, Arc::clone(&machine.clock), EngineAccess::Relaxed)?;
     let Some(SharedEngines { metadata, parts }) = engines else {
         return Err(Error::Other("storage.engines is not set, so there is nothing to copy".to_owned()));
     };
     let mut config = config.clone();
     (config.storage.engines, config.storage.volumes) = (Engines::default(), volumes);
-    let opened = storage::open(&config, &machine)?;
+    let opened = storage::open(&config, &machine, EngineAccess::of(&config))?;
     let files = opened.credential_files();
     let root = credentials::load_or_generate(&config.credentials, &files, machine.entropy.as_ref())?;
     let store = open_store(&config, &opened, &root, machine)?;

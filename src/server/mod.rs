@@ -18,8 +18,10 @@ mod audit_file;
 pub(crate) mod banner;
 mod credentials;
 pub mod doctor;
+pub(crate) mod engines;
 mod error;
 mod events;
+mod jobs;
 mod listeners;
 mod live_settings;
 mod master_key;
@@ -70,21 +72,8 @@ use crate::console;
 use crate::console::Console;
 use crate::http;
 use crate::jobs::AccessLogJob;
-use crate::jobs::ArchiveJob;
 use crate::jobs::Command;
 use crate::jobs::EventTargets;
-use crate::jobs::InventoryJob;
-use crate::jobs::LifecycleJob;
-use crate::jobs::MetadataReplicaJob;
-use crate::jobs::MigrationJob;
-use crate::jobs::OrphanSweepJob;
-use crate::jobs::ReadProtectionJob;
-use crate::jobs::RebalanceJob;
-use crate::jobs::ReclaimJob;
-use crate::jobs::RepairJob;
-use crate::jobs::ScrubJob;
-use crate::jobs::UsageHistoryJob;
-use crate::jobs::worker::Job;
 use crate::jobs::worker::JobRunner;
 use crate::ops;
 use crate::ops::RootCredentials;
@@ -107,10 +96,8 @@ use crate::tls::ListenerTls;
 
 use credentials::LoadedCredentials;
 use listeners::Listeners;
-use reports::ReportEncryptor;
 use services::CertificateJob;
-use services::Dependency;
-use services::DependencyJob;
+use storage::EngineAccess;
 use storage::OpenedStorage;
 use volumes::OpenHandles;
 
@@ -119,6 +106,7 @@ pub use error::Error;
 use live_settings::LiveSettings;
 pub use migration::migrate_to_volumes;
 pub use reload::SettingsReloader;
+pub(crate) use storage::runtime;
 pub use waiting::wait_for_migration;
 
 #[doc(hidden)]
@@ -173,15 +161,30 @@ pub struct RunningServer {
 /// # Errors
 /// The message tells the operator why the server cannot start. Nothing runs in that case.
 pub fn start(config: &Config) -> Result<(RunningServer, StartupBanner), Error> {
+    start_with(config, EngineAccess::of(config))
+}
+
+/// Starts a server that changes nothing in its shared engines, and that accepts a copy of the database.
+pub(crate) fn start_trial(config: &Config) -> Result<(RunningServer, StartupBanner), Error> {
+    if !config.storage.engines.are_distributed() {
+        return Err(Error::Other(
+            "--trial needs storage.engines; to try a copy of volumes, start a server on the copy".to_owned(),
+        ));
+    }
+    start_with(config, EngineAccess::ReadOnly)
+}
+
+fn system_machine() -> Result<Machine, Error> {
+    let metrics = Arc::new(Metrics::new().map_err(|error| Error::Other(error.to_string()))?);
+    Ok(Machine { clock: Arc::new(SystemClock), entropy: Arc::new(SystemEntropy), metrics })
+}
+
+fn start_with(config: &Config, access: EngineAccess) -> Result<(RunningServer, StartupBanner), Error> {
     let config = &limit_connections(config.clone(), machine::raise_open_files());
     let tls = ListenerTls::load(&config.tls)?;
     let listeners = Listeners::bind(config)?;
-    let machine = Machine {
-        clock: Arc::new(SystemClock),
-        entropy: Arc::new(SystemEntropy),
-        metrics: Arc::new(Metrics::new().map_err(|error| Error::Other(error.to_string()))?),
-    };
-    let opened = storage::open(config, &machine)?;
+    let machine = system_machine()?;
+    let opened = storage::open(config, &machine, access)?;
     let is_moving = opened.check_moved()?;
     let credential_files = opened.credential_files();
     let root =
@@ -197,14 +200,16 @@ pub fn start(config: &Config) -> Result<(RunningServer, StartupBanner), Error> {
     let authenticator = admin_authenticator(config, &root, &machine);
     let master_key = opened.master_key(&credential_files, config, &machine)?;
     let root = RootCredentials { access_key: root.access_key, secret_key: root.secret_key, master_key };
+    let heartbeat = engines::announce(config, &store, &root, (address, &machine))?;
     let service = service(config, root, &store, &machine);
-    if !is_moving {
+    if !is_moving && !store.is_trial() {
         apply_setup(config, &service)?;
     }
     let targets = Arc::new(EventTargets::new(&config.events.targets));
     let replication = ReplicationControl::new(&machine.clock);
     let live_settings = LiveSettings::new(config, &machine.metrics);
-    let jobs = start_jobs(&live_settings, &service, (&store, &targets, &replication), tls.clone(), &machine)?;
+    let work = (&store, &targets, &replication);
+    let jobs = jobs::start(&live_settings, &service, work, tls.clone(), heartbeat, &machine)?;
     if is_moving {
         opened.close_reads();
     }
@@ -212,12 +217,10 @@ pub fn start(config: &Config) -> Result<(RunningServer, StartupBanner), Error> {
     let pipeline = pipeline(config, (&store, &service, &replication), &live_settings, &machine);
     let pipeline = Arc::new(pipeline.tracing(traces.as_ref().map(|traces| traces.tracer("holdall"))));
     let http = start_http(config, &pipeline, &machine, (s3_listener, tls.clone()))?;
-    let access_logs = access_logs(&live_settings, &service, &store, &machine);
-    let readiness = readiness_check(&store, &is_stopping);
+    let access_logs = jobs::access_logs(&live_settings, &service, &store, &machine);
     let (registry, connect) = (jobs.registry(), migration::connect);
     let backend = Arc::new(ServerControl::new(&store, &service, registry, targets, replication, connect));
-    let state = admin::AdminState::new(Arc::clone(&machine.metrics), readiness, authenticator, backend);
-    let state = Arc::new(state.with_pipeline(&pipeline));
+    let state = Arc::new(admin_state(&store, &is_stopping, authenticator, backend).with_pipeline(&pipeline));
     let console = Console::new(Arc::clone(&pipeline), config.console.clone()).with_admin_api(state.clone());
     let listeners = (website, console_listener.map(|listener| (listener, Arc::new(console))));
     let (websites, console) = start_pages(config, &pipeline, &machine, listeners, tls.as_ref())?;
@@ -289,7 +292,7 @@ impl RunningServer {
             // The last traces are lost if the receiver does not answer.
             let _ = traces.shutdown_with_timeout(LAST_TRACES_TIMEOUT);
         }
-        self.store.release_reserved_blobs().await;
+        self.store.leave().await;
         drop(self.store);
         if let Some(handles) = self.open_handles {
             handles.close();
@@ -316,13 +319,8 @@ fn apply_setup(config: &Config, service: &Service) -> Result<(), Error> {
     Ok(())
 }
 
-fn open_store(
-    config: &Config,
-    opened: &OpenedStorage,
-    root: &LoadedCredentials,
-    machine: Machine,
-) -> Result<Arc<Store>, Error> {
-    let settings = store::Settings {
+fn store_settings(config: &Config) -> store::Settings {
+    store::Settings {
         replicas: config.storage.copies(),
         inline_limit: config.storage.inline_bytes(),
         upload_memory_bytes: config.memory.upload_bytes(),
@@ -330,7 +328,16 @@ fn open_store(
         calendar: Calendar { day: config.jobs.lifecycle_day },
         // Store threads mostly wait for disks, so there are more of them than workers.
         threads: (config.listen.workers * 4).clamp(8, 32),
-    };
+    }
+}
+
+fn open_store(
+    config: &Config,
+    opened: &OpenedStorage,
+    root: &LoadedCredentials,
+    machine: Machine,
+) -> Result<Arc<Store>, Error> {
+    let settings = store_settings(config);
     let archive = archive(&config.archive, &machine);
     let store =
         opened.open_store(config, root, machine, settings)?.with_read_cache(config.read_cache_bytes());
@@ -352,68 +359,6 @@ fn archive(config: &config::Archive, machine: &Machine) -> Option<store::Archive
         client::storage::s3::RemoteBucket { endpoint: endpoint?, bucket: bucket?, prefix, credentials };
     let remote = Arc::new(client::storage::s3::BucketClient::new(bucket, Arc::clone(&machine.clock)));
     Some(store::ArchiveTier { remote, storage_classes })
-}
-
-fn start_jobs(
-    live_settings: &LiveSettings,
-    service: &Arc<Service>,
-    (store, targets, replication): (&Arc<Store>, &Arc<EventTargets>, &ReplicationControl),
-    tls: Option<Arc<ListenerTls>>,
-    machine: &Machine,
-) -> Result<JobRunner, Error> {
-    let (sweep, scrub_interval) = (live_settings.sweep.clone(), live_settings.scrub_interval.clone());
-    let access_logs = access_logs(live_settings, service, store, machine);
-    let (clock, entropy) = (Arc::clone(&machine.clock), Arc::clone(&machine.entropy));
-    let inventories = InventoryJob::new(Arc::clone(store), clock, entropy);
-    let inventories = inventories.encrypting(Arc::new(ReportEncryptor(Arc::clone(service))));
-    let (store_for_jobs, clock) = (Arc::clone(store), Arc::clone(&machine.clock));
-    let events = events::jobs(&live_settings.event_limits, targets, service, store, &clock);
-    let certificates = tls.map(|tls| CertificateJob::new(tls, machine));
-    let (replication, service) = (replication.clone(), Arc::clone(service));
-    let make = move || -> Vec<Box<dyn Job>> {
-        let check = |dependency| Box::new(DependencyJob(dependency, Arc::clone(&service))) as Box<dyn Job>;
-        let mut jobs: Vec<Box<dyn Job>> = vec![
-            Box::new(ReclaimJob::new(Arc::clone(&store_for_jobs))),
-            Box::new(access_logs),
-            Box::new(inventories),
-            Box::new(LifecycleJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock))),
-            Box::new(UsageHistoryJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock))),
-            check(Dependency::Vault),
-            check(Dependency::IdentityProviders),
-            Box::new(OrphanSweepJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock), sweep)),
-        ];
-        jobs.extend(service.has_old_server().then(|| check(Dependency::ImportSource)));
-        jobs.extend(events());
-        jobs.extend(certificates.map(|job| Box::new(job) as Box<dyn Job>));
-        jobs.push(Box::new(replication.job(Arc::clone(&store_for_jobs), service)));
-        match store_for_jobs.maintenance().read_protection_interval() {
-            Some(interval) => jobs.push(Box::new(ReadProtectionJob::new(store_for_jobs, interval))),
-            // These jobs care for volumes.
-            None => jobs.extend([
-                Box::new(MetadataReplicaJob::new(Arc::clone(&store_for_jobs))) as Box<dyn Job>,
-                Box::new(RepairJob::new(Arc::clone(&store_for_jobs))),
-                Box::new(RebalanceJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock))),
-                Box::new(ScrubJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock), scrub_interval)),
-                Box::new(MigrationJob::new(Arc::clone(&store_for_jobs))),
-                Box::new(ArchiveJob::new(store_for_jobs, clock)),
-            ]),
-        }
-        jobs
-    };
-    let jobs = JobRunner::start(Arc::clone(store), Arc::clone(&machine.clock), make);
-    jobs.map_err(|error| Error::Other(format!("the jobs cannot be started: {error}")))
-}
-
-fn access_logs(
-    live_settings: &LiveSettings,
-    service: &Arc<Service>,
-    store: &Arc<Store>,
-    machine: &Machine,
-) -> AccessLogJob {
-    let (clock, entropy) = (Arc::clone(&machine.clock), Arc::clone(&machine.entropy));
-    let interval = live_settings.access_log_interval.clone();
-    let logs = AccessLogJob::new(Arc::clone(store), clock, entropy, interval);
-    logs.encrypting(Arc::new(ReportEncryptor(Arc::clone(service))))
 }
 
 fn service(config: &Config, root: RootCredentials, store: &Arc<Store>, machine: &Machine) -> Arc<Service> {
@@ -532,14 +477,30 @@ fn admin_authenticator(config: &Config, root: &LoadedCredentials, machine: &Mach
     )
 }
 
-/// Creates the readiness check of the admin listener.
-fn readiness_check(store: &Arc<Store>, is_stopping: &Arc<AtomicBool>) -> admin::ReadinessCheck {
+/// Creates the state of the admin listener.
+fn admin_state(
+    store: &Arc<Store>,
+    is_stopping: &Arc<AtomicBool>,
+    authenticator: AdminAuthenticator,
+    backend: Arc<ServerControl>,
+) -> admin::AdminState {
+    let readiness = |check| readiness_check(store, is_stopping, check);
+    admin::AdminState::new(store.metrics(), readiness(Store::check_serving), authenticator, backend)
+        .with_store(store, [readiness(Store::check_readable), readiness(Store::check_ready)])
+}
+
+/// Creates a readiness check of the admin listener.
+fn readiness_check(
+    store: &Arc<Store>,
+    is_stopping: &Arc<AtomicBool>,
+    check: fn(&Store) -> Result<(), store::Error>,
+) -> admin::ReadinessCheck {
     // The check must not keep the store open, because the threads of the listener end after the store is
     // closed.
     let (store, is_stopping) = (Arc::downgrade(store), Arc::clone(is_stopping));
     Box::new(move || match store.upgrade() {
         Some(store) if !is_stopping.load(Ordering::Acquire) => {
-            store.check_ready().map_err(|error| error.to_string())
+            check(&store).map_err(|error| error.to_string())
         }
         _ => Err("the server is stopping".to_owned()),
     })

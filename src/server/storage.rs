@@ -17,11 +17,11 @@ use crate::config::Config;
 use crate::config::Engines;
 use crate::crypto::MasterKey;
 use crate::meta::SqlMetadataStore;
+use crate::store;
 use crate::store::Machine;
 use crate::store::RemoteStorage;
 use crate::store::Settings;
 use crate::store::Store;
-use crate::store::migration::is_incoming;
 use crate::sys::clock::Clock;
 use crate::sys::disk::RealDisk;
 
@@ -39,16 +39,38 @@ pub(super) struct SharedEngines {
     pub(super) parts: Arc<dyn RemoteStorage>,
 }
 
+/// How shared engines are used.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum EngineAccess {
+    /// The database must keep every commit that it has acknowledged.
+    Durable,
+    /// The operator accepts a database that loses commits in a power failure.
+    Relaxed,
+    /// Nothing is changed.
+    ReadOnly,
+}
+
+impl EngineAccess {
+    /// Returns the access of a server with these settings.
+    pub(super) const fn of(config: &Config) -> Self {
+        if config.storage.strict { Self::Durable } else { Self::Relaxed }
+    }
+}
+
 /// Opens the storage of the configuration.
-pub(super) fn open(config: &Config, machine: &Machine) -> Result<OpenedStorage, Error> {
-    match connect(&config.storage.engines, Arc::clone(&machine.clock))? {
+pub(super) fn open(config: &Config, machine: &Machine, access: EngineAccess) -> Result<OpenedStorage, Error> {
+    match connect(&config.storage.engines, Arc::clone(&machine.clock), access)? {
         Some(engines) => Ok(OpenedStorage::Shared(engines)),
         None => volumes::open(config, Arc::new(RealDisk), machine).map(OpenedStorage::Volumes),
     }
 }
 
 /// Connects to shared engines. Returns `None` if they are not configured. Blocks the thread.
-pub(super) fn connect(engines: &Engines, clock: Arc<dyn Clock>) -> Result<Option<SharedEngines>, Error> {
+pub(super) fn connect(
+    engines: &Engines,
+    clock: Arc<dyn Clock>,
+    access: EngineAccess,
+) -> Result<Option<SharedEngines>, Error> {
     let (Some(metadata), Some(parts)) = (&engines.metadata, &engines.parts) else { return Ok(None) };
     let credentials = match (&engines.access_key, &engines.secret_key) {
         (Some(access_key), Some(secret_key)) => Some(sign::Credentials {
@@ -60,8 +82,27 @@ pub(super) fn connect(engines: &Engines, clock: Arc<dyn Clock>) -> Result<Option
     };
     let parts = part_store::parse(parts, credentials, clock)
         .map_err(|reason| Error::Other(format!("storage.engines.parts cannot be used: {reason}")))?;
-    let metadata = SqlMetadataStore::connect(metadata)?;
+    let metadata = match access {
+        EngineAccess::ReadOnly => SqlMetadataStore::connect_read_only(metadata)?,
+        _ => SqlMetadataStore::connect(metadata)?,
+    };
+    let settings = metadata.state().unsafe_settings.join(" and ");
+    if access == EngineAccess::Durable && !settings.is_empty() {
+        return Err(Error::Other(format!(
+            "the database has {settings}, so a power failure can lose acknowledged writes or damage it. Turn this on in \
+             postgresql.conf. A server accepts it with storage.durability = \"relaxed\""
+        )));
+    }
     Ok(Some(SharedEngines { metadata, parts }))
+}
+
+/// Converts an error of the checks at a start. Their messages need no prefix.
+pub(super) fn start_error(error: store::Error) -> Error {
+    match error {
+        store::Error::Unavailable { reason } => Error::Other(reason),
+        store::Error::Metadata(error) => error.into(),
+        other => other.into(),
+    }
 }
 
 impl OpenedStorage {
@@ -109,13 +150,22 @@ impl OpenedStorage {
         let (metadata, parts) = (engines.metadata.clone(), Arc::clone(&engines.parts));
         let delay = config.storage.engines.reclaim_delay;
         let store = Store::shared(metadata, parts, machine, settings, delay)?;
-        runtime()?.block_on(store.check_shared_engines())?;
-        // The row of the deployment and the marker of a migration are written together.
-        if runtime()?.block_on(is_incoming(&engines.metadata))? {
-            return Err(Error::Other(
-                "a migration to this database has just begun; start the server again".to_owned(),
-            ));
-        }
+        let url = super::engines::parts_url(config);
+        let checked = runtime()?.block_on(async {
+            if !engines.metadata.is_read_only() {
+                return store.bind_engines(url).await;
+            }
+            tracing::warn!("this server is a read-only trial: it refuses all changes, and runs no job");
+            store
+                .inspect_engines(url)
+                .await?
+                .inspect(|why| tracing::info!("other servers refuse these engines: {why}"));
+            match store.has_deployment().await? {
+                true => Ok(()),
+                false => Err(store::Error::Unavailable { reason: "the database is empty".to_owned() }),
+            }
+        });
+        checked.map_err(start_error)?;
         Ok(store)
     }
 
@@ -147,7 +197,7 @@ impl OpenedStorage {
 }
 
 /// Returns a runtime for asynchronous calls during the start.
-pub(super) fn runtime() -> Result<tokio::runtime::Runtime, Error> {
+pub(crate) fn runtime() -> Result<tokio::runtime::Runtime, Error> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     runtime.map_err(|error| Error::Other(format!("a runtime cannot be started: {error}")))
 }

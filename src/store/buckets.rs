@@ -210,6 +210,11 @@ impl<'a> BucketCatalog<'a> {
         Ok(self.store.metadata.usage(bucket).await?.unwrap_or_default())
     }
 
+    /// Returns the counters of several different buckets, in their order. A shared database is asked once.
+    pub(crate) async fn usages(self, buckets: &[BucketId]) -> Result<Vec<Usage>, Error> {
+        self.store.metadata.usages(buckets).await
+    }
+
     /// Deletes a bucket that contains neither objects nor versions. As on AWS, uploads in progress are
     /// deleted with it: the sweep frees their parts.
     pub async fn delete(self, name: &BucketName) -> Result<DeleteBucketOutcome, Error> {

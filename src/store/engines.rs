@@ -180,6 +180,23 @@ impl MetadataEngine {
         }
     }
 
+    /// Returns the exact usage of each bucket, with zeros for those that do not exist.
+    pub(super) async fn usages(&self, buckets: &[BucketId]) -> Result<Vec<Usage>, Error> {
+        let mut usages = Vec::with_capacity(buckets.len());
+        match self {
+            Self::Local(local) => {
+                for bucket in buckets {
+                    usages.push(local.usage(*bucket).await?.unwrap_or_default());
+                }
+            }
+            Self::Shared(shared) => {
+                let mut found = Box::pin(shared.usages(buckets)).await?;
+                usages.extend(buckets.iter().map(|bucket| found.remove(&bucket.0).unwrap_or_default()));
+            }
+        }
+        Ok(usages)
+    }
+
     /// Commits a transaction and keeps or deletes the blobs in `staged_blobs`, even if the caller no longer
     /// waits.
     pub(super) async fn commit(

@@ -54,6 +54,9 @@ impl Error {
 impl From<Error> for s3::error::Error {
     fn from(error: Error) -> Self {
         let code = match &error {
+            Error::Metadata(error) if error.is_trial() => {
+                return Self::with(ErrorCode::AccessDenied, "This server is a read-only trial");
+            }
             Error::Unavailable { .. } => ErrorCode::ServiceUnavailable,
             Error::Metadata(error) if error.may_pass() => ErrorCode::ServiceUnavailable,
             Error::Overloaded => ErrorCode::SlowDown,

@@ -17,6 +17,7 @@
 //! work on blocking threads. The types in [`engines`] hide where metadata and blobs are.
 
 mod archive;
+mod binding;
 mod blobs;
 mod blocking;
 mod buckets;
@@ -26,12 +27,14 @@ mod commit;
 mod engines;
 mod error;
 mod event_targets;
+mod health;
 mod identity;
 mod jobs;
 mod late_write;
 pub mod migration;
 mod objects;
 mod remote;
+mod servers;
 mod shared_commit;
 mod shared_mode;
 mod uploads;
@@ -104,15 +107,18 @@ pub use blobs::byte_source::ByteSource;
 pub use blobs::byte_source::ExpectedDigests;
 pub use blobs::census::Census;
 pub use blobs::census::Placement;
+pub(crate) use blobs::damaged::DamagedPart;
 pub use blobs::digest::Digests;
 pub use blobs::encryption::Cipher;
 pub use blobs::md5::of_many as md5_of_many;
+pub(crate) use blobs::part_scrub::PartVerdict;
 pub use blobs::read::ObjectReader;
 pub use blobs::read::OpenError;
 pub use blobs::redundancy::Redundancy;
 pub use blobs::redundancy::ScrubSummary;
 pub use blobs::repair::RepairOutcome;
 pub use blobs::repair::RepairSummary;
+pub(crate) use blobs::row_check::RowFindings;
 pub use blobs::scrub::ScrubResult;
 pub use blobs::stage::StageError;
 pub use blobs::stage::StageOptions;
@@ -125,6 +131,7 @@ pub use buckets::DeleteBucketOutcome;
 pub use commit::UpdateError;
 pub use error::Error;
 pub use event_targets::EventTargetTable;
+pub(crate) use health::EngineHealth;
 pub use identity::IdentityStore;
 pub use jobs::JobState;
 pub use jobs::access_logs::AccessLogs;
@@ -159,10 +166,14 @@ pub use remote::CephPool;
 pub use remote::CephStorage;
 #[cfg(feature = "hdfs")]
 pub use remote::HdfsStorage;
+pub(crate) use remote::PartListing;
 pub use remote::RemoteChunks;
 pub use remote::RemoteFuture;
 pub use remote::RemotePartFiles;
 pub use remote::RemoteStorage;
+pub(crate) use servers::KnownServer;
+pub(crate) use servers::ServerDescription;
+pub(crate) use servers::differing_settings;
 pub use uploads::CompleteOutcome;
 pub use uploads::Completion;
 pub use uploads::PARTS_MAX;
@@ -368,6 +379,7 @@ impl Store {
         let upload_buffers = Arc::new(UploadBuffers::new(settings.upload_memory_bytes));
         let (buffers, metrics) = (Arc::clone(&upload_buffers), Arc::clone(&machine.metrics));
         let no_volumes = DiscoveredVolumes { is_fixed: false, ..Vec::new().into() };
+        metadata.report_to(&metrics);
         let mut server = [0; 16];
         machine.entropy.fill(&mut server);
         let engines = Engines {
@@ -432,24 +444,6 @@ impl Store {
 
     const fn is_shared(&self) -> bool {
         self.shared_mode.is_some()
-    }
-
-    /// Checks whether writes can be acknowledged now. It uses the results of recent requests and reads no
-    /// disk.
-    ///
-    /// # Errors
-    /// Metadata accepts no commits, or fewer volumes than the write quorum respond.
-    pub fn check_ready(&self) -> Result<(), Error> {
-        if let Some(local) = self.metadata.local() {
-            local.store().check_open()?;
-        }
-        if self.metadata.has_stopped() {
-            return Err(Error::unavailable(match self.shared_mode {
-                Some(_) => "the database of the metadata does not answer",
-                None => "metadata accepts no commits: too few of its replicas can be written",
-            }));
-        }
-        self.parts.check_ready()
     }
 
     /// Returns [`Error::NoSpace`] if new rows would use the disk space that is reserved for metadata.

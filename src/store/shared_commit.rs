@@ -27,6 +27,7 @@ pub(super) async fn commit(
             Ok(TransactionOutcome::Conflict { which, staged_blobs: owned_blobs.take() })
         }
         Err(CommitError::Overloaded) => Err(Error::Overloaded),
+        Err(CommitError::Unavailable(error)) if error.is_trial() => Err(Error::Metadata(error)),
         Err(CommitError::Unavailable(error)) => Err(Error::unavailable(error.to_string())),
     }
 }

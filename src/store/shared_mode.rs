@@ -10,7 +10,10 @@
 //! - Each part has a reclaim row before its first byte is written, and until a commit references it. So the bytes of failed uploads are found without listing any part.
 //! - A part is only deleted after its reclaim row was written again. A commit that still expects the earlier row fails. So a part that a row references is never deleted, whatever the clocks of the servers say.
 //! - A reclaim row waits for the delay. Uploads and downloads that take longer write the row again, which postpones it.
+//! - No part is deleted unless the database has just been found to belong to the part store.
 
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 use std::time::Instant;
 
@@ -20,25 +23,21 @@ use super::BlobMaintenance;
 use super::Error;
 use super::Store;
 use super::blobs::uncommitted_blobs::BlobGuard;
-use super::engines::MetadataEngine;
-use super::engines::PartEngine;
 use super::engines::TransactionOutcome;
-use super::migration::RETIRED;
 use crate::base::BlobId;
 use crate::base::Timestamp;
-use crate::meta::ColumnFamily;
 use crate::meta::Expect;
+use crate::meta::Garbage;
 use crate::meta::RowKey;
 use crate::meta::Stored;
 use crate::meta::Transaction;
 use crate::meta::keys;
-use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
 use crate::meta::records::ReclaimTask;
 use crate::sys::failpoint::failpoint;
 
-/// Number of ids that are reserved in one commit. One of so many uploads waits for this commit.
-const RESERVED: usize = 64;
+/// Maximum number of ids that are reserved in one commit. One of so many uploads waits for this commit.
+const RESERVED_MAX: usize = 64;
 
 /// State of a server that shares its engines.
 pub(super) struct SharedMode {
@@ -46,7 +45,27 @@ pub(super) struct SharedMode {
     pub(super) server: [u8; 16],
     /// Time after which parts that no row references are deleted.
     reclaim_delay: Duration,
-    reserved: Mutex<Vec<Reservation>>,
+    /// The longest such time of the other servers, in seconds.
+    delay_of_others: AtomicU64,
+    reserved: Mutex<ReservedIds>,
+}
+
+/// Ids for the next uploads. Each commit reserves twice as many as the one before, so a quiet server has few unused ones.
+#[derive(Default)]
+struct ReservedIds {
+    /// All are from the same commit.
+    unused: Vec<Reservation>,
+    last_count: usize,
+}
+
+impl ReservedIds {
+    /// Adds the deletion of the reclaim rows of all unused ids to a transaction.
+    fn give_back(&mut self, transaction: &mut Transaction) {
+        std::mem::take(self)
+            .unused
+            .iter()
+            .for_each(|reservation| transaction.delete(keys::reclaim(reservation.blob)));
+    }
 }
 
 /// Right to create a part: its reclaim row exists.
@@ -68,7 +87,12 @@ impl Reservation {
 
 impl SharedMode {
     pub(super) fn new(server: [u8; 16], reclaim_delay: Duration) -> Self {
-        Self { server, reclaim_delay, reserved: Mutex::default() }
+        Self { server, reclaim_delay, delay_of_others: AtomicU64::new(0), reserved: Mutex::default() }
+    }
+
+    /// Keeps parts at least this long. Another server relies on its delay for its uploads and downloads, or a backup does.
+    pub(super) fn set_delay_of_others(&self, delay: Duration) {
+        self.delay_of_others.store(delay.as_secs(), Ordering::Relaxed);
     }
 
     /// Returns the name of this server's lease for a shard of a job.
@@ -83,7 +107,8 @@ impl SharedMode {
 
     /// Returns the cut-off at the revision `now`: a reclaim row at or below it is due.
     fn cutoff(&self, now: u64) -> u64 {
-        now.saturating_sub(u64::try_from(self.reclaim_delay.as_micros()).unwrap_or(u64::MAX))
+        let delay = self.reclaim_delay.max(Duration::from_secs(self.delay_of_others.load(Ordering::Relaxed)));
+        now.saturating_sub(u64::try_from(delay.as_micros()).unwrap_or(u64::MAX))
     }
 }
 
@@ -107,83 +132,51 @@ impl Store {
         self.metadata.refresh().await
     }
 
-    /// Checks that the part store belongs to the database, and binds new ones to each other. Otherwise, a server with the
-    /// wrong part store would write parts that the other servers do not find.
-    ///
-    /// # Errors
-    /// They belong to different deployments, or one of them does not answer.
-    pub async fn check_shared_engines(&self) -> Result<(), Error> {
-        let PartEngine::Remote(parts) = self.parts.as_ref() else { return Ok(()) };
-        if let MetadataEngine::Shared(metadata) = &self.metadata
-            && metadata.is_retired().await?
-        {
-            return Err(Error::unavailable(RETIRED));
-        }
-        let key = keys::system("deployment");
-        let deployment = loop {
-            if let Some(row) = self.metadata.get::<Cursor>(&key).await? {
-                break row.record.position;
-            }
-            if parts.deployment().await?.is_some() {
-                return Err(Error::unavailable(
-                    "the database is empty, but the part store belongs to a deployment: is this the right database?",
-                ));
-            }
-            // After a conflict, another new server has written the row.
-            self.replace_row(key.clone(), None, &Cursor { position: self.random_bytes().to_vec() }).await?;
-        };
-        // Read before the part store, because another new server writes it after the part store.
-        let mark = keys::system("part-store");
-        let has_part_store = self.metadata.get::<Empty>(&mark).await?.is_some();
-        let bound = parts.deployment().await?;
-        if bound.is_none() && has_part_store {
-            return Err(Error::unavailable(
-                "the part store is empty, but the database has another one: is this the right part store?",
-            ));
-        }
-        let references = keys::all(ColumnFamily::BlobRef);
-        if bound.is_none() && !self.metadata.scan::<Empty>(references, None, 1).await?.is_empty() {
-            return Err(Error::unavailable(
-                "the part store is empty, but the database refers to its parts: is this the right part store?",
-            ));
-        }
-        match bound {
-            Some(bound) if bound == deployment => {}
-            Some(_) => {
-                return Err(Error::unavailable(
-                    "the database and the part store belong to different deployments",
-                ));
-            }
-            None => parts.bind(deployment).await?,
-        }
-        if has_part_store { Ok(()) } else { self.put_row(mark, &Empty).await }
-    }
-
     /// Returns the right to create a part in shared engines. On one machine, there is none.
     pub(super) async fn reserve_blob(&self) -> Result<Option<Reservation>, Error> {
         let Some(shared_mode) = &self.shared_mode else { return Ok(None) };
+        // Otherwise the upload would wait for a reservation that waits for the database.
+        if self.metadata.has_stopped() {
+            return Err(Error::unavailable("the database acknowledges no commits"));
+        }
         let mut reserved = shared_mode.reserved.lock().await;
-        reserved.retain(|reservation| !shared_mode.is_due(reservation.since));
-        if reserved.is_empty() {
-            let since = Instant::now();
-            let blobs: Vec<BlobId> = (0..RESERVED).map(|_| self.new_blob_id()).collect();
-            let mut transaction = Transaction::new();
+        let mut transaction = Transaction::new();
+        if reserved.unused.iter().any(|reservation| shared_mode.is_due(reservation.since)) {
+            reserved.give_back(&mut transaction);
+        }
+        if reserved.unused.is_empty() {
+            let (since, count) = (Instant::now(), (reserved.last_count * 2).clamp(1, RESERVED_MAX));
+            let blobs: Vec<BlobId> = (0..count).map(|_| self.new_blob_id()).collect();
             for blob in &blobs {
                 transaction.put(keys::reclaim(*blob), &ReclaimTask { blob: *blob, at: self.shared_time() });
             }
             let revision = self.commit_for_revision(transaction).await?;
             let revision = revision.ok_or_else(|| Error::unavailable("no part could be reserved"))?;
-            reserved.extend(blobs.into_iter().map(|blob| Reservation { blob, revision, since }));
+            let unused = blobs.into_iter().map(|blob| Reservation { blob, revision, since }).collect();
+            *reserved = ReservedIds { unused, last_count: count };
         }
-        Ok(reserved.pop())
+        Ok(reserved.unused.pop())
     }
 
     /// Gives back the rights that this server has not used. Called when the server stops.
     pub async fn release_reserved_blobs(&self) {
+        self.release_reserved(|_| true).await;
+    }
+
+    /// Gives back the rights that are too old to be used. The reclaim job would look for their parts in vain.
+    pub(crate) async fn release_expired_blobs(&self) {
+        self.release_reserved(|since| self.shared_mode.as_ref().is_some_and(|mode| mode.is_due(since))).await;
+    }
+
+    async fn release_reserved(&self, is_due: impl Fn(Instant) -> bool) {
         let Some(shared_mode) = &self.shared_mode else { return };
         let mut transaction = Transaction::new();
-        for reservation in shared_mode.reserved.lock().await.drain(..) {
-            transaction.delete(keys::reclaim(reservation.blob));
+        {
+            let mut reserved = shared_mode.reserved.lock().await;
+            if !reserved.unused.iter().any(|reservation| is_due(reservation.since)) {
+                return;
+            }
+            reserved.give_back(&mut transaction);
         }
         // After an error, the reclaim job finds the rows.
         if let Err(error) = self.try_commit(transaction).await {
@@ -287,6 +280,9 @@ impl<'a> BlobMaintenance<'a> {
         }
         let mut revision = row.revision;
         if !self.is_referenced(blob).await? {
+            if !self.store.may_delete(Garbage::Reclaimed).await? {
+                return Ok(false);
+            }
             // From here on, no upload can reference the part.
             let Some(claimed) = self.store.postpone(blob, revision).await? else { return Ok(false) };
             revision = claimed;

@@ -87,6 +87,26 @@ pub struct Metrics {
     volume_available: IntGaugeVec,
     volume_state: IntGaugeVec,
     volume_seconds: GaugeVec,
+    engine_up: IntGaugeVec,
+    engine_problems: IntGaugeVec,
+    servers: IntGaugeVec,
+}
+
+/// Values shown for the engines of shared mode.
+#[derive(Debug, Clone)]
+pub(crate) struct EngineFigures {
+    /// `true` if the database serves reads, and `true` if it serves writes.
+    pub(crate) database: [bool; 2],
+    /// The same for the part store.
+    pub(crate) part_store: [bool; 2],
+    /// Number of reasons why no part is deleted.
+    pub(crate) doubts: usize,
+    /// Number of settings with which the database can lose acknowledged writes.
+    pub(crate) unsafe_settings: usize,
+    /// Number of settings in which running servers differ.
+    pub(crate) differing_settings: usize,
+    /// Number of running servers.
+    pub(crate) servers: usize,
 }
 
 /// Values shown for a volume.
@@ -334,6 +354,18 @@ impl Metrics {
                 "Moving average of the time that a volume takes for a read or a sync",
                 &["volume", "path", "operation"],
             )?,
+            engine_up: gauges(
+                "holdall_engine_up",
+                "1 if the database or the part store serves reads or writes",
+                &["engine", "operation"],
+            )?,
+            engine_problems: gauges(
+                "holdall_engine_problems",
+                "Problems of the shared engines by kind",
+                &["kind"],
+            )?,
+            // Without labels, a vector has no series until it is set, so a server with volumes does not show it.
+            servers: gauges("holdall_servers", "Running servers that share the engines", &[])?,
             registry,
         };
         metrics.repair_queue(&[]);
@@ -438,6 +470,24 @@ impl Metrics {
                 self.volume_seconds.with_label_values(&labels).set(seconds);
             }
         }
+    }
+
+    /// Sets the metrics of the shared engines.
+    pub(crate) fn engines(&self, figures: &EngineFigures) {
+        for (engine, serves) in [("database", figures.database), ("part_store", figures.part_store)] {
+            for (operation, is_up) in ["read", "write"].into_iter().zip(serves) {
+                self.engine_up.with_label_values(&[engine, operation]).set(i64::from(is_up));
+            }
+        }
+        let problems = [
+            ("doubt", figures.doubts),
+            ("unsafe_setting", figures.unsafe_settings),
+            ("differing_setting", figures.differing_settings),
+        ];
+        for (kind, count) in problems {
+            self.engine_problems.with_label_values(&[kind]).set(clamp(count as u64));
+        }
+        self.servers.with_label_values::<&str>(&[]).set(clamp(figures.servers as u64));
     }
 
     /// Counts a request to the old server of an import: `done`, `missing`, `refused` or `failed`.

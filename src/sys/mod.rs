@@ -3,6 +3,7 @@
 //! Other modules access these parts only through this module, so tests can replace them: with a clock that
 //! stands still, or a disk that loses unsynced data.
 
+pub(crate) mod account;
 pub mod allocator;
 pub(crate) mod backoff;
 pub mod clock;

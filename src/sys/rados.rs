@@ -1,12 +1,13 @@
 //! Ceph's client library, loaded when a Ceph cluster is configured.
 //!
-//! It is not linked, so that the server starts on machines without it. Only connecting and dropping a [`Pool`]
-//! wait. Requests return at once, and their result arrives in a callback, on a thread of the library.
+//! It is not linked, so that the server starts on machines without it. Only connecting, listing and dropping a
+//! [`Pool`] wait. Requests return at once, and their result arrives in a callback, on a thread of the library.
 #![expect(
     unsafe_code,
     reason = "functions of a C library that is loaded at run time can only be called in unsafe code"
 )]
 
+use std::ffi::CStr;
 use std::ffi::CString;
 use std::ffi::c_char;
 use std::ffi::c_int;
@@ -14,6 +15,9 @@ use std::ffi::c_void;
 use std::io;
 use std::ptr;
 use std::sync::Arc;
+use std::sync::atomic::AtomicI32;
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering;
 
 use libloading::Library;
 use parking_lot::Condvar;
@@ -70,7 +74,13 @@ functions! {
     rados_write_op_append(Handle, *const c_char, usize);
     rados_write_op_remove(Handle);
     rados_aio_write_op_operate(Handle, Handle, Handle, *const c_char, *mut c_void, c_int) -> c_int;
-    rados_aio_read(Handle, *const c_char, Handle, *mut c_char, usize, u64) -> c_int;
+    rados_create_read_op() -> Handle;
+    rados_release_read_op(Handle);
+    rados_read_op_read(Handle, u64, usize, *mut c_char, *mut usize, *mut c_int);
+    rados_aio_read_op_operate(Handle, Handle, Handle, *const c_char, c_int) -> c_int;
+    rados_nobjects_list_open(Handle, *mut Handle) -> c_int;
+    rados_nobjects_list_next(Handle, *mut *const c_char, *mut *const c_char, *mut *const c_char) -> c_int;
+    rados_nobjects_list_close(Handle);
 }
 
 /// The loaded library. It is never unloaded, because its threads can outlive a connection.
@@ -127,13 +137,10 @@ struct RadosRequest {
 }
 
 impl RadosRequest {
-    /// Passes on the result of the library: an error, or the number of bytes that were read.
+    /// Passes on the result of the library: an error, or the whole buffer.
     fn end(self, result: c_int) {
-        let Self { mut buffer, done, running, .. } = self;
-        done(check(result).map(|length| {
-            buffer.truncate(length as usize);
-            buffer
-        }));
+        let Self { buffer, done, running, .. } = self;
+        done(check(result).map(|_| buffer));
         *running.count.lock() -= 1;
         running.ended.notify_one();
     }
@@ -218,14 +225,62 @@ impl Pool {
         // Ceph answers a length of 0 with the whole object, and the library copies it without a check. One byte
         // is read instead, which also shows whether the object exists.
         let capacity = length.max(1);
-        let done = move |result: io::Result<Vec<u8>>| {
-            done(result.map(|bytes| if length == 0 { Vec::new() } else { bytes }));
+        // The library writes the number of bytes and the result of the read here, before the callback.
+        let outcome = Arc::new((AtomicUsize::new(0), AtomicI32::new(0)));
+        let (read, result) = (outcome.0.as_ptr(), outcome.1.as_ptr());
+        let done = move |buffer: io::Result<Vec<u8>>| {
+            done(buffer.and_then(|mut bytes| {
+                check(outcome.1.load(Ordering::Acquire))?;
+                bytes.truncate(outcome.0.load(Ordering::Acquire).min(length));
+                Ok(bytes)
+            }));
         };
+        // Over an encrypted connection, `rados_aio_read` of Ceph 16 fails unless the length is a multiple of 16.
         self.start(name, capacity, done, |name, completion, buffer| {
-            let read = self.rados.functions.rados_aio_read;
-            // SAFETY: the buffer has `capacity` bytes, which is not 0, and lives until the callback.
-            unsafe { read(self.pool, name, completion, buffer, capacity, offset) }
+            let functions = &self.rados.functions;
+            // SAFETY: the buffer has `capacity` bytes, which is not 0. It lives until the callback, and so does `outcome`.
+            unsafe {
+                let operation = (functions.rados_create_read_op)();
+                (functions.rados_read_op_read)(operation, offset, capacity, buffer, read, result);
+                let started =
+                    (functions.rados_aio_read_op_operate)(operation, self.pool, completion, name, 0);
+                (functions.rados_release_read_op)(operation);
+                started
+            }
         });
+    }
+
+    /// Passes the names of all objects to `receive`, up to `page_length` at a time, until it returns `false`. Blocks the thread.
+    pub(crate) fn list(
+        &self,
+        page_length: usize,
+        mut receive: impl FnMut(Vec<String>) -> bool,
+    ) -> io::Result<()> {
+        let (functions, mut listing, mut page) = (&self.rados.functions, ptr::null_mut(), Vec::new());
+        // SAFETY: the pool is open, and the pointer is valid during the call.
+        check(unsafe { (functions.rados_nobjects_list_open)(self.pool, &raw mut listing) })?;
+        let listed = loop {
+            let mut name = ptr::null();
+            // SAFETY: the listing is open. The library skips the results whose pointers are null.
+            let next = unsafe {
+                (functions.rados_nobjects_list_next)(listing, &raw mut name, ptr::null_mut(), ptr::null_mut())
+            };
+            match check(next) {
+                // SAFETY: the name ends with a zero byte, and is valid until the next call.
+                Ok(_) => page.push(unsafe { CStr::from_ptr(name) }.to_string_lossy().into_owned()),
+                Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                    receive(page);
+                    break Ok(());
+                }
+                Err(error) => break Err(error),
+            }
+            if page.len() == page_length && !receive(std::mem::take(&mut page)) {
+                break Ok(());
+            }
+        };
+        // SAFETY: the listing is not used again.
+        unsafe { (functions.rados_nobjects_list_close)(listing) };
+        listed
     }
 
     /// Starts an operation that changes an object.

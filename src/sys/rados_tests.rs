@@ -59,7 +59,13 @@ impl FakeCluster {
             rados_write_op_append: fake::append,
             rados_write_op_remove: fake::ignore,
             rados_aio_write_op_operate: fake::operate,
-            rados_aio_read: fake::read,
+            rados_create_read_op: fake::create_read,
+            rados_release_read_op: fake::release_read,
+            rados_read_op_read: fake::add_read,
+            rados_aio_read_op_operate: fake::read,
+            rados_nobjects_list_open: fake::open_listing,
+            rados_nobjects_list_next: fake::next_name,
+            rados_nobjects_list_close: fake::ignore,
         };
         let handle = ptr::from_ref(self).cast_mut().cast();
         Pool { rados: Rados { functions }, cluster: handle, pool: handle, running: Arc::default() }
@@ -102,6 +108,20 @@ mod fake {
 
     pub(super) extern "C" fn open(_: Handle, _: *const c_char, _: *mut Handle) -> c_int {
         0
+    }
+
+    pub(super) extern "C" fn open_listing(_: Handle, _: *mut Handle) -> c_int {
+        0
+    }
+
+    /// Fails like a pool whose OSDs do not answer.
+    pub(super) extern "C" fn next_name(
+        _: Handle,
+        _: *mut *const c_char,
+        _: *mut *const c_char,
+        _: *mut *const c_char,
+    ) -> c_int {
+        -libc::ETIMEDOUT
     }
 
     pub(super) extern "C" fn ignore(_: Handle) {}
@@ -157,20 +177,45 @@ mod fake {
         0
     }
 
-    pub(super) unsafe extern "C" fn read(
-        pool: Handle,
-        _: *const c_char,
-        completion: Handle,
-        buffer: *mut c_char,
-        length: usize,
+    /// Offset, length, buffer, and the place for the number of bytes that were read.
+    type FakeRead = (u64, usize, *mut c_char, *mut usize);
+
+    pub(super) extern "C" fn create_read() -> Handle {
+        Box::into_raw(Box::<FakeRead>::new((0, 0, ptr::null_mut(), ptr::null_mut()))).cast()
+    }
+
+    pub(super) unsafe extern "C" fn release_read(operation: Handle) {
+        // SAFETY: `create_read` has made it.
+        drop(unsafe { Box::from_raw(operation.cast::<FakeRead>()) });
+    }
+
+    pub(super) unsafe extern "C" fn add_read(
+        operation: Handle,
         offset: u64,
+        length: usize,
+        buffer: *mut c_char,
+        read: *mut usize,
+        _: *mut c_int,
+    ) {
+        // SAFETY: `create_read` has made it.
+        unsafe { *operation.cast::<FakeRead>() = (offset, length, buffer, read) };
+    }
+
+    pub(super) unsafe extern "C" fn read(
+        operation: Handle,
+        pool: Handle,
+        completion: Handle,
+        _: *const c_char,
+        _: c_int,
     ) -> c_int {
-        let (cluster, read) = (FakeCluster::of(pool), length.min(3));
+        // SAFETY: `add_read` has filled it.
+        let (offset, length, buffer, read) = unsafe { *operation.cast::<FakeRead>() };
+        let cluster = FakeCluster::of(pool);
         cluster.calls.lock().push(format!("read {length}"));
         // SAFETY: the buffer has `length` bytes, and the completion has not ended.
         unsafe {
-            buffer.write_bytes(7, read);
-            (*completion.cast::<FakeCompletion>()).result = read as c_int;
+            *read = length.min(3);
+            buffer.write_bytes(7, *read);
         }
         match offset {
             AT_ONCE => complete(completion),

@@ -6,16 +6,22 @@ use std::sync::Arc;
 use std::sync::OnceLock;
 
 use rustls::ClientConfig;
+use rustls::pki_types::CertificateDer;
 use rustls::pki_types::ServerName;
+use rustls::version::TLS12;
+use rustls::version::TLS13;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 use super::Error;
 use super::Socket;
 use super::certificate::LoadedCertificate;
+use super::database::DatabaseTls;
+use super::database::OfferedCertificate;
 use super::listeners::roots;
 use super::pem::PemFile;
 use super::provider;
+use super::verifier::DatabaseVerifier;
 use super::verifier::ServerVerifier;
 use super::verifier::TrustRule;
 use crate::config;
@@ -50,6 +56,14 @@ fn outgoing_files(settings: Option<&config::Loaded>) -> &'static ClientFiles {
     })
 }
 
+/// Returns the certificates in the CA file of a client, or else in `outgoing.ca`.
+fn trusted(files: &ClientFiles) -> Result<Vec<CertificateDer<'static>>, Error> {
+    match files.ca.as_ref().or(outgoing_files(None).ca.as_ref()) {
+        Some(path) => PemFile::read(path).and_then(|file| roots(&file).and(file.certificates())),
+        None => Ok(Vec::new()),
+    }
+}
+
 impl Connector {
     /// Reads the files.
     ///
@@ -75,17 +89,40 @@ impl Connector {
         }
     }
 
-    /// Returns a connector that only encrypts, and accepts every certificate whose key the server has.
-    pub(crate) fn unverified() -> Result<Self, Error> {
-        Self::build(&ClientFiles::default(), TrustRule::Any)
+    /// Returns the verifier with the outgoing settings. The files are read once.
+    pub(super) fn outgoing_verifier() -> Result<&'static ServerVerifier, Error> {
+        static VERIFIER: OnceLock<ServerVerifier> = OnceLock::new();
+        if let Some(verifier) = VERIFIER.get() {
+            return Ok(verifier);
+        }
+        let trusted = trusted(&ClientFiles::default())?;
+        Ok(VERIFIER.get_or_init(|| ServerVerifier::new(TrustRule::SystemAndFile, trusted)))
+    }
+
+    /// Returns the files of the outgoing certificate and of its key.
+    pub(super) fn outgoing_identity() -> Option<(&'static PathBuf, &'static PathBuf)> {
+        let ClientFiles { certificate, key, .. } = outgoing_files(None);
+        certificate.as_ref().map(|certificate| (certificate, key.as_ref().unwrap_or(certificate)))
+    }
+
+    /// Returns a connector for one connection to PostgreSQL.
+    pub(super) fn for_database(
+        demands: &DatabaseTls,
+        verifier: DatabaseVerifier,
+        identity: Arc<OfferedCertificate>,
+    ) -> Result<Self, Error> {
+        let versions =
+            [(3, &TLS13), (2, &TLS12)].into_iter().filter(|(minor, _)| demands.versions.contains(minor));
+        let versions: Vec<_> = versions.map(|(_, version)| version).collect();
+        let config = ClientConfig::builder_with_provider(provider()).with_protocol_versions(&versions)?;
+        let config = config.dangerous().with_custom_certificate_verifier(Arc::new(verifier));
+        let mut config = config.with_client_cert_resolver(identity);
+        config.alpn_protocols.extend(demands.is_direct.then(|| b"postgresql".to_vec()));
+        Ok(Self(Arc::new(config)))
     }
 
     fn build(files: &ClientFiles, rule: TrustRule) -> Result<Self, Error> {
-        let (provider, outgoing) = (provider(), outgoing_files(None));
-        let trusted = match files.ca.as_ref().or(outgoing.ca.as_ref()) {
-            Some(path) => PemFile::read(path).and_then(|file| roots(&file).and(file.certificates()))?,
-            None => Vec::new(),
-        };
+        let (provider, outgoing, trusted) = (provider(), outgoing_files(None), trusted(files)?);
         let config = ClientConfig::builder_with_provider(Arc::clone(&provider));
         let config = config.with_safe_default_protocol_versions()?.dangerous();
         let config = config.with_custom_certificate_verifier(Arc::new(ServerVerifier::new(rule, trusted)));

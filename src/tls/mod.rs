@@ -7,14 +7,18 @@
 //! - Messages name the file and the solution, never the content of a key.
 //!
 //! `http` and `admin` accept connections through an [`Acceptor`], and read and write a [`Socket`]. `server` loads the files
-//! and looks at them again regularly. Clients get their TLS from a [`Connector`].
+//! and looks at them again regularly. Clients get their TLS from a [`Connector`]. Connections to PostgreSQL follow the
+//! rules of libpq (`database`, `chain`, `revocation`).
 
 mod accept;
 mod certificate;
+mod chain;
 mod client;
+mod database;
 mod error;
 mod listeners;
 mod pem;
+mod revocation;
 mod socket;
 mod verifier;
 
@@ -27,6 +31,9 @@ pub use client::ClientFiles;
 pub(crate) use client::ClientTls;
 pub use client::Connector;
 pub(crate) use client::with_advice;
+pub(crate) use database::DatabaseIdentity;
+pub(crate) use database::DatabaseTls;
+pub(crate) use database::DatabaseTrust;
 pub use error::Error;
 pub use listeners::CertificateExpiry;
 pub use listeners::ListenerTls;

@@ -53,7 +53,8 @@ impl PemFile {
         self.sections()?.into_iter().next().ok_or_else(|| Error::NoKey(self.path.clone()))
     }
 
-    fn sections<T: PemObject>(&self) -> Result<Vec<T>, Error> {
+    /// Returns all sections of one kind.
+    pub(super) fn sections<T: PemObject>(&self) -> Result<Vec<T>, Error> {
         T::pem_slice_iter(self.text.as_bytes()).collect::<Result<_, pem::Error>>().map_err(|error| {
             let reason = match error {
                 pem::Error::MissingSectionEnd { .. } => "its end is missing".to_owned(),

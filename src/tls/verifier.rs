@@ -20,8 +20,15 @@ use rustls::pki_types::ServerName;
 use rustls::pki_types::UnixTime;
 use rustls::server::ParsedCertificate;
 use x509_cert::der::Decode as _;
+use x509_cert::der::Encode as _;
 use x509_cert::der::oid::db::rfc5280::ID_KP_SERVER_AUTH;
 use x509_cert::ext::pkix::ExtendedKeyUsage;
+
+use super::chain;
+use super::chain::ChainError;
+use super::chain::ChainLink;
+use super::revocation;
+use super::revocation::RevocationList;
 
 /// Certificates that a verifier accepts. The server must always prove that it has the key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -31,11 +38,9 @@ pub(super) enum TrustRule {
     /// Those that the file has issued, and those in the file itself, whatever their names and dates are. So a
     /// command can use the loopback address of a server that has a certificate for its public name.
     FileOnly,
-    /// All.
-    Any,
 }
 
-/// Verifier of all outgoing connections.
+/// Verifier of all outgoing connections, except those to PostgreSQL.
 #[derive(Debug)]
 pub(super) struct ServerVerifier {
     rule: TrustRule,
@@ -114,7 +119,7 @@ impl ServerCertVerifier for ServerVerifier {
     ) -> Result<ServerCertVerified, TlsError> {
         let (trusted, roots) = self.trusted.get_or_init(|| self.load());
         let is_trusted = trusted.iter().any(|trusted| trusted == certificate);
-        if self.rule == TrustRule::Any || self.rule == TrustRule::FileOnly && is_trusted {
+        if self.rule == TrustRule::FileOnly && is_trusted {
             return Ok(ServerCertVerified::assertion());
         }
         let parsed = ParsedCertificate::try_from(certificate)?;
@@ -150,5 +155,108 @@ impl ServerCertVerifier for ServerVerifier {
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
         self.algorithms.supported_schemes()
+    }
+}
+
+/// CAs that may issue the certificate of a database.
+#[derive(Debug)]
+pub(super) enum DatabaseRoots {
+    /// All. The server must still prove that it has the key.
+    Any,
+    /// Those of a file.
+    File(Vec<CertificateDer<'static>>),
+    /// Those that this verifier trusts.
+    System(&'static ServerVerifier),
+}
+
+/// Verifier of connections to PostgreSQL, with the rules of libpq.
+#[derive(Debug)]
+pub(super) struct DatabaseVerifier {
+    pub(super) roots: DatabaseRoots,
+    /// Name that the certificate must have; `None` if any will do.
+    pub(super) host: Option<String>,
+    pub(super) lists: Vec<RevocationList>,
+}
+
+impl DatabaseVerifier {
+    fn check(
+        &self,
+        own: &CertificateDer<'_>,
+        sent: &[CertificateDer<'_>],
+        now: UnixTime,
+    ) -> Result<(), ChainError> {
+        let trusted = match &self.roots {
+            DatabaseRoots::Any => return Ok(()),
+            DatabaseRoots::File(trusted) => trusted,
+            DatabaseRoots::System(system) => {
+                // `outgoing.ca` need not have the root of a chain, so the rules of other connections also count.
+                let name = self.host.as_deref().and_then(|host| ServerName::try_from(host).ok());
+                let is_accepted = |name| system.verify_server_cert(own, sent, &name, &[], now).is_ok();
+                if self.lists.is_empty() && name.is_some_and(is_accepted) {
+                    return Ok(());
+                }
+                &system.trusted.get_or_init(|| system.load()).0
+            }
+        };
+        let chain = chain::find(own, sent, trusted, now)?;
+        revocation::check(&chain, &self.lists, now)?;
+        self.host.as_ref().map_or(Ok(()), |host| chain::check_name(&chain, host))
+    }
+}
+
+impl From<ChainError> for TlsError {
+    fn from(error: ChainError) -> Self {
+        CertificateError::Other(OtherError(Arc::new(error))).into()
+    }
+}
+
+impl ServerCertVerifier for DatabaseVerifier {
+    fn verify_server_cert(
+        &self,
+        certificate: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        _name: &ServerName<'_>,
+        _ocsp_response: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, TlsError> {
+        self.check(certificate, intermediates, now)?;
+        Ok(ServerCertVerified::assertion())
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, TlsError> {
+        let algorithms = super::provider().signature_verification_algorithms;
+        if ParsedCertificate::try_from(certificate).is_ok() {
+            return rustls::crypto::verify_tls12_signature(message, certificate, signature, &algorithms);
+        }
+        let named = algorithms.mapping.iter().filter(|(scheme, _)| *scheme == signature.scheme);
+        let named = named.flat_map(|(_, algorithms)| *algorithms);
+        match ChainLink::parse(certificate)?.has_made(signature.signature(), message, named) {
+            true => Ok(HandshakeSignatureValid::assertion()),
+            false => Err(CertificateError::BadSignature.into()),
+        }
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, TlsError> {
+        let algorithms = super::provider().signature_verification_algorithms;
+        if ParsedCertificate::try_from(certificate).is_ok() {
+            return rustls::crypto::verify_tls13_signature(message, certificate, signature, &algorithms);
+        }
+        let key = ChainLink::parse(certificate)?.fields.subject_public_key_info.to_der();
+        let key = key.map_err(|_| ChainError::Encoding)?;
+        rustls::crypto::verify_tls13_signature_with_raw_key(message, &key.into(), signature, &algorithms)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        super::provider().signature_verification_algorithms.supported_schemes()
     }
 }

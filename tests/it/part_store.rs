@@ -5,10 +5,12 @@
 //!     conformance/fleet/store.py azure cargo test --test it azure -- --ignored
 //!     conformance/fleet/store.py hdfs cargo test --features hdfs --test it hdfs -- --ignored
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
+use futures_util::StreamExt as _;
 use holdall::auth::Secret;
 use holdall::auth::sign::Credentials;
 use holdall::base::BlobId;
@@ -17,6 +19,7 @@ use holdall::s3::lifecycle::Calendar;
 use holdall::server::part_store;
 use holdall::store::Error;
 use holdall::store::RemotePartFiles;
+use holdall::store::RemoteStorage;
 use holdall::store::Settings;
 use holdall::sys::clock::SystemClock;
 use holdall::sys::metrics::Metrics;
@@ -30,12 +33,15 @@ use crate::harness::server::Server;
 use crate::rig::body;
 
 /// Connects to the storage that a URL names, with the credentials of the test servers.
-fn connect(url: &str) -> RemotePartFiles {
+fn storage(url: &str) -> Arc<dyn RemoteStorage> {
     let secret = if url.starts_with("az") { BASE64.encode(SECRET_KEY) } else { SECRET_KEY.to_owned() };
     let secret = Secret::new(secret);
     let credentials =
         Credentials { access_key: ACCESS_KEY.to_owned(), secret, region: "us-east-1".to_owned() };
-    let storage = part_store::parse(url, Some(credentials), Arc::new(SystemClock)).unwrap();
+    part_store::parse(url, Some(credentials), Arc::new(SystemClock)).unwrap()
+}
+
+fn connect(url: &str) -> RemotePartFiles {
     let settings = Settings {
         replicas: 1,
         inline_limit: 0,
@@ -44,7 +50,7 @@ fn connect(url: &str) -> RemotePartFiles {
         calendar: Calendar { day: std::time::Duration::from_secs(86_400) },
         threads: 8,
     };
-    RemotePartFiles::new(storage, Arc::new(Metrics::new().unwrap()), &settings).unwrap()
+    RemotePartFiles::new(storage(url), Arc::new(Metrics::new().unwrap()), &settings).unwrap()
 }
 
 fn run<T>(test: impl Future<Output = T>) -> T {
@@ -101,6 +107,25 @@ async fn exercise(files: &RemotePartFiles) {
     files.check().unwrap();
 }
 
+/// Lists more objects than one page has.
+fn exercise_listing(url: &str) {
+    let storage = storage(url);
+    let names: BTreeSet<String> = (0..1003).map(|number| format!("abc{number:029x}.7")).collect();
+    run(tokio::task::LocalSet::new().run_until(async {
+        let all = || futures_util::stream::iter(&names);
+        all()
+            .for_each_concurrent(32, async |name| storage.put(name, vec![vec![1].into()]).await.unwrap())
+            .await;
+        let (sender, mut pages) = tokio::sync::mpsc::channel(1);
+        let received = futures_util::stream::poll_fn(|context| pages.poll_recv(context)).collect::<Vec<_>>();
+        let (ended, received) = tokio::join!(storage.list_all(sender), received);
+        ended.unwrap();
+        assert!(received.len() > 1);
+        assert_eq!(BTreeSet::from_iter(received.concat()), names);
+        all().for_each_concurrent(32, async |name| storage.delete(name).await.unwrap()).await;
+    }));
+}
+
 #[test]
 fn parts_are_stored_in_a_bucket_of_an_s3_server() {
     let mut other = Server::start();
@@ -108,6 +133,7 @@ fn parts_are_stored_in_a_bucket_of_an_s3_server() {
     let url = format!("s3+http://parts@{}/deep", other.address());
     let files = connect(&url);
     run(exercise(&files));
+    exercise_listing(&url);
     assert!(!bucket.get("/parts?list-type=2").text().contains("<Key>"));
 
     let missing = connect(&format!("s3+http://missing@{}", other.address()));
@@ -125,6 +151,7 @@ fn parts_are_stored_in_a_bucket_of_an_s3_server() {
 fn exercise_given(variable: &str) {
     let url = std::env::var(variable).unwrap_or_else(|_| panic!("{variable} has no URL"));
     run(exercise(&connect(&url)));
+    exercise_listing(&url);
 }
 
 #[test]

@@ -6,10 +6,13 @@
 pub(super) enum Operation {
     Live,
     Ready,
+    ReadyForReads,
+    ReadyForWrites,
     Metrics,
     Document,
     GetStatus,
     GetRedundancy,
+    ListServers,
     ListVolumes,
     AddVolume,
     GetVolume,
@@ -58,7 +61,15 @@ impl Operation {
     /// Returns whether the operation needs no credentials. It then changes nothing and shows nothing about
     /// the stored data.
     pub(super) const fn is_public(self) -> bool {
-        matches!(self, Self::Live | Self::Ready | Self::Metrics | Self::Document)
+        matches!(
+            self,
+            Self::Live
+                | Self::Ready
+                | Self::ReadyForReads
+                | Self::ReadyForWrites
+                | Self::Metrics
+                | Self::Document
+        )
     }
 
     /// Returns whether the operation requires a JSON document as its body.
@@ -99,10 +110,13 @@ const fn endpoint(method: &'static str, path: &'static str, operation: Operation
 pub(super) const ENDPOINTS: &[Endpoint] = &[
     endpoint("GET", "/health/live", Operation::Live),
     endpoint("GET", "/health/ready", Operation::Ready),
+    endpoint("GET", "/health/ready/read", Operation::ReadyForReads),
+    endpoint("GET", "/health/ready/write", Operation::ReadyForWrites),
     endpoint("GET", "/metrics", Operation::Metrics),
     endpoint("GET", "/admin/v1/openapi.json", Operation::Document),
     endpoint("GET", "/admin/v1/status", Operation::GetStatus),
     endpoint("GET", "/admin/v1/redundancy", Operation::GetRedundancy),
+    endpoint("GET", "/admin/v1/servers", Operation::ListServers),
     endpoint("GET", "/admin/v1/volumes", Operation::ListVolumes),
     endpoint("POST", "/admin/v1/volumes", Operation::AddVolume),
     endpoint("GET", "/admin/v1/volumes/{id}", Operation::GetVolume),

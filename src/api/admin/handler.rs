@@ -16,7 +16,6 @@ use super::authorization;
 use super::body;
 use super::buckets;
 use super::control::MembershipChange;
-use super::control::ReplicationCommand;
 use super::endpoints::Operation;
 use super::error::AdminError;
 use super::error::AdminErrorKind;
@@ -26,6 +25,7 @@ use super::health::ChangeKind;
 use super::health::ChangeRecord;
 use super::identity;
 use super::replication;
+use super::status;
 use super::wire;
 use crate::base::VolumeId;
 use crate::jobs::Command;
@@ -95,10 +95,16 @@ impl<'a> AdminRequest<'a> {
 
     async fn run(&self) -> Result<HttpResponse, AdminError> {
         match self.operation {
-            Operation::Live | Operation::Ready | Operation::Metrics | Operation::Document => {
+            Operation::Live
+            | Operation::Ready
+            | Operation::ReadyForReads
+            | Operation::ReadyForWrites
+            | Operation::Metrics
+            | Operation::Document => {
                 Err(AdminError::new(AdminErrorKind::Internal, "this endpoint is handled without credentials"))
             }
-            Operation::GetStatus => self.status().await,
+            Operation::GetStatus => Ok(json(StatusCode::OK, &status::status(self).await?)),
+            Operation::ListServers => Ok(json(StatusCode::OK, &status::servers(self).await?)),
             Operation::GetRedundancy => Ok(json(StatusCode::OK, &self.state.backend.redundancy().await?)),
             Operation::ListVolumes => {
                 Ok(json(StatusCode::OK, &wire::Volumes { volumes: self.volumes().await? }))
@@ -182,24 +188,7 @@ impl<'a> AdminRequest<'a> {
         Ok(())
     }
 
-    async fn status(&self) -> Result<HttpResponse, AdminError> {
-        let redundancy = self.state.backend.redundancy().await?;
-        let volumes = self.volumes().await?;
-        let jobs = self.state.backend.jobs()?;
-        let mut reasons = health::reasons(&redundancy, &volumes, &jobs);
-        reasons
-            .extend(health::missing_metadata_replicas(&volumes, self.state.backend.metadata_replicas_max()));
-        let event_targets = self.state.backend.event_targets().await?;
-        reasons.extend(health::failing_event_targets(&event_targets));
-        let copied = self.state.backend.replication(ReplicationCommand::List).await?;
-        reasons.extend(health::failing_replication_targets(&copied));
-        let version = env!("CARGO_PKG_VERSION").to_owned();
-        let healthy = reasons.is_empty();
-        let status = wire::Status { version, healthy, reasons, redundancy, volumes, jobs, event_targets };
-        Ok(json(StatusCode::OK, &status))
-    }
-
-    async fn volumes(&self) -> Result<Vec<wire::Volume>, AdminError> {
+    pub(super) async fn volumes(&self) -> Result<Vec<wire::Volume>, AdminError> {
         let mut volumes = self.state.backend.volumes().await?;
         let changes = self.state.changes.lock().clone();
         let is_draining = |volume: &wire::Volume| volume.state == "draining";

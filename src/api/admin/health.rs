@@ -53,11 +53,34 @@ pub(super) fn reasons(redundancy: &Redundancy, volumes: &[Volume], jobs: &[Job])
             reasons.push(format!("the metadata replica on {path} is {}{why}", replica.role));
         }
     }
-    for job in jobs.iter().filter(|job| job.state == "failed") {
-        let why = job.last_error.as_deref().unwrap_or("the reason is unknown");
-        reasons.push(format!("the job {} failed and will retry: {why}", job.name));
-    }
+    reasons.extend(failed_jobs(jobs));
     reasons
+}
+
+/// Returns the same reasons in shared mode. The repair queue has all damage that the scrub has found and that is still there.
+pub(super) fn reasons_of_part_store(redundancy: &Redundancy, jobs: &[Job]) -> Vec<String> {
+    let mut reasons = Vec::new();
+    if redundancy.lost > 0 {
+        reasons.push(format!(
+            "{} missing or damaged: restore them in the part store and run `holdall job start repair`, or delete their \
+             objects; `holdall check` lists all",
+            count(redundancy.lost, "part is", "parts are")
+        ));
+    }
+    if let Some(scrub) = redundancy.last_scrub.as_ref().filter(|scrub| scrub.unread > 0) {
+        let unread = count(scrub.unread, "part", "parts");
+        reasons
+            .push(format!("the last scrub (ended {}) could not read {unread}; {SCRUB_AGAIN}", scrub.ended));
+    }
+    reasons.extend(failed_jobs(jobs));
+    reasons
+}
+
+fn failed_jobs(jobs: &[Job]) -> impl Iterator<Item = String> {
+    jobs.iter().filter(|job| job.state == "failed").map(|job| {
+        let why = job.last_error.as_deref().unwrap_or("the reason is unknown");
+        format!("the job {} failed and will retry: {why}", job.name)
+    })
 }
 
 /// Returns a reason for each target whose last delivery failed.

@@ -17,6 +17,7 @@ mod body;
 mod buckets;
 mod control;
 mod endpoints;
+pub(crate) mod engines;
 mod error;
 mod event_targets;
 mod handler;
@@ -28,6 +29,7 @@ mod replication;
 mod replication_control;
 mod routes;
 mod server_control;
+mod status;
 pub mod wire;
 
 use std::io;
@@ -51,6 +53,7 @@ use tokio::net::TcpStream;
 use tokio::sync::oneshot;
 
 use crate::api::s3::pipeline::Pipeline;
+use crate::store::Store;
 use crate::sys::metrics::Metrics;
 use crate::tls::Acceptor;
 use crate::tls::ListenerTls;
@@ -91,6 +94,10 @@ pub struct AdminState {
     changes: Changes,
     /// Its gateway counts wrong credentials. A weak reference, because the listener ends after the store is closed.
     pipeline: Weak<Pipeline>,
+    /// It knows the shared engines, and is weak for the same reason.
+    store: Weak<Store>,
+    /// Checks for reads alone and for writes. Without them, `ready` decides.
+    ready_for: Option<[ReadinessCheck; 2]>,
 }
 
 impl AdminState {
@@ -102,7 +109,22 @@ impl AdminState {
         authenticator: AdminAuthenticator,
         backend: Arc<dyn AdminBackend>,
     ) -> Self {
-        Self { metrics, ready, authenticator, backend, changes: Changes::default(), pipeline: Weak::new() }
+        let (pipeline, store) = (Weak::new(), Weak::new());
+        Self {
+            metrics,
+            ready,
+            authenticator,
+            backend,
+            changes: Changes::default(),
+            pipeline,
+            store,
+            ready_for: None,
+        }
+    }
+
+    /// Shows the shared engines of this store, and its readiness for reads and for writes.
+    pub(crate) fn with_store(self, store: &Arc<Store>, ready_for: [ReadinessCheck; 2]) -> Self {
+        Self { store: Arc::downgrade(store), ready_for: Some(ready_for), ..self }
     }
 
     /// Lets the gateway of this pipeline count and audit wrong credentials. Its rate limits do not apply here,

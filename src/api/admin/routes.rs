@@ -10,6 +10,7 @@ use actix_web::http::header::HeaderValue;
 use actix_web::web;
 
 use super::AdminState;
+use super::ReadinessCheck;
 use super::body;
 use super::endpoints;
 use super::endpoints::EndpointMatch;
@@ -126,8 +127,11 @@ fn error_reply(error: &AdminError) -> HttpResponse {
 
 /// Replies to a request that needs no credentials.
 fn public_page(operation: Operation, state: &AdminState) -> HttpResponse {
+    let ready_for = |index: usize| state.ready_for.as_ref().map_or(&state.ready, |checks| &checks[index]);
     match operation {
-        Operation::Ready => readiness(state),
+        Operation::Ready => readiness(&state.ready),
+        Operation::ReadyForReads => readiness(ready_for(0)),
+        Operation::ReadyForWrites => readiness(ready_for(1)),
         Operation::Metrics => {
             let mut text = state.metrics.render();
             process::render(&mut text, &crate::sys::machine::Usage::observe());
@@ -143,9 +147,9 @@ fn public_page(operation: Operation, state: &AdminState) -> HttpResponse {
     }
 }
 
-/// Replies 200 if reads and writes are possible. A server with degraded redundancy is ready.
-fn readiness(state: &AdminState) -> HttpResponse {
-    match (state.ready)() {
+/// Replies 200 if the check passes. A server with degraded redundancy is ready.
+fn readiness(check: &ReadinessCheck) -> HttpResponse {
+    match check() {
         Ok(()) => json(StatusCode::OK, &serde_json::json!({ "status": "ready" })),
         Err(reason) => {
             let status = StatusCode::SERVICE_UNAVAILABLE;

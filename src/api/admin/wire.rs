@@ -277,7 +277,7 @@ pub struct NewReplicationPass {
 }
 
 /// Numbers of copies, damaged blobs and pending repairs.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 pub struct Redundancy {
     /// Copies that each blob should have.
     pub replicas: u64,

@@ -82,7 +82,9 @@ const METRICS: [&str; 5] = [
 fn health(request: &Request<'_>, call: &str, service: &Service) -> Option<StatusCode> {
     let is_ready = match call {
         "health/live" => true,
-        "health/ready" | "health/cluster" | "health/cluster/read" => service.check_ready().is_ok(),
+        "health/cluster/read" => service.reads_and_serves().0,
+        "health/ready" => service.reads_and_serves().1,
+        "health/cluster" => service.check_ready().is_ok(),
         _ => return None,
     };
     // With `maintenance=true`, the client asks whether other servers can serve the data without this one.

@@ -27,6 +27,7 @@ mod revocation;
 mod revocation_model;
 mod sharing;
 mod side_effects;
+mod statements;
 mod tags;
 mod unreadable;
 mod website;

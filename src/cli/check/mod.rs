@@ -3,8 +3,6 @@
 mod output;
 mod progress;
 
-use std::io::BufRead as _;
-use std::io::IsTerminal as _;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Instant;
@@ -12,6 +10,7 @@ use std::time::Instant;
 use clap::ArgGroup;
 use clap::Args;
 
+use super::input_output;
 use super::input_output::fail;
 use super::settings;
 use crate::check;
@@ -44,6 +43,9 @@ with --rebuild-metadata and --metadata-from, which ask for confirmation.
 
 Volumes and copies are configured like those of holdall serve: by file, environment or command
 line. Give all volumes of the deployment.
+
+With storage.engines, servers may run, and the database may be a restored copy. The check compares
+the tables, reads every block of all referenced parts, names the objects of damaged ones, and counts the orphans.
 
 Exit codes: 0 no findings, 1 findings, 2 the check could not run.
 
@@ -96,6 +98,7 @@ pub(super) struct CheckArgs {
 /// Runs `holdall check`.
 pub(super) fn run(args: &CheckArgs) -> ExitCode {
     let outcome = config_of(args).and_then(|config| match &args.metadata_from {
+        _ if config.storage.engines.are_distributed() => check_shared(args, &config),
         Some(volume) => keep_replica(args, &config, volume),
         None if args.rebuild_metadata => rebuild(args, &config),
         None => check(args, &config),
@@ -111,6 +114,9 @@ fn config_of(args: &CheckArgs) -> anyhow::Result<Config> {
     let machine = Machine::observe();
     let loaded = config::load(&settings::sources(args.config.as_ref(), flags), &machine)?;
     loaded.config.check(&machine)?;
+    if loaded.config.storage.engines.are_distributed() {
+        settings::apply_outgoing(&loaded)?;
+    }
     machine::raise_open_files();
     machine::keep_files_private();
     Ok(loaded.config)
@@ -125,6 +131,23 @@ fn check(args: &CheckArgs, config: &Config) -> anyhow::Result<ExitCode> {
     match args.json {
         true => terminal::print_json_if_open(&report)?,
         false => terminal::print_if_open(output::report(&report)),
+    }
+    Ok(if report.is_clean() { ExitCode::SUCCESS } else { ExitCode::from(FINDINGS) })
+}
+
+fn check_shared(args: &CheckArgs, config: &Config) -> anyhow::Result<ExitCode> {
+    let changes = args.rebuild_metadata || args.metadata_from.is_some();
+    anyhow::ensure!(
+        !changes,
+        "--rebuild-metadata and --metadata-from need volumes, but storage.engines is set"
+    );
+    let bar = Bar::new();
+    let report = check::engines::run(config, args.examples, &bar);
+    bar.finish();
+    let report = report?;
+    match args.json {
+        true => terminal::print_json_if_open(&report)?,
+        false => terminal::print_if_open(output::shared_report(&report)),
     }
     Ok(if report.is_clean() { ExitCode::SUCCESS } else { ExitCode::from(FINDINGS) })
 }
@@ -177,12 +200,7 @@ fn keep_replica(args: &CheckArgs, config: &Config, volume: &str) -> anyhow::Resu
 
 /// Asks for confirmation on a terminal. Without a terminal, the answer is no.
 fn is_confirmed(args: &CheckArgs, confirmation: &str) -> bool {
-    let mut answer = String::new();
-    let is_confirmed = args.yes
-        || std::io::stdin().is_terminal() && {
-            terminal::prompt(&format!("Type \"{confirmation}\" to continue: "));
-            std::io::stdin().lock().read_line(&mut answer).is_ok() && answer.trim() == confirmation
-        };
+    let is_confirmed = args.yes || input_output::is_confirmed(confirmation);
     if !is_confirmed {
         say_aside!("Nothing was changed. Use --yes to confirm.");
     }

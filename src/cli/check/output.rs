@@ -1,11 +1,13 @@
 //! Text output of checks and rebuilds.
 
 use crate::check::Report;
+use crate::check::engines::SharedReport;
 use crate::check::rebuild::MISSING;
 use crate::check::rebuild::Plan;
 use crate::check::rebuild::Rebuilt;
 use crate::check::vote::SoleVoter;
 use crate::cli::human;
+use crate::cli::human::count;
 use crate::cli::human::size;
 use crate::cli::terminal::Lines;
 
@@ -192,5 +194,45 @@ pub(super) fn rebuilt(rebuilt: &Rebuilt, seconds: f64) -> Lines {
     text.push(
         "The server deletes the skipped files once they are a day old. If you need them, copy them before the next start.",
     );
+    text
+}
+
+/// Formats the result of a check of shared engines.
+pub(super) fn shared_report(report: &SharedReport) -> Lines {
+    let parts = |number| count(number, "part", "parts");
+    let mut text = Lines::default();
+    report
+        .refusal
+        .iter()
+        .for_each(|refusal| text.push(format_args!("Servers refuse these engines: {refusal}.")));
+    text.push(format_args!("{} with {} verified.", parts(report.sound_parts), size(report.bytes)));
+    match report.orphans {
+        Some(0) => text.push("No orphans."),
+        Some(orphans) => {
+            text.push(format_args!("{} that this database does not know (orphans).", parts(orphans)))
+        }
+        None => text.push(format_args!(
+            "Orphans were not counted: {}",
+            report.listing_error.as_deref().unwrap_or_default()
+        )),
+    }
+    if report.rows.count > 0 {
+        let rows = count(report.rows.count, "row contradicts", "rows contradict");
+        text.push(format_args!(
+            "The database is incomplete, as after a restore that broke off. {rows} others:"
+        ));
+        report.rows.examples.iter().for_each(|example| text.push(format_args!("  - {example}")));
+    }
+    if report.unread_parts > 0 {
+        text.push(format_args!("{} could not be read:", parts(report.unread_parts)));
+        report.unread.iter().for_each(|why| text.push(format_args!("  - {why}")));
+    }
+    if report.damaged_parts > 0 {
+        text.push(format_args!("{} missing or damaged; --examples lists more:", parts(report.damaged_parts)));
+        report.damaged.iter().for_each(|part| text.push(format_args!("  - {part}")));
+    }
+    if report.is_clean() {
+        text.push("No damage.");
+    }
     text
 }

@@ -7,6 +7,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use bytes::Bytes;
 use md5::Md5;
+use tokio::sync::mpsc::Sender;
 
 use super::RemoteChunks;
 use super::RemoteFuture;
@@ -14,6 +15,7 @@ use super::RemoteStorage;
 use super::http;
 use crate::auth::azure::AzureAccount;
 use crate::auth::azure::AzureRequest;
+use crate::auth::sign::encoded;
 use crate::client::BufferedResponse;
 use crate::client::ClientError;
 use crate::client::HttpClient;
@@ -22,6 +24,7 @@ use crate::client::StreamedResponse;
 use crate::client::byte_range;
 use crate::client::text_header;
 use crate::s3::date;
+use crate::s3::xml::read::parse;
 use crate::sys::clock::Clock;
 
 /// Version of the protocol.
@@ -94,6 +97,52 @@ impl AzureClient {
             OutgoingRequest { method, path, query: String::new(), headers, body: http::segments(body) };
         self.client.request(&self.endpoint, request).await
     }
+
+    /// Returns the names on a page of the listing, and the marker of the next page.
+    async fn list_page(&self, marker: &str) -> Result<http::NamePage, ClientError> {
+        // The emulator has the account in the path, and Azure has it in the host name.
+        let segments =
+            if self.endpoint.contains(&format!("//{}.blob.", self.account.name())) { 1 } else { 2 };
+        let end = self.path.match_indices('/').nth(segments).map_or(0, |(at, _)| at);
+        let (path, prefix) = (&self.path[..end], &self.path[end + 1..]);
+        // The signature covers the parameters in the order of their names.
+        let parameters = [
+            ("comp", "list"),
+            ("marker", marker),
+            ("maxresults", "1000"),
+            ("prefix", prefix),
+            ("restype", "container"),
+        ];
+        let parameters = parameters.iter().filter(|(_, value)| !value.is_empty());
+        let resource =
+            parameters.clone().fold(path.to_owned(), |all, (name, value)| format!("{all}\n{name}:{value}"));
+        let query: Vec<String> =
+            parameters.map(|(name, value)| format!("{name}={}", encoded(value))).collect();
+        let attempt = async || {
+            let (date, signed) = (date::http(self.clock.now()), [("x-ms-version", VERSION.to_owned())]);
+            let request = AzureRequest {
+                method: "GET",
+                path: &resource,
+                length: 0,
+                md5: "",
+                date: &date,
+                headers: &signed,
+            };
+            let others = [("authorization", self.account.authorization(&request)), ("date", date.clone())];
+            let headers =
+                signed.into_iter().chain(others).map(|(name, value)| text_header(name, value)).collect();
+            let (path, query, body) = (path.to_owned(), query.join("&"), http::segments(&[]));
+            self.client
+                .request(&self.endpoint, OutgoingRequest { method: "GET", path, query, headers, body })
+                .await
+        };
+        let page = parse(&http::send(0, attempt).await?.body);
+        let page = page.map_err(|error| ClientError::Unavailable(error.to_string()))?;
+        let blobs = page.all("Blobs").flat_map(|blobs| blobs.all("Blob"));
+        let names =
+            blobs.filter_map(|blob| Some(blob.text_of("Name")?.strip_prefix(prefix)?.to_owned())).collect();
+        Ok((names, page.text_of("NextMarker").filter(|next| !next.is_empty()).map(str::to_owned)))
+    }
 }
 
 impl RemoteStorage for AzureClient {
@@ -108,6 +157,10 @@ impl RemoteStorage for AzureClient {
         http::described(self, async move {
             http::read_object(self.send("GET", name, range.as_ref(), &[]).await, range, MISSING)
         })
+    }
+
+    fn list_all(&self, pages: Sender<Vec<String>>) -> RemoteFuture<'_, ()> {
+        http::described(self, http::send_pages(pages, async |marker: &str| self.list_page(marker).await))
     }
 
     fn get_chunks<'a>(

@@ -112,6 +112,24 @@ fn is_full(reply: &ErrorReply) -> bool {
         || (reply.response.status == 403 && reply.message.contains("quota is reached"))
 }
 
+/// Names on one page of a listing, and the token of the next page.
+pub(super) type NamePage = (Vec<String>, Option<String>);
+
+/// Sends all pages of a listing to `pages`, unless the receiver is dropped. The token of the first page is empty.
+pub(super) async fn send_pages(
+    pages: tokio::sync::mpsc::Sender<Vec<String>>,
+    list: impl AsyncFn(&str) -> Result<NamePage, ClientError>,
+) -> Result<(), ClientError> {
+    let mut token = String::new();
+    loop {
+        let (names, next) = list(&token).await?;
+        match (pages.send(names).await, next) {
+            (Ok(()), Some(next)) => token = next,
+            _ => return Ok(()),
+        }
+    }
+}
+
 /// Returns the number of bytes that a request transfers.
 pub(super) fn transferred(body: &[Bytes], range: Option<&Range<u64>>) -> u64 {
     body.iter().map(|segment| segment.len() as u64).sum::<u64>()

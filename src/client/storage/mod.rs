@@ -13,6 +13,7 @@ use bytes::Bytes;
 use futures_util::Stream;
 use futures_util::StreamExt as _;
 use futures_util::stream;
+use tokio::sync::mpsc::Sender;
 
 pub(crate) use refusal::StorageRefusal;
 
@@ -63,6 +64,15 @@ pub trait RemoteStorage: Send + Sync {
         Box::pin(std::future::ready(Err(format!(
             "this storage cannot list the names that begin with {prefix}"
         ))))
+    }
+    /// Sends the names of all objects to `pages`, about a thousand at a time and in any order. Ends early if the receiver is
+    /// dropped. Only the sweep and the check of a part store use this.
+    fn list_all(&self, _pages: Sender<Vec<String>>) -> RemoteFuture<'_, ()> {
+        Box::pin(std::future::ready(Err("this storage cannot list its objects".to_owned())))
+    }
+    /// Returns whether an object has the id of a version, so that a deletion frees no space.
+    fn has_version<'a>(&'a self, _name: &'a str) -> RemoteFuture<'a, bool> {
+        Box::pin(std::future::ready(Ok(false)))
     }
     /// Returns the place of the storage, for messages.
     fn place(&self) -> String {

@@ -8,6 +8,7 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use bytes::Bytes;
 use md5::Md5;
 use sha2::Sha256;
+use tokio::sync::mpsc::Sender;
 
 use super::RemoteChunks;
 use super::RemoteFuture;
@@ -108,25 +109,33 @@ impl BucketClient {
 
     /// Returns the names on the first page that has any.
     async fn list_names(&self, prefix: &str) -> Result<Vec<String>, ClientError> {
-        let (prefix, mut token) = (format!("{}{prefix}", self.prefix), String::new());
+        let mut token = String::new();
         loop {
-            let attempt = async || {
-                let request = S3Request::new("GET", &self.bucket, "").with("list-type", "2");
-                let request = request.with("prefix", &prefix).with_optional("continuation-token", &token);
-                self.client.request(&self.server, request.encode()).await
-            };
-            let page = parse(&http::send(0, attempt).await?.body);
-            let page = page.map_err(|error| ClientError::Unavailable(error.to_string()))?;
-            let keys = page.all("Contents").filter_map(|object| object.text_of("Key"));
-            let names: Vec<_> =
-                keys.filter_map(|key| Some(key.strip_prefix(&self.prefix)?.to_owned())).collect();
-            if !names.is_empty() || page.text_of("IsTruncated") != Some("true") {
-                return Ok(names);
+            match self.list_page(prefix, &token).await? {
+                (names, Some(next)) if names.is_empty() => token = next,
+                (names, _) => return Ok(names),
             }
-            let next = page.text_of("NextContinuationToken").filter(|next| *next != token);
-            let stuck = || ClientError::Unavailable("the listing does not reach its end".to_owned());
-            next.ok_or_else(stuck)?.clone_into(&mut token);
         }
+    }
+
+    /// Returns the names on a page, and the token of the next page.
+    async fn list_page(&self, prefix: &str, token: &str) -> Result<http::NamePage, ClientError> {
+        let prefix = format!("{}{prefix}", self.prefix);
+        let attempt = async || {
+            let request = S3Request::new("GET", &self.bucket, "").with("list-type", "2");
+            let request = request.with("prefix", &prefix).with_optional("continuation-token", token);
+            self.client.request(&self.server, request.encode()).await
+        };
+        let page = parse(&http::send(0, attempt).await?.body);
+        let page = page.map_err(|error| ClientError::Unavailable(error.to_string()))?;
+        let keys = page.all("Contents").filter_map(|object| object.text_of("Key"));
+        let names = keys.filter_map(|key| Some(key.strip_prefix(&self.prefix)?.to_owned())).collect();
+        if page.text_of("IsTruncated") != Some("true") {
+            return Ok((names, None));
+        }
+        let next = page.text_of("NextContinuationToken").filter(|next| *next != token);
+        let stuck = || ClientError::Unavailable("the listing does not reach its end".to_owned());
+        Ok((names, Some(next.ok_or_else(stuck)?.to_owned())))
     }
 }
 
@@ -162,6 +171,19 @@ impl RemoteStorage for BucketClient {
 
     fn list<'a>(&'a self, prefix: &'a str) -> RemoteFuture<'a, Vec<String>> {
         http::described(self, self.list_names(prefix))
+    }
+
+    fn list_all(&self, pages: Sender<Vec<String>>) -> RemoteFuture<'_, ()> {
+        http::described(self, http::send_pages(pages, async |token: &str| self.list_page("", token).await))
+    }
+
+    fn has_version<'a>(&'a self, name: &'a str) -> RemoteFuture<'a, bool> {
+        http::described(self, async move {
+            match self.send("GET", name, Some(&(0..1)), &[]).await {
+                Ok(reply) => Ok(reply.header("x-amz-version-id").is_some_and(|id| id != "null")),
+                Err(error) => http::if_missing(error, MISSING).map(|()| false),
+            }
+        })
     }
 
     fn place(&self) -> String {

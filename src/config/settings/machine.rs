@@ -177,7 +177,7 @@ pub(super) const MACHINE: &[Setting] = &[
         variable: "HOLDALL_ENGINES_METADATA",
         meaning: "Database for the metadata, which several servers share",
         default: "none: the metadata is on the volumes",
-        allowed: "a URL such as postgresql://holdall@db/holdall",
+        allowed: "a URL such as postgresql://holdall@db/holdall, or a list such as host=db user=holdall",
         is_secret: true,
         apply: crate::config::engines::apply_metadata,
         ..PLAIN

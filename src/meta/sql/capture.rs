@@ -126,7 +126,7 @@ impl SqlMetadataStore {
     pub async fn has_moved_out(&self, deployment: &[u8]) -> Result<bool, Error> {
         let id: String = deployment.iter().map(|byte| format!("{byte:02x}")).collect();
         let query = format!(
-            "SELECT count(*)::int FROM {RETIRED}.system WHERE k = 'deployment'::bytea AND encode(v, 'hex') LIKE '%{id}'"
+            "SELECT count(*)::int FROM {RETIRED}.system WHERE k = 'deployment'::bytea AND encode(v, 'hex') LIKE '%{id}%'"
         );
         let found = self.run(|engine| async move {
             let link = engine.connect().await?;

@@ -31,6 +31,8 @@ pub(super) struct Changes {
     usage: UsageChanges,
     generations: Option<Step>,
     missing: Vec<CheckedStep>,
+    /// `true` if the transaction changes what clients have stored, and not only the state of jobs.
+    pub(super) changes_data: bool,
 }
 
 /// A statement, and the index of an expectation that it checks.
@@ -100,7 +102,14 @@ impl Changes {
         let outdates = [Param::Flag(touches_buckets), Param::Flag(touches_identities)];
         let generations =
             (touches_buckets || touches_identities).then(|| Step::new(Statement::Outdate, outdates));
-        let mut changes = Self { locks: None, rows: Vec::new(), usage, generations, missing: Vec::new() };
+        let is_data =
+            |family| !matches!(family, ColumnFamily::System | ColumnFamily::Outbox | ColumnFamily::Due);
+        let changes_data = generations.is_some()
+            || rows
+                .iter()
+                .any(|((family, _), row)| row.write.is_some() && is_data(ColumnFamily::ALL[*family]));
+        let mut changes =
+            Self { locks: None, rows: Vec::new(), usage, generations, missing: Vec::new(), changes_data };
         changes.add_rows(rows);
         if !events.0.is_empty() {
             let params = [Param::List(events.0), Param::List(events.1), Param::List(events.2)];

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 use tokio::time::sleep;
+use tokio::time::timeout;
 use tokio::time::timeout_at;
 use tokio_postgres::error::SqlState;
 
@@ -30,6 +31,13 @@ use crate::sys::backoff::Backoff;
 /// Time limit for a commit.
 const COMMIT_MAX: Duration = Duration::from_secs(30);
 
+/// Time after which a commit counts as one that waits, for example for a standby.
+const WAITING_MAX: Duration = Duration::from_secs(5);
+
+/// Age of the last comparison of the marks from which a change waits for another one. While the server was idle, an operator may
+/// have adopted another database.
+const CONFIRM_AFTER: Duration = Duration::from_secs(5);
+
 /// Number of attempts if transactions block each other.
 const ATTEMPTS: u32 = 8;
 
@@ -49,15 +57,40 @@ enum Refusal {
 impl Engine {
     /// Commits a transaction and returns its revision.
     pub(super) async fn commit(&self, transaction: Transaction) -> Result<u64, CommitError> {
+        if self.is_read_only {
+            return Err(CommitError::Unavailable(Error::trial()));
+        }
         let changes = Changes::new(transaction).map_err(|which| CommitError::Conflict { which })?;
-        let deadline = Instant::now() + COMMIT_MAX;
+        // Each commit would wait for its time limit. A probe finds out when they work again.
+        if self.health.is_refusing() && !self.health.is_away() {
+            let reason = "it acknowledges no commits: it waits for a standby, is read-only, or is overloaded";
+            return Err(CommitError::Unavailable(Error::database("commit", "to the database", reason)));
+        }
+        if changes.changes_data {
+            self.confirm(CONFIRM_AFTER).await.map_err(CommitError::Unavailable)?;
+        }
+        let begun = Instant::now();
+        let deadline = begun + COMMIT_MAX;
         let mut backoff = RETRY;
         for attempt in 0..ATTEMPTS {
-            let result = self.attempt(&changes, deadline).await;
-            self.health.committed(!matches!(result, Err(Refusal::Failed(_))));
+            let result = self.watched(self.attempt(&changes, deadline)).await;
+            // A conflict, or a commit that changes no row, does not wait for a standby. So it shows nothing.
+            match &result {
+                Ok(_) if changes.changes_data => {
+                    self.note_change();
+                    self.health.committed(true);
+                }
+                Err(Refusal::Failed(_)) => self.health.committed(false),
+                _ => {}
+            }
             match result {
                 Err(Refusal::Again(_)) if Instant::now() >= deadline => break,
-                Ok(revision) => return Ok(revision),
+                Ok(revision) => {
+                    self.metrics
+                        .get()
+                        .inspect(|metrics| metrics.commit_group(1, begun.elapsed().as_secs_f64()));
+                    return Ok(revision);
+                }
                 Err(Refusal::Conflict(which)) => return Err(CommitError::Conflict { which }),
                 Err(Refusal::Failed(error)) => return Err(CommitError::Unavailable(error)),
                 Err(Refusal::Again(error)) => {
@@ -67,6 +100,16 @@ impl Engine {
             }
         }
         Err(CommitError::Overloaded)
+    }
+
+    /// Waits for an attempt. A long wait shows in the health before the attempt ends.
+    async fn watched<T>(&self, attempt: impl Future<Output = T>) -> T {
+        let mut attempt = std::pin::pin!(attempt);
+        if let Ok(result) = timeout(WAITING_MAX, &mut attempt).await {
+            return result;
+        }
+        self.health.committed(false);
+        attempt.await
     }
 
     /// Commits a change without effect, to find out whether commits are acknowledged. Waits as long as the database
@@ -87,6 +130,9 @@ impl Engine {
     /// Tries to commit once. Returns the revision.
     async fn attempt(&self, changes: &Changes, deadline: Instant) -> Result<u64, Refusal> {
         let link = self.committing().await.map_err(Refusal::Failed)?;
+        if !link.instance.accepts_writes {
+            return Err(Refusal::Failed(Error::database("commit", "to the database", "it is read-only")));
+        }
         let usage = changes.usage_steps(&self.slots);
         let result = self.send(&link, changes, &usage, deadline).await;
         usage.iter().filter_map(|(_, counted)| counted.as_ref()).for_each(|used| self.slots.release(used));

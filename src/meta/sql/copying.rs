@@ -70,7 +70,16 @@ impl SqlMetadataStore {
 
     /// Returns the counters of all buckets.
     pub async fn all_usage(&self) -> Result<BTreeMap<u64, Usage>, Error> {
-        let step = Step::new(Statement::AllUsage, []);
+        self.summed_usage(Step::new(Statement::AllUsage, [])).await
+    }
+
+    /// Returns the counters of those of these buckets that exist, with one statement.
+    pub(crate) async fn usages(&self, buckets: &[BucketId]) -> Result<BTreeMap<u64, Usage>, Error> {
+        let buckets = buckets.iter().map(|bucket| bucket.0 as i64).collect();
+        self.summed_usage(Step::new(Statement::Usages, [Param::Numbers(buckets)])).await
+    }
+
+    async fn summed_usage(&self, step: Step) -> Result<BTreeMap<u64, Usage>, Error> {
         let rows = self.run(|engine| async move { engine.scan(&step).await }).await?;
         let counted = |row: &SqlRow| {
             let bucket = column::<i64>(row, 0)? as u64;

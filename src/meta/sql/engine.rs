@@ -2,6 +2,8 @@
 //! its own, from a pool.
 
 use std::sync::Arc;
+use std::sync::OnceLock;
+use std::sync::atomic::AtomicBool;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -18,14 +20,19 @@ use tokio_postgres::Row;
 use tokio_postgres::error::SqlState;
 
 use super::address::Address;
+use super::binding::EngineBinding;
 use super::freshness::Freshness;
 use super::health::Health;
 use super::link::Link;
 use super::link::Step;
+use super::link::Unreached;
 use super::prefetched::Prefetched;
+use super::primary::Trust;
+use super::primary::Trusted;
 use super::statements::Statement;
 use super::usage::Slots;
 use crate::meta::Error;
+use crate::sys::metrics::Metrics;
 
 /// Number of connections for reads.
 const SHARED: usize = 4;
@@ -48,26 +55,34 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// Interval between two checks of the database, if no request reaches it.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
-const UNTRACKED: &str = "it does not track prepared statements, so servers could run those of each other; set \
-                         max_prepared_statements to 200 and restart it";
-
 /// All connections, and what this server knows of the database.
 pub(super) struct Engine {
-    address: Address,
+    pub(super) address: Address,
+    /// `true` if the engine changes nothing. It then also uses a standby.
+    pub(super) is_read_only: bool,
+    pub(super) trust: Trust,
+    /// It is set when the server has checked its part store.
+    pub(super) binding: OnceLock<EngineBinding>,
+    /// `true` after a commit that the next mark must cover.
+    pub(super) has_changes: AtomicBool,
+    /// Settings of the database with which a crash loses acknowledged writes.
+    pub(super) unsafe_settings: Mutex<Vec<String>>,
     shared: [AsyncMutex<Option<Arc<Link>>>; SHARED],
     next: AtomicUsize,
     commits: Pool,
     scans: Pool,
-    /// Index of the host of the newest connection.
-    host: AtomicUsize,
     refreshed: AsyncMutex<Refreshed>,
     /// Number of refreshes that have begun.
     refreshes: AtomicUsize,
+    pub(super) metrics: OnceLock<Arc<Metrics>>,
     pub(super) freshness: Freshness,
     pub(super) health: Health,
     pub(super) slots: Slots,
     pub(super) prefetched: Prefetched,
 }
+
+/// A commit that shows whether commits are acknowledged, and the database that it was sent to.
+type WriteProbe = (Option<Trusted>, JoinHandle<Result<(), Error>>);
 
 /// The last refresh that has ended.
 #[derive(Default)]
@@ -145,16 +160,21 @@ impl std::ops::Deref for Lease<'_> {
 }
 
 impl Engine {
-    pub(super) fn new(address: Address) -> Self {
+    pub(super) fn new(address: Address, is_read_only: bool) -> Self {
         Self {
             address,
+            is_read_only,
+            trust: Trust::default(),
+            binding: OnceLock::new(),
+            has_changes: AtomicBool::new(false),
+            unsafe_settings: Mutex::default(),
             shared: Default::default(),
             next: AtomicUsize::new(0),
             commits: Pool::new(COMMITS),
             scans: Pool::new(SCANS),
-            host: AtomicUsize::new(0),
             refreshed: AsyncMutex::default(),
             refreshes: AtomicUsize::new(0),
+            metrics: OnceLock::new(),
             freshness: Freshness::default(),
             prefetched: Prefetched::default(),
             health: Health::new(),
@@ -166,22 +186,16 @@ impl Engine {
     pub(super) async fn connect(&self) -> Result<Link, Error> {
         let deadline = Instant::now() + CONNECT_MAX;
         loop {
-            let open = async {
-                let link = Link::open(&self.address).await?;
-                let is_mixed = link.has_statements().await?;
-                Ok((link, is_mixed))
-            };
-            let error = match timeout_at(deadline, open).await {
-                Ok(Ok((_, true))) => return Err(Error::database("connect", "through pgbouncer", UNTRACKED)),
-                Ok(Ok((link, false))) => {
-                    if self.host.swap(link.host, Ordering::AcqRel) != link.host {
-                        self.commits.renew();
-                        self.scans.renew();
-                    }
-                    return Ok(link);
+            let unreached =
+                |failure: &Unreached| Error::database("connect", "to the database", &failure.reason);
+            let error = match timeout_at(deadline, self.open_primary()).await {
+                Ok(Ok(link)) => return Ok(link),
+                Ok(Err(failure)) if failure.is_refusal => {
+                    self.health.refused(&failure.reason);
+                    return Err(Error::refused(failure.reason));
                 }
-                Ok(Err(error)) if is_final(&error) => return Err(failure("connect", &error)),
-                Ok(Err(error)) => failure("connect", &error),
+                Ok(Err(failure)) if failure.is_final => return Err(unreached(&failure)),
+                Ok(Err(failure)) => unreached(&failure),
                 Err(_) => Error::database("connect", "to the database", "no answer"),
             };
             self.health.failed(&error.to_string());
@@ -190,6 +204,21 @@ impl Engine {
             }
             sleep(PAUSE).await;
         }
+    }
+
+    /// Forgets the connections of the pools.
+    pub(super) fn renew_pools(&self) {
+        self.commits.renew();
+        self.scans.renew();
+    }
+
+    /// Records a change that the next mark must cover.
+    pub(super) fn note_change(&self) {
+        self.has_changes.store(true, Ordering::Release);
+    }
+
+    fn may_use(&self, link: &Link) -> bool {
+        link.is_usable() && self.trust.covers(link)
     }
 
     /// Returns a connection for a transaction that changes data.
@@ -206,7 +235,7 @@ impl Engine {
         let lease = async {
             self.check_presence()?;
             let permit = Some(pool.permit().await);
-            let free = std::iter::from_fn(|| pool.free.lock().pop()).find(Link::is_usable);
+            let free = std::iter::from_fn(|| pool.free.lock().pop()).find(|link| self.may_use(link));
             let link = match free {
                 Some(link) => link,
                 None => self.connect().await?,
@@ -220,7 +249,10 @@ impl Engine {
     /// Fails while the database is known to be away. `watch` notices when it is back.
     fn check_presence(&self) -> Result<(), Error> {
         match self.health.is_away() {
-            true => Err(Error::database("connect", "to the database", "it does not answer")),
+            true => Err(self.health.refusal().map_or_else(
+                || Error::database("connect", "to the database", "it does not answer"),
+                Error::refused,
+            )),
             false => Ok(()),
         }
     }
@@ -230,7 +262,7 @@ impl Engine {
         let index = self.next.fetch_add(1, Ordering::Relaxed) % SHARED;
         let mut shared = self.shared[index].lock().await;
         self.check_presence()?;
-        if let Some(link) = shared.as_ref().filter(|link| link.is_usable()) {
+        if let Some(link) = shared.as_ref().filter(|link| self.may_use(link)) {
             return Ok(Arc::clone(link));
         }
         let link = Arc::new(self.connect().await?);
@@ -308,14 +340,14 @@ impl Engine {
     async fn look(&self) -> Result<(), Error> {
         let (link, read) = (self.connect().await?, Step::new(Statement::Generations, []));
         if let Ok(Ok(_)) = timeout_at(Instant::now() + READ_MAX, link.rows(&read)).await {
-            self.health.answered();
+            self.health.admitted();
         }
         Ok(())
     }
 
     /// Checks the database while no request reaches it, so that the health is known.
     pub(super) async fn watch(self: Arc<Self>) {
-        let mut probe: Option<(usize, JoinHandle<Result<(), Error>>)> = None;
+        let mut probe: Option<WriteProbe> = None;
         loop {
             sleep(CHECK_INTERVAL).await;
             if self.health.is_away() {
@@ -327,7 +359,7 @@ impl Engine {
             } else if self.health.is_uncertain() {
                 // While the health is bad, no client may send a commit that would show that it is good again. One
                 // probe is enough while it waits, unless it waits for a host that was replaced.
-                let host = self.host.load(Ordering::Acquire);
+                let host = self.trust.current();
                 if probe.as_ref().is_none_or(|(old, running)| *old != host || running.is_finished()) {
                     let engine = Arc::clone(&self);
                     probe = Some((host, tokio::spawn(async move { engine.attempt_write().await })));
@@ -335,11 +367,6 @@ impl Engine {
             }
         }
     }
-}
-
-/// Returns whether another attempt to connect would fail too: the name, the password or the database is wrong.
-fn is_final(error: &tokio_postgres::Error) -> bool {
-    error.code().is_some_and(|code| code.code().starts_with("28") || *code == SqlState::INVALID_CATALOG_NAME)
 }
 
 /// Returns whether the connection cannot be used any more, so that a read needs another one.
@@ -360,5 +387,10 @@ pub(super) fn is_lost(error: &tokio_postgres::Error) -> bool {
 
 /// Converts an error of the database, with its cause.
 pub(super) fn failure(operation: &'static str, error: &tokio_postgres::Error) -> Error {
-    Error::database(operation, "the database", &super::describe(error))
+    let what = match operation {
+        "open" | "read" | "scan" | "configure" => "the database",
+        "commit" => "to the database",
+        _ => "in the database",
+    };
+    Error::database(operation, what, &super::describe(error))
 }

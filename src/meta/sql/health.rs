@@ -6,6 +6,8 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 use std::time::Instant;
 
+use parking_lot::Mutex;
+
 /// Time without any answer after which the database counts as unreachable.
 const SILENT_MAX: Duration = Duration::from_secs(5);
 
@@ -18,6 +20,8 @@ pub(super) struct Health {
     /// Milliseconds from the start to the last answer.
     answered: AtomicU64,
     is_away: AtomicBool,
+    /// Last failure, and whether it is a refusal: the database answers, but this server must not use it.
+    failure: Mutex<(String, bool)>,
     /// Milliseconds from the start to the first commit without a known outcome since the last one with such. 0 if
     /// there is none.
     refusing_since: AtomicU64,
@@ -29,14 +33,24 @@ impl Health {
             start: Instant::now(),
             answered: AtomicU64::new(0),
             is_away: AtomicBool::new(false),
+            failure: Mutex::default(),
             refusing_since: AtomicU64::new(0),
         }
     }
 
-    /// Records that the database has answered.
+    /// Records that the database has answered. A late answer of a database that was refused meanwhile does not end the refusal.
     pub(super) fn answered(&self) {
         self.answered.store(self.start.elapsed().as_millis() as u64, Ordering::Relaxed);
+        if self.is_away() && self.refusal().is_none() {
+            self.admitted();
+        }
+    }
+
+    /// Records that a new connection was admitted and has answered.
+    pub(super) fn admitted(&self) {
+        self.answered.store(self.start.elapsed().as_millis() as u64, Ordering::Relaxed);
         if self.is_away.swap(false, Ordering::AcqRel) {
+            *self.failure.lock() = Default::default();
             tracing::info!("the metadata database answers again");
         }
     }
@@ -53,8 +67,31 @@ impl Health {
     /// Records that the database did not answer.
     pub(super) fn failed(&self, why: &str) {
         if self.silence() >= SILENT_MAX && !self.is_away.swap(true, Ordering::AcqRel) {
+            *self.failure.lock() = (why.to_owned(), false);
             tracing::error!(why, "the metadata database does not answer");
         }
+    }
+
+    /// Records that this server must not use the database. Requests fail at once from now on.
+    pub(super) fn refused(&self, why: &str) {
+        let former = std::mem::replace(&mut *self.failure.lock(), (why.to_owned(), true));
+        self.is_away.store(true, Ordering::Release);
+        if former.0 != why {
+            tracing::error!(why, "the server does not use the metadata database");
+        }
+    }
+
+    /// Returns the reason why this server must not use the database.
+    pub(super) fn refusal(&self) -> Option<String> {
+        Some(self.failure.lock().clone()).filter(|(_, is_refusal)| *is_refusal).map(|(why, _)| why)
+    }
+
+    /// Returns the reason why the database cannot be read.
+    pub(super) fn failure(&self) -> Option<String> {
+        self.is_away().then(|| match &*self.failure.lock() {
+            (why, true) => format!("the database is refused: {why}"),
+            (why, false) => format!("the database does not answer: {why}"),
+        })
     }
 
     /// Returns the time since the last answer.

@@ -28,8 +28,12 @@ use tokio_postgres::SimpleQueryMessage;
 use tokio_postgres::error::Severity;
 
 use super::address::Address;
+use super::instance::DatabaseInstance;
 use super::statements::Param;
 use super::statements::Statement;
+
+const UNTRACKED: &str = "pgbouncer does not track prepared statements, so servers could run those of each other; set \
+                         max_prepared_statements to 200 and restart it, or use session mode before version 1.21";
 
 /// A statement with its parameters.
 #[derive(Debug)]
@@ -46,21 +50,57 @@ impl Step {
 
 /// An open connection.
 pub(super) struct Link {
-    client: Client,
+    pub(super) client: Client,
     prepared: Mutex<HashMap<Statement, tokio_postgres::Statement>>,
     /// Number of warnings that the database has sent.
     warnings: Arc<AtomicU64>,
     is_retired: AtomicBool,
     /// Index of the host in the URL.
     pub(super) host: usize,
+    /// The database at the time when the connection was opened.
+    pub(super) instance: DatabaseInstance,
     /// Permit that the session occupies until it has ended. It also belongs to the task that receives the answers.
     place: Arc<OnceLock<OwnedSemaphorePermit>>,
 }
 
+/// Reason why no connection was opened.
+#[derive(Debug)]
+pub(super) struct Unreached {
+    pub(super) reason: String,
+    /// `true` if another attempt would fail too: the name, the password or the database is wrong.
+    pub(super) is_final: bool,
+    /// `true` if a database has answered, but this server must not use it.
+    pub(super) is_refusal: bool,
+}
+
+impl Unreached {
+    pub(super) const fn passing(reason: String) -> Self {
+        Self { reason, is_final: false, is_refusal: false }
+    }
+
+    pub(super) const fn refused(reason: String) -> Self {
+        Self { reason, is_final: true, is_refusal: true }
+    }
+
+    /// Combines the reasons of several hosts.
+    pub(super) fn all(failures: &[Self]) -> Self {
+        let reasons: Vec<&str> = failures.iter().map(|failure| failure.reason.as_str()).collect();
+        Self {
+            reason: reasons.join("; "),
+            is_final: failures.iter().all(|failure| failure.is_final),
+            is_refusal: failures.iter().all(|failure| failure.is_refusal),
+        }
+    }
+}
+
 impl Link {
-    /// Connects to a database that accepts writes.
-    pub(super) async fn open(address: &Address) -> Result<Self, SqlError> {
-        let (host, client, mut connection) = address.connect().await?;
+    /// Connects to one host of the URL.
+    pub(super) async fn open(address: &Address, host: usize) -> Result<Self, Unreached> {
+        let connected = address.connect(host).await;
+        let (client, mut connection) = connected.map_err(|error| Unreached {
+            is_final: error.is_final(),
+            ..Unreached::passing(error.to_string())
+        })?;
         let place = Arc::new(OnceLock::new());
         let occupied = Arc::clone(&place);
         let warnings = Arc::new(AtomicU64::new(0));
@@ -81,14 +121,19 @@ impl Link {
             drop(occupied);
         });
         let (prepared, is_retired) = (Mutex::default(), AtomicBool::new(false));
-        Ok(Self { client, prepared, warnings, is_retired, host, place })
+        let (instance, is_mixed) = tokio::try_join!(DatabaseInstance::read(&client), has_statements(&client))
+            .map_err(|error| {
+                Unreached::passing(format!("{}: {}", address.name(host), super::describe(&error)))
+            })?;
+        if is_mixed {
+            return Err(Unreached { is_final: true, ..Unreached::passing(UNTRACKED.to_owned()) });
+        }
+        Ok(Self { client, prepared, warnings, is_retired, host, instance, place })
     }
 
-    /// Returns whether the session has prepared statements of a server.
-    pub(super) async fn has_statements(&self) -> Result<bool, SqlError> {
-        let sql = "SELECT 1 FROM pg_prepared_statements WHERE name ~ '^s[0-9]+$' LIMIT 1";
-        let messages = self.client.simple_query(sql).await?;
-        Ok(messages.iter().any(|message| matches!(message, SimpleQueryMessage::Row(_))))
+    /// Returns the database that the connection leads to now.
+    pub(super) async fn current_instance(&self) -> Result<DatabaseInstance, SqlError> {
+        DatabaseInstance::read(&self.client).await
     }
 
     /// Keeps a permit until the session has ended, which may be long after this connection is dropped.
@@ -121,6 +166,15 @@ impl Link {
     pub(super) async fn number(&self, sql: &str) -> Result<Option<i32>, SqlError> {
         let rows = self.client.query(sql, &[]).await?;
         rows.first().map(|row| row.try_get(0)).transpose()
+    }
+
+    /// Returns the first column of all rows of a query.
+    pub(super) async fn texts(&self, sql: &str) -> Result<Vec<String>, SqlError> {
+        let text = |message| match message {
+            SimpleQueryMessage::Row(row) => row.get(0).map(str::to_owned),
+            _ => None,
+        };
+        Ok(self.client.simple_query(sql).await?.into_iter().filter_map(text).collect())
     }
 
     /// Runs a statement and returns its rows.
@@ -168,6 +222,13 @@ impl Link {
         };
         self.client.query_raw(statement, &step.params).await?.try_collect().await
     }
+}
+
+/// Returns whether a session has prepared statements of a server.
+pub(super) async fn has_statements(client: &Client) -> Result<bool, SqlError> {
+    let sql = "SELECT 1 FROM pg_prepared_statements WHERE name ~ '^s[0-9]+$' LIMIT 1";
+    let messages = client.simple_query(sql).await?;
+    Ok(messages.iter().any(|message| matches!(message, SimpleQueryMessage::Row(_))))
 }
 
 /// Starts all futures in this order, then waits for all. A client sends a statement when its future is polled

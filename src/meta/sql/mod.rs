@@ -6,9 +6,12 @@
 //! - A server caches buckets and identities under a generation. Every read also returns the generations, so data
 //!   in a cache is as fresh as the read.
 //!
-//! `changes` and `usage` turn a transaction into `statements`, and `commit` sends them.
+//! `changes` and `usage` turn a transaction into `statements`, and `commit` sends them. `primary` chooses the host, and
+//! `binding` makes sure that its database belongs to the part store.
 
 mod address;
+mod binding;
+mod bound;
 mod capture;
 mod changes;
 mod commit;
@@ -16,12 +19,14 @@ mod copying;
 mod engine;
 mod freshness;
 mod health;
+mod instance;
 mod link;
 mod listing;
+mod mark;
 mod prefetched;
+mod primary;
 mod schema;
 mod statements;
-mod tls;
 mod usage;
 
 use std::future::Future;
@@ -33,6 +38,7 @@ use tokio_postgres::Row;
 
 use crate::base::BlobId;
 use crate::base::BucketId;
+use crate::sys::metrics::Metrics;
 
 use super::CommitError;
 use super::Error;
@@ -62,6 +68,11 @@ use listing::Session;
 use statements::Param;
 use statements::Statement;
 
+pub(crate) use binding::MarkStore;
+pub(crate) use bound::DatabaseState;
+pub(crate) use bound::Garbage;
+pub(crate) use mark::deployment_of;
+
 /// The metadata of a deployment in shared mode.
 #[derive(Clone)]
 pub struct SqlMetadataStore {
@@ -86,7 +97,16 @@ impl SqlMetadataStore {
     /// # Errors
     /// The URL is wrong, the database does not answer, or a later release has created the tables.
     pub fn connect(url: &str) -> Result<Self, Error> {
-        let engine = Arc::new(Engine::new(Address::parse(url)?));
+        Self::open(Engine::new(Address::parse(url)?, false))
+    }
+
+    /// Connects like [`Self::connect`], also to a standby, and changes nothing in the database. Every commit fails.
+    pub(crate) fn connect_read_only(url: &str) -> Result<Self, Error> {
+        Self::open(Engine::new(Address::parse(url)?, true))
+    }
+
+    fn open(engine: Engine) -> Result<Self, Error> {
+        let engine = Arc::new(engine);
         let threads = std::thread::available_parallelism().map_or(1, |cores| cores.get().div_ceil(8));
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(threads)
@@ -162,6 +182,18 @@ impl SqlMetadataStore {
             Ok((key, stored))
         };
         rows.iter().map(row).collect()
+    }
+
+    /// Returns those of the blobs that no row references.
+    pub(crate) async fn unreferenced(&self, blobs: &[BlobId]) -> Result<Vec<BlobId>, Error> {
+        let ids = blobs.iter().map(|blob| blob.as_bytes().to_vec()).collect();
+        let step = Step::new(Statement::Unreferenced, [Param::List(ids)]);
+        let rows = self.run(|engine| async move { engine.scan(&step).await }).await?;
+        let blob = |row: &Row| {
+            let id = column::<&[u8]>(row, 0)?.try_into();
+            id.map(BlobId::from_bytes).map_err(|_| Error::corrupt("a blob id", "its length is wrong"))
+        };
+        rows.iter().map(blob).collect()
     }
 
     /// Returns the exact counters of a bucket, or `None` if it does not exist.
@@ -253,6 +285,22 @@ impl SqlMetadataStore {
     /// Returns whether the database has answered recently.
     pub fn is_reachable(&self) -> bool {
         !self.engine.health.is_away()
+    }
+
+    /// Counts the commits in these metrics from now on.
+    pub(crate) fn report_to(&self, metrics: &Arc<Metrics>) {
+        let _ = self.engine.metrics.set(Arc::clone(metrics));
+    }
+
+    /// Returns whether the database was opened read-only.
+    pub(crate) fn is_read_only(&self) -> bool {
+        self.engine.is_read_only
+    }
+
+    /// Returns whether the database has the tables of a deployment. Only a read-only engine does not create them.
+    pub(crate) fn has_tables(&self) -> bool {
+        !self.is_read_only()
+            || self.engine.trust.current().is_some_and(|trusted| trusted.instance.id.tables != 0)
     }
 
     /// Returns whether no commit can be acknowledged now.

@@ -22,7 +22,10 @@ const FORMAT: i32 = 1;
 ///
 /// The timeouts end the transaction of a server that has vanished, and the wait of others for its locks. Neither
 /// ends a commit that waits for a standby.
-const SETTINGS: [(&str, &str); 6] = [
+///
+/// With its own `synchronous_commit`, the role does not follow a later change for the whole database.
+const SETTINGS: [(&str, &str); 7] = [
+    ("synchronous_commit", "on"),
     ("enable_seqscan", "off"),
     ("enable_bitmapscan", "off"),
     ("enable_sort", "off"),
@@ -30,6 +33,8 @@ const SETTINGS: [(&str, &str); 6] = [
     ("idle_in_transaction_session_timeout", "30s"),
     ("lock_timeout", "10s"),
 ];
+
+const SYNCHRONOUS: &str = "synchronous_commit";
 
 /// Name of the schema after the data has moved out. No server uses it.
 pub(super) const RETIRED: &str = "holdall_moved";
@@ -43,56 +48,86 @@ pub(super) async fn open(engine: &Engine) -> Result<(), Error> {
     let first = engine.connect().await?;
     first.rows(&Step::new(Statement::Time, [])).await.map_err(|error| failure("open", &error))?;
     let link = engine.connect().await?;
-    let format = match format(&link).await? {
-        Some(format) => format,
+    match format(&link).await? {
+        Some(_) => check_format(&link).await.and(check_keys(&link).await)?,
+        None if engine.is_read_only => {}
         // New tables would be an empty deployment for servers that still run.
         None if is_retired(&link).await? => {
             engine.health.answered();
             return Ok(());
         }
-        None => {
-            link.batch(&definition()).await.map_err(|error| failure("create", &error))?;
-            FORMAT
-        }
-    };
-    if format > FORMAT {
-        return Err(Error::new("open", "the schema holdall", MetadataErrorKind::Newer(format as u16)));
+        None => link.batch(&definition()).await.map_err(|error| failure("create the tables", &error))?,
     }
-    link.batch(&settings()).await.map_err(|error| failure("configure", &error))?;
-    require_durability(engine, &link).await?;
+    let mut found = unsafe_settings(&link).await?;
+    if engine.is_read_only {
+        // A server corrects this setting at its start.
+        found.retain(|setting| !setting.starts_with(SYNCHRONOUS));
+    } else {
+        found = configure(engine, &link, &found).await?;
+    }
+    *engine.unsafe_settings.lock() = found;
     engine.health.answered();
     Ok(())
 }
 
-/// Makes the database sync each commit of this role, and warns of settings that only its operator can change.
-async fn require_durability(engine: &Engine, link: &Link) -> Result<(), Error> {
-    let is_off = async |link: &Link, setting: &str| {
-        let found = link.number(&format!("SELECT (current_setting('{setting}') = 'off')::int")).await;
-        Ok::<_, Error>(found.map_err(|error| failure("open", &error))? == Some(1))
-    };
-    for setting in ["fsync", "full_page_writes"] {
-        if is_off(link, setting).await? {
-            tracing::warn!(
-                setting,
-                "the database has this setting off: a power failure can lose acknowledged writes"
-            );
+/// Refuses a database in which a table or its primary key is missing.
+async fn check_keys(link: &Link) -> Result<(), Error> {
+    let families = ColumnFamily::ALL.iter().filter(|family| **family != ColumnFamily::Usage);
+    let names: Vec<String> = families
+        .map(|family| family.name())
+        .chain(["usage", "generation"])
+        .map(|name| format!("'{name}'"))
+        .collect();
+    let query = format!(
+        "SELECT name FROM unnest(ARRAY[{}]) AS name WHERE NOT EXISTS (SELECT FROM pg_index \
+         WHERE indrelid = to_regclass('holdall.' || quote_ident(name)) AND indisprimary)",
+        names.join(", ")
+    );
+    let missing = link.texts(&query).await.map_err(|error| failure("open", &error))?.join(", ");
+    let reason = format!(
+        "it is incomplete, as after a restore that broke off; these tables or their primary keys are missing: {missing}"
+    );
+    if missing.is_empty() { Ok(()) } else { Err(Error::database("open", "the database", &reason)) }
+}
+
+/// Refuses tables that a later release has changed.
+pub(super) async fn check_format(link: &Link) -> Result<(), Error> {
+    match format(link).await?.filter(|format| *format > FORMAT) {
+        Some(format) => {
+            Err(Error::new("open", "the schema holdall", MetadataErrorKind::Newer(format as u16)))
         }
+        None => Ok(()),
     }
-    if !is_off(link, "synchronous_commit").await? {
-        return Ok(());
-    }
+}
+
+/// Returns the settings of a session with which a crash or a failover loses acknowledged writes, as `name = value`.
+pub(super) async fn unsafe_settings(link: &Link) -> Result<Vec<String>, Error> {
+    let query = "SELECT name || ' = ' || current_setting(name) \
+                 FROM unnest(ARRAY['fsync', 'full_page_writes', 'synchronous_commit']) AS name \
+                 WHERE current_setting(name) IN ('off', 'local')";
+    link.texts(query).await.map_err(|error| failure("read", &error))
+}
+
+/// Gives the role its settings, and makes the database sync each of its commits. `found` are the unsafe settings before. Returns
+/// those that only the operator of the database can change.
+async fn configure(engine: &Engine, link: &Link, found: &[String]) -> Result<Vec<String>, Error> {
+    link.batch(&settings()).await.map_err(|error| failure("configure", &error))?;
+    let asynchronous =
+        |found: &[String]| found.iter().find(|setting| setting.starts_with(SYNCHRONOUS)).cloned();
+    let Some(setting) = asynchronous(found) else { return Ok(found.to_vec()) };
     tracing::warn!(
-        "synchronous_commit is off, so a crash would lose acknowledged writes; it is turned on for this role"
+        "the database has {setting}, which can lose acknowledged writes; it is turned on for this role"
     );
     let set = format!(
         "BEGIN; SELECT pg_advisory_xact_lock({CREATING}); SET LOCAL synchronous_commit TO on; DO $$ BEGIN EXECUTE \
          format('ALTER ROLE CURRENT_USER IN DATABASE %I SET synchronous_commit TO on', current_database()); END $$; COMMIT"
     );
     link.batch(&set).await.map_err(|error| failure("configure", &error))?;
+    let left = unsafe_settings(&engine.connect().await?).await?;
     let reason = "synchronous_commit stays off; remove it from the options of the URL, or restart pgbouncer";
-    match is_off(&engine.connect().await?, "synchronous_commit").await? {
-        true => Err(Error::database("open", "the database", reason)),
-        false => Ok(()),
+    match asynchronous(&left) {
+        Some(_) => Err(Error::database("open", "the database", reason)),
+        None => Ok(left),
     }
 }
 

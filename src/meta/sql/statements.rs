@@ -25,6 +25,14 @@ const NOW: &str = "(extract(epoch FROM transaction_timestamp()) * 1000000)::bigi
 /// The revision in the value `v`.
 const REVISION: &str = "substring(v FROM 2 FOR 8)";
 
+/// Beginning of a query for the counters of buckets, each summed over its slots.
+const SUMS: &str = "SELECT bucket, min(versioning), sum(objects)::bigint, sum(bytes)::bigint, max(objects_max), \
+                    max(bytes_max) FROM holdall.usage";
+
+/// The counters of a bucket are the sum of its slots.
+const USAGE: &str = "SELECT min(versioning), sum(objects)::bigint, sum(bytes)::bigint, max(objects_max), \
+     max(bytes_max) FROM holdall.usage WHERE bucket = $1::bigint";
+
 /// A statement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Statement {
@@ -73,6 +81,8 @@ pub(super) enum Statement {
     Lock,
     /// Returns the counters of a bucket: `bucket`.
     Usage,
+    /// Returns the counters of several buckets: `buckets`.
+    Usages,
     /// Creates a slot for counters: `bucket, slot`.
     CreateSlot,
     /// Changes the counters of a slot, and checks expectations of the bucket: `bucket, slot, objects, bytes,
@@ -92,6 +102,8 @@ pub(super) enum Statement {
     Copy(ColumnFamily),
     /// Returns some rows: `keys`.
     GetRows(ColumnFamily),
+    /// Returns those blobs that have no reference: `blobs`.
+    Unreferenced,
     /// Deletes and returns the names of changed rows: `limit`.
     TakeChanges,
     /// Returns the counters of all buckets.
@@ -162,14 +174,10 @@ impl Statement {
             Self::Lock => {
                 "SELECT count(pg_advisory_xact_lock(h)::text)::int FROM unnest($1::bigint[]) AS h".to_owned()
             }
-            Self::Usage => {
-                "SELECT min(versioning), sum(objects)::bigint, sum(bytes)::bigint, max(objects_max), \
-                 max(bytes_max) FROM holdall.usage WHERE bucket = $1::bigint"
-                    .to_owned()
-            }
             Self::GetRows(family) => {
                 format!("SELECT k, v FROM {} WHERE k = ANY($1::bytea[])", table(family))
             }
+            Self::Unreferenced => unreferenced(),
             Self::TakeChanges => "DELETE FROM holdall.changed WHERE ctid = ANY(ARRAY(SELECT ctid FROM \
                  holdall.changed LIMIT $1::bigint)) RETURNING f, k"
                 .to_owned(),
@@ -179,6 +187,8 @@ impl Statement {
                 table(family)
             ),
             Self::CreateSlot
+            | Self::Usage
+            | Self::Usages
             | Self::AllUsage
             | Self::DropUsages
             | Self::CopyUsage
@@ -238,6 +248,7 @@ impl Statement {
             Quota::OBJECTS_MIN
         );
         match self {
+            Self::Usage => USAGE.to_owned(),
             Self::CreateSlot => "INSERT INTO holdall.usage (bucket, slot, versioning, objects, bytes) \
                  SELECT bucket, $2::int, versioning, 0, 0 FROM holdall.usage \
                  WHERE bucket = $1::bigint AND slot = 0 AND objects_max IS NULL AND bytes_max IS NULL \
@@ -275,9 +286,8 @@ impl Statement {
                  objects_max = CASE WHEN $5::boolean THEN $6::bigint ELSE u.objects_max END, \
                  bytes_max = CASE WHEN $5::boolean THEN $7::bigint ELSE u.bytes_max END"
                 .to_owned(),
-            Self::AllUsage => "SELECT bucket, min(versioning), sum(objects)::bigint, sum(bytes)::bigint, \
-                 max(objects_max), max(bytes_max) FROM holdall.usage GROUP BY bucket"
-                .to_owned(),
+            Self::Usages => format!("{SUMS} WHERE bucket = ANY($1::bigint[]) GROUP BY bucket"),
+            Self::AllUsage => format!("{SUMS} GROUP BY bucket"),
             Self::DropUsages => "DELETE FROM holdall.usage WHERE bucket = ANY($1::bigint[])".to_owned(),
             Self::CopyUsage => "INSERT INTO holdall.usage (bucket, slot, versioning, objects, bytes, objects_max, \
                  bytes_max) SELECT b, 0, v::int, o, s, nullif(om, -1), nullif(sm, -1) FROM unnest($1::bigint[], \
@@ -305,6 +315,15 @@ fn with_body() -> String {
         "SELECT c.v, g.buckets, g.identities, {NOW}, i.k, i.v FROM holdall.generation AS g \
          LEFT JOIN holdall.current AS c ON c.k = $1::bytea \
          LEFT JOIN holdall.inline AS i ON i.k = substr(c.v, length(c.v) - 22, 16) WHERE g.id = 1"
+    )
+}
+
+/// Returns a query with one seek for each blob. The key of a reference continues with the name of a column family.
+fn unreferenced() -> String {
+    format!(
+        "SELECT b FROM unnest($1::bytea[]) AS b \
+         WHERE (SELECT 1 FROM {} WHERE k > b AND k < b || '\\xff'::bytea ORDER BY k LIMIT 1) IS NULL",
+        table(ColumnFamily::BlobRef)
     )
 }
 

@@ -1,10 +1,11 @@
 //! `holdall doctor`: finds problems of the machine and the settings that an operator should solve.
 //!
 //! Invariants:
-//! - It only reads. It opens no connection, because the caller asks the running server ([`ServerState`]).
+//! - It only reads. The caller asks the running server ([`ServerState`]), and only `engines` opens connections.
 //! - Each [`Diagnosis`] says what to change. A healthy server with default settings has none.
 
 mod certificates;
+pub(crate) mod engines;
 mod machine;
 mod network;
 mod secrets;
@@ -40,7 +41,7 @@ pub enum Urgency {
 pub struct Diagnosis {
     /// Importance.
     pub urgency: Urgency,
-    /// Part of the system: `settings`, `volumes`, `space`, `clock`, `limits`, `network`, `certificates`, `credentials` or
+    /// Part of the system: `settings`, `volumes`, `engines`, `space`, `clock`, `limits`, `network`, `certificates`, `credentials` or
     /// `server`.
     pub area: &'static str,
     /// The problem.

@@ -160,7 +160,7 @@ impl<'a> BlobMaintenance<'a> {
     }
 
     /// Returns whether the reclaim job will process the blob.
-    async fn awaits_reclaim(self, blob: BlobId) -> Result<bool, Error> {
+    pub(super) async fn awaits_reclaim(self, blob: BlobId) -> Result<bool, Error> {
         Ok(self.store.metadata.get::<ReclaimTask>(&keys::reclaim(blob)).await?.is_some())
     }
 }

@@ -90,7 +90,7 @@ impl<'a> BlobMaintenance<'a> {
     /// Metadata cannot be read.
     pub async fn redundancy(self) -> Result<Redundancy, Error> {
         let members = self.store.local_volumes.members();
-        let replicas = members.replicas();
+        let replicas = self.store.replicas();
         let queue_by_missing = self.count_repairs().await?;
         let census = self.census();
         let blobs_by_copies = census.as_ref().map(|census| {
@@ -108,7 +108,9 @@ impl<'a> BlobMaintenance<'a> {
         let responding = members.slots().iter().filter(|slot| slot.answers());
         let quarantined = join_all(responding.clone().map(|slot| slot.quarantined())).await;
         let last_scrub = *self.store.last_scrub.read();
-        let is_clean = last_scrub.is_none_or(|scrub| scrub.bad == 0 && scrub.unread == 0);
+        // In a part store, the repair queue has all damage that is left.
+        let is_clean =
+            last_scrub.is_none_or(|scrub| (scrub.bad == 0 || self.store.is_shared()) && scrub.unread == 0);
         let redundancy = Redundancy {
             replicas,
             blobs_by_copies,

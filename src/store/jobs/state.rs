@@ -29,6 +29,11 @@ impl<'a> JobState<'a> {
         self.store.put_row(keys::job_request(name), &Empty).await
     }
 
+    /// Returns whether another server has asked for a pass.
+    pub(crate) async fn has_request(self, name: &str) -> Result<bool, Error> {
+        Ok(self.store.metadata.get::<Empty>(&keys::job_request(name)).await?.is_some())
+    }
+
     /// Returns whether another server has asked for a pass, and forgets it.
     pub async fn take_request(self, name: &str) -> Result<bool, Error> {
         let key = keys::job_request(name);

@@ -37,6 +37,7 @@ use crate::meta::RowKey;
 use crate::meta::SqlMetadataStore;
 use crate::meta::Transaction;
 use crate::meta::UsageDelta;
+use crate::meta::deployment_of;
 use crate::meta::keys;
 use crate::meta::records::Bucket;
 use crate::meta::records::Cursor;
@@ -120,7 +121,7 @@ impl Store {
         let Some(row) = metadata.get::<Cursor>(&keys::system("deployment")).await? else {
             return refused("the database is empty");
         };
-        let deployment = row.record.position;
+        let deployment = deployment_of(&row.record.position).to_vec();
         if is_incoming(&metadata).await? {
             return refused(
                 "the data of these engines is incomplete, because a migration to them has not ended",

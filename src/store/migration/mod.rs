@@ -32,6 +32,7 @@ use crate::meta::Expect;
 use crate::meta::MetadataStore;
 use crate::meta::SqlMetadataStore;
 use crate::meta::Transaction;
+use crate::meta::deployment_of;
 use crate::meta::keys;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
@@ -205,7 +206,7 @@ async fn bind_database(
     let key = keys::system("deployment");
     loop {
         match metadata.get::<Cursor>(&key).await? {
-            Some(row) if row.record.position != deployment => {
+            Some(row) if deployment_of(&row.record.position) != deployment => {
                 return refused("the database belongs to another deployment; use an empty one");
             }
             Some(_) if is_decided => return Ok(()),

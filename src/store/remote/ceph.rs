@@ -2,10 +2,12 @@
 
 use std::io;
 use std::ops::Range;
+use std::sync::Arc;
 
 use bytes::Bytes;
 use bytes::BytesMut;
 use tokio::sync::OnceCell;
+use tokio::sync::mpsc::Sender;
 use tokio::sync::oneshot;
 
 use super::RemoteFuture;
@@ -16,6 +18,9 @@ use crate::sys::rados::Rados;
 
 /// Number of bytes of one read if the length of the object is unknown.
 const READ_BYTES: u64 = 4 << 20;
+
+/// Number of names on a page of a listing.
+const PAGE_NAMES: usize = 1000;
 
 /// Place of a pool, and the user who can write there.
 #[derive(Debug, Clone)]
@@ -32,7 +37,7 @@ pub struct CephPool {
 pub struct CephStorage {
     place: CephPool,
     rados: Rados,
-    connection: OnceCell<Pool>,
+    connection: OnceCell<Arc<Pool>>,
 }
 
 impl CephStorage {
@@ -62,7 +67,7 @@ impl CephStorage {
     }
 
     /// Connects on a thread of its own, because this can take seconds.
-    async fn connect(&self) -> Result<Pool, String> {
+    async fn connect(&self) -> Result<Arc<Pool>, String> {
         let (reply, result) = oneshot::channel();
         let (place, rados) = (self.place.clone(), self.rados.clone());
         let connect =
@@ -70,7 +75,7 @@ impl CephStorage {
         let thread = std::thread::Builder::new().name("ceph-connect".to_owned());
         thread.spawn(connect).map_err(|error| error.to_string())?;
         let connected = result.await.unwrap_or_else(|_| Err("the connection failed".to_owned()));
-        connected.map_err(|reason| format!("Ceph: {reason}"))
+        connected.map(Arc::new).map_err(|reason| format!("Ceph: {reason}"))
     }
 }
 
@@ -108,6 +113,20 @@ impl RemoteStorage for CephStorage {
                     return Ok(Some(object.freeze()));
                 }
             }
+        })
+    }
+
+    fn list_all(&self, pages: Sender<Vec<String>>) -> RemoteFuture<'_, ()> {
+        Box::pin(async move {
+            let pool = Arc::clone(self.connection.get_or_try_init(|| self.connect()).await?);
+            let (reply, result) = oneshot::channel();
+            let list =
+                move || drop(reply.send(pool.list(PAGE_NAMES, |page| pages.blocking_send(page).is_ok())));
+            // The library has no asynchronous listing.
+            let thread = std::thread::Builder::new().name("ceph-list".to_owned());
+            thread.spawn(list).map_err(|error| error.to_string())?;
+            let listed = result.await.unwrap_or_else(|_| Err(io::ErrorKind::Interrupted.into()));
+            listed.map_err(|error| format!("Ceph pool {}: {error}", self.place.pool))
         })
     }
 

@@ -7,6 +7,7 @@ use hdfs_native::Client;
 use hdfs_native::ClientBuilder;
 use hdfs_native::HdfsError;
 use hdfs_native::WriteOptions;
+use tokio::sync::mpsc::Sender;
 
 use super::RemoteFuture;
 use super::RemoteStorage;
@@ -15,6 +16,9 @@ use crate::client::storage::StorageRefusal;
 /// Number of digits of a blob id that name its directory. HDFS allows a million files in a directory, so 4096 directories are
 /// enough for every NameNode.
 const DIRECTORY_DIGITS: usize = 3;
+
+/// Number of names on a page of a listing.
+const PAGE_NAMES: usize = 1000;
 
 /// Client of a directory in HDFS.
 pub struct HdfsStorage {
@@ -92,6 +96,28 @@ impl RemoteStorage for HdfsStorage {
                 return Ok(Some(Bytes::new()));
             }
             self.found(file.read_range(range.start, range.len()).await)
+        })
+    }
+
+    fn list_all(&self, pages: Sender<Vec<String>>) -> RemoteFuture<'_, ()> {
+        Box::pin(async move {
+            let list = async |path: &str| {
+                self.found(self.client.list_status(path, false).await).map(Option::unwrap_or_default)
+            };
+            let top = if self.directory == "/" { "/" } else { self.directory.trim_end_matches('/') };
+            for directory in list(top).await?.iter().filter(|entry| entry.isdir) {
+                let files = list(&directory.path).await?;
+                let names = files.iter().filter_map(|file| {
+                    let name = file.path.rsplit('/').next()?;
+                    (!file.isdir && self.path(name) == file.path).then(|| name.to_owned())
+                });
+                for page in names.collect::<Vec<_>>().chunks(PAGE_NAMES) {
+                    if pages.send(page.to_vec()).await.is_err() {
+                        return Ok(());
+                    }
+                }
+            }
+            Ok(())
         })
     }
 

@@ -19,7 +19,7 @@ use tokio::time::sleep;
 use tokio::time::timeout;
 
 use super::RemoteStorage;
-use super::part_files::DEPLOYMENT;
+use super::mark_object::DEPLOYMENT;
 use crate::client::storage::StorageRefusal;
 use crate::store::Error;
 use crate::sys::metrics::Metrics;
@@ -231,7 +231,11 @@ impl StorageHealth {
     }
 
     /// Records the result of a write, after the probe that a failure causes.
-    pub(super) fn record_write(&self, result: Result<(), &String>) {
+    pub(super) fn record_write(&self, name: &str, result: Result<(), &String>) {
+        // The mark is so small that a full storage may take it, and it is written after deletions, too.
+        if name == DEPLOYMENT {
+            return;
+        }
         let mut findings = self.findings.lock();
         let is_lasting = |reason: &str| StorageRefusal::of(reason) != Some(StorageRefusal::Busy);
         match result {

@@ -13,7 +13,7 @@
 //! - The pieces in order are a part file, byte for byte. [`format`] describes the header of the last object.
 //! - The last object is written when all others are durable. So a part without it is incomplete, and has no data.
 //! - Each block is verified when it is read. Truncated, damaged or replaced objects are never returned as data.
-//! - Pieces are numbered without gaps, and deleted from the last to the first. So an interrupted deletion can continue, and no backend has to list names.
+//! - Pieces are numbered without gaps, and deleted from the last to the first. So an interrupted deletion can continue, and only the sweep lists names.
 //! - Only pieces that are sent or deleted at the same time can be missing before an existing one.
 //! - An upload that waits for a buffer holds none that could be sent.
 
@@ -28,6 +28,8 @@ mod hdfs;
 mod health;
 #[cfg(test)]
 mod health_tests;
+mod listing;
+mod mark_object;
 mod opening;
 mod part;
 mod part_files;
@@ -44,6 +46,8 @@ pub(super) use download::RemoteDownload;
 pub(super) use format::ObjectRange;
 #[cfg(feature = "hdfs")]
 pub use hdfs::HdfsStorage;
+pub(crate) use listing::PartListing;
+pub(in crate::store) use listing::blob_of_name;
 pub(super) use opening::PartLocation;
 pub(super) use opening::PartOpener;
 pub use part::RemotePart;

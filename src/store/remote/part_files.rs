@@ -5,6 +5,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use futures_util::future::try_join_all;
 
+use super::PartListing;
 use super::RemotePart;
 use super::RemoteSink;
 use super::RemoteStorage;
@@ -15,8 +16,13 @@ use super::format::Header;
 use super::format::last_name;
 use super::format::piece_name;
 use super::health::StorageRole;
+use super::mark_object;
+use super::mark_object::DEPLOYMENT;
+use super::mark_object::MarkObject;
 use super::opening::PartOpener;
 use crate::base::BlobId;
+use crate::meta::MarkStore;
+use crate::meta::deployment_of;
 use crate::store::Error;
 use crate::store::Settings;
 use crate::sys::metrics::Metrics;
@@ -24,9 +30,6 @@ use crate::sys::metrics::Metrics;
 /// Number of requests that one removal sends at the same time. It is larger than the number of pieces that an upload sends at
 /// the same time. So no piece exists this far after a missing one.
 const REMOVING: usize = 8;
-
-/// Name of the object with the id of the deployment.
-pub(super) const DEPLOYMENT: &str = "deployment";
 
 /// Part files in the storage of another system, which keeps the copies.
 pub struct RemotePartFiles {
@@ -50,16 +53,42 @@ impl RemotePartFiles {
 
     /// Returns the id of the deployment that the storage belongs to, if it belongs to one.
     pub async fn deployment(&self) -> Result<Option<Vec<u8>>, Error> {
-        let read = self.connection.start(async move |storage| storage.get(DEPLOYMENT, None).await);
-        Ok(read.wait().await?.map(|id| id.to_vec()))
+        let mark = mark_object::read(&self.connection).wait().await?;
+        Ok(mark.map(|mark| deployment_of(&mark).to_vec()))
     }
 
     /// Binds the storage to a deployment.
     pub async fn bind(&self, deployment: Vec<u8>) -> Result<(), Error> {
-        let write = async move |storage: Arc<dyn RemoteStorage>| {
-            storage.put(DEPLOYMENT, vec![deployment.into()]).await
-        };
-        self.connection.start(write).wait().await
+        mark_object::write(&self.connection, deployment).wait().await
+    }
+
+    /// Returns the object that binds the storage to a database. `url` is that of the storage.
+    pub(in crate::store) fn mark_object(&self, url: &str) -> Box<dyn MarkStore> {
+        Box::new(MarkObject { connection: Arc::downgrade(&self.connection), url: url.to_owned() })
+    }
+
+    /// Returns whether the storage keeps the objects that are deleted, as a bucket with versioning does.
+    pub(in crate::store) async fn keeps_versions(&self) -> Result<bool, Error> {
+        self.connection.start(async move |storage| storage.has_version(DEPLOYMENT).await).wait().await
+    }
+
+    /// Starts to list all objects.
+    pub(in crate::store) fn list(&self) -> PartListing {
+        PartListing::start(&self.connection)
+    }
+
+    /// Returns whether the last object of a part exists.
+    pub(in crate::store) async fn is_complete(&self, blob: BlobId) -> Result<bool, Error> {
+        let read = async move |storage: Arc<dyn RemoteStorage>| read_head(storage.as_ref(), blob).await;
+        Ok(self.connection.start_series(read).wait().await?.is_some())
+    }
+
+    /// Deletes objects by their names.
+    pub(in crate::store) async fn remove_objects(&self, names: Vec<String>) -> Result<(), Error> {
+        for name in names {
+            self.connection.start(async move |storage| storage.delete(&name).await).wait().await?;
+        }
+        Ok(())
     }
 
     /// Creates a part. Sends no request.
@@ -100,13 +129,11 @@ impl RemotePartFiles {
     }
 
     /// Asks the storage now whether it answers, within five seconds.
-    #[cfg_attr(not(test), expect(dead_code, reason = "the status does not call it yet"))]
     pub(crate) async fn probe(&self) -> Result<(), Error> {
         self.connection.probe().await
     }
 
     /// Returns why the latest write has failed although the storage answers reads, until a write succeeds.
-    #[cfg_attr(not(test), expect(dead_code, reason = "the status does not call it yet"))]
     pub(crate) fn write_failure(&self) -> Option<String> {
         self.connection.write_failure()
     }

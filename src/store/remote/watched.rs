@@ -7,6 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::StreamExt as _;
 use futures_util::stream;
+use tokio::sync::mpsc::Sender;
 
 use super::RemoteChunks;
 use super::RemoteFuture;
@@ -44,7 +45,7 @@ impl RemoteStorage for WatchedStorage {
     fn put<'a>(&'a self, name: &'a str, body: Vec<Bytes>) -> RemoteFuture<'a, ()> {
         Box::pin(async move {
             let result = self.send("put", self.0.storage.put(name, body)).await;
-            self.0.record_write(result.as_ref().copied());
+            self.0.record_write(name, result.as_ref().copied());
             result
         })
     }
@@ -83,6 +84,15 @@ impl RemoteStorage for WatchedStorage {
 
     fn list<'a>(&'a self, prefix: &'a str) -> RemoteFuture<'a, Vec<String>> {
         Box::pin(self.send("get", self.0.storage.list(prefix)))
+    }
+
+    fn list_all(&self, pages: Sender<Vec<String>>) -> RemoteFuture<'_, ()> {
+        // A listing waits for its receiver, so its duration says nothing about the storage.
+        self.0.storage.list_all(pages)
+    }
+
+    fn has_version<'a>(&'a self, name: &'a str) -> RemoteFuture<'a, bool> {
+        Box::pin(self.send("get", self.0.storage.has_version(name)))
     }
 
     fn place(&self) -> String {

@@ -1,6 +1,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "tests")]
 //! Tests of the store with real files and a real RocksDB, with one volume and with several.
 
+mod binding;
 mod buckets;
 mod events;
 mod faults;
@@ -10,6 +11,7 @@ mod memory;
 mod multipart;
 mod names;
 mod objects;
+mod part_scrub;
 mod races;
 mod repair;
 mod replication;

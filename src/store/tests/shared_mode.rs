@@ -11,7 +11,7 @@ use crate::store::Shard;
 use crate::store::remote::tests::Memory;
 
 /// Time after which unreferenced parts are deleted in these tests.
-const DELAY: Duration = Duration::from_millis(600);
+pub(super) const DELAY: Duration = Duration::from_millis(600);
 
 /// Two servers of one deployment.
 pub(crate) struct Servers {
@@ -21,7 +21,7 @@ pub(crate) struct Servers {
     pub(crate) database: TestDatabase,
 }
 
-fn machine() -> Machine {
+pub(super) fn machine() -> Machine {
     Machine {
         clock: Arc::new(SystemClock),
         entropy: Arc::new(SystemEntropy),
@@ -32,6 +32,12 @@ fn machine() -> Machine {
 fn server(database: &TestDatabase, parts: &Arc<Memory>) -> Store {
     let parts: Arc<Memory> = Arc::clone(parts);
     Store::shared(database.connect(), parts, machine(), settings(1), DELAY).unwrap()
+}
+
+/// Returns a server that sends no statements of its own, and whose reserved ids do not expire.
+pub(crate) fn quiet_server(database: &TestDatabase) -> Arc<Store> {
+    let (parts, delay) = (Arc::new(Memory::default()), Duration::from_secs(3600));
+    Arc::new(Store::shared(database.connect(), parts, machine(), settings(1), delay).unwrap())
 }
 
 impl Servers {
@@ -62,7 +68,7 @@ impl Servers {
 }
 
 /// Returns the record of a bucket without a name.
-fn bucket_record() -> records::Bucket {
+pub(super) fn bucket_record() -> records::Bucket {
     records::Bucket {
         id: BucketId(0),
         name: String::new(),
@@ -73,18 +79,18 @@ fn bucket_record() -> records::Bucket {
     }
 }
 
-async fn stage(store: &Store, bytes: &[u8]) -> crate::store::Staged {
+pub(super) async fn stage(store: &Store, bytes: &[u8]) -> crate::store::Staged {
     store.blobs().stage(&mut Body::new(bytes), plan(ExpectedDigests::default())).await.unwrap()
 }
 
-async fn read(store: &Store, bucket: &Bucket, key: &str) -> Option<Vec<u8>> {
+pub(super) async fn read(store: &Store, bucket: &Bucket, key: &str) -> Option<Vec<u8>> {
     let object = store.objects().get(bucket.record.id, &name(key)).await.unwrap()?;
     let mut reader = store.blobs().open(&object, 0..object.record.head.size).await.unwrap();
     Some(drain(&mut reader).await.unwrap())
 }
 
 /// Processes all reclaim rows once, as the job does. Returns the number of rows that are left.
-async fn reclaim(store: &Store) -> usize {
+pub(super) async fn reclaim(store: &Store) -> usize {
     store.refresh().await.unwrap();
     for (key, row) in store.maintenance().reclaim_queue(None, 1000).await.unwrap() {
         store.maintenance().reclaim(&key, &row).await.unwrap();
@@ -242,8 +248,7 @@ fn servers_divide_the_tasks_of_a_job() {
 fn each_part_is_reclaimed_by_one_server() {
     let servers = Servers::start("reclaimed");
     servers.database.run(async {
-        // 64 parts are reserved at once.
-        drop(stage(&servers.first, &body(1, LARGE)).await);
+        servers.first.abandon((0..64).map(|_| servers.first.new_blob_id())).await;
         let mut found = Vec::new();
         for server in [&servers.first, &servers.second] {
             server.job_state().hold_shard("reclaim").await.unwrap();

@@ -31,6 +31,12 @@ const CORRECTED: [(&str, &str, &str); 2] = [
     ("644ea6e", "s3 GET /  by blue", "listed buckets have their ARN"),
 ];
 
+/// The same for the fixtures without volumes only.
+const CORRECTED_IN_SHARED_MODE: [(&str, &str, &str); 2] = [
+    ("ebf53def", "admin GET /admin/v1/jobs/scrub  by root", "the status advised a scrub, but there was none"),
+    ("format-4", "admin GET /admin/v1/jobs/scrub  by root", "the status advised a scrub, but there was none"),
+];
+
 /// Differences that a failure prints.
 const SHOWN_MAX: usize = 10;
 
@@ -104,6 +110,9 @@ impl Deployment {
         let archive = answers.archive.as_deref().map(|name| Box::new(Self::unpack(release, name)));
         let engines = (answers.volumes == 0).then(|| Engines::restore(directory.path()));
         answers.settings.extend(engines.iter().flat_map(Engines::settings));
+        if engines.is_some() && !["ebf53def", "format-4"].contains(&release) {
+            super::program::adopt(&answers.settings);
+        }
         Self { release, directory, answers, server: None, archive, engines }
     }
 
@@ -191,6 +200,7 @@ impl Deployment {
             let title = format!("{service} {method} {target} {body} by {by}");
             let is_corrected = CORRECTED
                 .iter()
+                .chain(CORRECTED_IN_SHARED_MODE.iter().filter(|_| self.engines.is_some()))
                 .any(|(release, request, _)| (*release, *request) == (self.release, title.as_str()));
             if !found.is_empty() && !is_corrected {
                 differences.push(format!("{title}\n{found}"));
@@ -425,4 +435,11 @@ fn a_killed_server_of_format_4() {
 fn postgresql_of_format_4() {
     answers_stay("format-4", "postgres");
     work_goes_on("format-4", "postgres");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
+fn postgresql_of_format_5() {
+    answers_stay("format-5", "postgres");
+    work_goes_on("format-5", "postgres");
 }

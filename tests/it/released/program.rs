@@ -79,6 +79,17 @@ pub fn log_of(directory: &Path) -> String {
     std::fs::read_to_string(directory.join(LOG)).unwrap()
 }
 
+/// Adopts the restored engines that these environment variables name.
+pub fn adopt<'a>(settings: impl IntoIterator<Item = (&'a String, &'a String)>) {
+    let output = Command::new(binary())
+        .args(["engines", "adopt", "--yes"])
+        .env_clear()
+        .envs(settings)
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+}
+
 /// Runs a command of the binary on these volumes to its end.
 pub fn run(arguments: &[&str], volumes: impl Iterator<Item = PathBuf>) -> CommandOutput {
     output_of(Command::new(binary()).args(arguments).args(volumes).env_clear())

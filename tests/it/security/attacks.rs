@@ -245,7 +245,14 @@ fn s25_only_the_operator_can_use_the_admin_api() {
         [root.user("everything", ALL).0, root.user("nothing", &allow(r#""s3:GetObject""#, "none", "")).0]
             .map(|user| admin(&user));
     let description: Value = serde_json::from_str(include_str!("../../../docs/openapi.json")).unwrap();
-    let open = ["/health/live", "/health/ready", "/metrics", "/admin/v1/openapi.json"];
+    let open = [
+        "/health/live",
+        "/health/ready",
+        "/health/ready/read",
+        "/health/ready/write",
+        "/metrics",
+        "/admin/v1/openapi.json",
+    ];
     let mut routes = 0;
     for (path, methods) in description["paths"].as_object().unwrap() {
         let target = path.replace("{id}", "0").replace("{name}", "main");

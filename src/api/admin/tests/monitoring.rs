@@ -46,6 +46,15 @@ fn all_metrics() -> String {
         last_minute: 1,
         is_failing: true,
     }]);
+    metrics.part_store_request("get", true, 0.1);
+    metrics.engines(&crate::sys::metrics::EngineFigures {
+        database: [true; 2],
+        part_store: [true; 2],
+        doubts: 0,
+        unsafe_settings: 0,
+        differing_settings: 0,
+        servers: 1,
+    });
     let mut text = metrics.render();
     process::render(&mut text, &Usage::default());
     text

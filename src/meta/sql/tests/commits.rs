@@ -124,9 +124,9 @@ fn a_new_connection_has_no_prepared_statements_unless_pgbouncer_mixes_them_up() 
     let meta = database.connect();
     database.run(async {
         let link = meta.engine.committing().await.unwrap();
-        assert!(!link.has_statements().await.unwrap());
+        assert!(!crate::meta::sql::link::has_statements(&link.client).await.unwrap());
         link.rows(&Step::new(Statement::Time, [])).await.unwrap();
-        assert!(link.has_statements().await.unwrap());
+        assert!(crate::meta::sql::link::has_statements(&link.client).await.unwrap());
     });
 }
 

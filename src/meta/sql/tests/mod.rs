@@ -1,6 +1,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "tests")]
 
 mod commits;
+mod counting;
 mod database;
 mod outages;
 mod plans;

@@ -28,6 +28,7 @@ fn statements() -> Vec<Statement> {
         Statement::Events,
         Statement::Lock,
         Statement::Usage,
+        Statement::Usages,
         Statement::CreateSlot,
         Statement::Count,
         Statement::LockBucket,

@@ -1,0 +1,38 @@
+#!/usr/bin/env bash
+# Writes the configuration of all services on this machine, from the templates and the secrets. It starts no service.
+# Run it again after you change a template or a certificate.
+set -euo pipefail
+cd "$(dirname "$0")"
+. ./variables.sh
+set -a
+. secrets/passwords.env
+set +a
+
+# Only these names are replaced in the templates.
+names=$(printf '${%s} ' NAME SELF PEER1 PEER2 INTERFACE $(grep -ho '^[A-Z0-9_]*' machines.env secrets/passwords.env))
+
+put() { # put PATH GROUP MODE: standard input becomes a file that only root can change
+    install -D --owner root --group "$2" --mode "$3" /dev/stdin "$1"
+}
+fill() { # fill TEMPLATE PATH GROUP MODE
+    envsubst "$names" <"templates/$1" | put "$2" "$3" "$4"
+}
+
+fill nftables.conf    /etc/nftables.conf                                 root     644
+fill ceph.conf        /etc/ceph/ceph.conf                                root     644
+fill ceph-osd.conf    /etc/systemd/system/ceph-osd@.service.d/disk.conf  root     644
+fill ceph-osd.rules   /etc/udev/rules.d/90-ceph-osd.rules                root     644
+fill etcd.env         /etc/default/etcd                                  root     644
+fill patroni.yml      /etc/patroni/config.yml                            postgres 640
+fill holdall.toml     /etc/holdall/holdall.toml                          root     644
+fill holdall.env      /etc/holdall/secrets.env                           root     600
+fill haproxy.cfg      /etc/haproxy/haproxy.cfg                           root     644
+fill keepalived.conf  /etc/keepalived/keepalived.conf                    root     644
+
+put /etc/ceph/ceph.client.admin.keyring root 600 <secrets/ceph.client.admin.keyring
+put /etc/etcd/cluster.crt root 644 <secrets/cluster.crt
+put /etc/etcd/cluster.key etcd 640 <secrets/cluster.key
+put /etc/patroni/cluster.crt root 644 <secrets/cluster.crt
+put /etc/patroni/cluster.key postgres 640 <secrets/cluster.key
+cat secrets/s3.crt secrets/s3.key | put /etc/haproxy/s3.pem root 600
+systemctl daemon-reload

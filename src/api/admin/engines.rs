@@ -1,0 +1,102 @@
+//! The documents about the engines and the servers of shared mode, as `docs/openapi.json` describes them.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+use serde::Serialize;
+
+use super::wire::Status;
+use crate::base::Timestamp;
+use crate::s3::date;
+use crate::store::DamagedPart;
+use crate::store::EngineHealth;
+use crate::store::KnownServer;
+
+/// The status of a server, with its engines if they are shared.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct FullStatus {
+    #[serde(flatten)]
+    pub(crate) status: Status,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) engines: Option<EngineStatus>,
+}
+
+/// State of the database and the part store, as one server sees it.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct EngineStatus {
+    /// True if the server has opened the engines read-only.
+    pub(crate) trial: bool,
+    /// The primary as `host:port/database`; null while there is none.
+    pub(crate) primary: Option<String>,
+    pub(crate) timeline: Option<i64>,
+    pub(crate) database_reads: bool,
+    pub(crate) database_writes: bool,
+    pub(crate) part_store_reads: bool,
+    pub(crate) part_store_writes: bool,
+    /// End of the time after an adoption in which no part is deleted.
+    pub(crate) hold_until: Option<String>,
+    pub(crate) servers: Vec<ListedServer>,
+    /// The objects of the first parts that are missing or damaged.
+    pub(crate) damaged: Vec<DamagedPart>,
+}
+
+/// List of the servers that share the engines.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct ServerList {
+    pub(crate) servers: Vec<ListedServer>,
+    /// Settings in which running servers differ, one sentence each.
+    pub(crate) differences: Vec<String>,
+}
+
+/// A server. One of a release that does not describe itself has no name, version and start.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct ListedServer {
+    /// Random id of the process.
+    pub(crate) id: String,
+    pub(crate) name: Option<String>,
+    pub(crate) version: Option<String>,
+    /// URL under which the server uses the part store.
+    pub(crate) parts: Option<String>,
+    pub(crate) running: bool,
+    pub(crate) started: Option<String>,
+    pub(crate) last_seen: String,
+    /// The settings that must be equal on all servers. Secrets are replaced by fingerprints.
+    pub(crate) settings: BTreeMap<String, String>,
+}
+
+impl From<KnownServer> for ListedServer {
+    fn from(server: KnownServer) -> Self {
+        let description = server.description.as_ref();
+        Self {
+            name: description.map(|it| it.name.clone()),
+            version: description.map(|it| it.version.clone()),
+            started: description.map(|it| date::iso(Timestamp::from_millis(it.started))),
+            settings: description.map(|it| it.settings.clone()).unwrap_or_default(),
+            parts: description.map(|it| it.parts.clone()),
+            running: server.is_running,
+            last_seen: date::iso(server.last_seen),
+            id: server.id,
+        }
+    }
+}
+
+impl From<EngineHealth> for EngineStatus {
+    fn from(health: EngineHealth) -> Self {
+        let EngineHealth { is_trial, database, part_store_failure, write_failure, servers, damaged, .. } =
+            health;
+        let (database_reads, part_store_reads) = (database.failure.is_none(), part_store_failure.is_none());
+        let (primary, timeline) = database.primary.unzip();
+        Self {
+            trial: is_trial,
+            primary,
+            timeline: timeline.filter(|timeline| *timeline > 0),
+            database_reads,
+            database_writes: database_reads && !database.commits_wait && !is_trial,
+            part_store_reads,
+            part_store_writes: part_store_reads && write_failure.is_none() && !is_trial,
+            hold_until: database.hold_until.map(date::iso),
+            servers: servers.into_iter().map(ListedServer::from).collect(),
+            damaged,
+        }
+    }
+}

@@ -1,0 +1,69 @@
+//! Collects the status of a server, and the list of the servers that share its engines.
+
+use super::AdminError;
+use super::AdminErrorKind;
+use super::ReplicationCommand;
+use super::engines::FullStatus;
+use super::engines::ServerList;
+use super::handler::AdminRequest;
+use super::health;
+use super::wire;
+use crate::store::differing_settings;
+
+pub(super) async fn status(request: &AdminRequest<'_>) -> Result<FullStatus, AdminError> {
+    let backend = &request.state.backend;
+    let engines = match request.state.store.upgrade() {
+        Some(store) => store.engine_health().await,
+        None => None,
+    };
+    let mut status = wire::Status {
+        version: env!("CARGO_PKG_VERSION").to_owned(),
+        healthy: false,
+        reasons: engines.iter().flat_map(|engines| engines.problems()).collect(),
+        redundancy: wire::Redundancy { replicas: 1, ..wire::Redundancy::default() },
+        volumes: Vec::new(),
+        jobs: backend.jobs()?,
+        event_targets: Vec::new(),
+    };
+    // Everything else is in the database.
+    if engines.as_ref().is_none_or(|engines| engines.database.failure.is_none()) {
+        add_rows(request, &mut status, engines.is_some()).await?;
+    }
+    status.healthy = status.reasons.is_empty();
+    Ok(FullStatus { status, engines: engines.map(Into::into) })
+}
+
+/// Adds what the metadata says about redundancy, volumes and targets.
+async fn add_rows(
+    request: &AdminRequest<'_>,
+    status: &mut wire::Status,
+    is_shared: bool,
+) -> Result<(), AdminError> {
+    let backend = &request.state.backend;
+    (status.redundancy, status.volumes) = (backend.redundancy().await?, request.volumes().await?);
+    status.event_targets = backend.event_targets().await?;
+    let wire::Status { reasons, redundancy, volumes, jobs, event_targets, .. } = status;
+    reasons.extend(match is_shared {
+        true => health::reasons_of_part_store(redundancy, jobs),
+        false => health::reasons(redundancy, volumes, jobs),
+    });
+    reasons.extend(health::missing_metadata_replicas(volumes, backend.metadata_replicas_max()));
+    reasons.extend(health::failing_event_targets(event_targets));
+    reasons
+        .extend(health::failing_replication_targets(&backend.replication(ReplicationCommand::List).await?));
+    Ok(())
+}
+
+pub(super) async fn servers(request: &AdminRequest<'_>) -> Result<ServerList, AdminError> {
+    let Some(store) = request.state.store.upgrade().filter(|store| store.is_distributed()) else {
+        return Err(AdminError::new(
+            AdminErrorKind::Conflict,
+            "this server has volumes, and shares no engines with others",
+        ));
+    };
+    let servers = store.servers().await?;
+    Ok(ServerList {
+        differences: differing_settings(&servers),
+        servers: servers.into_iter().map(Into::into).collect(),
+    })
+}

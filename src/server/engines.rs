@@ -1,0 +1,147 @@
+//! Shared engines outside the requests: how a server describes itself to the others, and the commands that open the engines without
+//! a server.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::Error;
+use super::storage;
+use super::storage::EngineAccess;
+use super::storage::SharedEngines;
+use super::storage::runtime;
+use crate::config::Config;
+use crate::config::show_duration;
+use crate::jobs::HeartbeatJob;
+use crate::ops::RootCredentials;
+use crate::store::Machine;
+use crate::store::ServerDescription;
+use crate::store::Store;
+use crate::sys::machine;
+
+/// Returns the URL of the part store.
+pub(super) fn parts_url(config: &Config) -> &str {
+    config.storage.engines.parts.as_deref().unwrap_or_default()
+}
+
+/// Returns the settings that decide what a client gets, and therefore must be equal on all servers.
+fn shared_settings(config: &Config, root: &RootCredentials) -> BTreeMap<String, String> {
+    let Config { s3, encryption, console, events, import, .. } = config;
+    let secret = |text: &str| format!("#{:08x}", root.master_key.fingerprint(text) as u32);
+    let optional = |text: Option<&String>| text.map_or_else(|| "none".to_owned(), Clone::clone);
+    let list = |mut items: Vec<String>| {
+        items.sort();
+        if items.is_empty() { "none".to_owned() } else { items.join(",") }
+    };
+    // The hosts of Vault and of event targets can differ, because each machine may have an agent or a proxy.
+    let settings = [
+        ("credentials.access_key", secret(&root.access_key)),
+        ("credentials.secret_key", secret(root.secret_key.expose())),
+        ("storage.engines.reclaim_delay", show_duration(config.storage.engines.reclaim_delay)),
+        ("s3.region", s3.region.clone()),
+        ("s3.any_region", s3.any_region.to_string()),
+        ("s3.domains", list(s3.domains.clone())),
+        ("s3.signature_v2", format!("{:?}", s3.signature_v2)),
+        ("s3.object_ownership", format!("{:?}", s3.object_ownership)),
+        ("s3.block_public_access", s3.block_public_access.to_string()),
+        ("encryption.default", format!("{:?}", encryption.default)),
+        ("encryption.s3_key", optional(encryption.s3_key.as_ref())),
+        (
+            "encryption.vault_address",
+            if encryption.vault_address.is_some() { "set" } else { "none" }.to_owned(),
+        ),
+        ("encryption.vault_mount", encryption.vault_mount.clone()),
+        ("events.targets", list(events.targets.iter().map(|target| target.id.clone()).collect())),
+        ("import.source", if import.source.is_some() { "set" } else { "none" }.to_owned()),
+        ("jobs.lifecycle_day", show_duration(config.jobs.lifecycle_day)),
+    ];
+    let of_console = [
+        ("console.registration", console.registration.to_string()),
+        ("console.home_quota", optional(console.home_quota.map(|bytes| bytes.to_string()).as_ref())),
+    ];
+    let of_console = of_console.into_iter().filter(|_| console.address.is_some());
+    settings.into_iter().chain(of_console).map(|(key, value)| (key.to_owned(), value)).collect()
+}
+
+/// Announces a server to the others, and returns the job that goes on with it. `None` on volumes and in a trial.
+pub(super) fn announce(
+    config: &Config,
+    store: &Arc<Store>,
+    root: &RootCredentials,
+    (address, machine): (SocketAddr, &Machine),
+) -> Result<Option<HeartbeatJob>, Error> {
+    if !store.is_distributed() || store.is_trial() {
+        return Ok(None);
+    }
+    let name = match address.ip().is_unspecified() {
+        true => format!("{}:{}", machine::host_name(), address.port()),
+        false => format!("{} ({address})", machine::host_name()),
+    };
+    let description = ServerDescription {
+        name,
+        version: env!("CARGO_PKG_VERSION").to_owned(),
+        started: machine.clock.now().as_millis(),
+        reclaim_delay_seconds: config.storage.engines.reclaim_delay.as_secs(),
+        parts: parts_url(config).to_owned(),
+        settings: shared_settings(config, root),
+    };
+    let mut job = HeartbeatJob::new(Arc::clone(store), description);
+    runtime()?.block_on(async {
+        // The reclaim job needs the delays of the other servers before its first step.
+        job.advance().await;
+        store.engine_warnings().await.iter().flatten().for_each(|warning| tracing::warn!("{warning}"));
+        Ok(Some(job))
+    })
+}
+
+/// Opens the shared engines of the configuration without a server. The store is not bound, so it must not take part in requests.
+fn open_unbound(config: &Config, access: EngineAccess) -> Result<Store, Error> {
+    let machine = super::system_machine()?;
+    let engines = storage::connect(&config.storage.engines, Arc::clone(&machine.clock), access)?;
+    let Some(SharedEngines { metadata, parts }) = engines else {
+        return Err(Error::Other(
+            "storage.engines is not set; give this command the configuration file and the variables of a server".to_owned(),
+        ));
+    };
+    let delay = config.storage.engines.reclaim_delay;
+    Ok(Store::shared(metadata, parts, machine, super::store_settings(config), delay)?)
+}
+
+/// Shared engines that were opened read-only.
+pub(crate) struct InspectedEngines {
+    pub(crate) store: Store,
+    /// `false` before the first start of a server.
+    pub(crate) has_deployment: bool,
+    /// Reason why a server would refuse them.
+    pub(crate) mismatch: Option<String>,
+}
+
+/// Opens the shared engines read-only. Blocks the thread.
+///
+/// # Errors
+/// An engine does not answer, or the engines are of different deployments.
+pub(crate) fn inspect(config: &Config) -> Result<InspectedEngines, Error> {
+    let (store, runtime) = (open_unbound(config, EngineAccess::ReadOnly)?, runtime()?);
+    let mismatch =
+        runtime.block_on(store.inspect_engines(parts_url(config))).map_err(storage::start_error)?;
+    Ok(InspectedEngines { has_deployment: runtime.block_on(store.has_deployment())?, store, mismatch })
+}
+
+/// Makes the database and the part store of the configuration belong to each other. Blocks the thread.
+///
+/// # Errors
+/// An engine does not answer or accepts no writes, or the engines are of different deployments.
+pub(crate) fn adopt(config: &Config, hold: Option<Duration>) -> Result<(), Error> {
+    let store = open_unbound(config, EngineAccess::of(config))?;
+    runtime()?.block_on(store.adopt_engines(parts_url(config), hold)).map_err(storage::start_error)
+}
+
+/// Keeps all parts for this time from now on. Blocks the thread.
+///
+/// # Errors
+/// A server with this configuration would not start.
+pub(crate) fn hold(config: &Config, time: Duration) -> Result<(), Error> {
+    let store = open_unbound(config, EngineAccess::of(config))?;
+    runtime()?.block_on(store.hold_parts(parts_url(config), time)).map_err(storage::start_error)
+}

@@ -1,0 +1,114 @@
+//! Chooses the background jobs of a server, and starts them.
+
+use std::sync::Arc;
+
+use super::Error;
+use super::events;
+use super::live_settings::LiveSettings;
+use super::reports::ReportEncryptor;
+use super::services::CertificateJob;
+use super::services::Dependency;
+use super::services::DependencyJob;
+use crate::api::admin::ReplicationControl;
+use crate::jobs::AccessLogJob;
+use crate::jobs::ArchiveJob;
+use crate::jobs::EventTargets;
+use crate::jobs::HeartbeatJob;
+use crate::jobs::InventoryJob;
+use crate::jobs::LifecycleJob;
+use crate::jobs::MetadataReplicaJob;
+use crate::jobs::MigrationJob;
+use crate::jobs::OrphanSweepJob;
+use crate::jobs::ReadProtectionJob;
+use crate::jobs::RebalanceJob;
+use crate::jobs::RecheckJob;
+use crate::jobs::ReclaimJob;
+use crate::jobs::RepairJob;
+use crate::jobs::ScrubJob;
+use crate::jobs::UsageHistoryJob;
+use crate::jobs::worker::Job;
+use crate::jobs::worker::JobRunner;
+use crate::ops::Service;
+use crate::store::Machine;
+use crate::store::Store;
+use crate::tls::ListenerTls;
+
+/// Starts all jobs of a server. A trial has none. `heartbeat` is `None` on volumes.
+pub(super) fn start(
+    live_settings: &LiveSettings,
+    service: &Arc<Service>,
+    (store, targets, replication): (&Arc<Store>, &Arc<EventTargets>, &ReplicationControl),
+    tls: Option<Arc<ListenerTls>>,
+    heartbeat: Option<HeartbeatJob>,
+    machine: &Machine,
+) -> Result<JobRunner, Error> {
+    if store.is_trial() {
+        return run(store, machine, Vec::new);
+    }
+    let (sweep, scrub_interval) = (live_settings.sweep.clone(), live_settings.scrub_interval.clone());
+    let access_logs = access_logs(live_settings, service, store, machine);
+    let (clock, entropy) = (Arc::clone(&machine.clock), Arc::clone(&machine.entropy));
+    let inventories = InventoryJob::new(Arc::clone(store), clock, entropy);
+    let inventories = inventories.encrypting(Arc::new(ReportEncryptor(Arc::clone(service))));
+    let (store_for_jobs, clock) = (Arc::clone(store), Arc::clone(&machine.clock));
+    let events = events::jobs(&live_settings.event_limits, targets, service, store, &clock);
+    let certificates = tls.map(|tls| CertificateJob::new(tls, machine));
+    let (replication, service) = (replication.clone(), Arc::clone(service));
+    let make = move || -> Vec<Box<dyn Job>> {
+        let check = |dependency| Box::new(DependencyJob(dependency, Arc::clone(&service))) as Box<dyn Job>;
+        let mut jobs: Vec<Box<dyn Job>> = vec![
+            Box::new(ReclaimJob::new(Arc::clone(&store_for_jobs))),
+            Box::new(access_logs),
+            Box::new(inventories),
+            Box::new(LifecycleJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock))),
+            Box::new(UsageHistoryJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock))),
+            check(Dependency::Vault),
+            check(Dependency::IdentityProviders),
+            Box::new(OrphanSweepJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock), sweep)),
+        ];
+        jobs.extend(service.has_old_server().then(|| check(Dependency::ImportSource)));
+        jobs.extend(events());
+        jobs.extend(certificates.map(|job| Box::new(job) as Box<dyn Job>));
+        jobs.push(Box::new(replication.job(Arc::clone(&store_for_jobs), service)));
+        match store_for_jobs.maintenance().read_protection_interval() {
+            Some(interval) => jobs.extend([
+                Box::new(RecheckJob::new(Arc::clone(&store_for_jobs))) as Box<dyn Job>,
+                Box::new(ScrubJob::new(Arc::clone(&store_for_jobs), clock, scrub_interval)),
+                Box::new(ReadProtectionJob::new(store_for_jobs, interval)),
+            ]),
+            // These jobs care for volumes.
+            None => jobs.extend([
+                Box::new(MetadataReplicaJob::new(Arc::clone(&store_for_jobs))) as Box<dyn Job>,
+                Box::new(RepairJob::new(Arc::clone(&store_for_jobs))),
+                Box::new(RebalanceJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock))),
+                Box::new(ScrubJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock), scrub_interval)),
+                Box::new(MigrationJob::new(Arc::clone(&store_for_jobs))),
+                Box::new(ArchiveJob::new(store_for_jobs, clock)),
+            ]),
+        }
+        jobs.extend(heartbeat.map(|job| Box::new(job) as Box<dyn Job>));
+        jobs
+    };
+    run(store, machine, make)
+}
+
+fn run(
+    store: &Arc<Store>,
+    machine: &Machine,
+    make: impl FnOnce() -> Vec<Box<dyn Job>> + Send + 'static,
+) -> Result<JobRunner, Error> {
+    let jobs = JobRunner::start(Arc::clone(store), Arc::clone(&machine.clock), make);
+    jobs.map_err(|error| Error::Other(format!("the jobs cannot be started: {error}")))
+}
+
+pub(super) fn access_logs(
+    live_settings: &LiveSettings,
+    service: &Arc<Service>,
+    store: &Arc<Store>,
+    machine: &Machine,
+) -> AccessLogJob {
+    let (clock, entropy) = (Arc::clone(&machine.clock), Arc::clone(&machine.entropy));
+    let interval = live_settings.access_log_interval.clone();
+    let logs = AccessLogJob::new(Arc::clone(store), clock, entropy, interval);
+    logs.encrypting(Arc::new(ReportEncryptor(Arc::clone(service))))
+}

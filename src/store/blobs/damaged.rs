@@ -1,0 +1,155 @@
+//! Names the objects that a missing or damaged part belongs to.
+
+use std::collections::HashMap;
+use std::fmt;
+
+use serde::Deserialize;
+use serde::Serialize;
+
+use crate::base::BlobId;
+use crate::base::BucketId;
+use crate::base::UploadId;
+use crate::base::VersionId;
+use crate::meta::RowKey;
+use crate::meta::keys;
+use crate::meta::keys::ParsedKey;
+use crate::meta::records;
+use crate::meta::records::Empty;
+use crate::store::BlobMaintenance;
+use crate::store::Error;
+
+/// Maximum number of objects that are named for one part. Copies of an object share its parts.
+const OWNERS_MAX: usize = 100;
+
+/// Rows read at once in the search for the name of a bucket or an upload.
+const BATCH: usize = 1000;
+
+/// A part that cannot be read, and one object that needs it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct DamagedPart {
+    /// Name of the part in the part store.
+    pub(crate) part: String,
+    pub(crate) bucket: String,
+    pub(crate) key: String,
+    /// Id of the version, or `null` as in S3. `None` for an unfinished upload.
+    pub(crate) version: Option<String>,
+    /// Id of the unfinished upload.
+    pub(crate) upload: Option<String>,
+}
+
+impl fmt::Display for DamagedPart {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { part, bucket, key, version, upload } = self;
+        write!(f, "the part {part} is missing or damaged: bucket {bucket}, key {key:?}")?;
+        version.iter().try_for_each(|version| write!(f, ", version {version}"))?;
+        upload.iter().try_for_each(|upload| write!(f, ", unfinished upload {upload}"))
+    }
+}
+
+impl BlobMaintenance<'_> {
+    /// Returns the first objects whose parts are in the repair queue.
+    pub(crate) async fn damaged_parts(self, limit: usize) -> Result<Vec<DamagedPart>, Error> {
+        let blobs: Vec<BlobId> =
+            self.repairs(None, limit).await?.iter().map(|(_, row)| row.record.blob).collect();
+        let mut damaged = self.owners_of(&blobs).await?;
+        damaged.truncate(limit);
+        Ok(damaged)
+    }
+
+    /// Returns the objects and uploads that reference these blobs.
+    pub(crate) async fn owners_of(self, blobs: &[BlobId]) -> Result<Vec<DamagedPart>, Error> {
+        let mut owners = Vec::new();
+        for blob in blobs {
+            for (reference, _) in
+                self.store.metadata.scan::<Empty>(keys::blobrefs(*blob), None, OWNERS_MAX).await?
+            {
+                let Some(ParsedKey::BlobRef(_, owner)) = reference.parse() else { continue };
+                owners.extend(self.describe_owner(*blob, &owner).await?);
+            }
+        }
+        let names = self.bucket_names(owners.iter().map(|(bucket, _)| *bucket).collect()).await?;
+        let named = |(id, owner): (BucketId, DamagedPart)| {
+            // Uploads outlive their bucket for a while.
+            DamagedPart {
+                bucket: names.get(&id.0).cloned().unwrap_or_else(|| "(deleted)".to_owned()),
+                ..owner
+            }
+        };
+        Ok(owners.into_iter().map(named).collect())
+    }
+
+    /// Describes the row that references a blob, without the name of its bucket.
+    async fn describe_owner(
+        self,
+        blob: BlobId,
+        owner: &RowKey,
+    ) -> Result<Option<(BucketId, DamagedPart)>, Error> {
+        let described = |key, version, upload| DamagedPart {
+            part: blob.to_string(),
+            bucket: String::new(),
+            key,
+            version,
+            upload,
+        };
+        let (bucket, key, id) = match owner.parse() {
+            Some(ParsedKey::Current(bucket, key)) => (bucket, key, VersionId::NULL),
+            Some(ParsedKey::Version(bucket, key, id)) => (bucket, key, id),
+            Some(ParsedKey::Part(upload, _)) => {
+                let found = self.find_upload(upload).await?;
+                return Ok(
+                    found.map(|(bucket, key)| (bucket, described(key, None, Some(upload.to_string()))))
+                );
+            }
+            _ => return Ok(None),
+        };
+        // The key of a row lacks a part of the id of an imported version.
+        let shown = self.version_of_owner(owner).await?.unwrap_or(id);
+        Ok(Some((bucket, described(key, Some(shown.to_string()), None))))
+    }
+
+    /// Returns the id of the version that references blobs with this key, if the version exists.
+    pub(super) async fn version_of_owner(self, owner: &RowKey) -> Result<Option<VersionId>, Error> {
+        let (bucket, key, id) = match owner.parse() {
+            Some(ParsedKey::Current(bucket, key)) => (bucket, key, VersionId::NULL),
+            Some(ParsedKey::Version(bucket, key, id)) => (bucket, key, id),
+            _ => return Ok(None),
+        };
+        for row in [keys::current(bucket, &key), keys::version(bucket, &key, id)] {
+            let found = self.store.metadata.get::<records::Object>(&row).await?;
+            if let Some(version) = found.map(|object| object.record.head.version).filter(|it| it.is_same(id))
+            {
+                return Ok(Some(version));
+            }
+        }
+        Ok(None)
+    }
+
+    async fn find_upload(self, wanted: UploadId) -> Result<Option<(BucketId, String)>, Error> {
+        let mut after = None;
+        loop {
+            let rows =
+                self.store.metadata.scan::<records::Upload>(keys::all_open_uploads(), after, BATCH).await?;
+            let found = rows.iter().find(|(_, row)| row.record.id == wanted).and_then(|(key, _)| key.parse());
+            if let Some(ParsedKey::OpenUpload(bucket, key, _)) = found {
+                return Ok(Some((bucket, key)));
+            }
+            let Some((last, _)) = rows.into_iter().last() else { return Ok(None) };
+            after = Some(last);
+        }
+    }
+
+    /// Returns the names of some buckets by their ids.
+    async fn bucket_names(self, mut wanted: Vec<BucketId>) -> Result<HashMap<u64, String>, Error> {
+        let (mut names, mut after, mut has_more) = (HashMap::new(), None::<String>, true);
+        while has_more && !wanted.is_empty() {
+            let buckets;
+            (buckets, has_more) = self.store.buckets().list(after.as_deref(), "", BATCH).await?;
+            after = buckets.last().map(|bucket| bucket.name.clone());
+            names.extend(
+                buckets.into_iter().filter(|it| wanted.contains(&it.id)).map(|it| (it.id.0, it.name)),
+            );
+            wanted.retain(|id| !names.contains_key(&id.0));
+        }
+        Ok(names)
+    }
+}

@@ -1,0 +1,184 @@
+//! Readiness of a server for reads and writes, and the state of its shared engines.
+
+use super::Error;
+use super::Store;
+use super::blobs::damaged::DamagedPart;
+use super::servers::KnownServer;
+use super::servers::differing_settings;
+use crate::meta::DatabaseState;
+use crate::sys::metrics::EngineFigures;
+
+/// Number of damaged parts that a status names.
+const DAMAGED_SHOWN: usize = 10;
+
+const TRIAL: &str = "this server is a read-only trial";
+const UNVERIFIED: &str = "an engine was restored or has moved, and the scrub has not yet verified that the part store has all parts";
+const COMMITS_WAIT: &str = "the database acknowledges no commits: it waits for a synchronous standby, is read-only, or is overloaded";
+
+/// State of the database and the part store, as one server sees it.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct EngineHealth {
+    pub(crate) is_trial: bool,
+    pub(crate) database: DatabaseState,
+    /// Reason why the part store does not answer.
+    pub(crate) part_store_failure: Option<String>,
+    /// Reason why the part store has refused the last write, although it answers.
+    pub(crate) write_failure: Option<String>,
+    /// `true` until a scrub has read all parts after a restore or a move.
+    pub(crate) is_unverified: bool,
+    pub(crate) servers: Vec<KnownServer>,
+    /// The first parts that are missing or damaged.
+    pub(crate) damaged: Vec<DamagedPart>,
+}
+
+impl EngineHealth {
+    /// Returns the promises that do not hold now, one sentence each.
+    pub(crate) fn problems(&self) -> Vec<String> {
+        let database = &self.database;
+        let mut problems: Vec<String> = self.is_trial.then(|| TRIAL.to_owned()).into_iter().collect();
+        problems.extend(database.failure.clone());
+        problems
+            .extend((database.failure.is_none() && database.commits_wait).then(|| COMMITS_WAIT.to_owned()));
+        problems.extend(self.part_store_failure.clone());
+        problems.extend(
+            self.write_failure.iter().map(|why| format!("the part store has refused the last write: {why}")),
+        );
+        problems
+            .extend(database.doubts.iter().map(|doubt| format!("{doubt}; no part is deleted until then")));
+        let unsafe_setting =
+            |setting| format!("the database has {setting}, so it can lose acknowledged writes");
+        problems.extend(database.unsafe_settings.iter().map(unsafe_setting));
+        problems.extend(self.is_unverified.then(|| UNVERIFIED.to_owned()));
+        problems.extend(differing_settings(&self.servers));
+        problems.extend(self.damaged.iter().map(ToString::to_string));
+        problems
+    }
+}
+
+/// Returns the reason of an error without its kind.
+fn reason(error: Error) -> String {
+    match error {
+        Error::Unavailable { reason } => reason,
+        other => other.to_string(),
+    }
+}
+
+impl Store {
+    /// Checks whether writes can be acknowledged now. It uses the results of recent requests and reads no
+    /// disk.
+    ///
+    /// # Errors
+    /// Metadata accepts no commits, or fewer volumes than the write quorum respond.
+    pub fn check_ready(&self) -> Result<(), Error> {
+        self.check_readable()?;
+        match self.shared_engines() {
+            Some((database, _)) if database.is_read_only() => Err(Error::unavailable(TRIAL)),
+            Some(_) if self.metadata.has_stopped() => Err(Error::unavailable(COMMITS_WAIT)),
+            None if self.metadata.has_stopped() => {
+                Err(Error::unavailable("metadata accepts no commits: too few of its replicas can be written"))
+            }
+            _ => self.parts.check_ready(),
+        }
+    }
+
+    /// Returns whether the shared engines were opened read-only.
+    pub(crate) fn is_trial(&self) -> bool {
+        self.shared_engines().is_some_and(|(database, _)| database.is_read_only())
+    }
+
+    /// Checks whether the metadata can be read, which is enough for listings and small objects.
+    pub(crate) fn check_readable(&self) -> Result<(), Error> {
+        match (self.shared_engines(), self.metadata.local()) {
+            (Some((database, _)), _) if !database.is_reachable() => {
+                Err(Error::unavailable(database.state().failure.unwrap_or_default()))
+            }
+            (_, Some(local)) => Ok(local.store().check_readable()?),
+            _ => Ok(()),
+        }
+    }
+
+    /// Checks whether a load balancer should send requests here. Commits to a shared database wait on all servers at once, so a
+    /// server stays in service for its reads.
+    pub(crate) fn check_serving(&self) -> Result<(), Error> {
+        match self.is_shared() {
+            true => self.check_readable().and_then(|()| self.parts.check_ready()),
+            false => self.check_ready(),
+        }
+    }
+
+    /// Asks both engines whether they answer, and returns their state. `None` on volumes.
+    pub(crate) async fn engine_health(&self) -> Option<EngineHealth> {
+        let (database, parts) = self.shared_engines()?;
+        let is_trial = database.is_read_only();
+        let rows = async {
+            database.refresh_mark().await?;
+            // The rows of a trial describe the servers of the original.
+            let servers = if is_trial { Vec::new() } else { self.servers().await? };
+            Ok::<_, Error>((servers, self.maintenance().damaged_parts(DAMAGED_SHOWN).await?))
+        };
+        let (probed, rows) = tokio::join!(parts.probe(), rows);
+        let mut state = database.state();
+        let (servers, damaged) = rows.unwrap_or_else(|error| {
+            state.failure.get_or_insert_with(|| format!("the database does not answer: {error}"));
+            Default::default()
+        });
+        let (part_store_failure, write_failure) = (probed.err().map(reason), parts.write_failure());
+        let scrubbed = self.last_scrub.read().map(|scrub| scrub.began);
+        let is_unverified = state.failure.is_none()
+            && state.verify_from.is_some_and(|from| scrubbed.is_none_or(|began| began < from));
+        Some(EngineHealth {
+            is_unverified,
+            is_trial,
+            database: state,
+            part_store_failure,
+            write_failure,
+            servers,
+            damaged,
+        })
+    }
+
+    /// Updates the metrics of the shared engines from the results of recent requests.
+    pub(crate) fn update_engine_metrics(&self, servers: &[KnownServer]) {
+        let Some((database, parts)) = self.shared_engines() else { return };
+        let (state, part_store_answers) = (database.state(), parts.check().is_ok());
+        self.metrics.engines(&EngineFigures {
+            database: [state.failure.is_none(), state.failure.is_none() && !state.commits_wait],
+            part_store: [part_store_answers, part_store_answers && parts.write_failure().is_none()],
+            doubts: state.doubts.len(),
+            unsafe_settings: state.unsafe_settings.len(),
+            differing_settings: differing_settings(servers).len(),
+            servers: servers.iter().filter(|server| server.is_running).count(),
+        });
+    }
+
+    /// Returns the primary of the shared database as `host:port/database`.
+    pub(crate) fn primary_name(&self) -> Option<String> {
+        Some(self.shared_engines()?.0.state().primary?.0)
+    }
+
+    /// Returns the settings of the shared database with which it can lose acknowledged writes.
+    pub(crate) fn unsafe_database_settings(&self) -> Vec<String> {
+        self.shared_engines().map(|(database, _)| database.state().unsafe_settings).unwrap_or_default()
+    }
+
+    /// Returns problems of the shared engines that keep no server from working.
+    pub(crate) async fn engine_warnings(&self) -> Result<Vec<&'static str>, Error> {
+        let Some((database, parts)) = self.shared_engines() else { return Ok(Vec::new()) };
+        let warnings = [
+            (
+                database.fails_over_unsafely().await?,
+                "the database has several hosts, but no synchronous standby, so a failover loses acknowledged writes; set \
+                 synchronous_standby_names, or synchronous_mode in Patroni",
+            ),
+            (
+                parts.keeps_versions().await?,
+                "the bucket of the part store has versioning, so deleted parts stay and cost money; suspend its versioning",
+            ),
+            (
+                parts.list().next().await.is_err(),
+                "the part store cannot be listed, so orphans are not found; allow its key s3:ListBucket",
+            ),
+        ];
+        Ok(warnings.into_iter().filter(|(applies, _)| *applies).map(|(_, warning)| warning).collect())
+    }
+}

@@ -1,0 +1,179 @@
+//! The servers of a deployment in shared mode. Each one renews a row with its version and with the settings that must be equal on
+//! all of them.
+
+use std::collections::BTreeMap;
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use serde::Deserialize;
+use serde::Serialize;
+
+use super::Error;
+use super::LEASE;
+use super::Store;
+use crate::base::Timestamp;
+use crate::meta;
+use crate::meta::RowKey;
+use crate::meta::SqlMetadataStore;
+use crate::meta::Transaction;
+use crate::meta::keys;
+use crate::meta::records::Cursor;
+use crate::meta::records::Lease;
+
+/// Maximum number of servers that are listed and compared.
+const SERVERS_MAX: usize = 1024;
+
+/// Time after which the row of a server that has not stopped properly is deleted.
+const FORGET_AFTER: Duration = Duration::from_secs(15 * 60);
+
+/// Time limit for each of the last writes of a server that stops. The database may be away.
+const LEAVE_MAX: Duration = Duration::from_secs(3);
+
+/// Description that a server gives the others of itself.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct ServerDescription {
+    /// Name of the machine, and port of the S3 listener.
+    pub(crate) name: String,
+    pub(crate) version: String,
+    /// Start in milliseconds since 1970.
+    pub(crate) started: u64,
+    pub(crate) reclaim_delay_seconds: u64,
+    /// URL of the part store.
+    pub(crate) parts: String,
+    /// Values of the settings that must be equal on all servers. Secrets are replaced by fingerprints.
+    pub(crate) settings: BTreeMap<String, String>,
+}
+
+/// A server that has a row.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct KnownServer {
+    /// Random id of the process, in hexadecimal digits.
+    pub(crate) id: String,
+    /// `None` for a release that does not describe itself. Only its leases show that it runs.
+    pub(crate) description: Option<ServerDescription>,
+    pub(crate) last_seen: Timestamp,
+    /// `true` if the server has renewed its row recently.
+    pub(crate) is_running: bool,
+}
+
+fn server_key(id: &str) -> RowKey {
+    keys::system(&format!("server/{id}"))
+}
+
+/// Returns all servers that describe themselves.
+async fn described(database: &SqlMetadataStore) -> Result<Vec<KnownServer>, meta::Error> {
+    let rows = database.scan::<Cursor>(server_key(""), None, SERVERS_MAX).await?;
+    database.refresh().await?;
+    let now = Timestamp::from_millis(database.newest_commit() / 1000);
+    let server = |(key, row): (RowKey, meta::Stored<Cursor>)| {
+        let Some(keys::ParsedKey::System(name)) = key.parse() else { return None };
+        let last_seen = Timestamp::from_millis(row.revision / 1000);
+        Some(KnownServer {
+            id: name.strip_prefix("server/")?.to_owned(),
+            description: serde_json::from_slice(&row.record.position).ok(),
+            last_seen,
+            is_running: now.since(last_seen).max(last_seen.since(now)) < LEASE,
+        })
+    };
+    Ok(rows.into_iter().filter_map(server).collect())
+}
+
+/// Returns whether a server has renewed its row recently.
+pub(super) async fn is_any_running(database: &SqlMetadataStore) -> Result<bool, meta::Error> {
+    Ok(described(database).await?.iter().any(|server| server.is_running))
+}
+
+/// Returns the running servers that describe themselves.
+fn running(servers: &[KnownServer]) -> impl Iterator<Item = &ServerDescription> {
+    servers.iter().filter(|server| server.is_running).filter_map(|server| server.description.as_ref())
+}
+
+/// Returns one sentence for each setting in which running servers differ. Another release may compare other settings.
+pub(crate) fn differing_settings(servers: &[KnownServer]) -> Vec<String> {
+    let mut values: BTreeMap<&str, BTreeMap<&str, BTreeSet<&str>>> = BTreeMap::new();
+    for server in running(servers) {
+        for (setting, value) in &server.settings {
+            values.entry(setting).or_default().entry(value).or_default().insert(&server.name);
+        }
+    }
+    let sentence = |(setting, values): (&str, BTreeMap<&str, BTreeSet<&str>>)| {
+        let group = |(value, names): (&str, BTreeSet<&str>)| {
+            format!("{value} on {}", Vec::from_iter(names).join(", "))
+        };
+        let groups: Vec<String> = values.into_iter().map(group).collect();
+        (groups.len() > 1)
+            .then(|| format!("{setting} must be equal on all servers, but is {}", groups.join("; ")))
+    };
+    values.into_iter().filter_map(sentence).collect()
+}
+
+impl Store {
+    /// Returns all servers of the deployment by their names, also those of earlier releases.
+    pub(crate) async fn servers(&self) -> Result<Vec<KnownServer>, Error> {
+        let Some((database, _)) = self.shared_engines() else { return Ok(Vec::new()) };
+        // A server writes its row before its first lease, and deletes it after its last one.
+        let leases = self.metadata.scan::<Lease>(keys::lease("reclaim/"), None, SERVERS_MAX).await?;
+        let mut servers = described(database).await?;
+        for (_, lease) in leases.into_iter().filter(|(_, lease)| lease.record.until > self.shared_time()) {
+            let id = hex::encode(lease.record.server);
+            if servers.iter().all(|server| server.id != id) {
+                let last_seen = Timestamp::from_millis(lease.revision / 1000);
+                servers.push(KnownServer { id, description: None, last_seen, is_running: true });
+            }
+        }
+        servers.sort_by_key(|server| server.description.as_ref().map(|it| (it.name.clone(), it.started)));
+        Ok(servers)
+    }
+
+    /// Renews the row of this server, and returns all servers that have one. From now on, this server deletes parts after the
+    /// longest delay of them.
+    pub(crate) async fn announce(&self, description: &ServerDescription) -> Result<Vec<KnownServer>, Error> {
+        let (Some((database, _)), Some(shared_mode)) = (self.shared_engines(), &self.shared_mode) else {
+            return Ok(Vec::new());
+        };
+        let (id, mut servers) = (hex::encode(shared_mode.server), described(database).await?);
+        let mut transaction = Transaction::new();
+        servers.retain(|server| {
+            // A silent server with the same name is a former process of this one.
+            let is_former = server.description.as_ref().is_some_and(|other| other.name == description.name);
+            let is_gone = !server.is_running
+                && (is_former || self.shared_time().since(server.last_seen) > FORGET_AFTER);
+            if is_gone && server.id != id {
+                transaction.delete(server_key(&server.id));
+            }
+            !is_gone && server.id != id
+        });
+        let delays = running(&servers).map(|server| server.reclaim_delay_seconds);
+        shared_mode.set_delay_of_others(Duration::from_secs(delays.max().unwrap_or(0)));
+        let position = serde_json::to_vec(description)
+            .map_err(|error| Error::internal("announce", error.to_string()))?;
+        transaction.put(server_key(&id), &Cursor { position });
+        self.try_commit(transaction).await?;
+        let description = Some(description.clone());
+        servers.push(KnownServer { id, description, last_seen: self.shared_time(), is_running: true });
+        Ok(servers)
+    }
+
+    /// Gives back what this server has in the shared engines, and marks its last changes. Called when the server stops.
+    pub(crate) async fn leave(&self) {
+        let (Some((database, _)), Some(shared_mode)) = (self.shared_engines(), &self.shared_mode) else {
+            return;
+        };
+        let mut transaction = Transaction::new();
+        transaction.delete(server_key(&hex::encode(shared_mode.server)));
+        let left = async {
+            // After an error, the others forget the row, and the next change is marked.
+            let _ = tokio::join!(
+                self.release_reserved_blobs(),
+                self.try_commit(transaction),
+                database.mark_last_changes()
+            );
+        };
+        let _ = tokio::time::timeout(LEAVE_MAX, left).await;
+    }
+}
+
+#[cfg(test)]
+#[path = "servers_tests.rs"]
+mod tests;
