@@ -24,7 +24,7 @@ help:
 	@echo "make s3-tests     the public ceph/s3-tests suite against a server"
 	@echo "make model        a million steps on the store and on its model; a power cut or an error at every point"
 	@echo "make drill        break disks in every known way and count what was lost (ARGS=\"--only frozen\")"
-	@echo "make fleet        break servers, databases and part stores of a deployment with several servers (ARGS=\"--only leader\")"
+	@echo "make fleet        break servers, databases and part stores of a deployment with several servers (DRILL=machines ARGS=--short)"
 	@echo "make races        16 writers on three keys, and a search for an order that explains the results (RACES_SECONDS=600)"
 	@echo "make route-costs  peak memory and CPU time of every route, under a cap of 512 MiB (ARGS=\"--only zip\")"
 	@echo "make bench        rates and latencies, also of other servers if they are installed"
@@ -60,8 +60,10 @@ s3-tests:
 drill:
 	@$(release) && conformance/drills/torture.py $(ARGS)
 
+# ARGS are for one program: without DRILL, for drill.py.
+DRILL ?= $(if $(ARGS),drill,slips recovery drill machines)
 fleet:
-	@$(quick) && conformance/fleet/drill.py $(ARGS)
+	@$(quick) && failed=0 && for drill in $(DRILL); do conformance/fleet/$$drill.py $(ARGS) || failed=1; done && exit $$failed
 
 races:
 	@$(quick) && RACES_SECONDS=$${RACES_SECONDS:-600} conformance/run.sh races

@@ -22,6 +22,8 @@ from migration import MIGRATION
 from migration import MigrationDrill
 from outcome import Outcome
 from outcome import conclude
+from release import RELEASE
+from release import ReleaseDrill
 
 # The load balancer needs a moment to notice a killed server, so the second attempt can fail, too. SDKs make more.
 FAULTS = [
@@ -36,13 +38,16 @@ FAULTS = [
     Fault("parts", "`kill -9` of the S3 endpoint with the part files", "postgres", "s3",
           lambda fleet, _: fleet.parts.strike(), lambda fleet: fleet.parts.mend()),
     MIGRATION,
+    RELEASE,
 ]
+# The faults that need more than a strike and a repair.
+DRILLS = {MIGRATION.name: MigrationDrill, RELEASE.name: ReleaseDrill}
 
 
 def attempt(fault: Fault, seed: int, cycles: int) -> Outcome:
     """Runs the cycles of one fault, and prints the result."""
     begun = time.monotonic()
-    drill = (MigrationDrill if fault is MIGRATION else Drill)(fault, seed, cycles)
+    drill = DRILLS.get(fault.name, Drill)(fault, seed, cycles)
     outcome = drill.outcome
     try:
         drill.run()
@@ -75,7 +80,8 @@ def main() -> int:
     chosen = options()
     outcomes = []
     for fault in FAULTS:
-        cycles = chosen.cycles or (fault.short if chosen.short else fault.cycles)
+        # A fleet can be upgraded only once.
+        cycles = 1 if fault is RELEASE else chosen.cycles or (fault.short if chosen.short else fault.cycles)
         if not chosen.only or fault.name in chosen.only:
             outcomes.append(attempt(fault, chosen.seed, cycles))
     return conclude(outcomes, chosen.seed)

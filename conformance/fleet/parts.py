@@ -65,7 +65,7 @@ class S3Store:
 
     def count(self) -> int:
         """Returns the number of objects in the bucket."""
-        with self._client() as client:
+        with self.client() as client:
             return len(client.list(self.BUCKET))
 
     def strike(self) -> str:
@@ -78,7 +78,8 @@ class S3Store:
         self.server.start()
 
     @contextlib.contextmanager
-    def _client(self) -> typing.Iterator[Client]:
+    def client(self) -> typing.Iterator[Client]:
+        """Returns a client of the store, and closes it afterwards."""
         client = Client(self.server.port, holdall.ACCESS_KEY, holdall.SECRET_KEY)
         try:
             yield client

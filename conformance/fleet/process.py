@@ -118,12 +118,13 @@ class Process:
         raise AssertionError(f"{pathlib.Path(self.command[0]).name} {reason}:\n{words}")
 
 
-def until(what: str, probe: Callable[[], bool], patience: float = 60, check: Callable[[], object] = lambda: None) -> float:
+def until(what: str, probe: Callable[[], bool], patience: float = 60, check: Callable[[], object] = lambda: None,
+          pause: float = 0.05) -> float:
     """Waits until `probe` returns true. Returns the seconds."""
     begun = time.monotonic()
     while not probe():
         check()
         if time.monotonic() - begun > patience:
             raise AssertionError(f"waited {patience:.0f} s for {what}")
-        time.sleep(0.05)
+        time.sleep(pause)
     return time.monotonic() - begun

@@ -67,9 +67,10 @@ def part_store(name: str, variable: str, groups: tuple[str, ...], packages: tupl
     return Step(name, command, groups, load=0.5, needs=("build",), packages=packages)
 
 
-def fault(name: str) -> Step:
+def fault(name: str, limit: float = Step.limit) -> Step:
     """Returns a step with a fault of the fleet. Most of the time it waits for a failover or for the reclaim delay."""
-    return Step(f"fleet-{name}", f"conformance/fleet/drill.py --short --only {name}", (*EXTRA, "fleet"), needs=("server",), after=("build",))
+    return Step(f"fleet-{name}", f"conformance/fleet/drill.py --short --only {name}", (*EXTRA, "fleet"), needs=("server",), after=("build",),
+                limit=limit)
 
 
 STEPS = [
@@ -96,7 +97,13 @@ STEPS = [
     clients("brokers", EXTRA, "EVENTS_CHANGES=600 EVENTS_KILLS=1 CONFORMANCE_JOBS=1", "events/amqp events/kafka", packages=JAVA),
     clients("import", EXTRA),
     clients("console", EXTRA, load=1.5, packages=("chromium:chromium",)),
+    # Its timeouts are those of a real deployment, which a build beside it would trigger.
+    Step("fleet-machines", "conformance/fleet/machines.py --short", (*EXTRA, "fleet"), load=2, needs=("server",), after=("build",)),
+    # On a new machine it first builds the earlier release.
+    fault("release", BUILD_LIMIT),
     *map(fault, ("leader", "migration", "osd", "server", "upgrade", "parts")),
+    Step("fleet-slips", "conformance/fleet/slips.py", (*EXTRA, "fleet"), load=0.5, needs=("server",), after=("build",)),
+    Step("fleet-recovery", "conformance/fleet/recovery.py", (*EXTRA, "fleet"), load=0.5, needs=("server",), after=("build",)),
     clients("races", EXTRA),
     clients("aws-cli", EXTRA),
     clients("rclone", EXTRA, packages=("fusermount3:fuse3",)),
