@@ -33,6 +33,7 @@ ADMIN = """
     ListKeys CreateKey SetKeyState DeleteKey ApplySetup Migrate
     ListEventTargets PutEventTarget DeleteEventTarget TestEventTarget
     ListReplicationTargets AddReplicationTarget RemoveReplicationTarget CheckReplicationTarget BeginReplicationPass
+    ListReplicationFailures DropReplicationFailures
 """
 
 MINIO = {

@@ -228,6 +228,14 @@ groups:
         annotations:
           summary: "Changes of the bucket {{ $labels.bucket }} wait for their copy since {{ $value | humanizeDuration }}"
           runbook: docs/alerts.md#holdallcopieswait
+      - alert: HoldallCopiesFail
+        expr: max by (job, instance, bucket, target) (holdall_replication_failures) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} versions of the bucket {{ $labels.bucket }} have no equal copy"
+          runbook: docs/alerts.md#holdallcopiesfail
       - alert: HoldallLifecycleLate
         expr: holdall_lifecycle_lag_seconds > 86400
         for: 1h

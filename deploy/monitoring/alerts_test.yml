@@ -453,6 +453,24 @@ tests:
               summary: Changes of the bucket photos wait for their copy since 2h 0m 0s
               runbook: docs/alerts.md#holdallcopieswait
 
+  - name: a replication target that lacks versions
+    interval: 1m
+    input_series:
+      - series: holdall_replication_failures{job="holdall", instance="a:9001", bucket="photos", target="old"}
+        values: 3x90
+      - series: holdall_replication_failures{job="holdall", instance="a:9001", bucket="photos", target="new"}
+        values: 0x90
+    alert_rule_test:
+      - alertname: HoldallCopiesFail
+        eval_time: 30m
+      - alertname: HoldallCopiesFail
+        eval_time: 61m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: holdall, instance: "a:9001", bucket: photos, target: old}
+            exp_annotations:
+              summary: 3 versions of the bucket photos have no equal copy
+              runbook: docs/alerts.md#holdallcopiesfail
+
   - name: lifecycle rules that are two hours late, and others that are two days late
     interval: 1m
     input_series:

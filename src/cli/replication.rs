@@ -16,13 +16,16 @@ use super::remote::NOTHING;
 use super::remote::RemoteArgs;
 use super::terminal::Lines;
 use super::terminal::say;
+use crate::api::admin::replication_report::DroppedFailures;
+use crate::api::admin::replication_report::ReplicationFailure;
+use crate::api::admin::replication_report::ReplicationFailures;
+use crate::api::admin::replication_report::TargetReport;
+use crate::api::admin::replication_report::TargetReports;
 use crate::api::admin::wire::Job;
 use crate::api::admin::wire::NewReplicationPass;
 use crate::api::admin::wire::NewReplicationTarget;
 use crate::api::admin::wire::Rate;
 use crate::api::admin::wire::ReplicationPass;
-use crate::api::admin::wire::ReplicationTarget;
-use crate::api::admin::wire::ReplicationTargets;
 use crate::auth::sign::encoded;
 use crate::base::Timestamp;
 use crate::sys::clock::Clock as _;
@@ -34,6 +37,9 @@ const TARGETS: &str = "/admin/v1/replication-targets";
 
 /// Time between two looks at a pass.
 const INTERVAL: Duration = Duration::from_millis(500);
+
+/// Number of looks in a row at a pass with an error after which the command ends.
+const FAILED_LOOKS_MAX: u32 = 20;
 
 /// Copy buckets to other S3 servers, and compare the copies
 #[derive(Debug, Args)]
@@ -66,6 +72,20 @@ Examples:
         /// Id of the target
         id: String,
     },
+    /// List the versions that a target has refused or that cannot be copied, with the reasons
+    #[command(after_help = "\
+The server tries refused changes again every minute, and at once after `holdall job start replication`.
+
+Examples:
+  holdall replication failures 3f9a1c07
+  holdall replication failures 3f9a1c07 --drop")]
+    Failures {
+        /// Id of the target
+        id: String,
+        /// Give them up, and accept the differences of the last comparison; lifecycle rules can then delete these versions
+        #[arg(long)]
+        drop: bool,
+    },
     /// Remove a target and the rules that copy to it; the copies stay
     #[command(after_help = "Examples:\n  holdall replication remove 3f9a1c07")]
     Remove {
@@ -83,8 +103,9 @@ Examples:
     },
     /// Compare both sides, and print the differences
     #[command(after_help = "\
-Compares the version ids, sizes and ETags of all versions. The exit code is 1 if versions are
-missing at the target or different. Versions that only the target has are shown.
+Compares the version ids, sizes, ETags, headers, metadata, tags and locks of all versions. The exit
+code is 1 if versions are missing at the target or different. Versions that only the target has
+are shown.
 
 Examples:
   holdall replication verify 3f9a1c07
@@ -172,13 +193,16 @@ impl Add {
 pub(super) fn run(args: &ReplicationArgs) -> anyhow::Result<()> {
     let mut remote = AdminClient::new(&args.remote)?;
     let place = |id: &str| format!("{TARGETS}/{}", encoded(id));
-    let targets: ReplicationTargets = match &args.command {
+    let targets: TargetReports = match &args.command {
         Command::List => remote.get(TARGETS)?,
         Command::Add(add) => remote.change("POST", TARGETS, Some(&add.document()?))?,
         Command::Check { id } => remote.change("POST", &format!("{}/check", place(id)), NOTHING)?,
         Command::Copy { id } => pass(&mut remote, id, NewReplicationPass { compare: false, repair: false })?,
         Command::Verify { id, repair } => {
             pass(&mut remote, id, NewReplicationPass { compare: true, repair: *repair })?
+        }
+        Command::Failures { id, drop } => {
+            return failures(&args.remote, &mut remote, &format!("{}/failures", place(id)), *drop);
         }
         Command::Remove { id, force } => {
             remote.delete(&place(id), force_query(*force))?;
@@ -200,25 +224,54 @@ pub(super) fn run(args: &ReplicationArgs) -> anyhow::Result<()> {
         command => targets.targets.iter().flat_map(|target| description(command, target)).collect(),
     };
     args.remote.print(&targets, text)?;
-    let pass = targets.targets.first().and_then(|target| target.pass.as_ref());
+    let pass = targets.targets.first().and_then(|report| report.target.pass.as_ref());
     match (&args.command, pass.map(differences)) {
         (Command::Verify { repair: false, .. }, Some(1..)) => bail!("both sides are different"),
         _ => Ok(()),
     }
 }
 
+/// Lists the failures of a target, or drops them.
+fn failures(args: &RemoteArgs, remote: &mut AdminClient, place: &str, drops: bool) -> anyhow::Result<()> {
+    if drops {
+        let dropped: DroppedFailures = remote.change("DELETE", place, NOTHING)?;
+        let changes = human::count(dropped.dropped, "change", "changes");
+        return args.print(
+            &dropped,
+            format!("Dropped {changes}. `holdall replication verify --repair` tries their versions again."),
+        );
+    }
+    let list: ReplicationFailures = remote.get(place)?;
+    let row = |failure: &ReplicationFailure| {
+        let state = if failure.retried { "refused" } else { "skipped" };
+        vec![failure.key.clone(), failure.version.clone(), state.to_owned(), failure.reason.clone()]
+    };
+    let rows: Vec<_> = list.failures.iter().map(row).collect();
+    args.print(&list, human::table(&["KEY", "VERSION", "STATE", "REASON"], &rows))?;
+    if list.truncated {
+        bail!("there are more failures; only the oldest are listed");
+    }
+    Ok(())
+}
+
 /// Runs a pass over the bucket of a target, and waits for its end.
-fn pass(remote: &mut AdminClient, id: &str, pass: NewReplicationPass) -> anyhow::Result<ReplicationTargets> {
+fn pass(remote: &mut AdminClient, id: &str, pass: NewReplicationPass) -> anyhow::Result<TargetReports> {
     let place = format!("{TARGETS}/{}/passes", encoded(id));
-    let _: ReplicationTargets = remote.change("POST", &place, Some(&pass))?;
+    let _: TargetReports = remote.change("POST", &place, Some(&pass))?;
+    let mut failed_looks = 0;
     loop {
         std::thread::sleep(INTERVAL);
-        let mut now: ReplicationTargets = remote.get(TARGETS)?;
-        now.targets.retain(|target| target.id == id);
-        match now.targets.first() {
-            None => bail!("the target {id} was removed"),
-            Some(target) if target.pass.as_ref().is_none_or(|pass| pass.ended.is_some()) => return Ok(now),
-            Some(_) => {}
+        let mut now: TargetReports = remote.get(TARGETS)?;
+        now.targets.retain(|report| report.target.id == id);
+        let Some(report) = now.targets.first() else { bail!("the target {id} was removed") };
+        if report.target.pass.as_ref().is_none_or(|pass| pass.ended.is_some()) {
+            return Ok(now);
+        }
+        failed_looks = if report.pass_error.is_some() { failed_looks + 1 } else { 0 };
+        if let Some(reason) = report.pass_error.as_ref().filter(|_| failed_looks > FAILED_LOOKS_MAX) {
+            bail!(
+                "the pass cannot go on: {reason}. The server continues it when it can, and `holdall replication list --json` shows the result"
+            );
         }
     }
 }
@@ -228,7 +281,10 @@ const fn differences(pass: &ReplicationPass) -> u64 {
 }
 
 /// Returns the lines with the result of a command about one target.
-fn description(command: &Command, target: &ReplicationTarget) -> Vec<String> {
+fn description(command: &Command, report: &TargetReport) -> Vec<String> {
+    let target = &report.target;
+    let excluded = (report.excluded > 0)
+        .then(|| format!("The rules leave out {}.", human::count(report.excluded, "version", "versions")));
     let ids = match target.exact {
         true => "Copies have the version ids and dates of their originals.",
         false => "This server gives copies version ids and dates of its own.",
@@ -240,11 +296,14 @@ fn description(command: &Command, target: &ReplicationTarget) -> Vec<String> {
         }
         (Command::Check { .. }, _) => vec![format!("{url} can be used. {ids}")],
         (Command::Copy { .. }, Some(pass)) => {
-            vec![format!("{} of {} versions were not copied before and wait now.", pass.queued, pass.checked)]
+            let queued =
+                format!("{} of {} versions were not copied before and wait now.", pass.queued, pass.checked);
+            excluded.into_iter().chain([queued]).collect()
         }
         (Command::Verify { .. }, Some(pass)) => {
             let ReplicationPass { checked, missing, different, extra, queued, .. } = pass;
             let mut text = pass.examples.clone();
+            text.extend(excluded);
             text.push(format!(
                 "{checked} versions: {missing} are missing at the target, {different} are different, {extra} are only there."
             ));
@@ -258,8 +317,9 @@ fn description(command: &Command, target: &ReplicationTarget) -> Vec<String> {
 }
 
 /// Returns a table with one line per target.
-fn table(targets: &[ReplicationTarget], now: Timestamp) -> Lines {
-    let row = |target: &ReplicationTarget| {
+fn table(targets: &[TargetReport], now: Timestamp) -> Lines {
+    let row = |report: &TargetReport| {
+        let target = &report.target;
         vec![
             target.id.clone(),
             target.bucket.clone(),
@@ -268,11 +328,13 @@ fn table(targets: &[ReplicationTarget], now: Timestamp) -> Lines {
             human::size(target.waiting_bytes),
             human::ago_or_dash(target.oldest.as_deref(), now),
             target.refused.to_string(),
+            report.skipped.to_string(),
             target.copied.to_string(),
-            target.last_error.clone().unwrap_or_default(),
+            target.last_error.as_ref().or(report.problems.first()).cloned().unwrap_or_default(),
         ]
     };
     let rows: Vec<_> = targets.iter().map(row).collect();
-    let names = ["ID", "BUCKET", "TARGET", "WAITING", "SIZE", "OLDEST", "REFUSED", "COPIED", "ERROR"];
+    let names =
+        ["ID", "BUCKET", "TARGET", "WAITING", "SIZE", "OLDEST", "REFUSED", "SKIPPED", "COPIED", "ERROR"];
     human::table(&names, &rows)
 }

@@ -8,12 +8,15 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 use std::time::Instant;
 
 use tokio::sync::Mutex;
 use tokio::task::JoinHandle;
 
+use super::JobControl;
 use crate::meta::RowKey;
 use crate::meta::records::Event;
 use crate::store::Error;
@@ -23,8 +26,7 @@ use crate::store::QueueCursor;
 use crate::store::Store;
 use crate::sys::backoff::Backoff;
 
-/// Time after the last step of a job at which its consumers stop reading, because an operator has paused the
-/// job, or the database does not answer.
+/// Time after the last step of a job at which its consumers stop reading, because the database does not answer.
 const HEARTBEAT_MAX: Duration = Duration::from_secs(5);
 
 /// Delays between attempts to reach a target.
@@ -50,6 +52,7 @@ pub(super) struct QueueConsumer {
     store: Arc<Store>,
     /// Time of the last step of the job.
     heartbeat: Rc<Cell<Instant>>,
+    paused: Arc<AtomicBool>,
     /// The lock prevents two renewals at the same time, which would conflict with each other.
     lease: Option<Mutex<LeaseHolder>>,
     /// Gets `false` if another server has the lease, and `true` if this one has it.
@@ -81,12 +84,16 @@ impl QueueConsumer {
         limit: usize,
     ) -> Result<Vec<(RowKey, Event)>, PassError> {
         self.check().await?;
-        Ok(self.store.job_state().read_queue(cursor, limit).await?)
+        let rows = self.store.job_state().read_queue(cursor, limit).await?;
+        // The rows can be newer than a pause that began during the read.
+        if self.paused.load(Ordering::Relaxed) { Err(PassError::Suspended) } else { Ok(rows) }
     }
 
     /// Checks that this server serves the target now.
     pub(super) async fn check(&self) -> Result<(), PassError> {
-        let may_serve = self.heartbeat.get().elapsed() < HEARTBEAT_MAX && self.hold_lease().await?;
+        let is_running =
+            !self.paused.load(Ordering::Relaxed) && self.heartbeat.get().elapsed() < HEARTBEAT_MAX;
+        let may_serve = is_running && self.hold_lease().await?;
         if may_serve { Ok(()) } else { Err(PassError::Suspended) }
     }
 
@@ -112,17 +119,27 @@ impl QueueConsumer {
 /// Tasks of a job, one for each target. `T` is the definition that a task uses.
 pub(super) struct TargetTasks<T> {
     heartbeat: Rc<Cell<Instant>>,
+    paused: Arc<AtomicBool>,
     by_arn: BTreeMap<String, (T, JoinHandle<()>)>,
 }
 
 impl<T> TargetTasks<T> {
     pub(super) fn new() -> Self {
-        Self { heartbeat: Rc::new(Cell::new(Instant::now())), by_arn: BTreeMap::new() }
+        Self {
+            heartbeat: Rc::new(Cell::new(Instant::now())),
+            paused: Arc::default(),
+            by_arn: BTreeMap::new(),
+        }
     }
 
     /// Records a step of the job. Consumers read only while the job makes steps.
     pub(super) fn beat(&self) {
         self.heartbeat.set(Instant::now());
+    }
+
+    /// Lets the consumers that are created from now on stop as soon as an operator pauses this job.
+    pub(super) fn follow(&mut self, control: &JobControl) {
+        self.paused = control.pause_flag();
     }
 
     /// Creates a consumer that needs the lease with this name.
@@ -133,7 +150,8 @@ impl<T> TargetTasks<T> {
         on_lease: impl Fn(bool) + 'static,
     ) -> QueueConsumer {
         let (heartbeat, lease) = (Rc::clone(&self.heartbeat), store.lease(lease).map(Mutex::new));
-        QueueConsumer { store: Arc::clone(store), heartbeat, lease, on_lease: Box::new(on_lease) }
+        let paused = Arc::clone(&self.paused);
+        QueueConsumer { store: Arc::clone(store), heartbeat, paused, lease, on_lease: Box::new(on_lease) }
     }
 
     pub(super) fn contains(&self, arn: &str) -> bool {

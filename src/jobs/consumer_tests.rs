@@ -136,6 +136,20 @@ async fn nothing_is_read_while_the_job_makes_no_steps(mut reader: Reader) {
     assert_eq!(reader.read(2).await.unwrap(), rows);
 }
 
+#[tokio::test]
+async fn a_pause_stops_a_consumer_at_once() {
+    let fixture = Fixture::new(1, 1);
+    let mut reader = Reader::new(&fixture.store);
+    let control = JobControl::new("job", 0, Arc::default(), Arc::new(crate::sys::clock::SystemClock));
+    reader.tasks.follow(&control);
+    reader.consumer = reader.tasks.consumer(&fixture.store, LEASE_NAME, |_| {});
+    control.command(crate::jobs::Command::Pause);
+    let rows = reader.add(1).await;
+    assert_eq!(reader.read(2).await, Err(PassError::Suspended));
+    control.command(crate::jobs::Command::Resume);
+    assert_eq!(reader.read(2).await.unwrap(), rows);
+}
+
 /// Commits a row like `row` as if its transaction had begun earlier by this time. Returns the new row.
 async fn commit_before(servers: &Servers, row: &RowKey, earlier: Duration) -> RowKey {
     let Some(ParsedKey::Event(queue, time, _)) = row.parse() else { panic!("{row:?}") };

@@ -5,6 +5,8 @@
 //! any, a job sleeps for a multiple of the time it worked.
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -59,7 +61,12 @@ struct Shared {
     rate: u64,
     /// Rate limit that the job sets itself; 0 for no limit.
     own_rate: u64,
-    paused: bool,
+    /// The tasks of the job read this flag, too.
+    paused: Arc<AtomicBool>,
+    /// `true` while a pause or a resume of an operator is not saved. The saved state must not replace it.
+    has_unsaved_pause: bool,
+    /// The same for the rate.
+    has_unsaved_rate: bool,
     requested: bool,
     urgent: bool,
     state: State,
@@ -81,7 +88,9 @@ impl JobControl {
             shard: Shard::ALL,
             rate: 0,
             own_rate: 0,
-            paused: false,
+            paused: Arc::default(),
+            has_unsaved_pause: false,
+            has_unsaved_rate: false,
             requested: false,
             urgent: false,
             state: State::Idle,
@@ -113,7 +122,7 @@ impl JobControl {
     pub fn status(&self) -> JobStatus {
         let shared = self.shared.lock();
         let Progress { done_bytes, total_bytes, done_items, total_items } = shared.progress;
-        let state = if shared.paused { State::Paused } else { shared.state };
+        let state = if shared.is_paused() { State::Paused } else { shared.state };
         JobStatus {
             name: self.name,
             state,
@@ -134,11 +143,11 @@ impl JobControl {
         match command {
             Command::Start => {
                 shared.requested = true;
-                shared.paused = false;
+                shared.set_paused(false);
             }
-            Command::Pause => shared.paused = true,
-            Command::Resume => shared.paused = false,
-            Command::Rate(rate) => shared.rate = rate,
+            Command::Pause => shared.set_paused(true),
+            Command::Resume => shared.set_paused(false),
+            Command::Rate(rate) => (shared.rate, shared.has_unsaved_rate) = (rate, true),
         }
         // A waiting job calculates its wait again with the new rate.
         shared.used_until = Instant::now();
@@ -202,9 +211,26 @@ impl JobControl {
     /// Restores the state that an earlier process saved.
     pub(super) fn restore(&self, row: &records::Job) {
         let mut shared = self.shared.lock();
-        shared.rate = row.rate_bytes_per_second;
-        shared.paused = row.paused;
+        if !shared.has_unsaved_rate {
+            shared.rate = row.rate_bytes_per_second;
+        }
+        if !shared.has_unsaved_pause {
+            shared.paused.store(row.paused, Ordering::Relaxed);
+        }
         shared.last_finished = row.last_finished;
+    }
+
+    /// Records that this row is saved.
+    pub(super) fn note_saved(&self, row: &records::Job) {
+        let mut shared = self.shared.lock();
+        let is_paused = shared.is_paused();
+        shared.has_unsaved_pause &= is_paused != row.paused;
+        shared.has_unsaved_rate &= shared.rate != row.rate_bytes_per_second;
+    }
+
+    /// Returns a flag that is `true` while the job is paused.
+    pub(super) fn pause_flag(&self) -> Arc<AtomicBool> {
+        Arc::clone(&self.shared.lock().paused)
     }
 
     /// Returns the row to save for the next process.
@@ -213,7 +239,7 @@ impl JobControl {
         records::Job {
             cursor,
             rate_bytes_per_second: shared.rate,
-            paused: shared.paused,
+            paused: shared.is_paused(),
             last_finished: shared.last_finished,
         }
     }
@@ -247,7 +273,7 @@ impl JobControl {
     /// Waits while the job is paused.
     pub(super) async fn while_paused(&self) {
         let mut changes = self.changes.subscribe();
-        while self.shared.lock().paused {
+        while self.shared.lock().is_paused() {
             // The sender is a field of `self`, so it cannot be closed.
             let _ = changes.changed().await;
         }
@@ -287,6 +313,15 @@ impl JobControl {
 }
 
 impl Shared {
+    fn is_paused(&self) -> bool {
+        self.paused.load(Ordering::Relaxed)
+    }
+
+    fn set_paused(&mut self, is_paused: bool) {
+        self.paused.store(is_paused, Ordering::Relaxed);
+        self.has_unsaved_pause = true;
+    }
+
     fn eta_seconds(&self) -> Option<u64> {
         let (begun, at_begin) = self.since;
         let Progress { done_bytes, total_bytes, done_items, total_items } = self.progress;

@@ -335,6 +335,7 @@ impl JobStateWriter {
                 // Another server has written the row since it was read.
                 continue;
             }
+            control.note_saved(&next);
             self.saved = Some(next);
             break;
         }
@@ -364,6 +365,9 @@ impl JobStateWriter {
     async fn save(&mut self, job: &dyn Job, control: &JobControl, rests: bool) {
         let row = control.state_row(job.cursor());
         let saved = self.saved.get_or_insert_default();
+        if !self.is_shared {
+            control.note_saved(saved);
+        }
         let due = settings(saved) != settings(&row) || self.at.elapsed() >= SAVE_INTERVAL;
         // Jobs that drain a queue have an empty cursor, so they do not write a row each time the queue is
         // empty.

@@ -212,3 +212,17 @@ async fn a_command_counts_for_a_job_that_waits_for_its_rate() {
     control.command(Command::Resume);
     assert!(is_ready(&mut step));
 }
+
+/// A command can arrive before the job has read its saved state.
+#[test]
+fn the_saved_state_does_not_undo_a_command() {
+    let control = JobControl::new("job", 0, Arc::default(), Arc::new(SystemClock));
+    let saved = records::Job { paused: true, rate_bytes_per_second: 7, ..records::Job::default() };
+    control.command(Command::Resume);
+    control.restore(&saved);
+    assert_eq!(settings(&control.state_row(Vec::new())), (7, false));
+    // After the command is saved, another server can change the row.
+    control.note_saved(&control.state_row(Vec::new()));
+    control.restore(&saved);
+    assert_eq!(settings(&control.state_row(Vec::new())), (7, true));
+}

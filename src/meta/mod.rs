@@ -100,6 +100,7 @@ pub(crate) use sql::DatabaseState;
 pub(crate) use sql::Garbage;
 pub(crate) use sql::MarkStore;
 pub use sql::SqlMetadataStore;
+pub(crate) use sql::adoption_of;
 pub(crate) use sql::deployment_of;
 pub use status::ReplicaPlace;
 pub use status::ReplicaStatus;

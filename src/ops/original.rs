@@ -21,6 +21,11 @@ pub(super) const fn permission(operation: Operation) -> Option<&'static str> {
     }
 }
 
+/// Returns whether a request copies an original, so that it needs a permission of replication.
+pub(crate) fn copies_original(operation: Operation, request: &dyn RequestValues) -> bool {
+    permission(operation).is_some() && request.header(ORIGINAL_HEADER).is_some()
+}
+
 /// Reads the original that a request copies.
 pub(super) fn read(
     operation: Operation,

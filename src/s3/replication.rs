@@ -16,6 +16,15 @@ pub const TARGET_ARN: &str = "arn:minio:replication:";
 /// Header of a request that copies a version of another server: its id, date and ETag. It must be signed.
 pub const ORIGINAL_HEADER: &str = "x-holdall-original";
 
+/// Header of all requests of replication to another Holdall: the ids of the sites that the change has passed.
+pub(crate) const VIA_HEADER: &str = "x-holdall-via";
+
+/// Header of the responses to these requests: the id of the site, and its position in its history.
+pub(crate) const POSITION_HEADER: &str = "x-holdall-position";
+
+/// Key of the object that a source writes and deletes to find out what its target does with version ids. No rule matches it.
+pub(crate) const PROBE: &str = ".holdall-replication-probe";
+
 /// Beginning of the ARN of a bucket, which AWS has in `Destination`.
 const BUCKET_ARN: &str = "arn:aws:s3:::";
 
@@ -57,7 +66,7 @@ pub struct ReplicationRule {
     pub copies_deletes: bool,
     /// Copies objects that are older than the rule.
     pub copies_existing: bool,
-    /// Copies changes of the metadata of replicas.
+    /// Copies replicas on, and changes of their metadata.
     pub copies_replica_changes: bool,
     /// Copies objects with SSE-KMS.
     pub copies_kms: bool,
@@ -151,6 +160,14 @@ impl Replication {
         self.rules.iter().any(|rule| rule.destination == arn)
     }
 
+    /// Returns whether one of these rules says that it does not copy objects with SSE-KMS, and does not merely lack the setting.
+    pub(crate) fn disables_kms(&self, rule: &ReplicationRule) -> bool {
+        let element = self.document.all("Rule").zip(&self.rules).find(|(_, other)| *other == rule);
+        let selection = element.and_then(|(element, _)| element.child("SourceSelectionCriteria"));
+        !rule.copies_kms
+            && selection.is_some_and(|selection| selection.child("SseKmsEncryptedObjects").is_some())
+    }
+
     /// Deletes the rules with this destination.
     pub fn forget_destination(&mut self, arn: &str) {
         let mut is_kept = self.rules.iter().map(|rule| rule.destination != arn);
@@ -198,6 +215,7 @@ impl Replication {
             copies_deletes: options.copies_deletes,
             copies_existing: options.copies_existing,
             copies_replica_changes: true,
+            copies_kms: true,
             destination: target.to_owned(),
             ..ReplicationRule::default()
         });
@@ -207,7 +225,8 @@ impl Replication {
 
 impl ReplicationRule {
     fn matches(&self, key: &str, tags: &[(String, String)]) -> bool {
-        let is_excluded = self.excluded_prefixes.iter().any(|prefix| key.starts_with(prefix))
+        let is_excluded = key == PROBE
+            || self.excluded_prefixes.iter().any(|prefix| key.starts_with(prefix))
             || self.excluded_tags.iter().any(|tag| tags.contains(tag));
         self.is_enabled
             && key.starts_with(&self.prefix)
@@ -248,11 +267,13 @@ fn rule(element: &Element) -> Read<ReplicationRule> {
     }
     let selection = element.child("SourceSelectionCriteria");
     let selects = |name| selection.map_or(Ok(None), |selection| status(selection, name));
-    let copies_kms = selects("SseKmsEncryptedObjects")?.unwrap_or(false);
+    let selects_kms = selects("SseKmsEncryptedObjects")?;
+    // MinIO copies these objects without a setting. AWS does not, and does not know this element.
+    let copies_kms = selects_kms.unwrap_or(element.child("DeleteReplication").is_some());
     let destination = element.child("Destination").ok_or(Malformed)?;
     let encryption = destination.child("EncryptionConfiguration");
     let kms_key = encryption.and_then(|encryption| encryption.text_of("ReplicaKmsKeyID"));
-    if copies_kms && kms_key.is_none() {
+    if selects_kms == Some(true) && kms_key.is_none() {
         return Err(InvalidReplication::Request(
             "ReplicaKmsKeyID must be specified if SseKmsEncryptedObjects tag is Enabled",
         ));

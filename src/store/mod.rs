@@ -37,6 +37,7 @@ mod remote;
 mod servers;
 mod shared_commit;
 mod shared_mode;
+pub(crate) mod site;
 mod uploads;
 mod usage_history;
 mod volumes;
@@ -146,9 +147,14 @@ pub(crate) use jobs::lease_holder::LeaseHolder;
 pub use jobs::lifecycle::DueLifecycleTask;
 pub(crate) use jobs::queue_cursor::QueueCursor;
 pub use jobs::replication::EXISTING;
+pub(crate) use jobs::replication::ExistingVersion;
 pub use jobs::replication::ProcessedChange;
+pub(crate) use jobs::replication::REPLICATION_TARGETS_MAX;
 pub use jobs::replication::refused_queue;
 pub use jobs::replication::replication_queue;
+pub(crate) use jobs::replication::skipped_queue;
+pub(crate) use jobs::replication_outbox::RuleEffect;
+pub(crate) use jobs::replication_outbox::rule_effect;
 pub use jobs::throttle::ClientActivity;
 pub use jobs::throttle::Throttle;
 pub use jobs::throttle::Unthrottled;
@@ -246,6 +252,7 @@ pub struct Store {
     suspect_blobs: Arc<SuspectBlobs>,
     /// Number of the newest commit when the store was opened.
     opened_at: u64,
+    site_identity: tokio::sync::OnceCell<site::SiteIdentity>,
     blob_counters: Arc<BlobCounters>,
     census: RwLock<Option<Arc<Census>>>,
     last_scrub: RwLock<Option<ScrubSummary>>,
@@ -403,6 +410,7 @@ impl Store {
         let version_counter = AtomicU64::new(u64::from_be_bytes(first_count) >> 2);
         Self {
             opened_at: metadata.newest_commit(),
+            site_identity: tokio::sync::OnceCell::new(),
             metadata,
             parts: Arc::new(parts),
             local_volumes,

@@ -75,6 +75,7 @@ pub struct Metrics {
     pub replicated_bytes: IntCounter,
     replication_waiting: IntGaugeVec,
     replication_lag: IntGaugeVec,
+    replication_failures: IntGaugeVec,
     old_server_requests: IntCounterVec,
     part_store_requests: IntCounterVec,
     part_store_seconds: HistogramVec,
@@ -232,6 +233,11 @@ impl Metrics {
             replication_lag: gauges(
                 "holdall_replication_lag_seconds",
                 "Age of the oldest change that waits for a replication target",
+                &["bucket", "target"],
+            )?,
+            replication_failures: gauges(
+                "holdall_replication_failures",
+                "Versions that a replication target has refused, that were skipped, or whose copies are different",
                 &["bucket", "target"],
             )?,
             events_dropped: counter(
@@ -424,10 +430,17 @@ impl Metrics {
     pub fn replication(&self, targets: &[(&str, &str, usize, u64)]) {
         self.replication_waiting.reset();
         self.replication_lag.reset();
+        self.replication_failures.reset();
         for (bucket, target, waiting, lag) in targets {
             self.replication_waiting.with_label_values(&[bucket, target]).set(*waiting as i64);
             self.replication_lag.with_label_values(&[bucket, target]).set(*lag as i64);
+            self.replication_failures(bucket, target, 0);
         }
+    }
+
+    /// Sets the number of versions that a replication target lacks for a reason that an operator must remove.
+    pub(crate) fn replication_failures(&self, bucket: &str, target: &str, count: u64) {
+        self.replication_failures.with_label_values(&[bucket, target]).set(count as i64);
     }
 
     /// Sets the state of a job to 1 and all other states to 0.

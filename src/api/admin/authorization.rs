@@ -151,6 +151,8 @@ async fn resource(request: &AdminRequest<'_>) -> Result<Resource<'static>, Admin
         }
         Operation::RemoveReplicationTarget
         | Operation::CheckReplicationTarget
+        | Operation::ListReplicationFailures
+        | Operation::DropReplicationFailures
         | Operation::BeginReplicationPass => {
             let targets = request.state.backend.replication(ReplicationCommand::List).await?;
             let target = targets.into_iter().find(|target| target.id == name);
@@ -201,5 +203,6 @@ const fn is_recorded(operation: Operation) -> bool {
             | Operation::AddReplicationTarget
             | Operation::RemoveReplicationTarget
             | Operation::BeginReplicationPass
+            | Operation::DropReplicationFailures
     )
 }

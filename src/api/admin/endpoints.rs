@@ -55,6 +55,8 @@ pub(super) enum Operation {
     RemoveReplicationTarget,
     CheckReplicationTarget,
     BeginReplicationPass,
+    ListReplicationFailures,
+    DropReplicationFailures,
 }
 
 impl Operation {
@@ -159,6 +161,8 @@ pub(super) const ENDPOINTS: &[Endpoint] = &[
     endpoint("DELETE", "/admin/v1/replication-targets/{id}", Operation::RemoveReplicationTarget),
     endpoint("POST", "/admin/v1/replication-targets/{id}/check", Operation::CheckReplicationTarget),
     endpoint("POST", "/admin/v1/replication-targets/{id}/passes", Operation::BeginReplicationPass),
+    endpoint("GET", "/admin/v1/replication-targets/{id}/failures", Operation::ListReplicationFailures),
+    endpoint("DELETE", "/admin/v1/replication-targets/{id}/failures", Operation::DropReplicationFailures),
 ];
 
 /// Result of the lookup of a method and a path.

@@ -131,6 +131,8 @@ impl<'a> AdminRequest<'a> {
             | Operation::AddReplicationTarget
             | Operation::RemoveReplicationTarget
             | Operation::CheckReplicationTarget
+            | Operation::ListReplicationFailures
+            | Operation::DropReplicationFailures
             | Operation::BeginReplicationPass => replication::handle(self).await,
             Operation::StartJob => self.command(StatusCode::ACCEPTED, Command::Start),
             Operation::PauseJob => self.command(StatusCode::OK, Command::Pause),

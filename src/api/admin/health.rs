@@ -5,7 +5,6 @@ use super::wire::EventTarget;
 use super::wire::Job;
 use super::wire::Progress;
 use super::wire::Redundancy;
-use super::wire::ReplicationTarget;
 use super::wire::Volume;
 
 /// Advice after a scrub that found problems. Its result stays in the reasons until the next scrub ends.
@@ -92,19 +91,6 @@ pub(super) fn failing_event_targets(targets: &[EventTarget]) -> Vec<String> {
     targets.iter().filter_map(reason).collect()
 }
 
-/// Returns a reason for each target whose last replication attempt failed.
-pub(super) fn failing_replication_targets(targets: &[ReplicationTarget]) -> Vec<String> {
-    let reason = |target: &ReplicationTarget| {
-        let (bucket, url, waiting, why) =
-            (&target.bucket, &target.url, &target.waiting, target.last_error.as_ref()?);
-        let waiting = count(*waiting, "change", "changes");
-        Some(format!(
-            "{waiting} of {bucket} not copied to {url} yet: {why}. `holdall replication check` tries the target"
-        ))
-    };
-    targets.iter().filter_map(reason).collect()
-}
-
 /// Returns a reason if fewer volumes than required have a metadata replica.
 pub(super) fn missing_metadata_replicas(volumes: &[Volume], replicas_max: usize) -> Option<String> {
     let can_have_replica = |volume: &&Volume| volume.state == "active" && !volume.replaced_elsewhere;
@@ -119,7 +105,7 @@ fn blobs_short_of_copies(redundancy: &Redundancy) -> u64 {
     redundancy.blobs_by_copies.iter().flatten().take(replicas).sum()
 }
 
-fn count(number: u64, one: &str, many: &str) -> String {
+pub(super) fn count(number: u64, one: &str, many: &str) -> String {
     format!("{number} {}", if number == 1 { one } else { many })
 }
 

@@ -27,6 +27,7 @@ mod process;
 mod remote_targets;
 mod replication;
 mod replication_control;
+pub(crate) mod replication_report;
 mod routes;
 mod server_control;
 mod status;

@@ -9,7 +9,9 @@ use super::endpoints::Operation;
 use super::error::AdminError;
 use super::handler::AdminRequest;
 use super::handler::json;
-use super::wire;
+use super::replication_report::drop_failures;
+use super::replication_report::failures;
+use super::replication_report::report;
 
 /// Handles a request about replication targets.
 pub(super) async fn handle(request: &AdminRequest<'_>) -> Result<HttpResponse, AdminError> {
@@ -22,6 +24,10 @@ pub(super) async fn handle(request: &AdminRequest<'_>) -> Result<HttpResponse, A
         Operation::BeginReplicationPass => {
             (StatusCode::ACCEPTED, ReplicationCommand::Pass(id(), body::parse(&request.body)?))
         }
+        Operation::ListReplicationFailures => return Ok(json(StatusCode::OK, &failures(request).await?)),
+        Operation::DropReplicationFailures => {
+            return Ok(json(StatusCode::OK, &drop_failures(request).await?));
+        }
         Operation::RemoveReplicationTarget => {
             (StatusCode::NO_CONTENT, ReplicationCommand::Remove(id(), request.force()?))
         }
@@ -30,6 +36,6 @@ pub(super) async fn handle(request: &AdminRequest<'_>) -> Result<HttpResponse, A
     let targets = request.state.backend.replication(command).await?;
     Ok(match status {
         StatusCode::NO_CONTENT => HttpResponse::NoContent().finish(),
-        status => json(status, &wire::ReplicationTargets { targets }),
+        status => json(status, &report(request, targets).await?),
     })
 }

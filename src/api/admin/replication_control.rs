@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::replication_report::first_failure;
 use crate::api::admin::AdminError;
 use crate::api::admin::AdminErrorKind;
 use crate::api::admin::ReplicationCommand;
@@ -24,6 +25,7 @@ use crate::s3::name::BucketName;
 use crate::s3::replication::NewRule;
 use crate::s3::versioning::Versioning;
 use crate::store;
+use crate::store::REPLICATION_TARGETS_MAX;
 use crate::store::Store;
 use crate::store::records::BucketObjectLock;
 use crate::store::records::BucketReplication;
@@ -176,12 +178,17 @@ impl ReplicationControl {
     ) -> Result<ReplicationTarget, AdminError> {
         let (endpoint, remote_bucket) = place(&new.url)?;
         let existing = store.job_state().replication_targets().await?;
+        let count = existing.len();
         let is_same = |target: &ReplicationTarget| {
             (&target.bucket, &target.endpoint, &target.remote_bucket)
                 == (&new.bucket, &endpoint, &remote_bucket)
         };
         // The same target again: its credentials are replaced, and everything that waits stays.
         let same = existing.into_iter().map(|target| target.record).find(is_same);
+        if same.is_none() && count >= REPLICATION_TARGETS_MAX {
+            let reason = format!("a deployment can have {REPLICATION_TARGETS_MAX} replication targets");
+            return Err(AdminError::new(AdminErrorKind::Conflict, reason));
+        }
         let (id, added) = match same {
             Some(same) => (same.id, same.added),
             None => (store.new_upload_id().to_string()[..8].to_owned(), self.clock.now()),
@@ -221,8 +228,13 @@ impl ReplicationControl {
             Err(_) => Ok(None),
         };
         let has_rule = has_rule.map_err(store::Error::from)?;
-        let has_rule = has_rule.is_some_and(|rules| rules.0.has_destination(&arn));
-        let without_rule = || "no replication rule of the bucket names this target".to_owned();
+        let has_rule = has_rule
+            .is_some_and(|rules| rules.0.rules.iter().any(|rule| rule.is_enabled && rule.destination == arn));
+        let without_rule =
+            (!has_rule).then(|| "no enabled replication rule of the bucket names this target".to_owned());
+        let refusal = first_failure(store, &refused_queue(&arn)).await?;
+        // Another server may serve the target.
+        let error = results.last_error.or(jobs.replication_state(&target.id).await?.error);
         let bytes = |event: &crate::store::records::Event| event.content.map_or(0, |(size, _)| size);
         let oldest = waiting.first().map(|(_, event)| event.record.at).into_iter().chain(refused.1).min();
         Ok(wire::ReplicationTarget {
@@ -238,7 +250,7 @@ impl ReplicationControl {
             copied: results.copied,
             copied_bytes: results.copied_bytes,
             last_copied: results.last_copied.map(date::iso),
-            last_error: results.last_error.or_else(|| (!has_rule).then(without_rule)),
+            last_error: error.or(refusal).or(without_rule),
             pass: pass.map(pass_document),
         })
     }
@@ -272,7 +284,7 @@ fn with_hint(reason: String) -> String {
     format!("{reason}; {hint}")
 }
 
-async fn find(store: &Store, id: &str) -> Result<ReplicationTarget, AdminError> {
+pub(super) async fn find(store: &Store, id: &str) -> Result<ReplicationTarget, AdminError> {
     let targets = store.job_state().replication_targets().await?;
     let found = targets.into_iter().map(|target| target.record).find(|target| target.id == id);
     found.ok_or_else(|| {

@@ -7,6 +7,7 @@ use super::engines::FullStatus;
 use super::engines::ServerList;
 use super::handler::AdminRequest;
 use super::health;
+use super::replication_report::report;
 use super::wire;
 use crate::store::differing_settings;
 
@@ -49,8 +50,8 @@ async fn add_rows(
     });
     reasons.extend(health::missing_metadata_replicas(volumes, backend.metadata_replicas_max()));
     reasons.extend(health::failing_event_targets(event_targets));
-    reasons
-        .extend(health::failing_replication_targets(&backend.replication(ReplicationCommand::List).await?));
+    let targets = report(request, backend.replication(ReplicationCommand::List).await?).await?.targets;
+    reasons.extend(targets.into_iter().flat_map(|target| target.problems));
     Ok(())
 }
 

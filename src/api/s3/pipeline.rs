@@ -52,13 +52,17 @@ use crate::ops::RequestBuckets;
 use crate::ops::Service;
 use crate::ops::SourceObject;
 use crate::ops::bucket::request_payment::check_requester_pays;
+use crate::ops::copies_original;
 use crate::ops::object::ObjectRef;
 use crate::s3::HOST_ID;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
+use crate::s3::replication::POSITION_HEADER;
+use crate::s3::replication::VIA_HEADER;
 use crate::s3::target::Route;
 use crate::store::budget::BudgetUnits;
+use crate::store::site;
 use crate::sys::entropy::Entropy;
 use crate::sys::metrics::Metrics;
 
@@ -148,6 +152,29 @@ impl Pipeline {
         Ok(reply)
     }
 
+    /// Serves a request of another Holdall that copies to this one, and tells it the position of the bucket.
+    async fn serve_site(
+        &self,
+        request: &Request<'_>,
+        route: &Route,
+        body: &mut RequestBody,
+        log: &mut RequestLog,
+    ) -> Result<Reply, Error> {
+        let (admitted, payload) =
+            self.gateway.admit(Entrance::S3, request, Some(route), HeadSignature, log).await?;
+        let text = request.text(VIA_HEADER)?.unwrap_or_default();
+        let sites = site::parse_sites(text)
+            .map_err(|error| Error::with(ErrorCode::InvalidArgument, format!("{VIA_HEADER}: {error}")))?;
+        let mut reply = site::coming_via(sites, self.run(&admitted, request, route, payload, body)).await?;
+        // The position shows how busy the server is, so only requests that need more than read access get it.
+        let is_privileged =
+            route.operation == Operation::GetBucketVersioning || copies_original(route.operation, request);
+        if let Some(bucket) = admitted.buckets.target().filter(|_| is_privileged) {
+            reply.set(POSITION_HEADER, &self.service.site_position(bucket).await?);
+        }
+        Ok(reply)
+    }
+
     async fn preflight(
         &self,
         request: &Request<'_>,
@@ -204,6 +231,7 @@ impl FrontEnd for Pipeline {
             Operation::PostObject => Box::pin(post_object::upload(self, request, route, body, log)).await,
             Operation::Iam => Box::pin(iam::serve(self, request, body, log)).await,
             Operation::Preflight => Box::pin(self.preflight(request, route, log)).await,
+            _ if request.has(VIA_HEADER) => Box::pin(self.serve_site(request, route, body, log)).await,
             _ => {
                 let (admitted, payload) =
                     self.gateway.admit(Entrance::S3, request, Some(route), HeadSignature, log).await?;

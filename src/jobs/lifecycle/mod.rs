@@ -1,5 +1,5 @@
 //! The lifecycle job: checks each key when an action of a rule may be due, takes the actions, and schedules
-//! the next check. Locked versions are kept and checked again on the next day.
+//! the next check. Versions that are locked or wait for replication are kept, and checked again on the next day.
 
 mod actions;
 mod preview;
@@ -26,6 +26,7 @@ use crate::store::ChangeOrigin;
 use crate::store::DueLifecycleTask;
 use crate::store::Error;
 use crate::store::ListVersionsQuery;
+use crate::store::Object;
 use crate::store::Shard;
 use crate::store::Store;
 use crate::store::UpdateError;
@@ -241,9 +242,17 @@ impl LifecycleJob {
         action: &LifecycleAction,
     ) -> Result<ActionOutcome, Error> {
         let (name, outcome) = match &action.kind {
-            ActionKind::Expire(head, state) => ("expire", self.expire(bucket_rules, key, head, *state).await),
+            ActionKind::Expire(head, state) => {
+                let Some(object) = self.replicated(bucket_rules, key, head).await? else {
+                    return Ok(ActionOutcome::CheckAgain);
+                };
+                ("expire", self.expire(bucket_rules, key, &object.record, *state).await)
+            }
             ActionKind::Transition(head, class) => {
-                let outcome = self.change_class(bucket_rules, key, head, class).await;
+                let Some(object) = self.replicated(bucket_rules, key, head).await? else {
+                    return Ok(ActionOutcome::CheckAgain);
+                };
+                let outcome = self.change_class(bucket_rules, key, object, class).await;
                 // A transition to the next class may be due on another day.
                 ("transition", outcome.map(|()| ActionOutcome::CheckAgain))
             }
@@ -258,14 +267,29 @@ impl LifecycleJob {
         outcome
     }
 
-    async fn expire(
+    /// Returns the version with this head, unless it has changed, or a replication target must still get it.
+    async fn replicated(
         &self,
         bucket_rules: &BucketWithRules,
         key: &ObjectKey,
         head: &ObjectHead,
+    ) -> Result<Option<Object>, Error> {
+        let bucket = &bucket_rules.bucket.record;
+        let found = self.store.objects().version(bucket.id, key, head.version).await?;
+        let Some(object) = found.filter(|object| object.record.head == *head) else { return Ok(None) };
+        let is_awaited = self.store.job_state().awaits_copy(bucket, &object.record).await?;
+        Ok(Some(object).filter(|_| !is_awaited))
+    }
+
+    async fn expire(
+        &self,
+        bucket_rules: &BucketWithRules,
+        key: &ObjectKey,
+        read: &records::Object,
         state: VersionState,
     ) -> Result<ActionOutcome, Error> {
         let (store, bucket, now) = (&self.store, &bucket_rules.bucket, self.clock.now());
+        let head = &read.head;
         let deleted = match state {
             VersionState::Current => {
                 let is_unchanged = |current: Option<&ObjectHead>| match current == Some(head) {
@@ -284,6 +308,8 @@ impl LifecycleJob {
             VersionState::Noncurrent { .. } => {
                 let is_unlocked = |object: Option<&records::Object>| match object {
                     Some(object) if object.body.is_locked(now, false) => Err(SkipReason::Locked),
+                    // A replication target may wait for the change.
+                    Some(object) if object != read => Err(SkipReason::Changed),
                     _ => Ok(()),
                 };
                 // The version may have become the latest again, because a client deleted the newer version or
@@ -301,11 +327,9 @@ impl LifecycleJob {
         &self,
         bucket_rules: &BucketWithRules,
         key: &ObjectKey,
-        head: &ObjectHead,
+        mut object: Object,
         class: &str,
     ) -> Result<(), Error> {
-        let object = self.store.objects().version(bucket_rules.bucket.record.id, key, head.version).await?;
-        let Some(mut object) = object else { return Ok(()) };
         class.clone_into(&mut object.record.head.storage_class);
         match self.store.objects().update(&bucket_rules.bucket, key, &object, &ChangeOrigin::Server).await {
             Err(UpdateError::Store(error)) => Err(error),

@@ -1,4 +1,4 @@
-//! Brings a version to a target as it is now.
+//! Brings a version to a target as it is now: decides what must be sent, and records the result.
 
 use std::cell::Cell;
 use std::cell::RefCell;
@@ -6,36 +6,25 @@ use std::pin::Pin;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
-use bytes::Bytes;
-
 use super::bandwidth::Bandwidth;
+use super::headers::ORIGINAL_VERSION;
 use super::remote::CopyError;
 use super::remote::Remote;
 use super::remote::is_missing;
 use super::remote::unless_refused;
 use super::remote::version_id;
 use crate::auth::Secret;
-use crate::base::Timestamp;
-use crate::client::ClientError;
-use crate::client::HeaderList;
-use crate::client::OutgoingBody;
-use crate::client::UploadedPart;
-use crate::client::s3_documents;
 use crate::client::text_header;
 use crate::crypto::DataKey;
 use crate::meta::RowKey;
+use crate::meta::records;
 use crate::meta::records::BucketReplication;
+use crate::meta::records::ChangeNotes;
+use crate::meta::records::CopyState;
 use crate::meta::records::Encryption;
 use crate::meta::records::Event;
-use crate::meta::records::KeyHolder;
-use crate::meta::records::PartEntry;
+use crate::meta::records::ObjectCopy;
 use crate::meta::records::TargetKind;
-use crate::s3::checksum::ChecksumAlgorithm;
-use crate::s3::checksum::ChecksumType;
-use crate::s3::checksum::ObjectChecksum;
-use crate::s3::date;
 use crate::s3::event::EventType;
 use crate::s3::name::BucketName;
 use crate::s3::name::ObjectKey;
@@ -44,26 +33,23 @@ use crate::store::Bucket;
 use crate::store::EXISTING;
 use crate::store::Error;
 use crate::store::Object;
-use crate::store::ObjectReader;
-use crate::store::OpenError;
 use crate::store::Original;
 use crate::store::ProcessedChange;
 use crate::store::Store;
+use crate::store::refused_queue;
 use crate::store::replication_queue;
+use crate::store::skipped_queue;
 use crate::sys::clock::Clock;
-
-/// Metadata of copies at servers with version ids of their own: the id of the original. It shows whether an attempt without an
-/// answer has succeeded.
-const ORIGINAL_VERSION: &str = "x-amz-meta-holdall-version";
 
 /// Size from which a copy is looked for before it is sent, because an earlier attempt may have succeeded.
 const LOOK_FIRST_BYTES: u64 = 1 << 20;
 
-/// Number of bytes that are sent at once.
-const PIECE_BYTES: usize = 64 << 10;
+/// Reason why an old version is not copied to a server with version ids of its own.
+const OVERTAKEN: &str = "the target has a later version, and would make this older one the latest";
 
-/// Attempts to open an object that other requests move at the same time.
-const OPEN_ATTEMPTS: usize = 8;
+/// Reason why a key is not copied to MinIO.
+const LEADING_SLASH: &str =
+    "MinIO would drop the slash at the beginning of the key, and change another object";
 
 /// Boxed future of [`ContentKeys::data_key`].
 pub type DataKeyFuture<'a> = Pin<Box<dyn Future<Output = Result<DataKey, String>> + 'a>>;
@@ -82,6 +68,8 @@ pub(super) struct Change {
     pub(super) rows: Vec<RowKey>,
     /// The first change.
     pub(super) event: Event,
+    /// The notes of all changes.
+    pub(super) notes: ChangeNotes,
     /// `true` if the content may be missing at the target, `false` if only metadata has changed.
     pub(super) has_content: bool,
     /// `true` if an earlier attempt may have succeeded.
@@ -104,11 +92,21 @@ pub(super) struct Copier {
 }
 
 /// A version with what is needed to copy it.
-struct Source<'a> {
-    bucket: &'a Bucket,
-    key: &'a ObjectKey,
-    object: Object,
-    original: Original,
+pub(super) struct Source<'a> {
+    pub(super) bucket: &'a Bucket,
+    pub(super) key: &'a ObjectKey,
+    pub(super) object: Object,
+    pub(super) original: Original,
+}
+
+/// Result of an attempt that the target has not refused.
+enum Attempt {
+    /// The target had the content. Contains the version id of the copy.
+    Found(Option<String>),
+    /// The content was sent. Contains the version id of the copy.
+    Sent(Option<String>),
+    /// The version cannot be copied, for this reason.
+    Skipped(&'static str),
 }
 
 impl From<Error> for CopyError {
@@ -117,86 +115,97 @@ impl From<Error> for CopyError {
     }
 }
 
-fn changed_meanwhile() -> CopyError {
-    CopyError::Unavailable("the object changes while it is copied".to_owned())
+impl Change {
+    /// Returns one row that stands for all joined changes.
+    pub(super) fn joined(&self, reason: Option<&str>) -> Event {
+        let kind = if self.has_content { EventType::Put } else { self.event.kind };
+        let (upload, reason) = (self.upload.borrow().clone(), reason.map(str::to_owned));
+        // In other changes, this field has an upload of an older release, which was aborted.
+        let copy = self.event.copy.clone().filter(|_| kind == EventType::Delete);
+        ChangeNotes { upload, reason, ..self.notes.clone() }.attach(Event {
+            kind,
+            copy,
+            ..self.event.clone()
+        })
+    }
 }
 
 impl Copier {
-    /// Copies a change, and notes the result in the metadata. Returns the number of bytes that were sent.
-    pub(super) async fn copy(&self, change: &Change) -> Result<u64, CopyError> {
+    /// Copies a change, and notes the result in the metadata. Returns the number of bytes that were sent, or `None` if the
+    /// change was not for the target.
+    pub(super) async fn copy(&self, change: &Change) -> Result<Option<u64>, CopyError> {
         let event = &change.event;
-        let (Ok(name), Ok(key)) = (BucketName::new(&event.bucket), ObjectKey::new(&event.key)) else {
+        let bucket = match BucketName::new(&event.bucket) {
+            Ok(name) => self.store.buckets().get(&name).await?,
+            Err(_) => None,
+        };
+        let (Some(bucket), Ok(key)) = (bucket, ObjectKey::new(&event.key)) else {
             self.store.job_state().forget_events(change.rows.clone()).await?;
-            return Ok(0);
+            return Ok(None);
         };
-        if event.kind == EventType::Delete {
-            self.delete_copy(event).await?;
-            return self.finish(change, &key, None, None).await.map(|_| 0);
+        let object = self.store.job_state().changed_version(event).await?;
+        if self.has_passed_target(&bucket, change).await? {
+            let object = object.filter(|_| event.kind != EventType::Delete);
+            return self.finish(change, &key, object.as_ref(), None).await.map(|_| None);
         }
-        let bucket = self.store.buckets().get(&name).await?;
-        let object = match &bucket {
-            Some(bucket) => self.version(bucket, &key, event).await?,
-            None => None,
+        let copier = self.sending_via(&bucket, change.notes.via.as_deref().unwrap_or_default()).await?;
+        let result = match (event.kind, object) {
+            (EventType::Delete, None) => copier.copy_deletion(change, &bucket, &key).await.map(|()| Some(0)),
+            // Another site has changed the version meanwhile, and has sent it again.
+            (EventType::Delete, Some(_)) => self.finish(change, &key, None, None).await.map(|_| None),
+            (_, None) => copier.give_up(change, &key).await.map(|()| Some(0)),
+            (_, Some(object)) => {
+                let head = &object.record.head;
+                let (version, etag) = (head.version, Some(head.etag));
+                let original = Original { version, modified: head.modified, etag, is_import: false };
+                copier.copy_version(change, &Source { bucket: &bucket, key: &key, object, original }).await
+            }
         };
-        let Some((bucket, object)) = bucket.zip(object) else {
-            // It was deleted before it was copied.
-            self.abort_upload(change).await?;
-            return self.finish(change, &key, None, None).await.map(|_| 0);
+        if let Err(CopyError::Refused(_)) = result {
+            // The parts would cost space at the target, and may be the reason of the refusal.
+            copier.abort_upload(change).await?;
+        }
+        result
+    }
+
+    /// Returns a copier whose requests say that they have passed these sites and this bucket.
+    pub(super) async fn sending_via(&self, bucket: &Bucket, sites: &[String]) -> Result<Self, Error> {
+        let own = self.store.site(&bucket.record).await?;
+        let via = [sites, &[own]].concat().join(",");
+        Ok(Self { remote: Remote { via: Some(via), ..self.remote.clone() }, ..self.clone() })
+    }
+
+    /// Returns whether a change came from the target, directly or through other sites.
+    async fn has_passed_target(&self, bucket: &Bucket, change: &Change) -> Result<bool, CopyError> {
+        let Some(via) = change.notes.via.as_ref().filter(|_| self.remote.kind == TargetKind::Holdall) else {
+            return Ok(false);
         };
-        let head = &object.record.head;
-        let (version, etag) = (head.version, Some(head.etag));
-        let original = Original { version, modified: head.modified, etag, is_import: false };
-        let source = Source { bucket: &bucket, key: &key, object, original };
-        if change.was_refused && !self.remote.kind.keeps_versions() && !self.is_latest(&source).await? {
-            // It would become the latest version there.
-            tracing::warn!(
-                target = self.arn,
-                key = event.key,
-                "an old version is not copied, because a later one was"
-            );
-            self.store.job_state().forget_events(change.rows.clone()).await?;
-            return Ok(0);
+        if self.remote.seen.site().is_none() {
+            self.sending_via(bucket, &[]).await?.remote.setting("versioning", "Status").await?;
         }
-        let (bytes, copy) = self.copy_version(change, &source).await.map_err(|error| match error {
-            CopyError::Refused(reason) => CopyError::Refused(format!("{}: {reason}", event.key)),
-            error => error,
-        })?;
-        let exists = self.finish(change, &key, Some(&source.object), copy.clone()).await?;
-        if let Some(copy) = copy.filter(|_| !exists) {
-            // The version was deleted while it was copied, and nobody else knows the id of its copy.
-            self.remote.delete(key.as_str(), &copy, Vec::new()).await?;
-        }
-        Ok(bytes)
+        // An older release has no id, and names no sites in its changes.
+        Ok(self.remote.seen.site().map_or(via.is_empty(), |site| via.contains(&site)))
     }
 
     /// Notes that the target has refused a change.
-    pub(super) async fn refuse(&self, change: &Change) -> Result<(), CopyError> {
-        let event = &change.event;
-        let (Ok(name), Ok(key)) = (BucketName::new(&event.bucket), ObjectKey::new(&event.key)) else {
-            return Ok(());
-        };
-        let bucket = self.store.buckets().get(&name).await?;
-        let object = match &bucket {
-            Some(bucket) => self.version(bucket, &key, event).await?,
-            None => None,
-        };
+    pub(super) async fn refuse(&self, change: &Change, reason: &str) -> Result<(), CopyError> {
+        if change.was_refused {
+            let refused = change.joined(Some(reason));
+            return Ok(self.store.job_state().renew_refusal(&change.rows, &refused).await?);
+        }
+        self.fail(change, refused_queue(&self.arn), reason).await
+    }
+
+    /// Moves a change to the queue of refused changes or of skipped versions.
+    async fn fail(&self, change: &Change, receiver: String, reason: &str) -> Result<(), CopyError> {
+        let Ok(key) = ObjectKey::new(&change.event.key) else { return Ok(()) };
+        tracing::warn!(target = self.arn, key = key.as_str(), reason, "a change was not copied");
+        let object = self.store.job_state().changed_version(&change.event).await?;
         let rows = change.rows.clone();
         let processed =
             ProcessedChange { target: &self.arn, rows, key: &key, object: object.as_ref(), copy: None };
-        // Changes were joined: the content may be missing, although the first one was about metadata.
-        let kind = if change.has_content { EventType::Put } else { event.kind };
-        let event = Event { kind, copy: change.upload.borrow().clone(), ..event.clone() };
-        Ok(self.store.job_state().refuse_copy(processed, &event).await?)
-    }
-
-    async fn version(
-        &self,
-        bucket: &Bucket,
-        key: &ObjectKey,
-        event: &Event,
-    ) -> Result<Option<Object>, CopyError> {
-        let Some(version) = event.version else { return Ok(None) };
-        Ok(self.store.objects().version(bucket.record.id, key, version).await?)
+        let failed = Event { receiver, ..change.joined(Some(reason)) };
+        Ok(self.store.job_state().fail_copy(processed, failed).await?)
     }
 
     async fn finish(
@@ -210,365 +219,166 @@ impl Copier {
         Ok(self.store.job_state().finish_copy(processed).await?)
     }
 
-    /// Copies a version, or only its metadata. Returns the number of bytes that were sent, and the version id of the copy if the
-    /// target has ids of its own.
-    async fn copy_version(
+    /// Deletes the copy of a version that was deleted permanently.
+    async fn copy_deletion(
         &self,
         change: &Change,
-        source: &Source<'_>,
-    ) -> Result<(u64, Option<String>), CopyError> {
-        let keeps_versions = self.remote.kind.keeps_versions();
-        if source.object.record.head.is_delete_marker {
-            return Ok((0, self.copy_marker(change, source).await?));
+        bucket: &Bucket,
+        key: &ObjectKey,
+    ) -> Result<(), CopyError> {
+        let jobs = self.store.job_state();
+        self.delete_copy(change).await?;
+        if let Some(object) = jobs.changed_version(&change.event).await? {
+            // The version has come back from another site while its copy was deleted.
+            jobs.copy_existing(&bucket.record, &self.arn, &[(key.clone(), object.record.head.version)])
+                .await?;
         }
-        let size = source.object.record.head.size;
-        if !change.has_content {
-            match self.copy_metadata(source, self.copy_id(source)).await {
-                // The copy was deleted at the target.
-                Err(error) if is_missing(&error) => {}
-                result => return Ok(result.map(|()| (0, None))?),
-            }
-        }
-        let replication = source.object.record.body.replication.as_ref();
-        // The copy may exist: from an earlier attempt, or because this version came from the target.
-        let is_probable = change.is_repeated.get()
-            || change.event.rule == EXISTING
-            || replication.is_some_and(|of| of.is_replica);
-        if (is_probable || keeps_versions && size >= LOOK_FIRST_BYTES)
-            && let Some(version) = self.find(source).await?
-        {
-            self.copy_metadata(source, version.clone()).await?;
-            return Ok((0, Some(version).filter(|_| !keeps_versions)));
-        }
-        let version = match source.object.record.body.layout.parts_count() {
-            Some(_) => self.copy_parts(change, source).await?,
-            None => self.copy_whole(source).await?,
-        };
-        // If the target had this version, it has kept its own metadata.
-        self.copy_metadata(source, version.clone().unwrap_or_default()).await?;
-        Ok((size, version.filter(|_| !keeps_versions)))
+        self.finish(change, key, None, None).await.map(drop)
     }
 
-    async fn is_latest(&self, source: &Source<'_>) -> Result<bool, CopyError> {
+    /// Ends a change of a version that was deleted before it was copied.
+    async fn give_up(&self, change: &Change, key: &ObjectKey) -> Result<(), CopyError> {
+        self.abort_upload(change).await?;
+        self.unlock_copy(change).await?;
+        self.finish(change, key, None, None).await.map(drop)
+    }
+
+    async fn copy_version(&self, change: &Change, source: &Source<'_>) -> Result<Option<u64>, CopyError> {
+        let (bytes, copy) = match self.attempt(change, source).await? {
+            Attempt::Found(copy) => (None, copy),
+            Attempt::Sent(copy) => (Some(source.object.record.head.size), copy),
+            Attempt::Skipped(reason) => {
+                self.abort_upload(change).await?;
+                return self.fail(change, skipped_queue(&self.arn), reason).await.map(|()| None);
+            }
+        };
+        let own_id = copy.clone().filter(|_| !self.remote.kind.keeps_versions());
+        let exists = self.finish(change, source.key, Some(&source.object), own_id.clone()).await?;
+        let copies_deletes = || self.rule(source).is_some_and(|rule| rule.copies_deletes);
+        match (bytes, copy) {
+            (Some(_), Some(_)) if exists => self.remote.seen.note_copy(source, self.clock.now()),
+            // The version was deleted while it was copied. The deletion lacks the id of the copy, or came from the target.
+            (Some(_), Some(copy)) if own_id.is_some() || copies_deletes() => {
+                let identity = self.remote.identity(&source.original);
+                self.remote.delete(source.key.as_str(), &copy, identity).await?;
+            }
+            _ => {}
+        }
+        Ok(bytes.or(Some(0)))
+    }
+
+    /// Copies a version, or only its metadata.
+    async fn attempt(&self, change: &Change, source: &Source<'_>) -> Result<Attempt, CopyError> {
+        if source.key.as_str().starts_with('/') && self.remote.is_minio().await? {
+            return Ok(Attempt::Skipped(LEADING_SLASH));
+        }
+        let is_marker = source.object.record.head.is_delete_marker;
+        let known = self.copy_id(&source.object.record);
+        if let Some(id) = known.as_deref().filter(|_| !change.has_content && !is_marker) {
+            match self.copy_metadata(source, id, &change.notes).await {
+                // The copy was deleted at the target.
+                Err(error) if is_missing(&error) => {}
+                result => return Ok(result.map(|()| Attempt::Found(known.clone()))?),
+            }
+        }
+        if self.may_exist(change, source)
+            && let Some(id) = self.find(source, known.as_deref()).await?
+        {
+            self.abort_upload(change).await?;
+            if !is_marker {
+                self.copy_metadata(source, &id, &change.notes).await?;
+            }
+            return Ok(Attempt::Found(Some(id)));
+        }
+        if self.is_overtaken(source).await? {
+            return Ok(Attempt::Skipped(OVERTAKEN));
+        }
+        if is_marker {
+            return Ok(Attempt::Sent(self.copy_marker(source).await?));
+        }
+        let id = self.copy_content(change, source).await?;
+        // If another Holdall had this version, it has kept its own metadata.
+        if self.remote.kind == TargetKind::Holdall || self.may_drop_metadata(&source.object.record) {
+            self.copy_metadata(source, id.as_deref().unwrap_or_default(), &change.notes).await?;
+        }
+        Ok(Attempt::Sent(id))
+    }
+
+    /// Returns whether it is worth a request to look for the copy before it is sent.
+    fn may_exist(&self, change: &Change, source: &Source<'_>) -> bool {
+        let record = &source.object.record;
+        let is_old = change.is_repeated.get() || change.was_refused || change.event.rule == EXISTING;
+        let is_replica = record.body.replication.as_ref().is_some_and(|of| of.is_replica);
+        let was_sent = !change.has_content || self.state(record).is_some_and(|copy| copy.version.is_some());
+        let may_exist = match self.remote.kind.keeps_versions() {
+            // A second marker with the same id changes nothing.
+            true => {
+                !record.head.is_delete_marker
+                    && (is_old || is_replica || record.head.size >= LOOK_FIRST_BYTES)
+            }
+            false => is_old || was_sent,
+        };
+        may_exist && !change.notes.replaces
+    }
+
+    /// Returns whether the target would make this version the latest, although it has a copy of a later one.
+    async fn is_overtaken(&self, source: &Source<'_>) -> Result<bool, CopyError> {
+        if self.remote.kind.keeps_versions() {
+            return Ok(false);
+        }
         let (objects, bucket) = (self.store.objects(), source.bucket.record.id);
-        let current = objects.get(bucket, source.key).await?;
-        let latest = match current {
+        let latest = match objects.get(bucket, source.key).await? {
             Some(current) => Some(current),
             None => objects.delete_marker(bucket, source.key).await?,
         };
-        Ok(latest.is_some_and(|latest| latest.record.head.version == source.original.version))
+        let later = latest.filter(|latest| latest.record.head.version != source.original.version);
+        let is_copied = |copy: &ObjectCopy| copy.state == CopyState::Completed || copy.version.is_some();
+        Ok(later.is_some_and(|later| self.state(&later.record).is_some_and(is_copied)))
     }
 
-    /// Returns the version id of an earlier copy.
-    fn copy_id(&self, source: &Source<'_>) -> String {
-        if self.remote.kind.keeps_versions() {
-            return self.remote.version_text(source.original.version);
+    /// Returns the state of the copy of a version at the target.
+    pub(super) fn state<'a>(&self, object: &'a records::Object) -> Option<&'a ObjectCopy> {
+        object.body.replication.as_ref()?.copy(replication_queue(&self.arn))
+    }
+
+    /// Returns the version id of the copy of a version, if it is known.
+    pub(super) fn copy_id(&self, object: &records::Object) -> Option<String> {
+        match self.remote.kind.keeps_versions() {
+            true => Some(self.remote.version_text(object.head.version)),
+            false => self.state(object)?.version.clone(),
         }
-        let replication = source.object.record.body.replication.as_ref();
-        let copy = replication.and_then(|replication| replication.copy(replication_queue(&self.arn)));
-        copy.and_then(|copy| copy.version.clone()).unwrap_or_default()
     }
 
-    /// Looks for a copy from an earlier attempt. Returns its version id.
-    async fn find(&self, source: &Source<'_>) -> Result<Option<String>, CopyError> {
-        let keeps_versions = self.remote.kind.keeps_versions();
-        let id = self.remote.version_text(source.original.version);
-        let request = self.remote.request("HEAD", source.key.as_str());
-        let request = if keeps_versions { request.with("versionId", &id) } else { request };
+    /// Returns the rule that copies a version to the target.
+    pub(super) fn rule(&self, source: &Source<'_>) -> Option<ReplicationRule> {
+        let rules = source.bucket.record.shared::<BucketReplication>().ok()??;
+        let matching = rules.0.matching(source.key.as_str(), &source.object.record.body.tags);
+        matching.into_iter().find(|rule| rule.destination == self.arn).cloned()
+    }
+
+    /// Looks for a copy from an earlier attempt, with the known version id or as the latest version. Returns its version id.
+    async fn find(&self, source: &Source<'_>, known: Option<&str>) -> Result<Option<String>, CopyError> {
+        let key = source.key.as_str();
+        if source.object.record.head.is_delete_marker {
+            return Ok(self.remote.latest_marker(key).await?);
+        }
         // A refusal means that there is no such version, or that the credentials may not look for it.
-        let Some(found) = unless_refused(self.remote.send(request).await)? else { return Ok(None) };
-        let is_same = match keeps_versions {
+        let found = unless_refused(self.remote.head(key, known.unwrap_or_default()).await)?;
+        let Some(found) = found else { return Ok(None) };
+        let is_same = match self.remote.kind.keeps_versions() {
             true => found.header("etag").map(|etag| etag.parse().ok()) == Some(source.original.etag),
-            false => found.header(ORIGINAL_VERSION) == Some(id.as_str()),
+            false => {
+                known.is_some()
+                    || found.header(ORIGINAL_VERSION) == Some(&source.original.version.to_string())
+            }
         };
-        Ok(is_same.then(|| version_id(&found).unwrap_or_default()))
+        Ok(is_same.then(|| known.map(str::to_owned).or_else(|| version_id(&found)).unwrap_or_default()))
     }
 
-    async fn copy_marker(&self, change: &Change, source: &Source<'_>) -> Result<Option<String>, CopyError> {
-        let is_probable = change.is_repeated.get() || change.event.rule == EXISTING;
-        if is_probable
-            && !self.remote.kind.keeps_versions()
-            && let Some(marker) = self.remote.latest_marker(source.key.as_str()).await?
-        {
-            return Ok(Some(marker));
-        }
+    async fn copy_marker(&self, source: &Source<'_>) -> Result<Option<String>, CopyError> {
         let is_minio = self.remote.kind == TargetKind::Minio;
         let header = is_minio.then(|| text_header("x-minio-source-deletemarker", "true"));
         let request = self.remote.request("DELETE", source.key.as_str()).with_headers(header);
-        let response = self.remote.create(request, &source.original).await?;
-        Ok(version_id(&response).filter(|_| !self.remote.kind.keeps_versions()))
-    }
-
-    /// Deletes the copy of a version that was deleted permanently.
-    async fn delete_copy(&self, event: &Event) -> Result<(), CopyError> {
-        let Some(version) = event.version else { return Ok(()) };
-        let etag = event.content.as_ref().map(|(_, etag)| *etag);
-        let original = Original { version, modified: event.at, etag, is_import: false };
-        let (id, mut headers) = match (self.remote.kind.keeps_versions(), &event.copy) {
-            (true, _) => (self.remote.version_text(original.version), self.remote.identity(&original)),
-            (false, Some(copy)) => (copy.clone(), Vec::new()),
-            // It was never copied.
-            (false, None) => return Ok(()),
-        };
-        headers.push(text_header("x-amz-bypass-governance-retention", "true"));
-        Ok(self.remote.delete(&event.key, &id, headers).await?)
-    }
-
-    /// Ends the upload of an object that no longer exists.
-    async fn abort_upload(&self, change: &Change) -> Result<(), CopyError> {
-        let Some(upload) = change.upload.borrow().clone() else { return Ok(()) };
-        let request = self.remote.request("DELETE", &change.event.key).with("uploadId", &upload);
-        Ok(unless_refused(self.remote.send(request).await).map(drop)?)
-    }
-
-    /// Sends what has changed since the version was written: tags, retention and legal hold.
-    async fn copy_metadata(&self, source: &Source<'_>, version: String) -> Result<(), ClientError> {
-        let body = &source.object.record.body;
-        let Some(replication) = &body.replication else { return Ok(()) };
-        let put = async |resource, changed: Timestamp, document| {
-            if changed == Timestamp::default() {
-                return Ok(());
-            }
-            let mut headers =
-                self.remote.identity(&Original { modified: changed, ..source.original.clone() });
-            if resource == "retention" {
-                // It may be shorter than before.
-                headers.push(text_header("x-amz-bypass-governance-retention", "true"));
-            }
-            let request = self.remote.request("PUT", source.key.as_str()).with(resource, "");
-            let request = request.with_optional("versionId", &version).with_headers(headers);
-            self.remote.send(request.with_document(document)).await.map(drop)
-        };
-        put("tagging", replication.tags_changed, s3_documents::tagging(&body.tags)).await?;
-        let retention = body.retention.filter(|retention| retention.until > self.clock.now());
-        let retention =
-            s3_documents::retention(retention.map(|retention| (retention.mode.name(), retention.until)));
-        put("retention", replication.retention_changed, retention).await?;
-        let Some(is_on) = body.legal_hold else { return Ok(()) };
-        put("legal-hold", replication.legal_hold_changed, s3_documents::legal_hold(is_on)).await
-    }
-
-    /// Returns the headers with the metadata of a new copy.
-    fn headers(&self, source: &Source<'_>) -> HeaderList {
-        let body = &source.object.record.body;
-        let content = &body.headers;
-        let mut headers: HeaderList = Vec::new();
-        for (name, value) in [
-            ("content-type", &content.content_type),
-            ("cache-control", &content.cache_control),
-            ("content-disposition", &content.content_disposition),
-            ("content-encoding", &content.content_encoding),
-            ("content-language", &content.content_language),
-            ("expires", &content.expires),
-            ("x-amz-website-redirect-location", &content.website_redirect),
-        ] {
-            headers.extend(value.as_ref().map(|value| (name.to_owned(), latin1(value))));
-        }
-        for (name, value) in &body.user_metadata {
-            headers.push((format!("x-amz-meta-{name}"), latin1(value)));
-        }
-        headers.extend(s3_documents::tagging_header(&body.tags));
-        // A retention that has ended would be refused.
-        if let Some(retention) = body.retention.filter(|retention| retention.until > self.clock.now()) {
-            headers.push(text_header("x-amz-object-lock-mode", retention.mode.name()));
-            headers.push(text_header("x-amz-object-lock-retain-until-date", date::iso(retention.until)));
-        }
-        if body.legal_hold == Some(true) {
-            headers.push(text_header("x-amz-object-lock-legal-hold", "ON"));
-        }
-        if self.remote.kind == TargetKind::Other {
-            headers.push(text_header(ORIGINAL_VERSION, source.original.version.to_string()));
-        }
-        let rules = source.bucket.record.shared::<BucketReplication>().ok().flatten();
-        let matching = rules.as_ref().map(|rules| rules.0.matching(source.key.as_str(), &body.tags));
-        let rule = matching.into_iter().flatten().find(|rule| rule.destination == self.arn);
-        self.add_settings(&mut headers, source, rule);
-        headers
-    }
-
-    /// Adds storage class and encryption, which a rule can choose.
-    fn add_settings(&self, headers: &mut HeaderList, source: &Source<'_>, rule: Option<&ReplicationRule>) {
-        let own_class = Some(&source.object.record.head.storage_class)
-            .filter(|class| !class.is_empty() && self.remote.kind == TargetKind::Holdall);
-        let class = rule.and_then(|rule| rule.storage_class.as_ref()).or(own_class);
-        headers.extend(class.map(|class| text_header("x-amz-storage-class", class.as_str())));
-        // The target encrypts copies with keys of its own.
-        match source.object.record.body.encryption.as_ref().map(|encryption| &encryption.holder) {
-            Some(KeyHolder::Deployment { .. }) => {
-                headers.push(text_header("x-amz-server-side-encryption", "AES256"));
-            }
-            Some(KeyHolder::KeyService { .. }) => {
-                headers.push(text_header("x-amz-server-side-encryption", "aws:kms"));
-                let key = rule.and_then(|rule| rule.kms_key.as_ref());
-                headers.extend(
-                    key.map(|key| text_header("x-amz-server-side-encryption-aws-kms-key-id", key.as_str())),
-                );
-            }
-            Some(KeyHolder::Customer) | None => {}
-        }
-    }
-
-    /// Returns the content of a range of the object.
-    async fn open(
-        &self,
-        source: &Source<'_>,
-        range: std::ops::Range<u64>,
-    ) -> Result<OutgoingBody, CopyError> {
-        let encryption = source.object.record.body.encryption.as_deref();
-        let data_key = match encryption {
-            Some(encryption) => Some(self.keys.data_key(encryption).await.map_err(CopyError::Refused)?),
-            None => None,
-        };
-        let mut object = source.object.clone();
-        for _ in 0..OPEN_ATTEMPTS {
-            match self.store.blobs().open_with(&object, range.clone(), data_key.as_ref()).await {
-                Ok(reader) => return Ok(self.body(reader)),
-                Err(OpenError::Store(error)) => return Err(error.into()),
-                // A newer version has moved the row.
-                Err(OpenError::Changed) => {
-                    let (bucket, version) = (source.bucket.record.id, source.original.version);
-                    let Some(found) = self.store.objects().version(bucket, source.key, version).await? else {
-                        break;
-                    };
-                    object = found;
-                }
-            }
-        }
-        Err(changed_meanwhile())
-    }
-
-    /// Returns the content of a reader as a stream that waits for the bandwidth limit.
-    fn body(&self, reader: ObjectReader) -> OutgoingBody {
-        let (length, begin) = (reader.length(), (reader, Rc::clone(&self.bandwidth), Bytes::new()));
-        let stream = futures_util::stream::try_unfold(begin, async |(mut reader, bandwidth, mut rest)| {
-            if rest.is_empty() {
-                let Some(chunk) = std::future::poll_fn(|cx| reader.poll_next(cx)).await else {
-                    return Ok(None);
-                };
-                rest = chunk.map_err(|error| error.to_string())?;
-            }
-            // Small pieces, so that a low limit does not look like a connection that has died.
-            let piece = rest.split_to(rest.len().min(PIECE_BYTES));
-            bandwidth.take(piece.len() as u64).await;
-            Ok(Some((piece, (reader, bandwidth, rest))))
-        });
-        OutgoingBody::Stream(length, Box::pin(stream))
-    }
-
-    /// Returns the headers that let the target verify the content.
-    fn digests(
-        &self,
-        source: &Source<'_>,
-        md5: [u8; 16],
-        checksum: Option<&crate::s3::checksum::Checksum>,
-    ) -> HeaderList {
-        let body = &source.object.record.body;
-        let is_hidden = matches!(
-            body.encryption.as_ref().map(|encryption| &encryption.holder),
-            Some(KeyHolder::KeyService { .. } | KeyHolder::Customer)
-        );
-        let is_replica = body.replication.as_ref().is_some_and(|replication| replication.is_replica);
-        let mut headers = Vec::new();
-        if !is_hidden && !is_replica {
-            headers.push(text_header("content-md5", BASE64.encode(md5)));
-        }
-        if let Some(checksum) = checksum.filter(|checksum| self.knows(checksum.algorithm())) {
-            headers.push(text_header(checksum.algorithm().header(), checksum.to_base64()));
-        }
-        headers
-    }
-
-    /// Returns whether the target knows a checksum algorithm. Not all servers have the newer ones.
-    fn knows(&self, algorithm: ChecksumAlgorithm) -> bool {
-        use ChecksumAlgorithm as A;
-        self.remote.kind == TargetKind::Holdall
-            || matches!(algorithm, A::Crc32 | A::Crc32c | A::Sha1 | A::Sha256)
-    }
-
-    async fn copy_whole(&self, source: &Source<'_>) -> Result<Option<String>, CopyError> {
-        let object = &source.object.record;
-        let mut request = self.remote.request("PUT", source.key.as_str()).with_headers(self.headers(source));
-        let checksum = object.body.checksum.as_ref().map(|checksum| &checksum.checksum);
-        request.headers.extend(self.digests(source, object.head.etag.md5(), checksum));
-        request.body = self.open(source, 0..object.head.size).await?;
         Ok(version_id(&self.remote.create(request, &source.original).await?))
     }
-
-    /// Copies a multipart object with the same parts, so that its ETag stays the same. After an interruption it continues with the
-    /// next part.
-    async fn copy_parts(&self, change: &Change, source: &Source<'_>) -> Result<Option<String>, CopyError> {
-        let key = source.key.as_str();
-        let parts =
-            self.store.blobs().parts_of(&source.object.record).await.map_err(|error| match error {
-                OpenError::Store(error) => error.into(),
-                OpenError::Changed => changed_meanwhile(),
-            })?;
-        let upload = change.upload.borrow().clone();
-        let earlier = match upload {
-            Some(upload) => self.remote.parts(key, &upload).await?.map(|parts| (upload, parts)),
-            None => None,
-        };
-        let (upload, done) = match earlier {
-            Some(earlier) => earlier,
-            None => (self.begin_upload(change, source).await?, Vec::new()),
-        };
-        let algorithm = self.announced_checksum(source).map(|checksum| checksum.checksum.algorithm());
-        let (mut listed, mut start) = (Vec::new(), 0);
-        for part in &parts {
-            let etag = match done.iter().find(|done| done.number == part.number) {
-                Some(done) => done.etag.clone(),
-                None => self.copy_part(source, &upload, part, start).await?,
-            };
-            let checksum = part.checksum.clone().filter(|checksum| Some(checksum.algorithm()) == algorithm);
-            listed.push(UploadedPart { checksum, ..UploadedPart::new(part.number, &etag) });
-            start += part.size;
-        }
-        Ok(self.remote.complete_upload(key, &upload, &source.original, &listed).await?)
-    }
-
-    /// Returns the checksum whose algorithm and type an upload names at its beginning.
-    fn announced_checksum<'a>(&self, source: &'a Source<'_>) -> Option<&'a ObjectChecksum> {
-        let checksum = source.object.record.body.checksum.as_ref()?;
-        let algorithm = checksum.checksum.algorithm();
-        // The target computes the default by itself.
-        let is_default =
-            (algorithm, checksum.kind) == (ChecksumAlgorithm::Crc64Nvme, ChecksumType::FullObject);
-        (!is_default && self.knows(algorithm)).then_some(checksum)
-    }
-
-    async fn begin_upload(&self, change: &Change, source: &Source<'_>) -> Result<String, CopyError> {
-        let mut headers = self.headers(source);
-        if let Some(checksum) = self.announced_checksum(source) {
-            headers.push(text_header("x-amz-checksum-algorithm", checksum.checksum.algorithm().name()));
-            headers.push(text_header("x-amz-checksum-type", checksum.kind.name()));
-        }
-        let upload = self.remote.create_upload(source.key.as_str(), &source.original, headers).await?;
-        if let Some(row) = change.rows.first() {
-            change.upload.replace(Some(upload.clone()));
-            let event = Event { copy: Some(upload.clone()), ..change.event.clone() };
-            self.store.job_state().note_upload(row, &event).await?;
-        }
-        Ok(upload)
-    }
-
-    async fn copy_part(
-        &self,
-        source: &Source<'_>,
-        upload: &str,
-        part: &PartEntry,
-        start: u64,
-    ) -> Result<String, CopyError> {
-        let number = part.number.to_string();
-        let request = self.remote.request("PUT", source.key.as_str()).with("partNumber", &number);
-        let mut request = request.with("uploadId", upload);
-        request.headers = self.digests(source, part.md5, part.checksum.as_ref());
-        request.body = self.open(source, start..start + part.size).await?;
-        let etag = self.remote.send(request).await?.header("etag").map(str::to_owned);
-        etag.ok_or_else(|| CopyError::Unavailable("the response has no ETag".to_owned()))
-    }
-}
-
-/// Returns the bytes of a header value, which has one `char` for each byte.
-fn latin1(value: &str) -> Vec<u8> {
-    value.chars().map(|letter| letter as u8).collect()
 }

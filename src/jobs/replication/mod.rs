@@ -6,18 +6,24 @@
 //! ```
 //!
 //! Each target has a task of its own. A change stays in the queue until the target has the version, so nothing is forgotten, and
-//! copying twice has the same result as copying once.
+//! copying twice has the same result as copying once. Beside the queues, the task makes passes over the bucket (`scan`), and
+//! watches whether the target has lost copies (`watch`).
 
 mod bandwidth;
+mod compare;
+mod content;
 mod copier;
+mod headers;
+mod metadata;
+mod parts;
 mod queue;
 mod remote;
 mod scan;
 mod setup;
 mod status;
 mod transport;
+mod watch;
 
-use std::cell::Cell;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -36,6 +42,7 @@ use crate::s3::name::BucketName;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::refused_queue;
+use crate::store::skipped_queue;
 use crate::sys::clock::Clock;
 
 pub use bandwidth::Bandwidth;
@@ -44,6 +51,7 @@ use queue::Queue;
 use remote::Remote;
 use scan::Scanner;
 use status::TargetStatus;
+use watch::TargetWatch;
 
 pub use copier::ContentKeys;
 pub use copier::DataKeyFuture;
@@ -82,7 +90,6 @@ pub struct ReplicationJob {
     clock: Arc<dyn Clock>,
     services: ReplicationServices,
     bandwidth: Rc<Bandwidth>,
-    wants_retry: Rc<Cell<bool>>,
     tasks: TargetTasks<ReplicationTarget>,
     /// Time at which the metrics were updated.
     measured: Option<Instant>,
@@ -91,28 +98,27 @@ pub struct ReplicationJob {
 impl ReplicationJob {
     /// Creates the job.
     pub fn new(store: Arc<Store>, clock: Arc<dyn Clock>, services: ReplicationServices) -> Self {
-        Self {
-            store,
-            clock,
-            services,
-            bandwidth: Rc::default(),
-            wants_retry: Rc::default(),
-            tasks: TargetTasks::new(),
-            measured: None,
-        }
+        Self { store, clock, services, bandwidth: Rc::default(), tasks: TargetTasks::new(), measured: None }
     }
 
     async fn advance(&mut self, control: &JobControl) -> Result<Step, Error> {
+        self.tasks.follow(control);
         self.tasks.beat();
         self.bandwidth.limit(control.status().rate_bytes_per_second);
-        if control.take_request() {
-            self.wants_retry.set(true);
-        }
         let mut targets = Vec::new();
         for row in self.store.job_state().replication_targets().await? {
             match self.exists(&row.record).await? {
                 true => targets.push(row.record),
                 false => self.store.job_state().forget_replication_target(&row.record).await?,
+            }
+        }
+        if control.take_request() {
+            // Another server may serve a target.
+            for target in &targets {
+                self.store
+                    .job_state()
+                    .change_replication_state(&target.id, |state, _| state.retries += 1)
+                    .await?;
             }
         }
         if self.measured.is_none_or(|last| last.elapsed() > MEASURES) {
@@ -132,14 +138,20 @@ impl ReplicationJob {
 
     /// Shows how many changes wait.
     async fn measure(&self, targets: &[ReplicationTarget]) -> Result<(), Error> {
-        let (mut figures, now) = (Vec::new(), self.store.shared_time());
+        let (mut figures, mut failures, now) = (Vec::new(), Vec::new(), self.store.shared_time());
         for target in targets {
             let queues = [target.arn(), refused_queue(&target.arn())];
             let (waiting, oldest) = self.store.job_state().waiting_events(&queues).await?;
             let lag = oldest.map_or(0, |oldest| now.since(oldest).as_secs());
             figures.push((target.bucket.as_str(), target.id.as_str(), waiting, lag));
+            let queues = [refused_queue(&target.arn()), skipped_queue(&target.arn())];
+            let failed = self.store.job_state().waiting_events(&queues).await?.0 as u64;
+            failures.push(failed + self.store.job_state().replication_state(&target.id).await?.differences);
         }
         self.store.metrics().replication(&figures);
+        for (target, count) in targets.iter().zip(failures) {
+            self.store.metrics().replication_failures(&target.bucket, &target.id, count);
+        }
         Ok(())
     }
 
@@ -158,6 +170,8 @@ impl ReplicationJob {
             bucket: target.remote_bucket.clone(),
             kind: target.kind,
             transport: Arc::clone(&self.services.transport),
+            via: None,
+            seen: Rc::default(),
         };
         let copier = Copier {
             store: Arc::clone(&self.store),
@@ -168,14 +182,13 @@ impl ReplicationJob {
             arn: target.arn(),
         };
         let status = TargetStatus::new(target.arn(), Arc::clone(&self.services.results));
-        let serves = Rc::new(Cell::new(true));
-        let scanner =
-            Scanner { copier: copier.clone(), id: target.id.clone(), bucket, serves: Rc::clone(&serves) };
-        let consumer = self.tasks.consumer(&self.store, &target.arn(), move |is_held| serves.set(is_held));
-        let queue = Queue::new(copier, status, consumer);
-        let wants_retry = Rc::clone(&self.wants_retry);
+        let (consumer, own) = (self.tasks.consumer(&self.store, &target.arn(), |_| {}), target.clone());
         self.tasks.spawn(target.arn(), target.clone(), async move {
-            tokio::join!(queue.run(), queue.run_refused(&wants_retry), scanner.run());
+            let (copier, consumer, status, bucket) = (&copier, &consumer, &status, &bucket);
+            let queue = Queue::new(copier, status, consumer);
+            let scanner = Scanner { copier, consumer, target: &own, bucket };
+            let watch = TargetWatch { copier, consumer, status, id: &own.id, bucket };
+            tokio::join!(queue.run(), queue.run_refused(&own.id), scanner.run(), watch.run());
         });
         Ok(())
     }

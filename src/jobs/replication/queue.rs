@@ -18,10 +18,13 @@ use crate::jobs::consumer::PassError;
 use crate::jobs::consumer::QueueConsumer;
 use crate::jobs::consumer::TARGET_BACKOFF;
 use crate::meta::RowKey;
+use crate::meta::records::ChangeNotes;
+use crate::meta::records::CopyState;
 use crate::meta::records::Event;
 use crate::s3::event::EventType;
 use crate::store::QueueCursor;
 use crate::store::refused_queue;
+use crate::store::skipped_queue;
 
 /// Number of objects that are copied at the same time.
 const PARALLEL: usize = 16;
@@ -45,10 +48,12 @@ const RETRY_BUDGET: usize = 32;
 const RETRY_REFUSED: Duration = Duration::from_secs(60);
 
 /// Queues of one target: that of new changes, and that of refused ones.
-pub(super) struct Queue {
-    copier: Copier,
-    status: TargetStatus,
-    consumer: QueueConsumer,
+pub(super) struct Queue<'a> {
+    copier: &'a Copier,
+    status: &'a TargetStatus,
+    consumer: &'a QueueConsumer,
+    /// Keys of the objects that are being copied, from either queue.
+    busy: RefCell<HashSet<String>>,
     /// `true` until a pass is complete. The target may have changes that an interrupted pass has sent.
     is_repeated: Cell<bool>,
     /// Start of the current period of [`RETRY_BUDGET`], and the number of retries in it.
@@ -59,14 +64,21 @@ pub(super) struct Queue {
 #[derive(Default)]
 struct Window {
     waiting: VecDeque<(RowKey, Event)>,
-    /// Keys of the objects that are being copied.
-    busy: HashSet<String>,
 }
 
-impl Queue {
-    pub(super) fn new(copier: Copier, status: TargetStatus, consumer: QueueConsumer) -> Self {
-        let retries = Cell::new((Instant::now(), 0));
-        Self { copier, status, consumer, is_repeated: Cell::new(true), retries }
+/// Keeps other changes of an object waiting until it is dropped.
+struct BusyKey<'a>(&'a RefCell<HashSet<String>>, String);
+
+impl Drop for BusyKey<'_> {
+    fn drop(&mut self) {
+        self.0.borrow_mut().remove(&self.1);
+    }
+}
+
+impl<'a> Queue<'a> {
+    pub(super) fn new(copier: &'a Copier, status: &'a TargetStatus, consumer: &'a QueueConsumer) -> Self {
+        let (busy, retries) = (RefCell::default(), Cell::new((Instant::now(), 0)));
+        Self { copier, status, consumer, busy, is_repeated: Cell::new(true), retries }
     }
 
     /// Copies new changes until the task is aborted.
@@ -76,9 +88,8 @@ impl Queue {
             let outcome = self.pass(&mut cursor, false).await;
             self.is_repeated.set(outcome.is_err());
             match &outcome {
-                Ok(()) => self.status.recover(),
+                Ok(()) | Err(PassError::Suspended) => self.status.recover(),
                 Err(PassError::Failed(reason)) => self.status.fail(reason.clone()),
-                Err(PassError::Suspended) => {}
             }
             outcome
         };
@@ -86,19 +97,43 @@ impl Queue {
     }
 
     /// Retries refused changes, in parallel with the main queue: every minute, and when an operator asks.
-    pub(super) async fn run_refused(&self, wants_retry: &Cell<bool>) {
-        let mut cursor = QueueCursor::new(refused_queue(&self.copier.arn));
+    pub(super) async fn run_refused(&self, id: &str) {
+        let (mut cursor, mut skipped) = (QueueCursor::new(refused_queue(&self.copier.arn)), None);
+        let requests = async || {
+            self.copier.store.job_state().replication_state(id).await.ok().map(|state| state.retries)
+        };
         loop {
-            let before = self.status.refusals();
-            match self.pass(&mut cursor, true).await {
-                Err(PassError::Failed(reason)) => self.status.fail(reason),
-                Ok(()) | Err(PassError::Suspended) => self.status.forget_refusals(before),
-            }
+            let before = requests().await;
+            let outcome = async {
+                self.pass(&mut cursor, true).await?;
+                self.prune_skipped(&mut skipped).await
+            };
+            // The watch of the target shows why it does not answer.
+            let pause = if outcome.await == Err(PassError::Suspended) { TICK } else { RETRY_REFUSED };
             let begun = Instant::now();
-            while begun.elapsed() < RETRY_REFUSED && !wants_retry.take() {
+            while begun.elapsed() < pause && requests().await == before {
                 tokio::time::sleep(TICK).await;
             }
         }
+    }
+
+    /// Removes versions that were deleted or copied from the next page of the skipped ones.
+    async fn prune_skipped(&self, after: &mut Option<RowKey>) -> Result<(), PassError> {
+        let jobs = self.copier.store.job_state();
+        let rows = jobs.events_for(&skipped_queue(&self.copier.arn), after.take(), WINDOW).await?;
+        *after = rows.get(WINDOW - 1).map(|(row, _)| row.clone());
+        let mut outdated = Vec::new();
+        for (row, event) in rows {
+            let object = jobs.changed_version(&event.record).await?;
+            let state = object.and_then(|object| self.copier.state(&object.record).map(|copy| copy.state));
+            if state != Some(CopyState::Failed) {
+                outdated.push(row);
+            }
+        }
+        if !outdated.is_empty() {
+            jobs.forget_events(outdated).await?;
+        }
+        Ok(())
     }
 
     /// Copies the changes of a queue. A change that the target refuses moves to the queue of refused ones, or
@@ -109,43 +144,60 @@ impl Queue {
         cursor.rewind();
         loop {
             self.consumer.check().await?;
-            if window.first_ready().is_none() && window.waiting.len() < WINDOW / 2 {
+            let is_blocked = window.first_ready(&self.busy.borrow()).is_none();
+            if is_blocked && window.waiting.len() < WINDOW / 2 {
                 window.waiting.extend(self.consumer.read(cursor, WINDOW).await?);
             }
-            while running.len() < parallel
-                && let Some(change) = window.next(self.is_repeated.get(), were_refused)
-            {
-                running.push(async { (self.copy(&change).await, change) });
+            while running.len() < parallel {
+                let next = window.next(&self.busy.borrow(), self.is_repeated.get(), were_refused);
+                let Some(change) = next else { break };
+                self.busy.borrow_mut().insert(change.event.key.clone());
+                let key = BusyKey(&self.busy, change.event.key.clone());
+                running.push(async { (self.copy(&change).await, change, key) });
+            }
+            if running.is_empty() && !window.waiting.is_empty() {
+                // The other queue copies these objects.
+                tokio::time::sleep(TICK / 10).await;
+                continue;
             }
             // New changes are read meanwhile, because a large object can take hours.
             let Ok(ended) = tokio::time::timeout(TICK, running.next()).await else { continue };
-            let Some((result, change)) = ended else { return Ok(()) };
-            match result {
-                Ok(bytes) => {
+            let Some((result, change, _key)) = ended else { return Ok(()) };
+            self.record(cursor, &change, result).await?;
+        }
+    }
+
+    async fn record(
+        &self,
+        cursor: &mut QueueCursor,
+        change: &Change,
+        result: Result<Option<u64>, CopyError>,
+    ) -> Result<(), PassError> {
+        match result {
+            Ok(sent) => {
+                cursor.acknowledge(&change.rows);
+                self.copier.remote.seen.note_change();
+                let Some(bytes) = sent else { return Ok(()) };
+                let metrics = self.copier.store.metrics();
+                metrics.replicated_changes.inc_by(change.rows.len() as u64);
+                metrics.replicated_bytes.inc_by(bytes);
+                self.status.succeed(change.rows.len(), bytes, self.copier.store.shared_time());
+            }
+            Err(CopyError::Unavailable(reason)) => return Err(PassError::Failed(reason)),
+            Err(CopyError::Refused(reason)) => {
+                let noted = self.copier.refuse(change, &reason).await;
+                noted.map_err(|error| PassError::Failed(error.to_string()))?;
+                if !change.was_refused {
                     cursor.acknowledge(&change.rows);
-                    let metrics = self.copier.store.metrics();
-                    metrics.replicated_changes.inc_by(change.rows.len() as u64);
-                    metrics.replicated_bytes.inc_by(bytes);
-                    self.status.succeed(change.rows.len(), bytes, self.copier.store.shared_time());
-                }
-                Err(CopyError::Unavailable(reason)) => return Err(PassError::Failed(reason)),
-                Err(CopyError::Refused(reason)) => {
-                    if !were_refused {
-                        let moved = self.copier.refuse(&change).await;
-                        moved.map_err(|error| PassError::Failed(error.to_string()))?;
-                        cursor.acknowledge(&change.rows);
-                    }
-                    // This follows the move, so that a pass that counts this refusal also finds its change.
-                    self.status.refuse(reason);
                 }
             }
-            window.busy.remove(&change.event.key);
         }
+        Ok(())
     }
 
     /// Copies a change. It is retried after transient errors, so that the changes of its object stay in order.
     /// If it still fails although the target answers other requests, it counts as refused.
-    async fn copy(&self, change: &Change) -> Result<u64, CopyError> {
+    async fn copy(&self, change: &Change) -> Result<Option<u64>, CopyError> {
         let mut backoff = TARGET_BACKOFF;
         let mut result = self.copier.copy(change).await;
         for _ in 0..RETRIES {
@@ -180,28 +232,29 @@ impl Queue {
 
 impl Window {
     /// Returns the position of the first change of an object that is not being copied.
-    fn first_ready(&self) -> Option<usize> {
-        self.waiting.iter().position(|(_, event)| !self.busy.contains(&event.key))
+    fn first_ready(&self, busy: &HashSet<String>) -> Option<usize> {
+        self.waiting.iter().position(|(_, event)| !busy.contains(&event.key))
     }
 
     /// Takes the first change that is ready, together with the next changes of the same version.
-    fn next(&mut self, is_repeated: bool, was_refused: bool) -> Option<Change> {
-        let mut index = self.first_ready()?;
+    fn next(&mut self, busy: &HashSet<String>, is_repeated: bool, was_refused: bool) -> Option<Change> {
+        let mut index = self.first_ready(busy)?;
         let (row, event) = self.waiting.remove(index)?;
-        self.busy.insert(event.key.clone());
+        let mut notes = ChangeNotes::of(&event);
         let (mut rows, mut has_content) = (vec![row], event.kind == EventType::Put);
         while let Some((_, other)) = self.waiting.get(index).filter(|_| event.kind != EventType::Delete) {
             if other.key != event.key {
                 index += 1;
             } else if other.version == event.version && other.kind != EventType::Delete {
                 has_content |= other.kind == EventType::Put;
+                notes.join(ChangeNotes::of(other));
                 rows.extend(self.waiting.remove(index).map(|(row, _)| row));
             } else {
                 break;
             }
         }
-        let (is_repeated, upload) = (Cell::new(is_repeated), RefCell::new(event.copy.clone()));
-        Some(Change { rows, event, has_content, is_repeated, was_refused, upload })
+        let (is_repeated, upload) = (Cell::new(is_repeated), RefCell::new(notes.upload.clone()));
+        Some(Change { rows, event, notes, has_content, is_repeated, was_refused, upload })
     }
 }
 

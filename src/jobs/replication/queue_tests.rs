@@ -27,12 +27,13 @@ fn window(changes: &[(&str, u64, EventType)]) -> Window {
         };
         (keys::event(1, number as u64, 0), event)
     };
-    Window { waiting: changes.iter().enumerate().map(waiting).collect(), ..Window::default() }
+    Window { waiting: changes.iter().enumerate().map(waiting).collect() }
 }
 
 /// Returns key, version and number of changes that are copied together, and whether the content is copied.
-fn taken(window: &mut Window) -> Option<(String, u64, usize, bool)> {
-    let change = window.next(false, false)?;
+fn taken(window: &mut Window, busy: &mut HashSet<String>) -> Option<(String, u64, usize, bool)> {
+    let change = window.next(busy, false, false)?;
+    busy.insert(change.event.key.clone());
     let version = change.event.version.unwrap().number();
     Some((change.event.key, version, change.rows.len(), change.has_content))
 }
@@ -50,12 +51,13 @@ fn changes_of_one_version_are_copied_together_and_those_of_a_key_in_order() {
         ("a", 1, PutTagging),
         ("a", 2, Delete),
     ]);
-    assert_eq!(taken(&mut window), Some(("a".to_owned(), 1, 2, true)));
-    assert_eq!(taken(&mut window), Some(("b".to_owned(), 1, 1, false)));
-    assert_eq!(taken(&mut window), None);
+    let mut busy = HashSet::new();
+    assert_eq!(taken(&mut window, &mut busy), Some(("a".to_owned(), 1, 2, true)));
+    assert_eq!(taken(&mut window, &mut busy), Some(("b".to_owned(), 1, 1, false)));
+    assert_eq!(taken(&mut window, &mut busy), None);
     for expected in [(2, 1, true), (1, 1, false), (2, 1, false)] {
-        window.busy.remove("a");
-        assert_eq!(taken(&mut window), Some(("a".to_owned(), expected.0, expected.1, expected.2)));
+        busy.remove("a");
+        assert_eq!(taken(&mut window, &mut busy), Some(("a".to_owned(), expected.0, expected.1, expected.2)));
     }
     assert!(window.waiting.is_empty());
 }

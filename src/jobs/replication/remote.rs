@@ -1,8 +1,10 @@
 //! The bucket of a replication target: S3 requests for copies, and what the answers mean.
 
+use std::rc::Rc;
 use std::sync::Arc;
 
 use super::transport::TargetTransport;
+use super::watch::Sightings;
 use crate::base::VersionId;
 use crate::client::BufferedResponse;
 use crate::client::ClientError;
@@ -14,7 +16,12 @@ use crate::client::UploadedPart;
 use crate::client::text_header;
 use crate::meta::records::TargetKind;
 use crate::s3::date;
+use crate::s3::object_lock::Retention;
+use crate::s3::object_lock::RetentionMode;
 use crate::s3::replication::ORIGINAL_HEADER;
+use crate::s3::replication::POSITION_HEADER;
+use crate::s3::replication::VIA_HEADER;
+use crate::s3::tagging::Tags;
 use crate::s3::version_list;
 use crate::s3::version_list::ListedVersion;
 use crate::s3::version_list::Marker;
@@ -79,6 +86,9 @@ pub(super) struct Remote {
     pub(super) bucket: String,
     pub(super) kind: TargetKind,
     pub(super) transport: Arc<dyn TargetTransport>,
+    /// Ids of the sites that the requests have passed, for another Holdall.
+    pub(super) via: Option<String>,
+    pub(super) seen: Rc<Sightings>,
 }
 
 impl Remote {
@@ -89,8 +99,14 @@ impl Remote {
 
     /// Sends a request once. Answers that are no success are errors, and the queue repeats the copy.
     pub(super) async fn send(&self, request: S3Request<'_>) -> Result<BufferedResponse, ClientError> {
+        let via = self.via.as_ref().filter(|_| self.kind == TargetKind::Holdall);
+        let request = request.with_headers(via.map(|via| text_header(VIA_HEADER, via.as_str())));
         let response = self.transport.send(&self.connection, request.encode()).await;
-        match response.map_err(ClientError::Unavailable)? {
+        let response = response.map_err(ClientError::Unavailable)?;
+        if let Some(Ok(position)) = response.header(POSITION_HEADER).map(str::parse) {
+            self.seen.note_position(position);
+        }
+        match response {
             response if (200..300).contains(&response.status) => Ok(response),
             response => Err(ClientError::from(ErrorReply::new(response)).after_pause().await),
         }
@@ -143,9 +159,80 @@ impl Remote {
 
     /// Returns the version id of a delete marker that is the latest version of an object.
     pub(super) async fn latest_marker(&self, key: &str) -> Result<Option<String>, ClientError> {
-        let response = self.send(self.request("HEAD", key)).await.or_else(ClientError::into_response)?;
+        let response = self.head(key, "").await.or_else(ClientError::into_response)?;
         let is_marker = response.status == 404 && response.header("x-amz-delete-marker") == Some("true");
         Ok(version_id(&response).filter(|_| is_marker))
+    }
+
+    /// Returns whether the server is a MinIO. Without the permissions of replication, it counts as another kind of target.
+    pub(super) async fn is_minio(&self) -> Result<bool, ClientError> {
+        if self.kind != TargetKind::Other {
+            return Ok(self.kind == TargetKind::Minio);
+        }
+        let response = self.send(self.request("GET", "").with("versioning", "")).await?;
+        Ok(response.header("server").is_some_and(|server| server.starts_with("MinIO")))
+    }
+
+    /// Returns a version as a listing would, if the target has it.
+    pub(super) async fn version(&self, key: &str, id: &str) -> Result<Option<ListedVersion>, ClientError> {
+        let response = match self.head(key, id).await {
+            Err(error) if is_refusal(&error) => error.into_response()?,
+            result => result?,
+        };
+        let is_delete_marker = response.header("x-amz-delete-marker") == Some("true");
+        let exists =
+            (response.status == 200 || is_delete_marker) && version_id(&response).as_deref() == Some(id);
+        Ok(exists.then(|| ListedVersion {
+            key: key.to_owned(),
+            id: id.to_owned(),
+            is_delete_marker,
+            size: response.header("content-length").and_then(|size| size.parse().ok()).unwrap_or_default(),
+            etag: response.header("etag").unwrap_or_default().trim_matches('"').to_owned(),
+            ..ListedVersion::default()
+        }))
+    }
+
+    /// Returns the headers of a version, or of the latest one if `version` is empty.
+    pub(super) async fn head(&self, key: &str, version: &str) -> Result<BufferedResponse, ClientError> {
+        self.send(self.request("HEAD", key).with_optional("versionId", version)).await
+    }
+
+    /// Returns a document about a version, such as `tagging`. It is empty if the version has no such setting.
+    async fn metadata(
+        &self,
+        key: &str,
+        version: &str,
+        resource: &'static str,
+    ) -> Result<Element, ClientError> {
+        let request = self.request("GET", key).with(resource, "").with_optional("versionId", version);
+        let is_absent = |code: &str| {
+            matches!(
+                code,
+                "NoSuchObjectLockConfiguration" | "ObjectLockConfigurationNotFoundError" | "NoSuchTagSet"
+            )
+        };
+        match self.document(request).await {
+            Err(error) if is_absent(error.code()) => Ok(Element::default()),
+            result => result,
+        }
+    }
+
+    pub(super) async fn tags(&self, key: &str, version: &str) -> Result<Tags, ClientError> {
+        let document = self.metadata(key, version, "tagging").await?;
+        let text = |tag: &Element, name| tag.text_of(name).unwrap_or_default().to_owned();
+        let tags = document.child("TagSet").into_iter().flat_map(|set| set.all("Tag"));
+        Ok(tags.map(|tag| (text(tag, "Key"), text(tag, "Value"))).collect())
+    }
+
+    pub(super) async fn retention(&self, key: &str, version: &str) -> Result<Option<Retention>, ClientError> {
+        let document = self.metadata(key, version, "retention").await?;
+        let mode = document.text_of("Mode").and_then(|mode| RetentionMode::from_name(mode.trim()));
+        let until = document.text_of("RetainUntilDate").and_then(|until| date::parse_iso(until.trim()));
+        Ok(mode.zip(until).map(|(mode, until)| Retention { mode, until }))
+    }
+
+    pub(super) async fn is_held(&self, key: &str, version: &str) -> Result<bool, ClientError> {
+        Ok(self.metadata(key, version, "legal-hold").await?.text_of("Status").map(str::trim) == Some("ON"))
     }
 
     /// Deletes a version, if it exists.

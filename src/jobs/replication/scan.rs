@@ -1,28 +1,43 @@
 //! Passes over all versions of a bucket: copy those that are older than the rules, or compare both sides and repair.
 
-use std::cell::Cell;
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::collections::HashSet;
-use std::rc::Rc;
 use std::time::Duration;
 
+use futures_util::StreamExt as _;
+use futures_util::TryStreamExt as _;
+
+use super::compare::CopyDifference;
 use super::copier::Copier;
-use crate::base::Timestamp;
-use crate::base::VersionId;
+use crate::jobs::consumer::PassError;
+use crate::jobs::consumer::QueueConsumer;
 use crate::meta::records;
 use crate::meta::records::BucketReplication;
+use crate::meta::records::ChangeNotes;
 use crate::meta::records::CopyState;
+use crate::meta::records::DuePass;
+use crate::meta::records::KeyHolder;
+use crate::meta::records::PassState;
 use crate::meta::records::ReplicationScan;
+use crate::meta::records::ReplicationState;
+use crate::meta::records::ReplicationTarget;
+use crate::meta::records::TargetKind;
 use crate::s3::name::BucketName;
 use crate::s3::name::ObjectKey;
+use crate::s3::replication::Replication;
 use crate::s3::version_list::ListedVersion;
+use crate::store::ExistingVersion;
 use crate::store::ListVersionsQuery;
 use crate::store::Object;
+use crate::store::RuleEffect;
 use crate::store::VersionItem;
-use crate::store::replication_queue;
+use crate::store::rule_effect;
 
 /// Number of versions that are read at once.
 const PAGE: usize = if cfg!(test) { 3 } else { 500 };
+
+/// Number of versions that are compared at the same time.
+const PARALLEL: usize = 16;
 
 /// Number of changes in the queue from which a pass waits, so that it does not fill the metadata.
 const QUEUE_MAX: usize = 5000;
@@ -37,210 +52,304 @@ const EXAMPLES: usize = 20;
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// Passes over the bucket of a target.
-pub(super) struct Scanner {
-    pub(super) copier: Copier,
-    /// Id of the target.
-    pub(super) id: String,
-    /// Name of the bucket that is copied.
-    pub(super) bucket: BucketName,
-    /// `false` if another server has the target.
-    pub(super) serves: Rc<Cell<bool>>,
+pub(super) struct Scanner<'a> {
+    pub(super) copier: &'a Copier,
+    pub(super) consumer: &'a QueueConsumer,
+    pub(super) target: &'a ReplicationTarget,
+    pub(super) bucket: &'a BucketName,
 }
 
-/// A version that a rule copies.
-struct Expected {
+/// A pass as far as it has come.
+struct RunningPass {
+    scan: ReplicationScan,
+    state: PassState,
+    /// `true` if a version that only the target has is probably one whose deletion the target has lost.
+    minds_extra: bool,
+}
+
+/// A version of the bucket, and what the rules do with it.
+struct ScannedVersion {
     key: ObjectKey,
     object: Object,
     is_latest: bool,
+    effect: RuleEffect,
 }
 
-impl Scanner {
-    /// Runs passes that an operator begins, until the task is aborted.
+fn failed(error: impl ToString) -> PassError {
+    PassError::Failed(error.to_string())
+}
+
+impl Scanner<'_> {
+    /// Runs the passes that an operator begins and those that are due, until the task is aborted.
     pub(super) async fn run(self) {
         loop {
-            if self.serves.get()
-                && let Err(reason) = self.continue_pass().await
-            {
-                tracing::warn!(
+            if let Err(PassError::Failed(reason)) = self.continue_pass().await {
+                tracing::debug!(
                     target = self.copier.arn,
                     reason,
                     "a pass over a replicated bucket was interrupted"
                 );
+                let note = |state: &mut ReplicationState, _: &mut _| state.pass.error = Some(reason.clone());
+                // If the metadata has failed, the status shows that.
+                let _ = self.copier.store.job_state().change_replication_state(&self.target.id, note).await;
             }
             tokio::time::sleep(PAUSE).await;
         }
     }
 
-    async fn continue_pass(&self) -> Result<(), String> {
-        loop {
-            let scan = self.copier.store.job_state().replication_scan(&self.id).await;
-            let scan = scan.map_err(|error| error.to_string())?;
-            let Some(scan) = scan.filter(|scan| scan.ended == Timestamp::default()) else { return Ok(()) };
-            let next = self.page(scan).await?;
-            let saved = self.copier.store.job_state().put_replication_scan(&self.id, &next).await;
-            saved.map_err(|error| error.to_string())?;
-            while self.is_queue_full().await? {
+    async fn continue_pass(&self) -> Result<(), PassError> {
+        let (jobs, id) = (self.copier.store.job_state(), &self.target.id);
+        self.consumer.check().await?;
+        jobs.begin_due_pass(id).await?;
+        while let Some(scan) = jobs.replication_scan(id).await?.filter(ReplicationScan::is_running) {
+            let state = PassState { error: None, ..jobs.replication_state(id).await?.pass };
+            let mut pass = RunningPass { scan: scan.clone(), state, minds_extra: false };
+            self.page(&mut pass).await?;
+            let save = |state: &mut ReplicationState, stored: &mut Option<ReplicationScan>| {
+                // An operator may have begun another pass.
+                if stored.as_ref() == Some(&scan) {
+                    pass.save(state, stored);
+                }
+            };
+            jobs.change_replication_state(id, save).await?;
+            let queue = std::slice::from_ref(&self.copier.arn);
+            while pass.scan.copies() && jobs.waiting_events(queue).await?.0 >= QUEUE_MAX {
                 tokio::time::sleep(PAUSE).await;
             }
+            self.consumer.check().await?;
         }
-    }
-
-    async fn is_queue_full(&self) -> Result<bool, String> {
-        let waiting =
-            self.copier.store.job_state().waiting_events(std::slice::from_ref(&self.copier.arn)).await;
-        Ok(waiting.map_err(|error| error.to_string())?.0 >= QUEUE_MAX)
+        Ok(())
     }
 
     /// Processes the next keys.
-    async fn page(&self, mut scan: ReplicationScan) -> Result<ReplicationScan, String> {
-        let store = &self.copier.store;
-        let bucket = store.buckets().get(&self.bucket).await.map_err(|error| error.to_string())?;
-        let Some(bucket) = bucket else {
-            return Ok(ReplicationScan { ended: self.copier.clock.now(), ..scan });
+    async fn page(&self, pass: &mut RunningPass) -> Result<(), PassError> {
+        let (store, arn) = (&self.copier.store, &self.copier.arn);
+        let Some(bucket) = store.buckets().get(self.bucket).await? else {
+            pass.scan.ended = self.copier.clock.now();
+            return Ok(());
         };
-        let rules = bucket.record.shared::<BucketReplication>().map_err(|error| error.to_string())?;
-        let has_rule = rules.is_some_and(|rules| rules.0.has_destination(&self.copier.arn));
-        if !has_rule && self.copier.clock.now().since(scan.begun) < RULES_MAX {
+        let rules = bucket.record.shared::<BucketReplication>().map_err(failed)?;
+        let rules = rules.map(|rules| rules.0.clone()).unwrap_or_default();
+        if !rules.has_destination(arn) && self.copier.clock.now().since(pass.scan.begun) < RULES_MAX {
             // The rules follow in another commit.
-            return Err("no replication rule names the target".to_owned());
+            return Err(failed("no replication rule names the target"));
         }
-        let (versions, last) = self.versions(&bucket.record, &scan.cursor).await?;
-        scan.checked += versions.len() as u64;
-        let chosen: Vec<(ObjectKey, VersionId)> = match scan.compares {
-            true => self.compare(&mut scan, &versions, last.as_deref()).await?,
-            false => self.uncopied(&versions),
+        let copies_deletes = rules.rules.iter().any(|rule| rule.destination == *arn && rule.copies_deletes);
+        pass.minds_extra = copies_deletes && pass.state.cause == Some(DuePass::Repair);
+        let (versions, last) = self.versions(&bucket.record, &rules, pass).await?;
+        let excluded = versions.iter().filter(|version| version.effect == RuleEffect::Excludes).count();
+        pass.state.excluded += excluded as u64;
+        pass.scan.checked += (versions.len() - excluded) as u64;
+        let mut chosen = match pass.scan.compares {
+            true => self.compare(pass, &versions, last.as_deref()).await?,
+            false => versions
+                .iter()
+                .filter(|version| self.is_uncopied(pass, version))
+                .map(ScannedVersion::queued)
+                .collect(),
         };
-        if !scan.compares || scan.repairs {
-            let added = store.job_state().copy_existing(&bucket.record, &self.copier.arn, &chosen).await;
-            scan.queued += added.map_err(|error| error.to_string())?;
+        if pass.scan.copies() {
+            // Older versions come first.
+            chosen.reverse();
+            pass.scan.queued += store.job_state().enqueue_existing(&bucket.record, arn, &chosen).await?;
         }
         match last {
-            Some(last) => scan.cursor = last,
-            None => scan.ended = self.copier.clock.now(),
+            Some(last) => pass.scan.cursor = last,
+            None => pass.scan.ended = self.copier.clock.now(),
         }
-        Ok(scan)
+        Ok(())
     }
 
-    /// Returns all versions of the next keys that a rule copies, and the last of these keys; `None` at the end of the bucket.
+    /// Returns all versions of the next keys, and the last of these keys; `None` at the end of the bucket.
     async fn versions(
         &self,
         bucket: &records::Bucket,
-        after: &str,
-    ) -> Result<(Vec<Expected>, Option<String>), String> {
-        let store = &self.copier.store;
-        let rules = bucket.shared::<BucketReplication>().map_err(|error| error.to_string())?;
-        let (mut found, mut marker, mut version_marker) = (Vec::new(), after.to_owned(), None);
+        rules: &Replication,
+        pass: &RunningPass,
+    ) -> Result<(Vec<ScannedVersion>, Option<String>), PassError> {
+        let objects = self.copier.store.objects();
+        let (mut found, mut marker, mut version_marker) = (Vec::new(), pass.scan.cursor.clone(), None);
         loop {
-            let query = ListVersionsQuery {
-                prefix: String::new(),
-                delimiter: None,
-                key_marker: (!marker.is_empty()).then(|| marker.clone()),
-                version_marker,
-                limit: PAGE,
-            };
-            let page =
-                store.objects().list_versions(bucket.id, query).await.map_err(|error| error.to_string())?;
-            let mut last = None;
+            let key_marker = (!marker.is_empty()).then(|| marker.clone());
+            let query =
+                ListVersionsQuery { key_marker, version_marker, limit: PAGE, ..ListVersionsQuery::default() };
+            let page = objects.list_versions(bucket.id, query).await?;
             for item in page.items {
                 let VersionItem::Version { key, head, is_latest } = item else { continue };
                 // A page ends with all versions of its last key.
                 if found.len() >= PAGE && key != marker {
                     return Ok((found, Some(marker)));
                 }
-                last = Some(head.version);
+                version_marker = Some(head.version);
                 marker.clone_from(&key);
                 let Ok(key) = ObjectKey::new(key) else { continue };
-                let object = store.objects().version(bucket.id, &key, head.version).await;
-                let Some(object) = object.map_err(|error| error.to_string())? else { continue };
-                let matching =
-                    rules.as_ref().map(|rules| rules.0.matching(key.as_str(), &object.record.body.tags));
-                let rule = matching.into_iter().flatten().find(|rule| rule.destination == self.copier.arn);
-                let is_local = object.record.body.replication.as_ref().is_some_and(|of| of.is_local);
-                if rule.is_some_and(|rule| !head.is_delete_marker || rule.copies_markers && !is_local) {
-                    found.push(Expected { key, object, is_latest });
-                }
+                let Some(object) = objects.version(bucket.id, &key, head.version).await? else { continue };
+                let effect = self.effect(rules, pass, (&key, &object.record, is_latest));
+                found.push(ScannedVersion { key, object, is_latest, effect });
             }
             if !page.truncated {
                 return Ok((found, None));
             }
-            version_marker = last;
         }
     }
 
-    fn state(&self, version: &Expected) -> Option<CopyState> {
-        let replication = version.object.record.body.replication.as_ref()?;
-        replication.copy(replication_queue(&self.copier.arn)).map(|copy| copy.state)
+    /// Returns what the rules do with a version in this pass.
+    fn effect(
+        &self,
+        rules: &Replication,
+        pass: &RunningPass,
+        (key, object, is_latest): (&ObjectKey, &records::Object, bool),
+    ) -> RuleEffect {
+        let matching = rules.matching(key.as_str(), &object.body.tags);
+        let Some(rule) = matching.into_iter().find(|rule| rule.destination == self.copier.arn) else {
+            return RuleEffect::Excludes;
+        };
+        let copies_existing =
+            rule.copies_existing || !pass.scan.compares && pass.state.cause != Some(DuePass::Upgrade);
+        let is_too_old = !copies_existing && object.head.modified < self.target.added;
+        // A server that gives copies new ids would make an older version the latest.
+        let is_overtaken = !is_latest && !self.copier.remote.kind.keeps_versions();
+        match self.copier.state(object) {
+            None if is_too_old || is_overtaken => RuleEffect::Excludes,
+            _ => rule_effect(rules, rule, object),
+        }
     }
 
-    /// Returns the versions that were never copied. A server that gives copies new ids only gets the latest ones, because older ones
-    /// would become the latest there.
-    fn uncopied(&self, versions: &[Expected]) -> Vec<(ObjectKey, VersionId)> {
-        let is_wanted = |version: &&Expected| {
-            let is_possible = version.is_latest || self.copier.remote.kind.keeps_versions();
-            let is_replica = version
-                .object
-                .record
-                .body
-                .replication
-                .as_ref()
-                .is_some_and(|replication| replication.is_replica);
-            is_possible && !is_replica && self.state(version).is_none()
-        };
-        versions.iter().filter(is_wanted).map(Expected::id).collect()
+    /// Returns whether a pass that copies puts a version into a queue.
+    fn is_uncopied(&self, pass: &RunningPass, version: &ScannedVersion) -> bool {
+        let record = &version.object.record;
+        let holder = record.body.encryption.as_ref().map(|encryption| &encryption.holder);
+        let has_kms = matches!(holder, Some(KeyHolder::KeyService { .. }));
+        let is_replica = record.body.replication.as_ref().is_some_and(|replication| replication.is_replica);
+        let is_upgrade = pass.state.cause == Some(DuePass::Upgrade);
+        match (version.effect, self.copier.state(record).map(|copy| copy.state)) {
+            (RuleEffect::Excludes, _) | (_, Some(CopyState::Pending | CopyState::Completed)) => false,
+            (_, None) => !is_upgrade || has_kms && !is_replica,
+            // An earlier rule may have skipped it.
+            (RuleEffect::Copies, Some(CopyState::Failed)) => has_kms,
+            // Older releases have no queue of skipped versions.
+            (RuleEffect::Skips(_), Some(CopyState::Failed)) => is_upgrade && !has_kms,
+        }
     }
 
     /// Compares versions with those of the target. Returns the ones to copy again.
     async fn compare(
         &self,
-        scan: &mut ReplicationScan,
-        versions: &[Expected],
+        pass: &mut RunningPass,
+        versions: &[ScannedVersion],
         last: Option<&str>,
-    ) -> Result<Vec<(ObjectKey, VersionId)>, String> {
+    ) -> Result<Vec<ExistingVersion>, PassError> {
         let keeps_versions = self.copier.remote.kind.keeps_versions();
         let keys: HashSet<&str> = versions.iter().map(|version| version.key.as_str()).collect();
-        let mut there = HashMap::new();
+        let mut there = BTreeMap::new();
         // Keys that only the target has can be many, so they are not kept.
-        self.remote_versions(&scan.cursor.clone(), last, |version| match keys.contains(&*version.key) {
-            true if keeps_versions => {
-                there.insert((version.key.clone(), version.id.clone()), version);
-            }
-            // Of other servers, only the latest versions are compared.
-            true if version.is_latest => drop(there.insert((version.key.clone(), String::new()), version)),
-            true => {}
-            false if keeps_versions => note_extra(scan, &version),
+        self.remote_versions(&pass.scan.cursor.clone(), last, |version| match keys.contains(&*version.key) {
+            true => drop(there.insert((version.key.clone(), version.id.clone()), version)),
+            false if keeps_versions => pass.note_extra(&version),
             false => {}
         })
         .await?;
+        let pairs = versions.iter().map(|version| (version, self.take_copy(&mut there, version)));
+        let is_pending = |version: &ScannedVersion| {
+            self.copier.state(&version.object.record).is_some_and(|copy| copy.state == CopyState::Pending)
+        };
+        // A version that waits in the queue is not missing.
+        let pairs: Vec<_> = pairs
+            .filter(|(version, _)| version.effect != RuleEffect::Excludes && !is_pending(version))
+            .collect();
+        let compared =
+            futures_util::stream::iter(&pairs).map(|(version, copy)| self.difference(version, copy.as_ref()));
+        let differences: Vec<_> = compared.buffered(PARALLEL).try_collect().await?;
         let mut repairs = Vec::new();
-        for version in versions {
-            let key = version.key.as_str();
-            let id = match keeps_versions {
-                true => self.copier.remote.version_text(version.object.record.head.version),
-                false => String::new(),
-            };
-            let copy = there.remove(&(key.to_owned(), id));
-            // A version that waits in the queue is not missing.
-            if self.state(version) == Some(CopyState::Pending) || !keeps_versions && !version.is_latest {
-                continue;
-            }
-            match copy {
-                None => {
-                    scan.missing += 1;
-                    note(scan, "missing", key, &version.object.record.head.version.to_string());
-                    repairs.push(version.id());
-                }
-                Some(copy) if !version.equals(&copy, keeps_versions) => {
-                    scan.different += 1;
-                    note(scan, "different", key, &version.object.record.head.version.to_string());
-                    repairs.push(version.id());
-                }
-                Some(_) => {}
-            }
+        for ((version, _), difference) in pairs.iter().zip(differences) {
+            repairs.extend(difference.and_then(|difference| self.note(pass, version, difference)));
         }
         if keeps_versions {
-            there.values().for_each(|version| note_extra(scan, version));
+            there.values().for_each(|version| pass.note_extra(version));
         }
         Ok(repairs)
+    }
+
+    /// Takes the copy of a version from a listing. If its id is not known, that is the latest version of the key.
+    fn take_copy(
+        &self,
+        there: &mut BTreeMap<(String, String), ListedVersion>,
+        version: &ScannedVersion,
+    ) -> Option<ListedVersion> {
+        let key = version.key.as_str().to_owned();
+        let id = self.copier.copy_id(&version.object.record).or_else(|| {
+            let listed = there.range((key.clone(), String::new())..).map(|(_, listed)| listed);
+            let latest = listed.take_while(|listed| listed.key == key).find(|listed| listed.is_latest);
+            latest.filter(|_| version.is_latest).map(|listed| listed.id.clone())
+        })?;
+        there.remove(&(key, id))
+    }
+
+    /// Returns the difference between a version and its copy, unless the version has changed during the comparison.
+    async fn difference(
+        &self,
+        version: &ScannedVersion,
+        copy: Option<&ListedVersion>,
+    ) -> Result<Option<CopyDifference>, PassError> {
+        let (record, store) = (&version.object.record, &self.copier.store);
+        // MinIO does not list `a/b` while it has an object `a`.
+        let hidden = match self
+            .copier
+            .copy_id(record)
+            .filter(|_| copy.is_none() && self.copier.remote.kind == TargetKind::Minio)
+        {
+            Some(id) => self.copier.remote.version(version.key.as_str(), &id).await.map_err(failed)?,
+            None => None,
+        };
+        let compared = self.copier.compare((record, version.is_latest), copy.or(hidden.as_ref()));
+        let difference = compared.await.map_err(failed)?;
+        let Some(bucket) = store.buckets().get(self.bucket).await?.filter(|_| difference.is_some()) else {
+            return Ok(None);
+        };
+        let now = store.objects().version(bucket.record.id, &version.key, record.head.version).await?;
+        Ok(difference.filter(|_| now.is_some_and(|now| now.revision == version.object.revision)))
+    }
+
+    /// Counts a difference. Returns the change that mends it, if there is one.
+    fn note(
+        &self,
+        pass: &mut RunningPass,
+        version: &ScannedVersion,
+        difference: CopyDifference,
+    ) -> Option<ExistingVersion> {
+        let (key, id) = (version.key.as_str(), version.object.record.head.version.to_string());
+        let state = self.copier.state(&version.object.record).map(|copy| copy.state);
+        let mut notes = ChangeNotes { forces: pass.state.cause.is_none(), ..ChangeNotes::default() };
+        let what = match difference {
+            CopyDifference::StricterLock => {
+                pass.state.differences += u64::from(pass.state.cause == Some(DuePass::Repair));
+                pass.note("locked for longer at the target", key, &id);
+                return None;
+            }
+            CopyDifference::Missing if !version.is_latest && !self.copier.remote.kind.keeps_versions() => {
+                pass.state.excluded += 1;
+                pass.note("missing, and too old to be copied again", key, &id);
+                return None;
+            }
+            CopyDifference::Missing => {
+                pass.scan.missing += 1;
+                "missing".to_owned()
+            }
+            CopyDifference::Content(what) => {
+                (pass.scan.different, notes.replaces) = (pass.scan.different + 1, true);
+                format!("different {what}")
+            }
+            CopyDifference::Metadata(what) => {
+                pass.scan.different += 1;
+                format!("different {what}")
+            }
+        };
+        pass.note(&what, key, &id);
+        // The queues of the target show the versions that have failed.
+        let has_failed = state == Some(CopyState::Failed);
+        pass.state.differences += u64::from(!pass.scan.repairs && !has_failed);
+        (version.effect == RuleEffect::Copies || !has_failed)
+            .then(|| ExistingVersion { notes, ..version.queued() })
     }
 
     /// Visits the versions at the target after one key, up to another one or to the end.
@@ -249,12 +358,11 @@ impl Scanner {
         after: &str,
         last: Option<&str>,
         mut visit: impl FnMut(ListedVersion),
-    ) -> Result<(), String> {
+    ) -> Result<(), PassError> {
         let mut marker = (!after.is_empty()).then(|| (after.to_owned(), String::new()));
         loop {
-            let page =
-                self.copier.remote.list_versions(marker.as_ref()).await.map_err(|error| error.to_string())?;
-            for version in page.0 {
+            let page = self.copier.remote.list_versions(marker.as_ref()).await.map_err(failed)?;
+            for version in page.0.into_iter().filter(|version| version.key.as_str() > after) {
                 if last.is_some_and(|last| version.key.as_str() > last) {
                     return Ok(());
                 }
@@ -268,29 +376,42 @@ impl Scanner {
     }
 }
 
-fn note_extra(scan: &mut ReplicationScan, version: &ListedVersion) {
-    scan.extra += 1;
-    note(scan, "only at the target", &version.key, &version.id);
-}
-
-/// Keeps a difference as an example.
-fn note(scan: &mut ReplicationScan, what: &str, key: &str, version: &str) {
-    if scan.examples.len() < EXAMPLES {
-        scan.examples.push(format!("{what}: {key} (version {version})"));
-    }
-}
-
-impl Expected {
-    fn id(&self) -> (ObjectKey, VersionId) {
-        (self.key.clone(), self.object.record.head.version)
-    }
-
-    /// Returns whether a copy has the same content. Servers with version ids of their own can have other ETags, too.
-    fn equals(&self, copy: &ListedVersion, keeps_versions: bool) -> bool {
-        let head = &self.object.record.head;
-        if head.is_delete_marker || copy.is_delete_marker {
-            return head.is_delete_marker == copy.is_delete_marker;
+impl RunningPass {
+    fn save(&self, state: &mut ReplicationState, stored: &mut Option<ReplicationScan>) {
+        (state.pass, *stored) = (self.state.clone(), Some(self.scan.clone()));
+        if self.scan.is_running() {
+            return;
         }
-        head.size == copy.size && (!keeps_versions || head.etag.to_string() == copy.etag)
+        if let Some(index) = state.due.iter().position(|due| Some(*due) == self.state.cause) {
+            state.due.remove(index);
+        }
+        if self.scan.compares {
+            state.differences = self.state.differences;
+        }
+    }
+
+    fn note_extra(&mut self, version: &ListedVersion) {
+        self.scan.extra += 1;
+        self.state.differences += u64::from(self.minds_extra);
+        let what = if version.is_latest {
+            "only at the target, and the latest version there"
+        } else {
+            "only at the target"
+        };
+        self.note(what, &version.key, &version.id);
+    }
+
+    /// Keeps a difference as an example.
+    fn note(&mut self, what: &str, key: &str, version: &str) {
+        if self.scan.examples.len() < EXAMPLES {
+            self.scan.examples.push(format!("{what}: {key} (version {version})"));
+        }
+    }
+}
+
+impl ScannedVersion {
+    fn queued(&self) -> ExistingVersion {
+        let (key, version) = (self.key.clone(), self.object.record.head.version);
+        ExistingVersion { key, version, effect: self.effect, notes: ChangeNotes::default() }
     }
 }

@@ -1,5 +1,6 @@
 //! Adds and removes replication targets. What the other server can do is found out before anything is copied there.
 
+use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,11 +18,9 @@ use crate::meta::records::TargetKind;
 use crate::s3::date;
 use crate::s3::etag::ETag;
 use crate::s3::name::ObjectKey;
+use crate::s3::replication::PROBE;
 use crate::store::Original;
 use crate::store::Store;
-
-/// Name of the object that is written and deleted to find out what the target does with version ids.
-const PROBE: &str = ".holdall-replication-probe";
 
 /// Retention of the probe in a bucket that would keep it for longer.
 const PROBE_RETENTION: Duration = Duration::from_secs(3);
@@ -49,7 +48,9 @@ pub async fn probe_target(
     source: ProbeSource<'_>,
 ) -> Result<TargetKind, CopyError> {
     let transport = Arc::clone(transport);
-    let mut remote = Remote { connection, bucket: bucket.to_owned(), kind: TargetKind::Other, transport };
+    let (bucket_name, kind) = (bucket.to_owned(), TargetKind::Other);
+    let mut remote =
+        Remote { connection, bucket: bucket_name, kind, transport, via: None, seen: Rc::default() };
     if remote.setting("versioning", "Status").await?.as_deref() != Some("Enabled") {
         let reason = format!("the bucket {bucket} at the target has no versioning; enable it first");
         return Err(CopyError::Refused(reason));
@@ -82,7 +83,9 @@ impl Remote {
             headers.push(text_header("x-amz-object-lock-mode", "GOVERNANCE"));
             headers.push(text_header("x-amz-object-lock-retain-until-date", date::iso(until)));
         }
-        let response = match self.create(self.request("PUT", PROBE).with_headers(headers), &original).await {
+        // AWS demands the MD5 of the body for a locked object.
+        let request = self.request("PUT", PROBE).with_headers(headers).with_document(Vec::new());
+        let response = match self.create(request, &original).await {
             Ok(response) => response,
             Err(error) if !is_refusal(&error) => return Err(error.into()),
             // AWS refuses a PUT with a version id. A missing permission is a refusal, too, and the next attempt shows it.

@@ -1,6 +1,5 @@
 //! How replication to the targets goes.
 
-use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -21,7 +20,7 @@ pub struct TargetResults {
     pub copied_bytes: u64,
     /// Time of the last copy.
     pub last_copied: Option<Timestamp>,
-    /// Error of the last attempt; `None` if it succeeded.
+    /// Reason why the target takes no copies; `None` if it does.
     pub last_error: Option<String>,
 }
 
@@ -36,15 +35,11 @@ impl ReplicationResults {
 pub(super) struct TargetStatus {
     arn: String,
     results: Arc<ReplicationResults>,
-    /// Number of refusals.
-    refused: Cell<u64>,
-    /// Number of refusals up to which all were tried again. Those that were refused again count again.
-    retried: Cell<u64>,
 }
 
 impl TargetStatus {
-    pub(super) fn new(arn: String, results: Arc<ReplicationResults>) -> Self {
-        Self { arn, results, refused: Cell::new(0), retried: Cell::new(0) }
+    pub(super) const fn new(arn: String, results: Arc<ReplicationResults>) -> Self {
+        Self { arn, results }
     }
 
     fn change(&self, change: impl FnOnce(&mut TargetResults)) {
@@ -69,26 +64,13 @@ impl TargetStatus {
         });
     }
 
-    /// Records that the target has refused an object.
-    pub(super) fn refuse(&self, reason: String) {
-        self.refused.set(self.refused.get() + 1);
-        self.fail(reason);
+    /// Returns the error of the last pass.
+    pub(super) fn error(&self) -> Option<String> {
+        self.results.of(&self.arn).last_error
     }
 
-    /// Returns the number of refusals.
-    pub(super) fn refusals(&self) -> u64 {
-        self.refused.get()
-    }
-
-    /// Forgets the first refusals, which were all tried again.
-    pub(super) fn forget_refusals(&self, count: u64) {
-        self.retried.set(count);
-    }
-
-    /// Records the end of a pass without errors.
+    /// Forgets the error, because a pass has ended without one, or this server does not serve the target.
     pub(super) fn recover(&self) {
-        if self.refused == self.retried {
-            self.change(|results| results.last_error = None);
-        }
+        self.change(|results| results.last_error = None);
     }
 }

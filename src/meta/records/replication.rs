@@ -64,9 +64,12 @@ impl ObjectReplication {
     /// Returns the value of `x-amz-replication-status`, which summarizes all targets.
     pub fn status(&self) -> Option<&'static str> {
         let has = |state| self.copies.iter().any(|copy| copy.state == state);
+        let times = [self.tags_changed, self.retention_changed, self.legal_hold_changed];
+        // Every new replica passes the queues of this site, also if the only target is its origin.
+        let is_new_replica = self.is_replica && times == [Timestamp::default(); 3];
         match () {
             () if has(CopyState::Failed) => Some("FAILED"),
-            () if has(CopyState::Pending) => Some("PENDING"),
+            () if has(CopyState::Pending) && !is_new_replica => Some("PENDING"),
             () if self.is_replica => Some("REPLICA"),
             () if has(CopyState::Completed) => Some("COMPLETED"),
             () => None,

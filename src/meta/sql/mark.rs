@@ -110,6 +110,11 @@ pub(crate) fn deployment_of(mark: &[u8]) -> &[u8] {
     mark.get(..ID_BYTES).unwrap_or(mark)
 }
 
+/// Returns the time of the last adoption in the bytes of a mark, or 0.
+pub(crate) fn adoption_of(mark: &[u8]) -> u64 {
+    Mark::decode(mark).map_or(0, |mark| mark.verify_from)
+}
+
 impl Mark {
     pub(super) fn decode(bytes: &[u8]) -> Result<Self, Mismatch> {
         #[derive(Deserialize)]

@@ -71,6 +71,7 @@ use statements::Statement;
 pub(crate) use binding::MarkStore;
 pub(crate) use bound::DatabaseState;
 pub(crate) use bound::Garbage;
+pub(crate) use mark::adoption_of;
 pub(crate) use mark::deployment_of;
 
 /// The metadata of a deployment in shared mode.

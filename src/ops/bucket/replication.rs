@@ -11,6 +11,7 @@ use crate::s3::name::BucketName;
 use crate::s3::replication::NewRule;
 use crate::s3::replication::Replication;
 use crate::s3::versioning::Versioning;
+use crate::store::Bucket;
 use crate::store::records;
 use crate::store::records::BucketReplication;
 use crate::store::records::ReplicationScan;
@@ -111,6 +112,11 @@ impl Service {
             Ok::<_, Error>(())
         };
         Ok(self.store.buckets().change(&*self.bucket(name).await?, change).await?)
+    }
+
+    /// Returns the position of a bucket in its history, for a site that copies to it.
+    pub(crate) async fn site_position(&self, bucket: &Bucket) -> Result<String, Error> {
+        Ok(self.store.site_position(&bucket.record).await?.to_string())
     }
 
     async fn begin_replication_pass(&self, target: &str) -> Result<(), Error> {

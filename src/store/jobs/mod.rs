@@ -7,6 +7,8 @@ pub(super) mod lease_holder;
 pub(super) mod lifecycle;
 pub(super) mod queue_cursor;
 pub(super) mod replication;
+pub(super) mod replication_outbox;
+pub(super) mod replication_state;
 pub(super) mod state;
 pub(super) mod throttle;
 

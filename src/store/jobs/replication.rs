@@ -2,10 +2,17 @@
 //!
 //! A change is a row in the transaction of the object, like an [event](super::events), in the queue of the target. It only says
 //! which version has changed. The job reads the version as it is when it copies it.
+//!
+//! A target has two more queues. Changes that it has refused wait in one for the next attempt. The other lists the versions that
+//! were skipped, because no attempt can copy them.
 
 use futures_util::StreamExt as _;
 use futures_util::TryStreamExt as _;
 
+use super::replication_outbox::RuleEffect;
+use super::replication_outbox::enqueue;
+use super::replication_state::state_key;
+use super::replication_state::state_row;
 use crate::base::Timestamp;
 use crate::base::VersionId;
 use crate::meta::Expect;
@@ -14,33 +21,21 @@ use crate::meta::Stored;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records;
-use crate::meta::records::BucketReplication;
+use crate::meta::records::ChangeNotes;
 use crate::meta::records::CopyState;
 use crate::meta::records::Event;
 use crate::meta::records::KeyHolder;
-use crate::meta::records::ObjectReplication;
-use crate::meta::records::ReplicationScan;
+use crate::meta::records::ObjectCopy;
+use crate::meta::records::ReplicationState;
 use crate::meta::records::ReplicationTarget;
 use crate::s3::event::EventType;
 use crate::s3::name::ObjectKey;
-use crate::s3::replication::ReplicationRule;
-use crate::s3::versioning::Versioning;
-use crate::store::ChangeOrigin;
 use crate::store::Error;
 use crate::store::JobState;
-use crate::store::Outbox;
 use crate::store::objects::object::Object;
-use crate::store::objects::replica::changed_at;
-use crate::store::objects::versions::VersionedKey;
 
 /// Prefix of the system rows of targets.
 const TARGETS: &str = "replication-target/";
-
-/// Prefix of the system rows of passes over a bucket.
-const SCANS: &str = "replication-scan/";
-
-/// End of the name of the queue with the changes that a target has refused.
-const REFUSED: &str = "/refused";
 
 /// Number of existing versions that are put into a queue at the same time.
 const PARALLEL: usize = 32;
@@ -49,11 +44,24 @@ const PARALLEL: usize = 32;
 pub const EXISTING: &str = "existing";
 
 /// Maximum number of targets.
-const TARGETS_MAX: usize = 10_000;
+pub(crate) const REPLICATION_TARGETS_MAX: usize = 10_000;
 
 /// Returns the name of the queue with the changes that the target with this ARN has refused.
 pub fn refused_queue(arn: &str) -> String {
-    format!("{arn}{REFUSED}")
+    format!("{arn}/refused")
+}
+
+/// Returns the name of the queue with the versions that cannot be copied to the target with this ARN.
+pub(crate) fn skipped_queue(arn: &str) -> String {
+    format!("{arn}/skipped")
+}
+
+pub(super) fn target_key(id: &str) -> RowKey {
+    keys::system(&format!("{TARGETS}{id}"))
+}
+
+pub(super) fn scan_key(id: &str) -> RowKey {
+    keys::system(&format!("replication-scan/{id}"))
 }
 
 /// Returns the number of the queue of the target with this ARN, as the rows of objects contain it.
@@ -61,25 +69,13 @@ pub fn replication_queue(arn: &str) -> u64 {
     keys::event_queue_of(arn)
 }
 
-/// Returns whether a rule copies new versions like this one.
-fn copies_version(rule: &ReplicationRule, object: &records::Object, cause: &ChangeOrigin) -> bool {
-    if object.head.is_delete_marker {
-        // Rules of the lifecycle run on the other side, too.
-        return rule.copies_markers && matches!(cause, ChangeOrigin::Request { .. });
-    }
-    match object.body.encryption.as_ref().map(|encryption| &encryption.holder) {
-        Some(KeyHolder::KeyService { .. }) => rule.copies_kms,
-        _ => true,
-    }
-}
-
 /// Returns whether only the client can read the content, so that it cannot be copied.
-fn is_unreadable(object: &records::Object) -> bool {
+pub(super) fn is_unreadable(object: &records::Object) -> bool {
     object.body.encryption.as_ref().is_some_and(|encryption| encryption.holder == KeyHolder::Customer)
 }
 
 /// Returns the row that says that a version has changed.
-fn change_of(
+pub(super) fn change_of(
     bucket: &records::Bucket,
     key: &str,
     (kind, at): (EventType, Timestamp),
@@ -106,110 +102,12 @@ fn change_of(
     }
 }
 
-impl Outbox<'_> {
-    /// Adds a new version to the queues of the targets that replication rules name, and records in it that its copies are pending.
-    pub(in crate::store) fn replicate(
-        self,
-        transaction: &mut Transaction,
-        versioned_key: &VersionedKey<'_>,
-        cause: &ChangeOrigin,
-        object: &mut records::Object,
-    ) -> Result<(), Error> {
-        let bucket = versioned_key.bucket();
-        let Some(rules) = bucket.shared::<BucketReplication>()? else { return Ok(()) };
-        if versioned_key.versioning != Versioning::Enabled {
-            return Ok(());
-        }
-        let key = versioned_key.key.as_str();
-        let mut replication = ObjectReplication::default();
-        for rule in rules.0.matching(key, &object.body.tags) {
-            if copies_version(rule, object, cause) {
-                let queue = replication_queue(&rule.destination);
-                if is_unreadable(object) {
-                    replication.set_state(queue, CopyState::Failed);
-                    continue;
-                }
-                replication.set_state(queue, CopyState::Pending);
-                let when = (EventType::Put, self.store.clock.now());
-                transaction.add_event(&change_of(bucket, key, when, object, &rule.destination));
-            }
-        }
-        if !replication.copies.is_empty() {
-            object.body.replication = Some(Box::new(replication));
-        }
-        Ok(())
-    }
-
-    /// Adds a change of the metadata of a version to the queues. Returns the version with the time of the change, if it has copies
-    /// or is one.
-    pub(in crate::store) fn replicate_change(
-        self,
-        transaction: &mut Transaction,
-        versioned_key: &VersionedKey<'_>,
-        cause: &ChangeOrigin,
-        object: &records::Object,
-    ) -> Result<Option<records::Object>, Error> {
-        let ChangeOrigin::Request { operation, original, .. } = cause else { return Ok(None) };
-        let bucket = versioned_key.bucket();
-        let rules = bucket.shared::<BucketReplication>()?;
-        if rules.is_none() && object.body.replication.is_none() && original.is_none() {
-            return Ok(None);
-        }
-        let mut object = object.clone();
-        let mut replication = object.body.replication.take().unwrap_or_default();
-        let Some(changed) = changed_at(&mut replication, *operation) else { return Ok(None) };
-        *changed = match original {
-            Some(original) => original.modified,
-            // The clock may be behind that of the server that made the last change.
-            None => self.store.clock.now().max(changed.plus(std::time::Duration::from_millis(1))),
-        };
-        let key = versioned_key.key.as_str();
-        let matching =
-            rules.as_ref().map(|rules| rules.0.matching(key, &object.body.tags)).unwrap_or_default();
-        for rule in matching.into_iter().filter(|_| original.is_none()) {
-            let is_copied = !replication.is_replica || rule.copies_replica_changes;
-            if is_copied && copies_version(rule, &object, cause) && !is_unreadable(&object) {
-                let queue = replication_queue(&rule.destination);
-                // The target may not have a version that is older than the rule, or that it has refused.
-                let kind = match replication.copy(queue).map(|copy| copy.state) {
-                    Some(CopyState::Pending | CopyState::Completed) => EventType::PutTagging,
-                    Some(CopyState::Failed) | None => EventType::Put,
-                };
-                replication.set_state(queue, CopyState::Pending);
-                let when = (kind, self.store.clock.now());
-                transaction.add_event(&change_of(bucket, key, when, &object, &rule.destination));
-            }
-        }
-        object.body.replication = Some(replication);
-        Ok(Some(object))
-    }
-
-    /// Adds the permanent deletion of a version to the queues, if the rules copy deletions.
-    pub(in crate::store) fn replicate_delete(
-        self,
-        transaction: &mut Transaction,
-        versioned_key: &VersionedKey<'_>,
-        cause: &ChangeOrigin,
-        object: &records::Object,
-    ) -> Result<(), Error> {
-        let bucket = versioned_key.bucket();
-        let Some(rules) = bucket.shared::<BucketReplication>()? else { return Ok(()) };
-        if !matches!(cause, ChangeOrigin::Request { original: None, .. })
-            || versioned_key.versioning == Versioning::Never
-        {
-            return Ok(());
-        }
-        let key = versioned_key.key.as_str();
-        for rule in rules.0.matching(key, &object.body.tags).into_iter().filter(|rule| rule.copies_deletes) {
-            let when = (EventType::Delete, self.store.clock.now());
-            let mut change = change_of(bucket, key, when, object, &rule.destination);
-            let queue = replication_queue(&rule.destination);
-            let copy = object.body.replication.as_ref().and_then(|replication| replication.copy(queue));
-            change.copy = copy.and_then(|copy| copy.version.clone());
-            transaction.add_event(&change);
-        }
-        Ok(())
-    }
+/// A version that a pass over the bucket puts into a queue.
+pub(crate) struct ExistingVersion {
+    pub(crate) key: ObjectKey,
+    pub(crate) version: VersionId,
+    pub(crate) effect: RuleEffect,
+    pub(crate) notes: ChangeNotes,
 }
 
 /// A change that was processed, with the version as it was read for that.
@@ -229,13 +127,18 @@ pub struct ProcessedChange<'a> {
 impl<'a> JobState<'a> {
     /// Returns all replication targets.
     pub async fn replication_targets(self) -> Result<Vec<Stored<ReplicationTarget>>, Error> {
-        let rows = self.store.metadata.scan(keys::system(TARGETS), None, TARGETS_MAX).await?;
+        let rows = self.store.metadata.scan(keys::system(TARGETS), None, REPLICATION_TARGETS_MAX).await?;
         Ok(rows.into_iter().map(|(_, row)| row).collect())
     }
 
     /// Adds or replaces a replication target.
     pub async fn put_replication_target(self, target: &ReplicationTarget) -> Result<(), Error> {
-        self.store.put_row(keys::system(&format!("{TARGETS}{}", target.id)), target).await
+        let mut transaction = Transaction::new();
+        if self.store.metadata.get::<ReplicationTarget>(&target_key(&target.id)).await?.is_none() {
+            transaction.put(state_key(&target.id), &state_row(&ReplicationState::default()));
+        }
+        transaction.put(target_key(&target.id), target);
+        self.store.try_commit(transaction).await.map(drop)
     }
 
     /// Deletes a replication target with everything that waits for it.
@@ -243,41 +146,66 @@ impl<'a> JobState<'a> {
         // After a crash, the target is still there, and can be removed again.
         self.forget_copies(target).await?;
         let mut transaction = Transaction::new();
-        transaction.delete(keys::system(&format!("{TARGETS}{}", target.id)));
-        transaction.delete(keys::system(&format!("{SCANS}{}", target.id)));
+        [target_key, scan_key, state_key].iter().for_each(|key| transaction.delete(key(&target.id)));
         self.store.try_commit(transaction).await?;
         // Requests that had read the rules before may have added some.
         self.forget_copies(target).await
     }
 
     async fn forget_copies(self, target: &ReplicationTarget) -> Result<(), Error> {
-        for queue in [target.arn(), refused_queue(&target.arn())] {
-            loop {
-                let rows = self.events_for(&queue, None, super::events::EVENTS_OF_COMMIT).await?;
-                if rows.is_empty() {
-                    break;
-                }
-                for (row, event) in rows {
-                    self.forget_copy(row, &event.record, &target.arn()).await?;
-                }
-            }
+        let arn = target.arn();
+        for queue in [arn.clone(), refused_queue(&arn), skipped_queue(&arn)] {
+            self.forget_queue(&queue, &arn, |_| None).await?;
         }
         Ok(())
     }
 
-    /// Deletes a change of a target that was removed, and the state of the copy, which would be pending for ever.
-    async fn forget_copy(self, row: RowKey, event: &Event, target: &str) -> Result<(), Error> {
+    /// Gives up the changes that a target has refused and the versions that were skipped. Returns their number.
+    pub(crate) async fn drop_replication_failures(self, arn: &str) -> Result<u64, Error> {
+        let state = |copy: &ObjectCopy| match copy.state {
+            // Only a change of the metadata was refused, and the id of the copy must stay.
+            CopyState::Failed => copy.version.is_some().then_some(CopyState::Completed),
+            state => Some(state),
+        };
+        let refused = self.forget_queue(&refused_queue(arn), arn, state).await?;
+        Ok(refused + self.forget_queue(&skipped_queue(arn), arn, state).await?)
+    }
+
+    /// Deletes the changes in a queue, and returns their number. `state` returns the new state of their copies.
+    async fn forget_queue(
+        self,
+        queue: &str,
+        target: &str,
+        state: impl Fn(&ObjectCopy) -> Option<CopyState>,
+    ) -> Result<u64, Error> {
+        let (mut count, mut after, state) = (0, None, &state);
+        loop {
+            let rows = self.events_for(queue, after, super::events::EVENTS_OF_COMMIT).await?;
+            let Some((last, _)) = rows.last() else { return Ok(count) };
+            (count, after) = (count + rows.len() as u64, Some(last.clone()));
+            let forgotten = futures_util::stream::iter(&rows)
+                .map(|(row, event)| self.forget_copy((row, &event.record), target, state));
+            forgotten.buffer_unordered(PARALLEL).try_collect::<()>().await?;
+        }
+    }
+
+    async fn forget_copy(
+        self,
+        (row, event): (&RowKey, &Event),
+        target: &str,
+        state: &impl Fn(&ObjectCopy) -> Option<CopyState>,
+    ) -> Result<(), Error> {
         let queue = replication_queue(target);
         loop {
             let mut transaction = Transaction::new();
             transaction.delete(row.clone());
-            if let (Ok(key), Some(version)) = (ObjectKey::new(&event.key), event.version)
-                && let Some(bucket) = self.store.buckets().get_by_name(&event.bucket).await?
-                && let Some(mut object) =
-                    self.store.objects().version(bucket.record.id, &key, version).await?
+            if let Some(mut object) = self.changed_version(event).await?
                 && let Some(replication) = &mut object.record.body.replication
             {
-                replication.copies.retain(|copy| copy.queue != queue);
+                match replication.copy(queue).and_then(state) {
+                    Some(state) => replication.set_state(queue, state),
+                    None => replication.copies.retain(|copy| copy.queue != queue),
+                }
                 transaction.expect(Expect::Revision(object.row.clone(), object.revision));
                 transaction.put(object.row, &object.record);
             }
@@ -287,15 +215,11 @@ impl<'a> JobState<'a> {
         }
     }
 
-    /// Returns the pass over the bucket of a target.
-    pub async fn replication_scan(self, id: &str) -> Result<Option<ReplicationScan>, Error> {
-        let row = self.store.metadata.get(&keys::system(&format!("{SCANS}{id}"))).await?;
-        Ok(row.map(|row| row.record))
-    }
-
-    /// Saves the state of a pass, or begins one.
-    pub async fn put_replication_scan(self, id: &str, scan: &ReplicationScan) -> Result<(), Error> {
-        self.store.put_row(keys::system(&format!("{SCANS}{id}")), scan).await
+    /// Returns the version that a change is about, if it exists.
+    pub(crate) async fn changed_version(self, event: &Event) -> Result<Option<Object>, Error> {
+        let (Ok(key), Some(version)) = (ObjectKey::new(&event.key), event.version) else { return Ok(None) };
+        let Some(bucket) = self.store.buckets().get_by_name(&event.bucket).await? else { return Ok(None) };
+        self.store.objects().version(bucket.record.id, &key, version).await
     }
 
     /// Puts existing versions into the queue of a target, unless they wait there already. Returns how many were added.
@@ -305,42 +229,64 @@ impl<'a> JobState<'a> {
         target: &str,
         versions: &[(ObjectKey, VersionId)],
     ) -> Result<u64, Error> {
-        // Commits at the same time share one sync.
-        let added = futures_util::stream::iter(versions)
-            .map(|version| self.copy_one(bucket, target, version))
-            .buffer_unordered(PARALLEL);
-        added.try_fold(0, async |sum, is_added| Ok(sum + u64::from(is_added))).await
+        let existing = |(key, version): &(ObjectKey, VersionId)| ExistingVersion {
+            key: key.clone(),
+            version: *version,
+            effect: RuleEffect::Copies,
+            notes: ChangeNotes::default(),
+        };
+        self.enqueue_existing(bucket, target, &versions.iter().map(existing).collect::<Vec<_>>()).await
     }
 
-    async fn copy_one(
+    /// The same for versions with notes. Versions of one key that follow each other keep their order.
+    pub(crate) async fn enqueue_existing(
         self,
         bucket: &records::Bucket,
         target: &str,
-        (key, version): &(ObjectKey, VersionId),
+        versions: &[ExistingVersion],
+    ) -> Result<u64, Error> {
+        // Commits at the same time share one sync.
+        let keys = futures_util::stream::iter(versions.chunk_by(|one, next| one.key == next.key));
+        let added = keys.map(|versions| async move {
+            let mut added = 0;
+            for version in versions {
+                added += u64::from(self.enqueue_one(bucket, target, version).await?);
+            }
+            Ok::<_, Error>(added)
+        });
+        added.buffer_unordered(PARALLEL).try_fold(0, async |sum, added| Ok(sum + added)).await
+    }
+
+    async fn enqueue_one(
+        self,
+        bucket: &records::Bucket,
+        target: &str,
+        ExistingVersion { key, version, effect, notes }: &ExistingVersion,
     ) -> Result<bool, Error> {
         let mut retry = self.store.commit_retry(&keys::current(bucket.id, key.as_str()));
         loop {
             retry.next_attempt().await?;
-            let found = self.store.objects().version(bucket.id, key, *version).await?;
-            let Some(mut object) = found.filter(|object| !is_unreadable(&object.record)) else {
+            let Some(mut object) = self.store.objects().version(bucket.id, key, *version).await? else {
                 return Ok(false);
             };
-            let replication = object.record.body.replication.get_or_insert_default();
-            let queue = replication_queue(target);
-            if replication.copy(queue).is_some_and(|copy| copy.state == CopyState::Pending) {
+            let copies = object.record.body.replication.as_ref();
+            let copy = copies.and_then(|replication| replication.copy(replication_queue(target)));
+            let is_copied = *effect == RuleEffect::Copies;
+            if copy.is_some_and(|copy| copy.state == CopyState::Pending)
+                || is_copied && is_unreadable(&object.record)
+            {
                 return Ok(false);
             }
-            replication.set_state(queue, CopyState::Pending);
             let when = (EventType::Put, self.store.clock.now());
             let mut change = change_of(bucket, key.as_str(), when, &object.record, target);
             EXISTING.clone_into(&mut change.rule);
             let mut transaction = Transaction::new();
             transaction.expect(Expect::Revision(object.row.clone(), object.revision));
-            transaction.add_event(&change);
+            enqueue(&mut transaction, &mut object.record, *effect, (change, notes.clone()));
             transaction.put(object.row, &object.record);
             // Copies to other targets, and new versions, change the row as well.
             if self.store.try_commit(transaction).await? {
-                return Ok(true);
+                return Ok(is_copied);
             }
         }
     }
@@ -360,15 +306,36 @@ impl<'a> JobState<'a> {
 
     /// Moves changes that the target has refused into a queue of their own, so that they do not delay others.
     pub async fn refuse_copy(self, change: ProcessedChange<'_>, first: &Event) -> Result<(), Error> {
+        let receiver = refused_queue(change.target);
+        self.fail_copy(change, Event { receiver, ..first.clone() }).await
+    }
+
+    /// Replaces changes by one in the queue of refused changes or of skipped versions, which its receiver names.
+    pub(crate) async fn fail_copy(self, change: ProcessedChange<'_>, failed: Event) -> Result<(), Error> {
         loop {
             let mut transaction = Transaction::new();
             change.rows.iter().for_each(|row| transaction.delete(row.clone()));
             self.record_state(&mut transaction, &change, CopyState::Failed).await?;
-            transaction.add_event(&Event { receiver: refused_queue(change.target), ..first.clone() });
+            transaction.add_event(&failed);
             if self.store.try_commit(transaction).await? {
                 return Ok(());
             }
         }
+    }
+
+    /// Replaces changes that the target has refused again by one change, at the place of the first.
+    pub(crate) async fn renew_refusal(self, rows: &[RowKey], refused: &Event) -> Result<(), Error> {
+        let Some((first, others)) = rows.split_first() else { return Ok(()) };
+        let stored = self.store.metadata.get::<Event>(first).await?;
+        let Some(old) = stored.filter(|old| !others.is_empty() || old.record != *refused) else {
+            return Ok(());
+        };
+        let mut transaction = Transaction::new();
+        // An operator may drop the change at the same time.
+        transaction.expect(Expect::Revision(first.clone(), old.revision));
+        transaction.put(first.clone(), refused);
+        others.iter().for_each(|row| transaction.delete(row.clone()));
+        self.store.try_commit(transaction).await.map(drop)
     }
 
     /// Records the upload that copies a large object, so that another attempt continues it.

@@ -215,8 +215,9 @@ impl<'a> ObjectIndex<'a> {
             transaction.expect_quota(id);
         }
         self.store.note_change(&mut transaction, &updated.row);
+        let change = (&old.record, &updated.record);
         let replicated =
-            self.store.outbox().replicate_change(&mut transaction, &versioned_key, cause, &updated.record)?;
+            self.store.outbox().replicate_change(&mut transaction, &versioned_key, cause, change)?;
         transaction.put(updated.row.clone(), replicated.as_ref().unwrap_or(&updated.record));
         self.store.outbox().schedule_lifecycle_task(&mut transaction, &versioned_key)?;
         self.store.outbox().schedule_move(&mut transaction, &versioned_key, &updated.record);
@@ -346,6 +347,8 @@ impl<'a> ObjectIndex<'a> {
         let change = self.demote_latest(transaction, versioned_key, latest, &pending.object.head).await?;
         change.stamp(&mut pending.object.head);
         self.apply_latest_change(transaction, versioned_key, &change).await?;
+        // An append or a rename begins with the row of another version, whose copies are not those of the new one.
+        pending.object.body.replication = None;
         self.store.outbox().replicate(transaction, versioned_key, &pending.cause, &mut pending.object)?;
         // Write the new references after the old version is released: a copy of an object onto itself
         // references the same blobs again.

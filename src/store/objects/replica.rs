@@ -22,6 +22,7 @@ use crate::meta::records::ObjectHead;
 use crate::meta::records::ObjectReplication;
 use crate::s3::etag::ETag;
 use crate::s3::name::ObjectKey;
+use crate::s3::object_lock::Retention;
 use crate::s3::operation::Operation;
 use crate::s3::versioning::Versioning;
 use crate::store::ChangeOrigin;
@@ -44,7 +45,7 @@ pub struct Original {
     pub modified: Timestamp,
     /// Entity tag, which depends on the parts and the encryption of the original.
     pub etag: Option<ETag>,
-    /// `true` if the version moves here for good. Then it is no replica, and can be copied on.
+    /// `true` if the version moves here for good. Then it is no replica, but a version of this site.
     pub is_import: bool,
 }
 
@@ -132,7 +133,7 @@ impl ChangeOrigin {
     }
 
     /// Returns whether a change of an object's metadata is newer than that of this server. If both are equally old, the same one
-    /// wins on both sides.
+    /// wins on both sides. A stricter retention always wins, because the other side does not let the weaker one replace it.
     pub fn supersedes(&self, old: &records::Object, new: &records::Object) -> bool {
         let (Some(original), Self::Request { operation, .. }) = (self.original(), self) else { return true };
         let changed = old.body.replication.as_ref().map_or(Timestamp::default(), |replication| {
@@ -143,7 +144,9 @@ impl ChangeOrigin {
             let retention = body.retention.map(|retention| retention.until);
             (body.tags.clone(), retention, body.legal_hold)
         };
+        let (before, after) = (old.body.retention, new.body.retention);
         match original.is_import {
+            false if before != after && Retention::stricter(before, after) == after => true,
             // A source has no time of the change. It wins until a user changes the metadata here.
             true => original.modified >= changed,
             false => (original.modified, values(new)) > (changed, values(old)),
@@ -211,6 +214,7 @@ impl ObjectIndex<'_> {
     ) -> Result<(), UpdateError<R>> {
         let row =
             self.place_replica(transaction, (versioned_key, latest), &mut pending.object, original).await?;
+        self.store.outbox().replicate(transaction, versioned_key, &pending.cause, &mut pending.object)?;
         self.write_pending(transaction, versioned_key, pending, row).await?;
         self.store.outbox().record_event(
             transaction,
@@ -247,6 +251,7 @@ impl ObjectIndex<'_> {
             if !hides_object {
                 transaction.expect_quota(versioned_key.bucket);
             }
+            self.store.outbox().replicate(&mut transaction, &versioned_key, cause, &mut marker)?;
             transaction.put(row, &marker);
             self.store.outbox().record_event(
                 &mut transaction,

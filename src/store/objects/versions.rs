@@ -530,12 +530,12 @@ impl<'a> ObjectIndex<'a> {
         let change = self.demote_latest(transaction, versioned_key, latest, &marker.head).await?;
         change.stamp(&mut marker.head);
         self.apply_latest_change(transaction, versioned_key, &change).await?;
-        self.store.outbox().replicate(transaction, versioned_key, cause, &mut marker)?;
         if matches!(cause, ChangeOrigin::Server) {
-            // Passes over the bucket must not copy it, because rules of the lifecycle run on the other side, too.
+            // No rule copies it, because rules of the lifecycle run on the other side, too.
             marker.body.replication =
                 Some(Box::new(ObjectReplication { is_local: true, ..ObjectReplication::default() }));
         }
+        self.store.outbox().replicate(transaction, versioned_key, cause, &mut marker)?;
         transaction.put(versioned_key.delete_marker(), &marker);
         self.store.outbox().record_event(
             transaction,

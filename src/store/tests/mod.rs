@@ -14,7 +14,7 @@ mod objects;
 mod part_scrub;
 mod races;
 mod repair;
-mod replication;
+pub(crate) mod replication;
 pub(crate) mod shared_mode;
 mod space;
 mod versions;

@@ -8,8 +8,11 @@ use crate::base::RequestId;
 use crate::base::VersionId;
 use crate::meta::records::BucketReplication;
 use crate::meta::records::BucketVersioning;
+use crate::meta::records::ChangeNotes;
 use crate::meta::records::CopyState;
 use crate::s3::event::EventType;
+use crate::s3::object_lock::Retention;
+use crate::s3::object_lock::RetentionMode;
 use crate::s3::operation::Operation;
 use crate::s3::replication;
 use crate::s3::versioning::Versioning;
@@ -269,7 +272,24 @@ async fn a_repeated_copy_keeps_newer_metadata() {
     });
 }
 
-async fn replicated(fixture: &Fixture, settings: &str) -> Arc<Bucket> {
+/// Adds the target that the rules of [`replicated`] name, and returns its ARN.
+pub(crate) async fn add_target(fixture: &Fixture) -> String {
+    let target = records::ReplicationTarget {
+        id: "one".to_owned(),
+        bucket: "bucket".to_owned(),
+        endpoint: String::new(),
+        remote_bucket: "backup".to_owned(),
+        region: String::new(),
+        access_key: String::new(),
+        secret: Vec::new(),
+        kind: records::TargetKind::Holdall,
+        added: Timestamp::default(),
+    };
+    fixture.store.job_state().put_replication_target(&target).await.unwrap();
+    target.arn()
+}
+
+pub(crate) async fn replicated(fixture: &Fixture, settings: &str) -> Arc<Bucket> {
     let bucket = versioned(fixture).await;
     let rule = format!(
         "<ReplicationConfiguration><Rule><Status>Enabled</Status><Priority>1</Priority><Filter/>\
@@ -371,4 +391,122 @@ async fn a_refused_change_waits_in_a_queue_of_its_own() {
     assert_eq!(state(&fixture, &bucket).await, Some("FAILED"));
     assert_eq!(queued(&fixture, TARGET).await, []);
     assert_eq!(queued(&fixture, &refused_queue(TARGET)).await, [EventType::Put]);
+}
+
+async fn notes(fixture: &Fixture, queue: &str) -> Vec<ChangeNotes> {
+    let events = fixture.store.job_state().events_for(queue, None, 100).await.unwrap();
+    events.iter().map(|(_, event)| ChangeNotes::of(&event.record)).collect()
+}
+
+#[tokio::test]
+async fn a_replica_is_queued_with_the_sites_that_it_has_passed() {
+    let fixture = Fixture::new(1, 1);
+    let settings = "<SourceSelectionCriteria><ReplicaModifications><Status>Enabled</Status></ReplicaModifications>\
+                    </SourceSelectionCriteria>";
+    let (bucket, sites) = (replicated(&fixture, settings).await, vec!["a".to_owned()]);
+    for (number, body) in [(5, Some(&b"body"[..])), (5, Some(b"body")), (6, None)] {
+        site::coming_via(sites.clone(), copy(&fixture, &bucket, original(number), body)).await.unwrap();
+    }
+    copy(&fixture, &bucket, imported(7, AT_MINIO), Some(b"body")).await.unwrap();
+    let via: Vec<_> = notes(&fixture, TARGET).await.into_iter().map(|notes| notes.via).collect();
+    assert_eq!(
+        via,
+        [Some(sites.clone()), Some(sites), None],
+        "a repeated copy is no change, and an import is one of this site"
+    );
+}
+
+#[tokio::test]
+async fn what_a_rule_cannot_copy_is_listed_with_its_reason() {
+    use records::KeyHolder;
+    let kms = KeyHolder::KeyService { key_id: "key".to_owned(), context: String::new(), bucket_key: false };
+    let deletes = "<DeleteReplication><Status>Disabled</Status></DeleteReplication>";
+    let disabled = "<SourceSelectionCriteria><SseKmsEncryptedObjects><Status>Disabled</Status></SseKmsEncryptedObjects>\
+                    </SourceSelectionCriteria>";
+    for (holder, settings, status, reason) in [
+        (KeyHolder::Customer, deletes, Some("FAILED"), Some("SSE-C")),
+        (kms.clone(), "", Some("FAILED"), Some("SseKmsEncryptedObjects")),
+        (kms.clone(), deletes, Some("PENDING"), None),
+        (kms, &format!("{deletes}{disabled}"), None, None),
+    ] {
+        let fixture = Fixture::new(1, 1);
+        let bucket = replicated(&fixture, settings).await;
+        let encryption = Some(Box::new(records::Encryption { holder, data_key: Vec::new() }));
+        let new = NewObject { encryption, ..NewObject::default() };
+        fixture
+            .store
+            .objects()
+            .put(&bucket, &name("key"), new, fixture.stage(b"").await, always)
+            .await
+            .unwrap();
+        assert_eq!(state(&fixture, &bucket).await, status, "{settings}");
+        let skipped = notes(&fixture, &skipped_queue(TARGET)).await;
+        assert_eq!(skipped.len(), usize::from(reason.is_some()), "{settings}");
+        assert!(skipped.iter().all(|notes| notes.reason.as_ref().unwrap().contains(reason.unwrap())));
+    }
+}
+
+/// The job bypasses a lock at the target only as far as these notes allow.
+#[tokio::test]
+async fn a_change_says_which_locks_a_user_has_weakened() {
+    let fixture = Fixture::new(1, 1);
+    let (bucket, objects) = (replicated(&fixture, "").await, fixture.store.objects());
+    put(&fixture, &bucket, request(Operation::PutObject, None)).await;
+    let now = SystemClock.now();
+    let day = |days: u64| now.plus(std::time::Duration::from_secs(days * 86_400));
+    for (days, is_held) in [(5, true), (9, true), (2, true), (2, false)] {
+        let mut object = fixture.object(&bucket, "key").await.unwrap();
+        object.record.body.retention = Some(Retention { mode: RetentionMode::Governance, until: day(days) });
+        object.record.body.legal_hold = Some(is_held);
+        let cause = request(Operation::PutObjectRetention, None);
+        assert!(objects.update(&bucket, &name("key"), &object, &cause).await.unwrap());
+    }
+    let found: Vec<_> =
+        notes(&fixture, TARGET).await.iter().map(|notes| (notes.bypass, notes.lifts_hold)).collect();
+    let shortened = Some(records::RetentionBypass { before: day(9), after: Some(day(2)) });
+    assert_eq!(found[1..], [(None, false), (None, false), (shortened, false), (None, true)]);
+    // The other side does not take the shorter retention in place of its own, so the longer one must win here, although it is older.
+    let old = fixture.object(&bucket, "key").await.unwrap().record;
+    let earlier = request(Operation::PutObjectRetention, Some(original(5)));
+    for (days, wins) in [(3, true), (1, false)] {
+        let mut new = old.clone();
+        new.body.retention = Some(Retention { mode: RetentionMode::Governance, until: day(days) });
+        assert_eq!(earlier.supersedes(&old, &new), wins);
+    }
+}
+
+#[tokio::test]
+async fn a_renamed_object_does_not_keep_the_copies_of_its_source() {
+    let fixture = Fixture::new(1, 1);
+    let bucket = versioned(&fixture).await;
+    copy(&fixture, &bucket, original(5), Some(b"body")).await.unwrap();
+    let (source, cause) =
+        (fixture.object(&bucket, "key").await.unwrap(), request(Operation::RenameObject, None));
+    let (from, to) = (&name("key"), &name("new"));
+    let input =
+        RenameInput { bucket: &bucket, from, source: &source, to, retention: None, owner: "", cause: &cause };
+    fixture.store.objects().rename(input, always).await.unwrap();
+    assert_eq!(fixture.object(&bucket, "new").await.unwrap().record.body.replication, None);
+}
+
+#[tokio::test]
+async fn a_comparison_does_not_end_the_copying_of_older_objects() {
+    let fixture = Fixture::new(1, 1);
+    let jobs = fixture.store.job_state();
+    add_target(&fixture).await;
+    let pass = |compares, begun| records::ReplicationScan {
+        compares,
+        begun: Timestamp::from_secs(begun),
+        ..Default::default()
+    };
+    jobs.put_replication_scan("one", &pass(false, 1)).await.unwrap();
+    jobs.put_replication_scan("one", &pass(true, 2)).await.unwrap();
+    jobs.begin_due_pass("one").await.unwrap();
+    assert_eq!(jobs.replication_scan("one").await.unwrap(), Some(pass(true, 2)));
+    let ended = records::ReplicationScan { ended: Timestamp::from_secs(3), ..pass(true, 2) };
+    jobs.put_replication_scan("one", &ended).await.unwrap();
+    jobs.begin_due_pass("one").await.unwrap();
+    let next = jobs.replication_scan("one").await.unwrap().unwrap();
+    assert!(next.is_running() && next.copies());
+    assert_eq!(jobs.replication_state("older").await.unwrap().due, [records::DuePass::Upgrade]);
 }

@@ -445,6 +445,7 @@ export default {
     copyDeletes: 'Also delete versions there that are deleted here for good',
     newOnly: 'Do not copy files that exist already',
     refusedCopies: 'Refused by the other server',
+    skippedCopies: 'Cannot be copied',
     lastCopied: 'Last copy',
     targetWorks: 'The target works.',
     copyMissing: 'Copy what was never copied',

@@ -442,6 +442,7 @@ export default {
     copyDeletes: '此处永久删除的版本，在另一端也删除',
     newOnly: '不复制已有文件',
     refusedCopies: '被另一台服务器拒绝',
+    skippedCopies: '无法复制',
     lastCopied: '上次复制',
     targetWorks: '目标工作正常。',
     copyMissing: '复制从未复制过的内容',

@@ -46,10 +46,11 @@ function Target({ target, run }) {
   return html`<li class="entry">
     <div class="grow">
       <b>${name}</b>
-      ${target.last_error && html`<p class="problem">${target.last_error}</p>`}
+      ${each(target.problems, problem => html`<p class="problem">${problem}</p>`)}
       <${Facts} lines=${[
         [words('waiting'), words('waitingSize', { number: count(target.waiting), size: size(target.waiting_bytes) })],
         [words('refusedCopies'), target.refused > 0 && count(target.refused)],
+        [words('skippedCopies'), target.skipped > 0 && count(target.skipped)],
         [words('oldest'), target.oldest && dateTime(target.oldest)],
         [words('lastCopied'), target.last_copied && dateTime(target.last_copied)],
       ]} />

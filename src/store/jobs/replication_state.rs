@@ -1,0 +1,175 @@
+//! The state of a replication target and of the pass over its bucket, and what the lifecycle must wait for.
+
+use super::replication::is_unreadable;
+use super::replication::refused_queue;
+use super::replication::replication_queue;
+use super::replication::scan_key;
+use super::replication::target_key;
+use crate::base::Timestamp;
+use crate::meta::RowKey;
+use crate::meta::Stored;
+use crate::meta::Transaction;
+use crate::meta::keys;
+use crate::meta::records;
+use crate::meta::records::BucketReplication;
+use crate::meta::records::CopyState;
+use crate::meta::records::Cursor;
+use crate::meta::records::DuePass;
+use crate::meta::records::PassState;
+use crate::meta::records::ReplicationScan;
+use crate::meta::records::ReplicationState;
+use crate::meta::records::ReplicationTarget;
+use crate::store::Error;
+use crate::store::JobState;
+
+/// Returns the key of the row with the state of a target.
+pub(super) fn state_key(id: &str) -> RowKey {
+    keys::system(&format!("replication-state/{id}"))
+}
+
+pub(super) fn state_row(state: &ReplicationState) -> Cursor {
+    // Numbers and strings always have a JSON form.
+    Cursor { position: serde_json::to_vec(state).unwrap_or_default() }
+}
+
+/// Decodes the state of a target. Only targets of older releases have no row.
+fn state_of(row: Option<&Stored<Cursor>>) -> Result<ReplicationState, Error> {
+    let Some(row) = row else {
+        return Ok(ReplicationState { due: vec![DuePass::Upgrade], ..ReplicationState::default() });
+    };
+    serde_json::from_slice(&row.record.position)
+        .map_err(|error| Error::internal("read the state of a replication target", error.to_string()))
+}
+
+impl ReplicationState {
+    /// Adds a pass to those that are due. If the same kind of pass runs, it begins again, because it may have passed keys
+    /// that have changed.
+    pub(crate) fn demand(&mut self, pass: DuePass) {
+        let running = usize::from(self.pass.cause == Some(pass));
+        if self.due.iter().filter(|due| **due == pass).count() <= running {
+            self.due.push(pass);
+        }
+    }
+}
+
+impl ReplicationScan {
+    pub(crate) fn is_running(&self) -> bool {
+        self.ended == Timestamp::default()
+    }
+
+    /// Returns whether the pass puts versions into the queue.
+    pub(crate) const fn copies(&self) -> bool {
+        !self.compares || self.repairs
+    }
+}
+
+impl JobState<'_> {
+    /// Returns the pass over the bucket of a target.
+    pub async fn replication_scan(self, id: &str) -> Result<Option<ReplicationScan>, Error> {
+        Ok(self.store.metadata.get(&scan_key(id)).await?.map(|row| row.record))
+    }
+
+    /// Saves the state of a pass, or begins one. The work of a pass that it replaces is done afterwards.
+    pub async fn put_replication_scan(self, id: &str, scan: &ReplicationScan) -> Result<(), Error> {
+        let begin = |state: &mut ReplicationState, stored: &mut Option<ReplicationScan>| {
+            let replaced = stored.replace(scan.clone());
+            if replaced.as_ref().is_some_and(|replaced| replaced.begun == scan.begun) {
+                return;
+            }
+            let cause = std::mem::take(&mut state.pass).cause;
+            match replaced.filter(|replaced| replaced.is_running() && cause.is_none()) {
+                Some(old) if !old.compares && scan.compares => state.demand(DuePass::Copy),
+                Some(old) if old.repairs && !scan.repairs => state.demand(DuePass::Repair),
+                _ => {}
+            }
+        };
+        self.change_replication_state(id, begin).await
+    }
+
+    /// Returns the state of a target.
+    pub(crate) async fn replication_state(self, id: &str) -> Result<ReplicationState, Error> {
+        state_of(self.store.metadata.get::<Cursor>(&state_key(id)).await?.as_ref())
+    }
+
+    /// Changes the state of a target and its pass in one commit. After a conflict, `change` runs again with the new rows.
+    pub(crate) async fn change_replication_state(
+        self,
+        id: &str,
+        change: impl Fn(&mut ReplicationState, &mut Option<ReplicationScan>),
+    ) -> Result<(), Error> {
+        let metadata = &self.store.metadata;
+        loop {
+            let state_stored = metadata.get::<Cursor>(&state_key(id)).await?;
+            let scan_stored = metadata.get::<ReplicationScan>(&scan_key(id)).await?;
+            let old = (state_of(state_stored.as_ref())?, scan_stored.as_ref().map(|row| row.record.clone()));
+            let (mut state, mut scan) = old.clone();
+            change(&mut state, &mut scan);
+            if (&state, &scan) == (&old.0, &old.1) {
+                return Ok(());
+            }
+            let mut transaction = Transaction::new();
+            transaction.expect_unchanged(state_key(id), state_stored.map(|row| row.revision));
+            transaction.expect_unchanged(scan_key(id), scan_stored.map(|row| row.revision));
+            // The job can end after its target was removed.
+            if metadata.get::<ReplicationTarget>(&target_key(id)).await?.is_some() {
+                transaction.put(state_key(id), &state_row(&state));
+            }
+            if let Some(scan) = scan.as_ref().filter(|_| scan != old.1) {
+                transaction.put(scan_key(id), scan);
+            }
+            if self.store.try_commit(transaction).await? {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Begins the first pass that is due, unless a pass runs.
+    pub(crate) async fn begin_due_pass(self, id: &str) -> Result<(), Error> {
+        let begun = self.store.clock.now();
+        let begin = |state: &mut ReplicationState, scan: &mut Option<ReplicationScan>| {
+            let is_free = !scan.as_ref().is_some_and(ReplicationScan::is_running);
+            if let Some(&cause) = state.due.first().filter(|_| is_free) {
+                let (compares, repairs) =
+                    (matches!(cause, DuePass::Compare | DuePass::Repair), cause == DuePass::Repair);
+                *scan = Some(ReplicationScan { compares, repairs, begun, ..ReplicationScan::default() });
+                state.pass = PassState { cause: Some(cause), ..PassState::default() };
+            }
+        };
+        self.change_replication_state(id, begin).await
+    }
+
+    /// Returns whether a target must still get this version, or a change of it. The lifecycle then leaves the version alone.
+    pub(crate) async fn awaits_copy(
+        self,
+        bucket: &records::Bucket,
+        object: &records::Object,
+    ) -> Result<bool, Error> {
+        let copies = object.body.replication.as_deref();
+        let has_rules = bucket.shared::<BucketReplication>()?.is_some();
+        if is_unreadable(object) || !has_rules && copies.is_none_or(|of| of.copies.is_empty()) {
+            return Ok(false);
+        }
+        let targets = self.replication_targets().await?.into_iter().map(|row| row.record);
+        for target in targets.filter(|target| target.bucket == bucket.name) {
+            let arn = target.arn();
+            // A state without a change in a queue will stay as it is.
+            let queues = match copies.and_then(|of| of.copy(replication_queue(&arn))).map(|copy| copy.state) {
+                Some(CopyState::Pending) => vec![arn.clone(), refused_queue(&arn)],
+                Some(CopyState::Failed) => vec![refused_queue(&arn)],
+                Some(CopyState::Completed) | None => Vec::new(),
+            };
+            for queue in queues {
+                if !self.events_for(&queue, None, 1).await?.is_empty() {
+                    return Ok(true);
+                }
+            }
+            // A pass may still put the version into the queue.
+            let is_due = !self.replication_state(&target.id).await?.due.is_empty();
+            let scan = self.replication_scan(&target.id).await?;
+            if is_due || scan.is_some_and(|scan| scan.is_running() && scan.copies()) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}
