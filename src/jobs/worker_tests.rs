@@ -217,7 +217,8 @@ async fn a_command_counts_for_a_job_that_waits_for_its_rate() {
 #[test]
 fn the_saved_state_does_not_undo_a_command() {
     let control = JobControl::new("job", 0, Arc::default(), Arc::new(SystemClock));
-    let saved = records::Job { paused: true, rate_bytes_per_second: 7, ..records::Job::default() };
+    let saved = crate::meta::records::Job { paused: true, rate_bytes_per_second: 7, ..Default::default() };
+    let settings = |row: &crate::meta::records::Job| (row.rate_bytes_per_second, row.paused);
     control.command(Command::Resume);
     control.restore(&saved);
     assert_eq!(settings(&control.state_row(Vec::new())), (7, false));

@@ -152,20 +152,19 @@ impl Pipeline {
         Ok(reply)
     }
 
-    /// Serves a request of another Holdall that copies to this one, and tells it the position of the bucket.
-    async fn serve_site(
+    /// Runs a request of another Holdall that copies to this one, and tells it the position of the bucket.
+    async fn run_for_site(
         &self,
+        admitted: &Admitted<'_>,
         request: &Request<'_>,
         route: &Route,
+        payload: PayloadVerification,
         body: &mut RequestBody,
-        log: &mut RequestLog,
     ) -> Result<Reply, Error> {
-        let (admitted, payload) =
-            self.gateway.admit(Entrance::S3, request, Some(route), HeadSignature, log).await?;
         let text = request.text(VIA_HEADER)?.unwrap_or_default();
         let sites = site::parse_sites(text)
             .map_err(|error| Error::with(ErrorCode::InvalidArgument, format!("{VIA_HEADER}: {error}")))?;
-        let mut reply = site::coming_via(sites, self.run(&admitted, request, route, payload, body)).await?;
+        let mut reply = site::coming_via(sites, self.run(admitted, request, route, payload, body)).await?;
         // The position shows how busy the server is, so only requests that need more than read access get it.
         let is_privileged =
             route.operation == Operation::GetBucketVersioning || copies_original(route.operation, request);
@@ -231,11 +230,13 @@ impl FrontEnd for Pipeline {
             Operation::PostObject => Box::pin(post_object::upload(self, request, route, body, log)).await,
             Operation::Iam => Box::pin(iam::serve(self, request, body, log)).await,
             Operation::Preflight => Box::pin(self.preflight(request, route, log)).await,
-            _ if request.has(VIA_HEADER) => Box::pin(self.serve_site(request, route, body, log)).await,
             _ => {
                 let (admitted, payload) =
                     self.gateway.admit(Entrance::S3, request, Some(route), HeadSignature, log).await?;
-                self.run(&admitted, request, route, payload, body).await
+                match request.has(VIA_HEADER) {
+                    true => Box::pin(self.run_for_site(&admitted, request, route, payload, body)).await,
+                    false => self.run(&admitted, request, route, payload, body).await,
+                }
             }
         }
     }

@@ -50,18 +50,18 @@ struct Guesses {
 }
 
 /// Reason why an attempt has failed.
-enum SendError {
+enum UploadFailure {
     Target(ClientError),
     Source(CopyError),
 }
 
-impl From<ClientError> for SendError {
+impl From<ClientError> for UploadFailure {
     fn from(error: ClientError) -> Self {
         Self::Target(error)
     }
 }
 
-impl From<CopyError> for SendError {
+impl From<CopyError> for UploadFailure {
     fn from(error: CopyError) -> Self {
         Self::Source(error)
     }
@@ -90,20 +90,20 @@ impl Copier {
             };
             match sent {
                 Ok(version) => return Ok(version),
-                Err(SendError::Target(error)) if guesses.has_md5 && error.code() == "BadDigest" => {
+                Err(UploadFailure::Target(error)) if guesses.has_md5 && error.code() == "BadDigest" => {
                     guesses.has_md5 = false
                 }
-                Err(SendError::Target(error)) if guesses.has_key && error.code().starts_with("KMS.") => {
+                Err(UploadFailure::Target(error)) if guesses.has_key && error.code().starts_with("KMS.") => {
                     guesses.has_key = false
                 }
                 // Not all servers say that the encryption is the reason.
-                Err(SendError::Target(error)) if body.encryption.is_some() && is_refusal(&error) => {
+                Err(UploadFailure::Target(error)) if body.encryption.is_some() && is_refusal(&error) => {
                     return Err(CopyError::Refused(format!(
                         "{error} (the copy must be encrypted, like its original)"
                     )));
                 }
-                Err(SendError::Target(error)) => return Err(error.into()),
-                Err(SendError::Source(error)) => return Err(error),
+                Err(UploadFailure::Target(error)) => return Err(error.into()),
+                Err(UploadFailure::Source(error)) => return Err(error),
             }
         }
     }
@@ -121,7 +121,11 @@ impl Copier {
         Ok(())
     }
 
-    async fn copy_whole(&self, source: &Source<'_>, guesses: Guesses) -> Result<Option<String>, SendError> {
+    async fn copy_whole(
+        &self,
+        source: &Source<'_>,
+        guesses: Guesses,
+    ) -> Result<Option<String>, UploadFailure> {
         let object = &source.object.record;
         let checksum = object.body.checksum.as_ref().map(|checksum| checksum.checksum.clone());
         let algorithm = checksum.as_ref().map(Checksum::algorithm).filter(|algorithm| self.knows(*algorithm));
@@ -143,7 +147,7 @@ impl Copier {
         change: &Change,
         source: &Source<'_>,
         guesses: Guesses,
-    ) -> Result<Option<String>, SendError> {
+    ) -> Result<Option<String>, UploadFailure> {
         let key = source.key.as_str();
         let parts =
             self.store.blobs().parts_of(&source.object.record).await.map_err(|error| match error {
@@ -201,7 +205,7 @@ impl Copier {
         change: &Change,
         source: &Source<'_>,
         guesses: Guesses,
-    ) -> Result<String, SendError> {
+    ) -> Result<String, UploadFailure> {
         self.abort_upload(change).await?;
         let mut headers = self.headers(source, guesses.has_key);
         if let Some(checksum) = self.announced_checksum(source) {
@@ -223,7 +227,7 @@ impl Copier {
         upload: &str,
         part: &SentPart,
         headers: HeaderList,
-    ) -> Result<String, SendError> {
+    ) -> Result<String, UploadFailure> {
         let number = part.number.to_string();
         let request = self.remote.request("PUT", source.key.as_str()).with("partNumber", &number);
         let mut request = request.with("uploadId", upload).with_headers(headers);

@@ -14,6 +14,7 @@ use super::remote::is_missing;
 use super::remote::unless_refused;
 use super::remote::version_id;
 use crate::auth::Secret;
+use crate::base::Timestamp;
 use crate::client::text_header;
 use crate::crypto::DataKey;
 use crate::meta::RowKey;
@@ -296,6 +297,9 @@ impl Copier {
         if is_marker {
             return Ok(Attempt::Sent(self.copy_marker(source).await?));
         }
+        if let Some(id) = known.as_deref().filter(|_| change.notes.replaces) {
+            self.check_replaceable(source, id).await?;
+        }
         let id = self.copy_content(change, source).await?;
         // If another Holdall had this version, it has kept its own metadata.
         if self.remote.kind == TargetKind::Holdall || self.may_drop_metadata(&source.object.record) {
@@ -310,6 +314,12 @@ impl Copier {
         let is_old = change.is_repeated.get() || change.was_refused || change.event.rule == EXISTING;
         let is_replica = record.body.replication.as_ref().is_some_and(|of| of.is_replica);
         let was_sent = !change.has_content || self.state(record).is_some_and(|copy| copy.version.is_some());
+        let changes = record
+            .body
+            .replication
+            .as_ref()
+            .map(|of| [of.tags_changed, of.retention_changed, of.legal_hold_changed]);
+        let is_old = is_old || changes.is_some_and(|times| times != [Timestamp::default(); 3]);
         let may_exist = match self.remote.kind.keeps_versions() {
             // A second marker with the same id changes nothing.
             true => {

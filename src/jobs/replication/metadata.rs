@@ -11,6 +11,7 @@ use super::copier::Source;
 use super::remote::CopyError;
 use super::remote::is_missing;
 use super::remote::is_refusal;
+use super::remote::unless_refused;
 use crate::base::Timestamp;
 use crate::client::ClientError;
 use crate::client::HeaderList;
@@ -108,6 +109,22 @@ impl Copier {
             results.push(self.put(&copy, "legal-hold", s3_documents::legal_hold(is_on), Vec::new()).await);
         }
         results.into_iter().collect()
+    }
+
+    /// Refuses to replace a copy that has locks of its own. MinIO would replace the locks together with the content.
+    pub(super) async fn check_replaceable(&self, source: &Source<'_>, id: &str) -> Result<(), CopyError> {
+        if self.remote.kind != TargetKind::Minio {
+            return Ok(());
+        }
+        let (key, body) = (source.key.as_str(), &source.object.record.body);
+        // A bucket without object lock refuses these requests.
+        let theirs = unless_refused(self.remote.retention(key, id).await)?.flatten();
+        let is_held = unless_refused(self.remote.is_held(key, id).await)? == Some(true);
+        let is_covered = covers(body.retention, theirs.filter(|theirs| theirs.holds(self.clock.now())));
+        match is_covered && (!is_held || body.legal_hold == Some(true)) {
+            true => Ok(()),
+            false => Err(CopyError::Refused("the copy is different, and has a lock of its own".to_owned())),
+        }
     }
 
     /// Weakens the locks of the copy of a deleted version, as a user did before the deletion.

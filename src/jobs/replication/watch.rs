@@ -30,7 +30,7 @@ use crate::store::Bucket;
 /// Time between two updates of the state of a target.
 const TICK: Duration = Duration::from_secs(1);
 
-/// Time between two requests to another Holdall.
+/// Time between two requests to another Holdall, and to a target that has failed.
 const HOLDALL_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Time between two checks of other servers, which may charge for requests.
@@ -42,7 +42,7 @@ const RESPONSE_MAX: Duration = Duration::from_secs(15);
 /// Age of a witness from which it is not checked again. Lifecycle rules at the target can delete it after a day.
 const WITNESS_AGE_MAX: Duration = Duration::from_secs(20 * 3600);
 
-/// What the requests to a target have shown since its state was saved.
+/// Facts that the requests to a target have shown since its state was saved.
 #[derive(Default)]
 pub(super) struct Sightings {
     /// Id of a target that is a Holdall.
@@ -129,9 +129,10 @@ impl TargetWatch<'_> {
         }
         let has_changes = seen.has_changes.take() || last.as_ref().is_none_or(|last| last.is_outdated);
         let is_holdall = self.copier.remote.kind == TargetKind::Holdall;
-        let interval = if is_holdall { HOLDALL_INTERVAL } else { OTHER_INTERVAL };
+        let has_failed = last.as_ref().is_some_and(|last| last.error.is_some());
+        let interval = if is_holdall || has_failed { HOLDALL_INTERVAL } else { OTHER_INTERVAL };
         let is_new = state.witness.is_none() && seen.site().is_none() && seen.last_copy.borrow().is_some();
-        match last.as_mut().filter(|last| last.at.elapsed() < interval && last.error.is_none() && !is_new) {
+        match last.as_mut().filter(|last| last.at.elapsed() < interval && (has_failed || !is_new)) {
             Some(last) => last.is_outdated = has_changes,
             None => {
                 let error = within(RESPONSE_MAX, self.check(&bucket, &state))

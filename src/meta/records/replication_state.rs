@@ -10,7 +10,7 @@ use crate::base::Timestamp;
 /// Name of the entry in the metadata of an event that contains the notes.
 const NOTES: &str = "replication";
 
-/// What a change in a queue of replication needs in addition to its version.
+/// Facts about a change in a queue of replication that its version does not have.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct ChangeNotes {

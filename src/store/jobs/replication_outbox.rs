@@ -35,7 +35,7 @@ const CUSTOMER_KEY: &str = "it is encrypted with SSE-C, so only its owner can re
 /// Reason why a version with SSE-KMS has no copy.
 const WITHOUT_KMS: &str = "it is encrypted with SSE-KMS, and the rule has no SseKmsEncryptedObjects; enable or disable that setting";
 
-/// What a rule does with a version that matches its filter.
+/// Effect of a rule on a version that matches its filter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum RuleEffect {
     Copies,
