@@ -11,7 +11,7 @@ fn refusal(name: &str, operation: Operation) -> Option<ErrorCode> {
 
 #[test]
 fn headers_of_missing_features_are_refused() {
-    for name in REFUSED {
+    for name in REFUSED.iter().chain([&MINIO_REPLICATION]) {
         assert_eq!(refusal(name, Operation::PutObject), Some(ErrorCode::NotImplemented), "{name}");
     }
 }
