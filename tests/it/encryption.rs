@@ -226,3 +226,21 @@ fn without_its_vault_a_server_returns_503() {
     wait_for_status(&server, Some("the job vault failed"));
     server.stop();
 }
+
+/// Small pieces are stored in the metadata, and large ones in part files. A read passes from one kind to the other.
+#[test]
+fn encrypted_objects_with_small_and_large_appends_can_be_read() {
+    let server = Server::start();
+    let client = server.client_with_bucket("bucket");
+    let mut whole = body(0, 5);
+    assert_eq!(put(&client, "/bucket/log", "AES256", None, whole.clone()).status, 200);
+    for (seed, length) in (1..).zip([60_000, 60_000, 200_000, 7, 70_000, 9]) {
+        let request =
+            client.request("PUT", "/bucket/log").header("x-amz-write-offset-bytes", &whole.len().to_string());
+        assert_eq!(request.body(body(seed, length)).send().status, 200);
+        whole.extend(body(seed, length));
+        assert!(client.get("/bucket/log").body == whole, "after piece {seed}");
+    }
+    let range = client.request("GET", "/bucket/log").header("range", "bytes=120000-320020").send();
+    assert!(range.body == whole[120_000..=320_020]);
+}

@@ -117,6 +117,9 @@ impl UploadEncryption {
     }
 }
 
+/// Number of bytes of inline parts that are returned at once.
+const PLAIN_CHUNK_BYTES: u64 = 64 << 10;
+
 /// Range of an encrypted body in a part file.
 pub(in crate::store) struct EncryptedRange {
     id: BlobId,
@@ -124,13 +127,20 @@ pub(in crate::store) struct EncryptedRange {
     /// Requested bytes of the body.
     requested: Range<u64>,
     windows: VecDeque<Window>,
+    /// Number of bytes of inline parts between the previous range and this one. They are already decrypted.
+    plain_before: u64,
 }
 
 impl EncryptedRange {
     /// Creates a range of the body of blob `id`. `size` is the length of the complete body before encryption.
     pub(in crate::store) fn new(key: &DataKey, id: BlobId, size: u64, range: Range<u64>) -> Self {
         let windows = windows(size, range.clone()).collect();
-        Self { id, key: key.body_key(id.as_bytes()), requested: range, windows }
+        Self { id, key: key.body_key(id.as_bytes()), requested: range, windows, plain_before: 0 }
+    }
+
+    /// Returns the range for a source in which this many decrypted bytes come before it.
+    pub(in crate::store) fn after_plain(self, bytes: u64) -> Self {
+        Self { plain_before: bytes, ..self }
     }
 
     /// Returns the ranges of the part file that must be read, in order.
@@ -139,8 +149,8 @@ impl EncryptedRange {
     }
 }
 
-/// Decrypts encrypted ranges, one after the other. Bytes after the last range are returned unchanged: they are the inline
-/// last part of an object, which is already decrypted.
+/// Decrypts encrypted ranges, one after the other. Bytes before, between and after them are returned unchanged: they are
+/// inline parts, which are already decrypted.
 pub(in crate::store) struct Decryption<S> {
     source: S,
     ranges: VecDeque<EncryptedRange>,
@@ -171,7 +181,12 @@ impl<S: Stream<Item = Result<Bytes, Error>> + Unpin> Decryption<S> {
     }
 
     async fn next(&mut self) -> Option<Result<Bytes, Error>> {
-        while let Some(range) = self.ranges.front() {
+        while let Some(range) = self.ranges.front_mut() {
+            if range.plain_before > 0 {
+                let length = range.plain_before.min(PLAIN_CHUNK_BYTES);
+                range.plain_before -= length;
+                return Some(self.read_exactly(length).await?.map(BytesMut::freeze));
+            }
             let Some(window) = range.windows.front() else {
                 self.ranges.pop_front();
                 continue;

@@ -137,13 +137,15 @@ pub(in crate::store) struct Segment {
 struct ReadPlan {
     segments: VecDeque<Segment>,
     encrypted_ranges: VecDeque<EncryptedRange>,
+    /// Number of bytes of inline parts after the last encrypted range.
+    inline_bytes: u64,
 }
 
 pub(in crate::store) enum SegmentBody {
     /// Id of a part file, and the length of its payload.
     Blob(BlobId, u64),
     /// Bytes of a part that is stored with its metadata. They are read when the object is opened, because the reclaimer
-    /// waits only for reads of part files. Only the last part of an object can be so small.
+    /// waits only for reads of part files. In an object with appends, any part can be so small.
     Inline(Bytes),
 }
 
@@ -187,7 +189,7 @@ impl<'a> BlobStore<'a> {
         if !self.store.is_shared() && self.store.objects().has_changed(object).await? {
             return Err(OpenError::Changed);
         }
-        let ReadPlan { segments, encrypted_ranges } = self.plan(&object.record, range, data_key).await?;
+        let ReadPlan { segments, encrypted_ranges, .. } = self.plan(&object.record, range, data_key).await?;
         let archived = self.archived_source(&object.record, &segments).await?.map(|archived| archived.id);
         read_guard.pin_blobs(match archived {
             Some(id) => vec![id],
@@ -296,6 +298,7 @@ impl<'a> BlobStore<'a> {
                     PartBody::Blob(id) => plan.add_blob(id, part.size, range, data_key),
                     PartBody::Inline(id) => {
                         let bytes = self.read_inline(id, part.size, &range, data_key).await?;
+                        plan.inline_bytes += bytes.len() as u64;
                         plan.segments.push_back(Segment { body: SegmentBody::Inline(bytes), range });
                     }
                     // An empty part needs no segment.
@@ -349,7 +352,8 @@ impl ReadPlan {
         let Some(data_key) = data_key else {
             return self.segments.push_back(segment(range));
         };
-        let encrypted = EncryptedRange::new(data_key, id, size, range);
+        let encrypted = EncryptedRange::new(data_key, id, size, range)
+            .after_plain(std::mem::take(&mut self.inline_bytes));
         self.segments.extend(encrypted.ranges_to_read().map(segment));
         self.encrypted_ranges.push_back(encrypted);
     }
