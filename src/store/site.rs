@@ -74,16 +74,23 @@ impl Store {
         Ok(hex::encode(&digest.finalize()[..SITE_DIGITS / 2]))
     }
 
-    /// Returns the position of a bucket. It includes all commits that have ended.
-    pub(crate) async fn site_position(&self, bucket: &records::Bucket) -> Result<SitePosition, Error> {
+    /// Returns the position of a bucket. It includes all commits that have ended. There is none while the metadata takes no
+    /// commits, because this start may not have begun its epoch yet.
+    pub(crate) async fn site_position(
+        &self,
+        bucket: &records::Bucket,
+    ) -> Result<Option<SitePosition>, Error> {
         let (site, run) = (self.site(bucket).await?, self.site_identity().await?.run);
         let position = SitePosition { site, run, ..SitePosition::default() };
         if self.is_shared() {
-            return Ok(position);
+            return Ok(Some(position));
+        }
+        if self.metadata.has_stopped() {
+            return Ok(None);
         }
         let epoch = self.metadata.get::<Epoch>(&keys::system("epoch")).await?;
         let (epoch, first_commit) = epoch.map_or((0, 0), |row| (row.record.number, row.revision));
-        Ok(SitePosition { epoch, first_commit, last_commit: self.metadata.newest_commit(), ..position })
+        Ok(Some(SitePosition { epoch, first_commit, last_commit: self.metadata.newest_commit(), ..position }))
     }
 
     async fn site_identity(&self) -> Result<&SiteIdentity, Error> {
@@ -107,11 +114,11 @@ impl SitePosition {
         let is_next_start = self.epoch.checked_add(1) == Some(now.epoch);
         // A change between volumes and a shared database keeps the data, but not the numbers of its commits.
         let has_commits = self.epoch > 0 && now.epoch > 0;
-        let kept = if now.epoch > self.epoch { now.first_commit.saturating_sub(1) } else { now.last_commit };
+        let has_gone_back = now.epoch <= self.epoch || now.first_commit <= self.last_commit;
         match () {
             () if self.site != now.site => Some(DuePass::Repair),
             () if self.run == now.run => None,
-            () if has_commits && (now.epoch < self.epoch || kept < self.last_commit) => Some(DuePass::Repair),
+            () if has_commits && has_gone_back => Some(DuePass::Repair),
             () if has_commits && is_next_start => None,
             // The source has not seen all starts, and one of them may have followed a restore.
             () => Some(DuePass::Compare),

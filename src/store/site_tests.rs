@@ -20,7 +20,7 @@ fn a_restart_differs_from_a_restore() {
         (position(2, 6, (100, 900)), Some(Repair), "a backup that lacks one commit"),
         (position(2, 4, (70, 900)), Some(Repair), "a backup of an earlier start"),
         (position(2, 5, (80, 90)), Some(Repair), "the same backup again"),
-        (position(2, 5, (80, 900)), Some(Compare), "the same backup again, with later writes"),
+        (position(2, 5, (80, 900)), Some(Repair), "the same backup again, with later writes"),
         (position(2, 8, (95, 900)), Some(Repair), "a backup, and restarts"),
         (position(2, 7, (150, 900)), Some(Compare), "a start that the source has not seen"),
         (position(2, 0, (0, 0)), Some(Compare), "a move to a shared database"),

@@ -169,7 +169,7 @@ impl Pipeline {
         let is_privileged =
             route.operation == Operation::GetBucketVersioning || copies_original(route.operation, request);
         if let Some(bucket) = admitted.buckets.target().filter(|_| is_privileged) {
-            reply.set(POSITION_HEADER, &self.service.site_position(bucket).await?);
+            reply.set_optional(POSITION_HEADER, self.service.site_position(bucket).await?.as_deref());
         }
         Ok(reply)
     }

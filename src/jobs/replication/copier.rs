@@ -260,7 +260,7 @@ impl Copier {
             (Some(_), Some(_)) if exists => self.remote.seen.note_copy(source, self.clock.now()),
             // The version was deleted while it was copied. The deletion lacks the id of the copy, or came from the target.
             (Some(_), Some(copy)) if own_id.is_some() || copies_deletes() => {
-                let identity = self.remote.identity(&source.original);
+                let identity = self.remote.change_identity(&source.original);
                 self.remote.delete(source.key.as_str(), &copy, identity).await?;
             }
             _ => {}

@@ -152,7 +152,7 @@ impl Copier {
         let Some((id, original)) = self.deleted_copy(change, change.event.copy.as_ref()) else {
             return Ok(());
         };
-        let identity = self.remote.identity(&original);
+        let identity = self.remote.change_identity(&original);
         let refusal = match self.remote.delete(key, &id, identity.clone()).await {
             Err(error) if is_refusal(&error) => error,
             result => return Ok(result?),
@@ -232,7 +232,7 @@ impl Copier {
     ) -> Result<(), ClientError> {
         let request =
             self.remote.request("PUT", copy.key).with(resource, "").with_optional("versionId", copy.id);
-        let request = request.with_headers(self.remote.identity(&copy.original)).with_headers(headers);
+        let request = request.with_headers(self.remote.change_identity(&copy.original)).with_headers(headers);
         self.remote.send(request.with_document(document)).await.map(drop)
     }
 }

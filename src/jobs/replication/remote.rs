@@ -145,6 +145,12 @@ impl Remote {
         }
     }
 
+    /// Returns the headers of a request that changes or deletes a copy. MinIO must not take it for its own replication, for which
+    /// it ignores locks.
+    pub(super) fn change_identity(&self, original: &Original) -> HeaderList {
+        if self.kind == TargetKind::Holdall { self.identity(original) } else { Vec::new() }
+    }
+
     /// Returns the version id as the target writes it.
     pub(super) fn version_text(&self, version: VersionId) -> String {
         let id = version.to_string();

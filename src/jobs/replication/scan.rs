@@ -135,7 +135,7 @@ impl Scanner<'_> {
             return Err(failed("no replication rule names the target"));
         }
         let copies_deletes = rules.rules.iter().any(|rule| rule.destination == *arn && rule.copies_deletes);
-        pass.minds_extra = copies_deletes && pass.state.cause == Some(DuePass::Repair);
+        pass.minds_extra = copies_deletes && pass.state.cause.is_some();
         let (versions, last) = self.versions(&bucket.record, &rules, pass).await?;
         let excluded = versions.iter().filter(|version| version.effect == RuleEffect::Excludes).count();
         pass.state.excluded += excluded as u64;
@@ -322,7 +322,7 @@ impl Scanner<'_> {
         let mut notes = ChangeNotes { forces: pass.state.cause.is_none(), ..ChangeNotes::default() };
         let what = match difference {
             CopyDifference::StricterLock => {
-                pass.state.differences += u64::from(pass.state.cause == Some(DuePass::Repair));
+                pass.state.differences += u64::from(pass.state.cause.is_some());
                 pass.note("locked for longer at the target", key, &id);
                 return None;
             }

@@ -149,6 +149,8 @@ impl TargetWatch<'_> {
         let error = self.status.error().or_else(|| last.as_ref()?.error.clone());
         let positions = seen.positions.take();
         let save = |state: &mut ReplicationState, _: &mut _| {
+            // Changes that failed at the beginning or the end of an outage may count as refused.
+            state.retries += u64::from(state.error.is_some() && error.is_none());
             state.error.clone_from(&error);
             positions.iter().for_each(|position| follow(state, position, has_changes));
         };

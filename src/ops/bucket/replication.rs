@@ -115,8 +115,8 @@ impl Service {
     }
 
     /// Returns the position of a bucket in its history, for a site that copies to it.
-    pub(crate) async fn site_position(&self, bucket: &Bucket) -> Result<String, Error> {
-        Ok(self.store.site_position(&bucket.record).await?.to_string())
+    pub(crate) async fn site_position(&self, bucket: &Bucket) -> Result<Option<String>, Error> {
+        Ok(self.store.site_position(&bucket.record).await?.map(|position| position.to_string()))
     }
 
     async fn begin_replication_pass(&self, target: &str) -> Result<(), Error> {
