@@ -1,6 +1,7 @@
 //! Targets of event notifications.
 
 use std::fmt;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use zeroize::Zeroizing;
@@ -98,6 +99,8 @@ pub struct EventTarget {
     pub other_arns: Vec<String>,
     /// Setting or variable that defines the target. `None` if an administrator has added it at run time.
     pub setting: Option<String>,
+    /// Files with CAs, client certificate and key that replace those of `outgoing.*`. Only variables of MinIO set them.
+    pub(crate) tls_files: [Option<PathBuf>; 3],
 }
 
 /// Name of the setting that defines targets, as messages show it.
@@ -146,7 +149,10 @@ impl EventTarget {
                 "the URL of the target {id} has no valid port; a password needs %2F for /, %3F for ? and %23 for #"
             ));
         }
-        if path.is_empty() && !matches!(kind, TargetKind::Webhook) {
+        // The default exchange of AMQP has no name, and takes the name of a queue as routing key.
+        let names_queue = |pair: &str| pair.strip_prefix("routing_key=").is_some_and(|key| !key.is_empty());
+        let is_default_exchange = kind == TargetKind::Amqp && query.split('&').any(names_queue);
+        if path.is_empty() && kind != TargetKind::Webhook && !is_default_exchange {
             return Err(format!(
                 "the URL of the target {id} needs a path: the name of the topic, exchange, subject or stream"
             ));
@@ -164,6 +170,7 @@ impl EventTarget {
             is_aws: false,
             other_arns: Vec::new(),
             setting: None,
+            tls_files: [None, None, None],
         };
         for option in options.split('&').filter(|option| !option.is_empty()) {
             target.set_option(option)?;

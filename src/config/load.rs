@@ -81,8 +81,7 @@ fn read(sources: &Sources, machine: &Machine) -> (Loaded, Vec<String>) {
                 .extend(apply(&mut loaded, setting, &given, origin).map(|why| format!("{variable}: {why}")));
         }
     }
-    let (targets, warnings) = minio_targets::read(&sources.environment);
-    loaded.warnings.extend(warnings);
+    let targets = minio_targets::read(&sources.environment, &mut loaded.warnings, &mut problems);
     // Targets with the same ARN are those of our own settings.
     for target in targets {
         if loaded.config.events.targets.iter().all(|other| other.arn() != target.arn()) {
@@ -96,6 +95,10 @@ fn read(sources: &Sources, machine: &Machine) -> (Loaded, Vec<String>) {
         let name = setting.flag.unwrap_or(setting.key);
         let problem = apply(&mut loaded, setting, &Given::new(values.clone()), Origin::Flag(name));
         problems.extend(problem.map(|why| format!("{name}: {why}")));
+    }
+    for target in &loaded.config.events.targets {
+        let (id, setting) = (&target.id, target.setting.as_deref().unwrap_or_default());
+        problems.extend(target.check().err().map(|why| format!("{setting}: the target {id}: {why}")));
     }
     problems.extend(minio_variables::apply(&mut loaded, &sources.environment));
     // Settings are equal whether a default is given or not. This one depends on other settings.

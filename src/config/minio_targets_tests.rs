@@ -1,9 +1,39 @@
 use super::*;
 
-fn targets(variables: &[(&str, &str)]) -> (Vec<EventTarget>, Vec<String>) {
+/// Returns targets, warnings and problems.
+fn outcome(variables: &[(&str, &str)]) -> (Vec<EventTarget>, Vec<String>, Vec<String>) {
     let environment: Vec<(String, String)> =
         variables.iter().map(|(name, text)| (format!("{PREFIX}{name}"), (*text).to_owned())).collect();
-    read(&environment)
+    let (mut warnings, mut problems) = (Vec::new(), Vec::new());
+    (read(&environment, &mut warnings, &mut problems), warnings, problems)
+}
+
+fn targets(variables: &[(&str, &str)]) -> (Vec<EventTarget>, Vec<String>) {
+    let (targets, warnings, problems) = outcome(variables);
+    assert!(problems.is_empty() && targets.iter().all(|target| target.check().is_ok()), "{problems:?}");
+    (targets, warnings)
+}
+
+/// Returns the variables of a target `A` of each kind, with more or other ones.
+fn with<'a>(more: &[(&'a str, &'a str)]) -> Vec<(&'a str, &'a str)> {
+    let mut variables = BTreeMap::from([
+        ("WEBHOOK_ENABLE_A", "on"),
+        ("WEBHOOK_ENDPOINT_A", "http://h"),
+        ("KAFKA_ENABLE_A", "on"),
+        ("KAFKA_BROKERS_A", "h:1"),
+        ("KAFKA_TOPIC_A", "t"),
+        ("AMQP_ENABLE_A", "on"),
+        ("AMQP_URL_A", "amqp://h"),
+        ("AMQP_ROUTING_KEY_A", "queue"),
+        ("NATS_ENABLE_A", "on"),
+        ("NATS_ADDRESS_A", "h:1"),
+        ("NATS_SUBJECT_A", "s"),
+        ("MQTT_ENABLE_A", "on"),
+        ("MQTT_BROKER_A", "tcp://h:1"),
+        ("MQTT_TOPIC_A", "t"),
+    ]);
+    variables.extend(more.iter().copied());
+    variables.into_iter().collect()
 }
 
 #[test]
@@ -74,4 +104,96 @@ fn other_targets_are_named_in_a_warning() {
         );
     }
     assert_eq!(targets(&[("WEBHOOK_ENABLE_A", "off"), ("WEBHOOK_ENDPOINT_A", "http://h")]), (vec![], vec![]));
+}
+
+#[test]
+fn every_way_to_ask_for_tls_gives_tls() {
+    for variable in [
+        ("MQTT_BROKER_A", "tcps://h:1"),
+        ("MQTT_BROKER_A", "SSL://h:1"),
+        ("MQTT_BROKER_A", "tls://h:1"),
+        ("NATS_ADDRESS_A", "tls://h:1, tls://i:1"),
+        ("NATS_CERT_AUTHORITY_A", "/ca.pem"),
+        ("NATS_CLIENT_CERT_A", "/client.pem"),
+        ("NATS_TLS_HANDSHAKE_FIRST_A", "on"),
+        ("KAFKA_TLS_A", "True"),
+        ("AMQP_URL_A", "amqps://h"),
+    ] {
+        let (found, _) = targets(&with(&[variable]));
+        let secure: Vec<String> = found
+            .iter()
+            .filter(|target| target.uses_tls)
+            .map(|target| target.kind.name().to_uppercase())
+            .collect();
+        assert!(secure.len() == 1 && variable.0.starts_with(&secure[0]), "{variable:?}: {secure:?}");
+    }
+}
+
+#[test]
+fn a_target_has_its_own_certificates() {
+    let files =
+        [("NATS_CERT_AUTHORITY_A", "ca"), ("NATS_CLIENT_CERT_A", "cert"), ("NATS_CLIENT_KEY_A", "key")];
+    let (found, _) = targets(&with(&files));
+    let own: Vec<_> = found.iter().filter(|target| target.tls_files != [None, None, None]).collect();
+    assert_eq!(own.len(), 1);
+    assert_eq!(own[0].tls_files, ["ca", "cert", "key"].map(|name| Some(PathBuf::from(name))));
+}
+
+#[test]
+fn what_is_not_understood_is_an_error_that_names_the_variable() {
+    for more in [
+        &[("MQTT_BROKER_A", "wss://h:1")][..],
+        &[("MQTT_BROKER_A", "ws://h:1")],
+        &[("MQTT_BROKER_A", "tcp://h:1/path")],
+        &[("NATS_ADDRESS_A", "wss://h:1")],
+        &[("KAFKA_BROKERS_A", "SSL://h:1")],
+        &[("AMQP_URL_A", "http://h")],
+        &[("AMQP_URL_A", "amqps://me:secret@h/?cacertfile=x")],
+        &[("WEBHOOK_ENDPOINT_A", "kafka://h/t")],
+        &[("KAFKA_TLS_A", "required")],
+        &[("KAFKA_ENABLE_A", "sure")],
+        &[("KAFKA_SASL_MECHANISM_A", "gssapi"), ("KAFKA_SASL_A", "on")],
+        &[("KAFKA_TLS_SKIP_VERIFY_A", "on"), ("KAFKA_TLS_A", "on")],
+        &[("KAFKA_CLIENT_TLS_CERT_A", "/client.pem")],
+        &[("WEBHOOK_CLIENT_KEY_A", "/key.pem")],
+        &[("NATS_NKEY_SEED_A", "secret")],
+        &[("NATS_USER_CREDENTIALS_A", "/user.creds")],
+        &[("NATS_STREAMING_A", "on")],
+        &[("KAFKA_TLS_VERSION_A", "1.3")],
+        &[("MQTT_RETAIN", "on")],
+        &[("PULSAR_ENABLE", "on")],
+    ] {
+        let (.., problems) = outcome(&with(more));
+        let name = format!("{PREFIX}{}", more[0].0);
+        assert!(problems.len() == 1 && problems[0].starts_with(&name), "{name}: {problems:?}");
+        assert!(!problems[0].contains("secret"), "{problems:?}");
+    }
+}
+
+#[test]
+fn variables_without_a_meaning_here_change_nothing() {
+    let more = [
+        ("WEBHOOK_QUEUE_DIR_A", "/events"),
+        ("WEBHOOK_QUEUE_LIMIT_A", "10"),
+        ("WEBHOOK_CLIENT_CERT_A", ""),
+        ("MQTT_COMMENT_A", "text"),
+        ("MQTT_QOS_A", "0"),
+        ("KAFKA_TLS_CLIENT_AUTH_A", "0"),
+        ("KAFKA_TLS_SKIP_VERIFY_A", "on"),
+        ("AMQP_EXCHANGE_TYPE_A", "direct"),
+        ("NATS_STREAMING_A", "off"),
+        ("MYSQL_TABLE_A", "events"),
+        // Kubernetes sets these for services with such names.
+        ("SERVICE_HOST", "192.0.2.1"),
+        ("WEBHOOK_PORT_80_TCP", "tcp://192.0.2.1:80"),
+    ];
+    let plain = targets(&with(&[]));
+    assert_eq!((plain.0.len(), plain.1.len()), (5, 0));
+    assert_eq!(targets(&with(&more)), plain);
+}
+
+#[test]
+fn a_variable_without_a_target_is_named_in_a_warning() {
+    let (_, warnings) = targets(&with(&[("KAFKA_TLS_B", "on")]));
+    assert!(warnings.len() == 1 && warnings[0].contains("KAFKA_TLS_B is ignored"), "{warnings:?}");
 }

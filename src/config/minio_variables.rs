@@ -189,13 +189,16 @@ fn with_file(environment: &[(String, String)]) -> Result<Vec<(String, String)>, 
     Ok(variables)
 }
 
+/// Returns whether Kubernetes describes a service with this variable. It does so if the name of the service begins with `minio`.
+pub(super) fn is_of_service(name: &str) -> bool {
+    ["_SERVICE_HOST", "_PORT"].iter().any(|end| name.ends_with(end))
+        || ["_SERVICE_PORT", "_PORT_"].iter().any(|part| name.contains(part))
+}
+
 /// Returns whether a variable has a meaning here, or is none of MinIO's settings.
 fn is_known(name: &str) -> bool {
     let is_setting = MEANINGS.iter().chain(&CONSOLE).any(|(known, ..)| *known == name);
-    // Kubernetes describes a service called `minio` with these.
-    let is_service = ["_SERVICE_HOST", "_PORT"].iter().any(|end| name.ends_with(end))
-        || ["_SERVICE_PORT", "_PORT_"].iter().any(|part| name.contains(part));
-    is_setting || is_service || name == ENVIRONMENT_FILE || name.starts_with(minio_targets::PREFIX)
+    is_setting || is_of_service(name) || name == ENVIRONMENT_FILE || name.starts_with(minio_targets::PREFIX)
 }
 
 fn without_effect(name: &str) -> String {

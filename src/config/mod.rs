@@ -19,6 +19,7 @@ mod credentials;
 mod encryption;
 mod engines;
 mod error;
+mod event_parameters;
 mod events;
 mod given;
 mod import;

@@ -19,6 +19,8 @@ use crate::jobs::worker::Job;
 use crate::ops::Service;
 use crate::store::Store;
 use crate::sys::clock::Clock;
+use crate::tls::ClientFiles;
+use crate::tls::Connector;
 
 /// Returns the jobs that deliver events and limit their queues.
 pub(super) fn jobs(
@@ -51,7 +53,20 @@ pub(super) fn check(target: &EventTarget, http_client: &HttpClient) -> Result<()
     }
 }
 
+/// Returns a client with the certificates of a target, if it has its own.
+fn own_client(target: &EventTarget) -> Result<Option<HttpClient>, String> {
+    let [ca, certificate, key] = target.tls_files.clone();
+    if ca.is_none() && certificate.is_none() {
+        return Ok(None);
+    }
+    let connector =
+        Connector::new(&ClientFiles { ca, certificate, key }).map_err(|error| error.to_string())?;
+    Ok(Some(HttpClient::new(connector)))
+}
+
 fn connect(target: &EventTarget, http_client: &HttpClient) -> Result<Box<dyn EventSender>, String> {
+    let own = own_client(target)?;
+    let http_client = own.as_ref().unwrap_or(http_client);
     match brokers::client(target, http_client.tls()?)? {
         Some(client) => Ok(client),
         None => Ok(Box::new(Webhook::new(target, http_client)?)),
