@@ -1,5 +1,8 @@
 //! AMQP 0.9.1, the protocol of RabbitMQ. An exchange passes the messages on to queues.
 
+use std::collections::BTreeMap;
+use std::time::Duration;
+
 use amqprs::Ack;
 use amqprs::BasicProperties;
 use amqprs::Cancel;
@@ -13,36 +16,50 @@ use amqprs::channel::ConfirmSelectArguments;
 use amqprs::connection::Connection;
 use amqprs::connection::OpenConnectionArguments;
 use amqprs::tls::TlsAdaptor;
+use tokio::io::AsyncReadExt as _;
+use tokio::io::AsyncWriteExt as _;
 use tokio::sync::mpsc;
+use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 
 use super::Tls;
 use super::connection::Broker;
+use super::connection::BrokerError;
+use super::connection::Receipts;
 use crate::config::EventTarget;
 use crate::jobs::Message;
-use crate::jobs::SendError;
+
+/// Interval of heartbeats. The library closes the connection when two of them are missing.
+const HEARTBEAT_SECONDS: u16 = 10;
+
+/// Time between two checks that the connection is open, while messages wait.
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Reason while messages wait. The library does not ask for the notification in which the broker would name the alarm.
+const BLOCKED: &str =
+    "the broker is connected but confirms nothing; RabbitMQ blocks publishers during a memory or disk alarm";
 
 /// Client of an AMQP broker.
 pub(super) struct Amqp {
-    arguments: OpenConnectionArguments,
-    exchange: String,
-    routing_key: String,
-    /// `false` if a message may be dropped because no queue wants it.
-    needs_queue: bool,
+    target: EventTarget,
+    tls: Tls,
+    arguments: BasicPublishArguments,
 }
 
 /// Answer of the broker about messages.
 enum Answer {
-    /// All messages up to this one, or only this one, are stored.
-    Stored(u64, bool),
-    /// The broker does not store the message, or has closed the channel.
-    Failed(String),
+    /// The broker is done with the message that has this tag, and with all earlier ones if `is_multiple`.
+    Settled { tag: u64, is_multiple: bool, is_stored: bool },
+    /// No queue takes the message with this id. The broker confirms it afterwards nevertheless.
+    Returned(Option<String>),
+    /// The broker has closed the channel.
+    Closed(String),
 }
 
 /// Open channel on which the broker confirms messages.
 pub(super) struct OpenChannel {
     /// The channel ends with its connection.
-    _connection: Connection,
+    connection: Connection,
     channel: Channel,
     answers: mpsc::UnboundedReceiver<Answer>,
     /// Number of messages that were sent.
@@ -61,7 +78,7 @@ impl Answers {
 #[async_trait::async_trait]
 impl ChannelCallback for Answers {
     async fn close(&mut self, _: &Channel, close: CloseChannel) -> Result<(), amqprs::error::Error> {
-        self.send(Answer::Failed(close.reply_text().clone()));
+        self.send(Answer::Closed(close.reply_text().clone()));
         Ok(())
     }
 
@@ -74,83 +91,168 @@ impl ChannelCallback for Answers {
     }
 
     async fn publish_ack(&mut self, _: &Channel, ack: Ack) {
-        self.send(Answer::Stored(ack.delivery_tag(), ack.mutiple()));
+        self.send(Answer::Settled { tag: ack.delivery_tag(), is_multiple: ack.mutiple(), is_stored: true });
     }
 
-    async fn publish_nack(&mut self, _: &Channel, _: Nack) {
-        self.send(Answer::Failed("the broker could not store a message".to_owned()));
+    async fn publish_nack(&mut self, _: &Channel, nack: Nack) {
+        self.send(Answer::Settled {
+            tag: nack.delivery_tag(),
+            is_multiple: nack.multiple(),
+            is_stored: false,
+        });
     }
 
-    async fn publish_return(&mut self, _: &Channel, returned: Return, _: BasicProperties, _: Vec<u8>) {
-        let (exchange, key) = (returned.exchange(), returned.routing_key());
-        self.send(Answer::Failed(format!(
-            "no queue takes messages of the exchange {exchange:?} with the routing key {key:?}; bind one, or add mandatory=false to \
-             the URL of the target"
-        )));
+    async fn publish_return(&mut self, _: &Channel, _: Return, properties: BasicProperties, _: Vec<u8>) {
+        self.send(Answer::Returned(properties.message_id().cloned()));
+    }
+}
+
+impl OpenChannel {
+    /// Waits for the next answer as long as the connection is open.
+    async fn answer(&mut self) -> Answer {
+        loop {
+            match timeout(CHECK_INTERVAL, self.answers.recv()).await {
+                Ok(Some(answer)) => return answer,
+                Err(_) if self.connection.is_open() => {}
+                _ => return Answer::Closed("the connection was closed".to_owned()),
+            }
+        }
     }
 }
 
 impl Amqp {
-    pub(super) fn new(target: EventTarget, tls: Tls) -> Result<Self, String> {
-        let port = if target.uses_tls { 5671 } else { 5672 };
-        let (host, port) = super::host_and_port(target.hosts.first().map_or("", String::as_str), port)?;
-        let (user, password) = match target.user.is_empty() {
-            true => ("guest", "guest"),
-            false => (target.user.as_str(), target.password.as_str()),
-        };
-        let mut arguments = OpenConnectionArguments::new(&host, port, user, password);
-        arguments.virtual_host(&target.parameter("vhost").unwrap_or_else(|| "/".to_owned()));
-        if target.uses_tls {
-            arguments.tls_adaptor(TlsAdaptor::new(TlsConnector::from(tls), host));
-        }
-        Ok(Self {
-            arguments,
+    pub(super) fn new(target: EventTarget, tls: Tls) -> Self {
+        let arguments = BasicPublishArguments {
+            // RabbitMQ shows the default exchange with this name, but takes only the empty one.
+            exchange: if target.path == "amq.default" { String::new() } else { target.path.clone() },
             routing_key: target.parameter("routing_key").unwrap_or_default(),
-            needs_queue: target.parameter("mandatory").is_none_or(|value| value != "false"),
-            exchange: target.path,
-        })
+            mandatory: target.switch("mandatory").unwrap_or(true),
+            immediate: false,
+        };
+        Self { target, tls, arguments }
+    }
+
+    /// Returns whether a server answers the protocol header with a method, as a broker does.
+    async fn greets(&self, host: &str, port: u16) -> bool {
+        let tls = self.target.uses_tls.then_some(&self.tls);
+        let Ok(mut socket) = super::dial(host, port, tls).await else { return false };
+        socket.write_all(b"AMQP\0\0\x09\x01").await.is_ok()
+            && socket.flush().await.is_ok()
+            && matches!(socket.read_u8().await, Ok(1))
+    }
+
+    /// Explains why a connection was not opened. A broker answers a wrong password only by closing the socket, and so does a proxy
+    /// whose broker is away.
+    async fn explain(&self, error: String, (host, port): (&str, u16), user: &str) -> String {
+        if !["reset by peer", "peer shutdown", "close_notify"].iter().any(|part| error.contains(part)) {
+            return error;
+        }
+        match self.greets(host, port).await {
+            true => format!(
+                "the broker has refused the login of {user:?}: wrong user or password, or a user for localhost only"
+            ),
+            false => "the server has closed the connection without a greeting of AMQP".to_owned(),
+        }
+    }
+
+    fn no_queue(&self) -> String {
+        let BasicPublishArguments { exchange, routing_key, .. } = &self.arguments;
+        format!(
+            "no queue takes messages of the exchange {exchange:?} with the routing key {routing_key:?}; bind one, or add \
+             mandatory=false to the URL of the target"
+        )
+    }
+
+    /// Reads the answers about all messages, which are given by their tags.
+    async fn settle(
+        &self,
+        open: &mut OpenChannel,
+        mut waiting: BTreeMap<u64, &Message>,
+        receipts: &Receipts,
+    ) -> Result<(), BrokerError> {
+        let (mut returned, mut failure) = (Vec::new(), None);
+        while !waiting.is_empty() {
+            match open.answer().await {
+                Answer::Settled { tag, is_multiple, is_stored } => {
+                    let tags = if is_multiple { 0..=tag } else { tag..=tag };
+                    for (_, message) in waiting.extract_if(tags, |_, _| true) {
+                        if is_stored && !returned.contains(&message.id) {
+                            receipts.confirm(message);
+                        }
+                    }
+                    if !is_stored {
+                        failure =
+                            Some("the broker could not store a message; a queue may be full".to_owned());
+                    }
+                }
+                Answer::Returned(Some(id)) => {
+                    returned.push(id);
+                    failure = Some(self.no_queue());
+                }
+                Answer::Returned(None) => return Err(BrokerError::Broken(self.no_queue())),
+                Answer::Closed(reason) => return Err(BrokerError::Broken(reason)),
+            }
+        }
+        failure.map_or(Ok(()), |reason| Err(BrokerError::Unavailable(reason)))
     }
 }
 
 impl Broker for Amqp {
     type Connection = OpenChannel;
 
-    async fn connect(&self) -> Result<OpenChannel, String> {
-        let connection = Connection::open(&self.arguments).await.map_err(|error| error.to_string())?;
+    /// A broker that works confirms within milliseconds, and takes three seconds to refuse a login.
+    const REPORT_AFTER: Duration = Duration::from_secs(5);
+
+    /// A blocked connection is kept: the broker stores its messages after the alarm, even if the client has left. Heartbeats show
+    /// whether the broker is alive.
+    const PUBLISH_MAX: Duration = Duration::MAX;
+
+    async fn connect(&self, address: &str) -> Result<OpenChannel, String> {
+        let target = &self.target;
+        let (host, port) = super::host_and_port(address, if target.uses_tls { 5671 } else { 5672 })?;
+        let (user, password) = match target.user.is_empty() {
+            true => ("guest", "guest"),
+            false => (target.user.as_str(), target.password.as_str()),
+        };
+        let mut arguments = OpenConnectionArguments::new(&host, port, user, password);
+        arguments.virtual_host(&target.parameter("vhost").unwrap_or_else(|| "/".to_owned()));
+        arguments.heartbeat(HEARTBEAT_SECONDS);
+        if target.uses_tls {
+            arguments.tls_adaptor(TlsAdaptor::new(TlsConnector::from(self.tls.clone()), host.clone()));
+        }
+        let connection = match Connection::open(&arguments).await {
+            Ok(connection) => connection,
+            Err(error) => return Err(self.explain(error.to_string(), (&host, port), user).await),
+        };
         let channel = connection.open_channel(None).await.map_err(|error| error.to_string())?;
         let (sender, answers) = mpsc::unbounded_channel();
         channel.register_callback(Answers(sender)).await.map_err(|error| error.to_string())?;
         let confirm = channel.confirm_select(ConfirmSelectArguments::default()).await;
         confirm.map_err(|error| error.to_string())?;
-        Ok(OpenChannel { _connection: connection, channel, answers, sent: 0 })
+        Ok(OpenChannel { connection, channel, answers, sent: 0 })
     }
 
-    async fn publish(&self, open: &mut OpenChannel, messages: &[Message]) -> Result<(), SendError> {
-        let arguments = BasicPublishArguments {
-            exchange: self.exchange.clone(),
-            routing_key: self.routing_key.clone(),
-            mandatory: self.needs_queue,
-            immediate: false,
-        };
+    async fn publish(
+        &self,
+        open: &mut OpenChannel,
+        messages: &[Message],
+        receipts: &Receipts,
+    ) -> Result<(), BrokerError> {
+        let mut waiting = BTreeMap::new();
         for message in messages {
             let mut properties = BasicProperties::default();
             properties.with_content_type("application/json").with_persistence(true);
             properties.with_message_id(&message.id).with_message_type(message.event);
-            let sent =
-                open.channel.basic_publish(properties, message.body.clone().into_bytes(), arguments.clone());
-            sent.await.map_err(|error| SendError::Unavailable(error.to_string()))?;
+            let sent = open.channel.basic_publish(
+                properties,
+                message.body.clone().into_bytes(),
+                self.arguments.clone(),
+            );
+            sent.await.map_err(|error| BrokerError::Broken(error.to_string()))?;
+            open.sent += 1;
+            waiting.insert(open.sent, message);
         }
-        let first = open.sent + 1;
-        open.sent += messages.len() as u64;
-        let mut waiting: Vec<u64> = (first..=open.sent).collect();
-        while !waiting.is_empty() {
-            match open.answers.recv().await {
-                Some(Answer::Stored(tag, true)) => waiting.retain(|other| *other > tag),
-                Some(Answer::Stored(tag, false)) => waiting.retain(|other| *other != tag),
-                Some(Answer::Failed(reason)) => return Err(SendError::Unavailable(reason)),
-                None => return Err(SendError::Unavailable("the connection was closed".to_owned())),
-            }
-        }
-        Ok(())
+        receipts.explain(BLOCKED);
+        self.settle(open, waiting, receipts).await
     }
 }

@@ -11,9 +11,13 @@ mod nats;
 mod redis;
 pub(crate) mod webhook;
 
+use tokio::net::TcpStream;
+
 use crate::config::EventTarget;
 use crate::config::TargetKind;
 use crate::jobs::EventSender;
+use crate::tls::Connector;
+use crate::tls::Socket;
 
 use connection::Connected;
 
@@ -25,15 +29,26 @@ pub type Tls = crate::tls::ClientTls;
 /// # Errors
 /// The target has a parameter that its client does not know.
 pub fn client(target: &EventTarget, tls: Tls) -> Result<Option<Box<dyn EventSender>>, String> {
-    let target = target.clone();
+    target.check()?;
+    let (hosts, target) = (&target.hosts, target.clone());
     Ok(Some(match target.kind {
         TargetKind::Webhook => return Ok(None),
-        TargetKind::Kafka => Box::new(Connected::new(kafka::Kafka::new(target, tls))),
-        TargetKind::Amqp => Box::new(Connected::new(amqp::Amqp::new(target, tls)?)),
-        TargetKind::Nats => Box::new(Connected::new(nats::Nats::new(target, tls))),
-        TargetKind::Mqtt => Box::new(Connected::new(mqtt::Mqtt::new(target, tls)?)),
-        TargetKind::Redis => Box::new(Connected::new(redis::Redis::new(target, tls)?)),
+        TargetKind::Kafka => Box::new(Connected::new(kafka::Kafka::new(target, tls), hosts)),
+        TargetKind::Amqp => Box::new(Connected::new(amqp::Amqp::new(target, tls), hosts)),
+        TargetKind::Nats => Box::new(Connected::new(nats::Nats::new(target, tls), hosts)),
+        TargetKind::Mqtt => Box::new(Connected::new(mqtt::Mqtt::new(target, tls), hosts)),
+        TargetKind::Redis => Box::new(Connected::new(redis::Redis::new(target, tls)?, hosts)),
     }))
+}
+
+/// Opens a connection, with TLS if there are settings for it.
+async fn dial(host: &str, port: u16, tls: Option<&Tls>) -> Result<Socket, String> {
+    let stream = TcpStream::connect((host, port)).await.map_err(|error| error.to_string())?;
+    stream.set_nodelay(true).map_err(|error| error.to_string())?;
+    match tls {
+        Some(tls) => Connector(tls.clone()).connect(host, stream).await.map_err(|error| error.to_string()),
+        None => Ok(Socket::Plain(stream)),
+    }
 }
 
 /// Returns host and port of an address. An IPv6 address is in brackets.

@@ -12,9 +12,10 @@ use tokio::sync::mpsc;
 
 use super::Tls;
 use super::connection::Broker;
+use super::connection::BrokerError;
+use super::connection::Receipts;
 use crate::config::EventTarget;
 use crate::jobs::Message;
-use crate::jobs::SendError;
 
 /// Beginning of the subjects to which the server returns messages.
 const INBOXES: &str = "_INBOX.";
@@ -29,11 +30,11 @@ pub(super) struct Nats {
 
 impl Nats {
     pub(super) fn new(target: EventTarget, tls: Tls) -> Self {
-        let is_stored = target.parameter("jetstream").is_none_or(|value| value != "false");
+        let is_stored = target.switch("jetstream").unwrap_or(true);
         Self { target, tls, is_stored }
     }
 
-    async fn store(&self, client: &Client, messages: &[Message]) -> Result<(), SendError> {
+    async fn store(&self, client: &Client, messages: &[Message]) -> Result<(), BrokerError> {
         let context = jetstream::new(client.clone());
         let mut confirmations = Vec::new();
         for message in messages {
@@ -47,8 +48,8 @@ impl Nats {
         try_join_all(confirmations).await.map(drop).map_err(|error| self.explain(&error))
     }
 
-    fn explain(&self, error: &jetstream::context::PublishError) -> SendError {
-        SendError::Unavailable(match error.kind() {
+    fn explain(&self, error: &jetstream::context::PublishError) -> BrokerError {
+        BrokerError::Broken(match error.kind() {
             PublishErrorKind::StreamNotFound => format!(
                 "no stream of JetStream stores the subject {}; create one, or add ?jetstream=false to the URL of the target",
                 self.target.path
@@ -98,7 +99,7 @@ impl Connection {
 impl Broker for Nats {
     type Connection = Connection;
 
-    async fn connect(&self) -> Result<Connection, String> {
+    async fn connect(&self, address: &str) -> Result<Connection, String> {
         let (sender, errors) = mpsc::channel(ERRORS_MAX);
         let (user, password) = (self.target.user.clone(), self.target.password.to_string());
         let mut options =
@@ -114,23 +115,32 @@ impl Broker for Nats {
             _ => options.token(user + &password),
         };
         // A server can demand TLS although the URL does not.
-        options = if self.target.uses_tls { options.require_tls(true) } else { options.tls_optional() };
+        let is_tls_first = self.target.switch("tls_first").unwrap_or_default();
+        options = match (is_tls_first, self.target.uses_tls) {
+            (true, _) => options.require_tls(true).tls_first(),
+            (false, true) => options.require_tls(true),
+            (false, false) => options.tls_optional(),
+        };
         options = options.tls_client_config(self.tls.as_ref().clone());
-        let hosts: Vec<String> = self.target.hosts.iter().map(|host| format!("nats://{host}")).collect();
-        let client = options.connect(hosts).await.map_err(|error| error.to_string())?;
+        let client = options.connect(format!("nats://{address}")).await.map_err(|error| error.to_string())?;
         Ok(Connection { client, errors })
     }
 
-    async fn publish(&self, connection: &mut Connection, messages: &[Message]) -> Result<(), SendError> {
+    async fn publish(
+        &self,
+        connection: &mut Connection,
+        messages: &[Message],
+        _: &Receipts,
+    ) -> Result<(), BrokerError> {
         let client = &connection.client;
         if self.is_stored {
             return self.store(client, messages).await;
         }
         for message in messages {
             let sent = client.publish(self.target.path.clone(), message.body.clone().into()).await;
-            sent.map_err(|error| SendError::Unavailable(error.to_string()))?;
+            sent.map_err(|error| BrokerError::Broken(error.to_string()))?;
         }
-        connection.echo().await.map_err(SendError::Unavailable)
+        connection.echo().await.map_err(BrokerError::Broken)
     }
 }
 

@@ -11,6 +11,7 @@ use super::*;
 use crate::base::Timestamp;
 use crate::brokers::connection::Connected;
 use crate::jobs::EventSender as _;
+use crate::jobs::SendError;
 
 /// Starts a server for one connection that denies an account the subjects with these beginnings. Returns its address.
 fn start(denied: &'static [&'static str]) -> String {
@@ -50,7 +51,7 @@ fn start(denied: &'static [&'static str]) -> String {
 
 fn client(address: &str) -> Connected<Nats> {
     let target = EventTarget::parse("id", &format!("nats://{address}/photos?jetstream=false")).unwrap();
-    Connected::new(Nats::new(target, crate::tls::Connector::outgoing().unwrap().0))
+    Connected::new(Nats::new(target, crate::tls::Connector::outgoing().unwrap().0), &[address.to_owned()])
 }
 
 fn message() -> Message {

@@ -1,29 +1,20 @@
 //! Redis: each event is an entry of a stream.
 
-use std::time::Duration;
-
 use redis::AsyncConnectionConfig;
 use redis::RedisConnectionInfo;
 use redis::aio::MultiplexedConnection;
-use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 
 use super::Tls;
 use super::connection::Broker;
+use super::connection::BrokerError;
+use super::connection::Receipts;
 use crate::config::EventTarget;
 use crate::jobs::Message;
-use crate::jobs::SendError;
-use crate::tls::Connector;
-use crate::tls::Socket;
-
-/// Maximum time for the reply to some entries.
-const REPLY_MAX: Duration = Duration::from_secs(15);
 
 /// Client of a Redis server.
 pub(super) struct Redis {
-    host: String,
-    port: u16,
-    tls: Option<Connector>,
+    tls: Option<Tls>,
     login: RedisConnectionInfo,
     stream: String,
     /// Approximate length to which the stream is cut.
@@ -37,8 +28,6 @@ impl Redis {
             Some(Ok(length)) => Some(length),
             None => None,
         };
-        let [address] = target.hosts.as_slice() else { return Err("Redis takes one host".to_owned()) };
-        let (host, port) = super::host_and_port(address, 6379)?;
         let database =
             target.parameter("db").filter(|text| !text.is_empty()).map_or(Ok(0), |text| text.parse());
         let mut login = RedisConnectionInfo::default().set_db(database.map_err(|_| "db is not a number")?);
@@ -48,8 +37,8 @@ impl Redis {
         if !target.password.is_empty() {
             login = login.set_password(target.password.as_str());
         }
-        let tls = target.uses_tls.then_some(Connector(tls));
-        Ok(Self { host, port, tls, login, stream: target.path, length_max })
+        let tls = target.uses_tls.then_some(tls);
+        Ok(Self { tls, login, stream: target.path, length_max })
     }
 }
 
@@ -57,16 +46,12 @@ impl Broker for Redis {
     /// The connection, and the task that serves its socket.
     type Connection = (MultiplexedConnection, JoinSet<()>);
 
-    /// Opens the socket itself, because the library takes no TLS configuration.
-    async fn connect(&self) -> Result<Self::Connection, String> {
-        let stream =
-            TcpStream::connect((self.host.as_str(), self.port)).await.map_err(|error| error.to_string())?;
-        let socket = match &self.tls {
-            Some(tls) => tls.connect(&self.host, stream).await.map_err(|error| error.to_string())?,
-            None => Socket::Plain(stream),
-        };
-        // The library gives up after half a second, when the entries may be stored already.
-        let config = AsyncConnectionConfig::new().set_response_timeout(Some(REPLY_MAX));
+    /// Opens the socket itself, because the library takes no TLS configuration, and waits only a second for a connection.
+    async fn connect(&self, address: &str) -> Result<Self::Connection, String> {
+        let (host, port) = super::host_and_port(address, 6379)?;
+        let socket = super::dial(&host, port, self.tls.as_ref()).await?;
+        // The library gives up after half a second, when the entries may be stored already. The time limit of all brokers applies.
+        let config = AsyncConnectionConfig::new().set_response_timeout(None);
         let connected = MultiplexedConnection::new_with_config(&self.login, socket, config).await;
         let (connection, driver) = connected.map_err(|error| error.to_string())?;
         Ok((connection, JoinSet::from_iter([driver])))
@@ -76,7 +61,8 @@ impl Broker for Redis {
         &self,
         (connection, _): &mut Self::Connection,
         messages: &[Message],
-    ) -> Result<(), SendError> {
+        _: &Receipts,
+    ) -> Result<(), BrokerError> {
         let mut pipe = redis::pipe();
         for message in messages {
             let add = pipe.cmd("XADD").arg(&self.stream);
@@ -87,6 +73,7 @@ impl Broker for Redis {
             add.arg("event").arg(&message.body).ignore();
         }
         let sent: Result<(), redis::RedisError> = pipe.query_async(connection).await;
-        sent.map_err(|error| SendError::Unavailable(error.to_string()))
+        // After a failover, only a new connection reaches the server that takes writes.
+        sent.map_err(|error| BrokerError::Broken(error.to_string()))
     }
 }
