@@ -13,6 +13,7 @@ import sys
 import tempfile
 import threading
 import time
+from collections.abc import Callable
 
 CONFORMANCE = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(CONFORMANCE), str(CONFORMANCE / "fleet"), str(CONFORMANCE / "drills")]
@@ -23,6 +24,7 @@ from checks import check
 from checks import equal
 from checks import main
 from checks import true
+from troubles import TROUBLES
 
 import server as holdall
 from s3 import Client
@@ -138,9 +140,19 @@ def examine(kind: str) -> None:
             true(events == sorted(events), f"the events of {key} arrived in their order")
 
 
+def trouble(kind: str, function: Callable[[pathlib.Path], None]) -> None:
+    """Runs a check of troubles.py."""
+    if kind in SLOW and QUICK:
+        raise Skipped("takes long to start; make test-all runs it")
+    with tempfile.TemporaryDirectory() as folder:
+        function(pathlib.Path(folder))
+
+
 def register(kind: str) -> None:
-    """Adds the check of a target."""
+    """Adds the checks of a target."""
     check(f"{kind}: every change arrives, in the order of its object")(lambda _: examine(kind))
+    for function in TROUBLES.get(kind, []):
+        check(f"{kind}: {function.__doc__}")(lambda _, function=function: trouble(kind, function))
 
 
 for name in sys.argv[1:] or BROKERS:
