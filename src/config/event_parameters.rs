@@ -3,11 +3,21 @@
 //! [`EventTarget::parse`] does not check them. An earlier release may have stored a target with any parameter, and that target must keep
 //! its ARN and its events.
 
+use std::path::PathBuf;
+
+use percent_encoding::NON_ALPHANUMERIC;
+use percent_encoding::percent_decode_str;
+use percent_encoding::utf8_percent_encode;
+
 use super::EventTarget;
 use super::TargetKind;
 
 /// Maximum length of a name in bytes. AMQP has one byte for the length, and Kafka's topics are shorter.
 const NAME_BYTES_MAX: usize = 255;
+
+/// Names of the files with the CAs, the client certificate and its key. The fields of [`EventTarget`] are public and cannot change, so
+/// it keeps them at the end of its query, each after a `#`. No URL can put them there.
+const TLS_FILES: [&str; 3] = ["#ca=", "#certificate=", "#key="];
 
 /// Values of a parameter.
 #[derive(Clone, Copy)]
@@ -65,6 +75,22 @@ pub(super) fn switch(text: &str) -> Option<bool> {
 }
 
 impl EventTarget {
+    /// Gives the target its own files with CAs, client certificate and key.
+    pub(super) fn set_tls_files(&mut self, paths: [Option<&str>; 3]) {
+        for (name, path) in TLS_FILES.into_iter().zip(paths) {
+            self.query
+                .extend(path.map(|path| format!("{name}{}", utf8_percent_encode(path, NON_ALPHANUMERIC))));
+        }
+    }
+
+    /// Returns these files. They replace those of `outgoing.*`.
+    pub(crate) fn tls_files(&self) -> [Option<PathBuf>; 3] {
+        TLS_FILES.map(|name| {
+            let path = self.query.split_once(name)?.1.split('#').next()?;
+            Some(PathBuf::from(percent_decode_str(path).decode_utf8_lossy().as_ref()))
+        })
+    }
+
     /// Returns the value of a parameter that is one of several words, in lower case.
     pub(crate) fn choice(&self, name: &str) -> Option<String> {
         self.parameter(name).map(|value| value.to_ascii_lowercase())
@@ -102,7 +128,8 @@ impl EventTarget {
     fn check_parameters(&self) -> Result<(), String> {
         let known = || PARAMETERS.iter().filter(|(kind, ..)| *kind == self.kind);
         let mut seen = Vec::new();
-        for pair in self.query.split('&').filter(|pair| !pair.is_empty()) {
+        let query = self.query.split('#').next().unwrap_or_default();
+        for pair in query.split('&').filter(|pair| !pair.is_empty()) {
             let name = pair.split_once('=').map_or(pair, |(name, _)| name);
             let Some((.., values)) = known().find(|(_, other, _)| *other == name) else {
                 let names: Vec<&str> = known().map(|(_, name, _)| *name).collect();

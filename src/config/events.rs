@@ -1,7 +1,6 @@
 //! Targets of event notifications.
 
 use std::fmt;
-use std::path::PathBuf;
 use std::time::Duration;
 
 use zeroize::Zeroizing;
@@ -99,8 +98,6 @@ pub struct EventTarget {
     pub other_arns: Vec<String>,
     /// Setting or variable that defines the target. `None` if an administrator has added it at run time.
     pub setting: Option<String>,
-    /// Files with CAs, client certificate and key that replace those of `outgoing.*`. Only variables of MinIO set them.
-    pub(crate) tls_files: [Option<PathBuf>; 3],
 }
 
 /// Name of the setting that defines targets, as messages show it.
@@ -170,7 +167,6 @@ impl EventTarget {
             is_aws: false,
             other_arns: Vec::new(),
             setting: None,
-            tls_files: [None, None, None],
         };
         for option in options.split('&').filter(|option| !option.is_empty()) {
             target.set_option(option)?;
@@ -208,7 +204,7 @@ impl EventTarget {
         let value = |pair: &str| {
             pair.split_once('=').filter(|(key, _)| *key == name).map(|(_, value)| decoded(value))
         };
-        self.query.split('&').find_map(value)
+        self.query.split('#').next()?.split('&').find_map(value)
     }
 }
 

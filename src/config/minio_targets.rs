@@ -4,7 +4,6 @@
 //! is an error, because the target would otherwise work in another way than its owner thinks, perhaps without TLS.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 
 use percent_encoding::NON_ALPHANUMERIC;
 use percent_encoding::utf8_percent_encode;
@@ -160,7 +159,8 @@ impl Variables<'_> {
         if !self.is_on("ENABLE")? {
             return Ok(None);
         }
-        let target = EventTarget::parse(self.id, &url(self)?).map_err(|why| self.wrong("ENABLE", &why))?;
+        let mut target =
+            EventTarget::parse(self.id, &url(self)?).map_err(|why| self.wrong("ENABLE", &why))?;
         if target.uses_tls && self.is_on("TLS_SKIP_VERIFY")? {
             let why = "Holdall always verifies certificates; remove this variable, and add the certificate of the broker or its CA to \
                        outgoing.ca (HOLDALL_OUTGOING_CA)";
@@ -178,9 +178,8 @@ impl Variables<'_> {
                 self.wrong(certificate, "the target does not use TLS; turn TLS on, or remove this variable")
             );
         }
-        let tls_files =
-            ["CERT_AUTHORITY", certificate, key].map(|name| self.texts.get(name).map(PathBuf::from));
-        Ok(Some(EventTarget { setting: Some(self.name("ENABLE")), tls_files, ..target }))
+        target.set_tls_files(["CERT_AUTHORITY", certificate, key].map(|name| self.texts.get(name).copied()));
+        Ok(Some(EventTarget { setting: Some(self.name("ENABLE")), ..target }))
     }
 
     /// Returns the whole name of a variable.

@@ -55,7 +55,7 @@ pub(super) fn check(target: &EventTarget, http_client: &HttpClient) -> Result<()
 
 /// Returns a client with the certificates of a target, if it has its own.
 fn own_client(target: &EventTarget) -> Result<Option<HttpClient>, String> {
-    let [ca, certificate, key] = target.tls_files.clone();
+    let [ca, certificate, key] = target.tls_files();
     if ca.is_none() && certificate.is_none() {
         return Ok(None);
     }
