@@ -146,7 +146,10 @@ impl EventTarget {
                 "the URL of the target {id} has no valid port; a password needs %2F for /, %3F for ? and %23 for #"
             ));
         }
-        if path.is_empty() && !matches!(kind, TargetKind::Webhook) {
+        // The default exchange of AMQP has no name, and takes the name of a queue as routing key.
+        let names_queue = |pair: &str| pair.strip_prefix("routing_key=").is_some_and(|key| !key.is_empty());
+        let is_default_exchange = kind == TargetKind::Amqp && query.split('&').any(names_queue);
+        if path.is_empty() && kind != TargetKind::Webhook && !is_default_exchange {
             return Err(format!(
                 "the URL of the target {id} needs a path: the name of the topic, exchange, subject or stream"
             ));
@@ -201,7 +204,7 @@ impl EventTarget {
         let value = |pair: &str| {
             pair.split_once('=').filter(|(key, _)| *key == name).map(|(_, value)| decoded(value))
         };
-        self.query.split('&').find_map(value)
+        self.query.split('#').next()?.split('&').find_map(value)
     }
 }
 
