@@ -120,7 +120,11 @@ pub(super) fn probe(disk: &dyn Disk, replica: &Path) -> Result<(), Error> {
     written.map_err(|error| Error::io("probe", &path, &error))
 }
 
-/// Returns whether the disk of a replica supports direct I/O. Creates the replica's directory.
+/// The smallest block that RocksDB reads and writes with direct I/O, unless the device tells it another size.
+#[repr(align(4096))]
+struct DirectBlock([u8; 4096]);
+
+/// Returns whether the disk of a replica supports direct I/O with blocks of 4 KiB. Creates the replica's directory.
 pub(super) fn supports_direct_io(disk: &dyn Disk, replica: &Path) -> Result<bool, Error> {
     let path = replica.join("direct-io.probe");
     let try_it = || {
@@ -128,6 +132,8 @@ pub(super) fn supports_direct_io(disk: &dyn Disk, replica: &Path) -> Result<bool
         // A crash may have left this file.
         let _ = disk.remove(&path);
         let file = disk.create(&path, NewFile { direct: true, reserve_bytes: 0 })?;
+        // A disk that needs larger blocks ends the direct I/O of this file. A full disk must not stop the start.
+        let _ = file.write_at(&DirectBlock([0; 4096]).0, 0);
         disk.remove(&path)?;
         Ok(file.is_direct())
     };

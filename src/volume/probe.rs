@@ -85,6 +85,10 @@ pub(super) fn write_probe(disk: &dyn Disk, root: &Path) -> Result<(), Error> {
     let file = disk.create(&path, new).map_err(failed("create"))?;
     file.write_at(pattern().bytes(), 0).map_err(failed("write"))?;
     file.sync().map_err(failed("sync"))?;
+    if !file.is_direct() {
+        // The block must be read back from the disk.
+        file.forget(0, BLOCK_BYTES as u64);
+    }
     disk.sync_dir(root).map_err(failed("sync"))
 }
 

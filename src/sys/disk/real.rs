@@ -11,9 +11,12 @@ use std::path::Path;
 use std::time::Duration;
 use std::time::UNIX_EPOCH;
 
+use parking_lot::RwLock;
 use rustix::fs::Advice;
+use rustix::fs::AtFlags;
 use rustix::fs::FallocateFlags;
 use rustix::fs::OFlags;
+use rustix::fs::StatxFlags;
 use rustix::fs::fcntl_getfl;
 use rustix::fs::fcntl_setfl;
 use rustix::io::Errno;
@@ -43,7 +46,49 @@ pub struct RealDisk;
 
 struct RealFile {
     file: File,
-    direct: bool,
+    /// `None` if writes pass through the page cache. Direct writes hold the lock, because a write through the page cache
+    /// beside them could read a part of their page from the disk and write it back later.
+    direct: RwLock<Option<DirectAlignment>>,
+}
+
+/// Multiples of bytes that direct I/O on a file requires.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct DirectAlignment {
+    /// For the address of the bytes.
+    memory: usize,
+    /// For offset and length.
+    block: usize,
+}
+
+impl DirectAlignment {
+    /// Asks the kernel. Returns `None` if the file has no direct I/O, although it was opened with it.
+    fn of(file: &File) -> Option<Self> {
+        match rustix::fs::statx(file, "", AtFlags::EMPTY_PATH, StatxFlags::DIOALIGN) {
+            Ok(stat) if stat.stx_mask & StatxFlags::DIOALIGN.bits() != 0 => {
+                let (memory, block) = (stat.stx_dio_mem_align as usize, stat.stx_dio_offset_align as usize);
+                // Smaller writes are allowed on many disks, but the file system must then fill the rest of its block.
+                (memory > 0 && block > 0).then_some(Self { memory, block: block.max(ALIGNMENT) })
+            }
+            // Linux before 6.1 and some file systems do not say it. If they need more, a write gets EINVAL.
+            _ => Some(Self { memory: ALIGNMENT, block: ALIGNMENT }),
+        }
+    }
+
+    fn fits(self, bytes: &[u8], offset: u64) -> bool {
+        bytes.as_ptr().addr().is_multiple_of(self.memory)
+            && bytes.len().is_multiple_of(self.block)
+            && offset.is_multiple_of(self.block as u64)
+    }
+}
+
+impl RealFile {
+    /// Lets all further writes pass through the page cache.
+    fn end_direct(&self) -> io::Result<()> {
+        let mut direct = self.direct.write();
+        fcntl_setfl(&self.file, fcntl_getfl(&self.file)? - OFlags::DIRECT)?;
+        *direct = None;
+        Ok(())
+    }
 }
 
 /// Returns whether files can be created. File systems without a fixed number of inodes report a total of 0.
@@ -105,11 +150,16 @@ impl Disk for RealDisk {
                 }
             }
         }
-        Ok(Box::new(RealFile { file, direct: is_direct }))
+        let alignment = if is_direct { DirectAlignment::of(&file) } else { None };
+        let file = RealFile { file, direct: RwLock::new(alignment) };
+        if is_direct && alignment.is_none() {
+            file.end_direct()?;
+        }
+        Ok(Box::new(file))
     }
 
     fn open(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
-        Ok(Box::new(RealFile { file: open_patiently(|| File::open(path))?, direct: false }))
+        Ok(Box::new(RealFile { file: open_patiently(|| File::open(path))?, direct: RwLock::new(None) }))
     }
 
     fn remove(&self, path: &Path) -> io::Result<()> {
@@ -173,19 +223,31 @@ impl DiskFile for RealFile {
         read.is_ok_and(|read| read == length)
     }
 
+    /// A write that direct I/O cannot do ends it for this file.
     fn write_at(&self, bytes: &[u8], offset: u64) -> io::Result<()> {
+        let direct = self.direct.read();
+        let Some(alignment) = *direct else { return self.file.write_all_at(bytes, offset) };
+        if alignment.fits(bytes, offset) {
+            match self.file.write_all_at(bytes, offset) {
+                Err(error) if error.raw_os_error() == Some(Errno::INVAL.raw_os_error()) => {}
+                written => return written,
+            }
+        }
+        drop(direct);
+        self.end_direct()?;
         self.file.write_all_at(bytes, offset)
     }
 
     /// The last partial block passes through the page cache. With direct I/O, the file would have to be truncated after it, for
     /// which the file system reads the block again from the disk.
     fn write_end(&self, bytes: &[u8], _: &[u8], offset: u64) -> io::Result<()> {
-        let aligned = if self.direct { bytes.len() - bytes.len() % ALIGNMENT } else { 0 };
+        let direct = *self.direct.read();
+        let aligned = direct.map_or(0, |alignment| bytes.len() - bytes.len() % alignment.block);
         if aligned > 0 {
             self.write_at(&bytes[..aligned], offset)?;
         }
-        if self.direct {
-            fcntl_setfl(&self.file, fcntl_getfl(&self.file)? - OFlags::DIRECT)?;
+        if direct.is_some() {
+            self.end_direct()?;
         }
         self.write_at(&bytes[aligned..], offset + aligned as u64)
     }
@@ -203,7 +265,7 @@ impl DiskFile for RealFile {
     }
 
     fn is_direct(&self) -> bool {
-        self.direct
+        self.direct.read().is_some()
     }
 
     fn forget(&self, offset: u64, length: u64) {
