@@ -77,8 +77,8 @@ impl RemoteStorage for HdfsStorage {
                 for segment in body {
                     file.write_bytes(segment).await?;
                 }
-                // Without this, the DataNodes only have the bytes in memory when the file is closed.
-                file.hsync().await?;
+                // The client lets the DataNodes sync each block with its last packet. `hsync` would add nothing, and it
+                // fails for erasure-coded files.
                 file.close().await
             };
             self.found(write.await)?
