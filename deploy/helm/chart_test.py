@@ -54,6 +54,11 @@ class Chart(unittest.TestCase):
                     with self.subTest(mode=mode, version=version, kind=item["kind"]):
                         kubernetes_validate.validate(item, version, strict=True)
 
+    def test_pods_can_have_a_service_account(self):
+        for values, name in [((), None), (("serviceAccountName=archive",), "archive")]:
+            pod = render(*values)["StatefulSet", "holdall"]["spec"]["template"]["spec"]
+            self.assertEqual(pod.get("serviceAccountName"), name)
+
     def test_one_server_has_volumes_and_many_servers_have_none(self):
         one = render("storage.volumes=2")["StatefulSet", "holdall"]["spec"]
         self.assertEqual([claim["metadata"]["name"] for claim in one["volumeClaimTemplates"]], ["volume-1", "volume-2"])

@@ -15,6 +15,9 @@ config: ""
 # Without a name, the chart creates a Secret with new root credentials, and keeps it from then on.
 existingSecret: ""
 
+# An existing ServiceAccount for the pods, such as one with a role of AWS (docs/clouds.md).
+serviceAccountName: ""
+
 storage:
   # Number of volume claims. Holdall keeps up to three copies of each object, each on another volume, so use several
   # claims if each one is a disk of its own. One is enough if the storage class keeps copies itself.
