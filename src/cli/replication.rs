@@ -113,7 +113,8 @@ struct Add {
     bucket: String,
     /// URL of the bucket that gets the copies
     url: String,
-    /// Access key id for the other server
+    /// Access key id for the other server. Without a secret key, `environment` or `profile:NAME` for the credentials of the
+    /// running server
     #[arg(long, value_name = "ID")]
     access_key: String,
     #[command(flatten)]
@@ -133,7 +134,7 @@ struct Add {
 }
 
 #[derive(Debug, Args)]
-#[group(required = true, multiple = false)]
+#[group(multiple = false)]
 struct SecretKey {
     /// File with the secret key
     #[arg(long, value_name = "FILE")]
@@ -150,6 +151,7 @@ impl Add {
             (None, Some(variable)) => {
                 std::env::var(variable).with_context(|| format!("the variable {variable} cannot be read"))?
             }
+            (None, None) if crate::config::names_credential_source(&self.access_key) => String::new(),
             (None, None) => bail!("the secret key is missing; use --secret-key-file or --secret-key-env"),
         };
         Ok(NewReplicationTarget {

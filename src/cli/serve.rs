@@ -179,7 +179,7 @@ fn serve(settings: (Sources, Machine, Loaded), log: &LogFilters, is_trial: bool)
     });
     let Some(waited) = waited else { return Ok(()) };
     waited.context("the server could not start")?;
-    let started = if is_trial { server::start_trial(config) } else { server::start(config) };
+    let started = if is_trial { server::start_trial(config) } else { server::start_loaded(&settings.2) };
     let (running, startup_message) = started.context("the server could not start")?;
     tracing::info!("{}", startup_message.copies());
     startup_message.warnings().iter().for_each(|line| tracing::warn!("{line}"));

@@ -68,6 +68,13 @@ impl HttpClient {
         Self(Ok(Arc::new(Dialer { tls, proxies })))
     }
 
+    /// Returns a client like the default one that uses no proxy.
+    pub(super) fn without_proxies() -> Self {
+        let dialer =
+            |dialer: Arc<Dialer>| Dialer { tls: dialer.tls.clone(), proxies: Proxies::read(|_| None) };
+        Self(Self::default().0.map(dialer).map(Arc::new))
+    }
+
     /// Returns the settings of TLS connections.
     ///
     /// # Errors

@@ -7,16 +7,21 @@
 //! Invariants:
 //! - A body that ends early is an error, never a shorter body.
 //! - A [`ClientError`] tells whether another attempt can succeed.
-//! - Redirects are not followed, because they could lead to a server that no administrator has named.
+//! - Redirects are not followed, because they could lead to a server that no administrator has named. The S3 client
+//!   only changes to another region of the same server or provider.
 //! - Errors contain no URL, because the URLs of webhooks and proxies contain secrets. Callers add the place.
 //!
 //! This module knows nothing about the store, or about the purpose of a request.
 
+mod credentials;
 mod dialer;
 mod error;
 mod http;
 mod message;
+#[cfg(test)]
+mod mock_tests;
 mod proxy;
+mod region;
 mod retry;
 mod s3;
 pub(crate) mod s3_documents;
@@ -26,6 +31,8 @@ mod trace_transport;
 
 pub(crate) use awc::http::StatusCode;
 pub(crate) use awc::http::Uri;
+pub(crate) use credentials::configured_credentials;
+pub(crate) use credentials::uses_own_credentials;
 pub(crate) use error::ClientError;
 pub(crate) use error::ErrorReply;
 pub(crate) use error::is_transient;

@@ -5,7 +5,14 @@ use std::fmt;
 use zeroize::Zeroizing;
 
 use super::Config;
+use super::Loaded;
 use super::given::Given;
+
+/// Beginning of an access key that names a profile in the shared credentials file.
+pub(crate) const PROFILE_PREFIX: &str = "profile:";
+
+/// Key of the setting for the storage class at the other server. [`Archive`] has no field for it.
+pub(super) const REMOTE_STORAGE_CLASS: &str = "archive.remote_storage_class";
 
 /// A bucket on another S3 server that stores the objects of some storage classes.
 #[derive(Clone, PartialEq, Eq)]
@@ -62,7 +69,7 @@ impl Archive {
             ("archive.endpoint", self.endpoint.is_some()),
             ("archive.bucket", self.bucket.is_some()),
             ("archive.access_key", self.access_key.is_some()),
-            ("archive.secret_key", self.secret_key.is_some()),
+            ("archive.secret_key", has_secret(self.access_key.as_deref(), self.secret_key.is_some())),
         ];
         missing(&required)
     }
@@ -85,6 +92,17 @@ pub(super) fn region(given: &Given) -> Option<String> {
 /// Returns an access key or a secret key of another server.
 pub(super) fn key(given: &Given) -> Option<String> {
     given.visible().map(str::to_owned)
+}
+
+/// Returns whether an access key stands for credentials in the environment of the process, if it has no secret key.
+pub(crate) fn names_credential_source(access_key: &str) -> bool {
+    access_key == "environment"
+        || access_key.strip_prefix(PROFILE_PREFIX).is_some_and(|name| !name.is_empty())
+}
+
+/// Returns whether the secret key of another server is set, or is not needed.
+pub(super) fn has_secret(access_key: Option<&str>, is_set: bool) -> bool {
+    is_set || access_key.is_some_and(names_credential_source)
 }
 
 pub(super) fn apply_endpoint(config: &mut Config, given: &Given) -> Option<()> {
@@ -128,6 +146,20 @@ pub(super) fn apply_storage_classes(config: &mut Config, given: &Given) -> Optio
     let classes = given.list();
     let usable = !classes.is_empty() && classes.iter().all(|class| STORAGE_CLASSES.contains(&class.as_str()));
     usable.then(|| config.archive.storage_classes = classes.to_vec())
+}
+
+/// Accepts any name, because providers have classes of their own, except those of AWS that need a restore before a read.
+pub(super) fn check_remote_storage_class(_: &mut Config, given: &Given) -> Option<()> {
+    let needs_restore =
+        |class: &str| ["GLACIER", "DEEP_ARCHIVE"].iter().any(|cold| cold.eq_ignore_ascii_case(class));
+    given.text().filter(|class| is_name(class, b"") && class.len() <= 64 && !needs_restore(class)).map(drop)
+}
+
+impl Loaded {
+    /// Returns the storage class that objects get in the bucket of the archive.
+    pub(crate) fn remote_storage_class(&self) -> Option<&str> {
+        self.text(REMOTE_STORAGE_CLASS)
+    }
 }
 
 fn is_name(text: &str, extra: &[u8]) -> bool {

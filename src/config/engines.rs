@@ -6,6 +6,7 @@ use std::time::Duration;
 use zeroize::Zeroizing;
 
 use super::Config;
+use super::archive::has_secret;
 use super::connection_string;
 use super::connection_string::ConnectionString;
 use super::given::Given;
@@ -92,7 +93,8 @@ impl Config {
     fn check_shared(&self, problems: &mut Vec<String>) {
         let defaults = super::Storage::default();
         let is_s3 = self.storage.engines.parts.as_ref().is_some_and(|parts| parts.starts_with("s3"));
-        let has_keys = self.storage.engines.access_key.is_some() && self.storage.engines.secret_key.is_some();
+        let Engines { access_key, secret_key, .. } = &self.storage.engines;
+        let has_keys = access_key.is_some() && has_secret(access_key.as_deref(), secret_key.is_some());
         let contradictions = [
             (
                 self.storage.volumes != defaults.volumes,
@@ -129,7 +131,7 @@ pub(super) fn apply_metadata(config: &mut Config, given: &Given) -> Option<()> {
 }
 
 /// Schemes of the stores for part files.
-const PART_SCHEMES: [&str; 6] = ["s3://", "s3+http://", "rados:", "hdfs://", "gs://", "az://"];
+const PART_SCHEMES: [&str; 7] = ["s3://", "s3+http://", "rados:", "hdfs://", "gs://", "az://", "az+http://"];
 
 pub(super) fn apply_parts(config: &mut Config, given: &Given) -> Option<()> {
     let url = given.visible()?;

@@ -109,3 +109,17 @@ fn small_bodies_are_stored_in_the_database_up_to_the_given_limit() {
         assert_eq!(config.storage.inline_bytes(), expected, "{setting} {engines}");
     }
 }
+
+#[test]
+fn every_part_store_can_be_set_and_the_environment_needs_no_secret_key() {
+    for (url, keys, is_valid) in [
+        ("az+http://account@127.0.0.1:10000/parts", "access_key = \"account\"\nsecret_key = \"a2V5\"", true),
+        ("s3://parts@host", "access_key = \"environment\"", true),
+        ("s3://parts@host", "access_key = \"profile:parts\"", true),
+        ("s3://parts@host", "access_key = \"AKIA\"", false),
+    ] {
+        let (config, mut problems) = read(&(SHARED.replace("rados:/etc/ceph/ceph.conf#pool", url) + keys));
+        config.check_engines(&mut problems);
+        assert_eq!(problems.is_empty(), is_valid, "{url} {keys}: {problems:?}");
+    }
+}

@@ -45,7 +45,7 @@ impl Import {
         let required = [
             ("import.source", self.source.is_some()),
             ("import.access_key", self.access_key.is_some()),
-            ("import.secret_key", self.secret_key.is_some()),
+            ("import.secret_key", archive::has_secret(self.access_key.as_deref(), self.secret_key.is_some())),
         ];
         archive::missing(&required)
     }

@@ -297,7 +297,7 @@ fn a_directory_with_quotation_marks_in_its_name_is_found_again() {
 #[test]
 fn the_defaults_of_the_table_match_the_code() {
     /// Settings whose default is described in words, because there is none, or it depends on the machine or on other settings.
-    const DESCRIBED_IN_WORDS: [&str; 42] = [
+    const DESCRIBED_IN_WORDS: [&str; 43] = [
         "listen.workers",
         "listen.trusted_proxies",
         "storage.replicas",
@@ -328,6 +328,7 @@ fn the_defaults_of_the_table_match_the_code() {
         "archive.access_key",
         "archive.secret_key",
         "archive.storage_classes",
+        "archive.remote_storage_class",
         "import.source",
         "import.access_key",
         "import.secret_key",
@@ -373,4 +374,14 @@ fn names_of_settings_are_unique() {
 fn the_error_for_a_missing_file_contains_its_path() {
     let sources = Sources { file: Some(PathBuf::from("/nonexistent/holdall.toml")), ..Sources::default() };
     assert!(load(&sources, &MACHINE).unwrap_err().to_string().contains("/nonexistent/holdall.toml"));
+}
+
+#[test]
+fn the_storage_class_of_the_archive_must_be_readable_at_once() {
+    let load = |class| from_environment(&[("HOLDALL_ARCHIVE_REMOTE_STORAGE_CLASS", class)]);
+    let (old, new) = (load("STANDARD_IA").unwrap(), load("COLDLINE").unwrap());
+    assert_eq!((new.remote_storage_class(), old.changed(&new, &MACHINE).len()), (Some("COLDLINE"), 1));
+    for class in ["GLACIER", "deep_archive", "two words"] {
+        assert!(load(class).unwrap_err().to_string().contains("can be read at once"), "{class}");
+    }
 }

@@ -8,6 +8,7 @@ use zeroize::Zeroizing;
 use super::Config;
 use super::SETTINGS;
 use super::Setting;
+use super::archive::REMOTE_STORAGE_CLASS;
 use super::given::Given;
 use super::origin::Origin;
 use super::outgoing::OUTGOING;
@@ -112,8 +113,8 @@ impl Loaded {
                 // The value was valid when it was loaded.
                 let _ = (setting.apply)(&mut config, &Given::new(value.texts.to_vec()));
             }
-            // The outgoing settings are not a part of `Config`.
-            (config, loaded.text(setting.key).filter(|_| OUTGOING.contains(setting)).map(str::to_owned))
+            let is_outside_config = OUTGOING.contains(setting) || setting.key == REMOTE_STORAGE_CLASS;
+            (config, loaded.text(setting.key).filter(|_| is_outside_config).map(str::to_owned))
         };
         SETTINGS.iter().filter(|setting| alone(self, setting) != alone(newer, setting)).collect()
     }

@@ -48,6 +48,8 @@ mod website;
 mod wire;
 
 pub use archive::Archive;
+pub(crate) use archive::PROFILE_PREFIX;
+pub(crate) use archive::names_credential_source;
 pub use audit::Audit;
 pub use audit::Records;
 pub use braces::expand_folders;

@@ -93,7 +93,7 @@ pub fn migrate_to_volumes(config: &Config, volumes: Vec<PathBuf>) -> Result<Copi
     let opened = storage::open(&config, &machine, EngineAccess::of(&config))?;
     let files = opened.credential_files();
     let root = credentials::load_or_generate(&config.credentials, &files, machine.entropy.as_ref())?;
-    let store = open_store(&config, &opened, &root, machine)?;
+    let store = open_store(&config, &opened, &root, machine, None)?;
     let copied = storage::runtime()?.block_on(store.copy_from_shared(metadata, parts));
     drop(store);
     if let Some(handles) = opened.into_handles() {

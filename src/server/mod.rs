@@ -161,7 +161,12 @@ pub struct RunningServer {
 /// # Errors
 /// The message tells the operator why the server cannot start. Nothing runs in that case.
 pub fn start(config: &Config) -> Result<(RunningServer, StartupBanner), Error> {
-    start_with(config, EngineAccess::of(config))
+    start_with(config, EngineAccess::of(config), None)
+}
+
+/// Like [`start`], also with the settings that [`Config`] has no field for.
+pub(crate) fn start_loaded(loaded: &config::Loaded) -> Result<(RunningServer, StartupBanner), Error> {
+    start_with(&loaded.config, EngineAccess::of(&loaded.config), loaded.remote_storage_class())
 }
 
 /// Starts a server that changes nothing in its shared engines, and that accepts a copy of the database.
@@ -171,7 +176,7 @@ pub(crate) fn start_trial(config: &Config) -> Result<(RunningServer, StartupBann
             "--trial needs storage.engines; to try a copy of volumes, start a server on the copy".to_owned(),
         ));
     }
-    start_with(config, EngineAccess::ReadOnly)
+    start_with(config, EngineAccess::ReadOnly, None)
 }
 
 fn system_machine() -> Result<Machine, Error> {
@@ -179,7 +184,11 @@ fn system_machine() -> Result<Machine, Error> {
     Ok(Machine { clock: Arc::new(SystemClock), entropy: Arc::new(SystemEntropy), metrics })
 }
 
-fn start_with(config: &Config, access: EngineAccess) -> Result<(RunningServer, StartupBanner), Error> {
+fn start_with(
+    config: &Config,
+    access: EngineAccess,
+    archive_class: Option<&str>,
+) -> Result<(RunningServer, StartupBanner), Error> {
     let config = &limit_connections(config.clone(), machine::raise_open_files());
     let tls = ListenerTls::load(&config.tls)?;
     let listeners = Listeners::bind(config)?;
@@ -189,7 +198,7 @@ fn start_with(config: &Config, access: EngineAccess) -> Result<(RunningServer, S
     let credential_files = opened.credential_files();
     let root =
         credentials::load_or_generate(&config.credentials, &credential_files, machine.entropy.as_ref())?;
-    let store = open_store(config, &opened, &root, machine.clone())?;
+    let store = open_store(config, &opened, &root, machine.clone(), archive_class)?;
     let Listeners { s3: s3_listener, admin: admin_listener, website, console: console_listener } = listeners;
     let (address, admin_address) = (local_address(&s3_listener)?, local_address(&admin_listener)?);
     let website_address = website.as_ref().map(local_address).transpose()?;
@@ -336,29 +345,16 @@ fn open_store(
     opened: &OpenedStorage,
     root: &LoadedCredentials,
     machine: Machine,
+    archive_class: Option<&str>,
 ) -> Result<Arc<Store>, Error> {
     let settings = store_settings(config);
-    let archive = archive(&config.archive, &machine);
+    let archive = services::archive(&config.archive, archive_class, &machine);
     let store =
         opened.open_store(config, root, machine, settings)?.with_read_cache(config.read_cache_bytes());
     Ok(Arc::new(match archive {
         Some(archive) => store.with_archive(archive),
         None => store,
     }))
-}
-
-fn archive(config: &config::Archive, machine: &Machine) -> Option<store::ArchiveTier> {
-    let config::Archive { endpoint, bucket, prefix, region, access_key, secret_key, storage_classes } =
-        config.clone();
-    let credentials = auth::sign::Credentials {
-        access_key: access_key?,
-        secret: Secret::new(secret_key?.to_string()),
-        region,
-    };
-    let bucket =
-        client::storage::s3::RemoteBucket { endpoint: endpoint?, bucket: bucket?, prefix, credentials };
-    let remote = Arc::new(client::storage::s3::BucketClient::new(bucket, Arc::clone(&machine.clock)));
-    Some(store::ArchiveTier { remote, storage_classes })
 }
 
 fn service(config: &Config, root: RootCredentials, store: &Arc<Store>, machine: &Machine) -> Arc<Service> {

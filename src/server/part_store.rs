@@ -17,6 +17,9 @@ use crate::sys::clock::Clock;
 const FORMS: &str = "s3://bucket@endpoint/prefix, s3+http://bucket@endpoint/prefix, rados:/etc/ceph/ceph.conf#pool, \
                      hdfs://host:port/path, gs://bucket/prefix or az://account/container/prefix";
 
+/// Host of the S3 interface of Google Cloud Storage.
+const GOOGLE: &str = "storage.googleapis.com";
+
 /// Storage that a URL names.
 type Storage = Arc<dyn RemoteStorage>;
 
@@ -56,7 +59,7 @@ fn s3(
     let credentials = credentials.ok_or("an access key and a secret key are needed for an S3 endpoint")?;
     let bucket = RemoteBucket {
         endpoint: format!("{scheme}://{}", endpoint(host)?),
-        bucket: bucket_name(bucket)?,
+        bucket: if host == GOOGLE { google_bucket_name(bucket)? } else { bucket_name(bucket)? },
         prefix: prefix_of(prefix)?,
         credentials,
     };
@@ -69,8 +72,8 @@ fn google(rest: &str, credentials: Option<Credentials>, clock: Arc<dyn Clock>) -
     let credentials =
         credentials.ok_or("an HMAC key of a service account is needed as access key and secret key")?;
     let bucket = RemoteBucket {
-        endpoint: "https://storage.googleapis.com".to_owned(),
-        bucket: bucket_name(bucket)?,
+        endpoint: format!("https://{GOOGLE}"),
+        bucket: google_bucket_name(bucket)?,
         prefix: prefix_of(prefix)?,
         credentials,
     };
@@ -112,7 +115,8 @@ fn azure_container(
         }
         path => format!("{root}{path}"),
     };
-    let key = credentials.ok_or("the key of the Azure account is needed as secret key")?.secret;
+    let key = credentials.map(|credentials| credentials.secret).filter(|key| !key.expose().is_empty());
+    let key = key.ok_or("the key of the Azure account is needed as secret key")?;
     let account = AzureAccount::new(account.to_owned(), key)?;
     Ok(Arc::new(AzureClient::new(account, host, path, clock)))
 }
@@ -160,6 +164,17 @@ fn bucket_name(text: &str) -> Result<String, String> {
         Ok(_) => Ok(text.to_owned()),
         Err(_) => Err(format!("{text:?} is no valid bucket name")),
     }
+}
+
+/// Checks a name by Google's rules, which also allow underscores, and up to 222 characters in a name with dots.
+fn google_bucket_name(text: &str) -> Result<String, String> {
+    let is_plain = |char: char| char.is_ascii_lowercase() || char.is_ascii_digit();
+    let is_valid = (3..=222).contains(&text.len())
+        && text.starts_with(is_plain)
+        && text.ends_with(is_plain)
+        && text.chars().all(|char| is_plain(char) || "-_.".contains(char))
+        && text.split('.').all(|label| (1..=63).contains(&label.len()));
+    if is_valid { Ok(text.to_owned()) } else { Err(format!("{text:?} is no valid bucket name")) }
 }
 
 /// Checks a host name or address with an optional port.

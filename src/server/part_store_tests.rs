@@ -17,6 +17,8 @@ fn urls_of_part_stores_are_accepted() {
         "s3+http://parts@127.0.0.1:9000/a/b_c/",
         "s3://parts@[::1]:9000/",
         "gs://parts/a",
+        "gs://my_parts.example.com",
+        "s3://my_parts@storage.googleapis.com",
         "az://account/parts",
         "az+http://account@127.0.0.1:10000/parts/a",
     ] {
@@ -41,6 +43,8 @@ fn a_bad_url_is_refused_with_its_fault() {
         ("rados:/etc/ceph/ceph.conf#", "the name of the pool is missing"),
         ("rados:/etc/ceph/ceph.conf#parts?id=a", "only ?user=name"),
         ("gs://Parts", "\"Parts\" is no valid bucket name"),
+        ("gs://_parts", "\"_parts\" is no valid bucket name"),
+        ("s3://my_parts@host", "\"my_parts\" is no valid bucket name"),
         ("az://account", "the container is missing"),
         ("az://my.account/parts", "\"my.account\" is no valid name"),
         ("s3://parts@host/a?b", "the prefix \"a?b\""),

@@ -4,9 +4,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::auth::Secret;
-use crate::auth::sign::Credentials;
 use crate::client::S3Endpoint;
+use crate::client::configured_credentials;
+use crate::client::storage::s3::BucketClient;
+use crate::client::storage::s3::RemoteBucket;
 use crate::config;
 use crate::jobs::JobControl;
 use crate::jobs::worker::Job;
@@ -16,6 +17,7 @@ use crate::ops::Service;
 use crate::ops::old_server::OldServerClient;
 use crate::ops::old_server::OldServerTransport;
 use crate::s3::date;
+use crate::store::ArchiveTier;
 use crate::store::Error;
 use crate::store::Machine;
 use crate::sys::clock::Clock;
@@ -72,11 +74,24 @@ impl CertificateJob {
     }
 }
 
+/// Returns the archive, if the settings name one. `class` is the storage class of the objects there.
+pub(super) fn archive(
+    settings: &config::Archive,
+    class: Option<&str>,
+    machine: &Machine,
+) -> Option<ArchiveTier> {
+    let config::Archive { endpoint, bucket, prefix, region, access_key, secret_key, storage_classes } =
+        settings.clone();
+    let credentials = configured_credentials(access_key, secret_key, region)?;
+    let bucket = RemoteBucket { endpoint: endpoint?, bucket: bucket?, prefix, credentials };
+    let remote = BucketClient::new(bucket, Arc::clone(&machine.clock)).with_storage_class(class);
+    Some(ArchiveTier { remote: Arc::new(remote), storage_classes })
+}
+
 /// Returns the client of the source of an import, if the settings name one.
 pub(super) fn old_server(settings: &config::Import, machine: &Machine) -> Option<Arc<dyn OldServerClient>> {
     let config::Import { source, region, access_key, secret_key } = settings.clone();
-    let secret = Secret::new(secret_key?.to_string());
-    let credentials = Credentials { access_key: access_key?, secret, region };
+    let credentials = configured_credentials(access_key, secret_key, region)?;
     let connection = S3Endpoint { endpoint: source?, credentials };
     Some(Arc::new(OldServerTransport::new(connection, Arc::clone(&machine.clock))))
 }

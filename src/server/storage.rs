@@ -11,8 +11,7 @@ use super::part_store;
 use super::volumes;
 use super::volumes::OpenHandles;
 use super::volumes::OpenedDeployment;
-use crate::auth::Secret;
-use crate::auth::sign;
+use crate::client::configured_credentials;
 use crate::config::Config;
 use crate::config::Engines;
 use crate::crypto::MasterKey;
@@ -72,14 +71,11 @@ pub(super) fn connect(
     access: EngineAccess,
 ) -> Result<Option<SharedEngines>, Error> {
     let (Some(metadata), Some(parts)) = (&engines.metadata, &engines.parts) else { return Ok(None) };
-    let credentials = match (&engines.access_key, &engines.secret_key) {
-        (Some(access_key), Some(secret_key)) => Some(sign::Credentials {
-            access_key: access_key.clone(),
-            secret: Secret::new(secret_key.to_string()),
-            region: engines.region.clone(),
-        }),
-        _ => None,
-    };
+    let credentials = configured_credentials(
+        engines.access_key.clone(),
+        engines.secret_key.clone(),
+        engines.region.clone(),
+    );
     let parts = part_store::parse(parts, credentials, clock)
         .map_err(|reason| Error::Other(format!("storage.engines.parts cannot be used: {reason}")))?;
     let metadata = match access {

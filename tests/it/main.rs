@@ -6,6 +6,7 @@ mod access;
 mod admin;
 mod archive;
 mod check;
+mod clouds;
 mod encryption;
 mod harness;
 mod identity;

@@ -10,6 +10,7 @@ use crate::api::admin::wire;
 use crate::api::minio::NewRemoteTarget;
 use crate::api::minio::RemoteTargets;
 use crate::api::minio::TargetFuture;
+use crate::client::uses_own_credentials;
 use crate::ops::Error;
 use crate::ops::Service;
 use crate::s3::error_code::ErrorCode;
@@ -33,6 +34,11 @@ impl RemoteTargets for ServerTargets {
     }
 
     fn add(&self, new: NewRemoteTarget) -> TargetFuture<'_, ReplicationTarget> {
+        // Users of any account can add targets here. The credentials of the server are for its administrator only.
+        if uses_own_credentials(&new.access_key, &new.secret_key) {
+            let message = "The target needs a secret key. Only `holdall replication add` can use the server's credentials.";
+            return Box::pin(async move { Err(Error::with(ErrorCode::InvalidRequest, message)) });
+        }
         let new = wire::NewReplicationTarget {
             bucket: new.bucket.to_string(),
             url: new.url,

@@ -98,7 +98,8 @@ struct Sides {
     /// URL of the old server, or the folders of all disks of a MinIO server that does not run
     #[arg(required = true)]
     source: Vec<String>,
-    /// Access key id for the old server. MinIO shows identities to its root user only
+    /// Access key id for the old server. MinIO shows identities to its root user only. Without a secret key,
+    /// `environment` or `profile:NAME` for the credentials of this command
     #[arg(long, value_name = "ID")]
     access_key: Option<String>,
     /// File with the secret key
@@ -197,6 +198,9 @@ impl Sides {
             (Some(file), _) => read_text_file(file)?.trim_end().to_owned(),
             (None, Some(variable)) => {
                 std::env::var(variable).with_context(|| format!("the variable {variable} cannot be read"))?
+            }
+            (None, None) if self.access_key.as_deref().is_some_and(config::names_credential_source) => {
+                String::new()
             }
             (None, None) => bail!("the secret key is missing; use --secret-key-file or --secret-key-env"),
         };

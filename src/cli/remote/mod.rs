@@ -155,8 +155,7 @@ impl AdminClient {
 
     fn open(url: String, files: ClientFiles, credentials: Option<Credentials>) -> anyhow::Result<Self> {
         let files = if url.starts_with("https://") { files } else { ClientFiles::default() };
-        let client =
-            S3Client { http: HttpClient::new(Connector::new(&files)?), clock: Arc::new(SystemClock) };
+        let client = S3Client::with_http(HttpClient::new(Connector::new(&files)?), Arc::new(SystemClock));
         let runtime = actix_rt::Runtime::new().context("no runtime")?;
         Ok(Self { runtime, client, address: url.clone(), url, credentials, timeout: REPLY_TIMEOUT })
     }

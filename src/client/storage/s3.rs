@@ -2,6 +2,8 @@
 
 use std::ops::Range;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -56,6 +58,10 @@ pub struct BucketClient {
     /// `true` if objects are sent with their MD5. Buckets with a default retention require it, and some
     /// servers do not verify the SHA-256 in the signature.
     sends_md5: bool,
+    /// Storage class of new objects; `None` for the default of the bucket.
+    storage_class: Option<String>,
+    /// `true` if an object of this class has been read back.
+    is_class_readable: AtomicBool,
 }
 
 impl BucketClient {
@@ -63,7 +69,17 @@ impl BucketClient {
     pub fn new(bucket: RemoteBucket, clock: Arc<dyn Clock>) -> Self {
         let RemoteBucket { endpoint, bucket, prefix, credentials } = bucket;
         let (client, server) = (S3Client::new(clock), S3Endpoint { endpoint, credentials });
-        Self { client, server, bucket, prefix, rate_min: ARCHIVE_RATE_MIN, sends_md5: true }
+        let (storage_class, is_class_readable) = (None, AtomicBool::new(false));
+        Self {
+            client,
+            server,
+            bucket,
+            prefix,
+            rate_min: ARCHIVE_RATE_MIN,
+            sends_md5: true,
+            storage_class,
+            is_class_readable,
+        }
     }
 
     /// Creates the client of a bucket for part files, which has no retention. It sends no request.
@@ -75,6 +91,29 @@ impl BucketClient {
     #[must_use]
     pub fn with_md5(self) -> Self {
         Self { sends_md5: true, ..self }
+    }
+
+    /// Gives new objects a storage class.
+    pub(crate) fn with_storage_class(self, class: Option<&str>) -> Self {
+        Self { storage_class: class.map(str::to_owned), ..self }
+    }
+
+    /// Reads back the first object with the storage class. The caller deletes its own copy after a write, so a class
+    /// that needs a restore must fail the write.
+    async fn check_storage_class(&self, name: &str) -> Result<(), ClientError> {
+        let Some(class) =
+            self.storage_class.as_ref().filter(|_| !self.is_class_readable.load(Ordering::Relaxed))
+        else {
+            return Ok(());
+        };
+        self.send("GET", name, Some(&(0..1)), &[]).await.map_err(|error| match error.code() {
+            "InvalidObjectState" => ClientError::Setup(format!(
+                "objects of the class {class} cannot be read at once; change archive.remote_storage_class"
+            )),
+            _ => error,
+        })?;
+        self.is_class_readable.store(true, Ordering::Relaxed);
+        Ok(())
     }
 
     /// Sends a request for an object.
@@ -91,6 +130,8 @@ impl BucketClient {
         if method == "PUT" && self.sends_md5 {
             headers.push(text_header("content-md5", BASE64.encode(digest::<Md5>(body).await)));
         }
+        let class = self.storage_class.as_ref().filter(|_| method == "PUT");
+        headers.extend(class.map(|class| text_header("x-amz-storage-class", class)));
         let attempt = async || {
             let mut request = S3Request::new(method, &self.bucket, &key).with_headers(headers.clone());
             request.body = http::segments(body);
@@ -141,10 +182,10 @@ impl BucketClient {
 
 impl RemoteStorage for BucketClient {
     fn put<'a>(&'a self, name: &'a str, body: Vec<Bytes>) -> RemoteFuture<'a, ()> {
-        http::described_write(
-            self,
-            async move { http::stored(self.send("PUT", name, None, &body).await?, 200) },
-        )
+        http::described_write(self, async move {
+            http::stored(self.send("PUT", name, None, &body).await?, 200)?;
+            self.check_storage_class(name).await
+        })
     }
 
     fn get<'a>(&'a self, name: &'a str, range: Option<Range<u64>>) -> RemoteFuture<'a, Option<Bytes>> {

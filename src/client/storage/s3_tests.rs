@@ -9,6 +9,10 @@ use std::thread::JoinHandle;
 
 use super::*;
 use crate::auth::Secret;
+use crate::client::mock_tests::LocalServer;
+use crate::client::mock_tests::keys;
+use crate::client::mock_tests::refusal;
+use crate::client::mock_tests::reply;
 use crate::sys::clock::SystemClock;
 
 /// Starts an S3 server on the loopback interface that gives these answers, one on each connection. The thread
@@ -74,5 +78,23 @@ async fn a_listing_that_makes_no_progress_is_an_error() {
         let (client, server) = start(answers);
         assert!(client.list("x/").await.is_err());
         server.join().unwrap();
+    }
+}
+
+#[actix_rt::test]
+async fn a_storage_class_that_needs_a_restore_fails_the_write() {
+    for (answer, requests) in [(reply(206, "", "x"), 3), (refusal(403, "InvalidObjectState"), 4)] {
+        let s3 = LocalServer::start(move |request| match request.header("x-amz-storage-class") {
+            "ARCHIVE" => reply(200, "", ""),
+            _ => answer.clone(),
+        });
+        let (endpoint, credentials) = (s3.url.clone(), keys("key", "secret"));
+        let bucket = RemoteBucket { endpoint, bucket: "cold".to_owned(), prefix: String::new(), credentials };
+        let client = BucketClient::new(bucket, Arc::new(SystemClock)).with_storage_class(Some("ARCHIVE"));
+        for _ in 0..2 {
+            let error = client.put("name", vec![Bytes::from_static(b"x")]).await.err().unwrap_or_default();
+            assert_eq!(error.contains("archive.remote_storage_class"), requests == 4, "{error}");
+        }
+        assert_eq!(s3.count(), requests);
     }
 }

@@ -47,7 +47,7 @@ pub(super) const BACKGROUND: &[Setting] = &[
         variable: "HOLDALL_ARCHIVE_ACCESS_KEY",
         meaning: "Access key for the archive server, with permission to read, write, list and delete",
         default: "none",
-        allowed: "visible ASCII characters",
+        allowed: "visible ASCII characters; without a secret key, environment or profile:NAME for the credentials of the process",
         is_secret: true,
         apply: crate::config::archive::apply_access_key,
         ..PLAIN
@@ -73,6 +73,15 @@ pub(super) const BACKGROUND: &[Setting] = &[
         ..PLAIN
     },
     Setting {
+        key: crate::config::archive::REMOTE_STORAGE_CLASS,
+        variable: "HOLDALL_ARCHIVE_REMOTE_STORAGE_CLASS",
+        meaning: "Storage class of the objects in the archive bucket",
+        default: "none: the default of that bucket",
+        allowed: "a class that can be read at once, such as STANDARD_IA or GLACIER_IR; not GLACIER or DEEP_ARCHIVE",
+        apply: crate::config::archive::check_remote_storage_class,
+        ..PLAIN
+    },
+    Setting {
         key: "import.source",
         variable: "HOLDALL_IMPORT_SOURCE",
         meaning: "The source of an import: Holdall reads from it what has not arrived yet, and sends it deletes",
@@ -95,7 +104,7 @@ pub(super) const BACKGROUND: &[Setting] = &[
         variable: "HOLDALL_IMPORT_ACCESS_KEY",
         meaning: "Access key for the source, with permission to read and delete everything",
         default: "none",
-        allowed: "visible ASCII characters",
+        allowed: "visible ASCII characters; without a secret key, environment or profile:NAME for the credentials of the process",
         is_secret: true,
         apply: crate::config::import::apply_access_key,
         ..PLAIN

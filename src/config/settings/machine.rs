@@ -196,7 +196,7 @@ pub(super) const MACHINE: &[Setting] = &[
         variable: "HOLDALL_ENGINES_ACCESS_KEY",
         meaning: "Access key for the store, if it is an S3 bucket",
         default: "none",
-        allowed: "visible ASCII characters",
+        allowed: "visible ASCII characters; without a secret key, environment or profile:NAME for the credentials of the process",
         is_secret: true,
         apply: crate::config::engines::apply_access_key,
         ..PLAIN

@@ -33,16 +33,18 @@ pub use real::RealDisk;
 pub use root::is_on_root;
 pub use sim::Lasts;
 pub use sim::SimDisk;
+pub(crate) use text::read_short_text_file;
 pub use text::read_text_file;
 pub use tree::remove_tree;
 
-/// Alignment of addresses, offsets and lengths that direct I/O requires on all common disks.
+/// Alignment of addresses, offsets and lengths that direct I/O requires on common disks. On others, a write that does not
+/// fit their alignment passes through the page cache, and so do all later writes to the same file.
 pub const ALIGNMENT: usize = 4096;
 
 /// Options for a new file.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct NewFile {
-    /// Bypass the page cache if the file system supports it. Offsets and lengths must then be multiples of
+    /// Bypass the page cache if the file system supports it. Offsets and lengths should then be multiples of
     /// [`ALIGNMENT`].
     pub direct: bool,
     /// Number of bytes to preallocate.
