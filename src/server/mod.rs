@@ -37,6 +37,7 @@ mod roster;
 mod services;
 mod storage;
 pub mod telemetry;
+mod trace_variables;
 mod traces;
 mod volumes;
 mod waiting;

@@ -1,6 +1,4 @@
 //! Exports the traces of requests over OTLP, the protocol of OpenTelemetry.
-//!
-//! The variables `OTEL_EXPORTER_OTLP_HEADERS`, `OTEL_SERVICE_NAME` and `OTEL_RESOURCE_ATTRIBUTES` have their usual meaning.
 
 use opentelemetry::KeyValue;
 use opentelemetry_otlp::Protocol;
@@ -8,38 +6,45 @@ use opentelemetry_otlp::SpanExporter;
 use opentelemetry_otlp::WithExportConfig as _;
 use opentelemetry_otlp::WithHttpConfig as _;
 use opentelemetry_sdk::Resource;
+use opentelemetry_sdk::resource::TelemetryResourceDetector;
+use opentelemetry_sdk::trace::BatchConfigBuilder;
+use opentelemetry_sdk::trace::BatchSpanProcessor;
 use opentelemetry_sdk::trace::Sampler;
 use opentelemetry_sdk::trace::SdkTracerProvider;
 
 use super::Error;
+use super::trace_variables::TraceExport;
 use crate::client::TraceTransport;
 use crate::config::Traces;
 
-/// Path of the receiver for traces.
-const PATH: &str = "/v1/traces";
-
-/// Starts the export of traces, if the settings name a receiver.
+/// Starts the export of traces, if the settings or the variables of OpenTelemetry name a receiver.
 pub(super) fn start(config: &Traces) -> Result<Option<SdkTracerProvider>, Error> {
-    let Some(endpoint) = &config.endpoint else { return Ok(None) };
-    let url = if endpoint.ends_with(PATH) { endpoint.clone() } else { format!("{endpoint}{PATH}") };
+    let text = |text: std::ffi::OsString| text.to_string_lossy().into_owned();
+    let variables = std::env::vars_os().map(|(name, value)| (text(name), text(value)));
+    let (export, warnings) = TraceExport::read(config, variables);
+    for warning in warnings {
+        tracing::warn!("{warning}");
+    }
+    let Some(export) = export else { return Ok(None) };
     let exporter = SpanExporter::builder()
         .with_http()
         .with_protocol(Protocol::HttpBinary)
-        .with_endpoint(url)
-        .with_http_client(TraceTransport::default())
+        .with_endpoint(export.url)
+        .with_timeout(export.timeout)
+        .with_http_client(TraceTransport::new(export.timeout, export.headers, export.uses_gzip))
         .build()
         .map_err(|error| Error::Other(format!("traces cannot be exported: {error}")))?;
-    let sampler = Sampler::ParentBased(Box::new(Sampler::TraceIdRatioBased(config.sample.as_ratio())));
-    let provider = SdkTracerProvider::builder().with_batch_exporter(exporter).with_sampler(sampler);
-    Ok(Some(provider.with_resource(resource()).build()))
-}
-
-/// Describes this server.
-fn resource() -> Resource {
-    let version = KeyValue::new("service.version", env!("CARGO_PKG_VERSION"));
-    let resource = Resource::builder().with_attribute(version);
-    match std::env::var_os("OTEL_SERVICE_NAME") {
-        Some(_) => resource.build(),
-        None => resource.with_service_name(env!("CARGO_PKG_NAME")).build(),
-    }
+    let batches = BatchConfigBuilder::default()
+        .with_scheduled_delay(export.delay)
+        .with_max_queue_size(export.queue_spans)
+        .with_max_export_batch_size(export.batch_spans);
+    let processor = BatchSpanProcessor::builder(exporter).with_batch_config(batches.build()).build();
+    let share = Sampler::TraceIdRatioBased(export.sampling.ratio);
+    let sampler = if export.sampling.follows_caller { Sampler::ParentBased(Box::new(share)) } else { share };
+    let attributes = export.resource.into_iter().map(|(name, value)| KeyValue::new(name, value));
+    let resource = Resource::builder_empty()
+        .with_detector(Box::new(TelemetryResourceDetector))
+        .with_attributes(attributes);
+    let provider = SdkTracerProvider::builder().with_span_processor(processor).with_sampler(sampler);
+    Ok(Some(provider.with_resource(resource.build()).build()))
 }

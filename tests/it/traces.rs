@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::sync::Mutex;
 use std::thread;
 
+use crate::harness::process::Process;
 use crate::harness::server::Server;
 
 const PARENT: &str = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
@@ -92,4 +93,45 @@ fn requests_do_not_wait_for_a_receiver_that_is_away() {
     let client = server.client_with_bucket("bkt");
     assert_eq!(client.put("/bkt/key", "content").status, 200);
     assert_eq!(client.get("/bkt/key").body, b"content");
+}
+
+#[test]
+fn the_standard_variables_start_and_shape_the_export() {
+    let receiver = Receiver::start();
+    let server = Process::start_with(
+        1,
+        &[],
+        &[
+            ("OTEL_EXPORTER_OTLP_ENDPOINT", &format!("http://{}/base", receiver.address)),
+            ("OTEL_EXPORTER_OTLP_HEADERS", "x-key=a%20b"),
+            ("OTEL_EXPORTER_OTLP_COMPRESSION", "gzip"),
+            ("OTEL_RESOURCE_ATTRIBUTES", "service.name=photo-store"),
+            ("OTEL_TRACES_SAMPLER", "parentbased_always_off"),
+            ("OTEL_BSP_SCHEDULE_DELAY", "50"),
+            ("OTEL_BSP_MAX_QUEUE_SIZE", "many"),
+        ],
+    );
+    assert!(server.log().contains("OTEL_BSP_MAX_QUEUE_SIZE=many is no number"), "{}", server.log());
+    assert_eq!(server.s3().get("/untraced").status, 404);
+    assert_eq!(server.s3().request("GET", "/sampled").header("traceparent", PARENT).send().status, 404);
+    let contains = |text: &str| {
+        let received = receiver.received.lock().unwrap().clone();
+        let bodies = (0..received.len()).filter(|at| received[*at..].starts_with(b"\r\n\r\n\x1f\x8b"));
+        let mut spans = Vec::new();
+        for at in bodies {
+            flate2::read::GzDecoder::new(&received[at + 4..]).read_to_end(&mut spans).unwrap();
+        }
+        String::from_utf8_lossy(&spans).contains(text)
+    };
+    let begun = std::time::Instant::now();
+    while !contains("/sampled") {
+        assert!(begun.elapsed().as_secs() < 60, "{}", server.log());
+        thread::sleep(std::time::Duration::from_millis(50));
+    }
+    assert!(contains("photo-store") && !contains("untraced"));
+    assert!(
+        receiver.has("POST /base/v1/traces")
+            && receiver.has("x-key: a b")
+            && receiver.has("content-encoding: gzip")
+    );
 }

@@ -39,7 +39,7 @@ pub const HOMES: &[(&str, &[&str])] = &[
     ("parquet", &["select/", "jobs/inventory/"]),
     ("rust_decimal", &["select/"]),
     // Request bodies are never decompressed (docs/decisions/http.md), only objects that a query reads.
-    ("flate2", &["select/", "jobs/inventory/", "console/files.rs"]),
+    ("flate2", &["select/", "jobs/inventory/", "console/files.rs", "client/trace_transport.rs"]),
     ("bzip2", &["select/"]),
     ("toml", &["config/"]),
     ("prometheus", &["sys/metrics.rs"]),
