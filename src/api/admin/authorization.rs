@@ -17,6 +17,7 @@ use super::handler::Sender;
 use super::identity::percent_decode;
 use super::wire;
 use crate::base::MAIN_CANONICAL_ID;
+use crate::config::names_credential_source;
 use crate::ops::RequestContext;
 use crate::ops::Service;
 use crate::policy::RequiredPermission;
@@ -92,6 +93,12 @@ async fn check(
     service.authorize_administration(&context, &required, &owner)?;
     if request.operation == Operation::AddReplicationTarget {
         let new: wire::NewReplicationTarget = body::parse(&request.body)?;
+        if new.secret_key.is_empty() && names_credential_source(&new.access_key) && !identity.is_operator() {
+            context.log_denial(&required);
+            let message =
+                "only the root user can let a target use the credentials of the server; give a secret key";
+            return Err(AdminError::new(AdminErrorKind::Forbidden, message));
+        }
         let bucket = BucketName::new(&new.bucket).map_err(|error| AdminError::invalid(error.to_string()))?;
         service.authorize_for_bucket(&context, "s3:PutReplicationConfiguration", &bucket).await?;
     }

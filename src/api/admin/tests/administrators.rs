@@ -187,6 +187,8 @@ fn a_replication_target_also_needs_the_permission_of_its_bucket() {
     assert_eq!(add("operator", REPLICATION_TARGET), 403);
     assert_eq!(add("admin", &REPLICATION_TARGET.replace("photos", "tenants-data")), 403);
     assert_eq!(add("admin", REPLICATION_TARGET), 201);
+    let own = REPLICATION_TARGET.replace(r#""a""#, r#""environment""#).replace(r#""b""#, r#""""#);
+    assert_eq!(add("admin", &own), 403, "the credentials of the server are not for every administrator");
     assert_eq!(add("admin", "{}"), 400);
 }
 
