@@ -55,7 +55,7 @@ enum Command {
     /// Add a target for a bucket, and begin to copy
     #[command(after_help = "\
 Both buckets need versioning. For copies in both directions, run the command on each server. For a
-target that is there already, the command replaces its credentials.
+target that is there already, the command replaces its credentials, and leaves its rules as they are.
 
 Examples:
   holdall replication add photos https://other.example.com/photos \\
@@ -226,8 +226,7 @@ pub(super) fn run(args: &ReplicationArgs) -> anyhow::Result<()> {
         command => targets.targets.iter().flat_map(|target| description(command, target)).collect(),
     };
     args.remote.print(&targets, text)?;
-    let pass = targets.targets.first().and_then(|report| report.target.pass.as_ref());
-    match (&args.command, pass.map(differences)) {
+    match (&args.command, targets.targets.first().map(differences)) {
         (Command::Verify { repair: false, .. }, Some(1..)) => bail!("both sides are different"),
         _ => Ok(()),
     }
@@ -278,8 +277,8 @@ fn pass(remote: &mut AdminClient, id: &str, pass: NewReplicationPass) -> anyhow:
     }
 }
 
-const fn differences(pass: &ReplicationPass) -> u64 {
-    pass.missing + pass.different
+fn differences(report: &TargetReport) -> u64 {
+    report.target.pass.as_ref().map_or(0, |pass| pass.missing + pass.different).max(report.differences)
 }
 
 /// Returns the lines with the result of a command about one target.
@@ -294,7 +293,15 @@ fn description(command: &Command, report: &TargetReport) -> Vec<String> {
     let (bucket, url, id) = (&target.bucket, &target.url, &target.id);
     match (command, &target.pass) {
         (Command::Add(_), _) => {
-            vec![format!("{bucket} is copied to {url}. The id of the target is {id}."), ids.to_owned()]
+            let mut text =
+                vec![format!("{bucket} is copied to {url}. The id of the target is {id}."), ids.to_owned()];
+            if !report.prefixes.is_empty() && !report.prefixes.contains(&String::new()) {
+                text.push(format!(
+                    "The rules copy only keys that begin with {}.",
+                    report.prefixes.join(" or ")
+                ));
+            }
+            text
         }
         (Command::Check { .. }, _) => vec![format!("{url} can be used. {ids}")],
         (Command::Copy { .. }, Some(pass)) => {

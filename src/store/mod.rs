@@ -155,6 +155,7 @@ pub use jobs::replication::replication_queue;
 pub(crate) use jobs::replication::skipped_queue;
 pub(crate) use jobs::replication_outbox::RuleEffect;
 pub(crate) use jobs::replication_outbox::rule_effect;
+pub(crate) use jobs::replication_removals::removals_queue;
 pub use jobs::throttle::ClientActivity;
 pub use jobs::throttle::Throttle;
 pub use jobs::throttle::Unthrottled;

@@ -23,6 +23,7 @@ use crate::ops::Service;
 use crate::s3::date;
 use crate::s3::name::BucketName;
 use crate::s3::replication::NewRule;
+use crate::s3::replication::ReplicationRule;
 use crate::s3::versioning::Versioning;
 use crate::store;
 use crate::store::REPLICATION_TARGETS_MAX;
@@ -91,16 +92,7 @@ impl ReplicationControl {
                 Ok(all)
             }
             ReplicationCommand::Add(new) => {
-                let target = self.add_target(store, service, &new).await?;
-                let rule = NewRule {
-                    id: &target.id,
-                    prefix: new.prefix.as_deref().unwrap_or_default(),
-                    copies_deletes: new.deletes,
-                    copies_existing: !new.new_only,
-                };
-                let name = BucketName::new(&target.bucket)
-                    .map_err(|error| AdminError::invalid(error.to_string()))?;
-                service.add_replication_rule(&name, &target, &rule).await?;
+                let target = self.add(store, service, &new).await?;
                 Ok(vec![self.document(store, target).await?])
             }
             ReplicationCommand::Remove(id, force) => {
@@ -136,6 +128,50 @@ impl ReplicationControl {
                 Ok(vec![self.document(store, target).await?])
             }
         }
+    }
+
+    /// Adds a target with its rule, or replaces the credentials of a target.
+    async fn add(
+        &self,
+        store: &Store,
+        service: &Arc<Service>,
+        new: &wire::NewReplicationTarget,
+    ) -> Result<ReplicationTarget, AdminError> {
+        let name = BucketName::new(&new.bucket).map_err(|error| AdminError::invalid(error.to_string()))?;
+        let (endpoint, remote_bucket) = place(&new.url)?;
+        let mut targets = store.job_state().replication_targets().await?.into_iter().map(|row| row.record);
+        let same = targets.find(|same| {
+            (&same.bucket, &same.endpoint, &same.remote_bucket) == (&new.bucket, &endpoint, &remote_bucket)
+        });
+        let mut lacks_rules = false;
+        if let Some(same) = same {
+            let mut rules = service.replication(&name).await?.unwrap_or_default().rules;
+            rules.retain(|rule| rule.destination == same.arn());
+            lacks_rules = rules.is_empty();
+            let has_options = |rule: &ReplicationRule| {
+                new.prefix.as_ref().is_none_or(|prefix| *prefix == rule.prefix)
+                    && (!new.deletes || rule.copies_deletes)
+            };
+            if !lacks_rules && !rules.iter().any(has_options) {
+                let reason = format!(
+                    "the target {} exists with another prefix, or without deletions. Change its rule with PutBucketReplication, or remove the target and add it again",
+                    same.id
+                );
+                return Err(AdminError::new(AdminErrorKind::Conflict, reason));
+            }
+        }
+        let target = self.add_target(store, service, new).await?;
+        let rule = NewRule {
+            id: &target.id,
+            prefix: new.prefix.as_deref().unwrap_or_default(),
+            copies_deletes: new.deletes,
+            copies_existing: !new.new_only,
+        };
+        service.add_replication_rule(&name, &target, &rule).await?;
+        if lacks_rules {
+            service.catch_up(&target.id).await?;
+        }
+        Ok(target)
     }
 
     /// Finds out what the server of a target does with copies.

@@ -13,7 +13,10 @@ use super::health::count;
 use super::replication_control::find;
 use super::wire;
 use crate::s3::date;
+use crate::s3::name::BucketName;
+use crate::store;
 use crate::store::Store;
+use crate::store::records::BucketReplication;
 use crate::store::records::ChangeNotes;
 use crate::store::records::DuePass;
 use crate::store::records::Event;
@@ -44,6 +47,12 @@ pub(crate) struct TargetReport {
     /// Number of versions in the last pass that the rules leave out.
     #[serde(default)]
     pub(crate) excluded: u64,
+    /// Number of differences that the last comparison has left.
+    #[serde(default)]
+    pub(crate) differences: u64,
+    /// Prefixes of the enabled rules that name the target.
+    #[serde(default)]
+    pub(crate) prefixes: Vec<String>,
     /// Reason why the pass cannot go on now.
     #[serde(default)]
     pub(crate) pass_error: Option<String>,
@@ -85,12 +94,13 @@ pub(super) async fn report(
         request.state.backend.jobs()?.iter().any(|job| job.name == "replication" && job.state == "paused");
     let (store, mut reports) = (request.state.store.upgrade(), Vec::new());
     for target in targets {
-        let (mut state, mut skipped) = (ReplicationState::default(), (0, None));
+        let (mut state, mut skipped, mut prefixes) = (ReplicationState::default(), (0, None), Vec::new());
         if let Some(store) = &store {
             let (jobs, queue) = (store.job_state(), skipped_queue(&target.arn));
             state = jobs.replication_state(&target.id).await?;
             let count = jobs.waiting_events(std::slice::from_ref(&queue)).await?.0 as u64;
             skipped = (count, first_failure(store, &queue).await?);
+            prefixes = prefixes_of(store, &target).await?;
         }
         let problems = problems(&target, &state, &skipped, is_paused);
         let is_running = target.pass.as_ref().is_some_and(|pass| pass.ended.is_none());
@@ -99,11 +109,24 @@ pub(super) async fn report(
             target,
             skipped: skipped.0,
             excluded: state.pass.excluded,
+            differences: state.differences,
+            prefixes,
             pass_error,
             problems,
         });
     }
     Ok(TargetReports { targets: reports })
+}
+
+async fn prefixes_of(store: &Store, target: &wire::ReplicationTarget) -> Result<Vec<String>, store::Error> {
+    let Ok(name) = BucketName::new(&target.bucket) else { return Ok(Vec::new()) };
+    let Some(bucket) = store.buckets().get(&name).await? else { return Ok(Vec::new()) };
+    let replication = bucket.record.shared::<BucketReplication>()?;
+    let rules = replication.iter().flat_map(|replication| &replication.0.rules);
+    Ok(rules
+        .filter(|rule| rule.is_enabled && rule.destination == target.arn)
+        .map(|rule| rule.prefix.clone())
+        .collect())
 }
 
 /// Returns the reasons why a target may lack something that does not simply wait for its turn, one sentence each.

@@ -23,8 +23,8 @@ pub(super) enum CopyDifference {
     Content(String),
     /// Tags or locks must be sent again. Contains what is different.
     Metadata(String),
-    /// The copy has a lock that was weakened here. It may be a lock of the target, so it stays.
-    StricterLock,
+    /// The copy has a lock that was weakened here. It may be a lock of the target, so it stays. Contains what else is different.
+    StricterLock(Option<String>),
 }
 
 impl Copier {
@@ -69,7 +69,23 @@ impl Copier {
             return Ok(Some(CopyDifference::Content("encryption".to_owned())));
         }
         let changes = body.replication.as_deref().cloned().unwrap_or_default();
-        let metadata = |what: &str| Ok(Some(CopyDifference::Metadata(what.to_owned())));
+        let (wanted, listed) = (self.active_retention(body), retention_in(&response));
+        let is_longer = !covers(wanted, listed.filter(|retention| retention.holds(self.clock.now())));
+        let was_shortened = is_longer && changes.retention_changed != Timestamp::default();
+        let is_held = response.header("x-amz-object-lock-legal-hold") == Some("ON");
+        let was_lifted =
+            is_held && body.legal_hold == Some(false) && changes.legal_hold_changed != Timestamp::default();
+        // Another Holdall takes the removal of a hold again, unless its own hold is later.
+        let is_holdall = self.remote.kind == TargetKind::Holdall;
+        let is_stricter = was_shortened || was_lifted && !is_holdall;
+        let metadata = |what: &str| {
+            let what = what.to_owned();
+            Ok(Some(if is_stricter {
+                CopyDifference::StricterLock(Some(what))
+            } else {
+                CopyDifference::Metadata(what)
+            }))
+        };
         // Not all servers count the tags in the response to HEAD.
         let has_tags = response.header("x-amz-tagging-count").is_some_and(|count| count != "0");
         if has_tags || !body.tags.is_empty() || changes.tags_changed != Timestamp::default() {
@@ -81,23 +97,15 @@ impl Copier {
             }
         }
         // Without the permission to read locks, the response has none. The other requests then fail with that reason.
-        let (wanted, listed) = (self.active_retention(body), retention_in(&response));
         if !covers(listed, wanted) && !covers(self.remote.retention(key, id).await?, wanted) {
             return metadata("retention");
         }
-        let is_held = response.header("x-amz-object-lock-legal-hold") == Some("ON");
-        if body.legal_hold == Some(true) && !is_held && !self.remote.is_held(key, id).await? {
+        if was_lifted && is_holdall
+            || body.legal_hold == Some(true) && !is_held && !self.remote.is_held(key, id).await?
+        {
             return metadata("legal hold");
         }
-        let was_lifted =
-            is_held && body.legal_hold == Some(false) && changes.legal_hold_changed != Timestamp::default();
-        if was_lifted && self.remote.kind == TargetKind::Holdall {
-            // The later change wins there.
-            return metadata("legal hold");
-        }
-        let is_longer = !covers(wanted, listed.filter(|retention| retention.holds(self.clock.now())));
-        let was_shortened = is_longer && changes.retention_changed != Timestamp::default();
-        Ok((was_lifted || was_shortened).then_some(CopyDifference::StricterLock))
+        Ok(is_stricter.then_some(CopyDifference::StricterLock(None)))
     }
 }
 

@@ -38,6 +38,7 @@ use crate::store::Original;
 use crate::store::ProcessedChange;
 use crate::store::Store;
 use crate::store::refused_queue;
+use crate::store::removals_queue;
 use crate::store::replication_queue;
 use crate::store::skipped_queue;
 use crate::sys::clock::Clock;
@@ -117,6 +118,26 @@ impl From<Error> for CopyError {
 }
 
 impl Change {
+    /// Returns the row for the log of removals, if this change deletes a version or weakens a lock. It names no sites, because the
+    /// target may need it even if it came from there.
+    fn removal(&self, receiver: String, at: Timestamp) -> Option<Event> {
+        let ChangeNotes { bypass, lifts_hold, ref copy, .. } = self.notes;
+        let (kind, own_id) = match self.event.kind {
+            EventType::Delete => (EventType::Delete, self.event.copy.clone()),
+            _ if bypass.is_some() || lifts_hold => (EventType::PutTagging, None),
+            _ => return None,
+        };
+        let notes = ChangeNotes { bypass, lifts_hold, copy: copy.clone(), ..ChangeNotes::default() };
+        Some(notes.attach(Event {
+            kind,
+            at,
+            receiver,
+            copy: own_id,
+            rule: String::new(),
+            ..self.event.clone()
+        }))
+    }
+
     /// Returns one row that stands for all joined changes.
     pub(super) fn joined(&self, reason: Option<&str>) -> Event {
         let kind = if self.has_content { EventType::Put } else { self.event.kind };
@@ -217,7 +238,8 @@ impl Copier {
         copy: Option<String>,
     ) -> Result<bool, CopyError> {
         let processed = ProcessedChange { target: &self.arn, rows: change.rows.clone(), key, object, copy };
-        Ok(self.store.job_state().finish_copy(processed).await?)
+        let logged = change.removal(removals_queue(&self.arn), self.clock.now());
+        Ok(self.store.job_state().finish_and_log(processed, logged.as_ref()).await?)
     }
 
     /// Deletes the copy of a version that was deleted permanently.
@@ -250,7 +272,13 @@ impl Copier {
             Attempt::Sent(copy) => (Some(source.object.record.head.size), copy),
             Attempt::Skipped(reason) => {
                 self.abort_upload(change).await?;
-                return self.fail(change, skipped_queue(&self.arn), reason).await.map(|()| None);
+                let earlier = change
+                    .notes
+                    .reason
+                    .as_ref()
+                    .map(|earlier| format!(" (it was refused before: {earlier})"));
+                let reason = format!("{reason}{}", earlier.unwrap_or_default());
+                return self.fail(change, skipped_queue(&self.arn), &reason).await.map(|()| None);
             }
         };
         let own_id = copy.clone().filter(|_| !self.remote.kind.keeps_versions());
@@ -314,19 +342,13 @@ impl Copier {
         let is_old = change.is_repeated.get() || change.was_refused || change.event.rule == EXISTING;
         let is_replica = record.body.replication.as_ref().is_some_and(|of| of.is_replica);
         let was_sent = !change.has_content || self.state(record).is_some_and(|copy| copy.version.is_some());
-        let changes = record
-            .body
-            .replication
-            .as_ref()
-            .map(|of| [of.tags_changed, of.retention_changed, of.legal_hold_changed]);
-        let is_old = is_old || changes.is_some_and(|times| times != [Timestamp::default(); 3]);
-        let may_exist = match self.remote.kind.keeps_versions() {
-            // A second marker with the same id changes nothing.
-            true => {
-                !record.head.is_delete_marker
-                    && (is_old || is_replica || record.head.size >= LOOK_FIRST_BYTES)
-            }
-            false => is_old || was_sent,
+        let is_old = is_old || record.body.replication.as_ref().is_some_and(|of| of.has_changes());
+        let may_exist = match (self.remote.kind, record.head.is_delete_marker) {
+            // A second marker with the same id changes nothing at Holdall, but removes the first one at MinIO.
+            (TargetKind::Holdall, true) => false,
+            (TargetKind::Minio, true) => return true,
+            (TargetKind::Other, _) => is_old || was_sent,
+            (_, false) => is_old || is_replica || record.head.size >= LOOK_FIRST_BYTES,
         };
         may_exist && !change.notes.replaces
     }
@@ -370,7 +392,10 @@ impl Copier {
     async fn find(&self, source: &Source<'_>, known: Option<&str>) -> Result<Option<String>, CopyError> {
         let key = source.key.as_str();
         if source.object.record.head.is_delete_marker {
-            return Ok(self.remote.latest_marker(key).await?);
+            return Ok(match known.filter(|_| self.remote.kind.keeps_versions()) {
+                Some(id) => self.remote.version(key, id).await?.map(|marker| marker.id),
+                None => self.remote.latest_marker(key).await?,
+            });
         }
         // A refusal means that there is no such version, or that the credentials may not look for it.
         let found = unless_refused(self.remote.head(key, known.unwrap_or_default()).await)?;

@@ -100,7 +100,11 @@ impl Copier {
         if let Some(copy) = copy(replication.retention_changed, sends_all && retention.is_some())
             && (retention.is_some() || notes.bypass.is_some())
         {
-            results.push(self.put_retention(&copy, retention, notes.bypass).await);
+            // If the retention has changed since, that change follows in the queue, and says what it may bypass.
+            let result = self.put_retention(&copy, retention, notes.bypass).await;
+            let is_early =
+                |error: &ClientError| notes.keeps_retention && is_refusal(error) && !is_missing(error);
+            results.push(result.or_else(|error| if is_early(&error) { Ok(()) } else { Err(error) }));
         }
         if let Some(is_on) = body.legal_hold
             && let Some(copy) = copy(replication.legal_hold_changed, sends_all && is_on)

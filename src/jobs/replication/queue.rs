@@ -106,6 +106,7 @@ impl<'a> Queue<'a> {
             let before = requests().await;
             let outcome = async {
                 self.pass(&mut cursor, true).await?;
+                self.copier.store.job_state().prune_removals(&self.copier.arn).await?;
                 self.prune_skipped(&mut skipped).await
             };
             // The watch of the target shows why it does not answer.

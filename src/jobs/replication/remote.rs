@@ -186,8 +186,12 @@ impl Remote {
             result => result?,
         };
         let is_delete_marker = response.header("x-amz-delete-marker") == Some("true");
-        let exists =
-            (response.status == 200 || is_delete_marker) && version_id(&response).as_deref() == Some(id);
+        let has_id = version_id(&response).as_deref() == Some(id);
+        let exists = if is_delete_marker {
+            has_id || response.status == 405
+        } else {
+            has_id && response.status == 200
+        };
         Ok(exists.then(|| ListedVersion {
             key: key.to_owned(),
             id: id.to_owned(),

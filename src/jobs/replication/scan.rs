@@ -63,7 +63,9 @@ pub(super) struct Scanner<'a> {
 struct RunningPass {
     scan: ReplicationScan,
     state: PassState,
-    /// `true` if a version that only the target has is probably one whose deletion the target has lost.
+    /// `true` if the target may have lost changes. A stricter lock there then counts as a difference.
+    is_suspicious: bool,
+    /// `true` if a version that only the target has counts, too, because it may be one whose deletion the target has lost.
     minds_extra: bool,
 }
 
@@ -102,8 +104,14 @@ impl Scanner<'_> {
         self.consumer.check().await?;
         jobs.begin_due_pass(id).await?;
         while let Some(scan) = jobs.replication_scan(id).await?.filter(ReplicationScan::is_running) {
-            let state = PassState { error: None, ..jobs.replication_state(id).await?.pass };
-            let mut pass = RunningPass { scan: scan.clone(), state, minds_extra: false };
+            let state = jobs.replication_state(id).await?;
+            // A comparison must not clear differences that it cannot mend.
+            let is_suspicious = state.pass.cause.is_some() || state.differences > 0;
+            let state = PassState { error: None, ..state.pass };
+            let mut pass = RunningPass { scan: scan.clone(), state, is_suspicious, minds_extra: false };
+            if scan.compares && scan.repairs && scan.cursor.is_empty() {
+                self.repeat_removals(&pass).await?;
+            }
             self.page(&mut pass).await?;
             let save = |state: &mut ReplicationState, stored: &mut Option<ReplicationScan>| {
                 // An operator may have begun another pass.
@@ -117,6 +125,27 @@ impl Scanner<'_> {
                 tokio::time::sleep(PAUSE).await;
             }
             self.consumer.check().await?;
+        }
+        Ok(())
+    }
+
+    /// Sends the logged deletions again, and waits until the target has them. Only after a known restore, it also weakens locks
+    /// again, because the target may have set its own since.
+    async fn repeat_removals(&self, pass: &RunningPass) -> Result<(), PassError> {
+        let (jobs, arn, begun) = (self.copier.store.job_state(), &self.copier.arn, pass.scan.begun);
+        // The pass must show that it cannot go on if the target is away.
+        let ask = async || self.copier.remote.setting("versioning", "Status").await.map_err(failed);
+        ask().await?;
+        jobs.repeat_removals(arn, begun, pass.state.cause == Some(DuePass::Repair)).await?;
+        while jobs
+            .events_for(arn, None, 1)
+            .await?
+            .first()
+            .is_some_and(|(_, change)| change.record.at <= begun)
+        {
+            tokio::time::sleep(PAUSE).await;
+            self.consumer.check().await?;
+            ask().await?;
         }
         Ok(())
     }
@@ -135,7 +164,7 @@ impl Scanner<'_> {
             return Err(failed("no replication rule names the target"));
         }
         let copies_deletes = rules.rules.iter().any(|rule| rule.destination == *arn && rule.copies_deletes);
-        pass.minds_extra = copies_deletes && pass.state.cause.is_some();
+        pass.minds_extra = copies_deletes && pass.is_suspicious;
         let (versions, last) = self.versions(&bucket.record, &rules, pass).await?;
         let excluded = versions.iter().filter(|version| version.effect == RuleEffect::Excludes).count();
         pass.state.excluded += excluded as u64;
@@ -204,8 +233,8 @@ impl Scanner<'_> {
         let Some(rule) = matching.into_iter().find(|rule| rule.destination == self.copier.arn) else {
             return RuleEffect::Excludes;
         };
-        let copies_existing =
-            rule.copies_existing || !pass.scan.compares && pass.state.cause != Some(DuePass::Upgrade);
+        let copies_existing = rule.copies_existing
+            || !pass.scan.compares && matches!(pass.state.cause, None | Some(DuePass::Copy));
         let is_too_old = !copies_existing && object.head.modified < self.target.added;
         // A server that gives copies new ids would make an older version the latest.
         let is_overtaken = !is_latest && !self.copier.remote.kind.keeps_versions();
@@ -221,10 +250,14 @@ impl Scanner<'_> {
         let holder = record.body.encryption.as_ref().map(|encryption| &encryption.holder);
         let has_kms = matches!(holder, Some(KeyHolder::KeyService { .. }));
         let is_replica = record.body.replication.as_ref().is_some_and(|replication| replication.is_replica);
+        let has_changed =
+            record.body.replication.as_ref().is_some_and(|replication| replication.has_changes());
         let is_upgrade = pass.state.cause == Some(DuePass::Upgrade);
         match (version.effect, self.copier.state(record).map(|copy| copy.state)) {
-            (RuleEffect::Excludes, _) | (_, Some(CopyState::Pending | CopyState::Completed)) => false,
-            (_, None) => !is_upgrade || has_kms && !is_replica,
+            (RuleEffect::Excludes, _) | (_, Some(CopyState::Pending)) => false,
+            (_, Some(CopyState::Completed)) => pass.state.cause == Some(DuePass::Rules) && has_changed,
+            (RuleEffect::Skips(_), None) => true,
+            (RuleEffect::Copies, None) => !is_upgrade || has_kms && !is_replica,
             // An earlier rule may have skipped it.
             (RuleEffect::Copies, Some(CopyState::Failed)) => has_kms,
             // Older releases have no queue of skipped versions.
@@ -321,10 +354,11 @@ impl Scanner<'_> {
         let state = self.copier.state(&version.object.record).map(|copy| copy.state);
         let mut notes = ChangeNotes { forces: pass.state.cause.is_none(), ..ChangeNotes::default() };
         let what = match difference {
-            CopyDifference::StricterLock => {
-                pass.state.differences += u64::from(pass.state.cause.is_some());
+            CopyDifference::StricterLock(other) => {
+                pass.state.differences += u64::from(pass.is_suspicious);
                 pass.note("locked for longer at the target", key, &id);
-                return None;
+                pass.scan.different += u64::from(other.is_some());
+                format!("different {}", other?)
             }
             CopyDifference::Missing if !version.is_latest && !self.copier.remote.kind.keeps_versions() => {
                 pass.state.excluded += 1;

@@ -61,12 +61,16 @@ impl ObjectReplication {
         }
     }
 
+    /// Returns whether the tags or the locks have changed since the version was written.
+    pub(crate) fn has_changes(&self) -> bool {
+        [self.tags_changed, self.retention_changed, self.legal_hold_changed] != [Timestamp::default(); 3]
+    }
+
     /// Returns the value of `x-amz-replication-status`, which summarizes all targets.
     pub fn status(&self) -> Option<&'static str> {
         let has = |state| self.copies.iter().any(|copy| copy.state == state);
-        let times = [self.tags_changed, self.retention_changed, self.legal_hold_changed];
         // Every new replica passes the queues of this site, also if the only target is its origin.
-        let is_new_replica = self.is_replica && times == [Timestamp::default(); 3];
+        let is_new_replica = self.is_replica && !self.has_changes();
         match () {
             () if has(CopyState::Failed) => Some("FAILED"),
             () if has(CopyState::Pending) && !is_new_replica => Some("PENDING"),

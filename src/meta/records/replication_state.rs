@@ -23,6 +23,9 @@ pub(crate) struct ChangeNotes {
     /// `true` if a user has removed a legal hold.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) lifts_hold: bool,
+    /// `true` if only the tags or the legal hold have changed.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) keeps_retention: bool,
     /// Version id of the copy whose lock is weakened, if the target has version ids of its own.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) copy: Option<String>,
@@ -75,6 +78,7 @@ impl ChangeNotes {
             (own, later) => later.or(own),
         };
         self.lifts_hold |= later.lifts_hold;
+        self.keeps_retention &= later.keeps_retention;
         self.forces |= later.forces;
         self.replaces |= later.replaces;
         self.copy = later.copy.or(self.copy.take());
@@ -124,6 +128,8 @@ pub(crate) enum DuePass {
     Upgrade,
     /// A comparison has replaced a pass that had not put all its versions into the queue.
     Copy,
+    /// The rules have changed, so they may now match changes that they did not copy before.
+    Rules,
     /// The target may have lost copies.
     Compare,
     /// The target has gone back to an earlier state.

@@ -5,13 +5,13 @@ use super::*;
 /// The names of the fields are the format.
 #[test]
 fn stored_documents_are_read() {
-    let text = r#"{"via":["a"],"bypass":{"before":9,"after":null},"lifts_hold":true,"copy":"c","forces":true,"replaces":true,"upload":"u","reason":"r"}"#;
+    let text = r#"{"via":["a"],"bypass":{"before":9,"after":null},"lifts_hold":true,"keeps_retention":true,"copy":"c","forces":true,"replaces":true,"upload":"u","reason":"r"}"#;
     let notes: ChangeNotes = serde_json::from_str(text).unwrap();
     assert_eq!(serde_json::to_string(&notes).unwrap(), text);
     assert_eq!(serde_json::to_string(&ChangeNotes::default()).unwrap(), "{}");
     let text = concat!(
         r#"{"error":"e","retries":1,"position":{"site":"s","run":2,"epoch":3,"first_commit":4,"last_commit":5},"#,
-        r#""witness":{"key":"k","version":"null","copied":6},"due":["upgrade","copy","compare","repair"],"#,
+        r#""witness":{"key":"k","version":"null","copied":6},"due":["upgrade","copy","rules","compare","repair"],"#,
         r#""pass":{"cause":"copy","error":"p","excluded":7,"differences":8},"differences":9}"#
     );
     let state: ReplicationState = serde_json::from_str(text).unwrap();

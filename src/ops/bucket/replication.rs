@@ -14,6 +14,7 @@ use crate::s3::versioning::Versioning;
 use crate::store::Bucket;
 use crate::store::records;
 use crate::store::records::BucketReplication;
+use crate::store::records::DuePass;
 use crate::store::records::ReplicationScan;
 use crate::store::records::ReplicationTarget;
 
@@ -61,7 +62,7 @@ impl Service {
     ) -> Result<(), Error> {
         let mut targets = self.store.job_state().replication_targets().await?;
         targets.retain(|target| target.record.bucket == name.as_str());
-        let mut passes: Vec<String> = Vec::new();
+        let (mut passes, mut changed) = (Vec::<String>::new(), Vec::<String>::new());
         let before = self.replication(name).await?.unwrap_or_default();
         for rule in &mut replication.rules {
             let is_named = |target: &ReplicationTarget| {
@@ -75,6 +76,9 @@ impl Service {
             if rule.is_enabled && rule.copies_existing && !was_copied && !passes.contains(&target.id) {
                 passes.push(target.id.clone());
             }
+            if rule.is_enabled && !was_copied && !changed.contains(&target.id) {
+                changed.push(target.id.clone());
+            }
         }
         // The pass waits for the rules. In the other order, a crash could leave older objects without copies.
         for id in passes {
@@ -86,7 +90,20 @@ impl Service {
             row.configure(&replication);
             Ok::<_, Error>(())
         };
-        Ok(self.store.buckets().change(&*self.bucket(name).await?, change).await?)
+        self.store.buckets().change(&*self.bucket(name).await?, change).await?;
+        for id in changed {
+            self.catch_up(&id).await?;
+        }
+        Ok(())
+    }
+
+    /// Lets the job look for changes that earlier rules of a target did not copy.
+    pub(crate) async fn catch_up(&self, target: &str) -> Result<(), Error> {
+        Ok(self
+            .store
+            .job_state()
+            .change_replication_state(target, |state, _| state.demand(DuePass::Rules))
+            .await?)
     }
 
     /// Adds a rule that copies to a target, unless there is one.

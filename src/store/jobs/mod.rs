@@ -8,6 +8,7 @@ pub(super) mod lifecycle;
 pub(super) mod queue_cursor;
 pub(super) mod replication;
 pub(super) mod replication_outbox;
+pub(super) mod replication_removals;
 pub(super) mod replication_state;
 pub(super) mod state;
 pub(super) mod throttle;

@@ -11,6 +11,7 @@ use futures_util::TryStreamExt as _;
 
 use super::replication_outbox::RuleEffect;
 use super::replication_outbox::enqueue;
+use super::replication_removals::removals_queue;
 use super::replication_state::state_key;
 use super::replication_state::state_row;
 use crate::base::Timestamp;
@@ -154,7 +155,7 @@ impl<'a> JobState<'a> {
 
     async fn forget_copies(self, target: &ReplicationTarget) -> Result<(), Error> {
         let arn = target.arn();
-        for queue in [arn.clone(), refused_queue(&arn), skipped_queue(&arn)] {
+        for queue in [arn.clone(), refused_queue(&arn), skipped_queue(&arn), removals_queue(&arn)] {
             self.forget_queue(&queue, &arn, |_| None).await?;
         }
         Ok(())
@@ -294,9 +295,19 @@ impl<'a> JobState<'a> {
     /// Deletes the rows of changes that have reached the target, and records it in the version. Returns `false` if the version no
     /// longer exists.
     pub async fn finish_copy(self, change: ProcessedChange<'_>) -> Result<bool, Error> {
+        self.finish_and_log(change, None).await
+    }
+
+    /// The same for a change that may belong into the [log of removals](super::replication_removals).
+    pub(crate) async fn finish_and_log(
+        self,
+        change: ProcessedChange<'_>,
+        logged: Option<&Event>,
+    ) -> Result<bool, Error> {
         loop {
             let mut transaction = Transaction::new();
             change.rows.iter().for_each(|row| transaction.delete(row.clone()));
+            logged.into_iter().for_each(|logged| transaction.add_event(logged));
             let exists = self.record_state(&mut transaction, &change, CopyState::Completed).await?;
             if self.store.try_commit(transaction).await? {
                 return Ok(exists);

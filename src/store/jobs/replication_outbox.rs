@@ -133,6 +133,7 @@ impl Outbox<'_> {
         let notes = ChangeNotes {
             bypass: bypass(old.body.retention, new.body.retention, now),
             lifts_hold: old.body.legal_hold == Some(true) && new.body.legal_hold != Some(true),
+            keeps_retention: old.body.retention == new.body.retention,
             ..notes_of(cause)
         };
         for rule in rules.0.matching(versioned_key.key.as_str(), &new.body.tags) {
@@ -148,7 +149,8 @@ impl Outbox<'_> {
                 Some(CopyState::Failed) | None => EventType::Put,
             };
             let change = self.change(versioned_key, kind, &object, rule);
-            let notes = ChangeNotes { copy: copy_id(&object, rule), ..notes.clone() };
+            let keeps_retention = notes.keeps_retention && kind != EventType::Put;
+            let notes = ChangeNotes { copy: copy_id(&object, rule), keeps_retention, ..notes.clone() };
             enqueue(transaction, &mut object, effect, (change, notes));
         }
         Ok(Some(object))

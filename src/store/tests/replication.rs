@@ -510,3 +510,31 @@ async fn a_comparison_does_not_end_the_copying_of_older_objects() {
     assert!(next.is_running() && next.copies());
     assert_eq!(jobs.replication_state("older").await.unwrap().due, [records::DuePass::Upgrade]);
 }
+
+#[tokio::test]
+async fn logged_removals_are_sent_again_until_they_are_too_old() {
+    let fixture = Fixture::new(1, 1);
+    let (bucket, jobs, now) = (replicated(&fixture, "").await, fixture.store.job_state(), SystemClock.now());
+    put(&fixture, &bucket, request(Operation::PutObject, None)).await;
+    let (row, event) = jobs.events_for(TARGET, None, 1).await.unwrap().remove(0);
+    let (log, key) = (removals_queue(TARGET), name("key"));
+    for (kind, at) in
+        [(EventType::Delete, Timestamp::from_secs(5)), (EventType::PutTagging, now), (EventType::Delete, now)]
+    {
+        let logged = records::Event { kind, at, receiver: log.clone(), ..event.record.clone() };
+        let change =
+            ProcessedChange { target: TARGET, rows: vec![row.clone()], key: &key, object: None, copy: None };
+        jobs.finish_and_log(change, Some(&logged)).await.unwrap();
+    }
+    jobs.prune_removals(TARGET).await.unwrap();
+    jobs.repeat_removals(TARGET, now, true).await.unwrap();
+    assert_eq!(queued(&fixture, TARGET).await, [], "they are not older than the pass");
+    let later = now.plus(std::time::Duration::from_secs(1));
+    jobs.repeat_removals(TARGET, later, false).await.unwrap();
+    assert_eq!(
+        (queued(&fixture, TARGET).await, queued(&fixture, &log).await),
+        (vec![EventType::Delete], vec![EventType::PutTagging])
+    );
+    jobs.repeat_removals(TARGET, later, true).await.unwrap();
+    assert_eq!(queued(&fixture, &log).await, []);
+}
