@@ -10,8 +10,6 @@ import json
 import os
 import pathlib
 import random
-import re
-import subprocess
 import sys
 import tempfile
 import threading
@@ -34,97 +32,16 @@ from others import CephGateway
 from others import Minio
 from others import Moto
 from others import Other
+from sites import CHANGES
+from sites import PATIENCE
+from sites import QUICK
+from sites import Site
 
-import server as holdall
-from s3 import Client
 from s3 import Interrupted
 from s3 import without_namespace
-from server import Server
 
-QUICK = bool(os.environ.get("CONFORMANCE_QUICK"))
-CHANGES = int(os.environ.get("REPLICATION_CHANGES", "400" if QUICK else "4000"))
 KILLS = int(os.environ.get("REPLICATION_KILLS", "1" if QUICK else "5"))
-PATIENCE = 60 + CHANGES / 20
 WRITERS, KEYS, PART = 4, 6, 5 << 20
-
-class Site:
-    """A Holdall with the bucket `photos`."""
-
-    def __init__(self, folder: pathlib.Path, name: str):
-        (folder / name).mkdir()
-        self.server = Server(holdall.binary(), [str(folder / name)], str(folder / f"{name}.log"))
-
-    def start(self, lock: bool = False) -> "Site":
-        """Starts the server and creates the bucket."""
-        self.server.start()
-        headers = {"x-amz-bucket-object-lock-enabled": "true"} if lock else {}
-        self.ask("PUT", "/photos", headers=headers)
-        self.ask("PUT", "/photos", {"versioning": ""}, b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
-        return self
-
-    def client(self) -> Client:
-        """Returns a new client."""
-        return Client(self.server.port, holdall.ACCESS_KEY, holdall.SECRET_KEY)
-
-    def ask(self, method: str, path: str, query: dict[str, str] | None = None, body: bytes = b"",
-            headers: dict[str, str] | None = None) -> tuple[dict[str, str], bytes]:
-        """Sends a request that must succeed."""
-        status, found, answer = self.client().request(method, path, query, body, headers)
-        true(status < 300, f"{method} {path} {query}: {status} {answer[:300]!r}")
-        return {name.lower(): value for name, value in found.items()}, answer
-
-    def command(self, *words: str, fails: bool = False) -> dict:
-        """Runs `holdall replication`."""
-        address = {"HOLDALL_ADMIN_ADDRESS": f"127.0.0.1:{self.server.admin_port}", "SECRET": holdall.SECRET_KEY}
-        command = [holdall.binary(), "replication", "--json", *words]
-        done = subprocess.run(command, env={**holdall.environment(), **address}, capture_output=True, text=True, check=False)
-        equal(done.returncode != 0, fails, f"{words}: {done.stdout} {done.stderr}")
-        return json.loads(done.stdout) if done.stdout.startswith("{") else {}
-
-    def copy_to(self, port: int, *options: str, key: str = holdall.ACCESS_KEY, bucket: str = "photos") -> str:
-        """Adds a target, and returns its id."""
-        added = self.command("add", "photos", f"http://127.0.0.1:{port}/{bucket}", "--access-key", key, "--secret-key-env", "SECRET", *options)
-        return added["targets"][0]["id"]
-
-    def key_for_copies(self, folder: pathlib.Path) -> str:
-        """Creates an access key with exactly the permissions that docs/replication.md lists, and returns its id."""
-        actions = sorted(set(re.findall(r"`(s3:\w+)`", (CONFORMANCE.parent / "docs/replication.md").read_text())))
-        (folder / "policy.json").write_text(json.dumps({"Version": "2012-10-17", "Statement": [{
-            "Effect": "Allow", "Action": actions, "Resource": ["arn:aws:s3:::photos", "arn:aws:s3:::photos/*"]}]}))
-        (folder / "setup.toml").write_text("""
-            [[policy]]
-            name = "copies"
-            document_file = "policy.json"
-            [[user]]
-            name = "copier"
-            policies = ["copies"]
-            [[key]]
-            access_key = "COPIERKEY"
-            user = "copier"
-            secret_key_env = "SECRET"
-        """)
-        settings = {"HOLDALL_ADMIN_ADDRESS": f"127.0.0.1:{self.server.admin_port}", "SECRET": holdall.SECRET_KEY}
-        command = [holdall.binary(), "apply", str(folder / "setup.toml")]
-        done = subprocess.run(command, env={**holdall.environment(), **settings}, capture_output=True, text=True, check=False)
-        equal(done.returncode, 0, done.stderr)
-        return "COPIERKEY"
-
-    def settle(self) -> dict:
-        """Waits until nothing waits for the target, and returns it."""
-        end = time.monotonic() + PATIENCE
-        while True:
-            targets = self.command("list")["targets"]
-            # The error stays until the target has accepted what it refused before.
-            is_done = all((target["waiting"], target["last_error"]) == (0, None) and
-                          (target["pass"] is None or target["pass"]["ended"]) for target in targets)
-            if is_done or time.monotonic() > end:
-                equal([(target["waiting"], target["last_error"]) for target in targets], [(0, None)] * len(targets), "changes that wait")
-                return targets[0]
-            time.sleep(0.3)
-
-    def versions(self) -> list[versions.Version]:
-        """Lists all versions with everything that both sides must agree on."""
-        return versions.list_versions(self.client(), "photos")
 
 
 def same(one: Site, other: Site) -> None:
@@ -169,7 +86,7 @@ def _(_) -> None:
         one.ask("PUT", "/photos/old", body=b"old", headers=headers)
         one.ask("PUT", "/photos/old", body=b"newer", headers={"x-amz-server-side-encryption": "AES256"})
         one.ask("DELETE", "/photos/plain")
-        key = two.key_for_copies(pathlib.Path(two.server.log).parent)
+        key = two.key_for_copies()
         one.copy_to(two.server.port, "--deletes", key=key)
         first = one.settle()
         equal(first["pass"]["queued"], first["pass"]["checked"], "existing versions that were copied")
@@ -295,9 +212,7 @@ def _(_) -> None:
         equal((target["refused"], "AccessDenied" in target["last_error"]), (1, True), str(target))
         two.ask("DELETE", "/photos", {"policy": ""})
         one.ask("PUT", "/photos/good", body=b"y")
-        address = {"HOLDALL_ADMIN_ADDRESS": f"127.0.0.1:{one.server.admin_port}"}
-        subprocess.run([holdall.binary(), "job", "start", "replication"], env={**holdall.environment(), **address}, check=True,
-                       capture_output=True)
+        one.job("start")
         one.settle()
         same(one, two)
 
