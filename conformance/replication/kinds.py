@@ -128,6 +128,8 @@ REFUSABLE = ("encryption", "key", "metadata", "tags")
 Kind = dict[str, str]
 Group = tuple[str, ...]
 
+PLAIN: Kind = {name: values[0] for name, values in DIMENSIONS.items()}
+
 
 def generate(is_quick: bool) -> list[Kind]:
     """Returns the kinds. They are the same in each run."""
@@ -148,13 +150,13 @@ def _cover(shapes: Mapping[str, Shape], groups: Sequence[Group]) -> list[Kind]:
     missing, kinds = set(wanted), []
 
     def covered(kind: Kind) -> set[tuple[Group, tuple[str, ...]]]:
-        unusual = {name for name in REFUSABLE if kind[name] != dimensions[name][0]}
+        unusual = {name for name in REFUSABLE if kind[name] != PLAIN[name]}
         return missing & {(group, tuple(kind[name] for name in group)) for group in groups if unusual.issubset(group)}
 
     # Combinations with refusable dimensions come first, and the kinds for them are chosen to cover the most.
     for group, values in sorted(wanted, key=lambda item: -len(set(item[0]) & set(REFUSABLE))):
         if (group, values) in missing:
-            fixed = {name: dimensions[name][0] for name in REFUSABLE} | dict(zip(group, values, strict=True))
+            fixed = {name: PLAIN[name] for name in REFUSABLE} | dict(zip(group, values, strict=True))
             tries = ({name: fixed.get(name) or choice.choice(of) for name, of in dimensions.items()} for _ in range(30))
             if best := max(filter(_is_possible, tries), key=lambda kind: len(covered(kind)), default=None):
                 missing -= covered(best)
@@ -174,14 +176,14 @@ def key_of(kind: Kind, number: int) -> str:
 
 def describe(kind: Kind) -> str:
     """Returns the values of a kind that are not the plain ones."""
-    return "; ".join(f"{name}: {value}" for name, value in kind.items() if name == "shape" or value != DIMENSIONS[name][0])
+    return "; ".join(f"{name}: {value}" for name, value in kind.items() if name == "shape" or value != PLAIN[name])
 
 
 def in_common(kinds: Sequence[Kind]) -> str:
     """Returns the values that some kinds are limited to. It helps to find the cause of a fault."""
     values = {name: sorted({kind[name] for kind in kinds}) for name in DIMENSIONS}
     return "; ".join(f"{name}: {' or '.join(found)}" for name, found in values.items()
-                     if len(found) <= min(4, len(DIMENSIONS[name]) - 1, len(kinds) - 1) and DIMENSIONS[name][0] not in found)
+                     if len(found) <= min(4, len(DIMENSIONS[name]) - 1, len(kinds) - 1) and PLAIN[name] not in found)
 
 
 def tagging_header(tags: Mapping[str, str]) -> str:

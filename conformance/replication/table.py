@@ -1,6 +1,6 @@
 """Every kind of object goes to every kind of target. Each must arrive as it is, or be refused for a known cause that the status shows.
 
-REPLICATION_TARGETS chooses targets by name, such as `MinIO,strict`. The quick form has fewer combinations, and no Ceph.
+REPLICATION_TARGETS chooses targets by name, such as `MinIO,strict`. The quick form has fewer combinations and targets.
 """
 
 import contextlib
@@ -40,15 +40,19 @@ from writer import Writer
 
 Target = Site | Other | Strict
 
+# The objects of this target pass through a second Holdall, which copies its replicas on.
+CHAIN = "strict at the end of a chain"
+
 # How to create each target, and the row of the table in docs/replication.md that applies to it.
 TARGETS: dict[str, tuple[Callable[[pathlib.Path], Target], str]] = {
     "Holdall": (lambda folder: Site(folder, "target"), "Holdall"),
     "MinIO": (lambda folder: Minio(folder, lock=True), "MinIO"),
     "MinIO with KMS": (lambda folder: MinioWithKms(folder, lock=True), "MinIO"),
     "strict": (Strict, "other"),
+    CHAIN: (Strict, "other"),
     "Ceph": (lambda folder: CephGateway(folder, lock=True), "other"),
 }
-CHOSEN = os.environ.get("REPLICATION_TARGETS", ",".join(TARGETS)).split(",")
+CHOSEN = os.environ.get("REPLICATION_TARGETS", "Holdall,MinIO with KMS,strict" if QUICK else ",".join(TARGETS)).split(",")
 
 # Seconds without progress after which a queue counts as stuck.
 STUCK = 90
@@ -82,23 +86,40 @@ def number_of(key: str) -> int:
     return int(found[1])
 
 
-class Trial:
-    """Copies all kinds to one target, and judges the result."""
+def drained(site: Site) -> Document:
+    """Waits until only refused changes wait, and returns the target."""
+    progress, since = None, time.monotonic()
+    while True:
+        target = site.target()
+        if target["waiting"] == target["refused"] and (not target["pass"] or target["pass"]["ended"]):
+            return target
+        if progress != (progress := (target["waiting"], target["refused"], json.dumps(target["pass"]))):
+            since = time.monotonic()
+        true(time.monotonic() - since < STUCK, f"the queue is stuck: {target}")
+        time.sleep(0.5)
 
-    def __init__(self, name: str, source: Site, target: Target):
-        self.name, self.source, self.target = name, source, target
+
+class Trial:
+    """Copies all kinds to one target, and judges the result. Clients write to `origin`, which is the source except in a chain."""
+
+    def __init__(self, name: str, origin: Site, source: Site, target: Target):
+        self.name, self.origin, self.source, self.target = name, origin, source, target
         self.maker = TARGETS[name][1]
-        self.here, self.there = Reader(source.port), Reader(target.port)
+        self.here, self.there = Reader(origin.port), Reader(target.port)
         self.column = COLUMNS[name] = Column()
 
     def write(self) -> None:
         """Writes the objects, adds the target, and waits until it has taken or refused each change."""
-        self.source.ask("PUT", "/originals")
-        writers = [Writer(self.source.port, kind, number) for number, kind in enumerate(all_kinds())]
+        self.origin.ask("PUT", "/originals")
+        if self.origin is not self.source:
+            self.origin.copy_to(self.source.port, "--deletes", key=self.source.key_for_copies())
+        writers = [Writer(self.origin.port, kind, number) for number, kind in enumerate(all_kinds())]
         for writer in writers:
             if writer.kind["time"] == "before the target":
                 writer.write()
-        self.source.copy_to(self.target.port, key=self.target.key_for_copies())
+        if self.origin is not self.source:
+            drained(self.origin)
+        self.source.copy_to(self.target.port, "--deletes", key=self.target.key_for_copies())
         equal(self.drain()["exact"], self.maker != "other", "whether the target keeps version ids")
         for writer in writers:
             if writer.kind["time"] != "before the target":
@@ -110,16 +131,10 @@ class Trial:
         self.drain()
 
     def drain(self) -> Document:
-        """Waits until only refused changes wait, and returns the target."""
-        progress, since = None, time.monotonic()
-        while True:
-            target = self.source.target()
-            if target["waiting"] == target["refused"] and (not target["pass"] or target["pass"]["ended"]):
-                return target
-            if progress != (progress := (target["waiting"], target["refused"], json.dumps(target["pass"]))):
-                since = time.monotonic()
-            true(time.monotonic() - since < STUCK, f"the queue is stuck: {target}")
-            time.sleep(0.5)
+        """Waits until the changes have passed through all servers, and returns the last target."""
+        if self.origin is not self.source:
+            drained(self.origin)
+        return drained(self.source)
 
     def expected(self, prefix: str = "") -> Bucket:
         """Returns the versions of the source that the documentation promises to copy."""
@@ -184,7 +199,7 @@ class Trial:
         if not failures and any("SSE-C" not in reason for reason in status["reasons"]):
             self.column.faults.append(f"nothing is refused, but the status says {status['reasons']}")
         for words in (("status",), ("replication", "list")):
-            if "SSE-C" not in self.source.run(*words).stdout:
+            if "SSE-C" not in self.origin.run(*words).stdout:
                 self.column.faults.append(f"`holdall {' '.join(words)}` does not name the objects with SSE-C")
 
     def check_uploads(self) -> None:
@@ -224,10 +239,9 @@ class Trial:
                                            Retention={"Mode": "GOVERNANCE", "RetainUntilDate": time.time() + 3600}),
             "version": s3.delete_object,
         }
-        plain = {name: values[0] for name, values in kinds.DIMENSIONS.items()}
         having = {"tags": {"tags": "two"}, "hold": {"hold": "ON"}, "retention": {"retention": "GOVERNANCE"}, "version": {}}
         for number, name in enumerate(damages, 9000):
-            Writer(self.source.port, plain | having[name], number).write()
+            Writer(self.origin.port, kinds.PLAIN | having[name], number).write()
         self.drain()
         for version, damage in zip(flat(self.there.listing("900")), damages.values(), strict=True):
             damage(Bucket="photos", Key=version.key, VersionId=version.id)
@@ -238,21 +252,39 @@ class Trial:
         self.drain()
         self.column.faults += [f"after --repair: {left}" for left in compare(self.here.read("900"), self.there.read("900"), self.maker)]
 
+    def check_deletes(self) -> None:
+        """A permanent deletion reaches the target, also past a retention of both sides, but not past one that only the target has."""
+        for number, retention in enumerate(("none", "none", "GOVERNANCE"), 9100):
+            Writer(self.origin.port, kinds.PLAIN | {"retention": retention, "versions": "under a marker"}, number).write()
+        self.drain()
+        self.there.s3.put_object_retention(Bucket="photos", Key="9100", VersionId=self.there.listing("9100")["9100"][0].id,
+                                           Retention={"Mode": "GOVERNANCE", "RetainUntilDate": time.time() + 3600})
+        for version in flat(self.here.listing("910")):
+            self.here.s3.delete_object(Bucket="photos", Key=version.key, VersionId=version.id, BypassGovernanceRetention=True)
+        self.drain()
+        left = [(version.key, version.is_marker) for version in flat(self.there.listing("910"))]
+        refused = [failure for failure in self.source.failures() if failure["key"].startswith("910")]
+        if left != [("9100", False)] or [failure["key"] for failure in refused] != ["9100"]:
+            self.column.faults.append(f"only the deletion of 9100 must be refused, but the target has {left} and refuses {refused}")
+
 
 def copy_all(name: str, _: object) -> None:
     """Fills the column of a target."""
     with contextlib.ExitStack() as stack:
         folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        target, source = TARGETS[name][0](folder), Site(folder, "source")
-        source.server.settings["HOLDALL_CUSTOMER_KEYS_WITHOUT_TLS"] = "true"
+        target, origin = TARGETS[name][0](folder), Site(folder, "origin")
+        origin.server.settings["HOLDALL_CUSTOMER_KEYS_WITHOUT_TLS"] = "true"
         stack.enter_context(target)
-        trial = Trial(name, stack.enter_context(source), target)
+        stack.enter_context(origin)
+        source = stack.enter_context(Site(folder, "middle")) if name == CHAIN else origin
+        trial = Trial(name, origin, source, target)
         trial.write()
         differences, failures = trial.differences(), source.failures()
         trial.judge(differences, failures)
         trial.check_status(failures)
         trial.check_uploads()
         trial.check_repair(trial.check_verify(differences))
+        trial.check_deletes()
     faults = trial.column.faults
     true(not faults, "\n".join([f"{len(faults)} faults:", *faults]))
 
