@@ -36,6 +36,7 @@ SMALL = {
     "one empty part": Shape({1: 0}),
     "one part, number 7": Shape({7: 1000}),
     "appended to single": Shape(5, (5, 70_000)),
+    "appended between": Shape(70_000, (5, 70_000)),
     "appended to empty": Shape(0, (100,)),
     "appended to one part": Shape({1: 1000}, (100,)),
     "renamed single": Shape(1000, then="rename"),

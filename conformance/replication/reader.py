@@ -3,6 +3,7 @@
 import email.header
 import hashlib
 import logging
+import time
 import uuid
 from collections import Counter
 from collections.abc import Iterable
@@ -26,7 +27,7 @@ logging.getLogger("botocore").setLevel(logging.ERROR)
 SESSION = Session(aws_access_key_id=holdall.ACCESS_KEY, aws_secret_access_key=holdall.SECRET_KEY, region_name="us-east-1")
 
 HEADERS = ("content-type", "cache-control", "content-disposition", "content-encoding", "content-language", "expires",
-           "x-amz-website-redirect-location", "x-amz-server-side-encryption", "x-amz-object-lock-mode")
+           "x-amz-website-redirect-location", "x-amz-server-side-encryption")
 HOLDALL_HEADERS = ("x-amz-storage-class", "x-amz-checksum-type", *map(header_of, ALGORITHMS))
 
 # The fields that docs/replication.md does not promise, for each kind of target.
@@ -135,8 +136,9 @@ class Reader:
                                   if name in HEADERS + HOLDALL_HEADERS or name.startswith("x-amz-meta-")}
         fields["content"] = hashlib.sha256(reply["Body"].read()).hexdigest()[:20]
         fields["hold"] = reply.get("ObjectLockLegalHoldStatus") == "ON"
-        if until := reply.get("ObjectLockRetainUntilDate"):
-            fields["until"] = until.isoformat()
+        # Ceph cannot remove a retention, so Holdall lets it end within seconds there. The tests set none that is so short.
+        if (until := reply.get("ObjectLockRetainUntilDate")) and until.timestamp() > time.time() + 60:
+            fields |= {"mode": reply["ObjectLockMode"], "until": until.isoformat()}
         if reply.get("TagCount"):
             fields["tags"] = {tag["Key"]: tag["Value"] for tag in self.s3.get_object_tagging(**name)["TagSet"]}
         return fields
@@ -164,7 +166,9 @@ def compare(source: Bucket, target: Bucket, maker: str) -> list[Difference]:
         common = [name for name in here if name in there]
         for name in common:
             one, other = here[name].fields, there[name].fields
-            names = sorted((one.keys() | other.keys()).difference(NOT_PROMISED[maker]))
+            # An appended object can be without a checksum. Its copy gets the default one, like each upload.
+            added = () if "x-amz-checksum-type" in one else ("x-amz-checksum-type", header_of("CRC64NVME"))
+            names = sorted((one.keys() | other.keys()).difference(NOT_PROMISED[maker], added))
             unequal = [f"{of}: {one.get(of)!r:.90} became {other.get(of)!r:.90}" for of in names if one.get(of) != other.get(of)]
             if "error" in one or "error" in other:
                 unequal = [f"unreadable: {one.get('error')} and {other.get('error')}"]

@@ -13,6 +13,7 @@ from kinds import Kind
 class Known:
     """A refusal that Holdall cannot avoid."""
 
+    # Empty for all targets.
     targets: Sequence[str]
     # The kinds that it applies to: the values for some dimensions.
     values: Mapping[str, Sequence[str]]
@@ -26,6 +27,7 @@ ENCRYPTED = {"encryption": ("SSE-S3", "SSE-KMS")}
 WITH_PARTS = [name for name, shape in SHAPES.items() if shape.is_multipart() or shape.appends]
 
 KNOWN = [
+    Known((), {"encryption": ("SSE-C",)}, "SSE-C", "only its owner can read an object with SSE-C"),
     Known(("MinIO",), ENCRYPTED, "NotImplemented", "MinIO encrypts only with a KMS"),
     Known(MINIO, {"key": ("a/../b", "a/./b")}, "XMinioInvalidResourceName", "MinIO stores keys as paths, without `.` and `..`"),
     Known(MINIO, {"key": ("a//b", "long segment")}, "XMinioInvalidObjectName", "MinIO stores keys as paths, with names of 1 to 255 bytes"),
@@ -35,7 +37,6 @@ KNOWN = [
     Known(MINIO, {"tags": ("Unicode",)}, "InvalidTag", "MinIO allows only ASCII in tags"),
     Known(MINIO, {"metadata": ("2 KB",)}, "MetadataTooLarge", "MinIO counts the prefix `x-amz-meta-` towards the 2 KB"),
     Known(("Ceph",), ENCRYPTED, "InvalidRequest", "Ceph encrypts only with TLS and a KMS"),
-    Known(("Ceph",), {"time": ("replaced later",), "retention": ("none",)}, "MalformedXML", "Ceph cannot remove a retention"),
 ]
 
 
@@ -54,6 +55,7 @@ def as_kept_by(target: str, fields: Mapping[str, object]) -> dict[str, object]:
 def cause_of(target: str, kind: Kind, reason: str) -> str | None:
     """Returns the cause of a refusal, if it is a known one."""
     for known in KNOWN:
-        if target in known.targets and all(kind[name] in values for name, values in known.values.items()) and re.search(known.reason, reason):
+        is_kind = all(kind[name] in values for name, values in known.values.items())
+        if (target in known.targets or not known.targets) and is_kind and re.search(known.reason, reason):
             return known.cause
     return None

@@ -11,6 +11,7 @@ from typing import Self
 import permissions
 import versions
 from checks import equal
+from checks import true
 
 import server as holdall
 from s3 import Client
@@ -142,6 +143,18 @@ class Site:
                 equal(states, [(0, None)] * len(targets), "changes that wait")
                 return dict(targets[0])
             time.sleep(0.3)
+
+    def drain(self) -> Document:
+        """Waits until only refused changes wait for the only target, and returns it."""
+        progress, since = None, time.monotonic()
+        while True:
+            target = self.target()
+            if target["waiting"] == target["refused"] and (not target["pass"] or target["pass"]["ended"]):
+                return target
+            if progress != (progress := (target["waiting"], target["refused"], target["pass"])):
+                since = time.monotonic()
+            true(time.monotonic() - since < PATIENCE, f"the queue is stuck: {target}")
+            time.sleep(0.5)
 
     def versions(self) -> list[versions.Version]:
         """Lists all versions with everything that both sides must agree on."""

@@ -54,9 +54,6 @@ TARGETS: dict[str, tuple[Callable[[pathlib.Path], Target], str]] = {
 }
 CHOSEN = os.environ.get("REPLICATION_TARGETS", "Holdall,MinIO with KMS,strict" if QUICK else ",".join(TARGETS)).split(",")
 
-# Seconds without progress after which a queue counts as stuck.
-STUCK = 90
-
 EQUAL, REFUSED, SSE_C, WRONG = "equal", "refused", "SSE-C", "WRONG"
 
 
@@ -86,19 +83,6 @@ def number_of(key: str) -> int:
     return int(found[1])
 
 
-def drained(site: Site) -> Document:
-    """Waits until only refused changes wait, and returns the target."""
-    progress, since = None, time.monotonic()
-    while True:
-        target = site.target()
-        if target["waiting"] == target["refused"] and (not target["pass"] or target["pass"]["ended"]):
-            return target
-        if progress != (progress := (target["waiting"], target["refused"], json.dumps(target["pass"]))):
-            since = time.monotonic()
-        true(time.monotonic() - since < STUCK, f"the queue is stuck: {target}")
-        time.sleep(0.5)
-
-
 class Trial:
     """Copies all kinds to one target, and judges the result. Clients write to `origin`, which is the source except in a chain."""
 
@@ -118,7 +102,7 @@ class Trial:
             if writer.kind["time"] == "before the target":
                 writer.write()
         if self.origin is not self.source:
-            drained(self.origin)
+            self.origin.drain()
         self.source.copy_to(self.target.port, "--deletes", key=self.target.key_for_copies())
         equal(self.drain()["exact"], self.maker != "other", "whether the target keeps version ids")
         for writer in writers:
@@ -133,16 +117,14 @@ class Trial:
     def drain(self) -> Document:
         """Waits until the changes have passed through all servers, and returns the last target."""
         if self.origin is not self.source:
-            drained(self.origin)
-        return drained(self.source)
+            self.origin.drain()
+        return self.source.drain()
 
     def expected(self, prefix: str = "") -> Bucket:
         """Returns the versions of the source that the documentation promises to copy."""
         found = self.here.read(prefix)
         for key, versions in found.items():
             kind = all_kinds()[number_of(key)]
-            if kind["encryption"] == "SSE-C":
-                versions[:] = [version for version in versions if "error" not in version.fields]
             if kind["time"] == "before the target" and self.maker == "other":
                 versions[:] = [version for version in versions if version.is_latest]
         return found
@@ -156,9 +138,7 @@ class Trial:
                 there[key] = self.there.read_unlisted(versions)
             for version in versions:
                 version.fields = as_kept_by(self.name, version.fields)
-        # Under a version with SSE-C, another one is the latest at the target.
-        return [difference for difference in compare(here, there, self.maker)
-                if difference.what != "order" or any(version.is_latest for version in here[difference.version.key])]
+        return compare(here, there, self.maker)
 
     def judge(self, differences: list[Difference], failures: list[Document]) -> None:
         """Fills the column."""
@@ -189,18 +169,16 @@ class Trial:
             self.column.faults.append(f"{len(alike)} kinds with [{shared}], such as [{kinds.describe(all_kinds()[first])}]\n    {alike[first]}")
 
     def check_status(self, failures: list[Document]) -> None:
-        """The status must show refusals with a reason, and name the objects with SSE-C."""
+        """The status must show a reason for refused changes, and one for skipped versions."""
         status = self.source.status()
-        # The reason of the status is that of the last refusal, in which the code of the error is the longest name.
-        codes = {code for failure in failures for code in re.findall(r"\b(?:[A-Z]+[a-z0-9]+){2,}\b", failure["reason"])}
-        reasons = " ".join(status["reasons"])
-        if failures and (status["healthy"] or not any(text in reasons for text in codes | {failure["reason"] for failure in failures})):
-            self.column.faults.append(f"the status shows no reason for {len(failures)} refusals: {status['reasons']}")
-        if not failures and any("SSE-C" not in reason for reason in status["reasons"]):
+        for what, is_retried in (("refused changes", True), ("skipped versions", False)):
+            reasons = {failure["reason"] for failure in failures if failure["retried"] == is_retried}
+            if reasons and not any(reason in shown for reason in reasons for shown in status["reasons"]):
+                self.column.faults.append(f"the status shows no reason for {what}, such as {min(reasons)!r}: {status['reasons']}")
+        if not failures and not status["healthy"]:
             self.column.faults.append(f"nothing is refused, but the status says {status['reasons']}")
-        for words in (("status",), ("replication", "list")):
-            if "SSE-C" not in self.origin.run(*words).stdout:
-                self.column.faults.append(f"`holdall {' '.join(words)}` does not name the objects with SSE-C")
+        if not self.origin.target()["skipped"]:
+            self.column.faults.append("`holdall replication list` does not count the objects with SSE-C")
 
     def check_uploads(self) -> None:
         """No upload may stay at the target, where it would cost space for ever."""
@@ -223,6 +201,9 @@ class Trial:
         code, found = self.verify()
         count: int = found["missing"] + found["different"]
         seen = [difference.version for difference in differences if difference.what in ("missing", "different")]
+        if self.origin is not self.source:
+            # The reader cannot read the versions with SSE-C, and the second server of a chain has never got them.
+            seen = [version for version in seen if "error" not in version.fields]
         # At a target with ids of its own, it has to compare only the latest versions.
         least = sum(version.is_latest or self.maker != "other" for version in seen)
         if not least <= count <= len(seen) or bool(code) != bool(count):
@@ -280,7 +261,7 @@ def copy_all(name: str, _: object) -> None:
         trial = Trial(name, origin, source, target)
         trial.write()
         differences, failures = trial.differences(), source.failures()
-        trial.judge(differences, failures)
+        trial.judge(differences, failures + (origin.failures() if name == CHAIN else []))
         trial.check_status(failures)
         trial.check_uploads()
         trial.check_repair(trial.check_verify(differences))

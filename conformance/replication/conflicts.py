@@ -1,0 +1,257 @@
+"""Single situations in which the sides disagree: locks, deletions, several sites, a target that is away or restored."""
+
+import contextlib
+import itertools
+import pathlib
+import shutil
+import tempfile
+import time
+from collections.abc import Callable
+from collections.abc import Iterator
+
+from checks import check
+from checks import equal
+from checks import true
+from link import Link
+from others import Minio
+from reader import Reader
+from reader import compare
+from reader import flat
+from sites import PATIENCE
+from sites import Site
+from writer import BYPASS
+from writer import ENCRYPTION
+from writer import in_hours
+from writer import legal_hold
+from writer import retention
+from writer import tagging
+
+
+@contextlib.contextmanager
+def running(count: int) -> Iterator[list[Site]]:
+    """Starts servers whose buckets have object lock."""
+    with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as stack:
+        sites = [Site(pathlib.Path(folder), f"site{number}") for number in range(count)]
+        for site in sites:
+            site.server.settings["HOLDALL_CUSTOMER_KEYS_WITHOUT_TLS"] = "true"
+        yield [stack.enter_context(site) for site in sites]
+
+
+def until(what: str, condition: Callable[[], object]) -> None:
+    """Waits for a condition."""
+    end = time.monotonic() + PATIENCE
+    while not condition():
+        true(time.monotonic() < end, f"this does not happen: {what}")
+        time.sleep(0.3)
+
+
+def put(site: Site, key: str, headers: dict[str, str] | None = None) -> str:
+    """Writes a version, and returns its id."""
+    return site.ask("PUT", f"/photos/{key}", body=key.encode(), headers=headers)[0]["x-amz-version-id"]
+
+
+def update(site: Site, key: str, resource: str, document: bytes) -> None:
+    """Changes the tags, the retention or the hold of the latest version."""
+    site.ask("PUT", f"/photos/{key}", {resource: ""}, document, BYPASS if resource == "retention" else {})
+
+
+def field(site: Site, name: str) -> dict[str, object]:
+    """Returns a field of the oldest version of each key."""
+    return {version.key: version.fields.get(name) for version in flat(Reader(site.port).read())}
+
+
+def rest(*sites: Site) -> None:
+    """Waits until a whole round over the sites finds no new copies. Then they must be healthy and equal."""
+    counters: list[object] = []
+
+    def is_resting() -> bool:
+        for site in sites:
+            if site.command("list")["targets"]:
+                site.settle()
+        counters.append([[target["copied"] for target in site.command("list")["targets"]] for site in sites])
+        return len(counters) > 1 and counters[-1] == counters[-2] and all(site.status()["healthy"] for site in sites)
+
+    until("the sites come to rest", is_resting)
+    first = Reader(sites[0].port).read()
+    for site in sites[1:]:
+        equal(list(map(str, compare(first, Reader(site.port).read(), "Holdall"))), [], f"differences at {site.name}")
+
+
+def pause(_: object) -> None:
+    """a paused job copies nothing, also after a restart, and the status says so"""
+    with running(2) as (one, two):
+        one.copy_to(two.port)
+        one.settle()
+        one.job("pause")
+        put(one, "a")
+        time.sleep(2)
+        one.kill()
+        one.launch()
+        put(one, "b")
+        time.sleep(2)
+        equal((two.versions(), one.target()["waiting"]), ([], 2), "copies, and changes that wait")
+        true("paused" in " ".join(one.status()["reasons"]), "the status names the pause")
+        one.job("resume")
+        rest(one, two)
+
+
+def three_sites(pairs: list[tuple[int, int]]) -> None:
+    """Writes, changes and deletes at each of three sites that copy along these pairs."""
+    with running(3) as sites:
+        for origin, target in pairs:
+            sites[origin].copy_to(sites[target].port, "--deletes")
+        kept = {site.name: put(site, site.name) for site in sites}
+        doomed = [put(site, "doomed") for site in sites]
+        for site in sites:
+            site.ask("DELETE", "/photos/brief", {"versionId": put(site, "brief")})
+        rest(*sites)
+        for site, other, version in zip(sites, sites[1:] + sites[:1], doomed, strict=True):
+            update(site, other.name, "tagging", tagging({"by": site.name}))
+            site.ask("DELETE", "/photos/doomed", {"versionId": version})
+        rest(*sites)
+        equal({key: version for key, version, *_ in sites[0].versions()}, kept, "the versions that are left")
+        equal(field(sites[0], "tags"), {f"site{(number + 1) % 3}": {"by": f"site{number}"} for number in range(3)}, "tags")
+
+
+def circle(_: object) -> None:
+    """three sites in a circle come to rest, and deleted versions do not come back"""
+    three_sites([(0, 1), (1, 2), (2, 0)])
+
+
+def mesh(_: object) -> None:
+    """so do three sites that all copy to each other"""
+    three_sites(list(itertools.permutations(range(3), 2)))
+
+
+def locks_of_the_target(_: object) -> None:
+    """locks that only the target has survive other tags, a shorter retention, a repair and a deletion"""
+    with running(2) as (one, two):
+        target = one.copy_to(two.port, "--deletes")
+        written = {key: put(one, key) for key in ("COMPLIANCE", "GOVERNANCE", "hold")}
+        one.settle()
+        for mode in ("COMPLIANCE", "GOVERNANCE"):
+            update(two, mode, "retention", retention(mode, in_hours(48)))
+        update(two, "hold", "legal-hold", legal_hold("ON"))
+        locks = [field(two, name) for name in ("mode", "until", "hold")]
+        for key in written:
+            update(one, key, "tagging", tagging({"new": "tag"}))
+        for document in (retention("GOVERNANCE", in_hours(24)), retention("GOVERNANCE", in_hours(12)), retention("none", "")):
+            for key in written:
+                update(one, key, "retention", document)
+            one.drain()
+        one.command("verify", target, "--repair")
+        equal(one.drain()["refused"], 0, "refusals before the deletions")
+        equal(field(two, "tags"), {key: {"new": "tag"} for key in written}, "tags")
+        for key, version in written.items():
+            one.ask("DELETE", f"/photos/{key}", {"versionId": version}, headers=BYPASS)
+        one.drain()
+        equal([field(two, name) for name in ("mode", "until", "hold")], locks, "the locks of the target")
+        equal({failure["key"]: failure["version"] for failure in one.failures()}, written, "refused deletions")
+        equal(one.status()["healthy"], False, "healthy")
+
+
+def unlock_and_delete(_: object) -> None:
+    """a version that is unlocked and deleted during an outage is deleted at the target"""
+    with running(2) as (one, two):
+        link = Link(two.port)
+        one.copy_to(link.port, "--deletes")
+        locked = {"x-amz-object-lock-mode": "GOVERNANCE", "x-amz-object-lock-retain-until-date": in_hours(48)}
+        written = {"hold": put(one, "hold", {"x-amz-object-lock-legal-hold": "ON"})}
+        written |= {key: put(one, key, locked) for key in ("removed", "shortened")}
+        rest(one, two)
+        link.cut()
+        update(one, "hold", "legal-hold", legal_hold("OFF"))
+        update(one, "removed", "retention", retention("none", ""))
+        update(one, "shortened", "retention", retention("GOVERNANCE", in_hours(24)))
+        for key, version in written.items():
+            one.ask("DELETE", f"/photos/{key}", {"versionId": version}, headers=BYPASS if key == "shortened" else {})
+        link.mend()
+        one.drain()
+        equal((two.versions(), one.failures()), ([], []), "copies and refusals")
+
+
+def changes_of_both_sides(_: object) -> None:
+    """of two retentions the stricter one stays, and a deletion that meets new tags leaves the sides equal"""
+    with running(2) as (one, two):
+        links = [Link(two.port), Link(one.port)]
+        one.copy_to(links[0].port, "--deletes")
+        two.copy_to(links[1].port, "--deletes")
+        short, long = in_hours(24), in_hours(48)
+        cases = {f"{mode}-{first == long}": [(mode, first), (mode, second)]
+                 for mode in ("COMPLIANCE", "GOVERNANCE") for first, second in ((short, long), (long, short))}
+        cases["modes"] = [("COMPLIANCE", long), ("GOVERNANCE", short)]
+        written = {key: put(one, key) for key in (*cases, "deleted")}
+        rest(one, two)
+        for link in links:
+            link.cut()
+        for key, retentions in cases.items():
+            for site, (mode, date) in zip((one, two), retentions, strict=True):
+                update(site, key, "retention", retention(mode, date))
+        two.ask("DELETE", "/photos/deleted", {"versionId": written["deleted"]})
+        update(one, "deleted", "tagging", tagging({"too": "late"}))
+        for link in links:
+            link.mend()
+        rest(one, two)
+        modes, dates = field(one, "mode"), field(one, "until")
+        equal({key: (modes[key], dates[key]) for key in cases},
+              {key: (retentions[0][0], long.replace("Z", "+00:00")) for key, retentions in cases.items()}, "retentions")
+
+
+def drop(_: object) -> None:
+    """`failures --drop` gives up refused changes and skipped versions, and later changes are copied"""
+    with running(2) as (one, two):
+        target = one.copy_to(two.port, "--deletes")
+        version = put(one, "held")
+        put(one, "secret", ENCRYPTION["SSE-C"])
+        one.drain()
+        update(two, "held", "legal-hold", legal_hold("ON"))
+        one.ask("DELETE", "/photos/held", {"versionId": version})
+        one.drain()
+        equal({failure["key"]: failure["retried"] for failure in one.failures()}, {"held": True, "secret": False}, "failures")
+        equal(one.status()["healthy"], False, "healthy")
+        one.command("failures", target, "--drop")
+        equal(one.failures(), [], "failures after --drop")
+        put(one, "later")
+        until("the status is healthy", lambda: one.status()["healthy"] and not one.target()["waiting"])
+        equal([key for key, *_ in two.versions()], ["held", "later"], "copies")
+
+
+def target_away(_: object) -> None:
+    """a target that is away makes `verify` fail and the status degraded, although nothing waits"""
+    with running(2) as (one, two):
+        target = one.copy_to(two.port)
+        put(one, "a")
+        rest(one, two)
+        two.kill()
+        until("the status is degraded", lambda: not one.status()["healthy"])
+        one.command("verify", target, fails=True)
+        two.launch()
+        one.command("verify", target)
+        rest(one, two)
+
+
+def restored_minio(_: object) -> None:
+    """the status reports a MinIO that was restored from a backup, until `verify --repair`"""
+    with running(1) as (one,), Minio(one.data.parent, lock=True) as minio:
+        target, backup = one.copy_to(minio.port, key=minio.key_for_copies()), one.data.with_name("backup")
+        put(one, "old")
+        one.settle()
+        shutil.copytree(minio.data / "photos", backup)
+        update(one, "old", "tagging", tagging({"new": "tag"}))
+        one.settle()
+        put(one, "new")
+        one.settle()
+        minio.kill()
+        shutil.rmtree(minio.data / "photos")
+        backup.rename(minio.data / "photos")
+        minio.launch()
+        until("the status asks for a repair", lambda: "--repair" in " ".join(one.status()["reasons"]))
+        one.command("verify", target, "--repair")
+        until("the status is healthy", lambda: one.status()["healthy"] and not one.target()["waiting"])
+        equal(list(map(str, compare(Reader(one.port).read(), Reader(minio.port).read(), "MinIO"))), [], "differences")
+
+
+def register() -> None:
+    """Adds the checks. The title of each is its docstring."""
+    for test in (pause, circle, mesh, locks_of_the_target, unlock_and_delete, changes_of_both_sides, drop, target_away, restored_minio):
+        check(test.__doc__)(test)
