@@ -261,7 +261,7 @@ class History:
                 self.unlock(side)
             if self.is_restored:
                 self.attend()
-            time.sleep(0.5)
+            time.sleep(1)
         self.is_restored = False
 
     def attend(self) -> None:

@@ -36,7 +36,7 @@ KNOWN = [
           "MinIO takes a key with a trailing slash for a folder, which cannot have parts"),
     Known(MINIO, {"tags": ("Unicode",)}, "InvalidTag", "MinIO allows only ASCII in tags"),
     Known(MINIO, {"metadata": ("2 KB",)}, "MetadataTooLarge", "MinIO counts the prefix `x-amz-meta-` towards the 2 KB"),
-    Known(("Ceph",), ENCRYPTED, "InvalidRequest", "Ceph encrypts only with TLS and a KMS"),
+    Known(("Ceph",), ENCRYPTED, "InvalidRequest|the target has a later version", "Ceph encrypts only with TLS and a KMS"),
 ]
 
 

@@ -146,7 +146,7 @@ class Site:
 
     def drain(self) -> Document:
         """Waits until only refused changes wait for the only target, and returns it."""
-        progress, since = None, time.monotonic()
+        progress, since, pause = None, time.monotonic(), 0.2
         while True:
             target = self.target()
             if target["waiting"] == target["refused"] and (not target["pass"] or target["pass"]["ended"]):
@@ -154,7 +154,8 @@ class Site:
             if progress != (progress := (target["waiting"], target["refused"], target["pass"])):
                 since = time.monotonic()
             true(time.monotonic() - since < PATIENCE, f"the queue is stuck: {target}")
-            time.sleep(0.5)
+            # Each look starts a program, which costs the servers time.
+            time.sleep(pause := min(pause * 1.5, 3))
 
     def versions(self) -> list[versions.Version]:
         """Lists all versions with everything that both sides must agree on."""

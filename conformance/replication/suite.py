@@ -347,6 +347,7 @@ def every_version_once(kind: type[Other]) -> None:
         one.settle()
         one.ask("DELETE", "/photos/gone", {"versionId": gone})
         one.settle()
+        equal(one.failures(), [], "changes that were refused or skipped")
         one.command("remove", one.command("list")["targets"][0]["id"])
         one.copy_to(link.port)  # what is there already is not sent again
         one.settle()

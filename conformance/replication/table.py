@@ -36,6 +36,7 @@ from sites import QUICK
 from sites import Document
 from sites import Site
 from strict import Strict
+from writer import BYPASS
 from writer import Writer
 
 Target = Site | Other | Strict
@@ -89,7 +90,7 @@ class Trial:
     def __init__(self, name: str, origin: Site, source: Site, target: Target):
         self.name, self.origin, self.source, self.target = name, origin, source, target
         self.maker = TARGETS[name][1]
-        self.here, self.there = Reader(origin.port), Reader(target.port)
+        self.here, self.there = Reader(source.port), Reader(target.port)
         self.column = COLUMNS[name] = Column()
 
     def write(self) -> None:
@@ -201,9 +202,6 @@ class Trial:
         code, found = self.verify()
         count: int = found["missing"] + found["different"]
         seen = [difference.version for difference in differences if difference.what in ("missing", "different")]
-        if self.origin is not self.source:
-            # The reader cannot read the versions with SSE-C, and the second server of a chain has never got them.
-            seen = [version for version in seen if "error" not in version.fields]
         # At a target with ids of its own, it has to compare only the latest versions.
         least = sum(version.is_latest or self.maker != "other" for version in seen)
         if not least <= count <= len(seen) or bool(code) != bool(count):
@@ -241,7 +239,7 @@ class Trial:
         self.there.s3.put_object_retention(Bucket="photos", Key="9100", VersionId=self.there.listing("9100")["9100"][0].id,
                                            Retention={"Mode": "GOVERNANCE", "RetainUntilDate": time.time() + 3600})
         for version in flat(self.here.listing("910")):
-            self.here.s3.delete_object(Bucket="photos", Key=version.key, VersionId=version.id, BypassGovernanceRetention=True)
+            self.origin.ask("DELETE", f"/photos/{version.key}", {"versionId": version.id}, headers=BYPASS)
         self.drain()
         left = [(version.key, version.is_marker) for version in flat(self.there.listing("910"))]
         refused = [failure for failure in self.source.failures() if failure["key"].startswith("910")]
