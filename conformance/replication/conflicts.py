@@ -251,7 +251,23 @@ def restored_minio(_: object) -> None:
         equal(list(map(str, compare(Reader(one.port).read(), Reader(minio.port).read(), "MinIO"))), [], "differences")
 
 
+def marker_twice(_: object) -> None:
+    """a delete marker that MinIO has already stays there, although MinIO removes a marker that it gets twice"""
+    with running(1) as (one,), Minio(one.data.parent, lock=True) as minio:
+        put(one, "a")
+        one.ask("DELETE", "/photos/a")
+        put(one, "a")
+        one.ask("DELETE", "/photos/a")
+        key = minio.key_for_copies()
+        for _turn in range(2):
+            target = one.copy_to(minio.port, key=key)
+            one.settle()
+            equal(list(map(str, compare(Reader(one.port).read(), Reader(minio.port).read(), "MinIO"))), [], "differences")
+            one.command("remove", target)
+
+
 def register() -> None:
     """Adds the checks. The title of each is its docstring."""
-    for test in (pause, circle, mesh, locks_of_the_target, unlock_and_delete, changes_of_both_sides, drop, target_away, restored_minio):
+    for test in (pause, circle, mesh, locks_of_the_target, unlock_and_delete, changes_of_both_sides, drop, target_away, restored_minio,
+                 marker_twice):
         check(test.__doc__)(test)

@@ -39,10 +39,13 @@ class Link:
             except OSError:
                 client.close()
                 continue
+            self.open |= {client, server}
+            # `cut` may have come since the first look, and has not seen these connections.
+            if self.is_cut:
+                self.cut()
             threading.Thread(target=self._forward, args=(client, server), daemon=True).start()
 
     def _forward(self, client: socket.socket, server: socket.socket) -> None:
-        self.open |= {client, server}
         selector = selectors.DefaultSelector()
         selector.register(client, selectors.EVENT_READ, server)
         selector.register(server, selectors.EVENT_READ, client)

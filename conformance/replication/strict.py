@@ -334,9 +334,12 @@ class Strict:
             protocol_version = "HTTP/1.1"
             disable_nagle_algorithm = True
 
-            def answer(self) -> None:
+            def handle(self) -> None:
                 with contextlib.suppress(ConnectionError):
-                    strict._answer(self)
+                    super().handle()
+
+            def answer(self) -> None:
+                strict._answer(self)
 
             do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = answer
 

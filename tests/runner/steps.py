@@ -4,6 +4,8 @@ Commands run in the root of the repository. HOLDALL_BIN is the server, and TEST_
 that is earlier in the list starts earlier, so the long ones come first.
 """
 
+from dataclasses import replace
+
 from schedule import Kind
 from schedule import Step
 
@@ -92,8 +94,9 @@ STEPS = [
     clients("tls", TEST, load=0.5),
     part_store("ceph", "HOLDALL_TEST_RADOS", TEST),
     Step("fleet-races", "RACES_SECONDS=5 conformance/fleet/run.py conformance/run.sh races", (*TEST, "fleet"), needs=("server",)),
-    # These have the sizes of the quick run, but also start Ceph's gateway, RabbitMQ and Kafka.
-    clients("replication", EXTRA, "REPLICATION_CHANGES=400 REPLICATION_KILLS=1"),
+    # It copies every kind of object to six targets, among them Ceph's gateway, and runs all random histories.
+    replace(clients("replication", EXTRA, "REPLICATION_CHANGES=400 REPLICATION_KILLS=1 CONFORMANCE_CHECK_LIMIT=1800"), limit=7200),
+    # It has the sizes of the quick run, but also starts RabbitMQ and Kafka.
     clients("brokers", EXTRA, "EVENTS_CHANGES=600 EVENTS_KILLS=1 CONFORMANCE_JOBS=1", "events/amqp events/kafka", packages=JAVA),
     clients("import", EXTRA),
     clients("console", EXTRA, load=1.5, packages=("chromium:chromium",)),
