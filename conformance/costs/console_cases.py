@@ -31,7 +31,7 @@ ADMIN = """
     ListBuckets GetBucket SetQuota PreviewLifecycle GetUsage GetBucketUsage
     ListAccounts CreateAccount GetAccount RenameAccount DeleteAccount ListUsers CreateUser DeleteUser
     ListKeys CreateKey SetKeyState DeleteKey ApplySetup Migrate
-    ListEventTargets PutEventTarget DeleteEventTarget TestEventTarget
+    ListEventTargets PutEventTarget DeleteEventTarget TestEventTarget ListRefusedEvents RetryRefusedEvents DropRefusedEvents
     ListReplicationTargets AddReplicationTarget RemoveReplicationTarget CheckReplicationTarget BeginReplicationPass
 """
 

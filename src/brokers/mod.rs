@@ -10,6 +10,7 @@ mod mqtt;
 mod nats;
 mod redis;
 pub(crate) mod webhook;
+mod webhook_pace;
 
 use crate::config::EventTarget;
 use crate::config::TargetKind;

@@ -44,3 +44,20 @@ async fn a_reply_without_an_end_confirms_and_does_not_hold_up_the_next_message()
     let sent = tokio::time::timeout(Duration::from_secs(20), webhook.send(&messages));
     assert_eq!(sent.await.expect("the reply holds up the queue"), Ok(()));
 }
+
+#[test]
+fn only_redirects_of_the_same_request_to_the_same_server_are_followed() {
+    for (status, location, expected) in [
+        (307, "/hook/?a=b", Some("https://host:8/hook/?a=b")),
+        (308, "https://host:8/new", Some("https://host:8/new")),
+        (302, "/hook/", None),
+        (307, "http://host:8/new", None),
+        (307, "https://host:80/new", None),
+        (307, "https://host:8@other/new", None),
+        (307, "//other/new", None),
+    ] {
+        let headers = vec![("location".to_owned(), location.to_owned())];
+        let reply = BufferedResponse { status, headers, ..BufferedResponse::default() };
+        assert_eq!(redirect("https://host:8/hook", &reply).as_deref(), expected, "{location}");
+    }
+}

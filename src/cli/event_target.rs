@@ -12,11 +12,16 @@ use zeroize::Zeroizing;
 use super::human;
 use super::input_output::force_query;
 use super::input_output::read_file;
+use super::refused_events;
+use super::refused_events::RefusedEventArgs;
 use super::remote::AdminClient;
 use super::remote::NOTHING;
 use super::remote::RemoteArgs;
 use super::terminal::Lines;
 use super::terminal::say;
+use crate::api::admin::refused_events::CountedEventTarget;
+use crate::api::admin::refused_events::CountedEventTargets;
+use crate::api::admin::refused_events::TEST_OBJECT;
 use crate::api::admin::wire::EventTarget;
 use crate::api::admin::wire::EventTargetUrl;
 use crate::api::admin::wire::EventTargets;
@@ -87,6 +92,31 @@ Examples:
         /// Id of the target
         id: String,
     },
+    /// List the events that a target has refused
+    #[command(after_help = "\
+Later events of the same objects wait behind them, and are listed, too.
+
+Examples:
+  holdall event-target refused thumbnails
+  holdall event-target refused thumbnails --object photos/cat.jpg --json")]
+    Refused(RefusedEventArgs),
+    /// Send refused events again now
+    #[command(after_help = "Examples:\n  holdall event-target retry thumbnails")]
+    Retry(RefusedEventArgs),
+    /// Delete refused events, so that the target never gets them
+    #[command(after_help = "\
+If you drop one event, the later events of its object are sent.
+
+Examples:
+  holdall event-target drop thumbnails --object photos/cat.jpg
+  holdall event-target drop thumbnails --all")]
+    Drop {
+        #[command(flatten)]
+        events: RefusedEventArgs,
+        /// Drop all refused events, and those that wait behind them
+        #[arg(long, required_unless_present_any = ["object", "event"], conflicts_with_all = ["object", "event"])]
+        all: bool,
+    },
 }
 
 /// Runs `holdall event-target`.
@@ -97,9 +127,13 @@ pub(super) fn run(args: &EventTargetArgs) -> anyhow::Result<()> {
     let mut remote = AdminClient::new(&args.remote)?;
     match &args.command {
         Command::List => {
-            let targets: EventTargets = remote.get("/admin/v1/event-targets")?;
-            args.remote.print(&targets, table(&targets.targets, SystemClock.now()))
+            let counted: CountedEventTargets = remote.get("/admin/v1/event-targets")?;
+            let targets: Vec<EventTarget> = counted.targets.iter().map(|one| one.target.clone()).collect();
+            args.remote.print(&counted, table(&targets, SystemClock.now()))
         }
+        Command::Refused(events) => refused_events::list(&args.remote, &mut remote, events),
+        Command::Retry(events) => refused_events::retry(&args.remote, &mut remote, events),
+        Command::Drop { events, .. } => refused_events::drop_events(&args.remote, &mut remote, events),
         Command::Add { id, url, url_file, force } => {
             let url = match url_file {
                 Some(file) => read_file(file)?,
@@ -123,20 +157,32 @@ pub(super) fn run(args: &EventTargetArgs) -> anyhow::Result<()> {
     }
 }
 
-fn path(id: &str) -> String {
+pub(super) fn path(id: &str) -> String {
     format!("/admin/v1/event-targets/{}", encoded(id))
 }
 
-/// Sends a test message to the targets with this id, and waits until their queues are empty.
-fn test(remote: &mut AdminClient, id: &str) -> anyhow::Result<EventTargets> {
+/// Sends a test message to the targets with this id, and waits until only refused events of objects wait for them.
+fn test(remote: &mut AdminClient, id: &str) -> anyhow::Result<CountedEventTargets> {
     let sent: EventTargets = remote.change("POST", &format!("{}/test", path(id)), NOTHING)?;
     let begun = Instant::now();
     loop {
         std::thread::sleep(INTERVAL);
-        let mut now: EventTargets = remote.get("/admin/v1/event-targets")?;
-        now.targets.retain(|target| sent.targets.iter().any(|other| other.arn == target.arn));
-        let Some(waiting) = now.targets.iter().find(|target| target.waiting > 0) else { return Ok(now) };
-        if let Some(error) = waiting.last_error.as_ref().filter(|_| begun.elapsed() > DELIVERY_MAX / 4) {
+        let mut now: CountedEventTargets = remote.get("/admin/v1/event-targets")?;
+        now.targets.retain(|one| sent.targets.iter().any(|other| other.arn == one.target.arn));
+        for CountedEventTarget { target, .. } in now.targets.iter().filter(|one| one.refused > 0) {
+            if let Some(reason) = refused_events::reason(remote, &target.arn, TEST_OBJECT)? {
+                bail!(
+                    "{} does not take the test message: {reason}. It is sent again until you drop it: holdall event-target drop {id} \
+                     --object {TEST_OBJECT}",
+                    target.arn
+                );
+            }
+        }
+        let busy = now.targets.iter().find(|one| one.target.waiting > one.refused + one.held);
+        let Some(CountedEventTarget { target: waiting, refused, .. }) = busy else { return Ok(now) };
+        if let Some(error) =
+            waiting.last_error.as_ref().filter(|_| *refused == 0 && begun.elapsed() > DELIVERY_MAX / 4)
+        {
             bail!("{} does not take messages: {error}. The test message waits in its queue", waiting.arn);
         }
         if begun.elapsed() > DELIVERY_MAX {

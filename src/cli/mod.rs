@@ -26,6 +26,7 @@ mod key;
 mod manual;
 mod migrate;
 mod policy;
+mod refused_events;
 mod remote;
 mod replication;
 #[cfg(feature = "select")]

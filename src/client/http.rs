@@ -92,6 +92,22 @@ impl HttpClient {
         url: &str,
         request: OutgoingRequest,
     ) -> Result<StreamedResponse, ClientError> {
+        self.request_within(url, request, IDLE_MAX).await
+    }
+
+    /// Closes the connections that this client has on this thread, unless it has a clone.
+    pub(crate) fn close(self) {
+        drop(self);
+        POOLS.with_borrow_mut(|pools| pools.retain(|(dialer, ..)| dialer.strong_count() > 0));
+    }
+
+    /// Like [`Self::request`], with another limit for the time in which nothing moves.
+    pub(crate) async fn request_within(
+        &self,
+        url: &str,
+        request: OutgoingRequest,
+        idle_max: Duration,
+    ) -> Result<StreamedResponse, ClientError> {
         let OutgoingRequest { method, path, query, headers, body } = request;
         let dialer = self.0.as_ref().map_err(Clone::clone)?;
         let separator = if query.is_empty() { "" } else { "?" };
@@ -110,7 +126,7 @@ impl HttpClient {
             }
         };
         let idle = async {
-            while let Some(rest) = IDLE_MAX.checked_sub(progress.get().elapsed()) {
+            while let Some(rest) = idle_max.checked_sub(progress.get().elapsed()) {
                 tokio::time::sleep(rest).await;
             }
         };
@@ -161,9 +177,10 @@ fn start<'a>(
     Ok((request.insert_header(("user-agent", "Holdall")), proxy))
 }
 
+thread_local!(static POOLS: RefCell<Vec<(Weak<Dialer>, bool, awc::Client)>> = RefCell::default());
+
 /// Returns the connections of a client on this thread, either those with TLS or those without.
 fn pool(dialer: &Arc<Dialer>, uses_tls: bool) -> awc::Client {
-    thread_local!(static POOLS: RefCell<Vec<(Weak<Dialer>, bool, awc::Client)>> = RefCell::default());
     POOLS.with_borrow_mut(|pools| {
         let owner = Arc::downgrade(dialer);
         pools.retain(|(other, ..)| other.strong_count() > 0);

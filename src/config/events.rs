@@ -90,7 +90,7 @@ pub struct EventTarget {
     pub hosts: Vec<String>,
     /// Path without the first slash: the topic, exchange, subject or stream.
     pub path: String,
-    /// Parameters after the question mark, still encoded.
+    /// Parameters after the question mark, still encoded. A webhook's `timeout` and `parallel` follow, each after a `#`.
     pub query: String,
     /// `true` if messages have the format of AWS, and not that of MinIO.
     pub is_aws: bool,
@@ -176,10 +176,11 @@ impl EventTarget {
             Some(("format", "aws")) => self.is_aws = true,
             Some(("format", "minio")) => self.is_aws = false,
             Some(("arn", arn)) if arn.starts_with("arn:") => self.other_arns.push(decoded(arn)),
+            Some(("timeout" | "parallel", _)) => self.set_webhook_option(option)?,
             _ => {
                 let id = &self.id;
                 return Err(format!(
-                    "{option:?} is not an option of the target {id}; use format=aws, format=minio or arn=ARN"
+                    "{option:?} is not an option of the target {id}; use format=aws, format=minio, arn=ARN, or timeout and parallel for a webhook"
                 ));
             }
         }
@@ -201,7 +202,7 @@ impl EventTarget {
         let value = |pair: &str| {
             pair.split_once('=').filter(|(key, _)| *key == name).map(|(_, value)| decoded(value))
         };
-        self.query.split('&').find_map(value)
+        self.url_query().split('&').find_map(value)
     }
 }
 

@@ -44,6 +44,7 @@ mod traces;
 mod typography;
 mod units;
 mod variable;
+mod webhook_options;
 mod website;
 mod wire;
 
@@ -98,6 +99,7 @@ pub use units::parse_size;
 pub use units::show_duration;
 pub use units::show_size;
 pub use variable::unquoted;
+pub(crate) use webhook_options::WebhookOptions;
 pub use website::Website;
 pub use wire::Level;
 pub use wire::Log;

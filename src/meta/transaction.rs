@@ -14,6 +14,7 @@ use super::records::Quota;
 use super::records::Record;
 use crate::base::BlobId;
 use crate::base::BucketId;
+use crate::s3::event::DetailedEvent;
 use crate::s3::versioning::Versioning;
 
 /// Condition that must be met when the transaction is committed.
@@ -154,10 +155,18 @@ impl Transaction {
     /// Adds an event for an object that this transaction changes to the queue of its target. A transaction changes only a few
     /// objects.
     pub fn add_event(&mut self, event: &Event) {
+        self.add_to_queue(&event.receiver, codec::encode(event));
+    }
+
+    /// Like [`Self::add_event`], with the details of the message.
+    pub(crate) fn add_detailed_event(&mut self, event: &DetailedEvent) {
+        self.add_to_queue(&event.event.receiver, codec::encode(event));
+    }
+
+    fn add_to_queue(&mut self, arn: &str, row: Vec<u8>) {
         let index = self.writes.iter().filter(|write| matches!(write, Write::Event(..))).count();
-        let row = codec::encode(event);
         self.bytes += row.len();
-        self.writes.push(Write::Event(keys::event_queue_of(&event.receiver), index as u8, row));
+        self.writes.push(Write::Event(keys::event_queue_of(arn), index as u8, row));
     }
 
     /// Puts an inline body.

@@ -3,6 +3,8 @@
 //! Every server reads the rows again each second (`jobs::events`). The check of notification rules reads them when it meets an
 //! unknown ARN, so a new target is valid on all servers at once.
 
+use std::sync::Arc;
+
 use super::Error;
 use super::RequestContext;
 use super::Service;
@@ -10,6 +12,7 @@ use crate::config::EventTarget;
 use crate::s3::error_code::ErrorCode;
 use crate::store;
 use crate::store::EventTargetTable;
+use crate::store::Store;
 use crate::store::records::AddedEventTarget;
 use crate::store::records::BucketNotifications;
 
@@ -57,6 +60,11 @@ impl Service {
     #[must_use]
     pub fn checking_event_targets(self, check: CheckEventTarget) -> Self {
         Self { check_event_target: check, ..self }
+    }
+
+    /// Returns the store, which has the events that targets have refused.
+    pub(crate) const fn store(&self) -> &Arc<Store> {
+        &self.store
     }
 
     /// Returns the event targets that administrators have added. An error in the list is the reason why this server cannot use one

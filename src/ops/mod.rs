@@ -19,6 +19,7 @@ pub mod bucket;
 pub mod encryption;
 mod error;
 pub mod event_target;
+mod events;
 mod home;
 mod lasting_access;
 pub mod multipart;
@@ -49,9 +50,7 @@ use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
 use crate::s3::ownership::ObjectOwnership;
 use crate::store::Bucket;
-use crate::store::ChangeOrigin;
 use crate::store::Machine;
-use crate::store::Object;
 use crate::store::Original;
 use crate::store::Store;
 use crate::store::budget::Budget;
@@ -65,7 +64,6 @@ use authorization::bucket_access_cache::BucketAccessCache;
 use encryption::KeyService;
 use encryption::LocalKeyService;
 use event_target::CheckEventTarget;
-use object::ObjectRef;
 use old_server::OldServer;
 
 pub use crate::iam::ClaimedCaller;
@@ -293,29 +291,6 @@ impl OperationContext<'_> {
         self.authorizer(&buckets).authorize(request).await?;
         self.buckets.replace(buckets);
         Ok(())
-    }
-
-    /// Returns the origin of changes that this request makes, for event notifications.
-    fn cause(&self) -> ChangeOrigin {
-        ChangeOrigin::Request {
-            operation: self.operation_request.operation,
-            identity: self.context.identity.clone(),
-            address: self.context.source_ip,
-            id: self.context.request_id,
-            original: self.original.clone(),
-        }
-    }
-
-    /// Records an event for the read of an object, if a notification rule of the bucket asks for it.
-    fn note_read(
-        &self,
-        bucket: &Bucket,
-        name: &ObjectRef,
-        is_head: bool,
-        object: &Object,
-    ) -> Result<(), Error> {
-        let place = (&bucket.record, name.key.as_str());
-        Ok(self.store().job_state().note_read(place, is_head, || self.cause(), &object.record)?)
     }
 
     /// Canonical id of the caller, who owns everything that the operation creates.

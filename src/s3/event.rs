@@ -13,6 +13,7 @@ use serde_json::json;
 use super::HOST_ID;
 use super::date;
 use super::etag::ETag;
+use super::notification::known_event;
 use crate::base::RequestId;
 use crate::base::Timestamp;
 use crate::base::VersionId;
@@ -30,11 +31,6 @@ macro_rules! kinds {
             /// Returns the name in the notification rules of a bucket.
             pub const fn name(self) -> &'static str {
                 match self { $(Self::$kind => concat!("s3:", $name),)* }
-            }
-
-            /// Returns the name in event messages.
-            const fn message_name(self) -> &'static str {
-                match self { $(Self::$kind => $name,)* }
             }
         }
     };
@@ -100,6 +96,37 @@ pub struct Event {
     pub copy: Option<String>,
 }
 
+/// An event for a notification rule, with everything that its message contains.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct DetailedEvent {
+    pub(crate) event: Event,
+    /// `None` in the events of earlier releases.
+    pub(crate) details: Option<EventDetails>,
+}
+
+/// The part of a message that [`Event`] does not have.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub(crate) struct EventDetails {
+    /// The name in MinIO, if the rule has asked for it and the type has another one.
+    pub(crate) minio_name: Option<String>,
+    /// `true` if only MinIO has the event, so that the name of the type is wrong.
+    pub(crate) has_no_type: bool,
+    /// `true` if AWS would not send the event for this rule.
+    pub(crate) is_implied: bool,
+    /// Name of the caller in MinIO; `None` if the server caused the event.
+    pub(crate) caller: Option<String>,
+    pub(crate) user_agent: String,
+    /// The header `Range` of a read.
+    pub(crate) range: Option<String>,
+    /// Number of bytes that a read has selected.
+    pub(crate) length: Option<u64>,
+    /// Headers of the object, without `Content-Type`.
+    pub(crate) headers: Vec<(String, String)>,
+    pub(crate) storage_class: String,
+    /// Time until which an archived object is restored.
+    pub(crate) restored_until: Option<Timestamp>,
+}
+
 /// Format of messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MessageFormat {
@@ -121,23 +148,120 @@ const UNENCODED: &AsciiSet =
 /// Characters that MinIO does not encode.
 const UNENCODED_BY_MINIO: &AsciiSet = &UNENCODED.add(b'/').add(b'*').remove(b'~');
 
+impl DetailedEvent {
+    /// Returns whether a target with this format gets the event.
+    pub(crate) fn is_sent_in(&self, format: MessageFormat) -> bool {
+        format != MessageFormat::Aws || !self.details.as_ref().is_some_and(|details| details.is_implied)
+    }
+
+    /// Returns the name of the event in a format, with `s3:`.
+    pub(crate) fn name(&self, format: MessageFormat) -> &'static str {
+        self.event.name(self.details.as_ref(), format)
+    }
+
+    /// Like [`Event::message`].
+    pub(crate) fn message(&self, sequencer: u64, format: MessageFormat) -> String {
+        self.event.detailed_message(self.details.as_ref(), sequencer, format)
+    }
+}
+
 impl Event {
+    /// Returns an event whose other fields are empty.
+    pub(crate) const fn without_object(kind: EventType, at: Timestamp) -> Self {
+        Self {
+            kind,
+            at,
+            bucket: String::new(),
+            bucket_owner: String::new(),
+            region: String::new(),
+            key: String::new(),
+            content: None,
+            version: None,
+            principal: None,
+            address: None,
+            request_id: None,
+            rule: String::new(),
+            receiver: String::new(),
+            content_type: None,
+            user_metadata: Vec::new(),
+            copy: None,
+        }
+    }
+
     /// Returns the message as JSON. Of two events of one key, the later one has the greater `sequencer`.
     pub fn message(&self, sequencer: u64, format: MessageFormat) -> String {
+        self.detailed_message(None, sequencer, format)
+    }
+
+    fn name(&self, details: Option<&EventDetails>, format: MessageFormat) -> &'static str {
+        let details = details.filter(|details| format != MessageFormat::Aws || details.has_no_type);
+        details.and_then(|details| known_event(details.minio_name.as_deref()?)).unwrap_or(self.kind.name())
+    }
+
+    fn detailed_message(
+        &self,
+        details: Option<&EventDetails>,
+        sequencer: u64,
+        format: MessageFormat,
+    ) -> String {
         if self.kind == EventType::Test {
             return self.test_message();
         }
+        let (name, mut record) = (self.name(details, format), self.record(sequencer, format));
+        let is_aws = format == MessageFormat::Aws;
+        record["eventName"] = json!(if is_aws { name.trim_start_matches("s3:") } else { name });
+        match details {
+            Some(details) if is_aws => self.add_for_aws(&mut record, details),
+            Some(details) => self.add_for_minio(&mut record, details),
+            None => {}
+        }
         let message = match format {
-            MessageFormat::Aws | MessageFormat::Listening => {
-                json!({"Records": [self.record(sequencer, format)]})
+            MessageFormat::Aws | MessageFormat::Listening => json!({"Records": [record]}),
+            MessageFormat::Minio => {
+                json!({"EventName": name, "Key": format!("{}/{}", self.bucket, self.key), "Records": [record]})
             }
-            MessageFormat::Minio => json!({
-                "EventName": self.kind.name(),
-                "Key": format!("{}/{}", self.bucket, self.key),
-                "Records": [self.record(sequencer, format)],
-            }),
         };
         message.to_string()
+    }
+
+    fn add_for_aws(&self, record: &mut Value, details: &EventDetails) {
+        match (self.kind, details.restored_until) {
+            (EventType::RestoreCompleted, Some(until)) => {
+                record["glacierEventData"] = json!({"restoreEventData": {
+                    "lifecycleRestorationExpiryTime": date::iso(until),
+                    "lifecycleRestoreStorageClass": details.storage_class,
+                }});
+            }
+            (EventType::Transition, _) => {
+                record["lifecycleEventData"] =
+                    json!({"transitionEventData": {"destinationStorageClass": details.storage_class}});
+            }
+            _ => {}
+        }
+    }
+
+    fn add_for_minio(&self, record: &mut Value, details: &EventDetails) {
+        record["source"]["userAgent"] = json!(details.user_agent);
+        if let Some(caller) = &details.caller {
+            record["userIdentity"]["principalId"] = json!(caller);
+            record["requestParameters"]["principalId"] = json!(caller);
+            record["requestParameters"]["region"] = json!(self.region);
+        }
+        if let Some(range) = &details.range {
+            record["requestParameters"]["range"] = json!(range);
+        }
+        if let Some(length) = details.length {
+            record["responseElements"]["content-length"] = json!(length.to_string());
+        }
+        if self.content.is_some() {
+            let object = &mut record["s3"]["object"];
+            let content_type = self.content_type.as_deref().unwrap_or("binary/octet-stream");
+            object["contentType"] = json!(content_type);
+            object["userMetadata"]["content-type"] = json!(content_type);
+            for (name, value) in &details.headers {
+                object["userMetadata"][name] = json!(value);
+            }
+        }
     }
 
     fn record(&self, sequencer: u64, format: MessageFormat) -> Value {
@@ -148,7 +272,6 @@ impl Event {
             "eventSource": if is_minio { "minio:s3" } else { "aws:s3" },
             "awsRegion": self.region,
             "eventTime": date::iso(self.at),
-            "eventName": if is_minio { self.kind.name() } else { self.kind.message_name() },
             "userIdentity": {"principalId": self.principal.as_deref().unwrap_or(SERVICE)},
             "requestParameters": {"sourceIPAddress": address},
             "responseElements": {

@@ -97,3 +97,36 @@ fn lifecycle_events_have_no_requester() {
     let object = json!({"key": "2026/%C3%BC+1%2B1.jpg", "sequencer": "0000000000000001"});
     assert_eq!(record["s3"]["object"], object);
 }
+
+fn record(kind: EventType, details: EventDetails, format: MessageFormat) -> Value {
+    let event = DetailedEvent { event: event(kind), details: Some(details) };
+    serde_json::from_str::<Value>(&event.message(1, format)).unwrap()["Records"][0].take()
+}
+
+#[test]
+fn the_format_of_aws_has_the_names_and_fields_of_aws() {
+    let details = || EventDetails {
+        minio_name: Some("s3:ObjectTransition:Complete".to_owned()),
+        caller: Some("ann".to_owned()),
+        storage_class: "GLACIER".to_owned(),
+        restored_until: Some(Timestamp::from_secs(0)),
+        ..EventDetails::default()
+    };
+    let moved = record(EventType::Transition, details(), MessageFormat::Aws);
+    assert_eq!(
+        (&moved["eventName"], &moved["userIdentity"]["principalId"]),
+        (&json!("LifecycleTransition"), &json!("AIDA1"))
+    );
+    assert_eq!(
+        moved["lifecycleEventData"],
+        json!({"transitionEventData": {"destinationStorageClass": "GLACIER"}})
+    );
+    let restored = record(EventType::RestoreCompleted, details(), MessageFormat::Aws);
+    let expected = json!({"lifecycleRestorationExpiryTime": "1970-01-01T00:00:00.000Z", "lifecycleRestoreStorageClass": "GLACIER"});
+    assert_eq!(restored["glacierEventData"]["restoreEventData"], expected);
+    let moved = record(EventType::Transition, details(), MessageFormat::Minio);
+    assert_eq!(
+        (&moved["eventName"], moved.get("lifecycleEventData")),
+        (&json!("s3:ObjectTransition:Complete"), None)
+    );
+}

@@ -19,6 +19,7 @@ pub(crate) mod error;
 pub mod error_code;
 pub mod etag;
 pub mod event;
+pub(crate) mod event_match;
 pub mod host;
 pub mod inventory;
 pub mod lifecycle;

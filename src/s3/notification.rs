@@ -122,7 +122,12 @@ pub fn read(document: &[u8]) -> Result<Notifications, InvalidNotifications> {
 
 /// Returns whether S3 or MinIO has an event with this name.
 pub fn is_event(name: &str) -> bool {
-    EVENTS.contains(&name)
+    known_event(name).is_some()
+}
+
+/// Returns the constant for an event name of S3 or MinIO.
+pub(super) fn known_event(name: &str) -> Option<&'static str> {
+    AWS_EVENTS.iter().chain(&MINIO_EVENTS).copied().find(|known| *known == name)
 }
 
 fn rule(receiver: DestinationType, element: &Element) -> Result<NotificationRule, InvalidNotifications> {
@@ -198,9 +203,9 @@ impl NotificationRule {
         let (others_prefix, others_suffix) = (text(&other.prefix), text(&other.suffix));
         let shares =
             |event: &String| other.events.iter().any(|one| includes(event, one) || includes(one, event));
-        // As in MinIO, several targets of this deployment can get the same event.
+        // As in MinIO, rules for targets of this deployment can overlap. A target gets an event once.
         let are_local = self.arn.starts_with(LOCAL_TARGET) && other.arn.starts_with(LOCAL_TARGET);
-        !(are_local && self.target() != other.target())
+        !are_local
             && (prefix.starts_with(&others_prefix) || others_prefix.starts_with(&prefix))
             && (suffix.ends_with(&others_suffix) || others_suffix.ends_with(&suffix))
             && self.events.iter().any(shares)
@@ -212,16 +217,39 @@ pub fn includes(event: &str, other: &str) -> bool {
     event == other || event.strip_suffix('*').is_some_and(|start| other.starts_with(start))
 }
 
-/// All event names of S3, and those of MinIO for reads.
-const EVENTS: [&str; 30] = [
+/// Event names that only MinIO has.
+const MINIO_EVENTS: [&str; 22] = [
+    "s3:BucketCreated:*",
+    "s3:BucketRemoved:*",
+    "s3:LifecycleDelMarkerExpiration:Delete",
+    "s3:ObjectAccessed:*",
+    "s3:ObjectAccessed:Attributes",
+    "s3:ObjectAccessed:Get",
+    "s3:ObjectAccessed:GetLegalHold",
+    "s3:ObjectAccessed:GetRetention",
+    "s3:ObjectAccessed:Head",
+    "s3:ObjectCreated:DeleteTagging",
+    "s3:ObjectCreated:PutLegalHold",
+    "s3:ObjectCreated:PutRetention",
+    "s3:ObjectCreated:PutTagging",
+    "s3:ObjectRemoved:DeleteAllVersions",
+    "s3:ObjectRemoved:NoOP",
+    "s3:ObjectTransition:*",
+    "s3:ObjectTransition:Complete",
+    "s3:ObjectTransition:Failed",
+    "s3:Replication:OperationCompletedReplication",
+    "s3:Scanner:BigPrefix",
+    "s3:Scanner:LargeVersions",
+    "s3:Scanner:ManyVersions",
+];
+
+/// All event names of S3.
+pub(super) const AWS_EVENTS: [&str; 27] = [
     "s3:IntelligentTiering",
     "s3:LifecycleExpiration:*",
     "s3:LifecycleExpiration:Delete",
     "s3:LifecycleExpiration:DeleteMarkerCreated",
     "s3:LifecycleTransition",
-    "s3:ObjectAccessed:*",
-    "s3:ObjectAccessed:Get",
-    "s3:ObjectAccessed:Head",
     "s3:ObjectAcl:Put",
     "s3:ObjectCreated:*",
     "s3:ObjectCreated:CompleteMultipartUpload",

@@ -54,6 +54,7 @@ use crate::base::BucketId;
 use crate::base::UploadId;
 use crate::meta::MetadataStore;
 use crate::meta::SqlMetadataStore;
+use crate::s3::event::DetailedEvent;
 use crate::s3::lifecycle::Calendar;
 use crate::sys::clock::Clock;
 use crate::sys::entropy::Entropy;
@@ -136,8 +137,10 @@ pub use identity::IdentityStore;
 pub use jobs::JobState;
 pub use jobs::access_logs::AccessLogs;
 pub use jobs::access_logs::Taken;
+pub(crate) use jobs::event_source::has_event_rules;
 pub use jobs::events::ChangeOrigin;
 pub use jobs::events::LISTENER;
+pub(crate) use jobs::events::ObjectRead;
 pub use jobs::events::listens_until;
 pub use jobs::lease::LEASE;
 pub use jobs::lease::LeaseOutcome;
@@ -145,6 +148,7 @@ pub use jobs::lease::Shard;
 pub(crate) use jobs::lease_holder::LeaseHolder;
 pub use jobs::lifecycle::DueLifecycleTask;
 pub(crate) use jobs::queue_cursor::QueueCursor;
+pub(crate) use jobs::refused_events::EventId;
 pub use jobs::replication::EXISTING;
 pub use jobs::replication::ProcessedChange;
 pub use jobs::replication::refused_queue;
@@ -240,7 +244,7 @@ pub struct Store {
     client_activity: Arc<ClientActivity>,
     has_ended_listening: AtomicBool,
     /// Events of reads that are not written yet.
-    read_events: Mutex<Vec<records::Event>>,
+    read_events: Mutex<Vec<DetailedEvent>>,
     access_logs: Arc<AccessLogs>,
     blob_locks: Arc<BlobLocks>,
     suspect_blobs: Arc<SuspectBlobs>,

@@ -67,6 +67,7 @@ pub struct Metrics {
     event_target_oldest: IntGaugeVec,
     event_target_rate: GaugeVec,
     event_target_failing: IntGaugeVec,
+    event_target_refused: IntGaugeVec,
     /// Bytes written to the archive.
     pub archived_bytes: IntCounter,
     /// Changes that replication targets have.
@@ -251,6 +252,11 @@ impl Metrics {
             event_target_rate: float_gauges(
                 "holdall_event_target_rate",
                 "Events per second that a target has confirmed in the last minute",
+                TARGET,
+            )?,
+            event_target_refused: gauges(
+                "holdall_event_target_refused",
+                "Events that a target has refused, and that wait for another attempt",
                 TARGET,
             )?,
             event_target_failing: gauges(
@@ -514,6 +520,14 @@ impl Metrics {
             self.event_target_oldest.with_label_values(&target).set(clamp(one.oldest_seconds));
             self.event_target_rate.with_label_values(&target).set(one.last_minute as f64 / 60.0);
             self.event_target_failing.with_label_values(&target).set(i64::from(one.is_failing));
+        }
+    }
+
+    /// Replaces the numbers of refused events, by the ARN of their target.
+    pub(crate) fn refused_events(&self, targets: &[(String, u64)]) {
+        self.event_target_refused.reset();
+        for (target, count) in targets {
+            self.event_target_refused.with_label_values(&[target.as_str()]).set(clamp(*count));
         }
     }
 

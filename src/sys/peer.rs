@@ -31,6 +31,8 @@ pub(crate) struct Peer {
     replied: Cell<Option<Instant>>,
     /// Id of the current request.
     request: Cell<u64>,
+    /// `User-Agent` of a request that can cause event notifications, with the id of the request.
+    user_agent: RefCell<(u64, String)>,
 }
 
 /// Makes a peer the [current](Peer::current) one until this value is dropped.
@@ -51,6 +53,7 @@ impl Peer {
             arrived: Cell::new(Instant::now()),
             replied: Cell::new(None),
             request: Cell::new(0),
+            user_agent: RefCell::default(),
         })
     }
 
@@ -68,6 +71,17 @@ impl Peer {
     /// Returns the id of the current request.
     pub(crate) const fn request(&self) -> u64 {
         self.request.get()
+    }
+
+    /// Records the `User-Agent` of the current request.
+    pub(crate) fn set_user_agent(&self, text: String) {
+        self.user_agent.replace((self.request(), text));
+    }
+
+    /// Returns the `User-Agent` of the current request. It is empty if none was recorded.
+    pub(crate) fn user_agent(&self) -> String {
+        let (request, text) = &*self.user_agent.borrow();
+        if *request == self.request() { text.clone() } else { String::new() }
     }
 
     /// Records that the socket is about to be closed.

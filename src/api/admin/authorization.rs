@@ -146,6 +146,10 @@ async fn resource(request: &AdminRequest<'_>) -> Result<Resource<'static>, Admin
         Operation::PutEventTarget | Operation::DeleteEventTarget | Operation::TestEventTarget => {
             format!("arn:aws:holdall:::event-target/{name}")
         }
+        Operation::ListRefusedEvents | Operation::RetryRefusedEvents | Operation::DropRefusedEvents => {
+            // The name can be `ID:KIND`.
+            format!("arn:aws:holdall:::event-target/{}", name.split(':').next().unwrap_or_default())
+        }
         Operation::AddReplicationTarget => {
             bucket_arn(&body::parse::<wire::NewReplicationTarget>(&request.body)?.bucket)
         }
@@ -198,6 +202,8 @@ const fn is_recorded(operation: Operation) -> bool {
             | Operation::SetJobRate
             | Operation::SetQuota
             | Operation::Migrate
+            | Operation::RetryRefusedEvents
+            | Operation::DropRefusedEvents
             | Operation::AddReplicationTarget
             | Operation::RemoveReplicationTarget
             | Operation::BeginReplicationPass

@@ -10,6 +10,7 @@ use super::error::AdminErrorKind;
 use super::handler::AdminRequest;
 use super::handler::json;
 use super::identity::percent_decode;
+use super::refused_events;
 use super::wire;
 
 /// Handles a request about event targets.
@@ -31,11 +32,14 @@ pub(super) async fn handle(request: &AdminRequest<'_>) -> Result<HttpResponse, A
                 return Err(AdminError::unknown(format!("there is no event target {id:?}")));
             }
             for target in &targets {
+                refused_events::forget_tests(request, &target.arn).await?;
                 backend.send_test_event(target.arn.clone()).await?;
             }
             Ok(json(StatusCode::ACCEPTED, &wire::EventTargets { targets }))
         }
-        _ => Ok(json(StatusCode::OK, &wire::EventTargets { targets: backend.event_targets().await? })),
+        _ => {
+            Ok(json(StatusCode::OK, &refused_events::counted(request, backend.event_targets().await?).await?))
+        }
     }
 }
 

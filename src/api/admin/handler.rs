@@ -24,6 +24,7 @@ use super::health;
 use super::health::ChangeKind;
 use super::health::ChangeRecord;
 use super::identity;
+use super::refused_events;
 use super::replication;
 use super::status;
 use super::wire;
@@ -127,6 +128,9 @@ impl<'a> AdminRequest<'a> {
             | Operation::PutEventTarget
             | Operation::DeleteEventTarget
             | Operation::TestEventTarget => event_targets::handle(self).await,
+            Operation::ListRefusedEvents | Operation::RetryRefusedEvents | Operation::DropRefusedEvents => {
+                refused_events::handle(self).await
+            }
             Operation::ListReplicationTargets
             | Operation::AddReplicationTarget
             | Operation::RemoveReplicationTarget
@@ -175,6 +179,9 @@ impl<'a> AdminRequest<'a> {
                 | Operation::RemoveReplicationTarget
                 | Operation::PutEventTarget
                 | Operation::DeleteEventTarget
+                | Operation::ListRefusedEvents
+                | Operation::RetryRefusedEvents
+                | Operation::DropRefusedEvents
                 | Operation::ListBuckets
                 | Operation::ListUsers
                 | Operation::CreateUser

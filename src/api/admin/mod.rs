@@ -24,6 +24,7 @@ mod handler;
 mod health;
 pub mod identity;
 mod process;
+pub(crate) mod refused_events;
 mod remote_targets;
 mod replication;
 mod replication_control;

@@ -185,17 +185,24 @@ async fn event_target_document(
         true => store.job_state().event_delivery(&definition.arn()).await?.unwrap_or_default(),
         false => delivery,
     };
+    let aside = store.job_state().count_refused_events(&definition.arn()).await?;
+    let last_error = delivery.last_error.or(aside.reason).map(|reason| match aside.refused {
+        0 => reason,
+        count => {
+            format!("{reason} ({count} refused; `holdall event-target refused {}` lists them)", definition.id)
+        }
+    });
     Ok(wire::EventTarget {
         arn: definition.arn(),
         id: definition.id,
         hosts: definition.hosts,
         setting: definition.setting,
-        waiting: waiting as u64,
-        oldest: oldest.map(date::iso),
+        waiting: waiting as u64 + aside.refused + aside.held,
+        oldest: oldest.into_iter().chain(aside.oldest).min().map(date::iso),
         delivered: delivery.delivered,
         rate: delivery.last_minute as f64 / 60.0,
         last_delivered: delivery.last_delivered.map(date::iso),
-        last_error: delivery.last_error,
+        last_error,
     })
 }
 

@@ -2,6 +2,8 @@
 //!
 //! ```text
 //!   commit of a change ─▶ queue of the target (rows) ─▶ messages in the order of each key ─▶ target ─▶ row deleted
+//!                                                                   ▲                        │ refused
+//!                                                                   └─ rows by object ◀──────┘
 //! ```
 //!
 //! Each target has a task of its own, so one that is away or slow does not delay the others, and no request ever waits for one.
@@ -11,11 +13,14 @@
 //! starts and ends tasks.
 
 mod delivery;
+mod lanes;
 mod recent_deliveries;
 mod refusals;
+mod refused_retention;
 mod retention;
 mod sender;
 mod status;
+mod window;
 
 use std::future::Future;
 use std::pin::Pin;
@@ -118,8 +123,7 @@ impl EventDeliveryJob {
         let (arn, status) = (target.definition.arn(), Arc::clone(target));
         let on_lease = move |is_held: bool| status.set_elsewhere(!is_held);
         let consumer = self.tasks.consumer(&self.store, &format!("event-target/{arn}"), on_lease);
-        let delivery =
-            Delivery { store: Arc::clone(&self.store), target: Arc::clone(target), consumer, sender };
+        let delivery = Delivery::new(Arc::clone(&self.store), Arc::clone(target), consumer, sender);
         self.tasks.spawn(arn, Arc::clone(target), delivery.run());
         Ok(())
     }
@@ -129,22 +133,26 @@ impl EventDeliveryJob {
         if self.reported.elapsed() < REPORT_INTERVAL {
             return Ok(());
         }
-        let mut figures = Vec::new();
+        let (mut figures, mut refused) = (Vec::new(), Vec::new());
         // In shared mode, the server that delivers to a target reports it.
         for status in self.targets.status().into_iter().filter(|status| !status.is_elsewhere) {
             let (target, delivery) = (status.definition.arn(), status.delivery);
             let (waiting, oldest) = self.store.job_state().waiting_events(&status.definition.arns()).await?;
             self.store.job_state().save_event_delivery(&target, &delivery).await?;
+            let aside = self.store.job_state().count_refused_events(&target).await?;
+            let oldest = oldest.into_iter().chain(aside.oldest).min();
             let age = oldest.map(|oldest| self.store.shared_time().since(oldest));
+            refused.push((target.clone(), aside.refused));
             figures.push(EventTargetFigures {
                 target,
-                waiting: waiting as u64,
+                waiting: waiting as u64 + aside.refused + aside.held,
                 oldest_seconds: age.unwrap_or_default().as_secs(),
                 last_minute: delivery.last_minute,
                 is_failing: delivery.last_error.is_some(),
             });
         }
         self.store.metrics().event_targets(&figures);
+        self.store.metrics().refused_events(&refused);
         self.reported = Instant::now();
         Ok(())
     }

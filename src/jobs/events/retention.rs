@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::refused_retention::RefusedRetention;
 use super::status::EventTargets;
 use crate::config::LiveSetting;
 use crate::jobs::JobControl;
@@ -46,6 +47,7 @@ pub struct EventRetentionJob {
     limits: LiveSetting<EventLimits>,
     /// Counters of the queues by the ARN of their target.
     counters: BTreeMap<String, Counter>,
+    refused: RefusedRetention,
 }
 
 /// Counts the events in a queue. When the number is too high, it starts again at the beginning of the queue, because many may have
@@ -122,7 +124,14 @@ impl EventRetentionJob {
         targets: Arc<EventTargets>,
         limits: impl Into<LiveSetting<EventLimits>>,
     ) -> Self {
-        Self { store, clock, targets, limits: limits.into(), counters: BTreeMap::new() }
+        Self {
+            store,
+            clock,
+            targets,
+            limits: limits.into(),
+            counters: BTreeMap::new(),
+            refused: RefusedRetention::default(),
+        }
     }
 
     async fn advance(&mut self) -> Result<Step, Error> {
@@ -137,7 +146,9 @@ impl EventRetentionJob {
                 step = Step::Busy;
             }
         }
-        Ok(step)
+        let limits = |arn: &str| if self.targets.contains(arn) { self.limits.get() } else { WITHOUT_TARGET };
+        let is_behind = self.refused.advance(&self.store, self.clock.now(), limits).await?;
+        Ok(if is_behind { Step::Busy } else { step })
     }
 
     /// Counts new events of a queue, and deletes those that are too old or too many.
@@ -194,6 +205,7 @@ impl Job for EventRetentionJob {
 
     fn reset(&mut self) {
         self.counters.clear();
+        self.refused = RefusedRetention::default();
     }
 
     fn step<'a>(&'a mut self, _control: &'a JobControl) -> StepFuture<'a> {

@@ -3,8 +3,12 @@
 use super::*;
 use crate::config::EventTarget;
 use crate::meta::records::BucketNotifications;
+use crate::meta::records::RefusedEvent;
+use crate::meta::records::RetryState;
+use crate::s3::event::DetailedEvent;
 use crate::s3::name::BucketName;
 use crate::s3::notification;
+use crate::store::EventId;
 use crate::store::tests::Fixture;
 use crate::sys::clock::ManualClock;
 use crate::sys::clock::SystemClock;
@@ -101,4 +105,35 @@ async fn events_within_the_limit_stay_if_others_are_delivered_while_they_are_cou
         while job.advance().await.unwrap() == Step::Busy {}
         assert_eq!(waiting(&fixture).await, ["9", "10", "11", "12"], "after {steps} steps");
     }
+}
+
+#[tokio::test]
+async fn refused_events_have_the_same_limits() {
+    const ARN: &str = "arn:minio:sqs::q:webhook";
+    let (fixture, now) = (fixture(0..12).await, SystemClock.now());
+    let state = fixture.store.job_state();
+    let queued = state.queued::<DetailedEvent>(QUEUE, None, 100).await.unwrap();
+    let refused = |(number, (row, event)): (u64, (RowKey, Stored<DetailedEvent>))| {
+        let id = EventId { object: EventId::hash(&event.record.event.key), sequencer: number, number: 0 };
+        (
+            row,
+            id,
+            RefusedEvent {
+                state: RetryState::new(now.plus(Duration::from_secs(number))),
+                event: event.record,
+            },
+        )
+    };
+    state.set_events_aside(ARN, &(0..).zip(queued).map(refused).collect::<Vec<_>>()).await.unwrap();
+    let clock = Arc::new(ManualClock::new(now));
+    let mut job = job(&fixture, Arc::clone(&clock) as Arc<dyn Clock>, 5);
+    for (time, expected) in [(now, 7..12), (now.plus(DAY + Duration::from_secs(10)), 10..12)] {
+        clock.set(time);
+        while job.advance().await.unwrap() == Step::Busy {}
+        let rows = state.refused_events(ARN, None, None, 100).await.unwrap();
+        let mut left: Vec<u64> = rows.iter().map(|(id, _)| id.sequencer).collect();
+        left.sort_unstable();
+        assert_eq!(left, expected.collect::<Vec<_>>());
+    }
+    assert_eq!(fixture.store.metrics().events_dropped.get(), 10);
 }

@@ -135,10 +135,23 @@ impl Target {
         self.results.lock().is_elsewhere = is_elsewhere;
     }
 
-    /// Records the end of a pass without errors.
-    pub(super) fn recover(&self) {
-        if self.results.lock().delivery.last_error.take().is_some() {
-            tracing::info!(target = self.definition.arn(), "the target takes events again");
+    /// Records that the target is available. `refusal` is a reason for which it has refused events that still wait. The log has
+    /// only the first one, because each event can have its own.
+    pub(super) fn recover(&self, refusal: Option<&str>) {
+        let before =
+            std::mem::replace(&mut self.results.lock().delivery.last_error, refusal.map(str::to_owned));
+        match (before, refusal) {
+            (Some(_), None) => {
+                tracing::info!(target = self.definition.arn(), "the target takes events again")
+            }
+            (None, Some(reason)) => {
+                tracing::warn!(
+                    target = self.definition.arn(),
+                    reason,
+                    "the target refuses events; they wait"
+                );
+            }
+            _ => {}
         }
     }
 

@@ -4,6 +4,8 @@
 mod lease;
 #[path = "reads_tests.rs"]
 mod reads;
+#[path = "refused_tests.rs"]
+mod refused;
 
 use std::cell::Cell;
 use std::cell::RefCell;
@@ -26,6 +28,8 @@ struct Target {
     is_away: RefCell<bool>,
     /// An object whose events take longer than the first wait of a refused one.
     slow: RefCell<Option<String>>,
+    /// An object whose events are not answered while it is here.
+    stuck: RefCell<Option<String>>,
 }
 
 struct Sender(Rc<Target>);
@@ -42,6 +46,8 @@ impl EventSender for Sender {
             if messages.iter().any(|message| Some(&message.key) == slow.as_ref()) {
                 tokio::time::sleep(Duration::from_millis(1500)).await;
             }
+            until(|| messages.iter().all(|message| self.0.stuck.borrow().as_ref() != Some(&message.key)))
+                .await;
             if *self.0.is_away.borrow() {
                 return Err(SendError::Unavailable("away".to_owned()));
             }
@@ -180,7 +186,7 @@ fn a_refused_event_is_not_forgotten_if_its_wait_ends_while_others_are_sent() {
         one.refuses.borrow_mut().clear();
         put(&fixture, &["slow"]).await;
         until(|| keys(&one).len() == 2).await;
-        assert_eq!(keys(&one), ["bucket/slow", "bucket/bad"]);
+        assert_eq!(BTreeSet::from_iter(keys(&one)), ["bucket/bad", "bucket/slow"].map(str::to_owned).into());
     });
 }
 

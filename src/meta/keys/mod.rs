@@ -442,6 +442,11 @@ pub fn event_delivery(arn: &str) -> RowKey {
     system(&format!("event-delivery/{arn}"))
 }
 
+/// Returns the key of an event that a target has refused, or a prefix of such keys. `name` is the ARN, a slash and the id.
+pub(crate) fn refused_events(name: &str) -> RowKey {
+    system(&format!("event-refused/{name}"))
+}
+
 /// Returns the key of the sizes over time of an account, `account/…`, or of the deployment, `all`.
 pub fn usage_history(of: &str) -> RowKey {
     system(&format!("usage-history/{of}"))
@@ -460,7 +465,7 @@ pub fn is_portable(key: &RowKey) -> bool {
             let is_job = key.bytes.starts_with(b"job/") && key.bytes != b"job/migrate";
             let is_target = key.bytes.starts_with(b"event-target/") || key.bytes.starts_with(b"replication-");
             let is_history = key.bytes.starts_with(b"usage-history/");
-            let kinds = ["credential/", "principals/", "awaited/", "charge/"];
+            let kinds = ["credential/", "principals/", "awaited/", "charge/", "event-refused/"];
             let is_data = kinds.iter().any(|kind| key.bytes.starts_with(kind.as_bytes()));
             is_job || is_target || is_history || is_data || key.bytes == b"master-key"
         }

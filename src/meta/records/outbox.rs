@@ -6,6 +6,7 @@ use serde::Serialize;
 use super::Record;
 use crate::base::BlobId;
 use crate::base::Timestamp;
+use crate::s3::event::DetailedEvent;
 
 pub use crate::s3::event::Event;
 
@@ -38,12 +39,59 @@ impl Record for Event {
     // Since format 4, a version id can be a UUID.
     const FORMAT: u8 = 4;
 
+    /// A row with details begins with the event.
+    fn reads(format: u8) -> bool {
+        DetailedEvent::reads(format)
+    }
+
     fn added_since(format: u8) -> usize {
         match format {
             0 | 1 => 3,
             2 => 1,
             _ => 0,
         }
+    }
+}
+
+impl Record for DetailedEvent {
+    const FORMAT: u8 = 5;
+
+    fn added_since(format: u8) -> usize {
+        Event::added_since(format) + usize::from(format < Self::FORMAT)
+    }
+}
+
+/// An event that its target has refused, or that waits for such an event of its object.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct RefusedEvent {
+    pub(crate) state: RetryState,
+    pub(crate) event: DetailedEvent,
+}
+
+impl Record for RefusedEvent {}
+
+/// The attempts to send an event.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct RetryState {
+    /// Time of the event.
+    pub(crate) happened: Timestamp,
+    /// Number of refusals. If it is 0, so are the following times.
+    pub(crate) attempts: u32,
+    /// Time of the first refusal.
+    pub(crate) first: Timestamp,
+    /// Time of the last refusal.
+    pub(crate) last: Timestamp,
+    /// Time from which the event is sent again.
+    pub(crate) next: Timestamp,
+    /// Reason of the last refusal.
+    pub(crate) reason: String,
+}
+
+impl RetryState {
+    /// Returns the state of an event that was not sent yet.
+    pub(crate) const fn new(happened: Timestamp) -> Self {
+        let never = Timestamp::from_millis(0);
+        Self { happened, attempts: 0, first: never, last: never, next: never, reason: String::new() }
     }
 }
 

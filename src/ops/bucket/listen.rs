@@ -18,6 +18,10 @@ use crate::ops::OperationContext;
 use crate::ops::OperationRequest;
 use crate::ops::lasting_access::LastingAccess;
 use crate::s3::error_code::ErrorCode;
+use crate::s3::event::DetailedEvent;
+use crate::s3::event::Event;
+use crate::s3::event::EventDetails;
+use crate::s3::event::EventType;
 use crate::s3::event::MessageFormat;
 use crate::s3::name::BucketName;
 use crate::s3::notification::DestinationType;
@@ -45,6 +49,12 @@ const BATCH: usize = 100;
 /// Maximum number of clients that listen to a bucket.
 const LISTENERS_MAX: usize = 100;
 
+/// Name of the event for the deletion of a bucket.
+const BUCKET_REMOVED: &str = "s3:BucketRemoved:*";
+
+/// Time between two checks whether the bucket still exists.
+const REMOVAL_INTERVAL: Duration = Duration::from_secs(1);
+
 /// Input of ListenBucketNotification.
 #[derive(Debug, Clone)]
 pub struct Input {
@@ -71,6 +81,8 @@ struct Listener {
     rule: NotificationRule,
     renewed: Instant,
     sent: Instant,
+    /// Time at which the bucket was last known to exist.
+    checked: Instant,
     ping: Duration,
     access: Option<LastingAccess>,
     peer: Option<Rc<Peer>>,
@@ -100,14 +112,18 @@ pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<Messages, 
         rule,
         renewed: now,
         sent: now,
+        checked: now,
         ping: input.ping,
         access: call.lasting_access(),
         peer: Peer::current(),
     };
     listener.renew().await?;
-    Ok(Box::pin(stream::unfold(listener, |mut listener| async {
-        let next = listener.next().await;
-        next.map(|bytes| (bytes, listener))
+    Ok(Box::pin(stream::unfold(Some(listener), |listener| async {
+        let mut listener = listener?;
+        match listener.next().await {
+            Some(bytes) => Some((bytes, Some(listener))),
+            None => Some((listener.removal().await?, None)),
+        }
     })))
 }
 
@@ -169,6 +185,26 @@ impl Listener {
         access.service.call(&context, OperationRequest::new(operation, &name, None), buckets).await.map(drop)
     }
 
+    /// Returns the last message, if the bucket was deleted and the client has asked for that event.
+    async fn removal(&self) -> Option<Bytes> {
+        self.rule.events.iter().find(|event| *event == BUCKET_REMOVED)?;
+        let bucket = &self.bucket.record;
+        self.store.refresh().await.ok()?;
+        // If a new bucket has the name, the client would take the message for that one.
+        if self.store.buckets().get(&BucketName::new(&bucket.name).ok()?).await.ok()?.is_some() {
+            return None;
+        }
+        let event = Event {
+            bucket: bucket.name.clone(),
+            bucket_owner: bucket.owner.clone(),
+            region: bucket.region.clone(),
+            ..Event::without_object(EventType::Delete, self.clock.now())
+        };
+        let details = EventDetails { minio_name: Some(BUCKET_REMOVED.to_owned()), ..EventDetails::default() };
+        let event = DetailedEvent { event, details: Some(details) };
+        Some((event.message(self.store.newest_commit(), MessageFormat::Listening) + "\n").into())
+    }
+
     /// Returns the next messages, or a space after some time. `None` if the bucket was deleted, the client has lost its
     /// permission, or the server stops.
     async fn next(&mut self) -> Option<Bytes> {
@@ -182,7 +218,14 @@ impl Listener {
                 tracing::debug!(bucket = self.bucket.record.name, %error, "a client cannot listen any more");
                 return None;
             }
-            let events = self.store.job_state().events_for(&self.rule.arn, None, BATCH).await.ok()?;
+            if self.checked.elapsed() > REMOVAL_INTERVAL {
+                self.checked = Instant::now();
+                if self.removal().await.is_some() {
+                    return None;
+                }
+            }
+            let events =
+                self.store.job_state().queued::<DetailedEvent>(&self.rule.arn, None, BATCH).await.ok()?;
             let messages: String = events
                 .iter()
                 .map(|(_, event)| event.record.message(event.revision, MessageFormat::Listening) + "\n")

@@ -4,6 +4,7 @@ use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::s3::checksum::Checksum;
 use crate::s3::encryption::CustomerKey;
+use crate::s3::event_match::EventName;
 use crate::store::OpenError;
 use crate::store::records::PartEntry;
 
@@ -65,16 +66,16 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
         let (bucket, object) = call.object(&input.name).await?;
         call.check_key(object.record.body.encryption.as_deref(), input.customer_key.as_ref()).await?;
         let facts = ObjectInfo::of(&bucket, &object.record)?;
-        if !input.with_parts || facts.parts_count.is_none() {
-            return Ok(Output { facts, parts: None });
-        }
-        match call.store().blobs().parts_of(&object.record).await {
-            Ok(entries) => {
-                return Ok(Output { facts, parts: Some(page(&entries, input)) });
-            }
-            Err(OpenError::Changed) => {}
-            Err(OpenError::Store(error)) => return Err(error.into()),
-        }
+        let parts = match input.with_parts && facts.parts_count.is_some() {
+            true => match call.store().blobs().parts_of(&object.record).await {
+                Ok(entries) => Some(page(&entries, input)),
+                Err(OpenError::Changed) => continue,
+                Err(OpenError::Store(error)) => return Err(error.into()),
+            },
+            false => None,
+        };
+        call.note_read((&bucket, &input.name), EventName::ATTRIBUTES, None, &object)?;
+        return Ok(Output { facts, parts });
     }
     Err(OpenError::Changed.into())
 }

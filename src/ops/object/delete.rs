@@ -6,6 +6,7 @@ use crate::s3::condition::WriteConditions;
 use crate::s3::error_code::ErrorCode;
 use crate::store::Bucket;
 use crate::store::DeleteOutcome;
+use crate::store::has_event_rules;
 
 use super::ObjectRef;
 use super::check_write_conditions;
@@ -52,7 +53,11 @@ pub(super) async fn delete_object(
             // Copies are rare, and their future would enlarge that of every request.
             return Ok(Box::pin(marker).await?);
         }
-        return Ok(store.objects().delete(bucket, key, deleted_by, check_current).await?);
+        let outcome = store.objects().delete(bucket, key, deleted_by, check_current).await?;
+        if is_unnoticed(bucket, &outcome, elsewhere.is_some())? {
+            Box::pin(call.note_nothing_removed(bucket, &input.name)).await?;
+        }
+        return Ok(outcome);
     };
     let may_bypass = call.may_bypass_governance(&input.name, input.bypass_governance).await?;
     let now = call.service.clock.now();
@@ -67,5 +72,14 @@ pub(super) async fn delete_object(
         current.map_or(Ok(()), |current| check_deletable(current, now, may_bypass))
     };
     let delete = store.objects().delete_version(bucket, key, version, &cause, check_current);
-    Ok(Box::pin(delete).await?)
+    let outcome = Box::pin(delete).await?;
+    if is_unnoticed(bucket, &outcome, elsewhere.is_some())? {
+        Box::pin(call.note_nothing_removed(bucket, &input.name)).await?;
+    }
+    Ok(outcome)
+}
+
+/// Returns whether a delete has changed nothing in a bucket that may want an event for that.
+fn is_unnoticed(bucket: &Bucket, outcome: &DeleteOutcome, was_elsewhere: bool) -> Result<bool, Error> {
+    Ok(!outcome.existed && !outcome.is_delete_marker && !was_elsewhere && has_event_rules(&bucket.record)?)
 }

@@ -11,6 +11,8 @@ use crate::s3::condition::Conditions;
 use crate::s3::condition::ReadConditionResult;
 use crate::s3::encryption::CustomerKey;
 use crate::s3::error_code::ErrorCode;
+use crate::s3::event::EventType;
+use crate::s3::event_match::EventName;
 use crate::s3::range;
 use crate::s3::range::ResolvedRange;
 use crate::store::Object;
@@ -107,7 +109,8 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
             Ok(reader) => {
                 let mut info = call.object_info(&input.name, &bucket, &object.record).await?;
                 info.encryption = EncryptionInfo::of(encryption, customer_key);
-                call.note_read(&bucket, &input.name, false, &object)?;
+                let length = Some(selected.range.end - selected.range.start);
+                call.note_read((&bucket, &input.name), EventName::Typed(EventType::Get), length, &object)?;
                 return Ok(Output::Found(info, selected, reader));
             }
             Err(OpenError::Changed) => {}

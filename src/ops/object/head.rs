@@ -6,6 +6,8 @@ use crate::ops::OperationContext;
 use crate::ops::encryption::EncryptionInfo;
 use crate::ops::old_server::OldServerResponse;
 use crate::s3::error_code::ErrorCode;
+use crate::s3::event::EventType;
+use crate::s3::event_match::EventName;
 
 use super::ObjectInfo;
 use super::get;
@@ -43,8 +45,9 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
     call.check_key(encryption, customer_key).await?;
     let mut info = call.object_info(&input.name, &bucket, &object.record).await?;
     info.encryption = EncryptionInfo::of(encryption, customer_key);
-    if selected.is_some() {
-        call.note_read(&bucket, &input.name, true, &object)?;
+    if let Some(selected) = &selected {
+        let length = Some(selected.range.end - selected.range.start);
+        call.note_read((&bucket, &input.name), EventName::Typed(EventType::Head), length, &object)?;
     }
     Ok(match selected {
         Some(selected) => Output::Found(info, selected),

@@ -9,6 +9,8 @@ use std::sync::atomic::Ordering;
 use serde::Deserialize;
 use serde::Serialize;
 
+use super::event_source::EventSource;
+use super::event_source::has_event_rules;
 use crate::base::Identity;
 use crate::base::RequestId;
 use crate::base::Timestamp;
@@ -20,13 +22,13 @@ use crate::meta::Stored;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records;
-use crate::meta::records::BucketListeners;
-use crate::meta::records::BucketNotifications;
 use crate::meta::records::Cursor;
 use crate::meta::records::Event;
 use crate::meta::records::EventDelivery;
 use crate::meta::records::Record;
+use crate::s3::event::DetailedEvent;
 use crate::s3::event::EventType;
+use crate::s3::event_match::EventName;
 use crate::s3::notification::NotificationRule;
 use crate::s3::operation::Operation;
 use crate::s3::versioning::Versioning;
@@ -47,7 +49,7 @@ pub const LISTENER: &str = "listen:";
 pub(in crate::store) const SEQUENCER_BASE: &str = "sequencer";
 
 /// Number up to which the events in a queue are counted.
-const WAITING_MAX: usize = 10_000;
+pub(super) const WAITING_MAX: usize = 10_000;
 
 /// Maximum number of events of reads that wait in memory.
 const READS_MAX: usize = 20_000;
@@ -57,7 +59,7 @@ const READS_MAX: usize = 20_000;
 struct CountedEvent;
 
 impl Record for CountedEvent {
-    const FORMAT: u8 = Event::FORMAT;
+    const FORMAT: u8 = DetailedEvent::FORMAT;
 }
 
 /// Origin of a change of an object.
@@ -127,6 +129,21 @@ const fn event_type(change: ObjectChange, cause: &ChangeOrigin) -> Option<EventT
     }
 }
 
+/// Returns the names of the event of a change, or `None` if neither S3 nor MinIO has an event for it.
+fn event_name(change: ObjectChange, cause: &ChangeOrigin) -> Option<EventName> {
+    match (change, cause) {
+        (
+            ObjectChange::MetadataChanged,
+            ChangeOrigin::Request { operation: Operation::PutObjectRetention, .. },
+        ) => Some(EventName::PUT_RETENTION),
+        (
+            ObjectChange::MetadataChanged,
+            ChangeOrigin::Request { operation: Operation::PutObjectLegalHold, .. },
+        ) => Some(EventName::PUT_LEGAL_HOLD),
+        _ => event_type(change, cause).map(EventName::Typed),
+    }
+}
+
 impl<'a> Outbox<'a> {
     /// Adds the event of a change to its transaction, once for each target that a notification rule of the bucket names. `object` is
     /// the version that was written, changed or removed.
@@ -137,17 +154,17 @@ impl<'a> Outbox<'a> {
         (change, cause): (ObjectChange, &ChangeOrigin),
         object: &records::Object,
     ) -> Result<(), Error> {
-        let Some(kind) = event_type(change, cause) else { return Ok(()) };
+        let Some(name) = event_name(change, cause) else { return Ok(()) };
         let change = EventSource {
             bucket: versioned_key.bucket(),
             key: versioned_key.key.as_str(),
-            kind,
+            name,
             cause,
             content: (!matches!(change, ObjectChange::Removed | ObjectChange::DeleteMarkerCreated))
                 .then_some(object),
             version: (versioned_key.versioning != Versioning::Never).then_some(object.head.version),
         };
-        self.store.events_of(&change)?.iter().for_each(|event| transaction.add_event(event));
+        self.store.events_of(&change)?.iter().for_each(|event| transaction.add_detailed_event(event));
         Ok(())
     }
 }
@@ -157,15 +174,13 @@ pub fn listens_until(rule: &NotificationRule) -> Timestamp {
     Timestamp::from_millis(rule.id.parse().unwrap_or_default())
 }
 
-/// Data of an event that all its targets get.
-struct EventSource<'a> {
-    bucket: &'a records::Bucket,
-    key: &'a str,
-    kind: EventType,
-    cause: &'a ChangeOrigin,
-    /// `None` if the object was deleted.
-    content: Option<&'a records::Object>,
-    version: Option<VersionId>,
+/// A request that has read an object.
+pub(crate) struct ObjectRead {
+    pub(crate) name: EventName,
+    /// The header `Range`.
+    pub(crate) range: Option<String>,
+    /// Number of bytes of the content that the request selects.
+    pub(crate) length: Option<u64>,
 }
 
 impl Store {
@@ -178,47 +193,6 @@ impl Store {
     pub fn has_ended_listening(&self) -> bool {
         self.has_ended_listening.load(Ordering::Relaxed)
     }
-
-    /// Returns an event for each target that a notification rule names.
-    fn events_of(&self, source: &EventSource<'_>) -> Result<Vec<Event>, Error> {
-        let EventSource { bucket, key, kind, cause, content, version } = *source;
-        let (rules, listeners) =
-            (bucket.shared::<BucketNotifications>()?, bucket.shared::<BucketListeners>()?);
-        if rules.is_none() && listeners.is_none() {
-            return Ok(Vec::new());
-        }
-        let mut matching = rules.as_ref().map(|rules| rules.0.matching(kind.name(), key)).unwrap_or_default();
-        let listening =
-            listeners.as_ref().map(|rules| rules.0.matching(kind.name(), key)).unwrap_or_default();
-        matching.extend(listening.into_iter().filter(|rule| listens_until(rule) > self.clock.now()));
-        let (principal, address, request_id) = match cause {
-            ChangeOrigin::Server => (None, None, None),
-            ChangeOrigin::Request { identity, address, id, .. } => {
-                let principal =
-                    || identity.caller().map_or_else(|| "anonymous".to_owned(), |caller| caller.user_id());
-                (Some(principal), *address, Some(*id))
-            }
-        };
-        let event = |rule: &NotificationRule| Event {
-            kind,
-            at: self.clock.now(),
-            bucket: bucket.name.clone(),
-            bucket_owner: bucket.owner.clone(),
-            region: bucket.region.clone(),
-            key: key.to_owned(),
-            content: content.map(|object| (object.head.size, object.head.etag)),
-            version,
-            principal: principal.as_ref().map(|principal| principal()),
-            address,
-            request_id,
-            rule: rule.id.clone(),
-            receiver: rule.target().into_owned(),
-            content_type: content.and_then(|object| object.body.headers.content_type.clone()),
-            user_metadata: content.map(|object| object.body.user_metadata.clone()).unwrap_or_default(),
-            copy: None,
-        };
-        Ok(matching.into_iter().map(event).collect())
-    }
 }
 
 impl<'a> JobState<'a> {
@@ -230,7 +204,7 @@ impl<'a> JobState<'a> {
         after: Option<RowKey>,
         limit: usize,
     ) -> Result<Vec<(RowKey, Stored<Event>)>, Error> {
-        self.scan_events(keys::event_queue(keys::event_queue_of(arn)), after, limit).await
+        self.queued(arn, after, limit).await
     }
 
     /// Returns up to `limit` events of all queues after `after`, queue by queue.
@@ -242,13 +216,23 @@ impl<'a> JobState<'a> {
         self.scan_events(keys::events(), after, limit).await
     }
 
-    async fn scan_events(
+    /// Like [`Self::events_for`], with the choice of the record: [`Event`] or [`DetailedEvent`].
+    pub(crate) async fn queued<R: Record>(
+        self,
+        arn: &str,
+        after: Option<RowKey>,
+        limit: usize,
+    ) -> Result<Vec<(RowKey, Stored<R>)>, Error> {
+        self.scan_events(keys::event_queue(keys::event_queue_of(arn)), after, limit).await
+    }
+
+    async fn scan_events<R: Record>(
         self,
         prefix: RowKey,
         after: Option<RowKey>,
         limit: usize,
-    ) -> Result<Vec<(RowKey, Stored<Event>)>, Error> {
-        let mut events = self.store.metadata.scan::<Event>(prefix, after, limit).await?;
+    ) -> Result<Vec<(RowKey, Stored<R>)>, Error> {
+        let mut events = self.store.metadata.scan::<R>(prefix, after, limit).await?;
         // A replica can return commits that are not acknowledged yet and may be lost.
         let newest = self.store.metadata.newest_commit();
         events.retain(|(_, event)| event.revision <= newest);
@@ -258,7 +242,7 @@ impl<'a> JobState<'a> {
     /// Writes the events of reads that wait in memory.
     pub async fn write_read_events(self) -> Result<(), Error> {
         loop {
-            let events: Vec<Event> = {
+            let events: Vec<DetailedEvent> = {
                 let mut waiting = self.store.read_events.lock();
                 let count = waiting.len().min(EVENTS_OF_COMMIT);
                 waiting.drain(..count).collect()
@@ -267,7 +251,7 @@ impl<'a> JobState<'a> {
                 return Ok(());
             }
             let mut transaction = Transaction::new();
-            events.iter().for_each(|event| transaction.add_event(event));
+            events.iter().for_each(|event| transaction.add_detailed_event(event));
             self.store.try_commit(transaction).await?;
         }
     }
@@ -281,14 +265,32 @@ impl<'a> JobState<'a> {
         cause: impl FnOnce() -> ChangeOrigin,
         object: &records::Object,
     ) -> Result<(), Error> {
-        if bucket.shared::<BucketNotifications>()?.is_none() && bucket.shared::<BucketListeners>()?.is_none()
-        {
+        if !has_event_rules(bucket)? {
             return Ok(());
         }
-        let kind = if is_head { EventType::Head } else { EventType::Get };
+        let name = EventName::Typed(if is_head { EventType::Head } else { EventType::Get });
+        self.note_object_read(
+            (bucket, key),
+            &ObjectRead { name, range: None, length: None },
+            &cause(),
+            object,
+        )
+    }
+
+    /// Like [`Self::note_read`], for any kind of read.
+    pub(crate) fn note_object_read(
+        self,
+        (bucket, key): (&records::Bucket, &str),
+        read: &ObjectRead,
+        cause: &ChangeOrigin,
+        object: &records::Object,
+    ) -> Result<(), Error> {
         let version = Some(object.head.version).filter(|version| !version.is_null());
-        let source = EventSource { bucket, key, kind, cause: &cause(), content: Some(object), version };
-        let events = self.store.events_of(&source)?;
+        let source = EventSource { bucket, key, name: read.name, cause, content: Some(object), version };
+        let mut events = self.store.events_of(&source)?;
+        for details in events.iter_mut().filter_map(|event| event.details.as_mut()) {
+            (details.range, details.length) = (read.range.clone(), read.length);
+        }
         let mut waiting = self.store.read_events.lock();
         for event in events {
             if waiting.len() >= READS_MAX {
@@ -298,6 +300,28 @@ impl<'a> JobState<'a> {
             }
         }
         Ok(())
+    }
+
+    /// Records that a client has deleted a key or version that does not exist, if a notification rule asks for it. There is no
+    /// event if the key was created meanwhile, because it would follow the event of the new object.
+    pub(crate) async fn note_nothing_removed(
+        self,
+        (bucket, key): (&records::Bucket, &str),
+        version: Option<VersionId>,
+        cause: &ChangeOrigin,
+    ) -> Result<(), Error> {
+        let source =
+            EventSource { bucket, key, name: EventName::NOTHING_REMOVED, cause, content: None, version };
+        let events = self.store.events_of(&source)?;
+        if events.is_empty() {
+            return Ok(());
+        }
+        let mut transaction = Transaction::new();
+        if version.is_none() {
+            transaction.expect(Expect::Absent(keys::current(bucket.id, key)));
+        }
+        events.iter().for_each(|event| transaction.add_detailed_event(event));
+        self.store.try_commit(transaction).await.map(drop)
     }
 
     /// Returns how many events wait for a target with these ARNs, and the time of the oldest. In each queue, no more than
@@ -341,22 +365,9 @@ impl<'a> JobState<'a> {
     pub async fn send_test_event(self, arn: &str) -> Result<(), Error> {
         let mut transaction = Transaction::new();
         transaction.add_event(&Event {
-            kind: EventType::Test,
-            at: self.store.clock.now(),
             bucket: "test".to_owned(),
-            bucket_owner: String::new(),
-            region: String::new(),
-            key: String::new(),
-            content: None,
-            version: None,
-            principal: None,
-            address: None,
-            request_id: None,
-            rule: String::new(),
             receiver: arn.to_owned(),
-            content_type: None,
-            user_metadata: Vec::new(),
-            copy: None,
+            ..Event::without_object(EventType::Test, self.store.clock.now())
         });
         self.store.try_commit(transaction).await.map(drop)
     }

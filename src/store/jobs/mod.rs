@@ -1,11 +1,13 @@
 //! Rows that requests write for background jobs, and the saved state of the jobs.
 
 pub(super) mod access_logs;
+pub(super) mod event_source;
 pub(super) mod events;
 pub(super) mod lease;
 pub(super) mod lease_holder;
 pub(super) mod lifecycle;
 pub(super) mod queue_cursor;
+pub(super) mod refused_events;
 pub(super) mod replication;
 pub(super) mod state;
 pub(super) mod throttle;

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use crate::meta::ParsedKey;
 use crate::meta::RowKey;
-use crate::meta::records::Event;
+use crate::meta::records::Record;
 use crate::store::Error;
 use crate::store::JobState;
 
@@ -65,11 +65,11 @@ impl JobState<'_> {
     }
 
     /// Returns the next rows of the pass, about `limit` of them. The list is empty if there are none now.
-    pub(crate) async fn read_queue(
+    pub(crate) async fn read_queue<R: Record>(
         self,
         cursor: &mut QueueCursor,
         limit: usize,
-    ) -> Result<Vec<(RowKey, Event)>, Error> {
+    ) -> Result<Vec<(RowKey, R)>, Error> {
         let rows = match self.store.is_shared() {
             true => self.read_reordered(cursor, limit).await?,
             false => self.read_ordered(cursor, limit).await?,
@@ -78,11 +78,11 @@ impl JobState<'_> {
         Ok(rows)
     }
 
-    async fn read_ordered(
+    async fn read_ordered<R: Record>(
         self,
         cursor: &mut QueueCursor,
         limit: usize,
-    ) -> Result<Vec<(RowKey, Event)>, Error> {
+    ) -> Result<Vec<(RowKey, R)>, Error> {
         if !cursor.has_remaining() {
             cursor.start.clone_from(&cursor.after);
         }
@@ -95,11 +95,11 @@ impl JobState<'_> {
 
     /// Moves the cursor only if it must: past a full page of rows that were returned before and stay in the
     /// queue, once no earlier row can appear. So the size of a read has a bound.
-    async fn read_reordered(
+    async fn read_reordered<R: Record>(
         self,
         cursor: &mut QueueCursor,
         limit: usize,
-    ) -> Result<Vec<(RowKey, Event)>, Error> {
+    ) -> Result<Vec<(RowKey, R)>, Error> {
         // Reads leave out rows that are newer than the last known time of the database.
         self.store.refresh().await?;
         loop {
@@ -107,7 +107,7 @@ impl JobState<'_> {
             let is_settled =
                 |row: &RowKey| matches!(row.parse(), Some(ParsedKey::Event(_, time, _)) if time <= settled);
             let page = limit + cursor.returned.len().min(limit);
-            let mut rows = self.rows_after(cursor, page).await?;
+            let mut rows = self.rows_after::<R>(cursor, page).await?;
             let end = rows.get(page - 1).map(|(row, _)| row.clone()).filter(is_settled);
             rows.retain(|(row, _)| cursor.returned.insert(row.clone()));
             let Some(end) = end.filter(|_| rows.is_empty()) else { return Ok(rows) };
@@ -116,8 +116,12 @@ impl JobState<'_> {
         }
     }
 
-    async fn rows_after(self, cursor: &QueueCursor, limit: usize) -> Result<Vec<(RowKey, Event)>, Error> {
-        let rows = self.events_for(&cursor.queue, cursor.after.clone(), limit).await?;
+    async fn rows_after<R: Record>(
+        self,
+        cursor: &QueueCursor,
+        limit: usize,
+    ) -> Result<Vec<(RowKey, R)>, Error> {
+        let rows = self.queued::<R>(&cursor.queue, cursor.after.clone(), limit).await?;
         Ok(rows.into_iter().map(|(row, event)| (row, event.record)).collect())
     }
 }

@@ -43,6 +43,7 @@ use crate::meta::records::Bucket;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
 use crate::meta::records::Event;
+use crate::s3::event::DetailedEvent;
 use crate::store::Error;
 use crate::store::RemoteStorage;
 use crate::store::Store;
@@ -263,7 +264,7 @@ impl Source<'_> {
     /// Copies the events that wait for their targets, in their order. The numbers of commits on the volumes are lower than those of the
     /// database, so their sequencers continue from the last one there.
     async fn copy_events(&self) -> Result<(), Error> {
-        let events = self.metadata.scan::<Event>(keys::events(), None, EVENTS_MAX * 2).await?;
+        let events = self.metadata.scan::<DetailedEvent>(keys::events(), None, EVENTS_MAX * 2).await?;
         let mut first = Transaction::new();
         let position = self.metadata.newest_commit().to_be_bytes().to_vec();
         first.put(keys::system(SEQUENCER_BASE), &Cursor { position });
@@ -273,7 +274,7 @@ impl Source<'_> {
         self.store.try_commit(first).await?;
         for some in events.chunks(EVENTS_OF_COMMIT) {
             let mut transaction = Transaction::new();
-            some.iter().for_each(|(_, event)| transaction.add_event(&event.record));
+            some.iter().for_each(|(_, event)| transaction.add_detailed_event(&event.record));
             self.store.try_commit(transaction).await?;
         }
         Ok(())

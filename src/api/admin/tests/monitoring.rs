@@ -46,6 +46,7 @@ fn all_metrics() -> String {
         last_minute: 1,
         is_failing: true,
     }]);
+    metrics.refused_events(&[("target".to_owned(), 1)]);
     metrics.part_store_request("get", true, 0.1);
     metrics.engines(&crate::sys::metrics::EngineFigures {
         database: [true; 2],

@@ -97,6 +97,7 @@ pub(crate) async fn upload(
     let post_reply = PostReply::new(&request.url(&admitted.client()), &input);
     let mut body =
         Upload { file, form: authenticated, received: 0, expected_digests: expected_digests(&form)? };
+    call.note_user_agent(request);
     let output = put::run(&call, input, &mut body).await;
     request_body.set_form_progress(body.received, body.file.has_ended());
     match output {

@@ -431,6 +431,10 @@ export default {
     testOf: ({ name }) => `Test ${name}`,
     testSent: 'A test message is on its way.',
     removeTarget: ({ name }) => `Remove ${name}?`,
+    refusedEvents: 'Refused',
+    retryRefused: 'Send again',
+    dropRefused: 'Drop refused events',
+    dropRefusedText: 'The target never gets these events, nor the later events of the same files that wait behind them.',
     removeEventTargetText: 'Events that wait for it are dropped after a day, unless you add it again.',
 
     replicationHint: 'The server copies every change of a bucket to a bucket on another server.',

@@ -428,6 +428,10 @@ export default {
     testOf: ({ name }) => `测试 ${name}`,
     testSent: '测试消息已发出。',
     removeTarget: ({ name }) => `移除 ${name}？`,
+    refusedEvents: '被拒绝',
+    retryRefused: '重新发送',
+    dropRefused: '丢弃被拒绝的事件',
+    dropRefusedText: '目标将不会收到这些事件，也不会收到排在其后的同一文件的事件。',
     removeEventTargetText: '等待发送的事件会在一天后丢弃，除非您重新添加此目标。',
 
     replicationHint: '服务器会把存储桶的每项更改复制到另一台服务器的存储桶。',

@@ -22,7 +22,9 @@ use crate::s3::checksum::ChecksumAlgorithm;
 use crate::s3::checksum::ChecksumType;
 use crate::s3::checksum::ObjectChecksum;
 use crate::s3::etag::ETag;
+use crate::s3::event::DetailedEvent;
 use crate::s3::event::Event;
+use crate::s3::event::EventDetails;
 use crate::s3::event::EventType;
 use crate::s3::object_lock::Retention;
 use crate::s3::object_lock::RetentionMode;
@@ -74,6 +76,21 @@ stored! {
         content_type: Option<String>,
         user_metadata: Vec<(String, String)>,
         copy: Option<String>,
+    }
+
+    struct DetailedEvent { event: Event, details: Option<EventDetails> }
+
+    struct EventDetails {
+        minio_name: Option<String>,
+        has_no_type: bool,
+        is_implied: bool,
+        caller: Option<String>,
+        user_agent: String,
+        range: Option<String>,
+        length: Option<u64>,
+        headers: Vec<(String, String)>,
+        storage_class: String,
+        restored_until: Option<Timestamp>,
     }
 
     enum EventType {

@@ -8,6 +8,8 @@ use crate::base::RequestId;
 use crate::base::Timestamp;
 use crate::base::VersionId;
 use crate::s3::etag::ETag;
+use crate::s3::event::DetailedEvent;
+use crate::s3::event::EventDetails;
 use crate::s3::event::EventType;
 
 const BLOB: BlobId = BlobId::from_bytes([8; 16]);
@@ -70,6 +72,35 @@ fn events() {
     let start = "02 09 03 'bkt' 02 'me' 02 'eu' 03 'key' 00 00 00";
     assert_row(&bare, 4, &format!("{start} 01 01 20*16 00 02 'rl' 03 'arn' 00 00 00"));
     assert_row(&Event { address: None, ..bare }, 4, &format!("{start} 00 00 02 'rl' 03 'arn' 00 00 00"));
+}
+
+#[test]
+fn events_with_details_and_refused_events() {
+    let event = Event::without_object(EventType::Copy, AT);
+    let details = EventDetails {
+        minio_name: some("mn"),
+        has_no_type: true,
+        is_implied: false,
+        caller: some("ca"),
+        user_agent: "ua".to_owned(),
+        range: some("ra"),
+        length: Some(7),
+        headers: vec![("a".to_owned(), "b".to_owned())],
+        storage_class: "sc".to_owned(),
+        restored_until: Some(AT),
+    };
+    let detailed = DetailedEvent { event: event.clone(), details: Some(details) };
+    let expected =
+        "02 09 00*14 01 01 02 'mn' 01 00 01 02 'ca' 02 'ua' 01 02 'ra' 01 07 01 01 'a' 01 'b' 02 'sc' 01 09";
+    assert_row(&detailed, 5, expected);
+    // Each of the two records reads the rows of the other.
+    let key = keys::system("row");
+    assert_eq!(codec::decode::<Event>(&key, &codec::encode(&detailed)).unwrap().record, event);
+    let old = codec::decode::<DetailedEvent>(&key, &codec::encode(&event)).unwrap().record;
+    assert_eq!(old, DetailedEvent { event, details: None });
+    let [first, last, next] = [1, 2, 3].map(Timestamp::from_millis);
+    let state = RetryState { happened: AT, attempts: 4, first, last, next, reason: "no".to_owned() };
+    assert_row(&RefusedEvent { state, event: detailed }, 1, &format!("09 04 01 02 03 02 'no' {expected}"));
 }
 
 #[test]

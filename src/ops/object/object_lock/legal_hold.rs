@@ -5,6 +5,7 @@
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::s3::error_code::ErrorCode;
+use crate::s3::event_match::EventName;
 
 use crate::ops::object::ObjectRef;
 use crate::ops::object::not_arrived;
@@ -16,6 +17,9 @@ pub async fn get(call: &OperationContext<'_>, name: &ObjectRef) -> Result<bool, 
         result => {
             let (bucket, object) = result?;
             call.require_object_lock(&bucket)?;
+            if object.record.body.legal_hold.is_some() {
+                call.note_read((&bucket, name), EventName::GET_LEGAL_HOLD, None, &object)?;
+            }
             object.record.body.legal_hold
         }
     };

@@ -5,6 +5,7 @@
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::s3::error_code::ErrorCode;
+use crate::s3::event_match::EventName;
 use crate::s3::object_lock::Retention;
 use crate::s3::object_lock::RetentionMode;
 
@@ -18,6 +19,9 @@ pub async fn get(call: &OperationContext<'_>, name: &ObjectRef) -> Result<Retent
         result => {
             let (bucket, object) = result?;
             call.require_object_lock(&bucket)?;
+            if object.record.body.retention.is_some() {
+                call.note_read((&bucket, name), EventName::GET_RETENTION, None, &object)?;
+            }
             object.record.body.retention
         }
     };

@@ -28,18 +28,31 @@ function Target({ target, reload, run }) {
     const question = { title: words('removeTarget', { name: target.id }), text: words('removeEventTargetText'), submit: words('remove'), isDangerous: true };
     if (await confirm(question)) run(() => insist(query => admin('DELETE', path, undefined, { query })));
   };
+  /** Sends a request for each page of the refused events. @param {string} method @param {string} end */
+  const forRefused = (method, end) => run(async () => {
+    let after = null;
+    do after = (await admin(method, `${path}/${end}`, undefined, { query: after ? { after } : {} })).next;
+    while (after);
+  });
+  const drop = async () => {
+    const question = { title: words('dropRefused'), text: words('dropRefusedText'), submit: words('dropRefused'), isDangerous: true };
+    if (await confirm(question)) forRefused('DELETE', 'refused');
+  };
   return html`<li class="entry">
     <div class="grow">
       <b>${target.id}</b> <span class="muted">${target.hosts.join(', ')}</span>
       ${target.last_error && html`<p class="problem">${target.last_error}</p>`}
       <${Facts} lines=${[
         [words('waiting'), target.waiting >= 10000 ? words('orMore', { number: target.waiting }) : count(target.waiting)],
+        [words('refusedEvents'), target.refused > 0 ? count(target.refused) : null],
         [words('oldest'), target.oldest && dateTime(target.oldest)],
         [words('delivered'), count(target.delivered)],
         [words('setBy'), target.setting],
       ]} />
       <${Copyable} label=${words('arnOf', { name: target.id })} text=${target.arn} />
     </div>
+    ${target.refused > 0 && html`<button onClick=${() => forRefused('POST', 'refused/retry')}>${words('retryRefused')}</button>
+      <button onClick=${drop}>${words('dropRefused')}</button>`}
     <button aria-label=${words('testOf', { name: target.id })} onClick=${test}>${words('test')}</button>
     ${!target.setting && html`<${Menu} label=${words('moreFor', { name: target.id })} items=${() => [
       { title: words('changeAddress'), run: () => edit(reload, target.id) },

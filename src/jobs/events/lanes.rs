@@ -1,0 +1,70 @@
+//! Sends the events of a window, on as many lanes as the sender allows at each moment.
+
+use std::cell::RefCell;
+use std::convert::Infallible;
+use std::time::Duration;
+use std::time::Instant;
+
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
+use tokio::sync::Notify;
+
+use super::sender::EventSender;
+use super::sender::Message;
+use super::window::EventWindow;
+use super::window::LoadedEvent;
+use crate::s3::event::Event;
+use crate::s3::event::MessageFormat;
+
+/// Time between two attempts to begin a call. The limits of a sender and the pause of retries change without a signal.
+const TICK: Duration = Duration::from_millis(50);
+
+/// A window with its signals. The lanes go on while the delivery waits for the metadata.
+#[derive(Default)]
+pub(super) struct Lanes {
+    pub(super) window: RefCell<EventWindow>,
+    pub(super) has_events: Notify,
+    pub(super) has_results: Notify,
+}
+
+impl Lanes {
+    /// Sends events until the future is dropped.
+    pub(super) async fn run(&self, sender: &dyn EventSender, format: MessageFormat) -> Infallible {
+        let mut running = FuturesUnordered::new();
+        let begin = || {
+            let mut window = self.window.borrow_mut();
+            let call = window.begin(sender.limits(), Instant::now())?;
+            let messages: Vec<Message> =
+                window.events_of(&call).map(|event| message(event, format)).collect();
+            Some(async move { (call, sender.send(&messages).await) })
+        };
+        loop {
+            running.extend(std::iter::from_fn(begin));
+            tokio::select! {
+                Some((call, outcome)) = running.next() => {
+                    self.window.borrow_mut().end(&call, outcome, Instant::now());
+                    self.has_results.notify_one();
+                }
+                () = self.has_events.notified() => {}
+                () = tokio::time::sleep(TICK) => {}
+            }
+        }
+    }
+}
+
+/// Returns bucket and key: `bucket/key`.
+pub(super) fn object_of(event: &Event) -> String {
+    format!("{}/{}", event.bucket, event.key)
+}
+
+fn message(LoadedEvent { id, event, .. }: &LoadedEvent, format: MessageFormat) -> Message {
+    let key = object_of(&event.event);
+    Message {
+        // A commit can have several events of one object, such as reads.
+        id: format!("{:016X}-{:02X}-{:08X}", id.sequencer, id.number, crc32fast::hash(key.as_bytes())),
+        key,
+        at: event.event.at,
+        event: event.name(format),
+        body: event.message(id.sequencer, format),
+    }
+}
