@@ -146,12 +146,12 @@ minio_client() {
 
 need() { # need SUITE: what the suite of this name calls
     case $1 in
-    boto3 | events | features | identity | model | s3cmd | s5cmd | minio-py | terraform | tls) python_clients ;;
+    boto3 | features | identity | model | s3cmd | s5cmd | minio-py | terraform | tls) python_clients ;;
     rclone) python_clients; [ -n "${CONFORMANCE_QUICK:-}" ] || fuse ;;
     aws-cli) python_clients; [ -n "${CONFORMANCE_QUICK:-}" ] || aws_cli_2 ;;
     replication) python_clients; moto_server; minio_server ;;
     import) python_clients; moto_server; minio_server ;;
-    minio-client) python_clients; minio_client; minio_server ;;
+    events | minio-client) python_clients; minio_client; minio_server ;;
     restic) python_clients; go_toolchain; restic_client ;;
     console) node_packages console conformance/console; browser ;;
     console-lint) node_packages console conformance/console ;;

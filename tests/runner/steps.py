@@ -96,6 +96,7 @@ STEPS = [
     clients("replication", EXTRA, "REPLICATION_CHANGES=400 REPLICATION_KILLS=1"),
     clients("brokers", EXTRA, "EVENTS_CHANGES=600 EVENTS_KILLS=1 CONFORMANCE_JOBS=1", "events/amqp events/kafka", packages=JAVA),
     clients("import", EXTRA),
+    clients("webhooks", EXTRA, "CONFORMANCE_JOBS=1", "events/hooks events/like_minio"),
     clients("console", EXTRA, load=1.5, packages=("chromium:chromium",)),
     # Its timeouts are those of a real deployment, which a build beside it would trigger.
     Step("fleet-machines", "conformance/fleet/machines.py --short", (*EXTRA, "fleet"), load=2, needs=("server",), after=("build",)),
