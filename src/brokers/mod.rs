@@ -10,6 +10,7 @@ mod mqtt;
 mod nats;
 mod redis;
 pub(crate) mod webhook;
+mod webhook_pace;
 
 use tokio::net::TcpStream;
 

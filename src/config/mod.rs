@@ -45,6 +45,7 @@ mod traces;
 mod typography;
 mod units;
 mod variable;
+mod webhook_options;
 mod website;
 mod wire;
 
@@ -101,6 +102,7 @@ pub use units::parse_size;
 pub use units::show_duration;
 pub use units::show_size;
 pub use variable::unquoted;
+pub(crate) use webhook_options::WebhookOptions;
 pub use website::Website;
 pub use wire::Level;
 pub use wire::Log;
