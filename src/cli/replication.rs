@@ -239,7 +239,7 @@ fn failures(args: &RemoteArgs, remote: &mut AdminClient, place: &str, drops: boo
         let changes = human::count(dropped.dropped, "change", "changes");
         return args.print(
             &dropped,
-            format!("Dropped {changes}. `holdall replication verify --repair` tries their versions again."),
+            format!("Dropped {changes}, and accepted the differences of the last comparison. A later comparison finds them again."),
         );
     }
     let list: ReplicationFailures = remote.get(place)?;
@@ -311,10 +311,11 @@ fn description(command: &Command, report: &TargetReport) -> Vec<String> {
         }
         (Command::Verify { .. }, Some(pass)) => {
             let ReplicationPass { checked, missing, different, extra, queued, .. } = pass;
+            let checked = human::count(*checked, "version", "versions");
             let mut text = pass.examples.clone();
             text.extend(excluded);
             text.push(format!(
-                "{checked} versions: {missing} are missing at the target, {different} are different, {extra} are only there."
+                "{checked}: {missing} are missing at the target, {different} are different, {extra} are only there."
             ));
             if pass.repair && *queued > 0 {
                 text.push(format!("{queued} versions are copied again."));

@@ -100,7 +100,7 @@ impl ReplicationControl {
                 let waiting = self.document(store, target.clone()).await?.waiting;
                 if waiting > 0 && !force {
                     let reason = format!(
-                        "{waiting} changes wait for this target, and would be lost; --force removes it"
+                        "changes wait for this target ({waiting}), and would be lost; --force removes it"
                     );
                     return Err(AdminError::new(AdminErrorKind::Conflict, reason));
                 }

@@ -138,10 +138,10 @@ fn problems(
 ) -> Vec<String> {
     let wire::ReplicationTarget { id, bucket, url, .. } = target;
     let mut problems = Vec::new();
-    if let Some(why) = &target.last_error {
+    if let Some(why) = target.last_error.as_ref().map(|why| why.trim_end_matches('.')) {
         let waiting = count(target.waiting, "change", "changes");
         let advice = match target.refused {
-            0 => "`holdall replication check` tries the target".to_owned(),
+            0 => format!("`holdall replication check {id}` tries the target"),
             _ => format!("`holdall replication failures {id}` lists what the target has refused"),
         };
         problems.push(match target.waiting {
@@ -169,7 +169,7 @@ fn problems(
         let differences = count(state.differences, "difference", "differences");
         problems.push(format!(
             "the last comparison of {bucket} and {url} found {differences}. `holdall replication verify {id} --repair` shows them and \
-             copies again; `holdall replication failures {id} --drop` accepts them"
+             copies what it can; `holdall replication failures {id} --drop` accepts them"
         ));
     }
     problems

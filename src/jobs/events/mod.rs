@@ -172,7 +172,8 @@ impl Job for EventDeliveryJob {
         PAUSE
     }
 
-    fn step<'a>(&'a mut self, _control: &'a JobControl) -> StepFuture<'a> {
+    fn step<'a>(&'a mut self, control: &'a JobControl) -> StepFuture<'a> {
+        self.tasks.follow(control);
         Box::pin(self.advance())
     }
 }

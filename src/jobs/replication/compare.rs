@@ -19,6 +19,8 @@ use crate::s3::version_list::ListedVersion;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum CopyDifference {
     Missing,
+    /// The copy is equal, but listings of the target lack it.
+    Unlisted,
     /// The copy must be replaced. Contains what is different.
     Content(String),
     /// Tags or locks must be sent again. Contains what is different.

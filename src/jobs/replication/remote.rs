@@ -50,6 +50,9 @@ const GENERAL_ERRORS: [&str; 6] = [
     "QuotaExceeded",
 ];
 
+/// Length of a segment of a key that MinIO takes.
+const SEGMENT_BYTES_MAX: usize = 255;
+
 /// Returns whether the target refuses only this request, so that others can succeed.
 pub(super) fn is_refusal(error: &ClientError) -> bool {
     error.reply().is_some_and(|ErrorReply { code, response, .. }| {
@@ -318,6 +321,19 @@ impl Remote {
     ) -> Result<(Vec<ListedVersion>, Option<Marker>), ClientError> {
         Ok(version_list::read(&self.document(S3Request::list_versions(&self.bucket, after)).await?))
     }
+}
+
+/// Returns a marker that is not after `key`, and that MinIO takes. It refuses paths with empty, long, `.` or `..` segments.
+pub(super) fn acceptable_marker(key: &str) -> &str {
+    let mut end = 0;
+    for segment in key.split_inclusive(['/', '\\']) {
+        let name = segment.strip_suffix(['/', '\\']).unwrap_or(segment);
+        if matches!(name.trim(), "" | "." | "..") || name.len() > SEGMENT_BYTES_MAX {
+            return key[..end].trim_end_matches(['/', '\\']);
+        }
+        end += segment.len();
+    }
+    key
 }
 
 /// Returns the version id in a response.

@@ -39,3 +39,19 @@ fn originals_survive_their_header() {
         assert!(text.parse::<Original>().is_err(), "{text}");
     }
 }
+
+#[test]
+fn a_listing_begins_before_a_key_that_minio_refuses() {
+    let long = format!("a/{}", "b".repeat(256));
+    for (key, marker) in [
+        ("a/b", "a/b"),
+        ("a/b/", "a/b/"),
+        ("a/b/../c", "a/b"),
+        ("a//b", "a"),
+        ("/a", ""),
+        ("a/.", "a"),
+        (&long, "a"),
+    ] {
+        assert_eq!(acceptable_marker(key), marker);
+    }
+}

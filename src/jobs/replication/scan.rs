@@ -9,6 +9,7 @@ use futures_util::TryStreamExt as _;
 
 use super::compare::CopyDifference;
 use super::copier::Copier;
+use super::remote::acceptable_marker;
 use crate::jobs::consumer::PassError;
 use crate::jobs::consumer::QueueConsumer;
 use crate::meta::records;
@@ -335,7 +336,7 @@ impl Scanner<'_> {
             None => None,
         };
         let compared = self.copier.compare((record, version.is_latest), copy.or(hidden.as_ref()));
-        let difference = compared.await.map_err(failed)?;
+        let difference = compared.await.map_err(failed)?.or(hidden.map(|_| CopyDifference::Unlisted));
         let Some(bucket) = store.buckets().get(self.bucket).await?.filter(|_| difference.is_some()) else {
             return Ok(None);
         };
@@ -356,9 +357,13 @@ impl Scanner<'_> {
         let what = match difference {
             CopyDifference::StricterLock(other) => {
                 pass.state.differences += u64::from(pass.is_suspicious);
-                pass.note("locked for longer at the target", key, &id);
+                pass.note("keeps a stricter lock at the target", key, &id);
                 pass.scan.different += u64::from(other.is_some());
                 format!("different {}", other?)
+            }
+            CopyDifference::Unlisted => {
+                pass.note("equal, but MinIO does not list it, because its folder is an object", key, &id);
+                return None;
             }
             CopyDifference::Missing if !version.is_latest && !self.copier.remote.kind.keeps_versions() => {
                 pass.state.excluded += 1;
@@ -393,7 +398,9 @@ impl Scanner<'_> {
         last: Option<&str>,
         mut visit: impl FnMut(ListedVersion),
     ) -> Result<(), PassError> {
-        let mut marker = (!after.is_empty()).then(|| (after.to_owned(), String::new()));
+        let first =
+            if self.copier.remote.kind == TargetKind::Holdall { after } else { acceptable_marker(after) };
+        let mut marker = (!first.is_empty()).then(|| (first.to_owned(), String::new()));
         loop {
             let page = self.copier.remote.list_versions(marker.as_ref()).await.map_err(failed)?;
             for version in page.0.into_iter().filter(|version| version.key.as_str() > after) {
@@ -421,16 +428,20 @@ impl RunningPass {
         }
         if self.scan.compares {
             state.differences = self.state.differences;
+        } else if state.differences > 0 && self.scan.queued > 0 {
+            // This pass may have mended them.
+            state.demand(DuePass::Compare);
         }
     }
 
     fn note_extra(&mut self, version: &ListedVersion) {
         self.scan.extra += 1;
         self.state.differences += u64::from(self.minds_extra);
-        let what = if version.is_latest {
-            "only at the target, and the latest version there"
-        } else {
-            "only at the target"
+        let what = match (version.is_delete_marker, version.is_latest) {
+            (true, true) => "only at the target, a delete marker that hides the object there",
+            (true, false) => "only at the target, a delete marker",
+            (false, true) => "only at the target, and the latest version there",
+            (false, false) => "only at the target",
         };
         self.note(what, &version.key, &version.id);
     }

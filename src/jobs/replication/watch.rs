@@ -39,6 +39,12 @@ const OTHER_INTERVAL: Duration = Duration::from_secs(10);
 /// Time after which a target without a response is away.
 const RESPONSE_MAX: Duration = Duration::from_secs(15);
 
+/// Shortest time in which a target can be stopped, restored and started.
+const RESTORE_MIN: Duration = Duration::from_millis(500);
+
+/// Maximum number of witnesses that wait for a check. Twice as many as the gaps that fit between two checks.
+const WITNESSES_MAX: usize = 40;
+
 /// Age of a witness from which it is not checked again. Lifecycle rules at the target can delete it after a day.
 const WITNESS_AGE_MAX: Duration = Duration::from_secs(20 * 3600);
 
@@ -51,7 +57,8 @@ pub(super) struct Sightings {
     positions: RefCell<Vec<SitePosition>>,
     /// `true` if changes were processed. Otherwise the position is not saved, so that idle servers write nothing.
     has_changes: Cell<bool>,
-    last_copy: RefCell<Option<CopyWitness>>,
+    /// Copies that no check has looked for yet: the last one, and the last before each gap in which the target may have been restored.
+    copies: RefCell<Vec<CopyWitness>>,
 }
 
 impl Sightings {
@@ -75,7 +82,10 @@ impl Sightings {
     pub(super) fn note_copy(&self, source: &Source<'_>, copied: Timestamp) {
         if !source.object.record.head.is_delete_marker {
             let (key, version) = (source.key.as_str().to_owned(), source.original.version.to_string());
-            self.last_copy.replace(Some(CopyWitness { key, version, copied }));
+            let mut copies = self.copies.borrow_mut();
+            let is_full = copies.len() >= WITNESSES_MAX;
+            copies.pop_if(|last| is_full || copied.since(last.copied) < RESTORE_MIN);
+            copies.push(CopyWitness { key, version, copied });
         }
     }
 }
@@ -131,7 +141,7 @@ impl TargetWatch<'_> {
         let is_holdall = self.copier.remote.kind == TargetKind::Holdall;
         let has_failed = last.as_ref().is_some_and(|last| last.error.is_some());
         let interval = if is_holdall || has_failed { HOLDALL_INTERVAL } else { OTHER_INTERVAL };
-        let is_new = state.witness.is_none() && seen.site().is_none() && seen.last_copy.borrow().is_some();
+        let is_new = state.witness.is_none() && seen.site().is_none() && !seen.copies.borrow().is_empty();
         match last.as_mut().filter(|last| last.at.elapsed() < interval && (has_failed || !is_new)) {
             Some(last) => last.is_outdated = has_changes,
             None => {
@@ -169,15 +179,14 @@ impl TargetWatch<'_> {
         if copier.remote.seen.site().is_some() {
             return Ok(());
         }
-        // The next witness must be older than the check of this one.
-        let next = copier.remote.seen.last_copy.borrow().clone();
-        let is_lost = match &state.witness {
-            Some(witness) => self.is_lost(bucket, witness).await?,
-            None => false,
-        };
+        let copies = copier.remote.seen.copies.borrow().clone();
+        let mut is_lost = false;
+        for witness in state.witness.iter().chain(&copies) {
+            is_lost = is_lost || self.is_lost(bucket, witness).await?;
+        }
         let is_young =
             |witness: &CopyWitness| !is_lost && copier.clock.now().since(witness.copied) < WITNESS_AGE_MAX;
-        let witness = next.clone().or_else(|| state.witness.clone().filter(is_young));
+        let witness = copies.last().cloned().or_else(|| state.witness.clone().filter(is_young));
         let save = |state: &mut ReplicationState, _: &mut _| {
             state.witness.clone_from(&witness);
             if is_lost {
@@ -190,7 +199,7 @@ impl TargetWatch<'_> {
             .change_replication_state(self.id, save)
             .await
             .map_err(|error| unavailable(&error))?;
-        copier.remote.seen.last_copy.borrow_mut().take_if(|last| Some(&*last) == next.as_ref());
+        copier.remote.seen.copies.borrow_mut().retain(|copy| !copies.contains(copy));
         Ok(())
     }
 

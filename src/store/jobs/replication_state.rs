@@ -4,6 +4,7 @@ use super::replication::is_unreadable;
 use super::replication::refused_queue;
 use super::replication::replication_queue;
 use super::replication::scan_key;
+use super::replication::skipped_queue;
 use super::replication::target_key;
 use crate::base::Timestamp;
 use crate::meta::RowKey;
@@ -139,6 +140,7 @@ impl JobState<'_> {
     }
 
     /// Returns whether a target must still get this version, or a change of it. The lifecycle then leaves the version alone.
+    /// Only versions with SSE-C never wait, because nothing that an operator does can copy them.
     pub(crate) async fn awaits_copy(
         self,
         bucket: &records::Bucket,
@@ -155,7 +157,7 @@ impl JobState<'_> {
             // A state without a change in a queue will stay as it is.
             let queues = match copies.and_then(|of| of.copy(replication_queue(&arn))).map(|copy| copy.state) {
                 Some(CopyState::Pending) => vec![arn.clone(), refused_queue(&arn)],
-                Some(CopyState::Failed) => vec![refused_queue(&arn)],
+                Some(CopyState::Failed) => vec![refused_queue(&arn), skipped_queue(&arn)],
                 Some(CopyState::Completed) | None => Vec::new(),
             };
             for queue in queues {
