@@ -443,3 +443,9 @@ fn postgresql_of_format_5() {
     answers_stay("format-5", "postgres");
     work_goes_on("format-5", "postgres");
 }
+
+#[test]
+fn a_killed_server_of_format_6() {
+    answers_stay("format-6", "killed");
+    work_goes_on("format-6", "killed");
+}

@@ -84,7 +84,7 @@ fn drain(deployment: &Deployment, job: &str, kind: &str) {
     let is_empty =
         |target: &Value| target["waiting"] == 0 && target.get("refused").is_none_or(|count| count == 0);
     loop {
-        // This also resumes the job. A server that has just started can replace the command with the saved state.
+        // This also resumes the job.
         command(deployment, "POST", &format!("jobs/{job}/start"), "");
         let targets = targets(deployment, kind);
         if targets.iter().all(is_empty) {
