@@ -120,10 +120,7 @@ impl<'a> AdminRequest<'a> {
             | Operation::ReplaceVolume => self.change().await,
             Operation::ListJobs => Ok(json(StatusCode::OK, &wire::Jobs { jobs: self.state.backend.jobs()? })),
             Operation::GetJob => Ok(json(StatusCode::OK, &self.job(self.parameter)?)),
-            Operation::Migrate => {
-                self.state.backend.migrate(body::parse(&self.body)?).await?;
-                Ok(json(StatusCode::ACCEPTED, &self.job("migrate")?))
-            }
+            Operation::Migrate => self.migrate().await,
             Operation::ListEventTargets
             | Operation::PutEventTarget
             | Operation::DeleteEventTarget
@@ -165,6 +162,11 @@ impl<'a> AdminRequest<'a> {
             | Operation::DeleteKey
             | Operation::ApplySetup => identity::handle(self).await,
         }
+    }
+
+    async fn migrate(&self) -> Result<HttpResponse, AdminError> {
+        self.state.backend.migrate(body::parse(&self.body)?).await?;
+        Ok(json(StatusCode::ACCEPTED, &self.job("migrate")?))
     }
 
     /// Refuses parameters and bodies that the operation does not have, so that no part of a request is

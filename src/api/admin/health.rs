@@ -91,6 +91,16 @@ pub(super) fn failing_event_targets(targets: &[EventTarget]) -> Vec<String> {
     targets.iter().filter_map(reason).collect()
 }
 
+/// Returns a reason if events wait because their delivery is paused.
+pub(super) fn paused_events(targets: &[EventTarget], jobs: &[Job]) -> Option<String> {
+    let is_paused = jobs.iter().any(|job| job.name == "event-delivery" && job.state == "paused");
+    let waiting: u64 = targets.iter().map(|target| target.waiting).sum();
+    (is_paused && waiting > 0).then(|| {
+        let waiting = count(waiting, "event waits", "events wait");
+        format!("{waiting} for the end of a pause: run `holdall job resume event-delivery`")
+    })
+}
+
 /// Returns a reason if fewer volumes than required have a metadata replica.
 pub(super) fn missing_metadata_replicas(volumes: &[Volume], replicas_max: usize) -> Option<String> {
     let can_have_replica = |volume: &&Volume| volume.state == "active" && !volume.replaced_elsewhere;

@@ -9,7 +9,12 @@ use super::handler::AdminRequest;
 use super::health;
 use super::replication_report::report;
 use super::wire;
+use crate::s3::name::BucketName;
+use crate::s3::notification::LOCAL_TARGET;
+use crate::store;
+use crate::store::Store;
 use crate::store::differing_settings;
+use crate::store::records::BucketNotifications;
 
 pub(super) async fn status(request: &AdminRequest<'_>) -> Result<FullStatus, AdminError> {
     let backend = &request.state.backend;
@@ -50,9 +55,35 @@ async fn add_rows(
     });
     reasons.extend(health::missing_metadata_replicas(volumes, backend.metadata_replicas_max()));
     reasons.extend(health::failing_event_targets(event_targets));
+    reasons.extend(health::paused_events(event_targets, jobs));
+    if let Some(store) = request.state.store.upgrade() {
+        reasons.extend(events_without_target(&store, event_targets).await?);
+    }
     let targets = report(request, backend.replication(ReplicationCommand::List).await?).await?.targets;
     reasons.extend(targets.into_iter().flat_map(|target| target.problems));
     Ok(())
+}
+
+/// Returns a reason for each target that a rule names and that events wait for, although this server does not have it.
+async fn events_without_target(
+    store: &Store,
+    targets: &[wire::EventTarget],
+) -> Result<Vec<String>, store::Error> {
+    let (jobs, mut reasons) = (store.job_state(), Vec::new());
+    let is_unknown =
+        |arn: &String| arn.starts_with(LOCAL_TARGET) && targets.iter().all(|target| target.arn != *arn);
+    for arn in jobs.awaited_targets().await?.into_iter().filter(is_unknown) {
+        let Some((_, first)) = jobs.events_for(&arn, None, 1).await?.pop() else { continue };
+        let Ok(name) = BucketName::new(&first.record.bucket) else { continue };
+        let Some(bucket) = store.buckets().get(&name).await? else { continue };
+        let rules = bucket.record.shared::<BucketNotifications>()?;
+        if rules.is_some_and(|rules| rules.0.rules.iter().any(|rule| rule.target() == arn)) {
+            reasons.push(format!(
+                "events of {name} wait for {arn}, but there is no such target, so they are dropped after a day: add the target, or remove the rule"
+            ));
+        }
+    }
+    Ok(reasons)
 }
 
 pub(super) async fn servers(request: &AdminRequest<'_>) -> Result<ServerList, AdminError> {

@@ -151,3 +151,19 @@ fn the_status_and_the_metrics_show_the_queue_of_a_target() {
         assert!(refused.code == 1 && refused.err.contains(part), "{refused:?}");
     }
 }
+
+#[test]
+fn events_that_nobody_delivers_are_a_problem() {
+    let process = Process::start(1, &[]);
+    let url = format!("http://{}/", Hook::start("200 OK").address);
+    process.run_ok(&["event-target", "add", "hook", &url]);
+    assert_eq!(process.s3().put("/photos", "").status, 200);
+    assert_eq!(process.s3().put("/photos?notification", rule()).status, 200);
+    process.run_ok(&["job", "pause", "event-delivery"]);
+    assert_eq!(process.s3().put("/photos/a", "").status, 200);
+    assert!(process.run(&["status"]).out.contains("1 event waits for the end of a pause"));
+    process.run_ok(&["event-target", "remove", "hook", "--force"]);
+    assert!(process.run(&["status"]).out.contains("there is no such target"));
+    assert_eq!(process.s3().put("/photos?notification", "<NotificationConfiguration/>").status, 200);
+    process.run_ok(&["status"]);
+}
