@@ -73,6 +73,8 @@ pub(super) struct MqttConnection {
     /// Number of messages that may wait for their confirmation.
     window: usize,
     packet_bytes_max: usize,
+    /// `true` until messages were sent. A connection that ends later may have been idle for too long.
+    is_new: bool,
 }
 
 /// A packet from the broker.
@@ -201,7 +203,8 @@ impl Mqtt {
         let (host, port) = super::host_and_port(address, port).map_err(NotConnected::Failed)?;
         let socket = super::dial(&host, port, self.tls.as_ref()).await.map_err(NotConnected::Failed)?;
         let (socket, window) = (BufStream::new(socket), usize::from(u16::MAX));
-        let mut connection = MqttConnection { socket, version, window, packet_bytes_max: PACKET_BYTES_MAX };
+        let mut connection =
+            MqttConnection { socket, version, window, packet_bytes_max: PACKET_BYTES_MAX, is_new: true };
         let failed = |error: io::Error| match error.kind() {
             io::ErrorKind::UnexpectedEof | io::ErrorKind::ConnectionReset => NotConnected::Closed,
             _ => NotConnected::Failed(error.to_string()),
@@ -300,8 +303,18 @@ impl Broker for Mqtt {
         messages: &[Message],
         receipts: &Receipts,
     ) -> Result<(), BrokerError> {
+        let closes_to_refuse =
+            std::mem::take(&mut connection.is_new) && connection.version == MqttVersion::V3;
+        let classify = |error| match error {
+            BrokerError::Broken(reason) if closes_to_refuse => BrokerError::Refused(format!(
+                "{reason}; with MQTT 3.1.1, a broker refuses a message in this way"
+            )),
+            error => error,
+        };
         for part in messages.chunks(connection.window) {
-            if let Some(error) = self.exchange(connection, part, receipts).await?.into_iter().next() {
+            if let Some(error) =
+                self.exchange(connection, part, receipts).await.map_err(classify)?.into_iter().next()
+            {
                 return Err(error);
             }
         }

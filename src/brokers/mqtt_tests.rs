@@ -16,7 +16,7 @@ const ACCEPTED_V5: &[u8] = &[0x20, 3, 0, 0, 0];
 const CLOSED: &[u8] = &[];
 
 /// Starts a broker that answers each connection with the next of `answers`, and each message whose body ends with `q` with "quota
-/// exceeded". Returns its URL, and a log of the versions of connections and the last letters of messages.
+/// exceeded". After `!` it closes the connection. Returns its URL, and a log of the versions of connections and the last letters of messages.
 async fn start(answers: &'static [&'static [u8]]) -> (String, Arc<Mutex<String>>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let (url, log) =
@@ -25,7 +25,13 @@ async fn start(answers: &'static [&'static [u8]]) -> (String, Arc<Mutex<String>>
     tokio::spawn(async move {
         for answer in answers {
             let socket = BufStream::new(Socket::Plain(listener.accept().await.unwrap().0));
-            let peer = MqttConnection { socket, version: MqttVersion::V5, window: 0, packet_bytes_max: 0 };
+            let peer = MqttConnection {
+                socket,
+                version: MqttVersion::V5,
+                window: 0,
+                packet_bytes_max: 0,
+                is_new: true,
+            };
             tokio::spawn(serve(peer, answer, Arc::clone(&shared)));
         }
     });
@@ -41,6 +47,9 @@ async fn serve(mut peer: MqttConnection, answer: &[u8], log: Arc<Mutex<String>>)
     {
         let &[0, 1, b't', high, low, .., last] = packet.parts().1 else { panic!("this is no message") };
         log.lock().push(char::from(last));
+        if last == b'!' {
+            return;
+        }
         let answer = if last == b'q' { vec![0x40, 3, high, low, 0x97] } else { vec![0x40, 2, high, low] };
         peer.write(&answer).await.unwrap();
     }
@@ -111,4 +120,13 @@ async fn a_message_above_the_limit_of_the_broker_is_refused_alone() {
         "{outcome:?}"
     );
     assert_eq!(*log.lock(), "5a");
+}
+
+#[tokio::test]
+async fn a_message_after_which_an_old_broker_closes_the_connection_blocks_no_other() {
+    let (url, log) = start(&[ACCEPTED_V3, ACCEPTED_V3]).await;
+    let client = client_of(&format!("{url}?version=3.1.1")).unwrap();
+    assert!(matches!(client.send(&messages(&["!"])).await, Err(SendError::Refused(_))));
+    assert_eq!(client.send(&messages(&["a"])).await, Ok(()));
+    assert_eq!(*log.lock(), "3!3a");
 }

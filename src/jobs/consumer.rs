@@ -53,6 +53,8 @@ pub(super) struct QueueConsumer {
     /// Time of the last step of the job.
     heartbeat: Rc<Cell<Instant>>,
     paused: Arc<AtomicBool>,
+    /// `true` if the target has confirmed something in the current pass.
+    has_progress: Cell<bool>,
     /// The lock prevents two renewals at the same time, which would conflict with each other.
     lease: Option<Mutex<LeaseHolder>>,
     /// Gets `false` if another server has the lease, and `true` if this one has it.
@@ -68,6 +70,10 @@ impl QueueConsumer {
                 outcome = pass() => outcome,
                 () = self.lose_lease() => Err(PassError::Suspended),
             };
+            // A target that fails again and again between successes must not get longer and longer pauses.
+            if self.has_progress.take() {
+                backoff = TARGET_BACKOFF;
+            }
             if let Err(PassError::Failed(_)) = outcome {
                 tokio::time::sleep(backoff.next_delay()).await;
             } else {
@@ -75,6 +81,11 @@ impl QueueConsumer {
                 tokio::time::sleep(self.store.job_state().queue_poll_interval()).await;
             }
         }
+    }
+
+    /// Records that the target has confirmed a row.
+    pub(super) fn note_progress(&self) {
+        self.has_progress.set(true);
     }
 
     /// Returns the next rows of a pass, about `limit` of them, if this server serves the target now.
@@ -151,7 +162,14 @@ impl<T> TargetTasks<T> {
     ) -> QueueConsumer {
         let (heartbeat, lease) = (Rc::clone(&self.heartbeat), store.lease(lease).map(Mutex::new));
         let paused = Arc::clone(&self.paused);
-        QueueConsumer { store: Arc::clone(store), heartbeat, paused, lease, on_lease: Box::new(on_lease) }
+        QueueConsumer {
+            store: Arc::clone(store),
+            heartbeat,
+            paused,
+            has_progress: Cell::new(false),
+            lease,
+            on_lease: Box::new(on_lease),
+        }
     }
 
     pub(super) fn contains(&self, arn: &str) -> bool {

@@ -266,6 +266,19 @@ async fn pauses_grow_after_failures_and_start_again_after_a_success() {
     assert_eq!(pauses[10], fixture.store.job_state().queue_poll_interval());
 }
 
+#[tokio::test(start_paused = true)]
+async fn pauses_stay_short_while_failing_passes_make_progress() {
+    let fixture = Fixture::new(1, 1);
+    let (reader, passes) = (Reader::new(&fixture.store), Cell::new(0));
+    let pass = async || {
+        passes.set(passes.get() + 1);
+        reader.consumer.note_progress();
+        Err(PassError::Failed("crashed".to_owned()))
+    };
+    tokio::time::timeout(Duration::from_secs(60), reader.consumer.run(pass)).await.unwrap_err();
+    assert!(passes.get() >= 60, "{passes:?}");
+}
+
 #[tokio::test]
 async fn tasks_end_with_their_targets_and_with_their_job() {
     let test = async {

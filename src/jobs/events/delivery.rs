@@ -215,6 +215,7 @@ impl DeliveryPass<'_> {
         self.commit(&changes).await?;
         if count > 0 {
             self.delivery.confirmed.set(Some(now));
+            self.delivery.consumer.note_progress();
             target.succeed(count, now);
             store.metrics().events_delivered.inc_by(count as u64);
         }

@@ -106,7 +106,7 @@ impl<'a> Queue<'a> {
             let before = requests().await;
             let outcome = async {
                 self.pass(&mut cursor, true).await?;
-                self.copier.store.job_state().prune_removals(&self.copier.arn).await?;
+                self.copier.store.job_state().prune_removals(&self.copier.arn, id).await?;
                 self.prune_skipped(&mut skipped).await
             };
             // The watch of the target shows why it does not answer.
@@ -179,6 +179,7 @@ impl<'a> Queue<'a> {
                 cursor.acknowledge(&change.rows);
                 self.copier.remote.seen.note_change();
                 let Some(bytes) = sent else { return Ok(()) };
+                self.consumer.note_progress();
                 let metrics = self.copier.store.metrics();
                 metrics.replicated_changes.inc_by(change.rows.len() as u64);
                 metrics.replicated_bytes.inc_by(bytes);

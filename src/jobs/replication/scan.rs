@@ -10,6 +10,7 @@ use futures_util::TryStreamExt as _;
 use super::compare::CopyDifference;
 use super::copier::Copier;
 use super::remote::acceptable_marker;
+use crate::base::Timestamp;
 use crate::jobs::consumer::PassError;
 use crate::jobs::consumer::QueueConsumer;
 use crate::meta::records;
@@ -66,8 +67,8 @@ struct RunningPass {
     state: PassState,
     /// `true` if the target may have lost changes. A stricter lock there then counts as a difference.
     is_suspicious: bool,
-    /// `true` if a version that only the target has counts, too, because it may be one whose deletion the target has lost.
-    minds_extra: bool,
+    /// Versions that only the target has count, too, if they are not newer than this. The target may have lost their deletion.
+    doubtful_until: Option<Timestamp>,
 }
 
 /// A version of the bucket, and what the rules do with it.
@@ -108,8 +109,11 @@ impl Scanner<'_> {
             let state = jobs.replication_state(id).await?;
             // A comparison must not clear differences that it cannot mend.
             let is_suspicious = state.pass.cause.is_some() || state.differences > 0;
+            // A repair has repeated the logged deletions, so the target has newer versions for other reasons.
+            let doubtful_until =
+                is_suspicious.then_some(if scan.repairs { state.logged_from } else { scan.begun });
             let state = PassState { error: None, ..state.pass };
-            let mut pass = RunningPass { scan: scan.clone(), state, is_suspicious, minds_extra: false };
+            let mut pass = RunningPass { scan: scan.clone(), state, is_suspicious, doubtful_until };
             if scan.compares && scan.repairs && scan.cursor.is_empty() {
                 self.repeat_removals(&pass).await?;
             }
@@ -165,7 +169,7 @@ impl Scanner<'_> {
             return Err(failed("no replication rule names the target"));
         }
         let copies_deletes = rules.rules.iter().any(|rule| rule.destination == *arn && rule.copies_deletes);
-        pass.minds_extra = copies_deletes && pass.is_suspicious;
+        pass.doubtful_until.take_if(|_| !copies_deletes);
         let (versions, last) = self.versions(&bucket.record, &rules, pass).await?;
         let excluded = versions.iter().filter(|version| version.effect == RuleEffect::Excludes).count();
         pass.state.excluded += excluded as u64;
@@ -426,6 +430,9 @@ impl RunningPass {
         if let Some(index) = state.due.iter().position(|due| Some(*due) == self.state.cause) {
             state.due.remove(index);
         }
+        if self.state.cause == Some(DuePass::Upgrade) {
+            state.logged_from = self.scan.begun;
+        }
         if self.scan.compares {
             state.differences = self.state.differences;
         } else if state.differences > 0 && self.scan.queued > 0 {
@@ -436,7 +443,7 @@ impl RunningPass {
 
     fn note_extra(&mut self, version: &ListedVersion) {
         self.scan.extra += 1;
-        self.state.differences += u64::from(self.minds_extra);
+        self.state.differences += u64::from(Some(version.modified) <= self.doubtful_until);
         let what = match (version.is_delete_marker, version.is_latest) {
             (true, true) => "only at the target, a delete marker that hides the object there",
             (true, false) => "only at the target, a delete marker",

@@ -49,15 +49,17 @@ impl JobState<'_> {
     }
 
     /// Deletes the changes that the log of a target has kept long enough.
-    pub(crate) async fn prune_removals(self, arn: &str) -> Result<(), Error> {
+    pub(crate) async fn prune_removals(self, arn: &str, id: &str) -> Result<(), Error> {
         let (now, mut after) = (self.store.clock.now(), None);
         loop {
-            let rows = self.events_for(&removals_queue(arn), after, EVENTS_OF_COMMIT).await?;
-            let old = rows.into_iter().take_while(|(_, event)| now.since(event.record.at) > KEPT_FOR);
-            let old: Vec<_> = old.map(|(row, _)| row).collect();
-            let Some(last) = old.last() else { return Ok(()) };
+            let mut old = self.events_for(&removals_queue(arn), after, EVENTS_OF_COMMIT).await?;
+            old.truncate(old.iter().take_while(|(_, event)| now.since(event.record.at) > KEPT_FOR).count());
+            let Some((last, event)) = old.last() else { return Ok(()) };
+            let at = event.record.at;
             after = Some(last.clone());
-            self.forget_events(old).await?;
+            self.change_replication_state(id, |state, _| state.logged_from = state.logged_from.max(at))
+                .await?;
+            self.forget_events(old.into_iter().map(|(row, _)| row)).await?;
         }
     }
 }

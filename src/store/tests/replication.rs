@@ -526,7 +526,9 @@ async fn logged_removals_are_sent_again_until_they_are_too_old() {
             ProcessedChange { target: TARGET, rows: vec![row.clone()], key: &key, object: None, copy: None };
         jobs.finish_and_log(change, Some(&logged)).await.unwrap();
     }
-    jobs.prune_removals(TARGET).await.unwrap();
+    add_target(&fixture).await;
+    jobs.prune_removals(TARGET, "one").await.unwrap();
+    assert_eq!(jobs.replication_state("one").await.unwrap().logged_from, Timestamp::from_secs(5));
     jobs.repeat_removals(TARGET, now, true).await.unwrap();
     assert_eq!(queued(&fixture, TARGET).await, [], "they are not older than the pass");
     let later = now.plus(std::time::Duration::from_secs(1));
