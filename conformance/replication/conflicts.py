@@ -26,6 +26,8 @@ from writer import legal_hold
 from writer import retention
 from writer import tagging
 
+from server import ACCESS_KEY
+
 
 @contextlib.contextmanager
 def running(count: int) -> Iterator[list[Site]]:
@@ -266,8 +268,69 @@ def marker_twice(_: object) -> None:
             one.command("remove", target)
 
 
+def restored_holdall(_: object) -> None:
+    """a restored Holdall gets the deletions and the weakened locks again"""
+    with running(2) as (one, two):
+        one.copy_to(two.port, "--deletes")
+        erased = put(one, "erased")
+        for key in ("undeleted", "locked"):
+            put(one, key)
+        marker = one.ask("DELETE", "/photos/undeleted")[0]["x-amz-version-id"]
+        update(one, "locked", "retention", retention("GOVERNANCE", in_hours(72)))
+        rest(one, two)
+        two.kill()
+        backup = shutil.copytree(two.data, two.data.with_name("backup"))
+        two.launch()
+        one.ask("DELETE", "/photos/erased", {"versionId": erased})
+        one.ask("DELETE", "/photos/undeleted", {"versionId": marker})
+        update(one, "locked", "retention", retention("GOVERNANCE", in_hours(2)))
+        rest(one, two)
+        two.kill()
+        shutil.rmtree(two.data)
+        backup.rename(two.data)
+        two.launch()
+        until("the source repairs", lambda: one.target()["pass"]["repair"])
+        rest(one, two)
+
+
+def changed_rules(_: object) -> None:
+    """locks that were set while the rule was disabled are copied later, and a second `add` does not ignore its options"""
+    with running(2) as (one, two):
+        one.copy_to(two.port)
+        put(one, "a")
+        rest(one, two)
+        enabled = one.ask("GET", "/photos", {"replication": ""})[1]
+        disabled = enabled.replace(b"</Priority><Status>Enabled", b"</Priority><Status>Disabled")
+        true(disabled != enabled, "the rule can be disabled")
+        one.ask("PUT", "/photos", {"replication": ""}, disabled)
+        update(one, "a", "legal-hold", legal_hold("ON"))
+        one.ask("PUT", "/photos", {"replication": ""}, enabled)
+        rest(one, two)
+        again = ("add", "photos", f"http://127.0.0.1:{two.port}/photos", "--access-key", "any", "--secret-key-env", "SECRET")
+        true("exists with another prefix" in one.run("replication", *again, "--deletes").stderr, "another option is refused")
+
+
+def before_versioning(_: object) -> None:
+    """an object from before versioning neither replaces nor deletes such an object of the target"""
+    with running(2) as (one, two):
+        for site in (two, one):
+            site.ask("PUT", "/old")
+            site.ask("PUT", "/old/same", body=site.name.encode())
+            site.ask("PUT", f"/old/{site.name}", body=b"x")
+            site.ask("PUT", "/old", {"versioning": ""}, b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
+        one.command("add", "old", f"http://127.0.0.1:{two.port}/old", "--access-key", ACCESS_KEY, "--secret-key-env", "SECRET", "--deletes")
+        one.settle()
+        equal([failure["key"] for failure in one.failures()], ["same"], "skipped versions")
+        two.ask("HEAD", f"/old/{one.name}")
+        for key in ("same", one.name):
+            one.ask("DELETE", f"/old/{key}", {"versionId": "null"})
+        one.settle()
+        equal(two.ask("GET", "/old/same")[1], two.name.encode(), "the object of the target")
+        equal(two.client().request("HEAD", f"/old/{one.name}")[0], 404, "the copy of a deleted object")
+
+
 def register() -> None:
     """Adds the checks. The title of each is its docstring."""
     for test in (pause, circle, mesh, locks_of_the_target, unlock_and_delete, changes_of_both_sides, drop, target_away, restored_minio,
-                 marker_twice):
+                 marker_twice, restored_holdall, changed_rules, before_versioning):
         check(test.__doc__)(test)

@@ -101,6 +101,9 @@ pub(super) fn drop_events(
 ) -> anyhow::Result<()> {
     let mut count = 0;
     args.send(remote, ("DELETE", "refused"), |events| count += events.len() as u64)?;
+    if count == 0 && (args.object.is_some() || args.event.is_some()) {
+        anyhow::bail!("no refused event matches; `holdall event-target refused {}` lists them", args.id);
+    }
     output.print(&json!({"count": count}), format!("Dropped {}.", human::count(count, "event", "events")))
 }
 

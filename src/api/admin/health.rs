@@ -86,7 +86,7 @@ fn failed_jobs(jobs: &[Job]) -> impl Iterator<Item = String> {
 pub(super) fn failing_event_targets(targets: &[EventTarget]) -> Vec<String> {
     let reason = |target: &EventTarget| {
         let (arn, waiting, why) = (&target.arn, target.waiting, target.last_error.as_ref()?);
-        Some(format!("{waiting} events wait for {arn}: {why}"))
+        Some(format!("{} for {arn}: {why}", count(waiting, "event waits", "events wait")))
     };
     targets.iter().filter_map(reason).collect()
 }

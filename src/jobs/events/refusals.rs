@@ -3,6 +3,7 @@
 //! The events are rows, and nothing here grows with their number. A sweep reads all of them page by page, again and again. So it
 //! also notices what operators have changed through any server.
 
+use std::collections::HashMap;
 use std::collections::HashSet;
 use std::time::Duration;
 use std::time::Instant;
@@ -102,6 +103,7 @@ impl Refusals {
         self.after = rows.get(PAGE - 1).map(|(id, _)| EventId::end_of(id.object));
         self.pages += 1;
         let (now, mut due, mut current) = (store.shared_time(), Vec::<LoadedEvent>::new(), None);
+        let mut attempts = HashMap::new();
         for (id, row) in rows {
             let state = row.record.state;
             if current.is_none_or(|(object, _)| object != id.object) {
@@ -110,6 +112,7 @@ impl Refusals {
                 let is_older = state.last < started && started <= now;
                 let is_due = state.next <= now || is_older || state.next > now.plus(DELAY_MAX);
                 current = Some((id.object, is_due));
+                attempts.insert(id.object, state.attempts);
             }
             let has_enough =
                 due.iter().nth_back(OF_OBJECT_MAX - 1).is_some_and(|other| other.id.object == id.object);
@@ -121,6 +124,8 @@ impl Refusals {
                 });
             }
         }
+        // An event that ends the process of a hook fails again and again. It must not always come before the others.
+        due.sort_by_key(|event| attempts.get(&event.id.object).copied());
         if self.after.is_none() {
             let (found, pages) = (std::mem::take(&mut self.found), std::mem::take(&mut self.pages));
             let pause =

@@ -53,6 +53,10 @@ const OVERTAKEN: &str = "the target has a later version, and would make this old
 const LEADING_SLASH: &str =
     "MinIO would drop the slash at the beginning of the key, and change another object";
 
+/// Reason why a null version is not copied.
+const OTHER_NULL: &str = "the target has another object from before versioning with this key. Copy one of the two onto \
+                          itself, which gives it a version id, and delete its version `null`";
+
 /// Boxed future of [`ContentKeys::data_key`].
 pub type DataKeyFuture<'a> = Pin<Box<dyn Future<Output = Result<DataKey, String>> + 'a>>;
 
@@ -300,6 +304,9 @@ impl Copier {
     async fn attempt(&self, change: &Change, source: &Source<'_>) -> Result<Attempt, CopyError> {
         if source.key.as_str().starts_with('/') && self.remote.is_minio().await? {
             return Ok(Attempt::Skipped(LEADING_SLASH));
+        }
+        if self.remote.has_other_null(source.key.as_str(), &source.original).await? {
+            return Ok(Attempt::Skipped(OTHER_NULL));
         }
         let is_marker = source.object.record.head.is_delete_marker;
         let known = self.copy_id(&source.object.record);

@@ -135,6 +135,11 @@ impl Copier {
     pub(super) async fn unlock_copy(&self, change: &Change) -> Result<(), ClientError> {
         let notes = &change.notes;
         let Some((id, original)) = self.deleted_copy(change, notes.copy.as_ref()) else { return Ok(()) };
+        if notes.bypass.is_none() && !notes.lifts_hold
+            || self.remote.has_other_null(&change.event.key, &original).await?
+        {
+            return Ok(());
+        }
         let copy = CopyName { key: &change.event.key, id: &id, original };
         let unlock = async {
             if let Some(bypass) = notes.bypass {
@@ -156,6 +161,9 @@ impl Copier {
         let Some((id, original)) = self.deleted_copy(change, change.event.copy.as_ref()) else {
             return Ok(());
         };
+        if self.remote.has_other_null(key, &original).await? {
+            return Ok(());
+        }
         let identity = self.remote.change_identity(&original);
         let refusal = match self.remote.delete(key, &id, identity.clone()).await {
             Err(error) if is_refusal(&error) => error,

@@ -205,6 +205,22 @@ impl Remote {
         }))
     }
 
+    /// Returns whether the target has an object of its own in the place of this version. All objects from the time before
+    /// versioning have the same id, so a copy would replace that object, and a deletion would delete it.
+    pub(super) async fn has_other_null(&self, key: &str, original: &Original) -> Result<bool, ClientError> {
+        if !original.version.is_null() || !self.kind.keeps_versions() {
+            return Ok(false);
+        }
+        match self.head(key, "null").await {
+            Ok(found) => Ok(found.header("etag").and_then(|etag| etag.parse().ok()) != original.etag),
+            // There is none, or a delete marker.
+            Err(error) if error.reply().is_some_and(|reply| matches!(reply.response.status, 404 | 405)) => {
+                Ok(false)
+            }
+            Err(error) => Err(error),
+        }
+    }
+
     /// Returns the headers of a version, or of the latest one if `version` is empty.
     pub(super) async fn head(&self, key: &str, version: &str) -> Result<BufferedResponse, ClientError> {
         self.send(self.request("HEAD", key).with_optional("versionId", version)).await

@@ -24,6 +24,7 @@ use crate::meta::records::ReplicationScan;
 use crate::meta::records::ReplicationState;
 use crate::meta::records::ReplicationTarget;
 use crate::meta::records::TargetKind;
+use crate::s3::event::EventType;
 use crate::s3::name::BucketName;
 use crate::s3::name::ObjectKey;
 use crate::s3::replication::Replication;
@@ -33,6 +34,7 @@ use crate::store::ListVersionsQuery;
 use crate::store::Object;
 use crate::store::RuleEffect;
 use crate::store::VersionItem;
+use crate::store::removals_queue;
 use crate::store::rule_effect;
 
 /// Number of versions that are read at once.
@@ -114,8 +116,11 @@ impl Scanner<'_> {
                 is_suspicious.then_some(if scan.repairs { state.logged_from } else { scan.begun });
             let state = PassState { error: None, ..state.pass };
             let mut pass = RunningPass { scan: scan.clone(), state, is_suspicious, doubtful_until };
-            if scan.compares && scan.repairs && scan.cursor.is_empty() {
-                self.repeat_removals(&pass).await?;
+            if scan.compares && scan.cursor.is_empty() {
+                if scan.repairs {
+                    self.repeat_removals(&pass).await?;
+                }
+                self.note_revived(&mut pass).await?;
             }
             self.page(&mut pass).await?;
             let save = |state: &mut ReplicationState, stored: &mut Option<ReplicationScan>| {
@@ -151,6 +156,29 @@ impl Scanner<'_> {
             tokio::time::sleep(PAUSE).await;
             self.consumer.check().await?;
             ask().await?;
+        }
+        Ok(())
+    }
+
+    /// Counts the deleted versions that exist here again. A restored target sends the versions that waited in its backup.
+    async fn note_revived(&self, pass: &mut RunningPass) -> Result<(), PassError> {
+        let (jobs, log, mut after) = (self.copier.store.job_state(), removals_queue(&self.copier.arn), None);
+        while pass.is_suspicious {
+            let rows = jobs.events_for(&log, after, PAGE).await?;
+            let Some((last, _)) = rows.last() else { break };
+            after = Some(last.clone());
+            for event in
+                rows.iter().map(|(_, event)| &event.record).filter(|event| event.kind == EventType::Delete)
+            {
+                if let Some(object) = jobs.changed_version(event).await? {
+                    pass.state.differences += 1;
+                    pass.note(
+                        "was deleted, and has come back",
+                        &event.key,
+                        &object.record.head.version.to_string(),
+                    );
+                }
+            }
         }
         Ok(())
     }
