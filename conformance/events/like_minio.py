@@ -25,12 +25,12 @@ CONFORMANCE = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(CONFORMANCE), str(CONFORMANCE / "drills")]
 
 import actions
-import boto3  # type: ignore[import-not-found, import-untyped, unused-ignore]
-from botocore.auth import S3SigV4Auth  # type: ignore[import-not-found, import-untyped, unused-ignore]
-from botocore.awsrequest import AWSRequest  # type: ignore[import-not-found, import-untyped, unused-ignore]
-from botocore.config import Config  # type: ignore[import-not-found, import-untyped, unused-ignore]
-from botocore.credentials import Credentials  # type: ignore[import-not-found, import-untyped, unused-ignore]
-from botocore.exceptions import ClientError  # type: ignore[import-not-found, import-untyped, unused-ignore]
+from boto3.session import Session
+from botocore.auth import S3SigV4Auth
+from botocore.awsrequest import AWSRequest
+from botocore.config import Config
+from botocore.credentials import Credentials
+from botocore.exceptions import ClientError
 from checks import Command
 from checks import Skipped
 from checks import check
@@ -141,8 +141,8 @@ class Side:
     def client(self, key: str, secret: str) -> Any:
         """Returns a client that records the ids of its requests."""
         config = Config(signature_version="s3v4", user_agent=actions.AGENT, request_checksum_calculation="when_required")
-        s3 = boto3.client("s3", REGION, endpoint_url=f"http://127.0.0.1:{self.port}", aws_access_key_id=key,
-                          aws_secret_access_key=secret, config=config)
+        s3 = Session().client("s3", REGION, endpoint_url=f"http://127.0.0.1:{self.port}", aws_access_key_id=key,
+                              aws_secret_access_key=secret, config=config)
         s3.meta.events.register("before-send", lambda request, **_: request.headers.update({"User-Agent": actions.AGENT}))
         s3.meta.events.register("after-call", lambda http_response, **_: self.note(http_response.headers["x-amz-request-id"]))
         return s3

@@ -306,6 +306,12 @@ def changed_rules(_: object) -> None:
         update(one, "a", "legal-hold", legal_hold("ON"))
         one.ask("PUT", "/photos", {"replication": ""}, enabled)
         rest(one, two)
+        put(one, "b")
+        one.settle()
+        update(two, "b", "legal-hold", legal_hold("ON"))
+        update(one, "b", "legal-hold", legal_hold("OFF"))
+        one.settle()
+        equal(two.ask("HEAD", "/photos/b")[0]["x-amz-object-lock-legal-hold"], "ON", "a hold that the source never had")
         again = ("add", "photos", f"http://127.0.0.1:{two.port}/photos", "--access-key", "any", "--secret-key-env", "SECRET")
         true("exists with another prefix" in one.run("replication", *again, "--deletes").stderr, "another option is refused")
 

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::replication_report::WITHOUT_RULE;
 use super::replication_report::first_failure;
 use crate::api::admin::AdminError;
 use crate::api::admin::AdminErrorKind;
@@ -266,8 +267,7 @@ impl ReplicationControl {
         let has_rule = has_rule.map_err(store::Error::from)?;
         let has_rule = has_rule
             .is_some_and(|rules| rules.0.rules.iter().any(|rule| rule.is_enabled && rule.destination == arn));
-        let without_rule =
-            (!has_rule).then(|| "no enabled replication rule of the bucket names this target".to_owned());
+        let without_rule = (!has_rule).then(|| WITHOUT_RULE.to_owned());
         let refusal = first_failure(store, &refused_queue(&arn)).await?;
         // Another server may serve the target.
         let error = results.last_error.or(jobs.replication_state(&target.id).await?.error);

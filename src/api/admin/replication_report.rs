@@ -30,6 +30,9 @@ const FAILURES_MAX: usize = 10_000;
 /// Reason why nothing is copied during a pause.
 const PAUSED: &str = "replication is paused; `holdall job resume replication` continues it";
 
+/// Error of a target that gets nothing.
+pub(super) const WITHOUT_RULE: &str = "no enabled replication rule of the bucket names this target";
+
 /// List of replication targets.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct TargetReports {
@@ -141,6 +144,7 @@ fn problems(
     if let Some(why) = target.last_error.as_ref().map(|why| why.trim_end_matches('.')) {
         let waiting = count(target.waiting, "change", "changes");
         let advice = match target.refused {
+            0 if why == WITHOUT_RULE => format!("Enable a rule, or run `holdall replication remove {id}`"),
             0 => format!("`holdall replication check {id}` tries the target"),
             _ => format!("`holdall replication failures {id}` lists what the target has refused"),
         };

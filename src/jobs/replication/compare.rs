@@ -9,7 +9,6 @@ use crate::base::Timestamp;
 use crate::client::BufferedResponse;
 use crate::client::ClientError;
 use crate::meta::records;
-use crate::meta::records::TargetKind;
 use crate::s3::date;
 use crate::s3::object_lock::Retention;
 use crate::s3::object_lock::RetentionMode;
@@ -77,9 +76,7 @@ impl Copier {
         let is_held = response.header("x-amz-object-lock-legal-hold") == Some("ON");
         let was_lifted =
             is_held && body.legal_hold == Some(false) && changes.legal_hold_changed != Timestamp::default();
-        // Another Holdall takes the removal of a hold again, unless its own hold is later.
-        let is_holdall = self.remote.kind == TargetKind::Holdall;
-        let is_stricter = was_shortened || was_lifted && !is_holdall;
+        let is_stricter = was_shortened || was_lifted;
         let metadata = |what: &str| {
             let what = what.to_owned();
             Ok(Some(if is_stricter {
@@ -102,9 +99,7 @@ impl Copier {
         if !covers(listed, wanted) && !covers(self.remote.retention(key, id).await?, wanted) {
             return metadata("retention");
         }
-        if was_lifted && is_holdall
-            || body.legal_hold == Some(true) && !is_held && !self.remote.is_held(key, id).await?
-        {
+        if body.legal_hold == Some(true) && !is_held && !self.remote.is_held(key, id).await? {
             return metadata("legal hold");
         }
         Ok(is_stricter.then_some(CopyDifference::StricterLock(None)))

@@ -38,6 +38,8 @@ impl Copier {
         }
         if record.body.legal_hold == Some(true) {
             headers.push(text_header("x-amz-object-lock-legal-hold", "ON"));
+        } else if record.body.legal_hold.is_some() && kind == TargetKind::Holdall {
+            headers.push(text_header("x-amz-object-lock-legal-hold", "OFF"));
         }
         let rule = self.rule(source).unwrap_or_default();
         let own_class =

@@ -126,6 +126,10 @@ impl Outbox<'_> {
         *changed = match original {
             // A stricter retention also wins if it is older.
             Some(original) => original.modified.max(*changed),
+            // Turning off a hold that was never on must not lift one of another site, so each real change is later.
+            None if (old.body.legal_hold, new.body.legal_hold) == (None, Some(false)) => {
+                Timestamp::from_millis(1)
+            }
             // The clock may be behind that of the server that made the last change.
             None => now.max(changed.plus(Duration::from_millis(1))),
         };
