@@ -144,7 +144,7 @@ fn the_status_and_the_metrics_show_the_queue_of_a_target() {
         (&["event-target", "add", "a", &format!("{url}a b")], "the URL of the target a cannot be used"),
         (
             &["event-target", "add", "a", &format!("{}s?maxlen=x", url.replace("http", "redis"))],
-            "maxlen is not a number",
+            "maxlen must be a number",
         ),
     ] {
         let refused = process.run(arguments);
