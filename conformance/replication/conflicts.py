@@ -269,7 +269,7 @@ def marker_twice(_: object) -> None:
 
 
 def restored_holdall(_: object) -> None:
-    """a restored Holdall gets the deletions and the weakened locks again"""
+    """a restored Holdall keeps its deleted versions and its locks, until an operator asks for a repair"""
     with running(2) as (one, two):
         one.copy_to(two.port, "--deletes")
         erased = put(one, "erased")
@@ -281,6 +281,7 @@ def restored_holdall(_: object) -> None:
         two.kill()
         backup = shutil.copytree(two.data, two.data.with_name("backup"))
         two.launch()
+        put(one, "new")
         one.ask("DELETE", "/photos/erased", {"versionId": erased})
         one.ask("DELETE", "/photos/undeleted", {"versionId": marker})
         update(one, "locked", "retention", retention("GOVERNANCE", in_hours(2)))
@@ -289,7 +290,12 @@ def restored_holdall(_: object) -> None:
         shutil.rmtree(two.data)
         backup.rename(two.data)
         two.launch()
-        until("the source repairs", lambda: one.target()["pass"]["repair"])
+        until("the status asks for a repair", lambda: "--repair" in " ".join(one.status()["reasons"]))
+        until("the lost copy comes back by itself", lambda: two.client().request("HEAD", "/photos/new")[0] == 200)
+        equal(two.ask("GET", "/photos/erased")[1], b"erased", "a version that the backup has brought back")
+        one.command("verify", one.target()["id"], fails=True)
+        true(not one.status()["healthy"], "a comparison alone ends no alarm")
+        one.command("verify", one.target()["id"], "--repair")
         rest(one, two)
 
 

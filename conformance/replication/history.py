@@ -265,11 +265,11 @@ class History:
         self.is_restored = False
 
     def attend(self) -> None:
-        """Runs `verify` after a restore, if the status asks for it. A Holdall must get its copies back without `--repair`."""
+        """Runs `verify --repair` after a restore, if the status asks for it."""
         target = self.source.target()
         is_busy = target["waiting"] or target["pass"] and not target["pass"]["ended"]
         if not is_busy and any("verify" in reason for reason in self.source.status()["reasons"]):
-            options = [] if self.variant.maker == "Holdall" else ["--repair"]
+            options = ["--repair"]
             self.log(f"verify {options}: {self.source.run('replication', 'verify', target['id'], *options).stdout}")
             self.model.shown |= self.model.revived
             self.counts["calls of verify that the status has asked for"] += 1

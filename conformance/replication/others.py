@@ -148,7 +148,7 @@ class CephGateway(Other):
     """The S3 gateway of a Ceph cluster. It gives copies version ids of its own."""
 
     def __init__(self, folder: pathlib.Path, lock: bool = False):
-        if os.environ.get("CONFORMANCE_QUICK"):
+        if os.environ.get("CONFORMANCE_QUICK") and "Ceph" not in os.environ.get("REPLICATION_TARGETS", ""):
             raise Skipped("takes a minute to start")
         from ceph import Ceph
         from process import Process

@@ -172,8 +172,8 @@ fn problems(
     if state.differences > 0 {
         let differences = count(state.differences, "difference", "differences");
         problems.push(format!(
-            "the last comparison of {bucket} and {url} found {differences}. `holdall replication verify {id} --repair` shows them and \
-             copies what it can; `holdall replication failures {id} --drop` accepts them"
+            "the last comparison of {bucket} and {url} found {differences}. `holdall replication verify {id}` shows them; with --repair, it \
+             copies again and repeats deletions. `holdall replication failures {id} --drop` accepts them"
         ));
     }
     problems
@@ -218,7 +218,10 @@ pub(super) async fn drop_failures(request: &AdminRequest<'_>) -> Result<DroppedF
     let store = store_of(request)?;
     let target = find(&store, request.parameter).await?;
     let dropped = store.job_state().drop_replication_failures(&target.arn()).await?;
-    store.job_state().change_replication_state(&target.id, |state, _| state.differences = 0).await?;
+    store
+        .job_state()
+        .change_replication_state(&target.id, |state, _| (state.differences, state.was_restored) = (0, false))
+        .await?;
     tracing::warn!(target = target.arn(), dropped, "an operator has given up changes that were not copied");
     Ok(DroppedFailures { dropped })
 }

@@ -111,14 +111,19 @@ impl Scanner<'_> {
             let state = jobs.replication_state(id).await?;
             // A comparison must not clear differences that it cannot mend.
             let is_suspicious = state.pass.cause.is_some() || state.differences > 0;
-            // A repair has repeated the logged deletions, so the target has newer versions for other reasons.
+            // Only an operator can let a repair delete. The purpose of a restore may be to get deleted data back.
+            let removes = scan.repairs && state.pass.cause.is_none();
+            let unlocks = state.was_restored || state.due.contains(&DuePass::Repair);
+            let log = removals_queue(&self.copier.arn);
+            let lacks_removals = !removes && !jobs.events_for(&log, None, 1).await?.is_empty();
+            // If the target has all logged deletions, it has newer versions for other reasons.
             let doubtful_until =
-                is_suspicious.then_some(if scan.repairs { state.logged_from } else { scan.begun });
+                is_suspicious.then_some(if lacks_removals { scan.begun } else { state.logged_from });
             let state = PassState { error: None, ..state.pass };
             let mut pass = RunningPass { scan: scan.clone(), state, is_suspicious, doubtful_until };
             if scan.compares && scan.cursor.is_empty() {
-                if scan.repairs {
-                    self.repeat_removals(&pass).await?;
+                if removes {
+                    self.repeat_removals(&pass, unlocks).await?;
                 }
                 self.note_revived(&mut pass).await?;
             }
@@ -139,14 +144,14 @@ impl Scanner<'_> {
         Ok(())
     }
 
-    /// Sends the logged deletions again, and waits until the target has them. Only after a known restore, it also weakens locks
-    /// again, because the target may have set its own since.
-    async fn repeat_removals(&self, pass: &RunningPass) -> Result<(), PassError> {
+    /// Sends the logged deletions again, and waits until the target has them. With `unlocks`, it also weakens locks
+    /// again. That needs a known restore, because the target may have set its own locks since.
+    async fn repeat_removals(&self, pass: &RunningPass, unlocks: bool) -> Result<(), PassError> {
         let (jobs, arn, begun) = (self.copier.store.job_state(), &self.copier.arn, pass.scan.begun);
         // The pass must show that it cannot go on if the target is away.
         let ask = async || self.copier.remote.setting("versioning", "Status").await.map_err(failed);
         ask().await?;
-        jobs.repeat_removals(arn, begun, pass.state.cause == Some(DuePass::Repair)).await?;
+        jobs.repeat_removals(arn, begun, unlocks).await?;
         while jobs
             .events_for(arn, None, 1)
             .await?
@@ -463,6 +468,8 @@ impl RunningPass {
         }
         if self.scan.compares {
             state.differences = self.state.differences;
+            state.was_restored =
+                state.differences > 0 && (state.was_restored || self.state.cause == Some(DuePass::Repair));
         } else if state.differences > 0 && self.scan.queued > 0 {
             // This pass may have mended them.
             state.demand(DuePass::Compare);

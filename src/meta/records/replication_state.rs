@@ -104,6 +104,8 @@ pub(crate) struct ReplicationState {
     pub(crate) pass: PassState,
     /// Number of differences that the last comparison has found, and that no queue contains.
     pub(crate) differences: u64,
+    /// `true` if these differences remain from a restore of the target.
+    pub(crate) was_restored: bool,
     /// The log of removals has all deletions after this time.
     pub(crate) logged_from: Timestamp,
 }
