@@ -54,8 +54,8 @@ const LEADING_SLASH: &str =
     "MinIO would drop the slash at the beginning of the key, and change another object";
 
 /// Reason why a null version is not copied.
-const OTHER_NULL: &str = "the target has another object from before versioning with this key. Copy one of the two onto \
-                          itself, which gives it a version id, and delete its version `null`";
+const OTHER_NULL: &str = "the target has another object from before versioning with this key. At one side, copy the \
+                          version `null` by its id to a key of your choice, check the copy, and then delete that version";
 
 /// Boxed future of [`ContentKeys::data_key`].
 pub type DataKeyFuture<'a> = Pin<Box<dyn Future<Output = Result<DataKey, String>> + 'a>>;
