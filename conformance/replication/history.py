@@ -254,6 +254,9 @@ class History:
     def converge(self) -> None:
         """Waits until the servers are quiet and equal."""
         end = time.monotonic() + PATIENCE
+        if self.is_restored and self.variant.maker != "Holdall":
+            # The manual demands this, because only another Holdall shows every restore.
+            self.source.command("verify", self.source.target()["id"], "--repair")
         while not self.look():
             states = [(sender.target(), sender.status()["reasons"], sender.failures()) for sender in self.senders] if time.monotonic() > end else []
             true(not states, f"seed {SEED}: the servers do not become healthy and equal: {states}")

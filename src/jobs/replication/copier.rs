@@ -94,6 +94,8 @@ pub(super) struct Copier {
     pub(super) keys: Arc<dyn ContentKeys>,
     pub(super) bandwidth: Rc<Bandwidth>,
     pub(super) remote: Remote,
+    /// Id of the target.
+    pub(super) id: String,
     pub(super) arn: String,
 }
 
@@ -206,8 +208,16 @@ impl Copier {
         let Some(via) = change.notes.via.as_ref().filter(|_| self.remote.kind == TargetKind::Holdall) else {
             return Ok(false);
         };
-        if self.remote.seen.site().is_none() {
+        // The position of the target must include the changes that came from there, because a restore can lose them, too.
+        let now = self.clock.now();
+        if self.remote.seen.site().is_none() || self.remote.seen.asked.get() <= change.event.at {
             self.sending_via(bucket, &[]).await?.remote.setting("versioning", "Status").await?;
+            self.remote.seen.asked.set(now);
+        }
+        self.save_positions(true).await?;
+        if change.event.at <= self.remote.seen.restarted.get() {
+            // No position covers this change, so the target may have lost it at its start.
+            return Ok(false);
         }
         // An older release has no id, and names no sites in its changes.
         Ok(self.remote.seen.site().map_or(via.is_empty(), |site| via.contains(&site)))
@@ -242,6 +252,7 @@ impl Copier {
         copy: Option<String>,
     ) -> Result<bool, CopyError> {
         let processed = ProcessedChange { target: &self.arn, rows: change.rows.clone(), key, object, copy };
+        self.save_positions(true).await?;
         let logged = change.removal(removals_queue(&self.arn), self.clock.now());
         Ok(self.store.job_state().finish_and_log(processed, logged.as_ref()).await?)
     }
@@ -421,6 +432,14 @@ impl Copier {
         let is_minio = self.remote.kind == TargetKind::Minio;
         let header = is_minio.then(|| text_header("x-minio-source-deletemarker", "true"));
         let request = self.remote.request("DELETE", source.key.as_str()).with_headers(header);
-        Ok(version_id(&self.remote.create(request, &source.original).await?))
+        let created = version_id(&self.remote.create(request, &source.original).await?);
+        // While its versioning is off, MinIO confirms a marker that it does not store.
+        let id = self.remote.version_text(source.original.version);
+        if is_minio && self.remote.version(source.key.as_str(), &id).await?.is_none() {
+            return Err(CopyError::Refused(
+                "the target has not stored the delete marker; it needs versioning".to_owned(),
+            ));
+        }
+        Ok(created)
     }
 }

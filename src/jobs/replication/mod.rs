@@ -179,6 +179,7 @@ impl ReplicationJob {
             keys: Arc::clone(&self.services.keys),
             bandwidth: Rc::clone(&self.bandwidth),
             remote,
+            id: target.id.clone(),
             arn: target.arn(),
         };
         let status = TargetStatus::new(target.arn(), Arc::clone(&self.services.results));

@@ -16,6 +16,7 @@ use crate::client::UploadedPart;
 use crate::client::text_header;
 use crate::meta::records::TargetKind;
 use crate::s3::date;
+use crate::s3::etag::ETag;
 use crate::s3::object_lock::Retention;
 use crate::s3::object_lock::RetentionMode;
 use crate::s3::replication::ORIGINAL_HEADER;
@@ -104,10 +105,11 @@ impl Remote {
     pub(super) async fn send(&self, request: S3Request<'_>) -> Result<BufferedResponse, ClientError> {
         let via = self.via.as_ref().filter(|_| self.kind == TargetKind::Holdall);
         let request = request.with_headers(via.map(|via| text_header(VIA_HEADER, via.as_str())));
+        let is_of_change = !request.key.is_empty();
         let response = self.transport.send(&self.connection, request.encode()).await;
         let response = response.map_err(ClientError::Unavailable)?;
         if let Some(Ok(position)) = response.header(POSITION_HEADER).map(str::parse) {
-            self.seen.note_position(position);
+            self.seen.note_position(position, is_of_change);
         }
         match response {
             response if (200..300).contains(&response.status) => Ok(response),
@@ -211,12 +213,13 @@ impl Remote {
         if !original.version.is_null() || !self.kind.keeps_versions() {
             return Ok(false);
         }
+        let has_status =
+            |error: &ClientError, status| error.reply().is_some_and(|reply| reply.response.status == status);
         match self.head(key, "null").await {
             Ok(found) => Ok(found.header("etag").and_then(|etag| etag.parse().ok()) != original.etag),
-            // There is none, or a delete marker.
-            Err(error) if error.reply().is_some_and(|reply| matches!(reply.response.status, 404 | 405)) => {
-                Ok(false)
-            }
+            // Only the original of a delete marker has this ETag.
+            Err(error) if has_status(&error, 405) => Ok(original.etag != Some(ETag::plain([0; 16]))),
+            Err(error) if has_status(&error, 404) => Ok(false),
             Err(error) => Err(error),
         }
     }

@@ -175,7 +175,9 @@ impl Scanner<'_> {
             for event in
                 rows.iter().map(|(_, event)| &event.record).filter(|event| event.kind == EventType::Delete)
             {
-                if let Some(object) = jobs.changed_version(event).await? {
+                if let Some(object) =
+                    jobs.changed_version(event).await?.filter(|object| !object.record.head.version.is_null())
+                {
                     pass.state.differences += 1;
                     pass.note(
                         "was deleted, and has come back",

@@ -26,6 +26,7 @@ use crate::meta::records::TargetKind;
 use crate::s3::name::BucketName;
 use crate::s3::name::ObjectKey;
 use crate::store::Bucket;
+use crate::store::Error;
 
 /// Time between two updates of the state of a target.
 const TICK: Duration = Duration::from_secs(1);
@@ -57,6 +58,12 @@ pub(super) struct Sightings {
     positions: RefCell<Vec<SitePosition>>,
     /// `true` if changes were processed. Otherwise the position is not saved, so that idle servers write nothing.
     has_changes: Cell<bool>,
+    /// Time at which a change from another site last made the server ask for the position.
+    pub(super) asked: Cell<Timestamp>,
+    /// Time at which this server last noticed a new run of the target.
+    pub(super) restarted: Cell<Timestamp>,
+    /// Lets one task at a time save the positions, so that they stay in order.
+    saving: tokio::sync::Mutex<()>,
     /// Copies that no check has looked for yet: the last one, and the last before each gap in which the target may have been restored.
     copies: RefCell<Vec<CopyWitness>>,
 }
@@ -66,7 +73,9 @@ impl Sightings {
         self.site.borrow().clone()
     }
 
-    pub(super) fn note_position(&self, position: SitePosition) {
+    /// Records a position. `is_of_change` says that the response was about an object.
+    pub(super) fn note_position(&self, position: SitePosition, is_of_change: bool) {
+        self.has_changes.set(self.has_changes.get() || is_of_change);
         self.site.replace(Some(position.site.clone()));
         let mut positions = self.positions.borrow_mut();
         match positions.pop_if(|last| (&last.site, last.run) == (&position.site, position.run)) {
@@ -87,6 +96,33 @@ impl Sightings {
             copies.pop_if(|last| is_full || copied.since(last.copied) < RESTORE_MIN);
             copies.push(CopyWitness { key, version, copied });
         }
+    }
+}
+
+impl Copier {
+    /// Saves the positions that the target has named. A change leaves its queue only afterwards, so the saved position includes
+    /// every confirmed change, also after a crash.
+    pub(super) async fn save_positions(&self, has_changes: bool) -> Result<(), Error> {
+        let seen = &self.remote.seen;
+        let _saving = seen.saving.lock().await;
+        let positions = seen.positions.borrow().clone();
+        if positions.is_empty() {
+            return Ok(());
+        }
+        let has_changes = has_changes || seen.has_changes.get();
+        let save = |state: &mut ReplicationState, _: &mut _| {
+            if state
+                .position
+                .as_ref()
+                .is_some_and(|saved| positions.iter().any(|position| position.run != saved.run))
+            {
+                seen.restarted.set(self.clock.now());
+            }
+            positions.iter().for_each(|position| follow(state, position, has_changes));
+        };
+        self.store.job_state().change_replication_state(&self.id, save).await?;
+        seen.positions.borrow_mut().retain(|position| !positions.contains(position));
+        Ok(())
     }
 }
 
@@ -157,12 +193,11 @@ impl TargetWatch<'_> {
             }
         }
         let error = self.status.error().or_else(|| last.as_ref()?.error.clone());
-        let positions = seen.positions.take();
+        self.copier.save_positions(has_changes).await?;
         let save = |state: &mut ReplicationState, _: &mut _| {
             // Changes that failed at the beginning or the end of an outage may count as refused.
             state.retries += u64::from(state.error.is_some() && error.is_none());
             state.error.clone_from(&error);
-            positions.iter().for_each(|position| follow(state, position, has_changes));
         };
         Ok(jobs.change_replication_state(self.id, save).await?)
     }
