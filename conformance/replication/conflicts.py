@@ -268,6 +268,27 @@ def marker_twice(_: object) -> None:
             one.command("remove", target)
 
 
+def suspended_minio(_: object) -> None:
+    """a delete marker waits while the versioning of MinIO is suspended"""
+    with running(1) as (one,), Minio(one.data.parent) as minio:
+        def versioning(status: str) -> None:
+            document = f"<VersioningConfiguration><Status>{status}</Status></VersioningConfiguration>".encode()
+            equal(minio.client().request("PUT", "/photos", {"versioning": ""}, document)[0], 200, status)
+
+        one.ask("PUT", "/plain")
+        one.ask("PUT", "/plain", {"versioning": ""}, b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
+        one.command("add", "plain", f"http://127.0.0.1:{minio.port}/photos", "--access-key", minio.key_for_copies(), "--secret-key-env", "SECRET")
+        one.ask("PUT", "/plain/a", body=b"a")
+        one.settle()
+        versioning("Suspended")
+        one.ask("DELETE", "/plain/a")
+        until("the marker is refused", lambda: one.target()["refused"])
+        versioning("Enabled")
+        one.job("start")
+        one.settle()
+        equal(minio.client().request("HEAD", "/photos/a")[0], 404, "the deleted object")
+
+
 def restored_holdall(_: object) -> None:
     """a restored Holdall keeps its deleted versions and its locks, until an operator asks for a repair"""
     with running(2) as (one, two):
@@ -344,5 +365,5 @@ def before_versioning(_: object) -> None:
 def register() -> None:
     """Adds the checks. The title of each is its docstring."""
     for test in (pause, circle, mesh, locks_of_the_target, unlock_and_delete, changes_of_both_sides, drop, target_away, restored_minio,
-                 marker_twice, restored_holdall, changed_rules, before_versioning):
+                 marker_twice, suspended_minio, restored_holdall, changed_rules, before_versioning):
         check(test.__doc__)(test)
