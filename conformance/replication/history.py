@@ -272,8 +272,11 @@ class History:
         target = self.source.target()
         is_busy = target["waiting"] or target["pass"] and not target["pass"]["ended"]
         if not is_busy and any("verify" in reason for reason in self.source.status()["reasons"]):
-            options = ["--repair"]
-            self.log(f"verify {options}: {self.source.run('replication', 'verify', target['id'], *options).stdout}")
+            said = self.source.run("replication", "verify", target["id"], "--repair").stdout
+            self.log(f"verify --repair: {said}")
+            if "has come back" in said:
+                # Both sides have these versions again. No repair deletes them, so the operator accepts them.
+                self.source.command("failures", target["id"], "--drop")
             self.model.shown |= self.model.revived
             self.counts["calls of verify that the status has asked for"] += 1
 

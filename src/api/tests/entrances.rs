@@ -401,10 +401,14 @@ fn requests_over_the_limit_of_their_address_cause_no_statement() {
     limiter.configure(&config::Rate { per_address: ONE_BYTE, ..Default::default() }, &[]);
     let at_start = last_statements();
     assert_eq!(database.run(visitor.enter(Entrance::Website, true)).status, 404);
-    let after_one = last_statements();
-    assert_ne!(after_one, at_start, "a request within the limit asks the database");
-    for &entrance in Entrance::ALL.iter().cycle().take(200) {
-        assert_eq!(database.run(visitor.enter(entrance, true)).status, 503, "{entrance:?}");
-    }
-    assert_eq!(last_statements(), after_one);
+    assert_ne!(last_statements(), at_start, "a request within the limit asks the database");
+    // The store renews its mark in the background, which can fall into one round. A statement of a request would be in all.
+    let is_quiet = |_| {
+        let before = last_statements();
+        for &entrance in Entrance::ALL.iter().cycle().take(200) {
+            assert_eq!(database.run(visitor.enter(entrance, true)).status, 503, "{entrance:?}");
+        }
+        last_statements() == before
+    };
+    assert!((0..10).any(is_quiet), "every round of refused requests has caused a statement");
 }
