@@ -55,7 +55,6 @@ use crate::base::BucketId;
 use crate::base::UploadId;
 use crate::meta::MetadataStore;
 use crate::meta::SqlMetadataStore;
-use crate::s3::event::DetailedEvent;
 use crate::s3::lifecycle::Calendar;
 use crate::sys::clock::Clock;
 use crate::sys::entropy::Entropy;
@@ -251,7 +250,7 @@ pub struct Store {
     client_activity: Arc<ClientActivity>,
     has_ended_listening: AtomicBool,
     /// Events of reads that are not written yet.
-    read_events: Mutex<Vec<DetailedEvent>>,
+    read_events: Mutex<jobs::events::ReadEvents>,
     access_logs: Arc<AccessLogs>,
     blob_locks: Arc<BlobLocks>,
     suspect_blobs: Arc<SuspectBlobs>,

@@ -9,6 +9,7 @@ use super::handler::AdminRequest;
 use super::health;
 use super::replication_report::report;
 use super::wire;
+use crate::s3::date;
 use crate::s3::name::BucketName;
 use crate::s3::notification::LOCAL_TARGET;
 use crate::store;
@@ -58,10 +59,24 @@ async fn add_rows(
     reasons.extend(health::paused_events(event_targets, jobs));
     if let Some(store) = request.state.store.upgrade() {
         reasons.extend(events_without_target(&store, event_targets).await?);
+        reasons.extend(lost_events(&store, event_targets).await?);
     }
     let targets = report(request, backend.replication(ReplicationCommand::List).await?).await?.targets;
     reasons.extend(targets.into_iter().flat_map(|target| target.problems));
     Ok(())
+}
+
+/// Returns a reason for each target that has lost events in the last day.
+async fn lost_events(store: &Store, targets: &[wire::EventTarget]) -> Result<Vec<String>, store::Error> {
+    let mut reasons = Vec::new();
+    for wire::EventTarget { arn, .. } in targets {
+        let Some(lost) = store.job_state().lost_events(arn).await? else { continue };
+        let (events, last) = (health::count(lost.count, "event", "events"), date::iso(lost.last));
+        reasons.push(format!(
+            "the server has dropped {events} for {arn}, the last at {last}, because too many waited or they waited too long; this report ends a day later"
+        ));
+    }
+    Ok(reasons)
 }
 
 /// Returns a reason for each target that a rule names and that events wait for, although this server does not have it.

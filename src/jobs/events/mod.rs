@@ -106,6 +106,7 @@ impl EventDeliveryJob {
         }
         self.store.job_state().write_read_events().await?;
         self.targets.update((self.read_targets)().await?);
+        self.save_lost_reads().await?;
         self.tasks.beat();
         let targets = self.targets.all();
         self.tasks.retain(|target| targets.iter().any(|other| Arc::ptr_eq(other, target)));
@@ -116,6 +117,20 @@ impl EventDeliveryJob {
         }
         self.report().await?;
         Ok(Step::Idle)
+    }
+
+    async fn save_lost_reads(&self) -> Result<(), Error> {
+        for (arn, count) in self.store.job_state().take_lost_reads() {
+            tracing::warn!(
+                target = arn,
+                count,
+                "dropped events of reads, because too many were not stored yet"
+            );
+            if let Some(arn) = self.targets.arn_for_losses(&arn) {
+                self.store.job_state().count_lost_events(&arn, count, &[]).await?;
+            }
+        }
+        Ok(())
     }
 
     fn start(&mut self, target: &Arc<Target>) -> Result<(), String> {

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::retention::EventLimits;
+use super::status::EventTargets;
 use crate::base::Timestamp;
 use crate::meta::RowKey;
 use crate::store::Error;
@@ -34,6 +35,7 @@ impl RefusedRetention {
     pub(super) async fn advance(
         &mut self,
         store: &Store,
+        targets: &EventTargets,
         now: Timestamp,
         limits: impl Fn(&str) -> EventLimits,
     ) -> Result<bool, Error> {
@@ -66,8 +68,7 @@ impl RefusedRetention {
         }
         for (arn, rows) in expired {
             let count = rows.len();
-            store.job_state().forget_events(rows).await?;
-            store.metrics().events_dropped.inc_by(count as u64);
+            store.job_state().drop_events(targets.arn_for_losses(&arn).as_deref(), rows).await?;
             tracing::warn!(
                 target = arn,
                 count,

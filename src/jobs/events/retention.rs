@@ -147,7 +147,7 @@ impl EventRetentionJob {
             }
         }
         let limits = |arn: &str| if self.targets.contains(arn) { self.limits.get() } else { WITHOUT_TARGET };
-        let is_behind = self.refused.advance(&self.store, self.clock.now(), limits).await?;
+        let is_behind = self.refused.advance(&self.store, &self.targets, self.clock.now(), limits).await?;
         Ok(if is_behind { Step::Busy } else { step })
     }
 
@@ -168,25 +168,31 @@ impl EventRetentionJob {
         };
         let expired: Vec<RowKey> = oldest.into_iter().take_while(is_expired).map(|(row, _)| row).collect();
         let count = expired.len();
-        if count > 0 {
-            self.store.job_state().forget_events(expired).await?;
-            if counter.is_complete {
-                counter.counted = counter.counted.saturating_sub(count);
-            }
+        if counter.is_complete {
+            counter.counted = counter.counted.saturating_sub(count);
         }
         if count < BATCH {
             counter.surplus_end = None;
         }
-        // The events of a client that has stopped listening are not missed.
-        if count > 0 && !arn.starts_with(LISTENER) {
-            self.store.metrics().events_dropped.inc_by(count as u64);
-            tracing::warn!(
-                target = arn,
-                count,
-                "dropped events that waited too long for their target, or were too many"
-            );
+        if count > 0 {
+            self.drop_events(&arn, expired).await.inspect_err(|_| self.counters.clear())?;
         }
         Ok(if is_behind || count == BATCH { Step::Busy } else { Step::Idle })
+    }
+
+    async fn drop_events(&self, arn: &str, rows: Vec<RowKey>) -> Result<(), Error> {
+        // The events of a client that has stopped listening are not missed.
+        if arn.starts_with(LISTENER) {
+            return self.store.job_state().forget_events(rows).await;
+        }
+        let count = rows.len();
+        self.store.job_state().drop_events(self.targets.arn_for_losses(arn).as_deref(), rows).await?;
+        tracing::warn!(
+            target = arn,
+            count,
+            "dropped events that waited too long for their target, or were too many"
+        );
+        Ok(())
     }
 }
 

@@ -60,6 +60,8 @@ async fn the_newest_events_are_kept() {
         assert_eq!(waiting(&fixture).await, ["7", "8", "9", "10", "11"]);
     }
     assert_eq!(fixture.store.metrics().events_dropped.get(), 7);
+    let lost = fixture.store.job_state().lost_events("arn:minio:sqs::q:webhook").await.unwrap();
+    assert_eq!(lost.unwrap().count, 7, "the loss is counted for the main ARN of the target");
 }
 
 #[tokio::test]

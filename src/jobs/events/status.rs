@@ -98,7 +98,18 @@ impl EventTargets {
     /// Returns whether a target has this ARN. While the added targets are not known, any ARN can have one, and its events must be kept.
     pub fn contains(&self, arn: &str) -> bool {
         let is_known = self.added.read().updated.is_some_and(|updated| updated.elapsed() < OUTDATED);
-        !is_known || self.all().iter().any(|target| target.definition.arns().iter().any(|other| other == arn))
+        !is_known || self.main_arn(arn).is_some()
+    }
+
+    /// Returns the main ARN of the target that has this ARN.
+    fn main_arn(&self, arn: &str) -> Option<String> {
+        let has_arn = |target: &Arc<Target>| target.definition.arns().iter().any(|other| other == arn);
+        self.all().into_iter().find(has_arn).map(|target| target.definition.arn())
+    }
+
+    /// Returns the ARN under which lost events of this ARN are counted, unless it is certain that no target has it.
+    pub(super) fn arn_for_losses(&self, arn: &str) -> Option<String> {
+        self.main_arn(arn).or_else(|| self.contains(arn).then(|| arn.to_owned()))
     }
 
     pub(super) fn all(&self) -> Vec<Arc<Target>> {

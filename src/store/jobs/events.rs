@@ -3,6 +3,7 @@
 //!
 //! Each target has a queue of its own, so that events for a target that is away are in nobody's way.
 
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::atomic::Ordering;
 
@@ -47,6 +48,14 @@ pub const LISTENER: &str = "listen:";
 
 /// Name of the system row with the first sequencer of this metadata.
 pub(in crate::store) const SEQUENCER_BASE: &str = "sequencer";
+
+/// Events of reads that are not written yet.
+#[derive(Default)]
+pub(in crate::store) struct ReadEvents {
+    waiting: Vec<DetailedEvent>,
+    /// Numbers of the events for which there was no room, by the ARN of their target.
+    lost: BTreeMap<String, u64>,
+}
 
 /// Number up to which the events in a queue are counted.
 pub(super) const WAITING_MAX: usize = 10_000;
@@ -243,7 +252,7 @@ impl<'a> JobState<'a> {
     pub async fn write_read_events(self) -> Result<(), Error> {
         loop {
             let events: Vec<DetailedEvent> = {
-                let mut waiting = self.store.read_events.lock();
+                let waiting = &mut self.store.read_events.lock().waiting;
                 let count = waiting.len().min(EVENTS_OF_COMMIT);
                 waiting.drain(..count).collect()
             };
@@ -252,8 +261,16 @@ impl<'a> JobState<'a> {
             }
             let mut transaction = Transaction::new();
             events.iter().for_each(|event| transaction.add_detailed_event(event));
-            self.store.try_commit(transaction).await?;
+            if let Err(error) = self.store.try_commit(transaction).await {
+                self.store.read_events.lock().waiting.splice(..0, events);
+                return Err(error);
+            }
         }
+    }
+
+    /// Returns how many events of reads were dropped since the last call, by the ARN of their target.
+    pub(crate) fn take_lost_reads(self) -> BTreeMap<String, u64> {
+        std::mem::take(&mut self.store.read_events.lock().lost)
     }
 
     /// Records that a client has read an object, if a notification rule asks for it. The event waits in memory for a moment, so reads
@@ -291,12 +308,13 @@ impl<'a> JobState<'a> {
         for details in events.iter_mut().filter_map(|event| event.details.as_mut()) {
             (details.range, details.length) = (read.range.clone(), read.length);
         }
-        let mut waiting = self.store.read_events.lock();
+        let mut reads = self.store.read_events.lock();
         for event in events {
-            if waiting.len() >= READS_MAX {
+            if reads.waiting.len() >= READS_MAX {
                 self.store.metrics.events_dropped.inc();
+                *reads.lost.entry(event.event.receiver).or_default() += 1;
             } else {
-                waiting.push(event);
+                reads.waiting.push(event);
             }
         }
         Ok(())

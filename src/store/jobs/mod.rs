@@ -6,6 +6,7 @@ pub(super) mod events;
 pub(super) mod lease;
 pub(super) mod lease_holder;
 pub(super) mod lifecycle;
+mod lost_events;
 pub(super) mod queue_cursor;
 pub(super) mod refused_events;
 pub(super) mod replication;

@@ -167,3 +167,21 @@ fn events_that_nobody_delivers_are_a_problem() {
     assert_eq!(process.s3().put("/photos?notification", "<NotificationConfiguration/>").status, 200);
     process.run_ok(&["status"]);
 }
+
+#[test]
+fn the_status_reports_dropped_events() {
+    let process = Process::start_with(1, &[], &[("HOLDALL_EVENTS_WAITING_MAX", "1000")]);
+    let url = format!("http://{}/", Hook::start("200 OK").address);
+    process.run_ok(&["event-target", "add", "hook", &url]);
+    process.run_ok(&["job", "pause", "event-delivery"]);
+    assert_eq!(process.s3().put("/photos", "").status, 200);
+    assert_eq!(process.s3().put("/photos?notification", rule()).status, 200);
+    for key in 0..1101 {
+        assert_eq!(process.s3().put(&format!("/photos/{key}"), "").status, 200);
+    }
+    let begun = Instant::now();
+    while !process.run(&["status"]).out.contains("the server has dropped") {
+        assert!(begun.elapsed() < TIMEOUT, "{:?}", process.run(&["status"]));
+        std::thread::sleep(Duration::from_millis(500));
+    }
+}
