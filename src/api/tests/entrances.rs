@@ -398,12 +398,13 @@ fn requests_over_the_limit_of_their_address_cause_no_statement() {
         )
     };
     let limiter = &visitor.server.pipeline.gateway.limiter;
-    limiter.configure(&config::Rate { per_address: ONE_BYTE, ..Default::default() }, &[]);
-    let at_start = last_statements();
-    assert_eq!(database.run(visitor.enter(Entrance::Website, true)).status, 404);
-    assert_ne!(last_statements(), at_start, "a request within the limit asks the database");
-    // The store renews its mark in the background, which can fall into one round. A statement of a request would be in all.
+    // The store renews its mark in the background, which can fall into one round. Each round begins with a new limit, so a
+    // statement of a refused request would be in all.
     let is_quiet = |_| {
+        limiter.configure(&config::Rate { per_address: ONE_BYTE, ..Default::default() }, &[]);
+        let at_start = last_statements();
+        assert_eq!(database.run(visitor.enter(Entrance::Website, true)).status, 404);
+        assert_ne!(last_statements(), at_start, "a request within the limit asks the database");
         let before = last_statements();
         for &entrance in Entrance::ALL.iter().cycle().take(200) {
             assert_eq!(database.run(visitor.enter(entrance, true)).status, 503, "{entrance:?}");
