@@ -362,8 +362,27 @@ def before_versioning(_: object) -> None:
         equal(two.client().request("HEAD", f"/old/{one.name}")[0], 404, "the copy of a deleted object")
 
 
+def other_headers(_: object) -> None:
+    """an object from before versioning whose twin at the target has other headers is reported, also after a repair"""
+    with running(2) as (one, two):
+        for site in (two, one):
+            site.ask("PUT", "/old")
+            site.ask("PUT", "/old/same", body=b"x", headers={"content-type": f"text/{site.name}"})
+            site.ask("PUT", "/old", {"versioning": ""}, b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
+        one.command("add", "old", f"http://127.0.0.1:{two.port}/old", "--access-key", ACCESS_KEY, "--secret-key-env", "SECRET")
+        one.settle()
+        equal([failure["key"] for failure in one.failures()], ["same"], "skipped versions")
+        one.command("verify", one.target()["id"], "--repair")
+        one.settle()
+        equal([failure["key"] for failure in one.failures()], ["same"], "skipped versions after a repair")
+        two.ask("DELETE", "/old/same", {"versionId": "null"})
+        one.command("verify", one.target()["id"], "--repair")
+        one.settle()
+        equal((two.ask("HEAD", "/old/same")[0]["content-type"], one.failures()), (f"text/{one.name}", []), "the copy at last")
+
+
 def register() -> None:
     """Adds the checks. The title of each is its docstring."""
     for test in (pause, circle, mesh, locks_of_the_target, unlock_and_delete, changes_of_both_sides, drop, target_away, restored_minio,
-                 marker_twice, suspended_minio, restored_holdall, changed_rules, before_versioning):
+                 marker_twice, suspended_minio, restored_holdall, changed_rules, before_versioning, other_headers):
         check(test.__doc__)(test)

@@ -12,11 +12,11 @@ use bytes::Bytes;
 use super::copier::Change;
 use super::copier::Copier;
 use super::copier::Source;
+use super::new_upload::NewUpload;
 use super::parts::SentPart;
 use super::parts::plan;
 use super::remote::CopyError;
 use super::remote::is_refusal;
-use super::remote::unless_refused;
 use super::remote::version_id;
 use crate::client::ClientError;
 use crate::client::HeaderList;
@@ -114,8 +114,7 @@ impl Copier {
         let old = change.event.copy.clone().filter(|_| change.event.kind != EventType::Delete);
         let own = change.upload.borrow().clone();
         for upload in own.iter().chain(&old) {
-            let request = self.remote.request("DELETE", &change.event.key).with("uploadId", upload);
-            unless_refused(self.remote.send(request).await)?;
+            self.remote.abort_upload(&change.event.key, upload).await?;
         }
         change.upload.replace(None);
         Ok(())
@@ -212,13 +211,14 @@ impl Copier {
             headers.push(text_header("x-amz-checksum-algorithm", checksum.checksum.algorithm().name()));
             headers.push(text_header("x-amz-checksum-type", checksum.kind.name()));
         }
-        let upload = self.remote.create_upload(source.key.as_str(), &source.original, headers).await?;
-        change.upload.replace(Some(upload.clone()));
+        let upload =
+            NewUpload::begin(&self.remote, source.key.as_str(), source.original.clone(), headers).await?;
+        change.upload.replace(Some(upload.id.clone()));
         if let Some(row) = change.rows.first() {
             let noted = change.joined(change.notes.reason.as_deref());
             self.store.job_state().note_upload(row, &noted).await.map_err(CopyError::from)?;
         }
-        Ok(upload)
+        Ok(upload.keep())
     }
 
     async fn copy_part(

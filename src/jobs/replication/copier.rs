@@ -7,7 +7,9 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use super::bandwidth::Bandwidth;
+use super::compare::CopyDifference;
 use super::headers::ORIGINAL_VERSION;
+use super::headers::content_headers;
 use super::remote::CopyError;
 use super::remote::Remote;
 use super::remote::is_missing;
@@ -56,6 +58,10 @@ const LEADING_SLASH: &str =
 /// Reason why a null version is not copied.
 const OTHER_NULL: &str = "the target has another object from before versioning with this key. At one side, copy the \
                           version `null` by its id to a key of your choice, check the copy, and then delete that version";
+
+/// Reason why a repair has no effect.
+const NOT_REPLACED: &str = "the target keeps its different copy, although it has got this version again. Delete that \
+                            version at the target, and repair again";
 
 /// Boxed future of [`ContentKeys::data_key`].
 pub type DataKeyFuture<'a> = Pin<Box<dyn Future<Output = Result<DataKey, String>> + 'a>>;
@@ -316,7 +322,8 @@ impl Copier {
         if source.key.as_str().starts_with('/') && self.remote.is_minio().await? {
             return Ok(Attempt::Skipped(LEADING_SLASH));
         }
-        if self.remote.has_other_null(source.key.as_str(), &source.original).await? {
+        let headers = content_headers(&source.object.record.body, self.remote.kind);
+        if self.remote.has_other_null(source.key.as_str(), &source.original, &headers).await? {
             return Ok(Attempt::Skipped(OTHER_NULL));
         }
         let is_marker = source.object.record.head.is_delete_marker;
@@ -351,7 +358,17 @@ impl Copier {
         if self.remote.kind == TargetKind::Holdall || self.may_drop_metadata(&source.object.record) {
             self.copy_metadata(source, id.as_deref().unwrap_or_default(), &change.notes).await?;
         }
-        Ok(Attempt::Sent(id))
+        match id.as_deref().filter(|_| change.notes.replaces) {
+            Some(id) if self.stays_different(source, id).await? => Ok(Attempt::Skipped(NOT_REPLACED)),
+            _ => Ok(Attempt::Sent(id)),
+        }
+    }
+
+    /// Returns whether a copy that was sent again still differs in its content or its headers.
+    async fn stays_different(&self, source: &Source<'_>, id: &str) -> Result<bool, CopyError> {
+        let Some(copy) = self.remote.version(source.key.as_str(), id).await? else { return Ok(false) };
+        let difference = self.compare((&source.object.record, false), Some(&copy)).await?;
+        Ok(matches!(difference, Some(CopyDifference::Content(_))))
     }
 
     /// Returns whether it is worth a request to look for the copy before it is sent.

@@ -136,7 +136,7 @@ impl Copier {
         let notes = &change.notes;
         let Some((id, original)) = self.deleted_copy(change, notes.copy.as_ref()) else { return Ok(()) };
         if notes.bypass.is_none() && !notes.lifts_hold
-            || self.remote.has_other_null(&change.event.key, &original).await?
+            || self.remote.has_other_null(&change.event.key, &original, &Vec::new()).await?
         {
             return Ok(());
         }
@@ -161,7 +161,7 @@ impl Copier {
         let Some((id, original)) = self.deleted_copy(change, change.event.copy.as_ref()) else {
             return Ok(());
         };
-        if self.remote.has_other_null(key, &original).await? {
+        if self.remote.has_other_null(key, &original, &Vec::new()).await? {
             return Ok(());
         }
         let identity = self.remote.change_identity(&original);

@@ -15,6 +15,7 @@ mod content;
 mod copier;
 mod headers;
 mod metadata;
+mod new_upload;
 mod parts;
 mod queue;
 mod remote;

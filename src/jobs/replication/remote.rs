@@ -3,6 +3,7 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
+use super::headers::different_header;
 use super::transport::TargetTransport;
 use super::watch::Sightings;
 use crate::base::VersionId;
@@ -208,15 +209,22 @@ impl Remote {
     }
 
     /// Returns whether the target has an object of its own in the place of this version. All objects from the time before
-    /// versioning have the same id, so a copy would replace that object, and a deletion would delete it.
-    pub(super) async fn has_other_null(&self, key: &str, original: &Original) -> Result<bool, ClientError> {
+    /// versioning have the same id, so a copy would replace that object, and a deletion would delete it. An object with the
+    /// same content is another one, too, if it lacks one of these `headers`.
+    pub(super) async fn has_other_null(
+        &self,
+        key: &str,
+        original: &Original,
+        headers: &HeaderList,
+    ) -> Result<bool, ClientError> {
         if !original.version.is_null() || !self.kind.keeps_versions() {
             return Ok(false);
         }
         let has_status =
             |error: &ClientError, status| error.reply().is_some_and(|reply| reply.response.status == status);
         match self.head(key, "null").await {
-            Ok(found) => Ok(found.header("etag").and_then(|etag| etag.parse().ok()) != original.etag),
+            Ok(found) => Ok(found.header("etag").and_then(|etag| etag.parse().ok()) != original.etag
+                || different_header(headers, &found).is_some()),
             // Only the original of a delete marker has this ETag.
             Err(error) if has_status(&error, 405) => Ok(original.etag != Some(ETag::plain([0; 16]))),
             Err(error) if has_status(&error, 404) => Ok(false),
@@ -291,6 +299,11 @@ impl Remote {
         let created = document(&self.create(request, original).await?)?;
         let upload = created.text_of("UploadId").map(|upload| upload.trim().to_owned());
         upload.ok_or_else(|| ClientError::Unavailable("the response has no UploadId".to_owned()))
+    }
+
+    /// Aborts an upload, unless it has ended, or the credentials may not abort it.
+    pub(super) async fn abort_upload(&self, key: &str, upload: &str) -> Result<(), ClientError> {
+        unless_refused(self.send(self.request("DELETE", key).with("uploadId", upload)).await).map(drop)
     }
 
     /// Returns the parts that an upload already has; `None` if the upload no longer exists.
