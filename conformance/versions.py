@@ -1,6 +1,7 @@
 """Compares all versions of a bucket on two servers: ids, order, dates, ETags, metadata, tags, locks and content."""
 
 import hashlib
+import select
 from collections.abc import Iterable
 
 from checks import equal
@@ -21,6 +22,9 @@ Version = tuple[str, str, bool, str, str, str]
 def ask(client: Client, method: str, path: str, query: dict[str, str] | None = None, body: bytes = b"",
         headers: dict[str, str] | None = None) -> tuple[dict[str, str], bytes]:
     """Sends a request that must succeed."""
+    # MinIO closes a connection that was idle for half a minute. Such a socket is readable.
+    if client.connection.sock and select.select([client.connection.sock], [], [], 0)[0]:
+        client.connection.close()
     status, found, answer = client.request(method, path, query, body, headers)
     true(status < 300, f"{method} {path} {query}: {status} {answer[:300]!r}")
     return {name.lower(): value for name, value in found.items()}, answer
