@@ -381,8 +381,33 @@ def other_headers(_: object) -> None:
         equal((two.ask("HEAD", "/old/same")[0]["content-type"], one.failures()), (f"text/{one.name}", []), "the copy at last")
 
 
+def old_target_of_a_new_site(_: object) -> None:
+    """a target that has older tags and locks than the replicas of a new site is reported, until `verify --repair`"""
+    with running(4) as (lost, second, new, third):
+        targets = [lost.copy_to(site.port) for site in (second, third)]
+        put(lost, "a")
+        put(lost, "b")
+        put(lost, "same")
+        lost.settle()
+        for target in targets:
+            lost.command("remove", target)
+        update(second, "a", "tagging", tagging({"new": "tag"}))
+        update(second, "b", "legal-hold", legal_hold("ON"))
+        second.copy_to(new.port)
+        second.settle()
+        target = new.copy_to(third.port)
+        new.drain()
+        equal(sorted(failure["key"] for failure in new.failures()), ["a", "b"], "refused changes")
+        new.command("verify", target, "--repair")
+        new.drain()
+        new.job("start")
+        new.settle()
+        equal(list(map(str, compare(Reader(new.port).read(), Reader(third.port).read(), "Holdall"))), [], "differences")
+
+
 def register() -> None:
     """Adds the checks. The title of each is its docstring."""
     for test in (pause, circle, mesh, locks_of_the_target, unlock_and_delete, changes_of_both_sides, drop, target_away, restored_minio,
-                 marker_twice, suspended_minio, restored_holdall, changed_rules, before_versioning, other_headers):
+                 marker_twice, suspended_minio, restored_holdall, changed_rules, before_versioning, other_headers,
+                 old_target_of_a_new_site):
         check(test.__doc__)(test)

@@ -75,6 +75,7 @@ KEYS = {
     "a/../b": "#/a/../b",
     "a/./b": "#/./b",
     "leading slash": "/#",
+    "suffix of MinIO's folders": "#__XLDIR__",
     "trailing slash": "#/",
     "tab and line ends": "#a\tb\nc\rd",
     "control characters": "#\x01\x1f\x7f",

@@ -32,6 +32,7 @@ KNOWN = [
     Known(MINIO, {"key": ("a/../b", "a/./b")}, "XMinioInvalidResourceName", "MinIO stores keys as paths, without `.` and `..`"),
     Known(MINIO, {"key": ("a//b", "long segment")}, "XMinioInvalidObjectName", "MinIO stores keys as paths, with names of 1 to 255 bytes"),
     Known(MINIO, {"key": ("leading slash",)}, "slash", "MinIO would remove the leading slash, and write another key"),
+    Known(MINIO, {"key": ("suffix of MinIO's folders",)}, "__XLDIR__", "MinIO would read the suffix as a slash, and write another key"),
     Known(MINIO, {"key": ("trailing slash",), "shape": WITH_PARTS}, "XMinioInvalidObjectName",
           "MinIO takes a key with a trailing slash for a folder, which cannot have parts"),
     Known(MINIO, {"tags": ("Unicode",)}, "InvalidTag", "MinIO allows only ASCII in tags"),

@@ -318,7 +318,10 @@ fn description(command: &Command, report: &TargetReport) -> Vec<String> {
                 "{checked}: {missing} are missing at the target, {different} are different, {extra} are only there."
             ));
             if pass.repair && *queued > 0 {
-                text.push(format!("{} copied again.", human::count(*queued, "version is", "versions are")));
+                text.push(format!(
+                    "{} for a new copy.",
+                    human::count(*queued, "version waits", "versions wait")
+                ));
             }
             text
         }

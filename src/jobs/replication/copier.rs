@@ -13,10 +13,12 @@ use super::headers::content_headers;
 use super::remote::CopyError;
 use super::remote::Remote;
 use super::remote::is_missing;
+use super::remote::is_renamed_by_minio;
 use super::remote::unless_refused;
 use super::remote::version_id;
 use crate::auth::Secret;
 use crate::base::Timestamp;
+use crate::client::ClientError;
 use crate::client::text_header;
 use crate::crypto::DataKey;
 use crate::meta::RowKey;
@@ -52,8 +54,8 @@ const LOOK_FIRST_BYTES: u64 = 1 << 20;
 const OVERTAKEN: &str = "the target has a later version, and would make this older one the latest";
 
 /// Reason why a key is not copied to MinIO.
-const LEADING_SLASH: &str =
-    "MinIO would drop the slash at the beginning of the key, and change another object";
+const RENAMED_KEY: &str = "MinIO would drop the slash at the beginning of the key or read `__XLDIR__` at its end as a slash, \
+                           and change another object";
 
 /// Reason why a null version is not copied.
 const OTHER_NULL: &str = "the target has another object from before versioning with this key. At one side, copy the \
@@ -319,8 +321,8 @@ impl Copier {
 
     /// Copies a version, or only its metadata.
     async fn attempt(&self, change: &Change, source: &Source<'_>) -> Result<Attempt, CopyError> {
-        if source.key.as_str().starts_with('/') && self.remote.is_minio().await? {
-            return Ok(Attempt::Skipped(LEADING_SLASH));
+        if is_renamed_by_minio(source.key.as_str()) && self.remote.is_minio().await? {
+            return Ok(Attempt::Skipped(RENAMED_KEY));
         }
         let headers = content_headers(&source.object.record.body, self.remote.kind);
         if self.remote.has_other_null(source.key.as_str(), &source.original, &headers).await? {
@@ -341,6 +343,7 @@ impl Copier {
             self.abort_upload(change).await?;
             if !is_marker {
                 self.copy_metadata(source, &id, &change.notes).await?;
+                self.check_found_copy(change, source, &id).await?;
             }
             return Ok(Attempt::Found(Some(id)));
         }
@@ -358,17 +361,41 @@ impl Copier {
         if self.remote.kind == TargetKind::Holdall || self.may_drop_metadata(&source.object.record) {
             self.copy_metadata(source, id.as_deref().unwrap_or_default(), &change.notes).await?;
         }
-        match id.as_deref().filter(|_| change.notes.replaces) {
-            Some(id) if self.stays_different(source, id).await? => Ok(Attempt::Skipped(NOT_REPLACED)),
-            _ => Ok(Attempt::Sent(id)),
+        if let Some(id) = id.as_deref().filter(|_| change.notes.replaces)
+            && let Some(CopyDifference::Content(_)) = self.difference(source, id).await?
+        {
+            return Ok(Attempt::Skipped(NOT_REPLACED));
+        }
+        Ok(Attempt::Sent(id))
+    }
+
+    /// Refuses a copy that the target had already, if it differs from an existing version that came from another site. That site
+    /// may have changed the tags and locks, and this one does not know when. So only an operator can say which side is right.
+    async fn check_found_copy(
+        &self,
+        change: &Change,
+        source: &Source<'_>,
+        id: &str,
+    ) -> Result<(), CopyError> {
+        let replication = source.object.record.body.replication.as_ref();
+        if change.event.rule != EXISTING || !replication.is_some_and(|of| of.is_replica || of.is_imported) {
+            return Ok(());
+        }
+        match self.difference(source, id).await? {
+            Some(CopyDifference::Content(what) | CopyDifference::Metadata(what)) => {
+                Err(CopyError::Refused(format!(
+                    "the target had this version already, with different {what}; `holdall replication verify {} --repair` sends it again",
+                    self.id
+                )))
+            }
+            _ => Ok(()),
         }
     }
 
-    /// Returns whether a copy that was sent again still differs in its content or its headers.
-    async fn stays_different(&self, source: &Source<'_>, id: &str) -> Result<bool, CopyError> {
-        let Some(copy) = self.remote.version(source.key.as_str(), id).await? else { return Ok(false) };
-        let difference = self.compare((&source.object.record, false), Some(&copy)).await?;
-        Ok(matches!(difference, Some(CopyDifference::Content(_))))
+    /// Compares a version with the copy that has this id.
+    async fn difference(&self, source: &Source<'_>, id: &str) -> Result<Option<CopyDifference>, ClientError> {
+        let copy = self.remote.version(source.key.as_str(), id).await?;
+        self.compare((&source.object.record, false), copy.as_ref()).await
     }
 
     /// Returns whether it is worth a request to look for the copy before it is sent.

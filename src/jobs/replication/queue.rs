@@ -247,9 +247,14 @@ impl Window {
         while let Some((_, other)) = self.waiting.get(index).filter(|_| event.kind != EventType::Delete) {
             if other.key != event.key {
                 index += 1;
-            } else if other.version == event.version && other.kind != EventType::Delete {
+                continue;
+            }
+            // A change has only one upload, so the second one would stay at the target.
+            let later = ChangeNotes::of(other);
+            let has_two_uploads = notes.upload.is_some() && later.upload.is_some();
+            if other.version == event.version && other.kind != EventType::Delete && !has_two_uploads {
                 has_content |= other.kind == EventType::Put;
-                notes.join(ChangeNotes::of(other));
+                notes.join(later);
                 rows.extend(self.waiting.remove(index).map(|(row, _)| row));
             } else {
                 break;

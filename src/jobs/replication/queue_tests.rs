@@ -61,3 +61,15 @@ fn changes_of_one_version_are_copied_together_and_those_of_a_key_in_order() {
     }
     assert!(window.waiting.is_empty());
 }
+
+#[test]
+fn changes_with_different_uploads_are_not_joined() {
+    let mut window = window(&[("a", 1, EventType::Put); 2]);
+    for ((_, event), upload) in window.waiting.iter_mut().zip(["one", "two"]) {
+        *event =
+            ChangeNotes { upload: Some(upload.to_owned()), ..ChangeNotes::default() }.attach(event.clone());
+    }
+    for upload in ["one", "two"] {
+        assert_eq!(window.next(&HashSet::new(), false, true).unwrap().upload.take().unwrap(), upload);
+    }
+}

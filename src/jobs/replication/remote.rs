@@ -69,6 +69,11 @@ pub(super) fn is_missing(error: &ClientError) -> bool {
     matches!(error.code(), "NoSuchVersion" | "NoSuchKey")
 }
 
+/// Returns whether MinIO would take this key for that of another object.
+pub(super) fn is_renamed_by_minio(key: &str) -> bool {
+    key.starts_with('/') || key.ends_with("__XLDIR__")
+}
+
 /// Turns a refusal into `None`.
 pub(super) fn unless_refused<T>(result: Result<T, ClientError>) -> Result<Option<T>, ClientError> {
     result.map(Some).or_else(|error| if is_refusal(&error) { Ok(None) } else { Err(error) })

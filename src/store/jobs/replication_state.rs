@@ -165,10 +165,12 @@ impl JobState<'_> {
                     return Ok(true);
                 }
             }
-            // A pass may still put the version into the queue.
-            let is_due = !self.replication_state(&target.id).await?.due.is_empty();
-            let scan = self.replication_scan(&target.id).await?;
-            if is_due || scan.is_some_and(|scan| scan.is_running() && scan.copies()) {
+            // A pass may still put the version into the queue, and a comparison may have found that the target has lost it.
+            let (scan, state) =
+                (self.replication_scan(&target.id).await?, self.replication_state(&target.id).await?);
+            let is_passing =
+                scan.is_some_and(|scan| scan.is_running() && (scan.copies() || state.pass.differences > 0));
+            if is_passing || !state.due.is_empty() || state.differences > 0 {
                 return Ok(true);
             }
         }
