@@ -141,8 +141,8 @@ class Mqtt(Program):
 class Nats(Program):
     """NATS with a stream of JetStream."""
 
-    def __init__(self, folder: pathlib.Path):
-        port = free_port()
+    def __init__(self, folder: pathlib.Path, **limits: int):
+        port, self.limits = free_port(), limits
         super().__init__(["nats-server", "-js", "-sd", str(folder), "-a", "127.0.0.1", "-p", str(port)], folder / "nats.log",
                          environment_of("programs.sh", *PROGRAMS), port)
         self.url = f"nats://127.0.0.1:{port}/{NAME}"
@@ -152,7 +152,7 @@ class Nats(Program):
         """Starts the broker, and creates the stream unless it exists."""
         super().start()
         self._ask(f"$JS.API.STREAM.CREATE.{NAME}", {"name": NAME, "subjects": [NAME], "storage": "file", "retention": "limits",
-                                                   "discard": "old", "num_replicas": 1, "duplicate_window": 120_000_000_000})
+                                                   "discard": "old", "num_replicas": 1, "duplicate_window": 120_000_000_000, **self.limits})
 
     def messages(self) -> list[dict]:
         """Returns all messages of the stream."""

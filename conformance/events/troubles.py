@@ -21,6 +21,7 @@ from collections.abc import Iterator
 from brokers import NAME
 from brokers import PROGRAMS
 from brokers import Amqp
+from brokers import Nats
 from brokers import Program
 from checks import equal
 from checks import true
@@ -88,6 +89,21 @@ class Sender:
         client = self._client()
         for number in numbers:
             equal(client.request("PUT", f"/{name}/{number}", body=b"x")[0], 200, "PutObject")
+
+    def write_large(self, name: str) -> None:
+        """Causes an event of more than 2 KiB for the object `large`."""
+        equal(self._client().request("PUT", f"/{name}/large", headers={"x-amz-meta-text": "x" * 1900})[0], 200, "PutObject")
+
+    def refuses_only_the_large_one(self, name: str) -> None:
+        """Checks that a large event among small ones is set aside, and can be dropped."""
+        self.command("job", "pause", "event-delivery")
+        self.write(name, range(100, 105))
+        self.write_large(name)
+        self.write(name, range(105, 250))
+        self.command("job", "resume", "event-delivery")
+        self._until(name, "the refusal", lambda target: (target["waiting"], target["refused"]) == (1, 1))
+        equal(self.command("event-target", "drop", name, "--object", f"{name}/large").returncode, 0, "the exit code of drop")
+        self.until_delivered(name)
 
     def command(self, *words: str) -> subprocess.CompletedProcess[str]:
         """Runs a command of Holdall for this server."""
@@ -214,8 +230,20 @@ def nats_certificates(folder: pathlib.Path) -> None:
         true(done.returncode != 0 and "jet_stream" in done.stderr, f"event-target add names the parameter: {done}")
 
 
+def nats_sizes(folder: pathlib.Path) -> None:
+    """an event that is too large for the stream or for the server blocks no other event"""
+    broker, port = Nats(folder, max_msg_size=2048), free_port()
+    (folder / "small.conf").write_text(f'listen: "127.0.0.1:{port}"\nmax_payload: 2048\n', encoding="utf-8")
+    small = Program(["nats-server", "-c", str(folder / "small.conf")], folder / "small.log", environment_of("programs.sh", *PROGRAMS), port)
+    targets = {"stream": broker.url, "server": f"nats://127.0.0.1:{port}/{NAME}?jetstream=false"}
+    with running(broker, small), sending(folder, targets) as sender:
+        for name in targets:
+            sender.refuses_only_the_large_one(name)
+        equal(len(broker.messages()), 150, "messages in the stream")
+
+
 def rabbitmq_alarm(folder: pathlib.Path) -> None:
-    """a memory alarm costs no connection and no duplicate; a wrong password and a missing queue are named"""
+    """a memory alarm costs no connection and no duplicate; a wrong password, a missing queue and a large event are named"""
     broker = Amqp(folder)
     relay = Relay(broker.port)
     control = [str(pathlib.Path(broker.process.command[0]).with_name("rabbitmqctl")), "set_vm_memory_high_watermark"]
@@ -245,6 +273,10 @@ def rabbitmq_alarm(folder: pathlib.Path) -> None:
         broker.start()
         sender.until_delivered("alarm")
         equal([message["Key"] for message in broker.messages()[10:]], ["alarm/10"], "the queue after a restart")
+        run([control[0], "eval", "persistent_term:put(max_message_size, 2048), application:set_env(rabbit, max_message_size, 2048)."],
+            broker.process.environment)
+        run([control[0], "close_all_connections", "a new limit"], broker.process.environment)
+        sender.refuses_only_the_large_one("alarm")
 
 
 class KafkaPair:
@@ -343,4 +375,4 @@ def elects(pair: KafkaPair) -> bool:
 
 # The docstring of each function is the title of its check.
 TROUBLES: dict[str, list[Callable[[pathlib.Path], None]]] = {
-    "mqtt": [mosquitto_permissions, old_mqtt], "nats": [nats_certificates], "amqp": [rabbitmq_alarm], "kafka": [kafka_cluster]}
+    "mqtt": [mosquitto_permissions, old_mqtt], "nats": [nats_certificates, nats_sizes], "amqp": [rabbitmq_alarm], "kafka": [kafka_cluster]}

@@ -374,11 +374,14 @@ def other_headers(_: object) -> None:
         equal([failure["key"] for failure in one.failures()], ["same"], "skipped versions")
         one.command("verify", one.target()["id"], "--repair")
         one.settle()
-        equal([failure["key"] for failure in one.failures()], ["same"], "skipped versions after a repair")
+        one.job("start")
+        until("the version is listed once", lambda: [failure["key"] for failure in one.failures()] == ["same"])
         two.ask("DELETE", "/old/same", {"versionId": "null"})
         one.command("verify", one.target()["id"], "--repair")
         one.settle()
-        equal((two.ask("HEAD", "/old/same")[0]["content-type"], one.failures()), (f"text/{one.name}", []), "the copy at last")
+        equal(two.ask("HEAD", "/old/same")[0]["content-type"], f"text/{one.name}", "the copy at last")
+        one.job("start")
+        until("the status is healthy", lambda: one.status()["healthy"])
 
 
 def old_target_of_a_new_site(_: object) -> None:

@@ -64,6 +64,8 @@ pub(super) struct OpenChannel {
     answers: mpsc::UnboundedReceiver<Answer>,
     /// Number of messages that were sent.
     sent: u64,
+    /// `true` if the broker has closed the channel to refuse a message that is too large.
+    is_closed: bool,
 }
 
 struct Answers(mpsc::UnboundedSender<Answer>);
@@ -190,6 +192,10 @@ impl Amqp {
                     failure = Some(self.no_queue());
                 }
                 Answer::Returned(None) => return Err(BrokerError::Broken(self.no_queue())),
+                Answer::Closed(reason) if reason.contains("message size") => {
+                    open.is_closed = true;
+                    return Err(BrokerError::Refused(reason));
+                }
                 Answer::Closed(reason) => return Err(BrokerError::Broken(reason)),
             }
         }
@@ -229,7 +235,7 @@ impl Broker for Amqp {
         channel.register_callback(Answers(sender)).await.map_err(|error| error.to_string())?;
         let confirm = channel.confirm_select(ConfirmSelectArguments::default()).await;
         confirm.map_err(|error| error.to_string())?;
-        Ok(OpenChannel { connection, channel, answers, sent: 0 })
+        Ok(OpenChannel { connection, channel, answers, sent: 0, is_closed: false })
     }
 
     async fn publish(
@@ -238,6 +244,9 @@ impl Broker for Amqp {
         messages: &[Message],
         receipts: &Receipts,
     ) -> Result<(), BrokerError> {
+        if open.is_closed {
+            return Err(BrokerError::Broken("the channel is closed".to_owned()));
+        }
         let mut waiting = BTreeMap::new();
         for message in messages {
             let mut properties = BasicProperties::default();

@@ -1,13 +1,16 @@
 //! NATS: a stream of JetStream stores the messages, and drops repeated ones by their id.
 
+use std::error::Error as _;
+
 use async_nats::Client;
 use async_nats::ConnectOptions;
 use async_nats::Event;
 use async_nats::HeaderMap;
 use async_nats::jetstream;
+use async_nats::jetstream::context::PublishError;
 use async_nats::jetstream::context::PublishErrorKind;
 use futures_util::StreamExt as _;
-use futures_util::future::try_join_all;
+use futures_util::future::join_all;
 use tokio::sync::mpsc;
 
 use super::Tls;
@@ -34,29 +37,48 @@ impl Nats {
         Self { target, tls, is_stored }
     }
 
-    async fn store(&self, client: &Client, messages: &[Message]) -> Result<(), BrokerError> {
+    /// Stores messages in the stream. One that is too large does not stop the others.
+    async fn store(
+        &self,
+        client: &Client,
+        messages: &[Message],
+        receipts: &Receipts,
+    ) -> Result<(), BrokerError> {
         let context = jetstream::new(client.clone());
         let mut confirmations = Vec::new();
         for message in messages {
             let mut headers = HeaderMap::new();
             headers.insert(async_nats::header::NATS_MESSAGE_ID, message.id.as_str());
-            let sent =
-                context.publish_with_headers(self.target.path.clone(), headers, message.body.clone().into());
-            confirmations.push(sent.await.map_err(|error| self.explain(&error))?);
+            let sent = context
+                .publish_with_headers(self.target.path.clone(), headers, message.body.clone().into())
+                .await;
+            confirmations.push(async move { sent?.await.map(|_| receipts.confirm(message)) });
         }
-        let confirmations = confirmations.into_iter().map(IntoFuture::into_future);
-        try_join_all(confirmations).await.map(drop).map_err(|error| self.explain(&error))
+        let errors = join_all(confirmations).await.into_iter().filter_map(Result::err);
+        errors.min_by_key(is_too_large).map_or(Ok(()), |error| Err(self.explain(&error)))
     }
 
-    fn explain(&self, error: &jetstream::context::PublishError) -> BrokerError {
-        BrokerError::Broken(match error.kind() {
-            PublishErrorKind::StreamNotFound => format!(
-                "no stream of JetStream stores the subject {}; create one, or add ?jetstream=false to the URL of the target",
-                self.target.path
-            ),
-            _ => error.to_string(),
-        })
+    fn explain(&self, error: &PublishError) -> BrokerError {
+        let subject = &self.target.path;
+        match error.kind() {
+            _ if is_too_large(error) => BrokerError::Refused(error.to_string()),
+            PublishErrorKind::StreamNotFound => BrokerError::Broken(format!(
+                "no stream of JetStream stores the subject {subject}; create one, or add ?jetstream=false to the URL of the target"
+            )),
+            PublishErrorKind::TimedOut => BrokerError::Broken(format!(
+                "JetStream did not confirm in time; the account must be allowed to publish to {subject} and to subscribe to {INBOXES}>"
+            )),
+            _ => BrokerError::Broken(error.to_string()),
+        }
     }
+}
+
+/// Returns whether a message exceeds the limit of the server or that of the stream.
+fn is_too_large(error: &PublishError) -> bool {
+    let of_stream = error.source().and_then(|source| source.downcast_ref::<jetstream::Error>());
+    error.kind() == PublishErrorKind::MaxPayloadExceeded
+        || of_stream
+            .is_some_and(|error| error.error_code() == jetstream::ErrorCode::STREAM_MESSAGE_EXCEEDS_MAXIMUM)
 }
 
 /// Maximum number of errors that wait in memory. A call sends fewer messages.
@@ -130,17 +152,26 @@ impl Broker for Nats {
         &self,
         connection: &mut Connection,
         messages: &[Message],
-        _: &Receipts,
+        receipts: &Receipts,
     ) -> Result<(), BrokerError> {
         let client = &connection.client;
         if self.is_stored {
-            return self.store(client, messages).await;
+            return self.store(client, messages, receipts).await;
         }
-        for message in messages {
+        let size_max = client.max_payload();
+        let fitting = || messages.iter().filter(|message| message.body.len() <= size_max);
+        for message in fitting() {
             let sent = client.publish(self.target.path.clone(), message.body.clone().into()).await;
             sent.map_err(|error| BrokerError::Broken(error.to_string()))?;
         }
-        connection.echo().await.map_err(BrokerError::Broken)
+        connection.echo().await.map_err(BrokerError::Broken)?;
+        fitting().for_each(|message| receipts.confirm(message));
+        match fitting().count() == messages.len() {
+            true => Ok(()),
+            false => Err(BrokerError::Refused(format!(
+                "the message exceeds the server's max_payload of {size_max} bytes"
+            ))),
+        }
     }
 }
 

@@ -74,6 +74,12 @@ impl Broker for Redis {
         }
         let sent: Result<(), redis::RedisError> = pipe.query_async(connection).await;
         // After a failover, only a new connection reaches the server that takes writes.
-        sent.map_err(|error| BrokerError::Broken(error.to_string()))
+        sent.map_err(|error| {
+            // The error of a pipeline repeats the reason for each command.
+            let reasons = error.to_string();
+            BrokerError::Broken(
+                reasons.split_once(", (Index ").map_or(&*reasons, |(first, _)| first).to_owned(),
+            )
+        })
     }
 }

@@ -1,11 +1,15 @@
 //! Decides from the status of the server whether it is healthy, and how far a change of the volumes has
 //! progressed. Pure.
 
+use std::time::Duration;
+
 use super::wire::EventTarget;
 use super::wire::Job;
 use super::wire::Progress;
 use super::wire::Redundancy;
 use super::wire::Volume;
+use crate::base::Timestamp;
+use crate::s3::date;
 
 /// Advice after a scrub that found problems. Its result stays in the reasons until the next scrub ends.
 const SCRUB_AGAIN: &str = "run `holdall job start scrub` after the repair to check again";
@@ -87,6 +91,22 @@ pub(super) fn failing_event_targets(targets: &[EventTarget]) -> Vec<String> {
     let reason = |target: &EventTarget| {
         let (arn, waiting, why) = (&target.arn, target.waiting, target.last_error.as_ref()?);
         Some(format!("{} for {arn}: {why}", count(waiting, "event waits", "events wait")))
+    };
+    targets.iter().filter_map(reason).collect()
+}
+
+/// Returns a reason for each target without an error that has taken no event in the last minute, although one has waited long.
+pub(super) fn stalled_event_targets(targets: &[EventTarget], now: Timestamp) -> Vec<String> {
+    const WAIT_MAX: Duration = Duration::from_secs(120);
+    let reason = |target: &EventTarget| {
+        let (arn, oldest) = (&target.arn, target.oldest.as_ref()?);
+        let is_idle = target.last_error.is_none() && target.rate <= 0.0;
+        (is_idle && now.since(date::parse_iso(oldest)?) > WAIT_MAX).then(|| {
+            let waiting = count(target.waiting, "event waits", "events wait");
+            format!(
+                "{waiting} for {arn} since {oldest}, and the target has confirmed none in the last minute"
+            )
+        })
     };
     targets.iter().filter_map(reason).collect()
 }

@@ -137,3 +137,23 @@ fn only_changed_volumes_have_progress() {
     let waiting = progress(&draining, None, &jobs, &redundancy()).unwrap();
     assert_eq!((waiting.done, waiting.job.as_str()), (false, "metadata"));
 }
+
+#[test]
+fn a_target_that_confirms_nothing_for_long_is_a_problem() {
+    let reasons = |seconds, rate| {
+        let target = EventTarget {
+            id: "hook".to_owned(),
+            arn: "arn".to_owned(),
+            hosts: Vec::new(),
+            setting: None,
+            waiting: 3,
+            oldest: Some(date::iso(Timestamp::from_secs(1000))),
+            delivered: 0,
+            rate,
+            last_delivered: None,
+            last_error: None,
+        };
+        stalled_event_targets(&[target], Timestamp::from_secs(1000 + seconds)).len()
+    };
+    assert_eq!([reasons(120, 0.0), reasons(121, 0.0), reasons(9000, 0.1)], [0, 1, 0]);
+}

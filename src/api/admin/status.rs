@@ -16,6 +16,8 @@ use crate::store;
 use crate::store::Store;
 use crate::store::differing_settings;
 use crate::store::records::BucketNotifications;
+use crate::sys::clock::Clock as _;
+use crate::sys::clock::SystemClock;
 
 pub(super) async fn status(request: &AdminRequest<'_>) -> Result<FullStatus, AdminError> {
     let backend = &request.state.backend;
@@ -56,10 +58,11 @@ async fn add_rows(
     });
     reasons.extend(health::missing_metadata_replicas(volumes, backend.metadata_replicas_max()));
     reasons.extend(health::failing_event_targets(event_targets));
-    reasons.extend(health::paused_events(event_targets, jobs));
+    let stalled = || health::stalled_event_targets(event_targets, SystemClock.now());
+    reasons.extend(health::paused_events(event_targets, jobs).map_or_else(stalled, |paused| vec![paused]));
     if let Some(store) = request.state.store.upgrade() {
         reasons.extend(events_without_target(&store, event_targets).await?);
-        reasons.extend(lost_events(&store, event_targets).await?);
+        reasons.extend(lost_events(&store).await?);
     }
     let targets = report(request, backend.replication(ReplicationCommand::List).await?).await?.targets;
     reasons.extend(targets.into_iter().flat_map(|target| target.problems));
@@ -67,11 +70,11 @@ async fn add_rows(
 }
 
 /// Returns a reason for each target that has lost events in the last day.
-async fn lost_events(store: &Store, targets: &[wire::EventTarget]) -> Result<Vec<String>, store::Error> {
+async fn lost_events(store: &Store) -> Result<Vec<String>, store::Error> {
     let mut reasons = Vec::new();
-    for wire::EventTarget { arn, .. } in targets {
-        let Some(lost) = store.job_state().lost_events(arn).await? else { continue };
-        let (events, last) = (health::count(lost.count, "event", "events"), date::iso(lost.last));
+    for lost in store.job_state().lost_events().await? {
+        let (arn, events, last) =
+            (&lost.arn, health::count(lost.count, "event", "events"), date::iso(lost.last));
         reasons.push(format!(
             "the server has dropped {events} for {arn}, the last at {last}, because too many waited or they waited too long; this report ends a day later"
         ));

@@ -30,8 +30,8 @@ fn reads_without_room_count_as_lost_events() {
     with_targets(async |fixture, _, job| {
         read(&fixture, 20_003).await;
         job.save_lost_reads().await.unwrap();
-        let lost = fixture.store.job_state().lost_events("arn:minio:sqs::one:webhook").await.unwrap();
-        assert_eq!(lost.unwrap().count, 3);
+        let lost = fixture.store.job_state().lost_events().await.unwrap();
+        assert_eq!((&*lost[0].arn, lost[0].count), ("arn:minio:sqs::one:webhook", 3));
     });
 }
 

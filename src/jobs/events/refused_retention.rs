@@ -37,7 +37,7 @@ impl RefusedRetention {
         store: &Store,
         targets: &EventTargets,
         now: Timestamp,
-        limits: impl Fn(&str) -> EventLimits,
+        limits: EventLimits,
     ) -> Result<bool, Error> {
         if self.idle_steps > 0 {
             self.idle_steps -= 1;
@@ -51,17 +51,14 @@ impl RefusedRetention {
             let surplus = self.surplus.get_mut(&arn).and_then(|counts| counts.get_mut(&at.as_secs()));
             let is_surplus =
                 surplus.is_some_and(|count| std::mem::replace(count, count.saturating_sub(1)) > 0);
-            if is_surplus || now.since(at) > limits(&arn).keep {
+            if is_surplus || now.since(at) > limits.keep {
                 expired.entry(arn).or_default().push(row);
             } else {
                 *self.counted.entry(arn).or_default().entry(at.as_secs()).or_default() += 1;
             }
         }
         if self.after.is_none() {
-            let surplus = |(arn, counts): (String, _)| {
-                let oldest = oldest(counts, limits(&arn).waiting_max);
-                (arn, oldest)
-            };
+            let surplus = |(arn, counts)| (arn, oldest(counts, limits.waiting_max));
             self.surplus = std::mem::take(&mut self.counted).into_iter().map(surplus).collect();
             let pages = std::mem::take(&mut self.pages);
             self.idle_steps = if self.has_surplus() { 0 } else { pages / PAGES_OF_PAUSE };

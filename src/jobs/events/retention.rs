@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use super::refused_retention::RefusedRetention;
 use super::status::EventTargets;
+use crate::base::Timestamp;
 use crate::config::LiveSetting;
 use crate::jobs::JobControl;
 use crate::jobs::worker::Job;
@@ -15,6 +16,7 @@ use crate::jobs::worker::StepFuture;
 use crate::meta::RowKey;
 use crate::meta::Stored;
 use crate::meta::records::Event;
+use crate::s3::notification::LOCAL_TARGET;
 use crate::store::Error;
 use crate::store::LISTENER;
 use crate::store::Store;
@@ -32,7 +34,7 @@ pub struct EventLimits {
     pub waiting_max: usize,
 }
 
-/// Limits for events whose target is not defined.
+/// Limits for events whose target has been missing for a day.
 const WITHOUT_TARGET: EventLimits =
     EventLimits { keep: Duration::from_secs(24 * 3600), waiting_max: 100_000 };
 
@@ -47,6 +49,8 @@ pub struct EventRetentionJob {
     limits: LiveSetting<EventLimits>,
     /// Counters of the queues by the ARN of their target.
     counters: BTreeMap<String, Counter>,
+    /// Times since which this job has seen events wait for ARNs that no target has.
+    missing_since: BTreeMap<String, Timestamp>,
     refused: RefusedRetention,
 }
 
@@ -130,6 +134,7 @@ impl EventRetentionJob {
             targets,
             limits: limits.into(),
             counters: BTreeMap::new(),
+            missing_since: BTreeMap::new(),
             refused: RefusedRetention::default(),
         }
     }
@@ -140,24 +145,40 @@ impl EventRetentionJob {
         let copied = self.store.job_state().replication_targets().await?;
         awaited.retain(|arn| !copied.iter().any(|target| arn.starts_with(&target.record.arn())));
         self.counters.retain(|arn, _| awaited.contains(arn));
+        self.missing_since.retain(|arn, _| awaited.contains(arn) && !self.targets.contains(arn));
         let mut step = Step::Idle;
         for arn in awaited {
+            if !self.targets.contains(&arn) {
+                self.missing_since.entry(arn.clone()).or_insert(self.clock.now());
+            }
             if self.trim(arn).await? == Step::Busy {
                 step = Step::Busy;
             }
         }
-        let limits = |arn: &str| if self.targets.contains(arn) { self.limits.get() } else { WITHOUT_TARGET };
-        let is_behind = self.refused.advance(&self.store, &self.targets, self.clock.now(), limits).await?;
+        // Only a target that has existed can have refused events, so they keep its limits.
+        let is_behind =
+            self.refused.advance(&self.store, &self.targets, self.clock.now(), self.limits.get()).await?;
         Ok(if is_behind { Step::Busy } else { step })
+    }
+
+    /// Returns the limits of a queue. A target can be missing by mistake, as after a start without its settings. So its events stay
+    /// for a day from then on, however old they are.
+    fn limits_of(&self, arn: &str) -> EventLimits {
+        let limits = self.limits.get();
+        match self.missing_since.get(arn) {
+            _ if arn.starts_with(LISTENER) => LISTENING,
+            Some(since) if self.clock.now().since(*since) > WITHOUT_TARGET.keep => WITHOUT_TARGET,
+            // Any owner of a bucket can write rules with ARNs of AWS, and so create queues.
+            Some(_) if !arn.starts_with(LOCAL_TARGET) => {
+                EventLimits { waiting_max: WITHOUT_TARGET.waiting_max, ..limits }
+            }
+            _ => limits,
+        }
     }
 
     /// Counts new events of a queue, and deletes those that are too old or too many.
     async fn trim(&mut self, arn: String) -> Result<Step, Error> {
-        let limits = match arn.starts_with(LISTENER) {
-            true => LISTENING,
-            false if self.targets.contains(&arn) => self.limits.get(),
-            false => WITHOUT_TARGET,
-        };
+        let limits = self.limits_of(&arn);
         let counter = self.counters.entry(arn.clone()).or_default();
         let is_behind = counter.advance(&self.store, &arn, limits.waiting_max).await?;
         let now = self.clock.now();
@@ -211,6 +232,7 @@ impl Job for EventRetentionJob {
 
     fn reset(&mut self) {
         self.counters.clear();
+        self.missing_since.clear();
         self.refused = RefusedRetention::default();
     }
 

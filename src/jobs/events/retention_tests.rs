@@ -60,8 +60,8 @@ async fn the_newest_events_are_kept() {
         assert_eq!(waiting(&fixture).await, ["7", "8", "9", "10", "11"]);
     }
     assert_eq!(fixture.store.metrics().events_dropped.get(), 7);
-    let lost = fixture.store.job_state().lost_events("arn:minio:sqs::q:webhook").await.unwrap();
-    assert_eq!(lost.unwrap().count, 7, "the loss is counted for the main ARN of the target");
+    let lost = fixture.store.job_state().lost_events().await.unwrap();
+    assert_eq!((&*lost[0].arn, lost[0].count), ("arn:minio:sqs::q:webhook", 7));
 }
 
 #[tokio::test]
@@ -74,6 +74,26 @@ async fn old_events_are_dropped() {
     clock.set(clock.now().plus(DAY));
     job.advance().await.unwrap();
     assert!(waiting(&fixture).await.is_empty());
+}
+
+#[tokio::test]
+async fn old_events_stay_for_a_day_after_their_target_has_gone() {
+    let fixture = fixture(0..3).await;
+    let clock = Arc::new(ManualClock::new(SystemClock.now().plus(DAY * 2)));
+    let (targets, limits) =
+        (Arc::new(EventTargets::default()), EventLimits { keep: DAY * 7, waiting_max: 1000 });
+    let mut job = EventRetentionJob::new(
+        Arc::clone(&fixture.store),
+        Arc::clone(&clock) as Arc<dyn Clock>,
+        Arc::clone(&targets),
+        limits,
+    );
+    for expected in [3, 3, 0] {
+        targets.update(Vec::new());
+        job.advance().await.unwrap();
+        assert_eq!(waiting(&fixture).await.len(), expected);
+        clock.set(clock.now().plus(DAY * 2 / 3));
+    }
 }
 
 #[tokio::test]

@@ -11,6 +11,7 @@ use super::recent_deliveries::RecentDeliveries;
 use crate::base::Timestamp;
 use crate::config::EventTarget;
 use crate::meta::records::EventDelivery;
+use crate::s3::notification::LOCAL_TARGET;
 
 /// Time after the last update from which targets may exist that are not known here.
 const OUTDATED: Duration = Duration::from_secs(60);
@@ -107,9 +108,11 @@ impl EventTargets {
         self.all().into_iter().find(has_arn).map(|target| target.definition.arn())
     }
 
-    /// Returns the ARN under which lost events of this ARN are counted, unless it is certain that no target has it.
+    /// Returns the ARN under which lost events of this ARN are counted. There is none for an ARN of AWS that no target has,
+    /// because any owner of a bucket can write rules with such ARNs.
     pub(super) fn arn_for_losses(&self, arn: &str) -> Option<String> {
-        self.main_arn(arn).or_else(|| self.contains(arn).then(|| arn.to_owned()))
+        self.main_arn(arn)
+            .or_else(|| (arn.starts_with(LOCAL_TARGET) || self.contains(arn)).then(|| arn.to_owned()))
     }
 
     pub(super) fn all(&self) -> Vec<Arc<Target>> {

@@ -118,16 +118,19 @@ impl<'a> Queue<'a> {
         }
     }
 
-    /// Removes versions that were deleted or copied from the next page of the skipped ones.
+    /// Removes versions that were deleted or copied from the next page of the skipped ones. If a repair has skipped a version
+    /// again, its later row stays.
     async fn prune_skipped(&self, after: &mut Option<RowKey>) -> Result<(), PassError> {
         let jobs = self.copier.store.job_state();
         let rows = jobs.events_for(&skipped_queue(&self.copier.arn), after.take(), WINDOW).await?;
         *after = rows.get(WINDOW - 1).map(|(row, _)| row.clone());
-        let mut outdated = Vec::new();
-        for (row, event) in rows {
+        let (mut outdated, mut listed) = (Vec::new(), HashSet::new());
+        for (row, event) in rows.into_iter().rev() {
             let object = jobs.changed_version(&event.record).await?;
             let state = object.and_then(|object| self.copier.state(&object.record).map(|copy| copy.state));
-            if state != Some(CopyState::Failed) {
+            if state != Some(CopyState::Failed)
+                || !listed.insert((event.record.key, event.record.version.map(|id| id.to_string())))
+            {
                 outdated.push(row);
             }
         }

@@ -13,24 +13,35 @@ use crate::store::JobState;
 /// Time after the last loss in which the status reports it, and in which further losses add to its count.
 const REPORT_TIME: Duration = Duration::from_secs(24 * 3600);
 
+/// Maximum number of rows that are read. Each target that has ever lost an event has one.
+const TARGETS_MAX: usize = 10_000;
+
 /// The events that one target has lost recently.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct LostEvents {
+    /// ARN of the target.
+    pub(crate) arn: String,
     pub(crate) count: u64,
     /// Time at which the server last dropped an event.
     pub(crate) last: Timestamp,
 }
 
 impl LostEvents {
-    fn row(self) -> Cursor {
-        Cursor { position: [self.count.to_be_bytes(), self.last.as_millis().to_be_bytes()].concat() }
+    fn row(&self) -> Cursor {
+        let (count, last) = (self.count.to_be_bytes(), self.last.as_millis().to_be_bytes());
+        Cursor { position: [&count, &last, self.arn.as_bytes()].concat() }
     }
 
     /// Decodes a row, unless its loss is too old to be reported.
     fn recent(row: &Cursor, now: Timestamp) -> Option<Self> {
         let (count, rest) = row.position.split_first_chunk()?;
-        let last = Timestamp::from_millis(u64::from_be_bytes(*rest.first_chunk()?));
-        (now.since(last) < REPORT_TIME).then_some(Self { count: u64::from_be_bytes(*count), last })
+        let (last, arn) = rest.split_first_chunk()?;
+        let (count, last) = (u64::from_be_bytes(*count), Timestamp::from_millis(u64::from_be_bytes(*last)));
+        (now.since(last) < REPORT_TIME).then(|| Self {
+            arn: String::from_utf8_lossy(arn).into_owned(),
+            count,
+            last,
+        })
     }
 }
 
@@ -39,10 +50,11 @@ fn key(arn: &str) -> RowKey {
 }
 
 impl JobState<'_> {
-    /// Returns the events that the target with this ARN has lost, if it has lost one in the last day.
-    pub(crate) async fn lost_events(self, arn: &str) -> Result<Option<LostEvents>, Error> {
-        let row = self.store.metadata.get::<Cursor>(&key(arn)).await?;
-        Ok(row.and_then(|row| LostEvents::recent(&row.record, self.store.clock.now())))
+    /// Returns the losses of the targets that have lost an event in the last day, also of targets that no longer exist.
+    pub(crate) async fn lost_events(self) -> Result<Vec<LostEvents>, Error> {
+        let (rows, now) =
+            (self.store.metadata.scan::<Cursor>(key(""), None, TARGETS_MAX).await?, self.store.clock.now());
+        Ok(rows.iter().filter_map(|(_, row)| LostEvents::recent(&row.record, now)).collect())
     }
 
     /// Deletes the rows of events that were never delivered, and counts the loss in the same commit. `target` is the main ARN of
@@ -62,7 +74,11 @@ impl JobState<'_> {
         loop {
             let (stored, now) = (self.store.metadata.get::<Cursor>(&key(arn)).await?, self.store.clock.now());
             let before = stored.as_ref().and_then(|row| LostEvents::recent(&row.record, now));
-            let lost = LostEvents { count: count + before.map_or(0, |lost| lost.count), last: now };
+            let lost = LostEvents {
+                arn: arn.to_owned(),
+                count: count + before.map_or(0, |lost| lost.count),
+                last: now,
+            };
             let mut transaction = Transaction::new();
             transaction.expect_unchanged(key(arn), stored.map(|row| row.revision));
             transaction.put(key(arn), &lost.row());
