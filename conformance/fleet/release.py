@@ -49,7 +49,13 @@ class ReleaseDrill(Drill):
         if server.stop() != 0:
             raise AssertionError(f"{server.program} did not end cleanly after SIGTERM:\n{server.last_words()}")
         server.program = program
-        server.start()
+        try:
+            server.start()
+        except AssertionError as error:
+            # The old program takes a mark that a new server is just writing for that of another deployment. The changelog says so.
+            if program == self.fleet.program or "belong to different deployments" not in str(error):
+                raise
+            server.start()
         self.load.running(SETTLE)
 
 
