@@ -19,6 +19,7 @@ from reader import compare
 from reader import flat
 from sites import PATIENCE
 from sites import Site
+from strict import Strict
 from writer import BYPASS
 from writer import ENCRYPTION
 from writer import in_hours
@@ -408,9 +409,41 @@ def old_target_of_a_new_site(_: object) -> None:
         equal(list(map(str, compare(Reader(new.port).read(), Reader(third.port).read(), "Holdall"))), [], "differences")
 
 
+def lost_history(_: object) -> None:
+    """an older version that a target with ids of its own has lost is a difference, also after a repair"""
+    with running(1) as (one,), Strict(one.data.parent) as strict:
+        target = one.copy_to(strict.port, key=strict.key_for_copies())
+        for _turn in range(2):
+            put(one, "a")
+            one.settle()
+        there = Reader(strict.port)
+        older = next(version for version in flat(there.listing()) if not version.is_latest)
+        there.s3.delete_object(Bucket="photos", Key="a", VersionId=older.id)
+        one.command("verify", target, "--repair")
+        equal(one.status()["healthy"], False, "healthy after a repair")
+        equal(one.run("replication", "verify", target).returncode, 1, "the exit code of verify")
+        one.command("failures", target, "--drop")
+        until("the status is healthy", lambda: one.status()["healthy"])
+
+
+def impossible_keys(_: object) -> None:
+    """deleting a version whose key MinIO cannot store ends its refusal, and changes no other object"""
+    with running(1) as (one,), Minio(one.data.parent, lock=True) as minio:
+        one.copy_to(minio.port, "--deletes", key=minio.key_for_copies())
+        written = {key: put(one, key) for key in ("w/", "x//y", "w__XLDIR__")}
+        one.drain()
+        equal(sorted(failure["key"] for failure in one.failures()), ["w__XLDIR__", "x//y"], "failures")
+        for key in ("x//y", "w__XLDIR__"):
+            one.ask("DELETE", f"/photos/{key}", {"versionId": written[key]})
+        one.drain()
+        one.job("start")
+        until("the status is healthy", lambda: one.status()["healthy"])
+        equal(list(map(str, compare(Reader(one.port).read(), Reader(minio.port).read(), "MinIO"))), [], "differences")
+
+
 def register() -> None:
     """Adds the checks. The title of each is its docstring."""
     for test in (pause, circle, mesh, locks_of_the_target, unlock_and_delete, changes_of_both_sides, drop, target_away, restored_minio,
                  marker_twice, suspended_minio, restored_holdall, changed_rules, before_versioning, other_headers,
-                 old_target_of_a_new_site):
+                 old_target_of_a_new_site, lost_history, impossible_keys):
         check(test.__doc__)(test)

@@ -64,6 +64,9 @@ pub(super) fn is_refusal(error: &ClientError) -> bool {
     })
 }
 
+/// Error codes of MinIO for keys that it cannot store.
+const INVALID_KEY: [&str; 2] = ["XMinioInvalidObjectName", "XMinioInvalidResourceName"];
+
 /// Returns whether the target has refused a request because it does not have the version.
 pub(super) fn is_missing(error: &ClientError) -> bool {
     matches!(error.code(), "NoSuchVersion" | "NoSuchKey")
@@ -288,7 +291,8 @@ impl Remote {
         headers: HeaderList,
     ) -> Result<(), ClientError> {
         match self.send(self.request("DELETE", key).with("versionId", version).with_headers(headers)).await {
-            Err(error) if is_missing(&error) => Ok(()),
+            // MinIO has no copy under a key that it does not allow.
+            Err(error) if is_missing(&error) || INVALID_KEY.contains(&error.code()) => Ok(()),
             result => result.map(drop),
         }
     }

@@ -405,8 +405,16 @@ impl Scanner<'_> {
                 return None;
             }
             CopyDifference::Missing if !version.is_latest && !self.copier.remote.kind.keeps_versions() => {
-                pass.state.excluded += 1;
-                pass.note("missing, and too old to be copied again", key, &id);
+                // No repair mends a lost copy of an older version, so it stays a difference.
+                let is_lost = self.copier.copy_id(&version.object.record).is_some();
+                pass.state.excluded += u64::from(!is_lost);
+                pass.state.differences += u64::from(is_lost);
+                pass.scan.missing += u64::from(is_lost);
+                pass.note(
+                    "missing, and not copied again, because the target would make it the latest",
+                    key,
+                    &id,
+                );
                 return None;
             }
             CopyDifference::Missing => {
