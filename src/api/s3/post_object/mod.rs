@@ -78,7 +78,8 @@ pub(crate) async fn upload(
         key: Some(&key),
         source: None,
     };
-    let operation = admitted.operation(Operation::PostObject, &form);
+    let values = FormValues { form: &form, request };
+    let operation = admitted.operation(Operation::PostObject, &values);
     let (call, buckets) = operation.authorize(operation_request).await?;
     if let Some(target) = buckets.target() {
         check_requester_pays(
@@ -97,7 +98,6 @@ pub(crate) async fn upload(
     let post_reply = PostReply::new(&request.url(&admitted.client()), &input);
     let mut body =
         Upload { file, form: authenticated, received: 0, expected_digests: expected_digests(&form)? };
-    call.note_user_agent(request);
     let output = put::run(&call, input, &mut body).await;
     request_body.set_form_progress(body.received, body.file.has_ended());
     match output {
@@ -118,7 +118,7 @@ impl AsRef<[(String, String)]> for PostForm {
     }
 }
 
-/// Header values that policy conditions can read. Forms send them as fields, some with shorter names.
+/// The fields that stand for headers. Some have shorter names.
 impl policy::RequestValues for PostForm {
     fn header(&self, name: &str) -> Option<Cow<'_, str>> {
         let short = match name {
@@ -129,6 +129,33 @@ impl policy::RequestValues for PostForm {
             _ => name,
         };
         self.get(name).or_else(|| self.get(short)).map(Cow::Borrowed)
+    }
+
+    fn parameter(&self, _: &str) -> Option<&str> {
+        None
+    }
+}
+
+/// Values that policy conditions can read. The fields describe the object, and the headers of the request describe the client. A
+/// web page can choose any field, but not `Referer` or `User-Agent`.
+struct FormValues<'a> {
+    form: &'a PostForm,
+    request: &'a dyn policy::RequestValues,
+}
+
+impl policy::RequestValues for FormValues<'_> {
+    fn header(&self, name: &str) -> Option<Cow<'_, str>> {
+        match name {
+            // These have no effect on a form, so they must not satisfy a condition.
+            "if-match"
+            | "if-none-match"
+            | "x-amz-content-sha256"
+            | "x-amz-copy-source"
+            | "x-amz-metadata-directive"
+            | "x-amz-object-ownership" => None,
+            _ if name.starts_with("x-amz-") => self.form.header(name),
+            _ => self.request.header(name),
+        }
     }
 
     fn parameter(&self, _: &str) -> Option<&str> {

@@ -99,3 +99,20 @@ fn the_location_is_the_url_of_the_object() {
     };
     assert_eq!(PostReply::new("https://h:9000/bkt/", &input).location, "https://h:9000/bkt/a%20b");
 }
+
+#[test]
+fn conditions_read_the_client_from_headers_and_the_object_from_fields() {
+    use policy::RequestValues as _;
+
+    let headers = vec![("referer", &b"https://real.example/"[..]), ("x-amz-storage-class", b"GLACIER")];
+    let request = Request::parse("POST", "/bkt", "", headers).unwrap();
+    let forged =
+        ["referer", "user-agent", "if-none-match", "x-amz-content-sha256"].map(|name| (name, "forged"));
+    let form = form(&[&forged[..], &[("acl", "private")]].concat());
+    let values = FormValues { form: &form, request: &request };
+    assert_eq!(values.header("referer").as_deref(), Some("https://real.example/"));
+    assert_eq!(values.header("x-amz-acl").as_deref(), Some("private"));
+    for name in ["user-agent", "if-none-match", "x-amz-content-sha256", "x-amz-storage-class"] {
+        assert_eq!(values.header(name), None, "{name}");
+    }
+}
