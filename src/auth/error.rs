@@ -27,6 +27,14 @@ impl AuthError {
         Self::new(code, code.message())
     }
 
+    /// Adds a sentence to the message of a signature that does not match. Other errors stay unchanged.
+    pub(crate) fn advising(mut self, advice: &str) -> Self {
+        if self.code == ErrorCode::SignatureDoesNotMatch {
+            self.message = format!("{} {advice}", self.message).into();
+        }
+        self
+    }
+
     /// Adds an element to the error document.
     pub(crate) fn with(mut self, element: &'static str, text: impl Into<String>) -> Self {
         self.extra.push((element, text.into()));

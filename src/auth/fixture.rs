@@ -153,13 +153,14 @@ impl Request {
 /// Signs requests that no regular client sends: with `time` as it is in the string to sign, and only with
 /// `headers`.
 pub fn signature(request: &Request, time: &str, headers: &[&str]) -> String {
+    signature_of_payload(request, time, headers, UNSIGNED_PAYLOAD)
+}
+
+/// Like [`signature`], with another last line of the canonical request.
+pub fn signature_of_payload(request: &Request, time: &str, headers: &[&str], payload: &str) -> String {
     let scope = Scope { date: &time[..8], region: "us-east-1", service: "s3" };
-    let signed_fields = SignedFields {
-        headers,
-        payload: UNSIGNED_PAYLOAD,
-        accept_encoding: None,
-        value_order: ValueOrder::Sorted,
-    };
+    let signed_fields =
+        SignedFields { headers, payload, accept_encoding: None, value_order: ValueOrder::Sorted };
     let message = request.with_head(|head| {
         canonical::string_to_sign(time, &scope.text(), &canonical::request(head, &signed_fields))
     });

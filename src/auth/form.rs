@@ -116,7 +116,8 @@ impl Verifier {
         form.required("key", "key")?;
         let is_version2 = ["awsaccesskeyid", "signature"].iter().any(|name| form.get(name).is_some())
             && form.get("x-amz-signature").is_none();
-        if is_version2 && self.settings().version2 != Version2Requests::All {
+        // The signature covers the policy, and the policy covers every field, in both versions.
+        if is_version2 && self.settings().version2 == Version2Requests::None {
             return Err(credential::unsupported());
         }
         if !is_version2 && AUTHENTICATION_FIELDS.iter().all(|name| form.get(name).is_none()) {

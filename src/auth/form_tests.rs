@@ -137,6 +137,31 @@ fn a_signed_form_without_one_of_its_fields_is_rejected_and_never_anonymous() {
 }
 
 #[test]
+fn forms_can_have_version_2_where_presigned_urls_can() {
+    use hmac::KeyInit as _;
+    use hmac::Mac as _;
+
+    let conditions = format!(r#"[{{"bucket": "{BUCKET}"}}, {{"key": "k"}}]"#);
+    let policy =
+        BASE64.encode(format!(r#"{{"expiration": "2015-12-30T12:00:00Z", "conditions": {conditions}}}"#));
+    let hmac = hmac::Hmac::<sha1::Sha1>::new_from_slice(secret().expose().as_bytes()).unwrap();
+    let valid = BASE64.encode(hmac.chain_update(&policy).finalize().into_bytes());
+    for (version2, key, signature, expected) in [
+        (Version2Requests::PresignedUrls, "k", valid.as_str(), None),
+        (Version2Requests::PresignedUrls, "other", valid.as_str(), Some(ErrorCode::AccessDenied)),
+        (Version2Requests::PresignedUrls, "k", "x", Some(ErrorCode::SignatureDoesNotMatch)),
+        (Version2Requests::None, "k", valid.as_str(), Some(ErrorCode::InvalidRequest)),
+    ] {
+        let fields =
+            [("key", key), ("awsaccesskeyid", ACCESS_KEY), ("policy", &policy), ("signature", signature)];
+        let verifier = Verifier::new(crate::auth::Settings { version2, ..crate::auth::Settings::default() });
+        let result =
+            verifier.authenticate_form(&FormFields { bucket: BUCKET, fields: &fields }, &OneKey, at(NOW));
+        assert_eq!(code(&result), expected, "{version2:?} {key} {signature}");
+    }
+}
+
+#[test]
 fn a_modified_signature_or_credential_is_rejected() {
     let policy = example_policy();
     let signature = sign(&policy);

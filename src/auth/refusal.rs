@@ -92,7 +92,12 @@ pub(super) fn headers_not_signed(names: &[&str]) -> AuthError {
         .with("HeadersNotSigned", names.join(", "))
 }
 
-/// A request that is signed in its headers does not declare its payload.
+/// Advice for a client that may have signed the digest of its body without sending it. The server reads no body before it has verified
+/// the signature.
+pub(super) const DECLARE_PAYLOAD: &str = "If the signature covers a body, send its SHA-256 or UNSIGNED-PAYLOAD in the header \
+                                          x-amz-content-sha256.";
+
+/// A request that is signed in its headers does not declare its payload, although it must.
 pub(super) fn no_content_sha256() -> AuthError {
     AuthError::new(
         ErrorCode::InvalidRequest,

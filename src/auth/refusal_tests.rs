@@ -10,9 +10,12 @@ use crate::auth::fixture::SECRET_KEY;
 use crate::auth::fixture::at;
 use crate::auth::fixture::credentials;
 use crate::auth::fixture::extra;
+use crate::auth::fixture::lenient;
 use crate::auth::fixture::root;
 use crate::auth::fixture::signature;
+use crate::auth::fixture::signature_of_payload;
 use crate::auth::fixture::strict;
+use crate::auth::payload::EMPTY_PAYLOAD;
 use crate::auth::sign;
 use crate::auth::sign::Credentials;
 use crate::auth::sign::SignedPayload;
@@ -133,6 +136,28 @@ fn a_request_must_declare_its_payload_and_date() {
         (date("20130525T000000Z"), ErrorCode::AuthorizationHeaderMalformed),
         (with_token, ErrorCode::InvalidToken),
     ]);
+}
+
+#[test]
+fn a_request_without_a_declared_payload_has_an_unsigned_body_and_is_no_presigned_url() {
+    let request = |query: &str, payload: &str| {
+        let request = Request::new("PUT", "/bucket/key", query, &[HOST, ("date", NOW)]);
+        let signature = signature_of_payload(&request, NOW, &["host"], payload);
+        let credential = format!("{ACCESS_KEY}/20130524/us-east-1/s3/aws4_request");
+        request.with(
+            "authorization",
+            &format!("AWS4-HMAC-SHA256 Credential={credential},SignedHeaders=host,Signature={signature}"),
+        )
+    };
+    let accepted = request("tagging=", EMPTY_PAYLOAD).authenticate(&lenient(), at(NOW)).unwrap();
+    assert_eq!(*accepted.identity(), root());
+    assert!(!accepted.into_payload().covers_body());
+    let error = request("", &"0".repeat(64)).refusal(at(NOW));
+    assert_eq!(error.code, ErrorCode::SignatureDoesNotMatch);
+    assert!(error.message.contains("x-amz-content-sha256"), "{error}");
+    for query in ["X-Amz-%43redential=a", "%58-Amz-Expires=1", "x-amz-content-sha256=a"] {
+        assert_eq!(request(query, EMPTY_PAYLOAD).refusal(at(NOW)).code, ErrorCode::InvalidRequest, "{query}");
+    }
 }
 
 #[test]

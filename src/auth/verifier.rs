@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use percent_encoding::percent_decode_str;
 use subtle::ConstantTimeEq as _;
 
 use super::AuthError;
@@ -19,6 +20,7 @@ use super::credential::Authorization;
 use super::credential::Credential;
 use super::credential::RequestTime;
 use super::payload::ContentSha256;
+use super::payload::EMPTY_PAYLOAD;
 use super::payload::UNSIGNED_PAYLOAD;
 use super::presigned::Parameters;
 use super::refusal;
@@ -160,7 +162,12 @@ impl Verifier {
         let authorization = Authorization::parse(value)?;
         let credential =
             Credential::parse(authorization.credential, AuthType::Header, S3_SERVICE, &self.settings)?;
-        let payload = content_sha256_header(head)?.ok_or_else(refusal::no_content_sha256)?;
+        let signed_headers = credential::signed_headers(authorization.signed_headers);
+        let declared = content_sha256_header(head)?;
+        if declared.is_none() && !may_omit_payload(head, &signed_headers) {
+            return Err(refusal::no_content_sha256());
+        }
+        let payload = declared.unwrap_or(EMPTY_PAYLOAD);
         let content_sha256 = ContentSha256::parse(payload)?;
         let time = signed_time(head, &credential, now)?;
         let resolved = find_credentials(provider, credential.access_key, security_token(head))?;
@@ -168,11 +175,17 @@ impl Verifier {
             auth_type: AuthType::Header,
             credential,
             signature: authorization.signature,
-            signed_headers: credential::signed_headers(authorization.signed_headers),
+            signed_headers,
             time: &time,
             payload,
         };
-        self.verify(head, &presented, resolved, content_sha256)
+        match declared {
+            Some(_) => self.verify(head, &presented, resolved, content_sha256),
+            // The body counts as unsigned, for policies too.
+            None => self
+                .verify(head, &presented, resolved, ContentSha256::Unsigned)
+                .map_err(|error| error.advising(refusal::DECLARE_PAYLOAD)),
+        }
     }
 
     /// Authenticates a request that is signed in its query
@@ -329,6 +342,18 @@ pub(super) fn content_sha256_header<'a>(head: &RequestHead<'a>) -> Result<Option
         (Some(Ok(value)), None) => Ok(Some(value.trim())),
         _ => Err(super::payload::invalid_content_sha256("")),
     }
+}
+
+/// Returns whether a request that is signed in its headers may lack `x-amz-content-sha256`. curl before version 8 does not send it, and
+/// signs the digest of an empty body, also when it uploads a file.
+///
+/// The query must have no parameter `x-amz-*` in any spelling. Otherwise the signature of a presigned URL could be moved to the headers,
+/// where it is valid after the URL has expired.
+fn may_omit_payload(head: &RequestHead<'_>, signed_headers: &[&str]) -> bool {
+    let is_of_aws =
+        |name| percent_decode_str(name).decode_utf8_lossy().to_ascii_lowercase().starts_with("x-amz-");
+    !signed_headers.contains(&"x-amz-content-sha256")
+        && !canonical::raw_parameters(head.query).any(|(name, _)| is_of_aws(name))
 }
 
 /// Headers that presigned requests can contain without signing them. SDKs send them and leave them out of the

@@ -1,6 +1,6 @@
 //! Signature Version 2, for clients that do not support version 4
 //! (<https://docs.aws.amazon.com/AmazonS3/latest/API/RESTAuthentication.html>). It is based on SHA-1 and covers
-//! neither the body nor all query parameters. By default, only presigned URLs can have it, because boto3,
+//! neither the body nor all query parameters. By default, only presigned URLs and forms can have it, because boto3,
 //! aws-cli 1 and s3cmd still create them so.
 //!
 //! As with version 4, a request is rejected if it contains unsigned parameters or headers that could change

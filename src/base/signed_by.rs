@@ -37,7 +37,7 @@ impl SignatureInfo {
 pub enum Version2Requests {
     /// None.
     None,
-    /// Presigned URLs, because boto3, aws-cli 1 and s3cmd create them with version 2 by default.
+    /// Presigned URLs and POST forms, because boto3, aws-cli 1 and s3cmd create them with version 2 by default.
     PresignedUrls,
     /// All: presigned URLs, signed headers and POST forms.
     All,

@@ -46,3 +46,55 @@ fn a_forwarded_host_cannot_name_another_bucket() {
         assert!(!matches(signed, &[("host", received), ("x-forwarded-host", signed)], true), "{received}");
     }
 }
+
+#[test]
+fn a_host_can_be_signed_in_another_spelling() {
+    for (signed, received, expected) in [
+        ("nas01:9000", "NAS01:9000", true),
+        ("h.svc.:9000", "h.svc:9000", true),
+        ("h.svc:9000", "h.svc.:9000", true),
+        ("h.svc.", "h.svc", true),
+        ("h", "h:9000", true),
+        ("NAS01", "NAS01:9000", true),
+        ("[::1]", "[::1]:9000", true),
+        ("h:443", "h", true),
+        ("mine.s3.example.com", "Mine.s3.example.com.:9000", true),
+        ("h:9001", "h:9000", false),
+        ("other", "h:9000", false),
+        ("mine.s3.example.com", "yours.s3.example.com:9000", false),
+    ] {
+        assert_eq!(matches(signed, &[("host", received)], false), expected, "{signed} as {received}");
+    }
+}
+
+#[test]
+fn a_prefix_is_tried_only_if_it_cannot_move_a_signature_to_another_object() {
+    let send = |signed: &str, (host, prefix, path): (&str, &str, &str)| {
+        let request = TestRequest::default().uri(path).append_header(("host", host));
+        let head = request.append_header(("x-forwarded-prefix", prefix)).to_http_request();
+        let (request, domains) = (Request::new(&head).unwrap(), ["s3.example.com".to_owned()]);
+        verify(&request, &request.headers, &ClientInfo::default(), &domains, |head| {
+            match head.path == signed {
+                true => Ok(()),
+                false => Err(AuthError::of(ErrorCode::SignatureDoesNotMatch)),
+            }
+        })
+    };
+    for (signed, received) in [
+        ("/s3/docs/a", ("h", "/s3", "/docs/a")),
+        ("/s3/eu/docs/a", ("h", "/s3/eu/", "/docs/a")),
+        ("/_files", ("h", "/_files", "/")),
+        ("/docs/a", ("h", "/storage", "/docs/a")),
+    ] {
+        assert_eq!(send(signed, received), Ok(()), "{received:?}");
+    }
+    assert!(send("/s3/docs/b", ("h", "/s3", "/docs/a")).is_err());
+    for (signed, received) in [
+        ("/uploads/docs/a", ("h", "/uploads", "/docs/a")),
+        ("/%75ploads/docs/a", ("h", "/%75ploads", "/docs/a")),
+        ("//uploads/docs/a", ("h", "//uploads", "/docs/a")),
+        ("/s3/a", ("docs.s3.example.com", "/s3", "/a")),
+    ] {
+        assert!(send(signed, received).unwrap_err().message.contains("X-Forwarded-Prefix"), "{received:?}");
+    }
+}

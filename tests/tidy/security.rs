@@ -46,10 +46,17 @@ const ATTACKS: [Attack; 25] = [
     Attack {
         number: 3,
         description: "unsigned headers change the effect of a presigned request",
-        tests: &[(
-            "tests/it/security/signatures.rs",
-            &["additional_headers_of_presigned_requests_must_be_signed"],
-        )],
+        tests: &[
+            ("tests/it/security/signatures.rs", &["additional_headers_of_presigned_requests_must_be_signed"]),
+            (
+                "src/gateway/signed_host_tests.rs",
+                &["a_prefix_is_tried_only_if_it_cannot_move_a_signature_to_another_object"],
+            ),
+            (
+                "src/auth/refusal_tests.rs",
+                &["a_request_without_a_declared_payload_has_an_unsigned_body_and_is_no_presigned_url"],
+            ),
+        ],
         not_tested: "",
     },
     Attack {
@@ -177,6 +184,10 @@ const ATTACKS: [Attack; 25] = [
             (
                 "src/auth/form_tests.rs",
                 &["conditions_are_held_against_the_fields", "the_bucket_must_be_covered"],
+            ),
+            (
+                "src/api/s3/post_object/tests.rs",
+                &["conditions_read_the_client_from_headers_and_the_object_from_fields"],
             ),
         ],
         not_tested: "",
