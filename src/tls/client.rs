@@ -1,6 +1,7 @@
 //! TLS of all outgoing connections. No other file builds the configuration of a TLS client.
 
 use std::io;
+use std::path::Path;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::OnceLock;
@@ -8,6 +9,7 @@ use std::sync::OnceLock;
 use rustls::ClientConfig;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::ServerName;
+use rustls::sign::SingleCertAndKey;
 use rustls::version::TLS12;
 use rustls::version::TLS13;
 use tokio::net::TcpStream;
@@ -25,6 +27,7 @@ use super::verifier::DatabaseVerifier;
 use super::verifier::ServerVerifier;
 use super::verifier::TrustRule;
 use crate::config;
+use crate::sys::disk::list_directory;
 
 /// Files in the settings `outgoing.*`. They apply to the whole process, like the CAs of the system.
 static OUTGOING_FILES: OnceLock<ClientFiles> = OnceLock::new();
@@ -59,9 +62,30 @@ fn outgoing_files(settings: Option<&config::Loaded>) -> &'static ClientFiles {
 /// Returns the certificates in the CA file of a client, or else in `outgoing.ca`.
 fn trusted(files: &ClientFiles) -> Result<Vec<CertificateDer<'static>>, Error> {
     match files.ca.as_ref().or(outgoing_files(None).ca.as_ref()) {
-        Some(path) => PemFile::read(path).and_then(|file| roots(&file).and(file.certificates())),
+        Some(path) if path.is_dir() => trusted_in_directory(path),
+        Some(path) => trusted_in_file(path),
         None => Ok(Vec::new()),
     }
+}
+
+fn trusted_in_file(path: &Path) -> Result<Vec<CertificateDer<'static>>, Error> {
+    PemFile::read(path).and_then(|file| roots(&file).and(file.certificates()))
+}
+
+/// Returns the certificates in all files of a directory. Such directories often have other files too.
+fn trusted_in_directory(directory: &Path) -> Result<Vec<CertificateDer<'static>>, Error> {
+    let paths =
+        list_directory(directory).map_err(|error| Error::Read { path: directory.to_owned(), error })?;
+    let mut certificates = Vec::new();
+    for path in paths {
+        match trusted_in_file(&path) {
+            Ok(found) => certificates.extend(found),
+            Err(error) => {
+                tracing::warn!(%error, "a file in the directory of trusted certificates is not used")
+            }
+        }
+    }
+    Ok(certificates)
 }
 
 impl Connector {
@@ -131,7 +155,7 @@ impl Connector {
             (Some(path), key) => {
                 let key = PemFile::read(key.as_ref().unwrap_or(path))?;
                 let own = LoadedCertificate::load(&PemFile::read(path)?, &key, &provider)?;
-                config.with_client_auth_cert(own.key.cert.clone(), key.key()?)?
+                config.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(own.key)))
             }
             (None, Some(_)) => {
                 return Err(Error::Setup("outgoing.key needs outgoing.certificate".to_owned()));

@@ -101,11 +101,7 @@ impl DatabaseTls {
             DatabaseIdentity::Files { certificate, key } => Some((certificate, key)),
         };
         let load = |(certificate, key): (&PathBuf, &PathBuf)| {
-            LoadedCertificate::load_any_version(
-                &PemFile::read(certificate)?,
-                &PemFile::read(key)?,
-                &provider(),
-            )
+            LoadedCertificate::load(&PemFile::read(certificate)?, &PemFile::read(key)?, &provider())
         };
         let key = files.map(load).transpose()?.map(|own| own.key);
         let offered = Arc::new(OfferedCertificate { key, was_sent: AtomicBool::new(false) });

@@ -18,6 +18,7 @@ mod database;
 mod error;
 mod listeners;
 mod pem;
+mod private_key;
 mod revocation;
 mod socket;
 mod verifier;

@@ -35,6 +35,7 @@ pub use sim::Lasts;
 pub use sim::SimDisk;
 pub(crate) use text::read_short_text_file;
 pub use text::read_text_file;
+pub(crate) use tree::list_directory;
 pub use tree::remove_tree;
 
 /// Alignment of addresses, offsets and lengths that direct I/O requires on common disks. On others, a write that does not

@@ -232,3 +232,17 @@ async fn a_certificate_in_the_file_of_a_command_is_accepted_as_it_is() {
     assert_eq!(greet(&acceptor, &files, "127.0.0.1").await.unwrap(), "hello");
     assert!(greet(&acceptor, &ClientFiles::default(), "s3.example.com").await.is_err());
 }
+
+#[tokio::test]
+async fn a_directory_can_have_the_trusted_certificates() {
+    let (directory, trusted) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let root = Authority::new("root");
+    let pair = root.issue("a.example").write(directory.path(), "a");
+    let acceptor = Acceptor::public(ListenerTls::load(&settings(&[pair])).unwrap(), LIMIT);
+    let files = ClientFiles { ca: Some(trusted.path().to_owned()), ..ClientFiles::default() };
+    write(trusted.path(), "README", "no certificate");
+    write(trusted.path(), "other.crt", Authority::new("other").pem);
+    assert!(greet(&acceptor, &files, "a.example").await.is_err());
+    write(trusted.path(), "root.crt", &root.pem);
+    assert_eq!(greet(&acceptor, &files, "a.example").await.as_deref(), Ok("hello"));
+}
