@@ -10,6 +10,7 @@
 //! `main` calls [`main`]. This module can import every other module, and no module imports it.
 
 mod account;
+mod address_file;
 mod apply;
 pub mod bench;
 mod bucket;
@@ -25,6 +26,7 @@ mod job;
 mod key;
 mod manual;
 mod migrate;
+mod minio_server;
 mod policy;
 mod refused_events;
 mod remote;
@@ -62,6 +64,8 @@ struct Cli {
 enum Command {
     /// Start the server
     Serve(serve::ServeCommand),
+    /// Start the server with the options and defaults of `minio server`
+    Server(minio_server::MinioServerArgs),
     /// Check the health and redundancy of a running server
     Status(status::StatusArgs),
     /// Show and change the volumes of a running server
@@ -110,30 +114,32 @@ enum Command {
 pub fn main() -> ExitCode {
     allocator::share_one_arena();
     // `parse` ends the process with exit code 2 if the arguments are not valid.
-    let outcome = match Cli::parse().command {
-        Command::Serve(args) => serve::run(&args),
-        Command::Status(args) => return status::run(&args),
-        Command::Volume(args) => volume::run(&args),
-        Command::Job(args) => job::run(&args),
-        Command::Bucket(args) => bucket::run(&args),
-        Command::Account(args) => account::run(&args),
-        Command::User(args) => user::run(&args),
-        Command::Apply(args) => apply::run(&args),
-        Command::Key(args) => key::run(&args),
-        Command::EventTarget(args) => event_target::run(&args),
-        Command::Replication(args) => replication::run(&args),
-        Command::Import(args) => import::run(&args),
-        Command::Migrate(args) => migrate::run(&args),
-        Command::Engines(args) => engines::run(&args),
-        Command::Check(args) => return check::run(&args),
-        Command::Config(args) => return config_file::run(&args),
-        Command::Doctor(args) => return doctor::run(&args),
-        Command::Policy(args) => return policy::run(&args),
-        Command::Bench(args) => bench::run(args),
-        Command::Manual(args) => manual::run(&args, Cli::command()),
-        #[cfg(feature = "select")]
-        Command::SelectChild => select_child::run(),
-    };
+    let outcome =
+        match Cli::parse_from(minio_server::with_command_first(std::env::args_os().collect())).command {
+            Command::Serve(args) => serve::run(&args),
+            Command::Server(args) => minio_server::run(&args),
+            Command::Status(args) => return status::run(&args),
+            Command::Volume(args) => volume::run(&args),
+            Command::Job(args) => job::run(&args),
+            Command::Bucket(args) => bucket::run(&args),
+            Command::Account(args) => account::run(&args),
+            Command::User(args) => user::run(&args),
+            Command::Apply(args) => apply::run(&args),
+            Command::Key(args) => key::run(&args),
+            Command::EventTarget(args) => event_target::run(&args),
+            Command::Replication(args) => replication::run(&args),
+            Command::Import(args) => import::run(&args),
+            Command::Migrate(args) => migrate::run(&args),
+            Command::Engines(args) => engines::run(&args),
+            Command::Check(args) => return check::run(&args),
+            Command::Config(args) => return config_file::run(&args),
+            Command::Doctor(args) => return doctor::run(&args),
+            Command::Policy(args) => return policy::run(&args),
+            Command::Bench(args) => bench::run(args),
+            Command::Manual(args) => manual::run(&args, Cli::command()),
+            #[cfg(feature = "select")]
+            Command::SelectChild => select_child::run(),
+        };
     exit_code(outcome)
 }
 

@@ -11,6 +11,7 @@ use tokio::signal::unix::Signal;
 use tokio::signal::unix::SignalKind;
 use tokio::signal::unix::signal;
 
+use super::address_file;
 use super::settings;
 use super::terminal;
 use super::terminal::Lines;
@@ -76,6 +77,9 @@ pub(super) struct ServeArgs {
     /// [default: 127.0.0.1:9001] [env: HOLDALL_ADMIN_ADDRESS]
     #[arg(long, value_name = "IP:PORT")]
     admin_address: Option<String>,
+    /// Address and port of the console, or off [default: 127.0.0.1:9002] [env: HOLDALL_CONSOLE_ADDRESS]
+    #[arg(long, value_name = "IP:PORT")]
+    console_address: Option<String>,
     /// PEM file with certificate and chain, for TLS on all listeners; can be repeated for several names
     /// [default: none: plain HTTP] [env: HOLDALL_TLS_CERTIFICATE]
     #[arg(long, value_name = "FILE", value_delimiter = ',')]
@@ -84,6 +88,14 @@ pub(super) struct ServeArgs {
     /// certificates] [env: HOLDALL_TLS_KEY]
     #[arg(long, value_name = "FILE", value_delimiter = ',')]
     tls_key: Vec<String>,
+    /// Directory with public.crt and private.key as MinIO has it, instead of the two options above
+    /// [default: none] [env: HOLDALL_TLS_DIRECTORY]
+    #[arg(long, short = 'S', value_name = "DIRECTORY")]
+    certs_dir: Option<String>,
+    /// Use the defaults of MinIO for settings without a value, as holdall server does [default: false]
+    /// [env: HOLDALL_MINIO_DEFAULTS]
+    #[arg(long)]
+    minio_defaults: bool,
     /// Number of copies of each part, on different volumes [default: 3, or the number of volumes when that is
     /// less] [env: HOLDALL_REPLICAS]
     #[arg(long, value_name = "N")]
@@ -118,15 +130,20 @@ pub(super) struct ServeArgs {
 impl ServeArgs {
     pub(super) fn sources(&self) -> Sources {
         let one = |value: &Option<String>| value.iter().cloned().collect();
+        let switch = |is_on: bool| is_on.then(|| "true".to_owned()).into_iter().collect();
         let flags = vec![
+            // The first, because it allows host names in the addresses.
+            ("defaults.minio", switch(self.minio_defaults)),
             ("storage.volumes", self.volumes.clone()),
             ("listen.address", one(&self.address)),
             ("listen.admin_address", one(&self.admin_address)),
+            ("console.address", one(&self.console_address)),
+            ("tls.directory", one(&self.certs_dir)),
             ("tls.certificate", self.tls_certificate.clone()),
             ("tls.key", self.tls_key.clone()),
             ("storage.replicas", one(&self.replicas)),
             ("storage.durability", one(&self.durability)),
-            ("storage.new_deployment", self.new_deployment.then(|| "true".to_owned()).into_iter().collect()),
+            ("storage.new_deployment", switch(self.new_deployment)),
             ("s3.region", one(&self.region)),
             ("s3.domains", self.domain.clone()),
             ("log.level", one(&self.log_level)),
@@ -141,20 +158,24 @@ impl ServeArgs {
 /// # Errors
 /// The settings are not valid ([`config::Error`]), or the server cannot start.
 pub(super) fn run(args: &ServeCommand) -> anyhow::Result<()> {
+    run_with(args.settings.sources(), &[], args.trial)
+}
+
+/// Like [`run`], for the settings in `sources`. It logs the `warnings` about the command line.
+pub(super) fn run_with(sources: Sources, warnings: &[String], is_trial: bool) -> anyhow::Result<()> {
     let machine = Machine::observe();
-    let sources = args.settings.sources();
     let (mut loaded, report) = config::load_checked(&sources, &machine)?;
     let state_directories = config::default_state_directories(|name| std::env::var(name).ok());
     loaded.config.storage.state_directories.extend(state_directories);
     let log = telemetry::start(&loaded.config.log, &loaded.config.audit);
     let log = log.map_err(anyhow::Error::msg).context("the log cannot be started")?;
     report.calibrated.iter().chain(&loaded.notes).for_each(|line| tracing::info!("{line}"));
-    loaded.warnings.iter().chain(&report.warnings).for_each(|line| tracing::warn!("{line}"));
+    warnings.iter().chain(&loaded.warnings).chain(&report.warnings).for_each(|line| tracing::warn!("{line}"));
     settings::apply_outgoing(&loaded).context("the server could not start")?;
     machine::keep_files_private();
     #[cfg(feature = "select")]
     crate::select::child::enable(machine.memory_bytes);
-    serve((sources, machine, loaded), &log.filters, args.trial)
+    serve((sources, machine, loaded), &log.filters, is_trial)
 }
 
 /// Runs the server. `settings` are the sources of the settings, the machine for which they were checked, and the settings.
@@ -181,6 +202,7 @@ fn serve(settings: (Sources, Machine, Loaded), log: &LogFilters, is_trial: bool)
     waited.context("the server could not start")?;
     let started = if is_trial { server::start_trial(config) } else { server::start_loaded(&settings.2) };
     let (running, startup_message) = started.context("the server could not start")?;
+    address_file::write(&settings.2, &running);
     tracing::info!("{}", startup_message.copies());
     startup_message.warnings().iter().for_each(|line| tracing::warn!("{line}"));
     // The parent process may have closed standard output.

@@ -18,8 +18,9 @@ pub(super) fn apply_outgoing(loaded: &Loaded) -> anyhow::Result<()> {
 
 /// Returns the sources of settings. Flags override the others; flags without a value are omitted.
 pub(super) fn sources(file: Option<&PathBuf>, flags: Vec<(&'static str, Vec<String>)>) -> Sources {
-    let is_setting =
-        |(name, _): &(String, String)| name.starts_with("HOLDALL_") || name.starts_with(MINIO_VARIABLES);
+    let is_setting = |(name, _): &(String, String)| {
+        name.starts_with("HOLDALL_") || name.starts_with(MINIO_VARIABLES) || name == "HOME"
+    };
     let environment = std::env::vars_os()
         .map(|(name, text)| (name.to_string_lossy().into_owned(), text.to_string_lossy().into_owned()));
     Sources {

@@ -61,7 +61,7 @@ impl Default for Console {
 }
 
 pub(super) fn apply_address(config: &mut Config, given: &Given) -> Option<()> {
-    config.console.address = if given.text()?.trim() == "off" { None } else { Some(given.parsed()?) };
+    config.console.address = if given.text()?.trim() == "off" { None } else { Some(given.address()?) };
     Some(())
 }
 

@@ -10,15 +10,16 @@ use super::Error;
 use super::Loaded;
 use super::given::Given;
 use super::load;
+use super::variable::unquoted;
 use crate::sys::machine::Machine;
 
 /// Access key and secret key of the root user: both or neither. There are no default credentials. If none are
 /// set, the first start generates them.
 #[derive(Clone, PartialEq, Eq, Default)]
 pub struct Credentials {
-    /// 3 to 128 letters, digits, `-`, `.` and `_`.
+    /// 3 to 128 bytes of text without commas.
     pub access_key: Option<String>,
-    /// 8 to 128 visible ASCII characters.
+    /// 8 to 1,024 bytes of text.
     pub secret_key: Option<Zeroizing<String>>,
     /// Master key of the operator. It seals the deployment key, which encrypts all stored secrets.
     pub master_key: Option<Zeroizing<[u8; MASTER_KEY_BYTES]>>,
@@ -42,16 +43,22 @@ impl fmt::Debug for Credentials {
 
 pub(super) fn apply_access_key(config: &mut Config, given: &Given) -> Option<()> {
     let key = given.text()?;
-    // `/` and `,` would end the access key in an Authorization header.
-    let allowed = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'.' | b'_');
-    let usable = (3..=128).contains(&key.len()) && key.bytes().all(allowed);
+    // A comma would end the access key in an Authorization header.
+    let usable =
+        (3..=128).contains(&key.len()) && is_plain_text(key) && !key.contains(',') && unquoted(key) == key;
     usable.then(|| config.credentials.access_key = Some(key.to_owned()))
 }
 
 pub(super) fn apply_secret_key(config: &mut Config, given: &Given) -> Option<()> {
-    let key = given.visible()?;
-    let usable = (8..=128).contains(&key.len());
+    let key = given.text()?;
+    let usable = (8..=1024).contains(&key.len()) && is_plain_text(key);
     usable.then(|| config.credentials.secret_key = Some(Zeroizing::new(key.to_owned())))
+}
+
+/// Returns whether a text has no characters that a person would overlook, and none that replace bytes of another encoding than UTF-8.
+fn is_plain_text(text: &str) -> bool {
+    text.trim() == text
+        && !text.contains(|char: char| char.is_control() || char == char::REPLACEMENT_CHARACTER)
 }
 
 /// Parses a master key: 64 hexadecimal digits, such as the output of `openssl rand -hex 32`.

@@ -16,7 +16,7 @@ fn an_incomplete_credentials_file_is_an_error_without_the_secret() {
         "[credentials]\naccess_key = \"ROOT\"\n",
         "[credentials]\nsecret_key = \"wonderful-secret\"\n",
         "[credentials]\naccess_key = \"ROOT\"\nsecret_key = \"wonderful",
-        "[credentials]\naccess_key = \"ROOT\"\nsecret_key = \"wonderful secret\"\n",
+        "[credentials]\naccess_key = \"ROOT\"\nsecret_key = \"wonderful secret \"\n",
     ] {
         let error = read_credentials_file(Path::new("/d/credentials.toml"), text).unwrap_err().to_string();
         assert!(error.contains("/d/credentials.toml"), "{error}");

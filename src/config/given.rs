@@ -1,9 +1,11 @@
 //! Text of a setting from any source, before it is parsed.
 
+use std::net::SocketAddr;
 use std::ops::RangeInclusive;
 use std::str::FromStr;
 use std::time::Duration;
 
+use super::listen;
 use super::units;
 
 /// One or several texts. Numbers and booleans of a file are converted to text first.
@@ -35,6 +37,10 @@ impl Given {
 
     pub(super) fn parsed<T: FromStr>(&self) -> Option<T> {
         self.text()?.trim().parse().ok()
+    }
+
+    pub(super) fn address(&self) -> Option<SocketAddr> {
+        listen::parse_address(self.text()?)
     }
 
     pub(super) fn number(&self, bounds: RangeInclusive<usize>) -> Option<usize> {

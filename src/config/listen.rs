@@ -1,13 +1,20 @@
 //! Settings of the listeners.
 
 use std::net::Ipv4Addr;
+use std::net::Ipv6Addr;
 use std::net::SocketAddr;
+use std::net::ToSocketAddrs as _;
+use std::path::Path;
 use std::time::Duration;
 
 use super::Config;
 use super::given::Given;
+use super::loaded::Loaded;
 use crate::base::Network;
 use crate::sys::machine::Machine;
+
+/// Key of the setting for the file with the addresses. [`Listen`] has no field for it.
+pub(super) const ADDRESS_FILE: &str = "listen.address_file";
 
 /// Addresses of the listeners, and their threads.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -39,4 +46,33 @@ impl Listen {
 pub(super) fn apply_trusted_proxies(config: &mut Config, given: &Given) -> Option<()> {
     let networks: Option<Vec<Network>> = given.list().iter().map(|text| text.trim().parse().ok()).collect();
     networks.map(|networks| config.listen.trusted_proxies = networks)
+}
+
+/// Returns the address that stands for all IPv4 and IPv6 addresses of the machine.
+pub(super) fn all_addresses(port: u16) -> SocketAddr {
+    SocketAddr::from((Ipv6Addr::UNSPECIFIED, port))
+}
+
+/// Parses an IP address with a port, or `:PORT` for all addresses.
+pub(super) fn parse_address(text: &str) -> Option<SocketAddr> {
+    match text.trim().strip_prefix(':') {
+        Some(port) => port.parse().ok().map(all_addresses),
+        None => text.trim().parse().ok(),
+    }
+}
+
+/// Replaces a host name in the address of a listener by its IP address, if the defaults are those of MinIO. Returns any other text
+/// unchanged.
+pub(super) fn resolved(loaded: &Loaded, key: &str, text: &str) -> String {
+    let has_name = ["listen.address", "console.address"].contains(&key) && parse_address(text).is_none();
+    let addresses = (has_name && loaded.has_minio_defaults()).then(|| text.to_socket_addrs().ok()).flatten();
+    let first = addresses.and_then(|addresses| addresses.min_by_key(SocketAddr::is_ipv6));
+    first.map_or_else(|| text.to_owned(), |address| address.to_string())
+}
+
+impl Loaded {
+    /// Returns the file into which the server writes its addresses.
+    pub(crate) fn address_file(&self) -> Option<&Path> {
+        self.text(ADDRESS_FILE).map(Path::new)
+    }
 }

@@ -12,7 +12,10 @@ use super::Error;
 use super::Report;
 use super::SETTINGS;
 use super::Setting;
+use super::certificate_directory;
+use super::defaults;
 use super::given::Given;
+use super::listen;
 use super::loaded::Loaded;
 use super::minio_targets;
 use super::minio_variables;
@@ -31,7 +34,7 @@ use crate::sys::machine::Machine;
 pub struct Sources {
     /// The configuration file, if there is one.
     pub file: Option<PathBuf>,
-    /// Environment variables with the prefix `HOLDALL_`, and those of MinIO. An empty variable counts as unset.
+    /// Environment variables with the prefix `HOLDALL_`, those of MinIO, and `HOME`. An empty variable counts as unset.
     pub environment: Vec<(String, String)>,
     /// Settings from the command line: key and values.
     pub flags: Vec<(&'static str, Vec<String>)>,
@@ -81,7 +84,11 @@ fn read(sources: &Sources, machine: &Machine) -> (Loaded, Vec<String>) {
                 .extend(apply(&mut loaded, setting, &given, origin).map(|why| format!("{variable}: {why}")));
         }
     }
-    let targets = minio_targets::read(&sources.environment, &mut loaded.warnings, &mut problems);
+    let of_minio = minio_variables::with_file(&sources.environment).unwrap_or_else(|problem| {
+        problems.push(problem);
+        Vec::new()
+    });
+    let targets = minio_targets::read(&of_minio, &mut loaded.warnings, &mut problems);
     // Targets with the same ARN are those of our own settings.
     for target in targets {
         if loaded.config.events.targets.iter().all(|other| other.arn() != target.arn()) {
@@ -93,14 +100,21 @@ fn read(sources: &Sources, machine: &Machine) -> (Loaded, Vec<String>) {
             continue;
         };
         let name = setting.flag.unwrap_or(setting.key);
-        let problem = apply(&mut loaded, setting, &Given::new(values.clone()), Origin::Flag(name));
+        let texts = values.iter().map(|text| listen::resolved(&loaded, key, text)).collect();
+        let problem = apply(&mut loaded, setting, &Given::new(texts), Origin::Flag(name));
         problems.extend(problem.map(|why| format!("{name}: {why}")));
     }
     for target in &loaded.config.events.targets {
         let (id, setting) = (&target.id, target.setting.as_deref().unwrap_or_default());
         problems.extend(target.check().err().map(|why| format!("{setting}: the target {id}: {why}")));
     }
-    problems.extend(minio_variables::apply(&mut loaded, &sources.environment));
+    problems.extend(minio_variables::apply(&mut loaded, &of_minio));
+    problems.extend(defaults::apply(&mut loaded));
+    problems.extend(certificate_directory::apply(
+        &mut loaded,
+        minio_variables::value(&sources.environment, "HOME"),
+    ));
+    problems.extend(minio_variables::unmet_demands(&mut loaded, &of_minio));
     // Settings are equal whether a default is given or not. This one depends on other settings.
     let storage = &mut loaded.config.storage;
     let default = storage.inline_default();
@@ -129,6 +143,17 @@ pub(super) fn apply(loaded: &mut Loaded, setting: &Setting, given: &Given, origi
     };
     loaded.note(setting, expanded.as_ref().unwrap_or(given), origin, problem.is_none());
     problem
+}
+
+/// Applies a value that follows from the setting in `origin`, unless a source has one. Returns an error message if it is not allowed.
+pub(super) fn apply_default(
+    loaded: &mut Loaded,
+    key: &str,
+    texts: Vec<String>,
+    origin: &Origin,
+) -> Option<String> {
+    let setting = SETTINGS.iter().find(|setting| setting.key == key && loaded.origin(key).is_none())?;
+    apply(loaded, setting, &Given::new(texts), origin.clone()).map(|why| format!("{origin}: {why}"))
 }
 
 fn apply_texts(config: &mut Config, setting: &Setting, given: &Given) -> Option<String> {

@@ -9,11 +9,17 @@ use super::Config;
 use super::SETTINGS;
 use super::Setting;
 use super::archive::REMOTE_STORAGE_CLASS;
+use super::default_buckets;
 use super::given::Given;
+use super::listen;
 use super::origin::Origin;
 use super::outgoing::OUTGOING;
 use super::units::show_size;
+use super::wire;
 use crate::sys::machine::Machine;
+
+/// Settings that neither have a field in [`Config`] nor change one.
+const ONLY_TEXTS: [&str; 3] = [listen::ADDRESS_FILE, wire::CORS_ORIGINS, default_buckets::KEY];
 
 /// Settings from all sources.
 #[derive(Debug)]
@@ -70,6 +76,11 @@ impl Loaded {
         self.values.get(key)?.texts.first().map(String::as_str)
     }
 
+    /// Returns the texts that a source has for a list.
+    pub(super) fn texts(&self, key: &str) -> &[String] {
+        self.values.get(key).map_or(&[], |value| value.texts.as_slice())
+    }
+
     /// Notes the text that a source has for a setting. A later source replaces an earlier one.
     pub(super) fn note(&mut self, setting: &Setting, given: &Given, origin: Origin, is_valid: bool) {
         let texts = Zeroizing::new(given.list().to_vec());
@@ -114,7 +125,11 @@ impl Loaded {
                 let _ = (setting.apply)(&mut config, &Given::new(value.texts.to_vec()));
             }
             let is_outside_config = OUTGOING.contains(setting) || setting.key == REMOTE_STORAGE_CLASS;
-            (config, loaded.text(setting.key).filter(|_| is_outside_config).map(str::to_owned))
+            (
+                config,
+                (is_outside_config || ONLY_TEXTS.contains(&setting.key))
+                    .then(|| loaded.texts(setting.key).to_vec()),
+            )
         };
         SETTINGS.iter().filter(|setting| alone(self, setting) != alone(newer, setting)).collect()
     }

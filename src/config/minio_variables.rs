@@ -3,18 +3,21 @@
 //! The settings of Holdall take precedence: a variable only counts if no other source has its setting. Every variable without an
 //! effect is named in a warning, with what to use instead.
 
+use std::io;
 use std::path::Path;
 
-use zeroize::Zeroizing;
-
 use super::SETTINGS;
-use super::Setting;
+use super::default_buckets;
+use super::defaults::SEVERAL_SERVERS;
 use super::given::Given;
+use super::listen;
 use super::load;
 use super::loaded::Loaded;
+use super::minio_root;
 use super::minio_targets;
 use super::origin::Origin;
 use super::variable::unquoted;
+use super::wire::is_origin_pattern;
 use crate::sys::disk::read_text_file;
 
 /// Beginning of the names of all these variables.
@@ -23,22 +26,14 @@ pub const PREFIX: &str = "MINIO_";
 /// Path of a file with more variables, which override the others.
 const ENVIRONMENT_FILE: &str = "MINIO_CONFIG_ENV_FILE";
 
-/// Directory of files that variables name without a path. Docker keeps secrets there.
-const SECRETS: &str = "/run/secrets";
+/// Value of [`ENVIRONMENT_FILE`] in MinIO's image. Few containers have this file.
+const ENVIRONMENT_FILE_OF_IMAGE: &str = "config.env";
 
 /// Converts the value of a variable to the texts of a setting. An error says why the variable has no effect.
 type Convert = fn(&str) -> Result<Vec<String>, String>;
 
 /// Variables with the same meaning as a setting. Of several for one setting, the first that is set counts.
-const MEANINGS: [(&str, &str, Convert); 15] = [
-    ("MINIO_ROOT_USER", ACCESS_KEY, same),
-    ("MINIO_ROOT_USER_FILE", ACCESS_KEY, content),
-    ("MINIO_ACCESS_KEY", ACCESS_KEY, same),
-    ("MINIO_ACCESS_KEY_FILE", ACCESS_KEY, content),
-    ("MINIO_ROOT_PASSWORD", SECRET_KEY, same),
-    ("MINIO_ROOT_PASSWORD_FILE", SECRET_KEY, content),
-    ("MINIO_SECRET_KEY", SECRET_KEY, same),
-    ("MINIO_SECRET_KEY_FILE", SECRET_KEY, content),
+const MEANINGS: [(&str, &str, Convert); 9] = [
     ("MINIO_VOLUMES", "storage.volumes", volumes),
     ("MINIO_ADDRESS", "listen.address", address),
     ("MINIO_SITE_REGION", "s3.region", same),
@@ -46,14 +41,26 @@ const MEANINGS: [(&str, &str, Convert); 15] = [
     ("MINIO_REGION_NAME", "s3.region", same),
     ("MINIO_DOMAIN", "s3.domains", domains),
     ("MINIO_KMS_AUTO_ENCRYPTION", "encryption.default", encryption),
+    ("MINIO_API_CORS_ALLOW_ORIGIN", "s3.cors_origins", origins),
+    ("MINIO_DEFAULT_BUCKETS", default_buckets::KEY, buckets),
 ];
 
 /// Variables of the console. The second one is its address, and the first one turns it off.
 const CONSOLE: [(&str, &str, Convert); 2] =
     [("MINIO_BROWSER", "console.address", browser), ("MINIO_CONSOLE_ADDRESS", "console.address", address)];
 
-const ACCESS_KEY: &str = "credentials.access_key";
-const SECRET_KEY: &str = "credentials.secret_key";
+/// Variables of Bitnami's image. They need the defaults of MinIO, because they could turn an existing server to TLS or to other
+/// directories. For the ports, a container is enough.
+const BITNAMI: [(&str, &str, Convert); 4] = [
+    ("MINIO_API_PORT_NUMBER", "listen.address", port),
+    ("MINIO_CONSOLE_PORT_NUMBER", "console.address", port),
+    ("MINIO_DATA_DIR", "storage.volumes", same),
+    ("MINIO_CERTS_DIR", "tls.directory", same),
+];
+
+/// Variables of Bitnami's image that [`unmet_demands`] reads.
+const SCHEME: &str = "MINIO_SCHEME";
+const DISTRIBUTED: &str = "MINIO_DISTRIBUTED_MODE_ENABLED";
 
 /// Settings to use instead of variables without an effect, by the beginning of their names.
 const INSTEAD: [(&str, &str); 21] = [
@@ -77,12 +84,9 @@ const INSTEAD: [(&str, &str); 21] = [
     ("MINIO_AUDIT_", "HOLDALL_AUDIT_FILE sets the file of the audit log"),
     ("MINIO_LOGGER_", "the log is on standard error, and HOLDALL_LOG_FORMAT sets its format"),
     ("MINIO_API_REQUESTS_", "HOLDALL_RATE_REQUESTS and HOLDALL_CONNECTIONS_MAX limit the requests"),
-    ("MINIO_API_CORS_", "each bucket has its own CORS rules"),
-    ("MINIO_CERTS_DIR", "HOLDALL_TLS_CERTIFICATE and HOLDALL_TLS_KEY set the files of the certificate"),
-    (
-        "MINIO_OPTS",
-        "HOLDALL_ADDRESS and HOLDALL_CONSOLE_ADDRESS set the addresses, and HOLDALL_TLS_CERTIFICATE the certificate",
-    ),
+    ("MINIO_DISTRIBUTED_", SEVERAL_SERVERS),
+    ("MINIO_CERT_PASSWD", "decrypt the key with openssl pkey"),
+    ("MINIO_OPTS", "put its options on the command line of `holdall server`"),
     ("MINIO_COMPRESSION_", "Holdall stores objects as they are"),
     ("MINIO_COMPRESS", "Holdall stores objects as they are"),
     ("MINIO_SERVER_URL", "the server does not need to know its URL"),
@@ -92,98 +96,126 @@ const INSTEAD: [(&str, &str); 21] = [
     ("MINIO_UPDATE", "updates come with packages and images"),
 ];
 
-/// Applies the variables to settings that no other source has. Returns the problems.
-pub(super) fn apply(loaded: &mut Loaded, environment: &[(String, String)]) -> Vec<String> {
-    let (variables, mut problems) = match with_file(environment) {
-        Ok(variables) => (variables, Vec::new()),
-        Err(problem) => (environment.to_vec(), vec![problem]),
-    };
-    let get = |name: &str| variables.iter().find(|(other, text)| other == name && !text.trim().is_empty());
-    // Half of the credentials of one source with half of another one would be the credentials of nobody.
-    let has_credentials = loaded.origin(ACCESS_KEY).or(loaded.origin(SECRET_KEY)).is_some();
-    let is_complete = [ACCESS_KEY, SECRET_KEY]
-        .iter()
-        .all(|key| MEANINGS.iter().any(|(name, other, _)| other == key && get(name).is_some()));
-    for (name, key, convert) in MEANINGS.iter().chain(&CONSOLE) {
-        let Some((_, text)) = get(name) else { continue };
-        let Some(setting) = SETTINGS.iter().find(|setting| setting.key == *key) else { continue };
-        let is_credential = [ACCESS_KEY, SECRET_KEY].contains(key);
-        let own = loaded.origin(key).map(ToString::to_string);
-        if let Some(own) =
-            own.or_else(|| (is_credential && has_credentials).then(|| "other credentials".to_owned()))
-        {
-            loaded.notes.push(format!("{name} has no effect, because {own} takes precedence"));
-            continue;
-        }
-        if is_credential && !is_complete {
-            let half = "user name and password of the root user must both be set";
-            loaded.warnings.push(format!("{name} has no effect: {half}"));
-            continue;
-        }
-        let text = if setting.is_secret { text } else { unquoted(text.trim()) };
-        match convert(text).and_then(|texts| check_port(loaded, key, texts)) {
-            Ok(texts) if texts.is_empty() => {}
-            Ok(texts) => problems.extend(apply_one(loaded, setting, name, texts)),
-            Err(why) if is_credential => problems.push(format!("{name}: {why}")),
-            Err(why) => loaded.warnings.push(format!("{name} has no effect: {why}")),
-        }
+/// Applies the result of [`with_file`] to settings that no other source has. Returns the problems.
+pub(super) fn apply(loaded: &mut Loaded, variables: &[(String, String)]) -> Vec<String> {
+    let mut problems = minio_root::apply(loaded, variables);
+    for (name, key, convert) in meanings() {
+        let Some(text) = value(variables, name) else { continue };
+        problems.extend(apply_one(loaded, (name, key, convert), unquoted(text)));
+    }
+    let path = value(variables, ENVIRONMENT_FILE).filter(|path| *path != ENVIRONMENT_FILE_OF_IMAGE);
+    if let Some(path) = path.filter(|path| !Path::new(path).exists()) {
+        loaded.warnings.push(format!("{ENVIRONMENT_FILE} has no effect: there is no file {path}"));
     }
     let names = variables.iter().map(|(name, _)| name.as_str());
     loaded.warnings.extend(names.filter(|name| !is_known(name)).map(without_effect));
     problems
 }
 
+fn meanings() -> impl Iterator<Item = (&'static str, &'static str, Convert)> {
+    MEANINGS.into_iter().chain(CONSOLE).chain(BITNAMI)
+}
+
+/// Returns the value of a variable without white space at its ends; `None` if it is empty.
+pub(super) fn value<'a>(variables: &'a [(String, String)], name: &str) -> Option<&'a str> {
+    let (_, text) = variables.iter().find(|(other, text)| other == name && !text.trim().is_empty())?;
+    Some(text.trim())
+}
+
+/// Applies one variable. Returns its problem.
+fn apply_one(loaded: &mut Loaded, (name, key, convert): (&str, &str, Convert), text: &str) -> Option<String> {
+    let is_like_minio = loaded.has_minio_defaults();
+    // Commands of MinIO have `--console-address` also while this variable turns the console off.
+    let overrides_flag = is_like_minio && name == "MINIO_BROWSER";
+    if let Some(own) = loaded.origin(key).filter(|own| !(overrides_flag && matches!(own, Origin::Flag(_)))) {
+        let note = format!("{name} has no effect, because {own} takes precedence");
+        loaded.notes.push(note);
+        return None;
+    }
+    let is_port_of_container = name.ends_with("_PORT_NUMBER") && loaded.has_container_defaults();
+    let converted = match BITNAMI.iter().any(|(other, ..)| *other == name) {
+        true if !is_like_minio && !is_port_of_container => {
+            Err("it counts only for `holdall server`".to_owned())
+        }
+        _ => convert(&listen::resolved(loaded, key, text)),
+    };
+    match converted.and_then(|texts| check_port(loaded, key, texts)) {
+        Ok(texts) if texts.is_empty() => None,
+        Ok(texts) => set(loaded, key, name, texts),
+        // The defaults of MinIO can be more open than the variable.
+        Err(why) if is_like_minio => Some(format!("{name}: {why}")),
+        Err(why) => {
+            loaded.warnings.push(format!("{name} has no effect: {why}"));
+            None
+        }
+    }
+}
+
 /// Refuses the address of the admin listener for the console. Both have port 9001 by default, one here and one in MinIO's examples.
+/// With the defaults of MinIO, the admin listener gives way.
 fn check_port(loaded: &Loaded, key: &str, texts: Vec<String>) -> Result<Vec<String>, String> {
     let port = loaded.config.listen.admin_address.port();
-    match key == "console.address" && texts.iter().any(|address| address.ends_with(&format!(":{port}"))) {
+    let gives_way = loaded.has_minio_defaults() && loaded.origin("listen.admin_address").is_none();
+    let has_port = |address: &String| port != 0 && address.ends_with(&format!(":{port}"));
+    match key == "console.address" && !gives_way && texts.iter().any(has_port) {
         true => Err(format!("the admin listener uses port {port}; HOLDALL_ADMIN_ADDRESS moves it")),
         false => Ok(texts),
     }
 }
 
-fn apply_one(loaded: &mut Loaded, setting: &Setting, name: &str, texts: Vec<String>) -> Option<String> {
+/// Sets a setting from the variable `name`. Returns the problem.
+pub(super) fn set(loaded: &mut Loaded, key: &str, name: &str, texts: Vec<String>) -> Option<String> {
+    let setting = SETTINGS.iter().find(|setting| setting.key == key)?;
     let origin = Origin::Variable(name.to_owned());
     let problem = load::apply(loaded, setting, &Given::new(texts), origin);
-    match &problem {
-        Some(_) => {}
-        None => loaded
-            .notes
-            .push(format!("{name} sets {}; the variable of Holdall is {}", setting.key, setting.variable)),
+    if problem.is_none() {
+        loaded.notes.push(format!("{name} sets {key}; the variable of Holdall is {}", setting.variable));
     }
     problem.map(|why| format!("{name}: {why}"))
 }
 
-/// Returns the credentials of the root user, if these variables have both halves.
-pub fn root_credentials(environment: &[(String, String)]) -> Option<(String, Zeroizing<String>)> {
-    let variables = with_file(environment).ok()?;
-    let read = |key: &str| {
-        let of_key = MEANINGS.iter().filter(|(_, other, _)| *other == key);
-        let mut texts = of_key.filter_map(|(name, _, convert)| {
-            let (_, text) = variables.iter().find(|(other, text)| other == name && !text.is_empty())?;
-            convert(text).ok()?.pop()
-        });
-        texts.next()
+/// Returns the variables that ask for TLS or for several servers in vain. They are problems with the defaults of MinIO, and
+/// warnings otherwise.
+pub(super) fn unmet_demands(loaded: &mut Loaded, variables: &[(String, String)]) -> Vec<String> {
+    let is = |name, words: &[&str]| {
+        value(variables, name)
+            .is_some_and(|text| words.contains(&unquoted(text).to_ascii_lowercase().as_str()))
     };
-    Some((read(ACCESS_KEY)?, Zeroizing::new(read(SECRET_KEY)?)))
+    let mut unmet = Vec::new();
+    if is(SCHEME, &["https"]) && !loaded.config.tls.is_used() {
+        unmet.push(format!(
+            "{SCHEME} is https, but there is no certificate; name its directory with --certs-dir"
+        ));
+    }
+    if is(DISTRIBUTED, &["yes", "true", "1"]) && !loaded.config.storage.engines.are_distributed() {
+        unmet.push(format!("{DISTRIBUTED} has no effect: {SEVERAL_SERVERS}"));
+    }
+    if !loaded.has_minio_defaults() {
+        loaded.warnings.append(&mut unmet);
+    }
+    unmet
 }
 
-/// Returns the variables of MinIO, with those in the file that one of them names.
-fn with_file(environment: &[(String, String)]) -> Result<Vec<(String, String)>, String> {
+/// Returns the variables of MinIO, with those in the file that one of them names. As for MinIO, this file need not exist.
+pub(super) fn with_file(environment: &[(String, String)]) -> Result<Vec<(String, String)>, String> {
     let mut variables: Vec<(String, String)> =
         environment.iter().filter(|(name, _)| name.starts_with(PREFIX)).cloned().collect();
-    let Some((_, path)) = variables.iter().find(|(name, path)| name == ENVIRONMENT_FILE && !path.is_empty())
-    else {
-        return Ok(variables);
+    let Some(path) = value(environment, ENVIRONMENT_FILE) else { return Ok(variables) };
+    let text = match read_text_file(Path::new(path)) {
+        Ok(text) => text,
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(variables),
+        Err(error) => return Err(format!("{ENVIRONMENT_FILE}: {path}: {error}")),
     };
-    let text =
-        read_text_file(Path::new(path)).map_err(|error| format!("{ENVIRONMENT_FILE}: {path}: {error}"))?;
     for line in text.lines().map(str::trim) {
-        let line = line.strip_prefix("export ").unwrap_or(line);
+        let line = line.strip_prefix("export ").unwrap_or(line).trim_start();
         let Some((name, value)) = line.split_once('=').filter(|(name, _)| name.starts_with(PREFIX)) else {
             continue;
         };
-        variables.retain(|(other, _)| other != name);
+        // The root user of this file also overrides files with credentials.
+        let half = minio_root::ROOT.iter().find(|half| half.texts[0] == name);
+        variables.retain(|(other, _)| {
+            other != name && !half.is_some_and(|half| half.files.contains(&other.as_str()))
+        });
         variables.push((name.to_owned(), unquoted(value).to_owned()));
     }
     Ok(variables)
@@ -197,7 +229,9 @@ pub(super) fn is_of_service(name: &str) -> bool {
 
 /// Returns whether a variable has a meaning here, or is none of MinIO's settings.
 fn is_known(name: &str) -> bool {
-    let is_setting = MEANINGS.iter().chain(&CONSOLE).any(|(known, ..)| *known == name);
+    let is_setting = meanings().any(|(known, ..)| known == name)
+        || minio_root::is_variable(name)
+        || [SCHEME, DISTRIBUTED].contains(&name);
     is_setting || is_of_service(name) || name == ENVIRONMENT_FILE || name.starts_with(minio_targets::PREFIX)
 }
 
@@ -208,14 +242,6 @@ fn without_effect(name: &str) -> String {
 
 fn same(text: &str) -> Result<Vec<String>, String> {
     Ok(vec![text.to_owned()])
-}
-
-/// Returns the text of a file.
-fn content(path: &str) -> Result<Vec<String>, String> {
-    let secret = Path::new(SECRETS).join(path);
-    let text = read_text_file(&secret).map(Zeroizing::new);
-    let text = text.or_else(|_| read_text_file(Path::new(path)).map(Zeroizing::new));
-    same(text.map_err(|error| format!("{path}: {error}"))?.trim())
 }
 
 /// Returns the directories of this machine.
@@ -230,12 +256,35 @@ fn volumes(text: &str) -> Result<Vec<String>, String> {
 
 /// Returns an IP address with a port. MinIO's addresses can consist of the port alone, which means all addresses of the machine.
 fn address(text: &str) -> Result<Vec<String>, String> {
-    let text = text.trim();
-    let complete = if text.starts_with(':') { format!("0.0.0.0{text}") } else { text.to_owned() };
-    match complete.parse::<std::net::SocketAddr>() {
-        Ok(_) => Ok(vec![complete]),
-        Err(_) => Err(format!("{text:?} is not an IP address with a port")),
+    match listen::parse_address(text) {
+        Some(address) => Ok(vec![address.to_string()]),
+        None => Err(format!("{text:?} is not an IP address with a port")),
     }
+}
+
+fn port(text: &str) -> Result<Vec<String>, String> {
+    address(&format!(":{text}")).map_err(|_| format!("{text:?} is not a port"))
+}
+
+fn origins(text: &str) -> Result<Vec<String>, String> {
+    let origins = domains(text)?;
+    match origins.iter().find(|origin| !is_origin_pattern(origin)) {
+        Some(origin) => Err(format!("{origin:?} is not an origin with at most one *")),
+        None if origins.is_empty() => Err("it names no origin".to_owned()),
+        None => Ok(origins),
+    }
+}
+
+/// Bitnami's image separates buckets with commas, semicolons or spaces.
+fn buckets(text: &str) -> Result<Vec<String>, String> {
+    let buckets = text.split([',', ';', ' ']).filter(|bucket| !bucket.is_empty());
+    let checked = |bucket: &str| match default_buckets::parse(bucket) {
+        Some(_) => Ok(bucket.to_owned()),
+        None => {
+            Err(format!("{bucket:?} is not a name, or a name with :private, :download, :upload or :public"))
+        }
+    };
+    buckets.map(checked).collect()
 }
 
 fn domains(text: &str) -> Result<Vec<String>, String> {
@@ -244,7 +293,8 @@ fn domains(text: &str) -> Result<Vec<String>, String> {
 
 /// Returns no text if the console stays on, which is the default.
 fn browser(text: &str) -> Result<Vec<String>, String> {
-    Ok(if text.trim() == "off" { vec!["off".to_owned()] } else { Vec::new() })
+    let is_off = ["off", "false", "f", "0", "disabled"].contains(&text.to_ascii_lowercase().as_str());
+    Ok(if is_off { vec!["off".to_owned()] } else { Vec::new() })
 }
 
 fn encryption(text: &str) -> Result<Vec<String>, String> {

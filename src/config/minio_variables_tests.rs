@@ -4,6 +4,7 @@ use super::*;
 use crate::config::EffectiveSetting;
 use crate::config::Sources;
 use crate::config::load;
+use crate::config::minio_root::root_credentials;
 use crate::sys::machine::Machine;
 
 const MACHINE: Machine = Machine { cores: 4, memory_bytes: 16 << 30 };
@@ -41,7 +42,7 @@ fn variables_of_minio_set_the_settings_with_the_same_meaning() {
     for (key, expected, variable) in [
         ("credentials.access_key", "admin", "MINIO_ROOT_USER"),
         ("storage.volumes", "/mnt/disk1/data, /mnt/disk2/data, /mnt/more", "MINIO_VOLUMES"),
-        ("listen.address", "0.0.0.0:9100", "MINIO_ADDRESS"),
+        ("listen.address", "[::]:9100", "MINIO_ADDRESS"),
         ("console.address", "127.0.0.1:9101", "MINIO_CONSOLE_ADDRESS"),
         ("s3.region", "eu-central-1", "MINIO_REGION"),
         ("s3.domains", "s3.example.com, s3.example.org", "MINIO_DOMAIN"),
@@ -116,6 +117,49 @@ fn older_names_and_files_work_too() {
     ];
     let error = load(&Sources { environment, ..Sources::default() }, &MACHINE).unwrap_err().to_string();
     assert!(error.contains("MINIO_ROOT_USER_FILE") && error.contains("missing"), "{error}");
+}
+
+#[test]
+fn the_root_user_is_the_one_that_minio_would_choose() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = |name: &str| directory.path().join(name).display().to_string();
+    let (user, password, file, missing) =
+        (path("user"), path("password"), path("config.env"), path("missing"));
+    write(&user, "of-file\n");
+    write(&password, "file-secret\n");
+    write(&file, "MINIO_ROOT_USER=of-env\nMINIO_ROOT_PASSWORD='env secret'\n");
+    let plain = [("MINIO_ROOT_USER", "a@example.com"), ("MINIO_ROOT_PASSWORD", "Paß wort/2026\n")];
+    let of_image = [
+        ("MINIO_ROOT_USER_FILE", "access_key"),
+        ("MINIO_SECRET_KEY_FILE", "secret_key"),
+        ("MINIO_CONFIG_ENV_FILE", "config.env"),
+    ];
+    let files = [("MINIO_ACCESS_KEY_FILE", user.as_str()), ("MINIO_ROOT_PASSWORD_FILE", password.as_str())];
+    let lost = [("MINIO_ROOT_USER_FILE", missing.as_str()), ("MINIO_CONFIG_ENV_FILE", missing.as_str())];
+    for (more, expected, warnings) in [
+        (of_image.to_vec(), ("a@example.com", "Paß wort/2026"), 0),
+        (lost.to_vec(), ("a@example.com", "Paß wort/2026"), 2),
+        (files.to_vec(), ("of-file", "file-secret"), 2),
+        ([&files[..], &[("MINIO_CONFIG_ENV_FILE", file.as_str())]].concat(), ("of-env", "env secret"), 0),
+    ] {
+        let loaded = load_with(&[&plain[..], &more].concat());
+        let credentials = &loaded.config.credentials;
+        let found =
+            (credentials.access_key.as_deref().unwrap(), credentials.secret_key.as_ref().unwrap().as_str());
+        assert_eq!((found, loaded.warnings.len()), (expected, warnings), "{more:?}: {:?}", loaded.warnings);
+    }
+    assert_eq!(load_with(&of_image).config.credentials.access_key, None);
+}
+
+#[test]
+fn the_file_of_variables_can_have_targets() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let path = file.path().to_str().unwrap();
+    write(
+        path,
+        "MINIO_NOTIFY_WEBHOOK_ENABLE_APP=on\nMINIO_NOTIFY_WEBHOOK_ENDPOINT_APP=http://127.0.0.1:1/\n",
+    );
+    assert_eq!(load_with(&[("MINIO_CONFIG_ENV_FILE", path)]).config.events.targets.len(), 1);
 }
 
 #[test]

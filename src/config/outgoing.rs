@@ -19,6 +19,7 @@ pub(super) const OUTGOING: [Setting; 3] = [
         key: "outgoing.ca",
         variable: "HOLDALL_OUTGOING_CA",
         meaning: "PEM file with CA certificates and self-signed certificates that connections to other servers trust, beside those of the system",
+        allowed: "the path of a file, or of a directory with such files",
         ..FILE
     },
     Setting {
@@ -36,7 +37,7 @@ pub(super) const OUTGOING: [Setting; 3] = [
     },
 ];
 
-fn check_path(_: &mut Config, given: &Given) -> Option<()> {
+pub(super) fn check_path(_: &mut Config, given: &Given) -> Option<()> {
     given.text().filter(|path| !path.is_empty()).map(drop)
 }
 

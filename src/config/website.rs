@@ -23,7 +23,7 @@ impl Default for Website {
 }
 
 pub(super) fn apply_address(config: &mut Config, given: &Given) -> Option<()> {
-    config.website.address = if given.text()?.trim() == "off" { None } else { Some(given.parsed()?) };
+    config.website.address = if given.text()?.trim() == "off" { None } else { Some(given.address()?) };
     Some(())
 }
 

@@ -1,6 +1,7 @@
 //! Starts and stops the S3 listener.
 
 use std::io;
+use std::net::Ipv4Addr;
 use std::net::SocketAddr;
 use std::net::TcpListener;
 use std::sync::Arc;
@@ -39,7 +40,8 @@ pub struct Server {
     thread: JoinHandle<io::Result<()>>,
 }
 
-/// Binds a listener to `address`. With port 0, the kernel chooses the port.
+/// Binds a listener to `address`. With port 0, the kernel chooses the port. `[::]` means IPv4 and IPv6, or IPv4 alone if the kernel
+/// has no IPv6.
 ///
 /// # Errors
 /// The address cannot be bound.
@@ -48,7 +50,14 @@ pub fn bind(address: SocketAddr) -> io::Result<TcpListener> {
     use socket2::Socket;
     use socket2::Type;
 
-    let socket = Socket::new(Domain::for_address(address), Type::STREAM, None)?;
+    let is_dual_stack = address.is_ipv6() && address.ip().is_unspecified();
+    let socket = match Socket::new(Domain::for_address(address), Type::STREAM, None) {
+        Err(_) if is_dual_stack => return bind(SocketAddr::from((Ipv4Addr::UNSPECIFIED, address.port()))),
+        socket => socket?,
+    };
+    if is_dual_stack {
+        socket.set_only_v6(false)?;
+    }
     // A restarted server can bind its port again while old connections are still in TIME_WAIT.
     socket.set_reuse_address(true)?;
     // Connections inherit this. Without it, a request counts as sent when it is read.

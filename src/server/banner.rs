@@ -3,7 +3,6 @@
 use std::fmt;
 use std::net::IpAddr;
 use std::net::Ipv4Addr;
-use std::net::Ipv6Addr;
 use std::net::SocketAddr;
 use std::path::Path;
 use std::path::PathBuf;
@@ -121,7 +120,7 @@ impl StartupBanner {
         format!(
             "AWS_ACCESS_KEY_ID={} AWS_SECRET_ACCESS_KEY={secret} AWS_DEFAULT_REGION={} aws --endpoint-url {}://{} s3 \
              mb s3://first-bucket",
-            self.access_key,
+            shell_quote(Path::new(&self.access_key)),
             self.region,
             self.schemes.0,
             reachable(self.address)
@@ -234,11 +233,8 @@ fn shared_file_systems(volumes: &[PathBuf]) -> Vec<String> {
 
 /// Returns an address that a client on this machine can connect to.
 pub(crate) fn reachable(address: SocketAddr) -> SocketAddr {
-    let ip = match address.ip() {
-        IpAddr::V4(ip) if ip.is_unspecified() => IpAddr::V4(Ipv4Addr::LOCALHOST),
-        IpAddr::V6(ip) if ip.is_unspecified() => IpAddr::V6(Ipv6Addr::LOCALHOST),
-        ip => ip,
-    };
+    // A listener on `[::]` also accepts IPv4, and many containers lack `::1`.
+    let ip = if address.ip().is_unspecified() { IpAddr::V4(Ipv4Addr::LOCALHOST) } else { address.ip() };
     SocketAddr::new(ip, address.port())
 }
 

@@ -4,6 +4,7 @@
 //! upgrade under load looks like a short pause to clients.
 
 use std::io;
+use std::net::Ipv4Addr;
 use std::net::SocketAddr;
 use std::net::TcpListener;
 use std::sync::LazyLock;
@@ -31,7 +32,7 @@ impl Listeners {
         let bind = http::server::bind;
         let listeners = Self {
             s3: binder.bind("S3", config.listen.address, bind)?,
-            admin: binder.bind("admin", config.listen.admin_address, TcpListener::bind)?,
+            admin: binder.bind("admin", config.listen.admin_address, bind)?,
             website: match config.website.address {
                 Some(address) => Some(binder.bind("website", address, bind)?),
                 None => None,
@@ -64,8 +65,12 @@ pub(super) fn bind_for_now(
     bound.map_err(|error| Error::Listener { which, address, error })
 }
 
+/// A listener on all IPv4 addresses also stands for `[::]`. The machine may have no IPv6, and nothing else can bind this port while
+/// the service manager keeps the listener.
 fn has_address(listener: &TcpListener, address: SocketAddr) -> bool {
-    listener.local_addr().is_ok_and(|bound| bound == address)
+    let of_ipv4 =
+        address.ip().is_unspecified().then(|| SocketAddr::from((Ipv4Addr::UNSPECIFIED, address.port())));
+    listener.local_addr().is_ok_and(|bound| bound == address || Some(bound) == of_ipv4)
 }
 
 struct Binder {
@@ -86,7 +91,11 @@ impl Binder {
         bind: impl FnOnce(SocketAddr) -> io::Result<TcpListener>,
     ) -> Result<TcpListener, Error> {
         if let Some(index) = self.inherited.iter().position(|listener| has_address(listener, address)) {
-            return Ok(self.inherited.swap_remove(index));
+            let listener = self.inherited.swap_remove(index);
+            if listener.local_addr().is_ok_and(|bound| bound != address) {
+                tracing::warn!(%address, "the {which} listener keeps to IPv4 until the service is stopped and started");
+            }
+            return Ok(listener);
         }
         let listener = bind(address).map_err(|error| Error::Listener { which, address, error })?;
         if let Some(manager) = &self.manager

@@ -17,6 +17,7 @@
 mod audit_file;
 pub(crate) mod banner;
 mod credentials;
+mod default_buckets;
 pub mod doctor;
 pub(crate) mod engines;
 mod error;
@@ -167,7 +168,7 @@ pub fn start(config: &Config) -> Result<(RunningServer, StartupBanner), Error> {
 
 /// Like [`start`], also with the settings that [`Config`] has no field for.
 pub(crate) fn start_loaded(loaded: &config::Loaded) -> Result<(RunningServer, StartupBanner), Error> {
-    start_with(&loaded.config, EngineAccess::of(&loaded.config), loaded.remote_storage_class())
+    start_with(&loaded.config, EngineAccess::of(&loaded.config), Some(loaded))
 }
 
 /// Starts a server that changes nothing in its shared engines, and that accepts a copy of the database.
@@ -188,8 +189,9 @@ fn system_machine() -> Result<Machine, Error> {
 fn start_with(
     config: &Config,
     access: EngineAccess,
-    archive_class: Option<&str>,
+    loaded: Option<&config::Loaded>,
 ) -> Result<(RunningServer, StartupBanner), Error> {
+    let archive_class = loaded.and_then(config::Loaded::remote_storage_class);
     let config = &limit_connections(config.clone(), machine::raise_open_files());
     let tls = ListenerTls::load(&config.tls)?;
     let listeners = Listeners::bind(config)?;
@@ -214,6 +216,7 @@ fn start_with(
     let service = service(config, root, &store, &machine);
     if !is_moving && !store.is_trial() {
         apply_setup(config, &service)?;
+        loaded.map_or(Ok(()), |loaded| default_buckets::create(loaded, &service))?;
     }
     let targets = Arc::new(EventTargets::new(&config.events.targets));
     let replication = ReplicationControl::new(&machine.clock);
@@ -225,6 +228,7 @@ fn start_with(
     }
     let traces = traces::start(&config.traces)?;
     let pipeline = pipeline(config, (&store, &service, &replication), &live_settings, &machine);
+    let pipeline = pipeline.allowing_origins(loaded.map(config::Loaded::cors_origins).unwrap_or_default());
     let pipeline = Arc::new(pipeline.tracing(traces.as_ref().map(|traces| traces.tracer("holdall"))));
     let http = start_http(config, &pipeline, &machine, (s3_listener, tls.clone()))?;
     let access_logs = jobs::access_logs(&live_settings, &service, &store, &machine);

@@ -45,7 +45,7 @@ pub async fn wait_for_migration(config: &Config) -> Result<(), Error> {
         return Ok(());
     }
     let s3 = bind_for_now("S3", config.listen.address, http::server::bind)?;
-    let admin = bind_for_now("admin", config.listen.admin_address, StdListener::bind)?;
+    let admin = bind_for_now("admin", config.listen.admin_address, http::server::bind)?;
     tracing::info!("waiting for the end of a migration to this database");
     tokio::select! {
         () = refuse(s3, false) => {}

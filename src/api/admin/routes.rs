@@ -106,7 +106,7 @@ async fn api(
         body::check_type(request)?;
     }
     let body = body::read(request, payload, &digest).await?;
-    let sender = Sender::Operator(request.peer_addr().map(|peer| peer.ip()));
+    let sender = Sender::Operator(request.peer_addr().map(|peer| peer.ip().to_canonical()));
     let query = request.uri().query().unwrap_or_default();
     AdminRequest::new(state, sender, operation, parameter, query, body).handle().await
 }

@@ -10,6 +10,7 @@ use crate::http::reply::Reply;
 use crate::ops::bucket::cors::rules;
 use crate::s3::cors::CorsMatch;
 use crate::s3::cors::CorsRequest;
+use crate::s3::cors::CorsRule;
 use crate::s3::cors::allowed;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
@@ -20,6 +21,71 @@ use crate::store::Bucket;
 const VARY: &str = "Origin, Access-Control-Request-Headers, Access-Control-Request-Method";
 
 const METHODS: [&str; 5] = ["GET", "PUT", "HEAD", "POST", "DELETE"];
+
+/// Headers of replies that the rule of the server lets pages read. Browsers ignore `*` for requests with cookies.
+const EXPOSED: [&str; 10] = [
+    "ETag",
+    "Accept-Ranges",
+    "Content-Disposition",
+    "Content-Encoding",
+    "Content-Range",
+    "Date",
+    "Location",
+    "x-amz-request-id",
+    "x-amz-version-id",
+    "*",
+];
+
+/// The rule of `s3.cors_origins`. It applies to all requests except those for a bucket with rules of its own.
+#[derive(Default)]
+pub(super) struct ServerCors(Option<CorsRule>);
+
+impl ServerCors {
+    /// Allows all methods and headers for these origins.
+    pub(super) fn new(origins: Vec<String>) -> Self {
+        let texts = |texts: &[&str]| texts.iter().map(|text| (*text).to_owned()).collect();
+        let (methods, headers, exposed) = (texts(&METHODS), texts(&["*"]), texts(&EXPOSED));
+        let rule = CorsRule { id: None, origins, methods, headers, exposed, max_age: None };
+        Self(Some(rule).filter(|rule| !rule.origins.is_empty()))
+    }
+
+    /// Returns the rule, if it applies to this bucket. Rules that cannot be read are still the bucket's own.
+    fn rules_for(&self, bucket: Option<&Arc<Bucket>>) -> Option<&[CorsRule]> {
+        let applies = self.0.is_some() && bucket.is_none_or(|bucket| matches!(rules(bucket), Ok(None)));
+        applies.then_some(self.0.as_slice())
+    }
+
+    /// Like [`preflight`], with the rule of the server.
+    pub(super) fn preflight(
+        &self,
+        request: &Request<'_>,
+        target: &Target,
+        bucket: Option<&Arc<Bucket>>,
+    ) -> Result<Reply, Error> {
+        match self.rules_for(bucket).zip(cors_request(request)) {
+            None => preflight(request, target, bucket),
+            Some((rules, cors_request)) if allowed(rules, &cors_request).is_some() => {
+                Ok(Reply::empty(StatusCode::OK))
+            }
+            Some(_) => Err(Error::with(
+                ErrorCode::AccessForbidden,
+                "CORSResponse: The bucket has no CORS rules, and s3.cors_origins of the server does not allow this request.",
+            )),
+        }
+    }
+
+    /// Like [`add_headers`], with the rule of the server.
+    pub(super) fn add_headers(&self, request: &Request<'_>, bucket: Option<&Arc<Bucket>>, reply: &mut Reply) {
+        let Some(rules) = self.rules_for(bucket) else {
+            return bucket.into_iter().for_each(|bucket| add_headers(request, bucket, reply));
+        };
+        match cors_request(request).and_then(|sent| Some((allowed(rules, &sent)?, sent))) {
+            Some((matched, sent)) => set_headers(&matched, &sent, reply),
+            // A cache must not give this reply to a page that is allowed.
+            None => reply.set("vary", "Origin"),
+        }
+    }
+}
 
 /// Answers a CORS preflight request, which is never signed. [`add_headers`] adds the CORS headers.
 pub fn preflight(

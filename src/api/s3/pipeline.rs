@@ -16,7 +16,7 @@ use actix_web::HttpResponse;
 use actix_web::dev;
 use opentelemetry_sdk::trace::SdkTracer;
 
-use super::cors;
+use super::cors::ServerCors;
 use super::dispatch::AuthorizedRequest;
 use super::dispatch::dispatch;
 use super::error;
@@ -75,6 +75,7 @@ pub struct Pipeline {
     /// For health checks and the facts in replies. Operations get their context from the gateway.
     pub(super) service: Arc<Service>,
     pub(crate) large_forms: LargeFormLimit,
+    cors: ServerCors,
     /// Time at which the server started.
     pub(crate) started: Timestamp,
     pub(crate) remote_targets: Option<Arc<dyn RemoteTargets>>,
@@ -92,13 +93,26 @@ impl Pipeline {
     ) -> Self {
         let gateway = Gateway::new(Arc::clone(&service), verifier, domains, metrics, entropy, limiter.into());
         let started = service.clock().now();
-        Self { gateway, service, large_forms: LargeFormLimit::default(), started, remote_targets: None }
+        Self {
+            gateway,
+            service,
+            large_forms: LargeFormLimit::default(),
+            cors: ServerCors::default(),
+            started,
+            remote_targets: None,
+        }
     }
 
     /// Sets the replication targets, which clients of MinIO's admin API can change.
     #[must_use]
     pub fn with_remote_targets(self, remote_targets: Arc<dyn RemoteTargets>) -> Self {
         Self { remote_targets: Some(remote_targets), ..self }
+    }
+
+    /// Lets pages of these origins use the buckets that have no CORS rules.
+    #[must_use]
+    pub(crate) fn allowing_origins(self, origins: Vec<String>) -> Self {
+        Self { cors: ServerCors::new(origins), ..self }
     }
 
     /// Sets the tracer of requests.
@@ -182,7 +196,7 @@ impl Pipeline {
     ) -> Result<Reply, Error> {
         let (admitted, ()) =
             self.gateway.admit(Entrance::Preflight, request, Some(route), NoCredentials, log).await?;
-        cors::preflight(request, &route.target, admitted.buckets.target())
+        self.cors.preflight(request, &route.target, admitted.buckets.target())
     }
 
     fn route(&self, request: &Request<'_>) -> Result<Route, Error> {
@@ -273,9 +287,7 @@ impl FrontEnd for Pipeline {
     }
 
     fn add_headers(&self, request: &Request<'_>, log: &RequestLog, reply: &mut Reply) {
-        if let Some(bucket) = &log.bucket {
-            cors::add_headers(request, bucket, reply);
-        }
+        self.cors.add_headers(request, log.bucket.as_ref(), reply);
         report_unread(request, || request.unread(), reply);
     }
 }

@@ -19,6 +19,7 @@ use serde::de::DeserializeOwned;
 
 use crate::api::admin::wire;
 use crate::auth::sign::Credentials;
+use crate::cli::address_file;
 use crate::client::BufferedResponse;
 use crate::client::ClientError;
 use crate::client::HttpClient;
@@ -35,6 +36,9 @@ use crate::sys::clock::SystemClock;
 use crate::tls::ClientFiles;
 use crate::tls::Connector;
 
+/// Address of the admin listener if no setting moves it.
+const DEFAULT_ADDRESS: &str = "127.0.0.1:9001";
+
 /// Maximum time for a reply. A change of the volumes waits for all disks.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -50,7 +54,7 @@ pub(super) struct RemoteArgs {
         long,
         value_name = "HOST:PORT",
         env = "HOLDALL_ADMIN_ADDRESS",
-        default_value = "127.0.0.1:9001",
+        default_value = DEFAULT_ADDRESS,
         value_parser = without_quotes,
         global = true
     )]
@@ -85,6 +89,15 @@ pub(super) struct RemoteArgs {
 }
 
 impl RemoteArgs {
+    /// Returns the address of the admin listener. A server has `:PORT` for all addresses of this machine.
+    fn address(&self) -> String {
+        match self.admin_address.as_str() {
+            DEFAULT_ADDRESS => address_file::admin_url().unwrap_or_else(|| DEFAULT_ADDRESS.to_owned()),
+            port if port.starts_with(':') => format!("127.0.0.1{port}"),
+            address => address.to_owned(),
+        }
+    }
+
     /// Returns the credentials of the root user.
     ///
     /// # Errors
@@ -120,7 +133,7 @@ impl AdminClient {
     /// # Errors
     /// There are no credentials, or the address is not valid.
     pub(super) fn new(args: &RemoteArgs) -> anyhow::Result<Self> {
-        let (credentials, address) = (args.root_credentials()?, &args.admin_address);
+        let (credentials, address) = (args.root_credentials()?, &args.address());
         let url = if address.contains("://") { address.clone() } else { format!("http://{address}") };
         let url = url.trim_end_matches('/');
         let is_server = |uri: Uri| uri.path_and_query().is_some_and(|path| path == "/") && !url.contains('@');
@@ -257,7 +270,7 @@ impl AdminClient {
             }
             return anyhow!(
                 "{} returned status {status} without a reason. Is it the admin listener? The S3 listener has another \
-                 address",
+                 address, and so has the console; the server prints all addresses at its start",
                 self.address
             );
         };

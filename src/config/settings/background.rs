@@ -294,6 +294,16 @@ pub(super) const BACKGROUND: &[Setting] = &[
         },
         ..PLAIN
     },
+    Setting {
+        key: crate::config::default_buckets::KEY,
+        variable: "HOLDALL_BUCKETS",
+        meaning: "Buckets that every start creates if they are missing; :download, :upload or :public after a name allows anonymous requests to the new bucket",
+        default: "",
+        allowed: "up to 1,000 names, such as backups or assets:download",
+        many: true,
+        apply: crate::config::default_buckets::check,
+        ..PLAIN
+    },
 ];
 
 const RECORDS: &[(&str, Records)] = &[

@@ -6,13 +6,32 @@ use crate::config::setting::Setting;
 
 pub(super) const MACHINE: &[Setting] = &[
     Setting {
+        key: crate::config::defaults::MINIO,
+        variable: "HOLDALL_MINIO_DEFAULTS",
+        flag: Some("--minio-defaults"),
+        meaning: "Use the defaults of MinIO for settings without a value, as holdall server does",
+        default: "false",
+        allowed: "true or false",
+        apply: |_, given| given.truth().map(drop),
+        ..PLAIN
+    },
+    Setting {
+        key: crate::config::defaults::CONTAINER,
+        variable: "HOLDALL_CONTAINER",
+        meaning: "Let S3, the console and the admin listener use all addresses unless they have one; the image sets this",
+        default: "false",
+        allowed: "true or false",
+        apply: |_, given| given.truth().map(drop),
+        ..PLAIN
+    },
+    Setting {
         key: "listen.address",
         variable: "HOLDALL_ADDRESS",
         flag: Some("--address"),
         meaning: "Address and port of the S3 listener; with port 0 the system chooses a free port",
         default: "127.0.0.1:9000",
-        allowed: "an IP address with a port, such as 0.0.0.0:9000 or [::]:9000",
-        apply: |config, given| given.parsed().map(|address| config.listen.address = address),
+        allowed: "an IP address with a port, such as 0.0.0.0:9000, or :9000 for all IPv4 and IPv6 addresses",
+        apply: |config, given| given.address().map(|address| config.listen.address = address),
         ..PLAIN
     },
     Setting {
@@ -22,7 +41,17 @@ pub(super) const MACHINE: &[Setting] = &[
         meaning: "Address and port of the admin listener: health, metrics and the admin API",
         default: "127.0.0.1:9001",
         allowed: "an IP address with a port, such as 127.0.0.1:9001",
-        apply: |config, given| given.parsed().map(|address| config.listen.admin_address = address),
+        apply: |config, given| given.address().map(|address| config.listen.admin_address = address),
+        ..PLAIN
+    },
+    Setting {
+        key: crate::config::listen::ADDRESS_FILE,
+        variable: "HOLDALL_ADDRESS_FILE",
+        meaning: "File into which the server writes the URLs of S3 and the admin listener; commands with the variable find the server there",
+        default: "none",
+        allowed: "the path of a file",
+        is_path: true,
+        apply: crate::config::outgoing::check_path,
         ..PLAIN
     },
     Setting {
@@ -76,6 +105,17 @@ pub(super) const MACHINE: &[Setting] = &[
         many: true,
         is_path: true,
         apply: crate::config::tls::apply_keys,
+        ..PLAIN
+    },
+    Setting {
+        key: crate::config::certificate_directory::KEY,
+        variable: "HOLDALL_TLS_DIRECTORY",
+        flag: Some("--certs-dir"),
+        meaning: "Directory with public.crt and private.key as MinIO has it, instead of tls.certificate and tls.key",
+        default: "none",
+        allowed: "the path of a directory",
+        is_path: true,
+        apply: crate::config::outgoing::check_path,
         ..PLAIN
     },
     Setting {

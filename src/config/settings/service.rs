@@ -40,8 +40,8 @@ pub(super) const SERVICE: &[Setting] = &[
     Setting {
         key: "s3.signature_v2",
         variable: "HOLDALL_SIGNATURE_V2",
-        meaning: "Accept Signature Version 2 in all requests, or in none; it is weaker, but several clients still presign URLs with it",
-        default: "only for presigned URLs",
+        meaning: "Accept Signature Version 2 in all requests, or in none; it is weaker, but several clients still presign URLs and forms with it",
+        default: "only for presigned URLs and forms",
         allowed: "true or false",
         apply: |config, given| {
             given.choice(VERSION2_REQUESTS).map(|accepted| config.s3.signature_v2 = accepted)
@@ -69,6 +69,16 @@ pub(super) const SERVICE: &[Setting] = &[
         ..PLAIN
     },
     Setting {
+        key: crate::config::wire::CORS_ORIGINS,
+        variable: "HOLDALL_CORS_ORIGINS",
+        meaning: "Origins whose web pages may send requests for buckets without CORS rules",
+        default: "off",
+        allowed: "origins with at most one * each, such as https://*.example.com, or off",
+        many: true,
+        apply: crate::config::wire::check_cors_origins,
+        ..PLAIN
+    },
+    Setting {
         key: "website.address",
         variable: "HOLDALL_WEBSITE_ADDRESS",
         meaning: "Address and port of the listener that serves buckets as websites",
@@ -90,6 +100,7 @@ pub(super) const SERVICE: &[Setting] = &[
     Setting {
         key: "console.address",
         variable: "HOLDALL_CONSOLE_ADDRESS",
+        flag: Some("--console-address"),
         meaning: "Address and port of the console, the page for people",
         default: "127.0.0.1:9002",
         allowed: "an IP address with a port, such as 0.0.0.0:9002, or off",
@@ -155,7 +166,7 @@ pub(super) const SERVICE: &[Setting] = &[
         variable: "HOLDALL_ACCESS_KEY",
         meaning: "Access key of the root user",
         default: "generated at the first start",
-        allowed: "3 to 128 letters, digits, hyphens, dots and underscores",
+        allowed: "3 to 128 bytes of text without commas, and without spaces or quotation marks around it",
         is_secret: true,
         apply: crate::config::credentials::apply_access_key,
         ..PLAIN
@@ -165,7 +176,7 @@ pub(super) const SERVICE: &[Setting] = &[
         variable: "HOLDALL_SECRET_KEY",
         meaning: "Secret key of the root user",
         default: "generated at the first start",
-        allowed: "8 to 128 visible ASCII characters",
+        allowed: "8 to 1,024 bytes of text without spaces around it",
         is_secret: true,
         apply: crate::config::credentials::apply_secret_key,
         ..PLAIN

@@ -153,7 +153,7 @@ async fn reset_acl(
 
 /// Returns the row of a new bucket. It contains the ownership and the public access block if they differ from
 /// the default.
-fn new_record(
+pub(super) fn new_record(
     service: &Service,
     name: &BucketName,
     owner: String,

@@ -2,6 +2,7 @@
 
 pub mod accelerate;
 pub mod acl;
+pub(crate) mod at_start;
 pub mod configuration;
 pub mod cors;
 pub mod create;

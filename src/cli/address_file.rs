@@ -1,0 +1,35 @@
+//! The file of `listen.address_file`, which tells programs on the same machine where the server listens. It has two lines:
+//!
+//! ```text
+//! s3 https://127.0.0.1:9000
+//! admin http://127.0.0.1:9002
+//! ```
+
+use std::net::SocketAddr;
+use std::path::Path;
+
+use crate::config::Loaded;
+use crate::server::RunningServer;
+use crate::server::banner::reachable;
+use crate::sys::disk::read_text_file;
+use crate::sys::disk::replace_private_file;
+
+/// Writes the file, if the settings name one. The server also works without it.
+pub(super) fn write(loaded: &Loaded, running: &RunningServer) {
+    let Some(path) = loaded.address_file() else { return };
+    let url = |uses_tls, address: SocketAddr| {
+        format!("{}://{}", if uses_tls { "https" } else { "http" }, reachable(address))
+    };
+    let tls = &loaded.config.tls;
+    let (s3, admin) =
+        (url(tls.is_used(), running.address), url(tls.is_used_by_admin(), running.admin_address));
+    if let Err(error) = replace_private_file(path, format!("s3 {s3}\nadmin {admin}\n").as_bytes()) {
+        tracing::warn!(%error, path = %path.display(), "listen.address_file cannot be written");
+    }
+}
+
+/// Returns the URL of the admin listener, if `HOLDALL_ADDRESS_FILE` names a file with it.
+pub(super) fn admin_url() -> Option<String> {
+    let text = read_text_file(Path::new(&std::env::var_os("HOLDALL_ADDRESS_FILE")?)).ok()?;
+    text.lines().find_map(|line| line.strip_prefix("admin ")).map(str::to_owned)
+}

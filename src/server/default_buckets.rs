@@ -1,0 +1,30 @@
+//! Creates the buckets of the setting `setup.buckets`, before the listeners start.
+
+use super::Error;
+use super::storage;
+use crate::config::AnonymousAccess;
+use crate::config::DefaultBucket;
+use crate::config::Loaded;
+use crate::ops::Service;
+use crate::ops::bucket::at_start;
+
+/// Creates the missing buckets. A bucket that cannot be created does not stop the start: a server with full disks must start, so that
+/// its users can delete objects.
+pub(super) fn create(loaded: &Loaded, service: &Service) -> Result<(), Error> {
+    let runtime = storage::runtime()?;
+    for DefaultBucket { name: bucket, access: wanted } in loaded.default_buckets() {
+        let access = if loaded.insists_on_private_buckets() { AnonymousAccess::Private } else { wanted };
+        match runtime.block_on(at_start::create(service, &bucket, access)) {
+            Ok(false) => {}
+            Ok(true) if access == wanted => {
+                tracing::info!(bucket, ?access, "created a bucket of setup.buckets")
+            }
+            Ok(true) => tracing::warn!(
+                bucket,
+                "created a bucket of setup.buckets without anonymous access, because s3.block_public_access is set"
+            ),
+            Err(error) => tracing::error!(bucket, %error, "a bucket of setup.buckets cannot be created"),
+        }
+    }
+    Ok(())
+}
