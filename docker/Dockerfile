@@ -19,16 +19,29 @@ RUN . /rocksdb.env && cargo build --release --locked --features select,hdfs \
 
 FROM docker.io/library/debian:bookworm-slim
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends libstdc++6 ca-certificates \
+    && apt-get install -y --no-install-recommends libstdc++6 ca-certificates curl \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --system --uid 10001 --home-dir /data holdall \
     && install -d -o holdall -g holdall /data /volumes/1 /volumes/2 /volumes/3 /volumes/4 /var/lib/holdall
+# Paths that compose files of MinIO use. They mount certificates below /root, which stays unreadable itself.
+RUN install -d -o holdall -g holdall /export /bitnami/minio/data \
+    && chmod 711 /root \
+    && ln -s /usr/local/bin/entrypoint.sh /usr/bin/minio \
+    && ln -s /usr/local/bin/entrypoint.sh /usr/bin/docker-entrypoint.sh
 COPY --from=build /source/target/release/holdall /usr/local/bin/holdall
 COPY docker/entrypoint.sh /usr/local/bin/entrypoint.sh
+COPY docker/health.sh /usr/local/bin/holdall-health
+COPY docker/mc.sh /usr/bin/mc
 
+# Health checks and `docker exec` do not pass the entry point, and find the server with this file. Every user can write in this
+# directory, also in a read-only container.
+ENV HOLDALL_ADDRESS_FILE=/dev/shm/holdall-addresses
 USER holdall
 VOLUME /data
 # S3, the admin listener (health, metrics, the admin API), and the console. Publish the second only where you trust the network.
 EXPOSE 9000 9001 9002
+# The first start after an upgrade or a crash can take minutes.
+HEALTHCHECK --interval=10s --timeout=6s --start-period=10m --retries=6 CMD ["holdall-health"]
+# Without a command, the entry point starts the server.
 ENTRYPOINT ["entrypoint.sh"]
-CMD ["serve", "/data"]
+CMD []
