@@ -16,10 +16,12 @@ ROOT = CHART.parents[2]
 KUBERNETES = ["1.27", kubernetes_validate.latest_version()]
 
 SCALE_OUT = ["scaleOut.enabled=true", "existingSecret=secrets"]
+ONLY_S3 = 'config=[listen]\naddress = ":9100" # S3\nadmin_address = "127.0.0.1:9001"\n\n[console]\naddress = "off"'
 MODES = {
     "one server": [],
     "three volumes": ["storage.volumes=3", "storage.className=local"],
     "many servers": SCALE_OUT,
+    "only S3": [ONLY_S3],
     "everything": [
         "tls.secret=tls", "ingress.enabled=true", "ingress.className=nginx", "ingress.tlsSecret=tls", "ingress.annotations.a=b",
         "service.type=LoadBalancer", "service.annotations.a=b", "monitoring.enabled=true", "monitoring.labels.a=b",
@@ -32,7 +34,8 @@ MODES = {
 
 
 def helm(*values):
-    command = [os.environ["HELM"], "template", "holdall", CHART, *(f"--set={value}" for value in values)]
+    options = [f"--set-literal={value}" if value.startswith("config=") else f"--set={value}" for value in values]
+    command = [os.environ["HELM"], "template", "holdall", CHART, *options]
     return subprocess.run(command, capture_output=True, text=True, check=False)
 
 
@@ -79,6 +82,35 @@ class Chart(unittest.TestCase):
         rules = objects["NetworkPolicy", "holdall"]["spec"]["ingress"]
         ports = [([port["port"] for port in rule["ports"]], "from" in rule) for rule in rules]
         self.assertEqual(ports, [(["s3", "console"], False), (["admin"], True)])
+
+    def test_ports_and_probes_follow_the_settings(self):
+        objects = render(ONLY_S3, "tls.secret=tls")
+        container = objects["StatefulSet", "holdall"]["spec"]["template"]["spec"]["containers"][0]
+        self.assertEqual(container["ports"], [{"name": "s3", "containerPort": 9100}])
+        self.assertEqual(container["readinessProbe"]["httpGet"], {"path": "/minio/health/ready", "port": "s3", "scheme": "HTTPS"})
+        self.assertEqual(objects["NetworkPolicy", "holdall"]["spec"]["ingress"], [{"ports": [{"port": "s3"}]}])
+        for value in [ONLY_S3, "config=console.address = 'off'", 'config=console = { address = "off" }', "service.console=false"]:
+            self.assertEqual([port["name"] for port in render(value)["Service", "holdall"]["spec"]["ports"]], ["s3"], value)
+
+    def test_variables_of_the_chart_do_not_override_the_settings(self):
+        for config, scheme in [("", None), ("[tls]\nadmin = true", "HTTPS")]:
+            pod = render("tls.secret=tls", f"config={config}")["StatefulSet", "holdall"]["spec"]["template"]["spec"]
+            container = pod["containers"][0]
+            self.assertEqual("HOLDALL_TLS_ADMIN" in [variable["name"] for variable in container["env"]], not config)
+            probe = container["livenessProbe"]["httpGet"]
+            self.assertEqual((probe["path"], probe["port"], probe.get("scheme")), ("/health/live", "admin", scheme))
+        self.assertIn("data", render()["Secret", "holdall"])
+        self.assertNotIn("data", render('config=[credentials]\naccess_key = "admin"')["Secret", "holdall"])
+
+    def test_settings_that_the_chart_cannot_obey_are_refused(self):
+        for values, message in [
+            (['config=[storage]\nvolumes = ["/data"]'], "remove storage.volumes"),
+            (['config=[listen]\naddress = "127.0.0.1:9000"'], "loopback"),
+            (['config=[console]\naddress = ":9001"'], "same port"),
+            ([ONLY_S3, "monitoring.enabled=true"], "admin listener"),
+            ([ONLY_S3, "ingress.enabled=true", "ingress.consoleHosts[0]=files.example.com"], "needs the console"),
+        ]:
+            self.assertIn(message, helm(*values).stderr)
 
     def test_mistakes_are_refused(self):
         for value, message in {"scaleOut.enabled=true": "existingSecret", "storage.sizes=1": "sizes", "storage.volumes=0": "volumes"}.items():

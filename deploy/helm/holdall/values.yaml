@@ -50,6 +50,8 @@ tls:
 service:
   type: ClusterIP
   port: 9000
+  # The Service also has the console, on port 9002.
+  console: true
   annotations: {}
 
 ingress:

@@ -16,6 +16,12 @@ spec:
       app.kubernetes.io/component: admin
   endpoints:
     - port: admin
+      {{- if contains "HTTPS" (include "holdall.probe" (list . "live")) }}
+      scheme: https
+      # The certificate does not have the address of the pod.
+      tlsConfig:
+        insecureSkipVerify: true
+      {{- end }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule

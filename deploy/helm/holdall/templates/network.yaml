@@ -1,4 +1,13 @@
 {{- $name := include "holdall.name" . }}
+{{- $console := include "holdall.consolePort" . }}
+{{- $admin := include "holdall.adminPort" . }}
+{{- $publishesConsole := and $console (ne (toString .Values.service.console) "false") }}
+{{- if and .Values.ingress.enabled .Values.ingress.consoleHosts (not $publishesConsole) }}
+{{- fail "ingress.consoleHosts needs the console: remove it, or see service.console and console.address in config" }}
+{{- end }}
+{{- if and .Values.monitoring.enabled (not $admin) }}
+{{- fail "monitoring needs the admin listener: remove listen.admin_address from config" }}
+{{- end }}
 apiVersion: v1
 kind: Service
 metadata:
@@ -16,9 +25,11 @@ spec:
     - name: s3
       port: {{ .Values.service.port }}
       targetPort: s3
+    {{- if $publishesConsole }}
     - name: console
       port: 9002
       targetPort: console
+    {{- end }}
 ---
 # Never give this Service an address outside the cluster.
 apiVersion: v1
@@ -33,10 +44,12 @@ spec:
   selector: {{- include "holdall.selector" . | nindent 4 }}
   # Metrics must be readable while a server is not ready.
   publishNotReadyAddresses: true
+  {{- if $admin }}
   ports:
     - name: admin
-      port: 9001
+      port: {{ $admin }}
       targetPort: admin
+  {{- end }}
 {{- if .Values.networkPolicy.enabled }}
 ---
 apiVersion: networking.k8s.io/v1
@@ -51,8 +64,10 @@ spec:
   ingress:
     - ports:
         - port: s3
+        {{- if $console }}
         - port: console
-    {{- with .Values.networkPolicy.adminFrom }}
+        {{- end }}
+    {{- with and $admin .Values.networkPolicy.adminFrom }}
     - from: {{- toYaml . | nindent 8 }}
       ports:
         - port: admin

@@ -3,6 +3,18 @@
 {{- if and $scaleOut (not .Values.existingSecret) }}
 {{- fail "scaleOut needs existingSecret: all servers share the root credentials, the master key and the password of the database" }}
 {{- end }}
+{{- $ports := dict "s3" (include "holdall.s3Port" .) "admin" (include "holdall.adminPort" .) "console" (include "holdall.consolePort" .) }}
+{{- if not $ports.s3 }}
+{{- fail "config: no client can reach listen.address on a loopback address; remove it, or write a port alone, such as :9000" }}
+{{- end }}
+{{- $used := values $ports | compact }}
+{{- if ne (len $used) (len (uniq $used)) }}
+{{- fail "config: two listeners have the same port; set listen.address, listen.admin_address and console.address" }}
+{{- end }}
+{{- $volumes := include "holdall.setting" (list . "storage" "volumes") }}
+{{- if and $volumes (not $scaleOut) (not (contains (printf "[/volumes/{1...%d}]" (int .Values.storage.volumes)) $volumes)) }}
+{{- fail "config: remove storage.volumes; the data is on the volume claims, whose number is the value storage.volumes" }}
+{{- end }}
 apiVersion: apps/v1
 kind: {{ $scaleOut | ternary "Deployment" "StatefulSet" }}
 metadata:
@@ -58,32 +70,28 @@ spec:
               value: /tls/tls.crt
             - name: HOLDALL_TLS_KEY
               value: /tls/tls.key
+            {{- if not (include "holdall.setting" (list . "tls" "admin")) }}
             - name: HOLDALL_TLS_ADMIN
               value: "false"
+            {{- end }}
           {{- end }}
           ports:
-            - name: s3
-              containerPort: 9000
-            - name: admin
-              containerPort: 9001
-            - name: console
-              containerPort: 9002
+            {{- range $listener := list "s3" "admin" "console" }}
+            {{- with get $ports $listener }}
+            - name: {{ $listener }}
+              containerPort: {{ . }}
+            {{- end }}
+            {{- end }}
           startupProbe:
-            httpGet:
-              path: /health/live
-              port: admin
+            httpGet: {{- include "holdall.probe" (list . "live") | nindent 14 }}
             periodSeconds: 2
             failureThreshold: 300
           livenessProbe:
-            httpGet:
-              path: /health/live
-              port: admin
+            httpGet: {{- include "holdall.probe" (list . "live") | nindent 14 }}
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet:
-              path: /health/ready
-              port: admin
+            httpGet: {{- include "holdall.probe" (list . "ready") | nindent 14 }}
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 2
