@@ -152,6 +152,7 @@ need() { # need SUITE: what the suite of this name calls
     replication) python_clients; moto_server; minio_server ;;
     import) python_clients; moto_server; minio_server ;;
     events | minio-client) python_clients; minio_client; minio_server ;;
+    start) python_clients; minio_client; minio_server ;;
     restic) python_clients; go_toolchain; restic_client ;;
     console) node_packages console conformance/console; browser ;;
     console-lint) node_packages console conformance/console ;;
@@ -172,7 +173,7 @@ mkdir -p "$cache"
 exec 9>"$cache/lock"
 flock 9
 export PATH=$cache/go/bin:$cache/toolchain/bin:$PATH
-[ $# -gt 0 ] || set -- boto3 aws-cli features identity model s3cmd s5cmd rclone minio-py minio-client races events replication import tls console restic terraform sdk-js sdk-go sdk-java sdk-rust spark
+[ $# -gt 0 ] || set -- boto3 aws-cli features identity model s3cmd s5cmd rclone minio-py minio-client races events replication import tls console start restic terraform sdk-js sdk-go sdk-java sdk-rust spark
 for suite in "$@"; do
     need "$suite"
 done

@@ -111,6 +111,7 @@ STEPS = [
     clients("races", EXTRA),
     clients("aws-cli", EXTRA),
     clients("rclone", EXTRA, packages=("fusermount3:fuse3",)),
+    clients("start", EXTRA),
     clients("s3cmd", EXTRA),
     clients("s5cmd", EXTRA),
     clients("minio-py", EXTRA),
