@@ -101,7 +101,7 @@ fn later_sources_override_earlier_ones() {
 #[test]
 fn an_error_contains_line_key_and_allowed_values() {
     let cases: [(&str, &[&str]); 13] = [
-        ("[listen]\nadress = \"x\"\n", &["line 2", "listen.adress", "address, admin_address, workers"]),
+        ("[listen]\nadress = \"x\"\n", &["line 2", "listen.adress", "admin_address, address_file, workers"]),
         ("[lisen]\naddress = \"x\"\n", &["line 1", "[lisen]", "did you mean [listen]?"]),
         ("\n\naddress = \"x\"\n", &["line 3", "address", "outside a section"]),
         ("[listen]\n\naddress = \"localhost\"\n", &["line 3", "listen.address", "localhost", "0.0.0.0:9000"]),

@@ -35,7 +35,7 @@ fn a_correction_is_a_value_that_the_setting_accepts() {
         ("log.access", "0", Some("false")),
         ("log.level", "INFO", Some("info")),
         ("listen.address", "localhost:9000", Some("127.0.0.1:9000")),
-        ("listen.address", ":9000", Some("0.0.0.0:9000")),
+        ("listen.address", "*:9000", Some("0.0.0.0:9000")),
         ("listen.address", "9000", Some("127.0.0.1:9000")),
         ("listen.address", "s3.example.com:9000", None),
         ("s3.domains", "https://s3.example.com:9000/", Some("s3.example.com")),
