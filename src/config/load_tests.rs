@@ -101,7 +101,7 @@ fn later_sources_override_earlier_ones() {
 #[test]
 fn an_error_contains_line_key_and_allowed_values() {
     let cases: [(&str, &[&str]); 13] = [
-        ("[listen]\nadress = \"x\"\n", &["line 2", "listen.adress", "address, admin_address, workers"]),
+        ("[listen]\nadress = \"x\"\n", &["line 2", "listen.adress", "admin_address, address_file, workers"]),
         ("[lisen]\naddress = \"x\"\n", &["line 1", "[lisen]", "did you mean [listen]?"]),
         ("\n\naddress = \"x\"\n", &["line 3", "address", "outside a section"]),
         ("[listen]\n\naddress = \"localhost\"\n", &["line 3", "listen.address", "localhost", "0.0.0.0:9000"]),
@@ -170,8 +170,8 @@ fn values_outside_their_bounds_are_errors() {
             &["https://s3.example.com", "s3.example.com:9000", ".example.com", "10.0.0.1", "a..b", "-a.b"],
         ),
         ("HOLDALL_ANY_REGION", &["yes"]),
-        ("HOLDALL_ACCESS_KEY", &["ab", "a/b/c", "with space"]),
-        ("HOLDALL_SECRET_KEY", &["short", "with space in it", "umläute-umläute"]),
+        ("HOLDALL_ACCESS_KEY", &["ab", "a,b,c", "admin\r", " admin"]),
+        ("HOLDALL_SECRET_KEY", &["short", "space at the end ", "line\nbreak", "Pa\u{fffd}wort-2026"]),
         ("HOLDALL_SWEEP_INTERVAL", &["1s", "60d"]),
         ("HOLDALL_LOG_LEVEL", &["loud"]),
         ("HOLDALL_LOG_FORMAT", &["xml"]),
