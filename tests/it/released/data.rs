@@ -449,3 +449,13 @@ fn a_killed_server_of_format_6() {
     answers_stay("format-6", "killed");
     work_goes_on("format-6", "killed");
 }
+
+#[test]
+fn a_killed_server_of_format_7() {
+    answers_stay("format-7", "killed");
+    work_goes_on("format-7", "killed");
+    let mut deployment = Deployment::unpack("format-7", "killed");
+    deployment.start();
+    let status = String::from_utf8(deployment.client("root", "admin").get("/admin/v1/status").body).unwrap();
+    assert!(status.contains("dropped 1 event for arn:minio:sqs::refusing:webhook"), "{status}");
+}
