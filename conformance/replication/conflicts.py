@@ -441,9 +441,18 @@ def impossible_keys(_: object) -> None:
         equal(list(map(str, compare(Reader(one.port).read(), Reader(minio.port).read(), "MinIO"))), [], "differences")
 
 
+def refused_before_the_body(_: object) -> None:
+    """the reason is shown if MinIO refuses a large object before it has read the body"""
+    with running(1) as (one,), Minio(one.data.parent, lock=True) as minio:
+        one.copy_to(minio.port, key=minio.key_for_copies())
+        one.ask("PUT", "/photos/large", body=bytes(24 << 20), headers=ENCRYPTION["SSE-S3"])
+        one.drain()
+        true("NotImplemented" in one.failures()[0]["reason"], f"the reason: {one.failures()}")
+
+
 def register() -> None:
     """Adds the checks. The title of each is its docstring."""
     for test in (pause, circle, mesh, locks_of_the_target, unlock_and_delete, changes_of_both_sides, drop, target_away, restored_minio,
                  marker_twice, suspended_minio, restored_holdall, changed_rules, before_versioning, other_headers,
-                 old_target_of_a_new_site, lost_history, impossible_keys):
+                 old_target_of_a_new_site, lost_history, impossible_keys, refused_before_the_body):
         check(test.__doc__)(test)

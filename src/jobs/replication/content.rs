@@ -47,6 +47,9 @@ struct Guesses {
     has_md5: bool,
     /// The target has a key with the same name as that of the original.
     has_key: bool,
+    /// The target reads the body before it answers. MinIO closes the connection when it refuses a large one, which hides the reason.
+    /// The next attempt then waits for `100 Continue`.
+    reads_body: bool,
 }
 
 /// Reason why an attempt has failed.
@@ -82,7 +85,10 @@ impl Copier {
         let has_kms =
             matches!(body.encryption.as_ref().map(|of| &of.holder), Some(KeyHolder::KeyService { .. }));
         let is_foreign = body.replication.as_ref().is_some_and(|of| of.is_replica || of.is_imported);
-        let mut guesses = Guesses { has_md5: !has_kms && !is_foreign, has_key: has_kms };
+        let mut guesses = Guesses { has_md5: !has_kms && !is_foreign, has_key: has_kms, reads_body: true };
+        let may_ask_first = self.remote.kind == TargetKind::Minio
+            && body.layout.parts_count().is_none()
+            && source.object.record.head.size > 0;
         loop {
             let sent = match body.layout.parts_count() {
                 Some(_) => self.copy_parts(change, source, guesses).await,
@@ -95,6 +101,11 @@ impl Copier {
                 }
                 Err(UploadFailure::Target(error)) if guesses.has_key && error.code().starts_with("KMS.") => {
                     guesses.has_key = false
+                }
+                Err(UploadFailure::Target(ClientError::Unavailable(_)))
+                    if guesses.reads_body && may_ask_first =>
+                {
+                    guesses.reads_body = false
                 }
                 // Not all servers say that the encryption is the reason.
                 Err(UploadFailure::Target(error)) if body.encryption.is_some() && is_refusal(&error) => {
@@ -135,7 +146,8 @@ impl Copier {
             .remote
             .request("PUT", source.key.as_str())
             .with_headers(self.headers(source, guesses.has_key));
-        let mut request = request.with_headers(digest_headers(&md5, checksum.as_ref()));
+        let expect = (!guesses.reads_body).then(|| text_header("expect", "100-continue"));
+        let mut request = request.with_headers(digest_headers(&md5, checksum.as_ref())).with_headers(expect);
         request.body = self.body(self.open(source, whole.range).await?);
         Ok(version_id(&self.remote.create(request, &source.original).await?))
     }
