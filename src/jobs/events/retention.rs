@@ -148,8 +148,13 @@ impl EventRetentionJob {
         self.missing_since.retain(|arn, _| awaited.contains(arn) && !self.targets.contains(arn));
         let mut step = Step::Idle;
         for arn in awaited {
-            if !self.targets.contains(&arn) {
-                self.missing_since.entry(arn.clone()).or_insert(self.clock.now());
+            let is_missing = !arn.starts_with(LISTENER) && !self.targets.contains(&arn);
+            if is_missing && !self.missing_since.contains_key(&arn) {
+                tracing::warn!(
+                    target = arn,
+                    "events wait for an ARN that no target has; they are dropped after a day"
+                );
+                self.missing_since.insert(arn.clone(), self.clock.now());
             }
             if self.trim(arn).await? == Step::Busy {
                 step = Step::Busy;

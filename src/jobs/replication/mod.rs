@@ -110,7 +110,7 @@ impl ReplicationJob {
         for row in self.store.job_state().replication_targets().await? {
             match self.exists(&row.record).await? {
                 true => targets.push(row.record),
-                false => self.store.job_state().forget_replication_target(&row.record).await?,
+                false => self.forget(&row.record).await?,
             }
         }
         if control.take_request() {
@@ -135,6 +135,22 @@ impl ReplicationJob {
             }
         }
         Ok(Step::Idle)
+    }
+
+    /// Removes the target of a deleted bucket, and warns if changes still wait for it.
+    async fn forget(&self, target: &ReplicationTarget) -> Result<(), Error> {
+        let (jobs, arn) = (self.store.job_state(), target.arn());
+        let (waiting, _) = jobs.waiting_events(&[refused_queue(&arn), arn.clone()]).await?;
+        if waiting > 0 {
+            let bucket = &target.bucket;
+            tracing::warn!(
+                target = arn,
+                bucket,
+                waiting,
+                "the bucket was deleted; its last changes are not copied"
+            );
+        }
+        jobs.forget_replication_target(target).await
     }
 
     /// Shows how many changes wait.
