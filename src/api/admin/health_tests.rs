@@ -140,7 +140,7 @@ fn only_changed_volumes_have_progress() {
 
 #[test]
 fn a_target_that_confirms_nothing_for_long_is_a_problem() {
-    let reasons = |seconds, rate| {
+    let reasons = |seconds: u64, rate: f64| {
         let target = EventTarget {
             id: "hook".to_owned(),
             arn: "arn".to_owned(),
