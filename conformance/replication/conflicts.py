@@ -450,9 +450,25 @@ def refused_before_the_body(_: object) -> None:
         true("NotImplemented" in one.failures()[0]["reason"], f"the reason: {one.failures()}")
 
 
+def overtaken_by_a_deletion(_: object) -> None:
+    """a change of a hold that is copied on does not bring back a version that the next site has deleted"""
+    with running(3) as (one, two, three):
+        one.copy_to(two.port, "--deletes")
+        two.copy_to(three.port, "--deletes")
+        version = put(one, "a")
+        one.settle()
+        two.settle()
+        three.ask("DELETE", "/photos/a", {"versionId": version})
+        update(one, "a", "legal-hold", legal_hold("ON"))
+        one.settle()
+        two.settle()
+        equal(three.versions(), [], "versions at the last site")
+
+
 def register() -> None:
     """Adds the checks. The title of each is its docstring."""
     for test in (pause, circle, mesh, locks_of_the_target, unlock_and_delete, changes_of_both_sides, drop, target_away, restored_minio,
                  marker_twice, suspended_minio, restored_holdall, changed_rules, before_versioning, other_headers,
-                 old_target_of_a_new_site, lost_history, impossible_keys, refused_before_the_body):
+                 old_target_of_a_new_site, lost_history, impossible_keys, refused_before_the_body,
+                 overtaken_by_a_deletion):
         check(test.__doc__)(test)

@@ -332,8 +332,13 @@ impl Copier {
         let known = self.copy_id(&source.object.record);
         if let Some(id) = known.as_deref().filter(|_| !change.has_content && !is_marker) {
             match self.copy_metadata(source, id, &change.notes).await {
-                // The copy was deleted at the target.
-                Err(error) if is_missing(&error) => {}
+                // The copy was deleted at the target. If the change came from another site, a deletion may follow it on its
+                // way here, and a new copy would bring the version back everywhere.
+                Err(error) if is_missing(&error) => {
+                    if change.notes.via.is_some() && self.remote.kind == TargetKind::Holdall {
+                        return Ok(Attempt::Found(known.clone()));
+                    }
+                }
                 result => return Ok(result.map(|()| Attempt::Found(known.clone()))?),
             }
         }
