@@ -48,13 +48,16 @@ enum RefusedKey<'a> {
     Unsupported(String),
 }
 
+/// The position of a public key in a list, and its private key.
+type MatchingKey = (usize, Arc<dyn SigningKey>);
+
 /// Returns the key with the position of its public half in `public_keys`; `None` if it is not among them.
 pub(super) fn load(
     der: &PrivateKeyDer<'_>,
     path: &Path,
     public_keys: &[&SubjectPublicKeyInfoOwned],
     provider: &CryptoProvider,
-) -> Result<Option<(usize, Arc<dyn SigningKey>)>, Error> {
+) -> Result<Option<MatchingKey>, Error> {
     let error = match provider.key_provider.load_private_key(der.clone_key()) {
         Ok(key) => {
             let own = key.public_key().map(|own| own.as_ref().to_vec());
