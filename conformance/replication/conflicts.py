@@ -465,10 +465,27 @@ def overtaken_by_a_deletion(_: object) -> None:
         equal(three.versions(), [], "versions at the last site")
 
 
+def revived_with_other_tags(_: object) -> None:
+    """a deleted version that comes back with other tags is reported if MinIO keeps the older ones"""
+    with running(2) as (one, two), Minio(one.data.parent, lock=True) as minio:
+        one.copy_to(two.port, "--deletes")
+        two.copy_to(one.port, "--deletes")
+        version = put(one, "a")
+        one.copy_to(minio.port, "--deletes", key=minio.key_for_copies())
+        one.settle()
+        two.settle()
+        one.job("pause")
+        one.ask("DELETE", "/photos/a", {"versionId": version})
+        update(two, "a", "tagging", tagging({"new": "tag"}))
+        two.settle()
+        one.job("resume")
+        until("the status reports the tags", lambda: "different tags" in " ".join(one.status()["reasons"]))
+
+
 def register() -> None:
     """Adds the checks. The title of each is its docstring."""
     for test in (pause, circle, mesh, locks_of_the_target, unlock_and_delete, changes_of_both_sides, drop, target_away, restored_minio,
                  marker_twice, suspended_minio, restored_holdall, changed_rules, before_versioning, other_headers,
                  old_target_of_a_new_site, lost_history, impossible_keys, refused_before_the_body,
-                 overtaken_by_a_deletion):
+                 overtaken_by_a_deletion, revived_with_other_tags):
         check(test.__doc__)(test)

@@ -374,7 +374,7 @@ impl Copier {
         Ok(Attempt::Sent(id))
     }
 
-    /// Refuses a copy that the target had already, if it differs from an existing version that came from another site. That site
+    /// Refuses a copy that the target had already, if it differs from a version that came from another site. That site
     /// may have changed the tags and locks, and this one does not know when. So only an operator can say which side is right.
     async fn check_found_copy(
         &self,
@@ -383,7 +383,9 @@ impl Copier {
         id: &str,
     ) -> Result<(), CopyError> {
         let replication = source.object.record.body.replication.as_ref();
-        if change.event.rule != EXISTING || !replication.is_some_and(|of| of.is_replica || of.is_imported) {
+        // Another Holdall can have newer changes of a new replica, which are still on their way here.
+        let is_checked = change.event.rule == EXISTING || self.remote.kind != TargetKind::Holdall;
+        if !is_checked || !replication.is_some_and(|of| of.is_replica || of.is_imported) {
             return Ok(());
         }
         match self.difference(source, id).await? {
