@@ -167,7 +167,7 @@ impl EventRetentionJob {
     }
 
     /// Returns the limits of a queue. A target can be missing by mistake, as after a start without its settings. So its events stay
-    /// for a day from then on, however old they are.
+    /// for a day from then on, unless they pass the usual limits.
     fn limits_of(&self, arn: &str) -> EventLimits {
         let limits = self.limits.get();
         match self.missing_since.get(arn) {
