@@ -13,6 +13,9 @@ use serde::Serialize;
 
 use crate::base::printable;
 
+/// Exit code if the reader has closed standard output, as `head` does. Shells report this code for a program that SIGPIPE ends.
+const CLOSED_PIPE: i32 = 141;
+
 /// Prints one line to standard output. The arguments are those of `format!`.
 macro_rules! say {
     ($($argument:tt)*) => {
@@ -83,12 +86,12 @@ impl Deref for Lines {
 
 /// Prints to standard output.
 pub(super) fn print(lines: impl Into<Lines>) {
-    print!("{}", lines.into().0);
+    write_or_exit(&lines.into());
 }
 
-/// Prints to standard error.
+/// Prints to standard error. Errors are ignored, because there is no place to report them.
 pub(super) fn print_aside(lines: impl Into<Lines>) {
-    eprint!("{}", lines.into().0);
+    let _ = io::stderr().write_all(lines.into().as_bytes());
 }
 
 /// Prints to standard output. Errors are ignored, because the reader may have closed the pipe.
@@ -103,12 +106,12 @@ pub(super) fn prompt(question: &str) {
 
 /// Prints a line to standard error that the next line overwrites.
 pub(super) fn print_progress(line: &str) {
-    eprint!("\r{}\r", printable(line));
+    let _ = write!(io::stderr(), "\r{}\r", printable(line));
 }
 
 /// Prints a document as JSON.
 pub(super) fn print_json(document: &impl Serialize) -> anyhow::Result<()> {
-    println!("{}", pretty_json(document)?);
+    write_or_exit(&(pretty_json(document)? + "\n"));
     Ok(())
 }
 
@@ -120,7 +123,7 @@ pub(super) fn print_json_if_open(document: &impl Serialize) -> anyhow::Result<()
 
 /// Prints a document as one line of JSON.
 pub(super) fn print_json_line(document: &impl Serialize) -> anyhow::Result<()> {
-    println!("{}", serde_json::to_string(document).context(NO_JSON)?);
+    write_or_exit(&(serde_json::to_string(document).context(NO_JSON)? + "\n"));
     Ok(())
 }
 
@@ -131,8 +134,24 @@ fn pretty_json(document: &impl Serialize) -> anyhow::Result<String> {
 }
 
 fn write_if_open(text: &str) {
+    let _ = write_out(text);
+}
+
+/// Writes to standard output, or ends the command if that fails.
+fn write_or_exit(text: &str) {
+    match write_out(text) {
+        Ok(()) => {}
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => std::process::exit(CLOSED_PIPE),
+        Err(error) => {
+            print_aside(format!("holdall: cannot write to standard output: {error}"));
+            std::process::exit(1);
+        }
+    }
+}
+
+fn write_out(text: &str) -> io::Result<()> {
     let mut out = io::stdout().lock();
-    let _ = out.write_all(text.as_bytes()).and_then(|()| out.flush());
+    out.write_all(text.as_bytes()).and_then(|()| out.flush())
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 
 use std::path::Path;
 use std::process::Command;
+use std::process::Stdio;
 use std::time::Duration;
 use std::time::Instant;
 
@@ -113,4 +114,19 @@ fn a_running_server_applies_changed_settings() {
     let statuses: Vec<u16> = (0..5).map(|_| client.get("/bucket").status).collect();
     assert_eq!(statuses, [200; 5]);
     process.kill();
+}
+
+#[test]
+fn a_command_fails_without_a_panic_if_it_cannot_print() {
+    let list_to = |out: Stdio| {
+        output_of(
+            Command::new(env!("CARGO_BIN_EXE_holdall")).args(["config", "show"]).env_clear().stdout(out),
+        )
+    };
+    let (reader, writer) = std::io::pipe().unwrap();
+    drop(reader);
+    let closed = list_to(writer.into());
+    assert_eq!((closed.code, closed.err.as_str()), (141, ""));
+    let full = list_to(std::fs::File::create("/dev/full").unwrap().into());
+    assert!(full.code == 1 && full.err.contains("cannot write to standard output"), "{full:?}");
 }
