@@ -466,11 +466,12 @@ def overtaken_by_a_deletion(_: object) -> None:
 
 
 def revived_with_other_tags(_: object) -> None:
-    """a deleted version that comes back with other tags is reported if MinIO keeps the older ones"""
-    with running(2) as (one, two), Minio(one.data.parent, lock=True) as minio:
+    """a deleted version that comes back with other tags brings them to the targets that still have it"""
+    with running(3) as (one, two, three), Minio(one.data.parent, lock=True) as minio:
         one.copy_to(two.port, "--deletes")
         two.copy_to(one.port, "--deletes")
         version = put(one, "a")
+        one.copy_to(three.port, "--deletes")
         one.copy_to(minio.port, "--deletes", key=minio.key_for_copies())
         one.settle()
         two.settle()
@@ -479,7 +480,28 @@ def revived_with_other_tags(_: object) -> None:
         update(two, "a", "tagging", tagging({"new": "tag"}))
         two.settle()
         one.job("resume")
-        until("the status reports the tags", lambda: "different tags" in " ".join(one.status()["reasons"]))
+        rest(one, two, three)
+        equal(field(three, "tags"), {"a": {"new": "tag"}}, "tags at the third site")
+        equal(list(map(str, compare(Reader(one.port).read(), Reader(minio.port).read(), "MinIO"))), [], "differences at MinIO")
+
+
+def tags_set_back(_: object) -> None:
+    """a change that restores the tags of a version wins over an older change that arrives later"""
+    with running(3) as (hub, early, late):
+        for site in (early, late):
+            hub.copy_to(site.port)
+            site.copy_to(hub.port)
+        put(hub, "a", {"x-amz-tagging": "state=draft"})
+        rest(hub, early, late)
+        for site, states in ((early, ["review"]), (late, ["final", "draft"])):
+            site.job("pause")
+            for state in states:
+                update(site, "a", "tagging", tagging({"state": state}))
+        for site in (late, early):
+            site.job("resume")
+            site.settle()
+        rest(hub, early, late)
+        equal(field(hub, "tags"), {"a": {"state": "draft"}}, "tags")
 
 
 def register() -> None:
@@ -487,5 +509,5 @@ def register() -> None:
     for test in (pause, circle, mesh, locks_of_the_target, unlock_and_delete, changes_of_both_sides, drop, target_away, restored_minio,
                  marker_twice, suspended_minio, restored_holdall, changed_rules, before_versioning, other_headers,
                  old_target_of_a_new_site, lost_history, impossible_keys, refused_before_the_body,
-                 overtaken_by_a_deletion, revived_with_other_tags):
+                 overtaken_by_a_deletion, revived_with_other_tags, tags_set_back):
         check(test.__doc__)(test)

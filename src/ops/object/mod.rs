@@ -390,9 +390,7 @@ impl OperationContext<'_> {
             let (bucket, object) = self.object(name).await?;
             let mut updated = object.clone();
             change(&bucket, &mut updated).await?;
-            let is_unchanged =
-                updated.record == object.record || !self.cause().supersedes(&object.record, &updated.record);
-            if is_unchanged
+            if !self.cause().changes(&object.record, &updated.record)
                 || self.store().objects().update(&bucket, &name.key, &updated, &self.cause()).await?
             {
                 return public_version(&bucket, object.record.head.version);

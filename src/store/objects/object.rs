@@ -221,12 +221,15 @@ impl<'a> ObjectIndex<'a> {
         transaction.put(updated.row.clone(), replicated.as_ref().unwrap_or(&updated.record));
         self.store.outbox().schedule_lifecycle_task(&mut transaction, &versioned_key)?;
         self.store.outbox().schedule_move(&mut transaction, &versioned_key, &updated.record);
-        self.store.outbox().record_event(
-            &mut transaction,
-            &versioned_key,
-            (ObjectChange::MetadataChanged, cause),
-            &updated.record,
-        )?;
+        // A copied change can bring only its time.
+        if old.record != updated.record {
+            self.store.outbox().record_event(
+                &mut transaction,
+                &versioned_key,
+                (ObjectChange::MetadataChanged, cause),
+                &updated.record,
+            )?;
+        }
         match self.store.commit_with_blobs(transaction, &mut StagedBlobs::default()).await? {
             CommitOutcome::Committed => Ok(true),
             CommitOutcome::Conflict => Ok(false),

@@ -132,6 +132,13 @@ impl ChangeOrigin {
         self.original().is_some_and(|original| original.is_import && !is_import(original))
     }
 
+    /// Returns whether a change of an object's metadata must be stored. A copied change is also stored if the object has its values
+    /// already: its time protects these values from older changes, here and at the sites that this one copies to.
+    pub(crate) fn changes(&self, old: &records::Object, new: &records::Object) -> bool {
+        let is_copy = self.original().is_some_and(|original| !original.is_import);
+        (is_copy || old != new) && self.supersedes(old, new)
+    }
+
     /// Returns whether a change of an object's metadata is newer than that of this server. If both are equally old, the same one
     /// wins on both sides. A stricter retention always wins, because the other side does not let the weaker one replace it.
     pub fn supersedes(&self, old: &records::Object, new: &records::Object) -> bool {
