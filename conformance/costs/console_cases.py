@@ -30,7 +30,7 @@ ADMIN = """
     ListJobs GetJob StartJob PauseJob ResumeJob SetJobRate
     ListBuckets GetBucket SetQuota PreviewLifecycle GetUsage GetBucketUsage
     ListAccounts CreateAccount GetAccount RenameAccount DeleteAccount ListUsers CreateUser DeleteUser
-    ListKeys CreateKey SetKeyState DeleteKey ApplySetup Migrate
+    ListKeys CreateKey SetKeyState DeleteKey ApplySetup ListIdentities ImportIdentity Migrate
     ListEventTargets PutEventTarget DeleteEventTarget TestEventTarget ListRefusedEvents RetryRefusedEvents DropRefusedEvents
     ListReplicationTargets AddReplicationTarget RemoveReplicationTarget CheckReplicationTarget BeginReplicationPass
     ListReplicationFailures DropReplicationFailures

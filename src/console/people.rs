@@ -28,7 +28,9 @@ use crate::store::records::Invitation;
 const DAYS: u32 = 7;
 
 fn name(text: &str, longest: usize) -> Result<Name, Error> {
-    Name::new(text, longest).ok_or_else(|| {
+    // Only existing users and groups have long names here.
+    let name = if longest == Name::LONG { Name::existing(text, longest) } else { Name::new(text, longest) };
+    name.ok_or_else(|| {
         let message =
             format!("{text:?} is not a name: up to {longest} letters, digits, and characters of _+=,.@-");
         Error::with(ErrorCode::ValidationError, message)

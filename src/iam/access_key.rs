@@ -11,6 +11,7 @@ use super::entity::root_arn;
 use super::id;
 use super::lineage::earliest;
 use super::name::Name;
+use super::policy;
 use super::transaction::IamTransaction;
 use super::transaction::no_such;
 use crate::auth::Secret;
@@ -29,9 +30,11 @@ use crate::store::records::User;
 /// Access keys of one user, without service accounts.
 const KEYS_MAX: usize = 2;
 /// Service accounts of one user.
-const SERVICE_KEYS_MAX: usize = 100;
+const SERVICE_KEYS_MAX: usize = 1000;
+/// All access keys of one user.
+pub(super) const ALL_KEYS_MAX: usize = KEYS_MAX + SERVICE_KEYS_MAX;
 /// Characters of the policy of a service account.
-const POLICY_CHARS_MAX: usize = 6144;
+const POLICY_CHARS_MAX: usize = policy::CHARS_MAX;
 
 /// The owner of the access keys that a call is about.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -47,7 +50,7 @@ impl TargetUser {
     pub fn named_or_caller(name: Option<Name>, call: &IamContext<'_>) -> Result<Self, Error> {
         let own = || match &call.caller.principal {
             Principal::Root => Some(Self::Root),
-            Principal::User { name, .. } => Name::new(name, Name::LONG).map(Self::User),
+            Principal::User { name, .. } => Name::existing(name, Name::LONG).map(Self::User),
             Principal::AssumedRole { .. } | Principal::FederatedUser { .. } => None,
         };
         name.map(Self::User).or_else(own).ok_or_else(|| {
@@ -59,7 +62,7 @@ impl TargetUser {
     fn of_row(holder: &AccessKeyOwner) -> Option<Self> {
         match holder {
             AccessKeyOwner::Root => Some(Self::Root),
-            AccessKeyOwner::User(name) => Name::new(name, Name::LONG).map(Self::User),
+            AccessKeyOwner::User(name) => Name::existing(name, Name::LONG).map(Self::User),
         }
     }
 
@@ -188,10 +191,18 @@ pub async fn create(
 
 /// Checks the id and the secret of a key that another server has issued.
 pub fn check_import(call: &IamContext<'_>, id: &str, secret: &Secret) -> Result<(), Error> {
-    let is_sound = (3..=128).contains(&id.len())
-        && id.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-.".contains(&byte));
-    if !is_sound {
-        let message = "An access key id has 3 to 128 letters, digits, and characters of _-.";
+    // MinIO accepts every id that can stand in the header of a signature.
+    let is_sound = match call.is_of_minio() {
+        true => id.trim() == id && !id.chars().any(|char| char.is_control() || char == ','),
+        false => id.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-.".contains(&byte)),
+    };
+    if !is_sound || !(3..=128).contains(&id.len()) {
+        let message = match call.is_of_minio() {
+            true => {
+                "An access key id has 3 to 128 bytes, without commas, control characters, or spaces at its ends."
+            }
+            false => "An access key id has 3 to 128 letters, digits, and characters of _-.",
+        };
         return Err(Error::with(ErrorCode::ValidationError, message));
     }
     if secret.expose().is_empty() {
@@ -265,7 +276,7 @@ async fn read_all(
 /// Returns the ids of a user's access keys. An empty name means the root user.
 pub(super) async fn ids(transaction: &IamTransaction<'_>, name: &str) -> Result<Vec<String>, Error> {
     let prefix = identity_keys::keys_of(transaction.call.account, name);
-    transaction.call.service.indexed_ids(prefix, KEYS_MAX + SERVICE_KEYS_MAX).await
+    transaction.call.service.indexed_ids(prefix, ALL_KEYS_MAX).await
 }
 
 /// UpdateAccessKey: activates or deactivates a key.

@@ -26,6 +26,9 @@ use crate::store::records::User;
 /// Managed policies of one entity: the maximum quota of AWS.
 const ATTACHED_MAX: usize = 20;
 
+/// Managed policies of one entity for MinIO's admin API. Each request of a user evaluates all of them.
+const MINIO_ATTACHED_MAX: usize = 500;
+
 /// Reference rows that are read at once.
 const BATCH: usize = 1000;
 
@@ -47,7 +50,7 @@ pub async fn attach<E: HasPolicies>(call: &IamContext<'_>, name: &Name, arn: &st
 }
 
 /// Returns an action such as `iam:AttachUserPolicy`.
-fn action<E: HasPolicies>(verb: &str) -> String {
+pub(super) fn action<E: HasPolicies>(verb: &str) -> String {
     let (first, rest) = E::KIND.split_at(1);
     format!("iam:{verb}{}{rest}Policy", first.to_ascii_uppercase())
 }
@@ -60,8 +63,9 @@ pub(super) async fn add<E: HasPolicies>(
 ) -> Result<(), Error> {
     let policy = find_attachable(transaction, arn).await?;
     let attached = &mut entity.policies_mut().attached;
-    if attached.len() >= ATTACHED_MAX {
-        return Err(limit_exceeded("PoliciesPerEntity", ATTACHED_MAX));
+    let attached_max = if transaction.call.is_of_minio() { MINIO_ATTACHED_MAX } else { ATTACHED_MAX };
+    if attached.len() >= attached_max {
+        return Err(limit_exceeded("PoliciesPerEntity", attached_max));
     }
     attached.push(policy.arn.clone());
     add_reference(transaction, &policy, E::KIND, entity.info().name);

@@ -131,6 +131,11 @@ impl<'a> IamContext<'a> {
         self.caller
     }
 
+    /// Returns whether this is a call of MinIO's admin API. It has higher quotas, because MinIO has none.
+    pub(super) fn is_of_minio(&self) -> bool {
+        self.action.starts_with("admin:")
+    }
+
     /// Checks that the caller is allowed this action on a resource with these tags.
     pub(super) fn authorize(
         &self,

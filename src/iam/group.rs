@@ -27,6 +27,9 @@ use crate::store::records::User;
 /// Groups of one user.
 const GROUPS_MAX: usize = 10;
 
+/// Groups of one user for MinIO's admin API. The server reads each of them when it loads the user.
+const MINIO_GROUPS_MAX: usize = 1000;
+
 /// Users of a group that can be renamed. Renaming writes the rows of all users in one transaction.
 const RENAMED_MAX: usize = 5000;
 
@@ -154,6 +157,16 @@ pub async fn delete(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
     .await
 }
 
+/// Deletes a group without users, and detaches its managed policies.
+pub(crate) async fn delete_with_attachments(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
+    let (group, users) = get(call, name, &Paging::new(None, Some(1))?).await?;
+    // A group with users keeps its policies, and the deletion fails.
+    for arn in group.policies.attached.iter().filter(|_| users.items.is_empty()) {
+        attachment::detach::<Group>(call, name, arn).await?;
+    }
+    delete(call, name).await
+}
+
 /// AddUserToGroup. No change if the user is already in the group.
 pub async fn add_user(call: &IamContext<'_>, name: &Name, user: &Name) -> Result<(), Error> {
     call.change(async |transaction| {
@@ -176,8 +189,9 @@ pub(super) fn join(
     group: &Group,
     user: &mut User,
 ) -> Result<(), Error> {
-    if user.groups.len() >= GROUPS_MAX {
-        return Err(limit_exceeded("GroupsPerUser", GROUPS_MAX));
+    let groups_max = if transaction.call.is_of_minio() { MINIO_GROUPS_MAX } else { GROUPS_MAX };
+    if user.groups.len() >= groups_max {
+        return Err(limit_exceeded("GroupsPerUser", groups_max));
     }
     user.groups.push(group.name.clone());
     transaction.put(group);

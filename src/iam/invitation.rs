@@ -327,7 +327,7 @@ async fn give(
     user: &mut User,
     invitation: &Invitation,
 ) -> Result<(), Error> {
-    for name in invitation.groups.iter().filter_map(|name| Name::new(name, Name::LONG)) {
+    for name in invitation.groups.iter().filter_map(|name| Name::existing(name, Name::LONG)) {
         let group: Group = transaction.find(&name).await?;
         group::join(transaction, &group, user)?;
     }

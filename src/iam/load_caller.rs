@@ -24,6 +24,7 @@ use crate::base::Timestamp;
 use crate::policy::PolicyDocument;
 use crate::policy::PolicyType;
 use crate::policy::PrincipalPolicies;
+use crate::policy::minio;
 use crate::s3::error_code::ErrorCode;
 use crate::store::identity_keys;
 use crate::store::records;
@@ -144,6 +145,9 @@ impl IamService {
         for policy in &key.policies {
             owner.limit(PolicySet::of(policy)?);
         }
+        if owner.caller.is_operator() && owner.policies.has_minio() {
+            owner.caller.tags.push((minio::ROOT_NAME.to_owned(), self.root.access_key.clone()));
+        }
         let state = self.credential_state(&identity_keys::access_key_state(access_key)).await?;
         let limits = self.check_lineage(&state.lineage).await?.ok_or(CredentialError::InvalidAccessKeyId)?;
         let (id, fingerprint) = (access_key.to_owned(), fingerprint(&key.secret));
@@ -168,11 +172,17 @@ impl IamService {
         let Some(user) = row.filter(|user| !user.is_disabled) else { return Ok(None) };
         let mut policies = PolicySet::default();
         self.add_policies(account, &user.policies, &mut policies).await?;
+        let mut is_in_disabled_group = false;
         for name in &user.groups {
-            let group = self.record::<records::Group>(&identity_keys::group(account, name)).await?;
-            if let Some(group) = group.filter(|group| !group.is_disabled) {
-                self.add_policies(account, &group.policies, &mut policies).await?;
+            match self.record::<records::Group>(&identity_keys::group(account, name)).await? {
+                Some(group) if group.is_disabled => is_in_disabled_group = true,
+                Some(group) => self.add_policies(account, &group.policies, &mut policies).await?,
+                None => {}
             }
+        }
+        // On MinIO, the member of a disabled group also loses its other policies.
+        if is_in_disabled_group && policies.documents.iter().any(|document| document.is_minio()) {
+            policies = PolicySet::default();
         }
         let caller = Caller {
             account,

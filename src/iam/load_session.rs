@@ -2,6 +2,7 @@
 
 use super::Error;
 use super::IamService;
+use super::access_key::ALL_KEYS_MAX;
 use super::aws_managed;
 use super::caller_cache::CachedCaller;
 use super::caller_cache::LookupError;
@@ -27,9 +28,6 @@ use crate::store::records;
 use crate::store::records::CredentialState;
 use crate::store::records::Login;
 use crate::store::records::ShareLinkOwner;
-
-/// Access keys of one user that are read. There cannot be more.
-const KEYS_MAX: usize = 200;
 
 impl IamService {
     /// Loads the caller with temporary credentials. Its policies are those that the role or access key behind the session has
@@ -207,7 +205,7 @@ impl IamService {
         {
             return Ok(true);
         }
-        for id in self.indexed_ids(identity_keys::keys_of(account, user), KEYS_MAX).await? {
+        for id in self.indexed_ids(identity_keys::keys_of(account, user), ALL_KEYS_MAX).await? {
             match self.read_active_key(&id).await {
                 Ok(key) if key.expires.is_none_or(|expires| expires > self.clock.now()) => return Ok(true),
                 Ok(_) | Err(LookupError::Credential(_)) => {}

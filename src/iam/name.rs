@@ -5,6 +5,8 @@
 use std::fmt;
 use std::ops::Deref;
 
+use super::minio_name;
+
 /// Name of an entity. Names that differ only in case are the same name in row keys.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Name(String);
@@ -20,6 +22,12 @@ impl Name {
         let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"_+=,.@-".contains(&byte);
         let is_name = (1..=longest).contains(&text.len()) && text.bytes().all(is_allowed);
         is_name.then(|| Self(text.to_owned()))
+    }
+
+    /// Returns the name of an entity that can exist: a name of IAM, or the escaped form of a name from MinIO.
+    pub(crate) fn existing(text: &str, longest: usize) -> Option<Self> {
+        let escaped = || minio_name::escape(&minio_name::original(text)).filter(|escaped| escaped == text);
+        Self::new(text, longest).or_else(|| escaped().map(Self))
     }
 
     /// Returns the name of an identity provider: its URL without the scheme, with up to 255 printable ASCII

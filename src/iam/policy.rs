@@ -145,6 +145,26 @@ pub async fn delete(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
     .await
 }
 
+/// Deletes a policy that no entity uses, with all of its versions.
+pub(crate) async fn delete_with_versions(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
+    call.change(async |transaction| {
+        let policy: ManagedPolicy = transaction.find(name).await?;
+        if policy.versions.len() > 1 {
+            transaction.does("iam:DeletePolicyVersion")?;
+        }
+        if attachment::usage(call, &AttachablePolicy::own(call.account, policy)).await?.is_used() {
+            return Err(Error::with(
+                ErrorCode::DeleteConflict,
+                "Cannot delete a policy attached to entities.",
+            ));
+        }
+        transaction.does("iam:DeletePolicy")?;
+        transaction.delete(ManagedPolicy::KEY(call.account, name));
+        Ok(())
+    })
+    .await
+}
+
 /// Filter of ListPolicies.
 #[derive(Debug, Clone)]
 pub struct PolicyFilter {
@@ -240,7 +260,7 @@ pub(super) async fn read(
 pub fn name_in_arn(account: AccountId, arn: &str) -> Result<Name, Error> {
     let path = arn.strip_prefix(&format!("arn:aws:iam::{account}:policy/"));
     let name = path.and_then(|path| path.rsplit('/').next());
-    name.and_then(|name| Name::new(name, Name::LONG)).ok_or_else(|| no_such(arn))
+    name.and_then(|name| Name::existing(name, Name::LONG)).ok_or_else(|| no_such(arn))
 }
 
 pub(super) fn no_such(arn: &str) -> Error {

@@ -251,14 +251,15 @@ async fn load_principal(call: &IamContext<'_>, arn: &str) -> Result<Source, Erro
         .strip_prefix(&format!("arn:aws:iam::{account}:"))
         .and_then(|resource| resource.split_once('/'))
         .ok_or_else(invalid)?;
-    let name = path.rsplit('/').next().and_then(|name| Name::new(name, Name::LONG)).ok_or_else(invalid)?;
+    let name =
+        path.rsplit('/').next().and_then(|name| Name::existing(name, Name::LONG)).ok_or_else(invalid)?;
     let mut policies = Vec::new();
     let mut caller =
         Caller { account, canonical_id: Arc::clone(&call.caller.canonical_id), ..unnamed_user() };
     let boundary = match kind {
         "user" => {
             let user = find::<User>(call, &name, &mut policies).await?;
-            for group in user.groups.iter().filter_map(|name| Name::new(name, Name::LONG)) {
+            for group in user.groups.iter().filter_map(|name| Name::existing(name, Name::LONG)) {
                 let row = call.service.store.identities().get::<Group>(&Group::KEY(account, &group)).await?;
                 if let Some(row) = row.filter(|row| !row.record.is_disabled) {
                     add(call.service, account, &row.record, &mut policies).await?;

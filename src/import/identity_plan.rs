@@ -1,7 +1,6 @@
 //! Turns the identities of a MinIO server into calls of the admin API.
 //!
-//! In MinIO, a user is an access key: its name is the id of the key. Here it becomes a user of that name with this key, so clients go on
-//! with their credentials.
+//! This module stays for users of the library. Its policies get AWS's meaning, so `holdall import` uses `identity_entries`.
 
 use std::collections::BTreeMap;
 

@@ -8,6 +8,7 @@ pub mod copy;
 pub mod disk_source;
 pub mod disks;
 pub mod identities;
+pub(crate) mod identity_entries;
 pub mod identity_plan;
 pub mod key_versions;
 pub mod pass;

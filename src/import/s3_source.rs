@@ -129,8 +129,7 @@ impl S3Source {
         Ok(bytes.filter(|bytes| *bytes > 0))
     }
 
-    /// Returns users, groups, policies and service accounts, if this is a MinIO server and the credentials are those of its root
-    /// user.
+    /// Returns users, groups, policies and service accounts, if this is a MinIO server.
     ///
     /// # Errors
     /// The server cannot be reached, or its export cannot be read.
@@ -138,11 +137,7 @@ impl S3Source {
         if self.kind != ServerKind::Minio {
             return Ok(None);
         }
-        let archive = match self.server.read(Request::new("GET", "", EXPORT)).await {
-            Ok(archive) => archive,
-            Err(RequestError::Refused { .. }) => return Ok(None),
-            Err(error) => return Err(error),
-        };
+        let archive = self.server.read(Request::new("GET", "", EXPORT)).await?;
         let identities = read_export(&archive);
         identities.map(Some).map_err(|reason| {
             RequestError::Unavailable(format!("the export of the identities cannot be read: {reason}"))

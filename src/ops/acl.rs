@@ -34,9 +34,14 @@ impl OperationContext<'_> {
             true => access_control.owner(),
             false => self.authorized.canonical_id(),
         };
+        // MinIO ignores the ACL of an upload, and programs that were written for it send `public-read`.
+        let is_ignored = || {
+            !access_control.acls_enabled()
+                && self.operation_request.bucket.is_some_and(|name| self.follows_minio(name))
+        };
         let acl = match requested {
-            Some(requested) => self.checked_acl(access_control, requested, owner).await?,
-            None => None,
+            Some(requested) if !is_ignored() => self.checked_acl(access_control, requested, owner).await?,
+            _ => None,
         };
         Ok((owner.to_owned(), acl))
     }

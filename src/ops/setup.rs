@@ -82,7 +82,7 @@ fn parse_name(text: &str) -> Result<Name, Error> {
             ),
         )
     };
-    Name::new(text, Name::SHORT).ok_or_else(invalid)
+    Name::existing(text, Name::SHORT).ok_or_else(invalid)
 }
 
 impl<'a> SetupRun<'a> {

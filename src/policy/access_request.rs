@@ -20,6 +20,13 @@ pub struct PrincipalPolicies {
     pub sessions: Vec<Vec<Arc<PolicyDocument>>>,
 }
 
+impl PrincipalPolicies {
+    /// Returns whether one of the caller's policies came from MinIO. Such a caller also gets the answers that MinIO gives.
+    pub(crate) fn has_minio(&self) -> bool {
+        self.identity_policies.iter().chain(self.sessions.iter().flatten()).any(|policy| policy.is_minio())
+    }
+}
+
 /// Policies of the resource, and its owner.
 #[derive(Debug, Clone)]
 pub struct ResourcePolicies<'a> {

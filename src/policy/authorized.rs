@@ -62,9 +62,12 @@ pub fn authorize(requests: &[AccessRequest<'_>]) -> Result<Authorized, Denied> {
 #[error("Access Denied: the patterns of the policies take more than {STEPS_MAX} steps for this request")]
 pub(crate) struct TooManySteps;
 
-/// Authorizes one access request. `None` is a denial.
-pub(crate) fn authorize_one(request: &AccessRequest<'_>) -> Result<Option<Authorized>, TooManySteps> {
-    let decision = evaluate_within_limit(request).ok_or(TooManySteps)?;
+/// Authorizes one access request of an operation of S3. `None` is a denial.
+pub(crate) fn authorize_one(
+    request: &AccessRequest<'_>,
+    operation: &str,
+) -> Result<Option<Authorized>, TooManySteps> {
+    let decision = evaluate_within_limit(request, operation).ok_or(TooManySteps)?;
     Ok(decision.is_allowed.then(|| Authorized::for_identity(request.identity)))
 }
 

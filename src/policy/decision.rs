@@ -79,12 +79,12 @@ pub enum PolicySource {
 
 /// Evaluates all policies that apply to a request. It is denied if their patterns take too many steps.
 pub fn evaluate<'a>(request: &AccessRequest<'a>) -> Decision<'a> {
-    evaluate_within_limit(request).unwrap_or_else(|| all_must_allow(&[]))
+    evaluate_within_limit(request, "").unwrap_or_else(|| all_must_allow(&[]))
 }
 
 /// Returns whether no statement denies a request, although none has to allow it.
 pub(crate) fn is_not_denied(request: &AccessRequest<'_>) -> bool {
-    let decision = evaluate_within_limit(request);
+    let decision = evaluate_within_limit(request, "");
     decision.is_some_and(|decision| decision.is_allowed || matches!(decision.reason, Reason::ImplicitDeny(_)))
 }
 
@@ -97,10 +97,27 @@ pub(crate) fn may_deny_below(request: &AccessRequest<'_>) -> bool {
     documents.any(|document| document.may_deny_below(&context)) || context.is_exhausted()
 }
 
-/// Returns `None` if the patterns take too many steps.
-pub(super) fn evaluate_within_limit<'a>(request: &AccessRequest<'a>) -> Option<Decision<'a>> {
+/// Evaluates a permission that an operation of S3 needs. Returns `None` if the patterns take too many steps.
+pub(super) fn evaluate_within_limit<'a>(
+    request: &AccessRequest<'a>,
+    operation: &str,
+) -> Option<Decision<'a>> {
+    let decision = attempt(request, operation, false)?;
+    let has_minio = || {
+        let of_bucket = request.resource_policies.as_ref().and_then(|policies| policies.policy);
+        request.permissions.has_minio() || of_bucket.is_some_and(PolicyDocument::is_minio)
+    };
+    // MinIO also lists versions for a caller who may list objects.
+    if !decision.is_allowed && request.permission.action == "s3:ListBucketVersions" && has_minio() {
+        return attempt(request, operation, true);
+    }
+    Some(decision)
+}
+
+fn attempt<'a>(request: &AccessRequest<'a>, operation: &str, is_second: bool) -> Option<Decision<'a>> {
     let permission = action_and_arn(&request.permission);
-    let context = EvaluationContext::new(request, &permission);
+    let mut context = EvaluationContext::new(request, &permission);
+    (context.operation, context.is_second_attempt) = (operation, is_second);
     let identity = evaluate_identity(request.permissions, &context);
     let boundary = evaluate_boundary(request.permissions, &context);
     let session = evaluate_sessions(request.permissions, &context);

@@ -25,6 +25,12 @@ pub(super) struct EvaluationContext<'a> {
     pub resource: Arn<'a>,
     /// `true` if the caller has a permissions boundary.
     pub has_boundary: bool,
+    /// `true` if the caller has session policies, or is a service account.
+    pub has_session_policies: bool,
+    /// Name of the operation of S3 that needs the permission; empty if there is none.
+    pub operation: &'a str,
+    /// `true` if policies from MinIO are asked for the other action that can allow the request there.
+    pub is_second_attempt: bool,
     /// Steps that patterns have taken.
     steps: Cell<usize>,
 }
@@ -40,6 +46,9 @@ impl<'a> EvaluationContext<'a> {
             // A policy cannot name a resource without an ARN.
             resource: Arn::parse(resource).unwrap_or(EMPTY_ARN),
             has_boundary: request.permissions.boundary.is_some(),
+            has_session_policies: !request.permissions.sessions.is_empty(),
+            operation: "",
+            is_second_attempt: false,
             steps: Cell::new(0),
         }
     }

@@ -191,6 +191,8 @@ const fn is_reserved_for_root(operation: Operation) -> bool {
             | Operation::SetKeyState
             | Operation::DeleteKey
             | Operation::ApplySetup
+            | Operation::ListIdentities
+            | Operation::ImportIdentity
             | Operation::Migrate
     )
 }

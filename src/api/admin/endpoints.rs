@@ -45,6 +45,8 @@ pub(super) enum Operation {
     SetKeyState,
     DeleteKey,
     ApplySetup,
+    ListIdentities,
+    ImportIdentity,
     Migrate,
     ListEventTargets,
     PutEventTarget,
@@ -92,6 +94,7 @@ impl Operation {
                 | Self::CreateKey
                 | Self::SetKeyState
                 | Self::ApplySetup
+                | Self::ImportIdentity
                 | Self::Migrate
                 | Self::AddReplicationTarget
                 | Self::BeginReplicationPass
@@ -154,6 +157,8 @@ pub(super) const ENDPOINTS: &[Endpoint] = &[
     endpoint("PUT", "/admin/v1/keys/{id}", Operation::SetKeyState),
     endpoint("DELETE", "/admin/v1/keys/{id}", Operation::DeleteKey),
     endpoint("POST", "/admin/v1/setup", Operation::ApplySetup),
+    endpoint("GET", "/admin/v1/identities", Operation::ListIdentities),
+    endpoint("POST", "/admin/v1/identities", Operation::ImportIdentity),
     endpoint("POST", "/admin/v1/migration", Operation::Migrate),
     endpoint("GET", "/admin/v1/event-targets", Operation::ListEventTargets),
     endpoint("PUT", "/admin/v1/event-targets/{id}", Operation::PutEventTarget),

@@ -94,6 +94,7 @@ impl<'a> AdminRequest<'a> {
         Ok(response)
     }
 
+    #[expect(clippy::too_many_lines, reason = "one line for each operation")]
     async fn run(&self) -> Result<HttpResponse, AdminError> {
         match self.operation {
             Operation::Live
@@ -160,6 +161,8 @@ impl<'a> AdminRequest<'a> {
             | Operation::CreateKey
             | Operation::SetKeyState
             | Operation::DeleteKey
+            | Operation::ListIdentities
+            | Operation::ImportIdentity
             | Operation::ApplySetup => identity::handle(self).await,
         }
     }

@@ -3,7 +3,6 @@
 use super::IamRequest;
 use super::parameters::invalid;
 use super::xml;
-use crate::iam::Name;
 use crate::iam::Page;
 use crate::iam::access_key;
 use crate::iam::access_key::TargetUser;
@@ -12,7 +11,7 @@ use crate::store::records::AccessKeyOwner;
 
 /// Returns the user that owns the key: the caller if the request names no user.
 fn owner(request: &IamRequest<'_>) -> Result<TargetUser, Error> {
-    TargetUser::named_or_caller(request.parameters.optional_name("UserName", Name::LONG)?, request.call)
+    TargetUser::named_or_caller(request.parameters.user_name()?, request.call)
 }
 
 pub async fn create(request: IamRequest<'_>) -> Result<(), Error> {

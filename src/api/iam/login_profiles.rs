@@ -17,7 +17,7 @@ use crate::store::records::PasswordPolicy;
 
 /// Returns the user that the request is about: the caller if it names none.
 fn user(request: &IamRequest<'_>) -> Result<Name, Error> {
-    let name = request.parameters.optional_name("UserName", Name::LONG)?;
+    let name = request.parameters.user_name()?;
     match TargetUser::named_or_caller(name, request.call)? {
         TargetUser::User(name) => Ok(name),
         TargetUser::Root => Err(Error::new(ErrorCode::InvalidUserType)),

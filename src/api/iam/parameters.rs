@@ -68,7 +68,13 @@ impl<'a> Parameters<'a> {
 
     /// Returns the name of an existing entity.
     pub fn name(&self, name: &str) -> Result<Name, Error> {
-        self.new_name(name, Name::LONG)
+        let existing = self.text(name).and_then(|text| Name::existing(text, Name::LONG));
+        existing.map_or_else(|| self.new_name(name, Name::LONG), Ok)
+    }
+
+    /// Returns the name of an existing user, if the request has one.
+    pub fn user_name(&self) -> Result<Option<Name>, Error> {
+        self.text("UserName").map(|_| self.name("UserName")).transpose()
     }
 
     /// Returns the name for a new entity, with at most `chars_max` characters.

@@ -12,6 +12,7 @@ use crate::iam::Name;
 use crate::iam::RequestContext;
 use crate::iam::assume_role;
 use crate::iam::federation_token;
+use crate::iam::own_session;
 use crate::iam::session;
 use crate::iam::session::SessionPolicies;
 use crate::iam::session::TemporaryCredentials;
@@ -57,6 +58,9 @@ pub async fn answer(
 
 async fn assume_role(request: IamRequest<'_>) -> Result<(), Error> {
     let IamRequest { call, parameters, xml } = request;
+    if own_session::is_meant(call, parameters.text("RoleArn")).await? {
+        return assume_no_role(IamRequest { call, parameters, xml }).await;
+    }
     let input = assume_role::AssumeRoleInput {
         role_arn: parameters.required("RoleArn")?.to_owned(),
         session: session_name(parameters)?,
@@ -72,6 +76,20 @@ async fn assume_role(request: IamRequest<'_>) -> Result<(), Error> {
     let source_identity = input.source_identity.clone();
     write_assumed_role(xml, &assume_role::assume(call, input).await?);
     xml.optional("SourceIdentity", source_identity.as_deref());
+    Ok(())
+}
+
+/// Answers AssumeRole as MinIO does, with a session of the caller itself.
+async fn assume_no_role(request: IamRequest<'_>) -> Result<(), Error> {
+    let IamRequest { call, parameters, xml } = request;
+    parameters.reject_unsupported(&["Tags", "TransitiveTagKeys", "SourceIdentity"])?;
+    // Clients of AWS must send these for a role. Without one, they have no meaning.
+    parameters.bounded("RoleSessionName", Name::SHORT)?;
+    parameters.bounded("ExternalId", 1224)?;
+    let credentials =
+        own_session::issue(call, session_seconds(parameters)?, session_policies(parameters)?).await?;
+    let (arn, id) = (call.caller().arn.clone(), call.caller().user_id());
+    write_assumed_role(xml, &AssumedRole { credentials, arn, id });
     Ok(())
 }
 

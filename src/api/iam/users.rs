@@ -23,7 +23,7 @@ pub async fn create(request: IamRequest<'_>) -> Result<(), Error> {
 /// Returns the caller if the request names no user. An account's root user has neither name nor path.
 pub async fn get(request: IamRequest<'_>) -> Result<(), Error> {
     let IamRequest { call, parameters, xml } = request;
-    match TargetUser::named_or_caller(parameters.optional_name("UserName", Name::LONG)?, call)? {
+    match TargetUser::named_or_caller(parameters.user_name()?, call)? {
         TargetUser::User(name) => {
             let user = user::get(call, &name).await?;
             xml::within(xml, "User", |xml| xml::user(xml, call.account(), &user));

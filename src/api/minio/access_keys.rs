@@ -10,7 +10,6 @@ use serde_json::Value;
 
 use super::call::Answer;
 use super::call::Call;
-use super::call::name;
 use super::error::CallError;
 use super::error::NO_SUCH_ACCESS_KEY;
 use super::error::NO_SUCH_USER;
@@ -20,6 +19,7 @@ use crate::base::AccountId;
 use crate::base::Timestamp;
 use crate::http::reply::Reply;
 use crate::iam::IamContext;
+use crate::iam::Name;
 use crate::iam::access_key;
 use crate::iam::access_key::AccessKeyChange;
 use crate::iam::access_key::AccessKeyMetadata;
@@ -27,8 +27,12 @@ use crate::iam::access_key::CreateAccessKeyInput;
 use crate::iam::access_key::TargetUser;
 use crate::iam::aws_managed::EVERYTHING;
 use crate::iam::aws_managed::allows_everything;
+use crate::iam::minio_name::original;
+use crate::iam::minio_name::stored;
+use crate::policy::minio;
 use crate::s3::date;
 use crate::s3::error_code::ErrorCode;
+use crate::store::records::User;
 
 /// A service account to create.
 #[derive(Deserialize, Default)]
@@ -87,8 +91,17 @@ fn expiration(text: Option<&String>) -> Result<Option<Timestamp>, CallError> {
     Ok(Some(date::parse_iso(text).ok_or_else(invalid)?).filter(|expires| *expires != NEVER))
 }
 
+/// Returns the policy of a service account as it is stored.
+fn limit(policy: &Value) -> String {
+    let text = policy.to_string();
+    match minio::limits_nothing(policy) || allows_everything(&text) {
+        true => EVERYTHING.to_owned(),
+        false => minio::adopt(&text),
+    }
+}
+
 /// Returns the owner of access keys with this name; without a name, the caller. Only a root user reaches the keys of root users.
-fn owner(call: &Call<'_>, iam: &IamContext<'_>, text: &str) -> Result<TargetUser, CallError> {
+async fn owner(call: &Call<'_>, iam: &IamContext<'_>, text: &str) -> Result<TargetUser, CallError> {
     let caller = iam.caller();
     let is_root =
         text == call.service.iam().root_access_key() || (caller.is_root() && text == caller.access_key);
@@ -99,14 +112,14 @@ fn owner(call: &Call<'_>, iam: &IamContext<'_>, text: &str) -> Result<TargetUser
             let message = "Only the root user can manage its own access keys.";
             Err(CallError::new("AccessDenied", ErrorCode::AccessDenied, message))
         }
-        _ => Ok(TargetUser::User(name(text)?)),
+        _ => Ok(TargetUser::User(stored::<User>(iam, text).await?)),
     }
 }
 
 /// Returns the name of an owner, as `mc` shows it.
 fn name_of(call: &Call<'_>, iam: &IamContext<'_>, owner: &TargetUser) -> String {
     match owner {
-        TargetUser::User(name) => name.to_string(),
+        TargetUser::User(name) => original(name).into_owned(),
         TargetUser::Root if iam.account() == AccountId::MAIN => {
             call.service.iam().root_access_key().to_owned()
         }
@@ -116,7 +129,7 @@ fn name_of(call: &Call<'_>, iam: &IamContext<'_>, owner: &TargetUser) -> String 
 
 /// Returns whether a key is a service account, and not the first key of its user.
 fn is_service_account(owner: &TargetUser, id: &str) -> bool {
-    !matches!(owner, TargetUser::User(name) if **name == *id)
+    !matches!(owner, TargetUser::User(name) if original(name) == id)
 }
 
 /// Finds a service account by its access key.
@@ -150,18 +163,17 @@ fn document(key: AccessKeyMetadata, parent: &str) -> ServiceAccount {
 pub(super) async fn add(call: &Call<'_>) -> Answer {
     let iam = call.iam("admin:CreateServiceAccount")?;
     let new: NewServiceAccount = call.document().await?;
-    let owner = owner(call, &iam, &new.target_user)?;
+    let owner = owner(call, &iam, &new.target_user).await?;
     let given = match (new.access_key.is_empty(), new.secret_key.is_empty()) {
         (true, true) => None,
         (false, false) => Some((new.access_key, users::secret(new.secret_key)?)),
         _ => return Err(CallError::invalid("Send both access key and secret key, or neither.")),
     };
-    let policy = new.policy.filter(|policy| !policy.is_null()).map(|policy| policy.to_string());
     let input = CreateAccessKeyInput {
         given,
         name: new.name,
         description: if new.description.is_empty() { new.comment } else { new.description },
-        policy: Some(policy.unwrap_or_else(|| EVERYTHING.to_owned())),
+        policy: Some(new.policy.as_ref().map_or_else(|| EVERYTHING.to_owned(), limit)),
         expires: expiration(new.expiration.as_ref())?,
     };
     let created = access_key::create(&iam, &owner, &input).await.map_err(missing(NO_SUCH_USER))?;
@@ -191,7 +203,7 @@ pub(super) async fn edit(call: &Call<'_>) -> Answer {
         is_active,
         name: text(new.new_name),
         description: text(new.new_description),
-        policy: new.new_policy.filter(|policy| !policy.is_null()).map(|policy| policy.to_string()),
+        policy: new.new_policy.as_ref().map(limit),
         expires: new.new_expiration.as_ref().map(|text| expiration(Some(text))).transpose()?,
     };
     access_key::edit(&iam, &owner, &key.id, &change).await?;
@@ -201,7 +213,7 @@ pub(super) async fn edit(call: &Call<'_>) -> Answer {
 pub(super) async fn info(call: &Call<'_>) -> Answer {
     let iam = call.iam("admin:ListServiceAccounts")?;
     let (owner, key) = find(&iam, call.parameter("accessKey")).await?;
-    let policy = key.record.policies.last().cloned().unwrap_or_else(|| EVERYTHING.to_owned());
+    let policy = minio::unmark(key.record.policies.last().map_or(EVERYTHING, String::as_str)).into_owned();
     let (parent, expiration) = (name_of(call, &iam, &owner), key.record.expires.map(date::iso));
     call.encrypted(&ServiceAccount { policy: Some(policy), expiration, ..document(key, &parent) }).await
 }
@@ -219,7 +231,7 @@ async fn of_user(
 
 pub(super) async fn list(call: &Call<'_>) -> Answer {
     let iam = call.iam("admin:ListServiceAccounts")?;
-    let accounts = match of_user(call, &iam, &owner(call, &iam, call.parameter("user"))?).await {
+    let accounts = match of_user(call, &iam, &owner(call, &iam, call.parameter("user")).await?).await {
         Err(error) if error.error.code == ErrorCode::NoSuchEntity => Vec::new(),
         accounts => accounts?,
     };
@@ -230,13 +242,18 @@ pub(super) async fn list(call: &Call<'_>) -> Answer {
 pub(super) async fn list_all(call: &Call<'_>) -> Answer {
     let iam = call.iam("admin:ListServiceAccounts")?;
     let named: Vec<&str> = call.request.query.all("users").filter(|name| !name.is_empty()).collect();
-    let mut owners = named.iter().map(|name| owner(call, &iam, name)).collect::<Result<Vec<_>, _>>()?;
+    let mut owners = Vec::new();
+    for name in named {
+        owners.push(owner(call, &iam, name).await?);
+    }
     if call.parameter("all") == "true" {
         let users = users::all(&iam).await?;
-        owners.extend(users.iter().filter_map(|user| name(&user.name).ok()).map(TargetUser::User));
+        owners.extend(
+            users.iter().filter_map(|user| Name::existing(&user.name, Name::LONG)).map(TargetUser::User),
+        );
         owners.extend(iam.caller().is_root().then_some(TargetUser::Root));
     } else if owners.is_empty() {
-        owners.push(owner(call, &iam, "")?);
+        owners.push(owner(call, &iam, "").await?);
     }
     let mut accounts = BTreeMap::new();
     for owner in &owners {

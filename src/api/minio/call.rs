@@ -20,7 +20,6 @@ use crate::gateway::request_log::RequestLog;
 use crate::http::body::request_body::RequestBody;
 use crate::http::reply::Reply;
 use crate::iam::IamContext;
-use crate::iam::Name;
 use crate::iam::Page;
 use crate::iam::Paging;
 use crate::ops::RequestContext;
@@ -101,11 +100,6 @@ impl<'a> Call<'a> {
         self.request.query.get(name).unwrap_or_default()
     }
 
-    /// Reads a query parameter that is the name of a user, group or policy.
-    pub fn name(&self, parameter: &str) -> Result<Name, CallError> {
-        name(self.parameter(parameter))
-    }
-
     /// Reads the query parameter that names a bucket.
     pub fn bucket(&self) -> Result<BucketName, CallError> {
         BucketName::new(self.parameter("bucket")).map_err(|error| CallError::invalid(error.to_string()))
@@ -138,16 +132,6 @@ impl<'a> Call<'a> {
 fn parse<T: DeserializeOwned>(document: &[u8]) -> Result<T, CallError> {
     serde_json::from_slice(document)
         .map_err(|error| CallError::invalid(format!("The document is not valid: {error}")))
-}
-
-/// Checks the name of a user, group or policy.
-pub(super) fn name(text: &str) -> Result<Name, CallError> {
-    Name::new(text, Name::LONG).ok_or_else(|| {
-        let message = format!(
-            "{text:?} is not a valid name: it must have 1 to 128 letters, digits and characters of _+=,.@-"
-        );
-        CallError::invalid(message)
-    })
 }
 
 /// Returns the items of all pages of a list.

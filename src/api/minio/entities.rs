@@ -4,7 +4,6 @@ use serde::Serialize;
 
 use super::call::Answer;
 use super::call::Call;
-use super::call::name;
 use super::error::CallError;
 use super::groups;
 use super::policies;
@@ -13,6 +12,8 @@ use crate::iam::IamContext;
 use crate::iam::Name;
 use crate::iam::Paging;
 use crate::iam::group;
+use crate::iam::minio_name::original;
+use crate::iam::minio_name::stored;
 use crate::iam::user;
 use crate::s3::date;
 use crate::s3::error::existing;
@@ -63,10 +64,10 @@ pub(super) async fn list(call: &Call<'_>) -> Answer {
     let (users, groups, policies) = (named("user"), named("group"), named("policy"));
     let mut entities = Entities { timestamp: date::iso(call.service.clock().now()), ..Entities::default() };
     for user in &users {
-        entities.user_mappings.extend(user_mapping(&iam, &name(user)?).await?);
+        entities.user_mappings.extend(user_mapping(&iam, &stored::<User>(&iam, user).await?).await?);
     }
     for group in &groups {
-        entities.group_mappings.extend(group_mapping(&iam, &name(group)?).await?);
+        entities.group_mappings.extend(group_mapping(&iam, &stored::<Group>(&iam, group).await?).await?);
     }
     if !policies.is_empty() || (users.is_empty() && groups.is_empty()) {
         entities.policy_mappings = policy_mappings(&iam, &policies).await?;
@@ -77,16 +78,19 @@ pub(super) async fn list(call: &Call<'_>) -> Answer {
 async fn user_mapping(iam: &IamContext<'_>, name: &Name) -> Result<Option<UserMapping>, CallError> {
     let Some(user) = existing(user::get(iam, name).await)? else { return Ok(None) };
     let mut member_of_mappings = Vec::new();
-    for group in user.groups.iter().filter_map(|group| Name::new(group, Name::LONG)) {
+    for group in user.groups.iter().filter_map(|group| Name::existing(group, Name::LONG)) {
         member_of_mappings.extend(group_mapping(iam, &group).await?);
     }
     let policies = policies::names(&user.policies.attached);
-    Ok(Some(UserMapping { user: user.name, policies, member_of_mappings }))
+    Ok(Some(UserMapping { user: original(&user.name).into_owned(), policies, member_of_mappings }))
 }
 
 async fn group_mapping(iam: &IamContext<'_>, name: &Name) -> Result<Option<GroupMapping>, CallError> {
     let Some((group, _)) = existing(group::get(iam, name, &Paging::all()).await)? else { return Ok(None) };
-    Ok(Some(GroupMapping { policies: policies::names(&group.policies.attached), group: group.name }))
+    Ok(Some(GroupMapping {
+        policies: policies::names(&group.policies.attached),
+        group: original(&group.name).into_owned(),
+    }))
 }
 
 /// Returns the users and groups of policies; of all attached ones if there are no names.
@@ -105,7 +109,7 @@ async fn policy_mappings(iam: &IamContext<'_>, wanted: &[&str]) -> Result<Vec<Po
                 mappings.len() - 1
             });
             let names = if is_group { &mut mappings[at].groups } else { &mut mappings[at].users };
-            names.push(name.clone());
+            names.push(original(name).into_owned());
         }
     }
     mappings.sort_by(|one, other| one.policy.cmp(&other.policy));

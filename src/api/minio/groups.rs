@@ -7,7 +7,6 @@ use super::call::Answer;
 use super::call::Call;
 use super::call::all_pages;
 use super::call::done;
-use super::call::name;
 use super::error::CallError;
 use super::error::GROUP_NOT_EMPTY;
 use super::error::NO_SUCH_GROUP;
@@ -21,11 +20,13 @@ use crate::iam::IamContext;
 use crate::iam::Name;
 use crate::iam::Paging;
 use crate::iam::Path;
-use crate::iam::attachment;
 use crate::iam::group;
+use crate::iam::minio_name::original;
+use crate::iam::minio_name::stored;
 use crate::iam::user;
 use crate::s3::error_code::ErrorCode;
 use crate::store::records::Group;
+use crate::store::records::User;
 
 /// Users to add to a group, or to remove from it. Without users, the group itself is removed.
 #[derive(Deserialize)]
@@ -50,11 +51,11 @@ struct GroupInfo {
 pub(super) async fn update_members(call: &Call<'_>) -> Answer {
     let iam = call.iam("admin:AddUserToGroup")?;
     let change: MemberChange = call.plain_document()?;
-    let group = name(&change.group)?;
-    let members = change.members.unwrap_or_default();
-    let members = members.iter().map(|member| name(member)).collect::<Result<Vec<_>, _>>()?;
-    for member in &members {
-        user::get(&iam, member).await.map_err(missing(NO_SUCH_USER))?;
+    let (group, mut members) = (stored::<Group>(&iam, &change.group).await?, Vec::new());
+    for member in change.members.iter().flatten() {
+        let member = stored::<User>(&iam, member).await?;
+        user::get(&iam, &member).await.map_err(missing(NO_SUCH_USER))?;
+        members.push(member);
     }
     match (change.is_remove, members.is_empty()) {
         (true, true) => remove(&iam, &group).await?,
@@ -79,20 +80,17 @@ pub(super) async fn update_members(call: &Call<'_>) -> Answer {
 
 /// Removes a group without users, with its policies.
 async fn remove(iam: &IamContext<'_>, group: &Name) -> Result<(), CallError> {
-    let (record, users) = group::get(iam, group, &Paging::all()).await.map_err(missing(NO_SUCH_GROUP))?;
+    let (_, users) = group::get(iam, group, &Paging::all()).await.map_err(missing(NO_SUCH_GROUP))?;
     if !users.items.is_empty() {
-        let message = format!("The group {group} has users; remove them first.");
+        let message = format!("The group {} has users; remove them first.", original(group));
         return Err(CallError::new(GROUP_NOT_EMPTY, ErrorCode::InvalidRequest, message));
     }
-    for arn in &record.policies.attached {
-        attachment::detach::<Group>(iam, group, arn).await?;
-    }
-    Ok(group::delete(iam, group).await?)
+    Ok(group::delete_with_attachments(iam, group).await?)
 }
 
 pub(super) async fn list(call: &Call<'_>) -> Answer {
     let groups = all(&call.iam("admin:ListGroups")?).await?;
-    Ok(Reply::json(&groups.into_iter().map(|group| group.name).collect::<Vec<_>>()))
+    Ok(Reply::json(&groups.iter().map(|group| original(&group.name)).collect::<Vec<_>>()))
 }
 
 /// Returns all groups of the account.
@@ -101,25 +99,31 @@ pub(super) async fn all(iam: &IamContext<'_>) -> Result<Vec<Group>, Error> {
 }
 
 pub(super) async fn info(call: &Call<'_>) -> Answer {
-    let (iam, name) = (call.iam("admin:GetGroup")?, call.name("group")?);
+    let iam = call.iam("admin:GetGroup")?;
+    let name = stored::<Group>(&iam, call.parameter("group")).await?;
     let (mut members, mut paging) = (Vec::new(), Paging::all());
     loop {
         let (group, page) = group::get(&iam, &name, &paging).await.map_err(missing(NO_SUCH_GROUP))?;
-        members.extend(page.items.into_iter().map(|user| user.name));
+        members.extend(page.items.iter().map(|user| original(&user.name).into_owned()));
         if let Some(next) = page.next {
             paging = Paging::new(Some(&next), Some(Paging::LIMIT_MAX))?;
             continue;
         }
         let policy = policies::names(&group.policies.attached).join(",");
         let status = users::status(group.is_disabled);
-        return Ok(Reply::json(&GroupInfo { name: group.name, status, members, policy }));
+        return Ok(Reply::json(&GroupInfo {
+            name: original(&group.name).into_owned(),
+            status,
+            members,
+            policy,
+        }));
     }
 }
 
 /// Enables or disables a group. As on MinIO, one policy action allows both.
 pub(super) async fn set_status(call: &Call<'_>) -> Answer {
     let (iam, is_disabled) = (call.iam("admin:EnableGroup")?, users::is_disabled(call.parameter("status"))?);
-    let changed = group::set_disabled(&iam, &call.name("group")?, is_disabled).await;
-    changed.map_err(missing(NO_SUCH_GROUP))?;
+    let name = stored::<Group>(&iam, call.parameter("group")).await?;
+    group::set_disabled(&iam, &name, is_disabled).await.map_err(missing(NO_SUCH_GROUP))?;
     Ok(done())
 }

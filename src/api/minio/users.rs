@@ -22,6 +22,8 @@ use crate::iam::access_key;
 use crate::iam::access_key::AccessKeyChange;
 use crate::iam::access_key::CreateAccessKeyInput;
 use crate::iam::access_key::TargetUser;
+use crate::iam::minio_name::original;
+use crate::iam::minio_name::stored;
 use crate::iam::user;
 use crate::s3::error::existing;
 use crate::store::records::User;
@@ -61,12 +63,12 @@ struct UserInfo {
 impl UserInfo {
     /// A user whose own access key is inactive counts as disabled.
     async fn new(iam: &IamContext<'_>, user: &User) -> Result<Self, Error> {
-        let key = existing(access_key::get(iam, &user.name).await)?;
+        let key = existing(access_key::get(iam, &original(&user.name)).await)?;
         let has_active_key = key.is_none_or(|(_, key)| key.is_active);
         Ok(Self {
             policy_name: policies::names(&user.policies.attached).join(","),
             status: status(user.is_disabled || !has_active_key),
-            member_of: user.groups.clone(),
+            member_of: user.groups.iter().map(|group| original(group).into_owned()).collect(),
         })
     }
 }
@@ -98,18 +100,14 @@ pub(super) fn secret(text: String) -> Result<Secret, CallError> {
 
 /// Creates a user, or gives an existing one another secret key.
 pub(super) async fn add(call: &Call<'_>) -> Answer {
-    let (iam, name) = (call.iam("admin:CreateUser")?, call.name("accessKey")?);
+    let (iam, id) = (call.iam("admin:CreateUser")?, call.parameter("accessKey"));
     let new: NewUser = call.document().await?;
     let (secret, is_disabled) = (secret(new.secret_key)?, is_disabled(&new.status)?);
-    if name.len() > Name::SHORT {
-        return Err(CallError::invalid(format!(
-            "The name of a user has at most {} characters.",
-            Name::SHORT
-        )));
-    }
-    access_key::check_import(&iam, &name, &secret)?;
+    access_key::check_import(&iam, id, &secret)?;
+    let name = stored::<User>(&iam, id).await?;
     let attaching = (!new.policy.is_empty()).then(|| policies::attachment_context(call)).transpose()?;
-    let is_new = existing(user::get(&iam, &name).await)?.is_none();
+    // Another call may have taken the name in other capitals meanwhile. Then the creation fails.
+    let is_new = existing(user::get(&iam, &name).await)?.is_none_or(|user| user.name != *name);
     if is_new {
         user::create(&iam, &user::CreateUserInput::named(name.clone())).await?;
     }
@@ -131,11 +129,11 @@ pub(super) async fn add(call: &Call<'_>) -> Answer {
 
 /// Sets the secret of the access key with the name of the user.
 async fn set_key(iam: &IamContext<'_>, name: &Name, secret: Secret) -> Result<(), Error> {
-    let owner = TargetUser::User(name.clone());
+    let (owner, id) = (TargetUser::User(name.clone()), original(name));
     let change =
         AccessKeyChange { secret: Some(secret.clone()), is_active: Some(true), ..AccessKeyChange::default() };
-    if existing(access_key::edit(iam, &owner, name, &change).await)?.is_none() {
-        let given = Some((name.to_string(), secret));
+    if existing(access_key::edit(iam, &owner, &id, &change).await)?.is_none() {
+        let given = Some((id.into_owned(), secret));
         let new = CreateAccessKeyInput { given, ..CreateAccessKeyInput::default() };
         access_key::create(iam, &owner, &new).await?;
     }
@@ -147,7 +145,7 @@ pub(super) async fn list(call: &Call<'_>) -> Answer {
     let users = all(&iam).await?;
     let mut infos = BTreeMap::new();
     for user in &users {
-        infos.insert(user.name.as_str(), UserInfo::new(&iam, user).await?);
+        infos.insert(original(&user.name), UserInfo::new(&iam, user).await?);
     }
     call.encrypted(&infos).await
 }
@@ -159,24 +157,26 @@ pub(super) async fn all(iam: &IamContext<'_>) -> Result<Vec<User>, Error> {
 
 pub(super) async fn info(call: &Call<'_>) -> Answer {
     let iam = call.iam("admin:GetUser")?;
-    let user = user::get(&iam, &call.name("accessKey")?).await.map_err(missing(NO_SUCH_USER))?;
+    let name = stored::<User>(&iam, call.parameter("accessKey")).await?;
+    let user = user::get(&iam, &name).await.map_err(missing(NO_SUCH_USER))?;
     Ok(Reply::json(&UserInfo::new(&iam, &user).await?))
 }
 
 /// Enables or disables a user. As on MinIO, one policy action allows both.
 pub(super) async fn set_status(call: &Call<'_>) -> Answer {
     let (iam, is_disabled) = (call.iam("admin:EnableUser")?, is_disabled(call.parameter("status"))?);
-    let name = call.name("accessKey")?;
+    let name = stored::<User>(&iam, call.parameter("accessKey")).await?;
     user::set_disabled(&iam, &name, is_disabled).await.map_err(missing(NO_SUCH_USER))?;
     if !is_disabled {
         // The key may have been deactivated with IAM, or on the server that the user comes from.
-        existing(access_key::update(&iam, &TargetUser::User(name.clone()), &name, true).await)?;
+        existing(access_key::update(&iam, &TargetUser::User(name.clone()), &original(&name), true).await)?;
     }
     Ok(done())
 }
 
 pub(super) async fn remove(call: &Call<'_>) -> Answer {
-    let removed = user::delete(&call.iam("admin:DeleteUser")?, &call.name("accessKey")?, true).await;
-    removed.map_err(missing(NO_SUCH_USER))?;
+    let iam = call.iam("admin:DeleteUser")?;
+    let name = stored::<User>(&iam, call.parameter("accessKey")).await?;
+    user::delete(&iam, &name, true).await.map_err(missing(NO_SUCH_USER))?;
     Ok(done())
 }

@@ -18,6 +18,7 @@ mod identity;
 mod logging;
 mod minio;
 mod minio_admin;
+mod minio_rights;
 mod multipart;
 mod notifications;
 mod objects;

@@ -1,6 +1,7 @@
 //! `holdall import`: moves the data of another server here.
 
 mod progress;
+mod rights;
 mod verify;
 
 use std::io::BufRead as _;
@@ -18,9 +19,6 @@ use super::human;
 use super::job::parse_rate;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
-use crate::api::admin::identity::wire::AccessKey;
-use crate::api::admin::identity::wire::Applied;
-use crate::api::admin::identity::wire::KeyState;
 use crate::api::admin::wire::Bucket;
 use crate::api::admin::wire::Quota;
 use crate::auth::Secret;
@@ -29,9 +27,9 @@ use crate::auth::sign::encoded;
 use crate::cli::terminal::say;
 use crate::client::S3Endpoint;
 use crate::config;
+use crate::iam::import::entry::ImportStep;
 use crate::import::copy::Copier;
 use crate::import::disk_source::DiskSource;
-use crate::import::identity_plan::IdentityPlan;
 use crate::import::s3_source::S3Source;
 use crate::import::server::Server;
 use crate::import::source::SourceBucket;
@@ -41,6 +39,7 @@ use crate::sys::clock::SystemClock;
 use crate::sys::disk::read_text_file;
 
 use progress::Totals;
+use rights::Rights;
 
 /// Move the data of MinIO or another S3 server here
 #[derive(Debug, Args)]
@@ -72,7 +71,7 @@ pub(super) struct ImportArgs {
     /// Copy objects only. Use this after the switch: identities and settings have changed here since
     #[arg(long)]
     objects_only: bool,
-    /// Delete imported versions here that were deleted on the old server. Do not use this after you empty the old server
+    /// Delete imported versions and identities here that were deleted on the old server. Do not use this after you empty the old server
     #[arg(long)]
     delete: bool,
     /// Do not ask for confirmation
@@ -84,12 +83,18 @@ pub(super) struct ImportArgs {
 enum Command {
     /// Compare both sides, and print the differences
     #[command(after_help = "\
-Compares the ids, dates, sizes, ETags and tags of all versions. The exit code is 1 if versions are missing
-here or different.
+Compares the ids, dates, sizes, ETags and tags of all versions, and all permissions. The exit code is 1 if
+any are missing here or different.
 
 Examples:
   holdall import verify http://minio:9000 --access-key admin --secret-key-env MINIO_ROOT_PASSWORD")]
-    Verify(Sides),
+    Verify {
+        #[command(flatten)]
+        sides: Sides,
+        /// Do not compare permissions. Use this if they have changed here since the switch
+        #[arg(long)]
+        objects_only: bool,
+    },
 }
 
 /// Source and target of an import.
@@ -98,7 +103,7 @@ struct Sides {
     /// URL of the old server, or the folders of all disks of a MinIO server that does not run
     #[arg(required = true)]
     source: Vec<String>,
-    /// Access key id for the old server. MinIO shows identities to its root user only. Without a secret key,
+    /// Access key id for the old server. For the identities of MinIO, that of its root user. Without a secret key,
     /// `environment` or `profile:NAME` for the credentials of this command
     #[arg(long, value_name = "ID")]
     access_key: Option<String>,
@@ -125,9 +130,12 @@ struct Sides {
 /// One of the servers cannot be reached or refuses a request, or some versions cannot be copied.
 pub(super) fn run(args: &ImportArgs) -> anyhow::Result<()> {
     let system = actix_rt::System::new();
-    if let Some(Command::Verify(sides)) = &args.command {
+    if let Some(Command::Verify { sides, objects_only }) = &args.command {
         let copier = system.block_on(sides.connect(&args.remote, 0, false))?;
-        return system.block_on(verify::run(&copier, &sides.buckets));
+        let objects = system.block_on(verify::run(&copier, &sides.buckets));
+        let rights =
+            if *objects_only { Ok(()) } else { rights::verify(&system, &copier, sides, &args.remote) };
+        return objects.and(rights);
     }
     let copier = system.block_on(args.sides.connect(&args.remote, args.limit, args.delete))?;
     if args.delete && !copier.source.proves_deletes() {
@@ -137,25 +145,26 @@ pub(super) fn run(args: &ImportArgs) -> anyhow::Result<()> {
     }
     say!("Reading {} at {} …", copier.source.description(), args.sides.source.join(" "));
     let mut buckets = system.block_on(chosen_buckets(&copier, &args.sides.buckets))?;
-    let mut identities = match args.objects_only {
-        true => None,
-        false => system.block_on(copier.source.identities())?,
+    let mut rights = Rights::new(&copier.source, &args.sides, &mut buckets);
+    if !args.objects_only {
+        system.block_on(rights.read_identities(&copier.source, &args.sides));
     }
-    .map(|identities| identities.plan(args.sides.access_key.as_deref().unwrap_or_default()));
     let totals = system.block_on(Totals::of(&copier, &buckets))?;
     say!("{totals}");
     print_list("Read this first:", &copier.source.warnings());
-    if !is_confirmed(args, &buckets, identities.as_ref()) {
+    if !is_confirmed(args, &buckets, &rights) {
         bail!("nothing was copied; confirm with --yes");
     }
     buckets.retain(SourceBucket::has_valid_name);
     let mut admin = AdminClient::new(&args.remote)?;
     let mut refused = Vec::new();
-    if let Some(plan) = identities.take() {
-        create_identities(&mut admin, plan, &mut refused);
-    }
+    rights.import_identities(&mut admin, args.delete)?;
     for bucket in buckets.iter().filter(|_| !args.objects_only) {
         refused.extend(system.block_on(bucket.create(&copier.target))?);
+    }
+    if !args.objects_only {
+        let step = if args.delete { ImportStep::Delete } else { ImportStep::Disable };
+        system.block_on(rights.check_buckets(&copier.target, &buckets, step))?;
     }
     let failures = system.block_on(progress::passes(&copier, &buckets, &totals))?;
     for bucket in buckets.iter().filter(|_| !args.objects_only) {
@@ -168,8 +177,9 @@ pub(super) fn run(args: &ImportArgs) -> anyhow::Result<()> {
         }
     }
     print_list("Not accepted here:", &refused);
+    let rights = rights.report();
     match failures {
-        0 => Ok(()),
+        0 => rights,
         count => bail!("{} could not be copied", human::count(count, "version", "versions")),
     }
 }
@@ -240,16 +250,9 @@ async fn chosen_buckets(copier: &Copier, names: &[String]) -> anyhow::Result<Vec
 }
 
 /// Shows what does not fit, and asks whether to begin.
-fn is_confirmed(args: &ImportArgs, buckets: &[SourceBucket], identities: Option<&IdentityPlan>) -> bool {
+fn is_confirmed(args: &ImportArgs, buckets: &[SourceBucket], rights: &Rights) -> bool {
     let mut problems: Vec<String> = buckets.iter().flat_map(SourceBucket::problems).collect();
-    match identities {
-        Some(plan) => problems.extend(plan.problems.iter().cloned()),
-        None if args.objects_only => {}
-        None => problems.push(
-            "users, groups and policies are not copied: only MinIO shows them, and only to its root user"
-                .to_owned(),
-        ),
-    }
+    problems.extend(rights.problems());
     problems.push("objects with SSE-C can only be read by those who have their keys".to_owned());
     problems.push("unfinished multipart uploads cannot be read".to_owned());
     print_list("What does not fit:", &problems);
@@ -266,29 +269,4 @@ fn print_list(title: &str, lines: &[String]) {
         say!("{title}");
         lines.iter().for_each(|line| say!("  {line}"));
     }
-}
-
-/// Creates users, groups, policies and access keys. What is there already is updated.
-fn create_identities(admin: &mut AdminClient, plan: IdentityPlan, refused: &mut Vec<String>) {
-    let mut changes = 0;
-    for setup in &plan.setups {
-        match admin.change::<Applied>("POST", "/admin/v1/setup", Some(setup)) {
-            Ok(applied) => changes += applied.changes.len(),
-            Err(error) => refused.push(error.to_string()),
-        }
-    }
-    for key in &plan.service_accounts {
-        match admin.change::<AccessKey>("POST", "/admin/v1/keys", Some(key)) {
-            Ok(_) => changes += 1,
-            // An earlier run has created it.
-            Err(error) if error.to_string().contains("already exists") => {}
-            Err(error) => refused.push(error.to_string()),
-        }
-    }
-    for id in &plan.disabled {
-        let path = format!("/admin/v1/keys/{}", encoded(id));
-        let set = admin.change::<AccessKey>("PUT", &path, Some(&KeyState { active: false }));
-        refused.extend(set.err().map(|error| error.to_string()));
-    }
-    say!("Identities: {}.", human::count(changes as u64, "change", "changes"));
 }

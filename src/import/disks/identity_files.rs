@@ -12,7 +12,9 @@ use zeroize::Zeroizing;
 
 use super::encryption::ServerKey;
 use crate::auth::decrypt_segments;
+use crate::import::identities::Group;
 use crate::import::identities::Identities;
+use crate::import::identities::PolicyMapping;
 use crate::import::identities::ServiceAccount;
 use crate::import::identities::User;
 
@@ -93,6 +95,28 @@ pub fn add(identities: &mut Identities, path: &str, content: &[u8]) -> Result<()
     Ok(())
 }
 
+/// Replaces a file that cannot be read, and may have led to a Deny, with a policy that no server accepts. The users who depend on it
+/// then arrive disabled. If the members of a group are lost, these are all users.
+pub(super) fn replace_lost(identities: &mut Identities, path: &str) {
+    let (policy, parts) = (path.replace(',', " "), path.split('/').collect::<Vec<_>>());
+    let entity = |name: &[&str]| name.join("/").trim_end_matches(".json").to_owned();
+    let (mappings, name) = match parts.as_slice() {
+        ["policies", name, "policy.json"] => {
+            return drop(identities.policies.insert((*name).into(), Value::Null));
+        }
+        ["policydb", "users", name @ ..] => (&mut identities.user_policies, entity(name)),
+        ["policydb", "groups", name @ ..] => (&mut identities.group_policies, entity(name)),
+        ["groups", name @ .., "members.json"] => {
+            let members = identities.users.keys().cloned().collect();
+            identities.groups.insert(name.join("/"), Group { members, ..Group::default() });
+            (&mut identities.group_policies, name.join("/"))
+        }
+        _ => return,
+    };
+    mappings.insert(name, PolicyMapping { policy: policy.clone() });
+    identities.policies.insert(policy, Value::Null);
+}
+
 /// Decrypts a file. A server with a KMS key encrypts all of them, others none.
 pub fn decrypt(
     server: Option<&ServerKey>,
@@ -148,3 +172,7 @@ fn session_policy(token: &str) -> Option<Value> {
 fn parse<T: DeserializeOwned>(content: &[u8]) -> Result<T, String> {
     serde_json::from_slice(content).map_err(|error| format!("it is no valid JSON: {error}"))
 }
+
+#[cfg(test)]
+#[path = "identity_files_tests.rs"]
+mod tests;

@@ -198,7 +198,7 @@ impl Disks {
     pub fn identities(&self) -> Result<Option<Identities>, DiskError> {
         // Every server has these policies without a file.
         let mut identities = Identities { policies: canned_policies::documents(), ..Identities::default() };
-        let (mut is_empty, mut failure) = (true, None);
+        let (mut is_empty, mut failure, mut lost) = (true, None, Vec::new());
         let mut listing = Listing::new(&self.sets, SYSTEM, identity_files::FOLDER)?;
         while let Some((key, _)) = listing.next()? {
             let Some(path) = key.strip_prefix(identity_files::FOLDER) else { break };
@@ -217,9 +217,11 @@ impl Disks {
                 Err(error) => {
                     self.warn(error.to_string());
                     failure.get_or_insert(error);
+                    lost.push(path.to_owned());
                 }
             }
         }
+        lost.iter().for_each(|path| identity_files::replace_lost(&mut identities, path));
         match failure {
             Some(error) if is_empty => Err(error),
             _ => Ok((!is_empty).then_some(identities)),

@@ -227,6 +227,11 @@ pub(crate) fn root_state() -> RowKey {
     system("credential/root")
 }
 
+/// Returns the key of the source of an imported identity of the main account. The name is spelled as at the source.
+pub(crate) fn import_origin(kind: &str, name: &str) -> RowKey {
+    system(&format!("imported/{kind}/{name}"))
+}
+
 /// Returns the key of the unique ids in the trust policy of the role with this unique id.
 pub(crate) fn trusted_ids(account: AccountId, role_id: &str) -> RowKey {
     system(&format!("principals/{account}/{role_id}"))

@@ -39,3 +39,14 @@ impl Configuration for PrincipalIds {
 pub(crate) struct AwaitedId(pub String);
 
 impl Record for AwaitedId {}
+
+/// Source of an imported user, group, policy or service account.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ImportOrigin {
+    /// Unique id of the identity. For an access key, the time of its creation in milliseconds.
+    pub id: String,
+    /// Address of the server, or its folders.
+    pub source: String,
+}
+
+impl Record for ImportOrigin {}

@@ -7,6 +7,7 @@
 pub(super) mod account_access_cache;
 pub(super) mod bucket_access;
 pub(super) mod bucket_access_cache;
+mod minio;
 pub mod required_permissions;
 
 use std::borrow::Cow;
@@ -147,6 +148,12 @@ impl Authorizer<'_> {
             Operation::CreateBucket if !self.is_hopeless(Operation::CreateBucket) => {
                 return Ok(policy::defer_authorization(self.context.identity));
             }
+            // With a policy from MinIO, the list has the caller's own buckets, and conditions read the retention in the body.
+            Operation::ListBuckets | Operation::PutObjectRetention
+                if self.context.permissions.has_minio() =>
+            {
+                return Ok(policy::defer_authorization(self.context.identity));
+            }
             _ => {}
         }
         self.refuse_probes(operation_request.operation)?;
@@ -228,7 +235,13 @@ impl Authorizer<'_> {
     ) -> Result<Authorized, Error> {
         let mut all = None;
         for permission in permissions {
-            let target = self.load_target(permission, change).await?;
+            let target = self
+                .load_target(permission, change)
+                .await
+                .map_err(|error| self.hide_missing_bucket(error, permission))?;
+            if self.is_for_ignored_acl(permission, target.as_ref(), change) {
+                continue;
+            }
             if let Some(authorized) = self.evaluate(permission, target.as_ref(), change)? {
                 all = Some(authorized);
                 continue;
@@ -265,7 +278,7 @@ impl Authorizer<'_> {
     }
 
     /// Returns `NoSuchKey` or `NoSuchVersion` if the caller is allowed to list keys with this prefix, else
-    /// `AccessDenied`.
+    /// `AccessDenied`. As on MinIO, a caller with one of its policies needs only the permission for the operation.
     pub(super) async fn no_such_object(
         &self,
         bucket: &BucketName,
@@ -273,10 +286,15 @@ impl Authorizer<'_> {
         version: Option<VersionId>,
     ) -> Result<Error, Error> {
         let listing = OtherParameter { request: self.context.request, name: "prefix", value: key.as_str() };
-        let context = RequestContext { request: &listing, ..*self.context };
-        let list = RequiredPermission::new(Operation::ListObjects.action(), Some(bucket), None);
+        let is_minio = self.follows_minio(bucket);
+        // For GetObjectAttributes, MinIO asks whether the caller may list the object itself.
+        let context =
+            if is_minio { *self.context } else { RequestContext { request: &listing, ..*self.context } };
+        let list =
+            RequiredPermission::new(Operation::ListObjects.action(), Some(bucket), is_minio.then_some(key));
         let authorizer = Authorizer { service: self.service, context: &context, buckets: self.buckets };
-        Ok(match (authorizer.is_allowed(&list).await?, version) {
+        let is_told = is_minio && self.context.operation != "GetObjectAttributes";
+        Ok(match (is_told || authorizer.is_allowed(&list).await?, version) {
             (true, None) => Error::no_such_key(key.as_str()),
             (true, Some(version)) => Error::no_such_version(key.as_str(), version),
             (false, _) => Error::new(ErrorCode::AccessDenied),
@@ -381,7 +399,7 @@ impl Authorizer<'_> {
             resource_policies,
             conditions: &conditions,
         };
-        policy::authorize_one(&request).map_err(|error| {
+        policy::authorize_one(&request, self.context.operation).map_err(|error| {
             self.context.log_denial(permission);
             Error::with(ErrorCode::AccessDenied, error.to_string())
         })
@@ -397,7 +415,10 @@ impl Authorizer<'_> {
         let Some(LoadedTarget { bucket_name, key: Some(key), bucket, kind, state }) = target else {
             return Ok(None);
         };
-        if !matches!(kind, AccessTarget::Object | AccessTarget::Tags) || state.object.is_some() {
+        if !matches!(kind, AccessTarget::Object | AccessTarget::Tags)
+            || state.object.is_some()
+            || self.follows_minio(bucket_name)
+        {
             return Ok(None);
         }
         let object = self.service.find_object(bucket.bucket().record.id, key, permission.version).await?;

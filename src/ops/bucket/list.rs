@@ -49,8 +49,9 @@ pub struct Output {
 /// Rows that are read at once. Buckets of other owners and regions are skipped.
 const BATCH: usize = 1000;
 
-/// Lists the buckets that the caller owns.
+/// Lists the buckets that the caller owns. A caller with a policy from MinIO who may not list all of them gets those that it can use.
 pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<Output, Error> {
+    let lists_all = call.may_list_all_buckets()?;
     let limit = input.max_buckets.unwrap_or(MAX_BUCKETS).min(MAX_BUCKETS);
     let invalid = || Error::with(ErrorCode::InvalidArgument, "The continuation token provided is incorrect");
     let mut after = match &input.token {
@@ -67,6 +68,13 @@ pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<Output, Er
             if is_elsewhere || row.owner != call.authorized.canonical_id() {
                 continue;
             }
+            if !lists_all {
+                // Thousands of decisions would hold the worker, because none of them waits for anything.
+                tokio::task::coop::consume_budget().await;
+                if !call.may_see_bucket(&row.name)? {
+                    continue;
+                }
+            }
             if buckets.len() == limit {
                 let next_token = buckets.last().map(|last| continuation_token::encode(&last.name));
                 return Ok(Output { owner: call.owner(), buckets, next_token, prefix: input.prefix });
@@ -74,6 +82,9 @@ pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<Output, Er
             buckets.push(Entry { name: row.name, created: row.created, region: row.region });
         }
         if !more {
+            if !lists_all && buckets.is_empty() && input.prefix.is_none() && input.token.is_none() {
+                return Err(call.deny_bucket_list());
+            }
             return Ok(Output { owner: call.owner(), buckets, next_token: None, prefix: input.prefix });
         }
     }

@@ -7,9 +7,11 @@
 use crate::base::decode_text;
 use crate::ops::Error;
 use crate::ops::OperationContext;
+use crate::ops::old_server::READ_THROUGH_HEADER;
 use crate::policy::IdentityReference;
 use crate::policy::PolicyDocument;
 use crate::policy::PolicyType;
+use crate::policy::minio;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
 use crate::store::records::BucketPolicy;
@@ -21,11 +23,14 @@ use super::configured;
 pub const POLICY_BYTES_MAX: usize = 20 << 10;
 
 /// Returns the policy text as the client sent it, without a byte order mark. Users and roles that were deleted
-/// since appear as their unique ids.
+/// since appear as their unique ids. Only the import sees the mark of a policy from MinIO, because tools compare the text with
+/// their own.
 pub async fn get(call: &OperationContext<'_>, bucket: &BucketName) -> Result<String, Error> {
     let row = &call.bucket(bucket).await?.record;
     let missing = || Error::new(ErrorCode::NoSuchBucketPolicy).element("BucketName", bucket.as_str());
     let text = configured::<BucketPolicy>(row)?.ok_or_else(missing)?.0;
+    let is_import = call.context.request.header(READ_THROUGH_HEADER).is_some();
+    let text = if is_import { text } else { minio::unmark(&text).into_owned() };
     let ids = configured::<PrincipalIds>(row)?.unwrap_or_default();
     call.service.iam.show_bucket_policy(text, &ids, &row.owner).await
 }
@@ -34,13 +39,19 @@ pub async fn get(call: &OperationContext<'_>, bucket: &BucketName) -> Result<Str
 pub async fn put(call: &OperationContext<'_>, bucket: &BucketName, text: &[u8]) -> Result<(), Error> {
     let malformed = |message: String| Error::with(ErrorCode::MalformedPolicy, message);
     let text = decode_text(text).ok_or_else(|| malformed("Policies must be valid JSON".to_owned()))?;
-    if text.len() > POLICY_BYTES_MAX {
+    if minio::unmark(&text).len() > POLICY_BYTES_MAX {
         return Err(malformed("Policy exceeds the maximum allowed document size.".to_owned()));
+    }
+    let row = call.bucket(bucket).await?;
+    // A tool that writes back what it has read must not change the meaning.
+    if configured::<BucketPolicy>(&row.record)?
+        .is_some_and(|current| minio::is_marked_form(&current.0, &text))
+    {
+        return Ok(());
     }
     let policy =
         PolicyDocument::parse(&text, PolicyType::Bucket(bucket)).map_err(|error| malformed(error.message))?;
     policy.check_new(bucket).map_err(|error| malformed(error.message))?;
-    let row = call.bucket(bucket).await?;
     check_identities(call, &policy, &row.record.owner).await?;
     if policy.is_public() && call.service.access_control(&row).await?.block().block_policy {
         let message = "Access Denied because public policies are prevented by the BlockPublicPolicy setting of the \

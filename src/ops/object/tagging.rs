@@ -30,10 +30,17 @@ pub async fn put(
     name: &ObjectRef,
     tags: &Tags,
 ) -> Result<Option<VersionId>, Error> {
-    call.update_metadata(name, async |_, object| {
+    let authorize = async || {
         let permissions =
             required_permissions::required_permissions(&call.operation_request, call.context.request);
-        call.require(&permissions, RequestedChange { tags, is_new: false }).await?;
+        call.require(&permissions, RequestedChange { tags, is_new: false }).await
+    };
+    // Such a caller learns that an object is missing without the permission to list the bucket.
+    if call.follows_minio(&name.bucket) {
+        Box::pin(authorize()).await?;
+    }
+    call.update_metadata(name, async |_, object| {
+        authorize().await?;
         object.record.body.tags.clone_from(tags);
         Ok(())
     })

@@ -5,7 +5,7 @@ use crate::base::Timestamp;
 use crate::s3::date;
 
 /// Parses a date. Without a time zone it is in UTC.
-pub(super) fn parse(text: &str) -> Option<Timestamp> {
+pub(in crate::policy) fn parse(text: &str) -> Option<Timestamp> {
     if !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit()) {
         return text.parse().ok().map(Timestamp::from_secs);
     }

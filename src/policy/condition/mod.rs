@@ -1,6 +1,6 @@
 //! Conditions of a statement. A key without a value never matches, so a negated operator is true for it.
 
-mod date;
+pub(super) mod date;
 mod key;
 mod matcher;
 mod operator;

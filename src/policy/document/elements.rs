@@ -22,6 +22,17 @@ impl Elements {
         Ok(Self { remaining: entries(value, name)? })
     }
 
+    /// Reads the elements as MinIO does: these names can have any case, and `null` or an empty list is no element.
+    pub fn lenient(mut self, names: &[&str]) -> Self {
+        self.remaining.retain(|(_, value)| *value != Json::Null && *value != Json::List(Vec::new()));
+        for (key, _) in &mut self.remaining {
+            if let Some(name) = names.iter().find(|name| name.eq_ignore_ascii_case(key)) {
+                (*name).clone_into(key);
+            }
+        }
+        self
+    }
+
     /// Removes an element and returns it.
     pub fn take(&mut self, name: &str) -> Option<Json> {
         let at = self.remaining.iter().position(|(key, _)| key == name)?;

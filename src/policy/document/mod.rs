@@ -5,6 +5,7 @@ pub(crate) mod binding;
 mod elements;
 mod error;
 mod json;
+pub(crate) mod minio;
 mod principal;
 mod public;
 mod reference;
@@ -17,6 +18,7 @@ use std::collections::HashSet;
 
 use elements::Elements;
 use json::Json;
+use minio::MinioPolicy;
 
 use super::EvaluationContext;
 use super::condition::ConditionKey;
@@ -32,6 +34,8 @@ pub(super) use statement::Statement;
 #[derive(Debug, Clone)]
 pub struct PolicyDocument {
     statements: Vec<Statement>,
+    /// The statements of a document that came from MinIO. It has no others.
+    minio: Option<MinioPolicy>,
     is_trust: bool,
     is_public: bool,
     uses_existing_tags: bool,
@@ -88,6 +92,11 @@ impl PolicyDocument {
             PolicyError::new(format!("Syntax errors in policy. ({why})"), s3)
         })?;
         let mut elements = Elements::of(document, "a policy")?;
+        match elements.take_text(minio::DIALECT)?.as_deref() {
+            None => {}
+            Some("MinIO") => return MinioPolicy::parse(elements, policy_type).map(Self::of_minio),
+            Some(other) => return Err(PolicyError::syntax(format!("unknown Dialect {other}"))),
+        }
         let version = elements.take_text("Version")?;
         let version = version.as_deref().unwrap_or(VERSIONS[0]);
         if !VERSIONS.contains(&version) {
@@ -111,7 +120,17 @@ impl PolicyDocument {
         let is_public = statements.iter().any(Statement::is_public);
         let uses_existing_tags =
             statements.iter().any(|statement| statement.keys().any(ConditionKey::is_existing_tag));
-        Ok(Self { statements, is_trust, is_public, uses_existing_tags })
+        Ok(Self { statements, minio: None, is_trust, is_public, uses_existing_tags })
+    }
+
+    fn of_minio(policy: MinioPolicy) -> Self {
+        let (is_public, uses_existing_tags) = (policy.is_public(), policy.uses_tags());
+        Self { statements: Vec::new(), minio: Some(policy), is_trust: false, is_public, uses_existing_tags }
+    }
+
+    /// Returns whether the document has the meaning that MinIO gives it.
+    pub(crate) const fn is_minio(&self) -> bool {
+        self.minio.is_some()
     }
 
     /// Checks a new bucket policy. Policies that are already stored keep their effect without this check.
@@ -148,6 +167,9 @@ impl PolicyDocument {
     /// Returns whether a statement allows an action, for any resource and under any condition.
     pub(crate) fn may_allow(&self, action: &str) -> bool {
         let action = action.to_ascii_lowercase();
+        if let Some(policy) = &self.minio {
+            return policy.mentions(Effect::Allow, &action);
+        }
         self.statements
             .iter()
             .any(|statement| statement.effect == Effect::Allow && statement.has_action(&action))
@@ -155,6 +177,9 @@ impl PolicyDocument {
 
     /// Returns whether a statement may deny a request for a resource whose ARN begins with that of the request.
     pub(super) fn may_deny_below(&self, context: &EvaluationContext<'_>) -> bool {
+        if let Some(policy) = &self.minio {
+            return policy.mentions(Effect::Deny, context.action);
+        }
         self.statements
             .iter()
             .any(|statement| statement.effect == Effect::Deny && statement.may_apply_below(context))
@@ -168,6 +193,9 @@ impl PolicyDocument {
 
     /// Evaluates all statements for a request.
     pub(super) fn evaluate(&self, context: &EvaluationContext<'_>) -> PolicyResult<'_> {
+        if let Some(policy) = &self.minio {
+            return policy.evaluate(context);
+        }
         let mut allowed: Option<MatchedStatement<'_>> = None;
         for (index, statement) in self.statements.iter().enumerate() {
             // After an `Allow` that names the caller itself, further `Allow` statements change nothing.
@@ -206,7 +234,7 @@ pub(super) enum PolicyResult<'a> {
 /// A statement that applies to the request.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct MatchedStatement<'a> {
-    /// Position in the document, counted from one.
+    /// Position in the document, counted from one. Zero stands for a rule that every policy from MinIO includes.
     pub number: usize,
     pub sid: Option<&'a str>,
     pub principal_match: PrincipalMatch,

@@ -186,7 +186,7 @@ impl Statement {
 /// Operator, key and values of each condition.
 type Conditions = Vec<(String, String, Vec<String>)>;
 
-fn read_conditions(value: Option<Json>) -> Result<Conditions, PolicyError> {
+pub(super) fn read_conditions(value: Option<Json>) -> Result<Conditions, PolicyError> {
     let mut conditions = Vec::new();
     for (operator, keys) in value.map_or(Ok(Vec::new()), |value| entries(value, "Condition"))? {
         for (key, values) in entries(keys, &operator)? {

@@ -6,6 +6,7 @@
 
 mod access_key;
 mod account;
+mod import;
 mod setup;
 mod user;
 pub mod wire;
@@ -44,6 +45,8 @@ pub(super) async fn handle(request: &AdminRequest<'_>) -> Result<HttpResponse, A
             request.access_key().await
         }
         Operation::ApplySetup => request.setup().await,
+        Operation::ListIdentities => request.list_identities().await,
+        Operation::ImportIdentity => request.import_identity().await,
         _ => request.account().await,
     }
 }
@@ -102,5 +105,5 @@ impl IdentityRequest<'_> {
 fn name(text: &str) -> Result<Name, AdminError> {
     let invalid =
         || AdminError::invalid("a name must have 1 to 64 characters: letters, digits and any of _+=,.@-");
-    Name::new(text, Name::SHORT).ok_or_else(invalid)
+    Name::existing(text, Name::SHORT).ok_or_else(invalid)
 }

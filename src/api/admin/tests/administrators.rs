@@ -138,7 +138,7 @@ fn only_the_root_user_manages_accounts_and_moves_the_deployment() {
         assert_eq!(listener.status_by("admin", "GET", path, ""), 403, "{path}");
         assert_eq!(listener.status_by(ACCESS_KEY, "GET", path, ""), 200, "{path}");
     }
-    for path in ["/admin/v1/setup", "/admin/v1/migration"] {
+    for path in ["/admin/v1/setup", "/admin/v1/identities", "/admin/v1/migration"] {
         assert_eq!(listener.status_by("admin", "POST", path, "{}"), 403, "{path}");
     }
     assert_eq!(listener.status_by("admin", "GET", "/admin/v1/status", ""), 200);

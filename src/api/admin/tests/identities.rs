@@ -168,3 +168,36 @@ fn unknown_parameters_are_refused() {
     }
     assert_eq!(listener.get("/admin/v1/users?account=nobody").status, 404);
 }
+
+#[test]
+fn an_import_changes_only_its_own_identities() {
+    let (listener, _fixture) = TestListener::with_identities();
+    let send = |source: &str, step: &str, name: &str, secret: &str| {
+        let entry = json!({ "kind": "user", "name": name, "secret_key": secret });
+        listener.send_json(
+            "POST",
+            "/admin/v1/identities",
+            &json!({ "source": source, "step": step, "entry": entry }),
+        )
+    };
+    for (step, secret, changes) in [
+        ("compare", "one", json!(["missing"])),
+        ("apply", "one", json!(["missing"])),
+        ("apply", "one", json!([])),
+        ("compare", "two", json!(["access key"])),
+        ("apply", "two", json!(["access key"])),
+        ("disable", "", json!(["disabled"])),
+        ("compare", "two", json!(["status"])),
+    ] {
+        assert_eq!(send("old", step, "Ann B", secret).json()["changes"], changes, "{step} {secret}");
+    }
+    listener.create("/admin/v1/users", &json!({ "name": "ben" }));
+    listener.create("/admin/v1/keys", &json!({ "user": "ben", "access_key": "KEY", "secret_key": "x" }));
+    assert_eq!(send("old", "apply", "ben", "one").status, 409);
+    assert_eq!(send("old", "delete", "ben", "").status, 404);
+    assert_eq!(send("other", "delete", "Ann B", "").status, 404);
+    let listed = listener.send(&TestRequest::new("GET", "/admin/v1/identities")).json();
+    let imported = json!({ "kind": "user", "name": "Ann B", "disabled": true, "source": "old" });
+    assert_eq!((&listed["identities"][0], &listed["identities"][1]["source"]), (&imported, &Value::Null));
+    assert_eq!(send("old", "delete", "Ann B", "").status, 200);
+}

@@ -94,3 +94,9 @@ fn replication_targets_and_passes() {
     assert_variants(&[(TargetKind::Holdall, "00"), (TargetKind::Minio, "01"), (TargetKind::Other, "02")]);
     assert_variants(&[(CopyState::Pending, "00"), (CopyState::Completed, "01"), (CopyState::Failed, "02")]);
 }
+
+#[test]
+fn origins_of_imported_identities() {
+    let origin = crate::meta::records::ImportOrigin { id: "AIDA".to_owned(), source: "old".to_owned() };
+    assert_row(&origin, 1, "04 'AIDA' 03 'old'");
+}

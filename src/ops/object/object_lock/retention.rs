@@ -36,6 +36,9 @@ pub async fn put(
     retention: Option<Retention>,
     bypass_governance: bool,
 ) -> Result<(), Error> {
+    if call.context.permissions.has_minio() {
+        Box::pin(call.authorize_retention(retention)).await?;
+    }
     let may_bypass = call.may_bypass_governance(name, bypass_governance).await?;
     call.update_metadata(name, async |bucket, object| {
         call.require_object_lock(bucket)?;

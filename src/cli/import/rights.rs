@@ -1,0 +1,320 @@
+//! Imports and compares permissions: users, groups, policies, service accounts and the policies of buckets.
+//!
+//! Whatever cannot arrive fails closed. A user who would lack one of its policies or groups arrives disabled, the output names it,
+//! and the command fails at its end.
+
+use std::collections::BTreeSet;
+
+use actix_rt::SystemRunner;
+use anyhow::bail;
+use serde_json::Value;
+
+use super::Sides;
+use super::chosen_buckets;
+use super::print_list;
+use crate::api::admin::identity::wire::Applied;
+use crate::cli::human;
+use crate::cli::remote::AdminClient;
+use crate::cli::remote::RemoteArgs;
+use crate::cli::terminal::say;
+use crate::iam::import::entry::IdentityEntry;
+use crate::iam::import::entry::IdentityImport;
+use crate::iam::import::entry::IdentityKind;
+use crate::iam::import::entry::ImportStep;
+use crate::iam::import::entry::ListedIdentities;
+use crate::iam::import::entry::ListedIdentity;
+use crate::import::copy::Copier;
+use crate::import::identity_entries::IdentityEntries;
+use crate::import::identity_entries::marked;
+use crate::import::s3_source::ServerKind;
+use crate::import::server::Request;
+use crate::import::server::RequestError;
+use crate::import::server::Server;
+use crate::import::server::persist;
+use crate::import::source::SourceBucket;
+use crate::import::sources::Source;
+use crate::policy::minio;
+
+const PATH: &str = "/admin/v1/identities";
+
+/// Policy of a service account whose own policy did not arrive.
+const NOTHING: &str = r#"{"Version":"2012-10-17","Statement":{"Effect":"Deny","Action":"*","Resource":"*"}}"#;
+
+/// The permissions of a source, and what has become of them.
+#[derive(Default)]
+pub(super) struct Rights {
+    /// Address of the source, under which this server remembers what came from there.
+    source: String,
+    identities: Option<IdentityEntries>,
+    notes: Vec<String>,
+    /// Permissions that are not equal on both sides, one sentence each.
+    failures: Vec<String>,
+    /// Identities and policies that exist only here, and stay.
+    only_here: Vec<String>,
+}
+
+impl Rights {
+    /// Marks the policies of the buckets of a MinIO server, so that they keep their meaning.
+    pub(super) fn new(source: &Source, sides: &Sides, buckets: &mut [SourceBucket]) -> Self {
+        let settings = buckets.iter_mut().flat_map(|bucket| &mut bucket.settings);
+        for (_, text) in settings.filter(|(name, _)| name == "policy" && is_minio(source)) {
+            if let Ok(document) = serde_json::from_slice::<Value>(text) {
+                *text = marked(&document).into_bytes();
+            }
+        }
+        let address: Vec<&str> = sides.source.iter().map(|part| part.trim_end_matches('/')).collect();
+        Self { source: address.join(" "), ..Self::default() }
+    }
+
+    /// Reads the identities. The import of single buckets does not need them, so there an error is only shown.
+    pub(super) async fn read_identities(&mut self, source: &Source, sides: &Sides) {
+        let reason = match source.identities().await {
+            Ok(Some(identities)) => {
+                let mut entries = identities.entries(sides.access_key.as_deref().unwrap_or_default());
+                self.notes.append(&mut entries.notes);
+                self.failures.append(&mut entries.lost);
+                self.identities = Some(entries);
+                return;
+            }
+            Ok(None) => {
+                let reason = if is_minio(source) { "the source has none" } else { "only MinIO shows them" };
+                return self.notes.push(format!("users, groups and policies are not copied: {reason}"));
+            }
+            Err(error) if error.has_status(403) => "the access key is not allowed admin:ExportIAM".to_owned(),
+            Err(error) => format!("the source has failed to export them: {error}"),
+        };
+        let list = if sides.buckets.is_empty() { &mut self.failures } else { &mut self.notes };
+        list.push(format!("users, groups and policies cannot be read: {reason}"));
+    }
+
+    /// Returns what the operator should know before the import.
+    pub(super) fn problems(&self) -> impl Iterator<Item = String> {
+        self.notes.iter().chain(&self.failures).cloned()
+    }
+
+    /// Makes the identities equal. Those that an earlier run has brought and the source has removed are disabled, or deleted.
+    pub(super) fn import_identities(&mut self, admin: &mut AdminClient, deletes: bool) -> anyhow::Result<()> {
+        let Some(IdentityEntries { entries, .. }) = self.identities.take() else { return Ok(()) };
+        let (keys, others): (Vec<_>, Vec<_>) = absent_at_source(admin, &entries)?
+            .into_iter()
+            .partition(|listed| listed.kind <= IdentityKind::User);
+        // Revoked keys end first. Groups and policies can go only after their users have lost them.
+        let mut changes = self.withdraw(admin, keys, deletes);
+        let mut incomplete = BTreeSet::new();
+        for entry in entries {
+            changes += u64::from(self.import(admin, entry, &mut incomplete));
+        }
+        changes += self.withdraw(admin, others, deletes);
+        say!("Identities: {}.", human::count(changes, "change", "changes"));
+        Ok(())
+    }
+
+    /// Imports one identity, and returns whether that has changed it. `incomplete` has those that did not arrive as they are.
+    fn import(
+        &mut self,
+        admin: &mut AdminClient,
+        mut entry: IdentityEntry,
+        incomplete: &mut BTreeSet<(IdentityKind, String)>,
+    ) -> bool {
+        let (kind, name, mut lacking) = (entry.kind, entry.name.clone(), Vec::new());
+        for (of, names) in
+            [(IdentityKind::Policy, &mut entry.policies), (IdentityKind::Group, &mut entry.groups)]
+        {
+            let failed = names.extract_if(.., |name| incomplete.contains(&(of, name.clone())));
+            lacking.extend(failed.map(|name| format!("the {of} {name}")));
+        }
+        let user =
+            entry.user.iter().filter(|user| incomplete.contains(&(IdentityKind::User, (*user).clone())));
+        lacking.extend(user.map(|user| format!("the user {user}")));
+        entry.disabled |= kind <= IdentityKind::User && !lacking.is_empty();
+        let (reason, has_changed, is_closed) = match self.send(admin, ImportStep::Apply, &entry) {
+            Ok(differences) if lacking.is_empty() => return !differences.is_empty(),
+            Ok(differences) => (format!("it lacks {}", lacking.join(" and ")), !differences.is_empty(), true),
+            Err(error) => (error.to_string(), false, kind <= IdentityKind::User && self.close(admin, entry)),
+        };
+        let outcome = if is_closed && kind <= IdentityKind::User { "is disabled" } else { "did not arrive" };
+        self.failures.push(format!("{kind} {name} {outcome}: {reason}"));
+        incomplete.insert((kind, name));
+        has_changed
+    }
+
+    /// Disables a user or service account that this server has refused as it is. Returns `false` if that fails too.
+    fn close(&self, admin: &mut AdminClient, entry: IdentityEntry) -> bool {
+        let (policies, groups, document) = (Vec::new(), Vec::new(), NOTHING.to_owned());
+        let bare = IdentityEntry { policies, groups, document, disabled: true, expires: None, ..entry };
+        self.send(admin, ImportStep::Apply, &bare).is_ok()
+            || self.send(admin, ImportStep::Disable, &bare).is_ok()
+    }
+
+    /// Disables or deletes what the source has removed, and returns the number of changes.
+    fn withdraw(&mut self, admin: &mut AdminClient, absent: Vec<ListedIdentity>, deletes: bool) -> u64 {
+        let mut changes = 0;
+        for listed in absent {
+            let ListedIdentity { kind, name, .. } = &listed;
+            if !self.has_brought(&listed) || !deletes && !is_usable_key(&listed) {
+                self.only_here.push(self.describe(&listed));
+                continue;
+            }
+            let step = if deletes { ImportStep::Delete } else { ImportStep::Disable };
+            match self.send(admin, step, &IdentityEntry::named(*kind, name)) {
+                Ok(done) => {
+                    say!("The source has removed the {kind} {name}: {}.", done.concat());
+                    changes += 1;
+                }
+                Err(error) if is_usable_key(&listed) => {
+                    self.failures
+                        .push(format!("{kind} {name} was removed at the source, and still works: {error}"));
+                }
+                Err(error) => self.only_here.push(format!("{kind} {name}: {error}")),
+            }
+        }
+        changes
+    }
+
+    fn has_brought(&self, listed: &ListedIdentity) -> bool {
+        listed.source.as_ref() == Some(&self.source)
+    }
+
+    fn describe(&self, listed: &ListedIdentity) -> String {
+        let ListedIdentity { kind, name, disabled, source } = listed;
+        let state = if *disabled { " (disabled)" } else { "" };
+        match source {
+            Some(_) if self.has_brought(listed) => format!("{kind} {name}{state}: --delete removes it"),
+            Some(other) => format!("{kind} {name}{state}: imported from {other}"),
+            None => format!("{kind} {name}{state}"),
+        }
+    }
+
+    fn send(
+        &self,
+        admin: &mut AdminClient,
+        step: ImportStep,
+        entry: &IdentityEntry,
+    ) -> anyhow::Result<Vec<String>> {
+        let import = IdentityImport { source: self.source.clone(), step, entry: entry.clone() };
+        Ok(admin.change::<Applied>("POST", PATH, Some(&import))?.changes)
+    }
+
+    /// Compares the identities, and changes nothing.
+    fn compare_identities(&mut self, admin: &mut AdminClient) -> anyhow::Result<()> {
+        let Some(IdentityEntries { entries, .. }) = self.identities.take() else {
+            print_list("Not compared:", &self.notes);
+            return Ok(());
+        };
+        for listed in absent_at_source(admin, &entries)? {
+            match self.has_brought(&listed) && is_usable_key(&listed) {
+                true => self.failures.push(format!("{} {}: removed at the source", listed.kind, listed.name)),
+                false => self.only_here.push(self.describe(&listed)),
+            }
+        }
+        for entry in &entries {
+            let differences =
+                self.send(admin, ImportStep::Compare, entry).unwrap_or_else(|error| vec![error.to_string()]);
+            if !differences.is_empty() {
+                self.failures.push(format!("{} {}: {}", entry.kind, entry.name, differences.join(", ")));
+            }
+        }
+        say!("{} compared.", human::count(entries.len() as u64, "identity", "identities"));
+        Ok(())
+    }
+
+    /// Compares the policies of buckets. With the step `Disable`, it also deletes a policy from MinIO that the source no longer
+    /// has in this form. With `Delete`, it deletes any policy of a bucket that has none at the source.
+    pub(super) async fn check_buckets(
+        &mut self,
+        here: &Server,
+        buckets: &[SourceBucket],
+        step: ImportStep,
+    ) -> Result<(), RequestError> {
+        let read = |text: &[u8]| serde_json::from_slice::<Value>(text).ok().map(minio::normalized);
+        for SourceBucket { name, settings, .. } in buckets.iter().filter(|bucket| bucket.has_valid_name()) {
+            let request = |method| Request::new(method, name, "").with("policy", "");
+            let current = match persist(async || here.read(request("GET")).await).await {
+                Err(error) if error.has_status(404) => None,
+                text => read(&text?),
+            };
+            let wanted =
+                settings.iter().find(|(setting, _)| setting == "policy").and_then(|(_, text)| read(text));
+            if current == wanted {
+                continue;
+            }
+            let is_imported = current.as_ref().is_some_and(|policy| policy.get(minio::DIALECT).is_some());
+            let removes =
+                step != ImportStep::Compare && is_imported || step == ImportStep::Delete && wanted.is_none();
+            if removes {
+                persist(async || here.send(request("DELETE")).await).await?;
+            }
+            match wanted {
+                Some(_) => {
+                    self.failures.push(format!("bucket {name}: it does not have the policy of the source"))
+                }
+                None if removes => say!("The source has removed the policy of the bucket {name}: deleted."),
+                None if is_imported => {
+                    self.failures.push(format!("bucket {name}: the source has removed its policy"))
+                }
+                None => self.only_here.push(format!("the policy of the bucket {name}")),
+            }
+        }
+        Ok(())
+    }
+
+    /// Prints what is not equal.
+    ///
+    /// # Errors
+    /// A permission of the source is not the same here.
+    pub(super) fn report(&self) -> anyhow::Result<()> {
+        print_list("Permissions that only this server has:", &self.only_here);
+        print_list("Permissions that are not as at the source:", &self.failures);
+        if !self.failures.is_empty() {
+            bail!(
+                "the permissions have {}",
+                human::count(self.failures.len() as u64, "difference", "differences")
+            );
+        }
+        Ok(())
+    }
+}
+
+/// Compares the permissions of both sides; with `--bucket`, only the policies of these buckets.
+///
+/// # Errors
+/// They are different, or cannot be read.
+pub(super) fn verify(
+    system: &SystemRunner,
+    copier: &Copier,
+    sides: &Sides,
+    remote: &RemoteArgs,
+) -> anyhow::Result<()> {
+    let mut buckets = system.block_on(chosen_buckets(copier, &sides.buckets))?;
+    let mut rights = Rights::new(&copier.source, sides, &mut buckets);
+    system.block_on(rights.check_buckets(&copier.target, &buckets, ImportStep::Compare))?;
+    if sides.buckets.is_empty() {
+        system.block_on(rights.read_identities(&copier.source, sides));
+        rights.compare_identities(&mut AdminClient::new(remote)?)?;
+    }
+    rights.report()
+}
+
+fn is_minio(source: &Source) -> bool {
+    match source {
+        Source::Server(server) => server.kind() == ServerKind::Minio,
+        Source::Disks(_) => true,
+    }
+}
+
+/// Returns whether an identity is an access key that works.
+fn is_usable_key(listed: &ListedIdentity) -> bool {
+    listed.kind <= IdentityKind::User && !listed.disabled
+}
+
+/// Returns the identities that exist only here, each before those that it depends on.
+fn absent_at_source(
+    admin: &mut AdminClient,
+    entries: &[IdentityEntry],
+) -> anyhow::Result<Vec<ListedIdentity>> {
+    let known: BTreeSet<_> = entries.iter().map(|entry| (entry.kind, entry.name.as_str())).collect();
+    let mut absent = admin.get::<ListedIdentities>(PATH)?.identities;
+    absent.retain(|listed| !known.contains(&(listed.kind, listed.name.as_str())));
+    absent.sort_by_key(|listed| listed.kind);
+    Ok(absent)
+}

@@ -1,0 +1,120 @@
+//! Documents of the import of identities. All names are spelled as on MinIO.
+
+use std::fmt;
+
+use serde::Deserialize;
+use serde::Serialize;
+use zeroize::Zeroizing;
+
+/// Kind of an identity. The two kinds of access keys come first, and each kind before those that it depends on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum IdentityKind {
+    ServiceAccount,
+    User,
+    Group,
+    Policy,
+}
+
+impl fmt::Display for IdentityKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::ServiceAccount => "service account",
+            Self::User => "user",
+            Self::Group => "group",
+            Self::Policy => "policy",
+        })
+    }
+}
+
+/// A step of the import for one identity.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum ImportStep {
+    /// Reports the differences, and changes nothing.
+    Compare,
+    /// Makes the identity equal to the entry.
+    Apply,
+    /// Disables a user or service account that the source has removed.
+    Disable,
+    /// Deletes an identity that the source has removed.
+    Delete,
+}
+
+/// An identity as the source has it. It has no `Debug` implementation, because it contains a secret.
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct IdentityEntry {
+    pub kind: IdentityKind,
+    /// The name. For a user or a service account, it is also the id of the access key.
+    pub name: String,
+    /// The document of a policy, or the one that limits a service account.
+    #[serde(default)]
+    pub document: String,
+    /// Policies of a user or a group.
+    #[serde(default)]
+    pub policies: Vec<String>,
+    /// Groups of a user.
+    #[serde(default)]
+    pub groups: Vec<String>,
+    #[serde(default)]
+    pub disabled: bool,
+    #[serde(default)]
+    pub secret_key: Zeroizing<String>,
+    /// User of a service account; `None` for the root user.
+    #[serde(default)]
+    pub user: Option<String>,
+    /// Name of a service account for people.
+    #[serde(default)]
+    pub title: String,
+    #[serde(default)]
+    pub description: String,
+    /// End of a service account in RFC 3339.
+    #[serde(default)]
+    pub expires: Option<String>,
+}
+
+impl IdentityEntry {
+    /// Returns an entry that has only a name.
+    pub(crate) fn named(kind: IdentityKind, name: &str) -> Self {
+        Self {
+            kind,
+            name: name.to_owned(),
+            document: String::new(),
+            policies: Vec::new(),
+            groups: Vec::new(),
+            disabled: false,
+            secret_key: Zeroizing::default(),
+            user: None,
+            title: String::new(),
+            description: String::new(),
+            expires: None,
+        }
+    }
+}
+
+/// One step for one identity.
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct IdentityImport {
+    /// Address of the source. Only a later import from the same address removes the identity.
+    pub source: String,
+    pub step: ImportStep,
+    pub entry: IdentityEntry,
+}
+
+/// An identity of the main account.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ListedIdentity {
+    pub kind: IdentityKind,
+    pub name: String,
+    pub disabled: bool,
+    /// Address of the source that it was imported from.
+    pub source: Option<String>,
+}
+
+/// All identities of the main account.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ListedIdentities {
+    pub identities: Vec<ListedIdentity>,
+}

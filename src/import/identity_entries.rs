@@ -1,0 +1,148 @@
+//! Turns the identities of a MinIO server into entries for the admin API.
+//!
+//! In MinIO, a user is an access key: its name is the id of the key. Here it becomes a user of that name with this key, so clients go on
+//! with their credentials.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+
+use super::identities::Identities;
+use super::identities::PolicyMapping;
+use super::identities::ServiceAccount;
+use crate::iam::aws_managed::EVERYTHING;
+use crate::iam::import::entry::IdentityEntry;
+use crate::iam::import::entry::IdentityKind;
+use crate::policy::PolicyDocument;
+use crate::policy::PolicyType;
+use crate::policy::minio;
+
+/// All identities of a source.
+#[derive(Default)]
+pub(crate) struct IdentityEntries {
+    /// Each entry comes after those that it needs.
+    pub entries: Vec<IdentityEntry>,
+    /// Things that the operator should know before the import, one sentence each.
+    pub notes: Vec<String>,
+    /// Permissions that cannot arrive, one sentence each.
+    pub lost: Vec<String>,
+}
+
+/// Returns a document as it is stored here: in one spelling, and with the mark that keeps MinIO's meaning.
+pub(crate) fn marked(document: &Value) -> String {
+    minio::mark(&minio::normalized(document.clone()).to_string())
+}
+
+impl Identities {
+    /// Returns the entries. `caller` is the access key that has read the identities: that of the root user, unless a user has it.
+    pub(crate) fn entries(&self, caller: &str) -> IdentityEntries {
+        let mut all = IdentityEntries::default();
+        for (name, document) in &self.policies {
+            let document = marked(document);
+            if let Err(invalid) = PolicyDocument::parse(&document, PolicyType::Identity) {
+                all.notes.push(format!("policy {name}: {}; its users arrive disabled", invalid.message));
+            }
+            all.entries.push(IdentityEntry { document, ..IdentityEntry::named(IdentityKind::Policy, name) });
+        }
+        let mut memberships: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+        for (name, group) in &self.groups {
+            group.members.iter().for_each(|user| memberships.entry(user).or_default().push(name.clone()));
+            let entry = self.with_policies(IdentityKind::Group, name, &self.group_policies, &mut all.notes);
+            all.entries.push(IdentityEntry { disabled: is_disabled(&group.status), ..entry });
+        }
+        for (name, user) in &self.users {
+            let entry = self.with_policies(IdentityKind::User, name, &self.user_policies, &mut all.notes);
+            all.entries.push(IdentityEntry {
+                groups: memberships.remove(name.as_str()).unwrap_or_default(),
+                disabled: is_disabled(&user.status),
+                secret_key: user.secret_key.clone(),
+                ..entry
+            });
+        }
+        for (id, account) in &self.service_accounts {
+            let parent = &account.parent;
+            match self.users.contains_key(parent) {
+                true => all.entries.push(service_account(id, account, Some(parent.clone()))),
+                false if parent == caller => all.entries.push(service_account(id, account, None)),
+                false => all.lost.push(format!(
+                    "service account {id}: its user {parent} comes from an identity provider, or is a root user other than --access-key"
+                )),
+            }
+        }
+        self.add_federated(&mut all);
+        all
+    }
+
+    /// Returns the entry of a user or group with its policies. As on MinIO, a name without a policy has no effect.
+    fn with_policies(
+        &self,
+        kind: IdentityKind,
+        name: &str,
+        mappings: &BTreeMap<String, PolicyMapping>,
+        notes: &mut Vec<String>,
+    ) -> IdentityEntry {
+        let names = mappings.get(name).map(|mapping| mapping.policy.as_str()).unwrap_or_default();
+        let names = names.split(',').map(str::trim).filter(|policy| !policy.is_empty()).map(str::to_owned);
+        let (policies, unknown): (Vec<_>, Vec<_>) =
+            names.partition(|policy| self.policies.contains_key(policy));
+        notes
+            .extend(unknown.iter().map(|policy| format!("{kind} {name}: the source has no policy {policy}")));
+        IdentityEntry { policies, ..IdentityEntry::named(kind, name) }
+    }
+
+    /// Names the users and groups of identity providers that have policies. Those of a directory have distinguished names, and an
+    /// administrator has attached their policies. For the others, MinIO only remembers what their last token has said.
+    fn add_federated(&self, all: &mut IdentityEntries) {
+        let users = self.federated_policies.iter().chain(&self.user_policies);
+        let users =
+            users.filter(|(name, _)| !self.users.contains_key(*name)).map(|mapping| ("user", mapping));
+        let groups = self.group_policies.iter().filter(|(name, _)| !self.groups.contains_key(*name));
+        for (kind, (name, PolicyMapping { policy })) in users.chain(groups.map(|mapping| ("group", mapping)))
+        {
+            let line = format!(
+                "{kind} {name}: it comes from an identity provider; give it the policies {policy} here"
+            );
+            match name.contains('=') {
+                _ if policy.is_empty() => {}
+                true => all.lost.push(line),
+                false => all.notes.push(line),
+            }
+        }
+    }
+}
+
+fn service_account(id: &str, account: &ServiceAccount, user: Option<String>) -> IdentityEntry {
+    let document = match account.session_policy.as_ref().filter(|policy| !minio::limits_nothing(policy)) {
+        // An access key without a policy would be a key of the user itself.
+        None => EVERYTHING.to_owned(),
+        Some(policy) if user.is_some() => marked(policy),
+        // The root user can have another name here.
+        Some(policy) => {
+            let name = Value::from(account.parent.as_str()).to_string();
+            let name = &name[1..name.len() - 1];
+            marked(policy).replace("${aws:username}", name).replace("${aws:userid}", name)
+        }
+    };
+    IdentityEntry {
+        document,
+        disabled: is_disabled(&account.status),
+        secret_key: account.secret_key.clone(),
+        user,
+        title: account.name.clone(),
+        description: account.description.clone(),
+        // MinIO writes the beginning of 1970 for an account that does not expire.
+        expires: account
+            .expiration
+            .clone()
+            .filter(|date| !date.starts_with("1970") && !date.starts_with("0001")),
+        ..IdentityEntry::named(IdentityKind::ServiceAccount, id)
+    }
+}
+
+fn is_disabled(status: &str) -> bool {
+    matches!(status, "disabled" | "off")
+}
+
+#[cfg(test)]
+#[path = "identity_entries_tests.rs"]
+mod tests;
