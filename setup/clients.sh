@@ -151,6 +151,7 @@ need() { # need SUITE: what the suite of this name calls
     aws-cli) python_clients; [ -n "${CONFORMANCE_QUICK:-}" ] || aws_cli_2 ;;
     replication) python_clients; moto_server; minio_server ;;
     import) python_clients; moto_server; minio_server ;;
+    permissions) python_clients; minio_server ;;
     events | minio-client) python_clients; minio_client; minio_server ;;
     restic) python_clients; go_toolchain; restic_client ;;
     console) node_packages console conformance/console; browser ;;
@@ -172,7 +173,7 @@ mkdir -p "$cache"
 exec 9>"$cache/lock"
 flock 9
 export PATH=$cache/go/bin:$cache/toolchain/bin:$PATH
-[ $# -gt 0 ] || set -- boto3 aws-cli features identity model s3cmd s5cmd rclone minio-py minio-client races events replication import tls console restic terraform sdk-js sdk-go sdk-java sdk-rust spark
+[ $# -gt 0 ] || set -- boto3 aws-cli features identity model s3cmd s5cmd rclone minio-py minio-client races events replication import tls console permissions restic terraform sdk-js sdk-go sdk-java sdk-rust spark
 for suite in "$@"; do
     need "$suite"
 done

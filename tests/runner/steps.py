@@ -99,6 +99,7 @@ STEPS = [
     # It has the sizes of the quick run, but also starts RabbitMQ and Kafka.
     clients("brokers", EXTRA, "EVENTS_CHANGES=600 EVENTS_KILLS=1 CONFORMANCE_JOBS=1", "events/amqp events/kafka", packages=JAVA),
     clients("import", EXTRA),
+    clients("permissions", EXTRA),
     clients("webhooks", EXTRA, "CONFORMANCE_JOBS=1", "events/hooks events/like_minio"),
     clients("console", EXTRA, load=1.5, packages=("chromium:chromium",)),
     # Its timeouts are those of a real deployment, which a build beside it would trigger.
