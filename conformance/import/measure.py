@@ -21,9 +21,9 @@ sys.path.insert(0, str(CONFORMANCE / "import"))
 
 import content
 from checks import equal
-from suite import BUCKETS
-from suite import Move
-from suite import Source
+from move import BUCKETS
+from move import Move
+from move import Source
 from versions import list_versions
 
 import server as holdall
@@ -53,12 +53,12 @@ def measure(folder: pathlib.Path, old: Source) -> None:
     """Copies everything three times, to a new server each time."""
     move = target(folder, old, "holdall")
     begun = time.monotonic()
-    print(move.run("--yes"))
+    print(move.run("--yes", "--skip-hidden"))
     seconds = time.monotonic() - begun
     versions = sum(len(list_versions(move.client(), bucket)) for bucket in BUCKETS)
     objects = sum(len(move.client().list(bucket)) for bucket in BUCKETS)
     print(f"holdall import: {seconds:.1f} s for {versions} versions, {objects} of them the latest; {versions / seconds:.0f}/s", flush=True)
-    print(move.run("verify"))
+    print(move.run("verify", "--skip-hidden"))
     move.new.kill()
 
     mc = shutil.which("mc") or str(CLIENTS / "minio-client/bin/mc")

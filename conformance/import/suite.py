@@ -7,7 +7,6 @@ import os
 import pathlib
 import random
 import shutil
-import subprocess
 import sys
 import tempfile
 import threading
@@ -18,85 +17,28 @@ CONFORMANCE = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(CONFORMANCE), str(CONFORMANCE / "drills"), str(CONFORMANCE / "replication")]
 
 import content
+import exactness
+import obstacles
 from checks import check
 from checks import equal
 from checks import http
 from checks import main
 from checks import true
-from others import Minio
+from move import BUCKETS
+from move import FourDisks
+from move import Move
+from move import Source
 from others import Moto
-from others import Other
 from versions import ask
 from versions import list_versions
 from versions import same
 
-import server as holdall
 from s3 import Client
 from s3 import Interrupted
-from server import Server
 
 QUICK = bool(os.environ.get("CONFORMANCE_QUICK"))
 OBJECTS = int(os.environ.get("IMPORT_OBJECTS", "300" if QUICK else "2000"))
 KILLS = int(os.environ.get("IMPORT_KILLS", "2" if QUICK else "20"))
-BUCKETS = ["locked", "photos", "plain"]
-
-# MinIO does not say the rest, or says it differently.
-HEADERS = ["content-type", "cache-control", "content-disposition", "content-language", "expires", "etag", "last-modified",
-           "x-amz-tagging-count", "x-amz-object-lock-mode", "x-amz-object-lock-legal-hold", "x-amz-server-side-encryption",
-           "x-amz-meta-colour", "x-amz-meta-number"]
-
-
-class Source(Minio):
-    """The old server. It can encrypt objects."""
-
-    def command(self) -> list[str]:
-        os.environ["MINIO_KMS_SECRET_KEY"] = "key:" + "A" * 43 + "="
-        return super().command()
-
-    def prepare(self) -> None:
-        self.wait()
-
-
-class FourDisks(Source):
-    """The old server with four disks, two of which can be missing."""
-
-    def command(self) -> list[str]:
-        os.environ["MINIO_CI_CD"] = "1"  # accepts folders of one disk
-        return [*super().command()[:-1], str(self.folder / "disk{1...4}")]
-
-
-class Move:
-    """The old server, the new one, and the command between them."""
-
-    def __init__(self, folder: pathlib.Path, old: Other):
-        (folder / "volume").mkdir()
-        self.old = old
-        self.new = Server(holdall.binary(), [str(folder / "volume")], str(folder / "new.log"))
-        self.new.start()
-
-    def client(self) -> Client:
-        """Returns a client of the new server."""
-        return Client(self.new.port, holdall.ACCESS_KEY, holdall.SECRET_KEY)
-
-    def command(self, *words: str, source: str = "") -> subprocess.Popen:
-        """Starts `holdall import`."""
-        addresses = {"HOLDALL_ADMIN_ADDRESS": f"127.0.0.1:{self.new.admin_port}", "HOLDALL_ENDPOINT": f"http://127.0.0.1:{self.new.port}"}
-        access = ["--access-key", holdall.ACCESS_KEY, "--secret-key-env", "HOLDALL_SECRET_KEY"]
-        command = [holdall.binary(), "import", *words, source or f"http://127.0.0.1:{self.old.port}", *access]
-        return subprocess.Popen(command, env={**holdall.environment(), **addresses}, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-
-    def run(self, *words: str, source: str = "", code: int = 0) -> str:
-        """Runs `holdall import` to its end, and returns what it prints."""
-        process = self.command(*words, source=source)
-        text = process.communicate()[0]
-        equal(process.returncode, code, text)
-        return text
-
-    def compare(self) -> None:
-        """Compares all buckets of both sides completely, by the command and by this suite."""
-        self.run("verify")
-        for bucket in BUCKETS:
-            same(self.old.client(), self.client(), bucket, HEADERS)
 
 
 def moving(test: Callable[[Move], None], kind: type[Source] = Source) -> None:
@@ -287,8 +229,6 @@ def _(_) -> None:
             # MinIO does not list a key below the key of another object, but has it.
             hidden = "folder/inside/deep"
             equal(ask(other.client(), "GET", f"/photos/{hidden}")[1], hidden.encode(), "an object that MinIO does not list")
-            version = next(version for key, version, *_ in list_versions(other.client(), "photos") if key == hidden)
-            ask(other.client(), "DELETE", f"/photos/{hidden}", {"versionId": version})
             for bucket in BUCKETS:
                 same(move.client(), other.client(), bucket)
             equal(status(other.new.port, "service-0", "GET", "/photos/described"), 200, "a service account")
@@ -300,6 +240,9 @@ def _(_) -> None:
 
     moving(test, FourDisks)
 
+
+for function in [*exactness.CHECKS, *obstacles.CHECKS]:
+    check(function.__doc__)(function)
 
 if __name__ == "__main__":
     main("import", None)

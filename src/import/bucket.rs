@@ -4,13 +4,16 @@ use super::server::Request;
 use super::server::RequestError;
 use super::server::Server;
 use super::server::persist;
+use super::setting_documents;
 use super::source::SourceBucket;
+use super::sources::Source;
 use crate::policy::PolicyDocument;
 use crate::policy::PolicyType;
 use crate::s3::cors;
 use crate::s3::encryption::BucketEncryption;
 use crate::s3::lifecycle;
 use crate::s3::name::BucketName;
+use crate::s3::xml::read::Element;
 use crate::s3::xml::read::parse;
 use crate::s3::xml::write::Writer;
 
@@ -19,6 +22,13 @@ const FIRST: [&str; 5] = ["versioning", "policy", "tagging", "encryption", "cors
 
 /// Settings that act on objects, so they wait until all are there.
 const LAST: [&str; 3] = ["object-lock", "lifecycle", "notification"];
+
+/// Settings that a later import can remove. Versioning and Object Lock cannot be turned off.
+const REMOVABLE: [&str; 5] = ["tagging", "encryption", "cors", "lifecycle", "notification"];
+
+/// Object Lock without a default retention.
+const LOCK_ONLY: &str =
+    "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled></ObjectLockConfiguration>";
 
 impl SourceBucket {
     /// Returns whether this server accepts the name of the bucket.
@@ -53,7 +63,7 @@ impl SourceBucket {
                 "encryption" => BucketEncryption::read(document).err().map(|error| error.to_string()),
                 "cors" => cors::read(document).err().map(|error| error.to_string()),
                 "versioning" => parse(document)
-                    .is_ok_and(|state| state.child("ExcludedPrefixes").is_some())
+                    .is_ok_and(|state| excludes_keys(&state))
                     .then(|| "prefixes without versions get versions here".to_owned()),
                 "notification" => Some("needs the same event targets here (docs/events.md)".to_owned()),
                 "replication" => Some("is not copied; use holdall replication add".to_owned()),
@@ -65,6 +75,90 @@ impl SourceBucket {
             .into_iter()
             .filter_map(problem)
             .collect()
+    }
+
+    /// Takes out of the settings what this server would refuse, so that the rest arrives. Returns a sentence for each such part.
+    pub(crate) fn reduce_settings(&mut self, is_minio: bool) -> Vec<String> {
+        let mut left_out = Vec::new();
+        for (setting, document) in &mut self.settings {
+            let (reduced, reasons) = match setting.as_str() {
+                "lifecycle" => setting_documents::lifecycle_rules(document, is_minio),
+                "tagging" => setting_documents::bucket_tags(document),
+                _ => continue,
+            };
+            *document = reduced;
+            left_out.extend(reasons.iter().map(|reason| format!("{}: {setting}: {reason}", self.name)));
+        }
+        left_out
+    }
+
+    /// Returns what the target still lacks after an import, although it has refused nothing.
+    pub(crate) async fn not_copied(
+        &self,
+        source: &Source,
+        target: &Server,
+    ) -> Result<Vec<String>, RequestError> {
+        let (name, mut missing) = (&self.name, Vec::new());
+        let versioning = self.setting("versioning").and_then(|document| parse(document).ok());
+        if versioning.as_ref().is_some_and(excludes_keys) {
+            missing.push(format!("{name}: versioning: prefixes without versions get versions here"));
+        }
+        if versioning.is_some() && !source.lists_versions(name) {
+            missing.push(format!("{name}: the source lists no versions, so only the latest were copied"));
+        }
+        if self.setting("replication").is_some() && target.setting(name, "replication").await?.is_none() {
+            missing.push(format!("{name}: replication: is not copied; use holdall replication add"));
+        }
+        Ok(missing)
+    }
+
+    /// Returns the settings that the bucket has at the target, and is known not to have at the source.
+    pub(crate) async fn only_here(
+        &self,
+        source: &Source,
+        target: &Server,
+    ) -> Result<Vec<&'static str>, RequestError> {
+        let mut found = Vec::new();
+        for setting in REMOVABLE.into_iter().chain(["versioning", "object-lock"]) {
+            if self.setting(setting).is_none()
+                && source.proves_absence(&self.name, setting)
+                && target.setting(&self.name, setting).await?.is_some_and(|document| !is_empty(&document))
+            {
+                found.push(setting);
+            }
+        }
+        Ok(found)
+    }
+
+    /// Returns whether a setting can be removed.
+    pub(crate) fn is_removable(setting: &str) -> bool {
+        REMOVABLE.contains(&setting)
+    }
+
+    /// Removes a setting of a bucket at the target.
+    pub(crate) async fn remove(
+        bucket: &str,
+        setting: &'static str,
+        target: &Server,
+    ) -> Result<(), RequestError> {
+        let request = || match setting {
+            "notification" => {
+                Request::new("PUT", bucket, "").with_document(b"<NotificationConfiguration/>".to_vec())
+            }
+            _ => Request::new("DELETE", bucket, ""),
+        };
+        persist(async || target.send(request().with(setting, "")).await).await.map(drop)
+    }
+
+    /// Turns on Object Lock for a bucket that an earlier import has created without it. Locked versions would be refused.
+    pub(crate) async fn enable_locks(&self, target: &Server) -> Result<(), RequestError> {
+        if self.has_locks() && target.setting(&self.name, "object-lock").await?.is_none() {
+            let request = || {
+                Request::new("PUT", &self.name, "").with("object-lock", "").with_document(LOCK_ONLY.into())
+            };
+            persist(async || target.send(request()).await).await?;
+        }
+        Ok(())
     }
 
     /// Creates the bucket and the settings that do not act on objects. Returns those that the target refuses, with the reason.
@@ -140,6 +234,11 @@ fn accepted(setting: &str, document: &[u8]) -> Vec<u8> {
         }
         _ => document.to_vec(),
     }
+}
+
+/// Returns whether MinIO keeps no versions of some keys of a bucket with this versioning.
+fn excludes_keys(versioning: &Element) -> bool {
+    versioning.child("ExcludedPrefixes").is_some() || versioning.text_of("ExcludeFolders") == Some("true")
 }
 
 /// Returns whether a document has no content. Policies are JSON, and never empty.

@@ -7,6 +7,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use futures_util::StreamExt as _;
 
+use super::checksum::SourceChecksum;
 use super::server::Request;
 use super::server::RequestError;
 use super::server::Server;
@@ -28,6 +29,8 @@ use crate::client::s3_documents;
 use crate::client::text_header;
 use crate::jobs::Bandwidth;
 use crate::s3::date;
+use crate::s3::encryption::AES256;
+use crate::s3::encryption::KMS;
 use crate::s3::etag::ETag;
 use crate::s3::replication::ORIGINAL_HEADER;
 use crate::store::Original;
@@ -43,6 +46,10 @@ const KEPT_HEADERS: [&str; 7] = [
     "expires",
     "x-amz-website-redirect-location",
 ];
+
+/// Headers that a copy with SSE-KMS has, too.
+const KMS_HEADERS: [&str; 2] =
+    ["x-amz-server-side-encryption-aws-kms-key-id", "x-amz-server-side-encryption-context"];
 
 /// Storage classes that the target knows. Others are names of MinIO's tiers.
 const STORAGE_CLASSES: [&str; 7] = [
@@ -133,6 +140,8 @@ impl Copier {
         let mut headers = new_headers(object, self.clock.now());
         let md5 = hex::decode(&version.etag).ok().filter(|md5| md5.len() == 16 && has_plain_etag(object));
         headers.extend(md5.map(|md5| text_header("content-md5", BASE64.encode(md5))));
+        let checksum = SourceChecksum::of(object, &version.etag).filter(SourceChecksum::fits_one_piece);
+        headers.extend(checksum.as_ref().map(SourceChecksum::header));
         headers.push(identity(version, id, version.etag.parse().ok()));
         let request = Request::new("PUT", bucket, &version.key).with_headers(headers);
         self.send_content(request, content).await.map(drop)
@@ -151,7 +160,11 @@ impl Copier {
         let object = self.source.metadata(bucket, version).await?;
         let etag = version.etag.parse::<ETag>().ok();
         let upload_of = identity(version, id, etag);
+        let has_same_parts = has_parts(&version.etag, sizes.len());
+        let checksum =
+            SourceChecksum::of(&object, &version.etag).filter(|sum| sum.fits_parts(has_same_parts));
         let headers = new_headers(&object, self.clock.now()).into_iter().chain([upload_of]);
+        let headers = headers.chain(checksum.iter().flat_map(SourceChecksum::upload_headers));
         let request = Request::new("POST", bucket, key).with("uploads", "").with_headers(headers);
         let created = self.target.document(request).await?;
         let upload = created.text_of("UploadId").unwrap_or_default();
@@ -168,11 +181,19 @@ impl Copier {
         parts.sort_unstable_by_key(|part| part.number);
         // Without an ETag, the target computes it from the content.
         let given = etag.filter(|_| !has_plain_etag(&object));
-        if given.is_none() && has_parts(&version.etag, sizes.len()) {
+        if given.is_none() && has_same_parts {
             self.check_parts(bucket, version, upload, &parts).await?;
         }
         let request = Request::complete_upload(bucket, key, upload, &parts);
-        let answer = self.target.document(request.with_headers([identity(version, id, given)])).await?;
+        let headers = checksum.iter().map(SourceChecksum::header).chain([identity(version, id, given)]);
+        let answer = match self.target.document(request.with_headers(headers)).await {
+            // The parts do not have the checksum, so the next run must read all of them again.
+            Err(error) if error.has_code("BadDigest") || error.has_code("InvalidRequest") => {
+                self.target.send(Request::new("DELETE", bucket, key).with("uploadId", upload)).await?;
+                return Err(error);
+            }
+            answer => answer?,
+        };
         match answer.text_of("ETag") {
             Some(_) => Ok(()),
             // The status is 200 before the server knows the result.
@@ -374,7 +395,7 @@ fn even_parts(size: u64) -> Vec<u64> {
     std::iter::repeat_n(part, full).chain(Some(size % part).filter(|rest| *rest > 0)).collect()
 }
 
-/// Returns the headers of a copy: metadata, tags and locks. It is encrypted with keys of the target if the original is encrypted.
+/// Returns the headers of a copy: metadata, tags and locks. It has the same kind of encryption, with keys of the target.
 fn new_headers(object: &SourceObject, now: Timestamp) -> HeaderList {
     let is_kept = |name: &str| KEPT_HEADERS.contains(&name) || name.starts_with("x-amz-meta-");
     let is_class = |class: &&str| STORAGE_CLASSES.contains(class);
@@ -389,8 +410,15 @@ fn new_headers(object: &SourceObject, now: Timestamp) -> HeaderList {
     if locks.has_hold {
         headers.push(text_header("x-amz-object-lock-legal-hold", "ON"));
     }
-    if header(&object.headers, "x-amz-server-side-encryption").is_some() {
-        headers.push(text_header("x-amz-server-side-encryption", "AES256"));
+    match header(&object.headers, "x-amz-server-side-encryption") {
+        Some(kind) if kind.starts_with(KMS) => {
+            headers.push(text_header("x-amz-server-side-encryption", KMS));
+            headers.extend(
+                object.headers.iter().filter(|(name, _)| KMS_HEADERS.contains(&name.as_str())).cloned(),
+            );
+        }
+        Some(_) => headers.push(text_header("x-amz-server-side-encryption", AES256)),
+        None => {}
     }
     headers.extend(s3_documents::tagging_header(&object.tags));
     headers

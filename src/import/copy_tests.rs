@@ -28,7 +28,8 @@ fn a_copy_has_the_metadata_and_not_the_rest() {
         text_header("x-amz-object-lock-mode", "GOVERNANCE"),
         text_header("x-amz-object-lock-retain-until-date", "1970-01-01T00:00:09.000Z"),
         text_header("x-amz-object-lock-legal-hold", "ON"),
-        text_header("x-amz-server-side-encryption", "AES256"),
+        text_header("x-amz-server-side-encryption", "aws:kms"),
+        text_header("x-amz-server-side-encryption-aws-kms-key-id", "key"),
         text_header("x-amz-tagging", "a%20b=c%26d"),
     ];
     assert_eq!(new_headers(&original, Timestamp::from_secs(8)), expected);

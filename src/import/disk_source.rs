@@ -16,6 +16,7 @@ use super::key_versions::Page;
 use super::server::RequestError;
 use super::source::Content;
 use super::source::ContentError;
+use super::source::Loss;
 use super::source::Part;
 use super::source::SourceBucket;
 use super::source::SourceObject;
@@ -55,6 +56,11 @@ impl DiskSource {
     /// Returns what the operator should know, such as missing disks.
     pub fn warnings(&self) -> Vec<String> {
         self.disks.warnings()
+    }
+
+    /// Returns the settings and identities that cannot be read.
+    pub(super) fn losses(&self) -> Vec<Loss> {
+        self.disks.losses()
     }
 
     /// Reads from the disks on another thread.

@@ -7,12 +7,14 @@ use std::cell::Cell;
 use std::cell::RefCell;
 
 use futures_util::StreamExt as _;
+use futures_util::TryStreamExt as _;
 use futures_util::stream;
 
 use super::compare::KeyChanges;
 use super::compare::compare;
 use super::copy::Copier;
 use super::copy::DeletionOutcome;
+use super::hidden_keys;
 use super::key_versions::KeyVersions;
 use super::key_versions::Page;
 use super::s3_source::list_versions;
@@ -101,6 +103,33 @@ impl Copier {
         stopped.into_inner().map_or(Ok(()), Err)
     }
 
+    /// Deletes the imported versions of a bucket that the source no longer has.
+    pub(crate) async fn delete_imported(
+        &self,
+        bucket: &str,
+        progress: &Progress,
+    ) -> Result<(), RequestError> {
+        let keys =
+            KeyVersions::new(bucket, async |after: Option<Marker>| self.page_here(bucket, after).await);
+        let keys = stream::try_unfold(keys, async |mut keys| {
+            let extra = keys.next().await?;
+            Ok::<_, RequestError>(
+                (!extra.is_empty()).then(|| (KeyChanges { extra, ..KeyChanges::default() }, keys)),
+            )
+        });
+        keys.try_for_each_concurrent(PARALLEL, |changes| self.apply(bucket, changes, false, progress)).await
+    }
+
+    /// Returns a page of the versions at the target. A bucket that does not exist there has none.
+    async fn page_here(&self, bucket: &str, after: Option<Marker>) -> Result<Page, RequestError> {
+        let page =
+            async || list_versions(&self.target, bucket, after.as_ref(), self.source.lists_tags()).await;
+        match persist(page).await {
+            Err(error) if error.has_code("NoSuchBucket") => Ok(Page::default()),
+            page => page,
+        }
+    }
+
     /// Compares the versions of a bucket on both sides. `visit` gets the differences of each key.
     ///
     /// # Errors
@@ -116,15 +145,12 @@ impl Copier {
 
     /// Returns the versions of each key on both sides, in the order of the keys.
     fn pairs(&self, bucket: &str) -> impl stream::Stream<Item = Result<Pair, RequestError>> {
+        let hidden = RefCell::new(self.source.hidden(bucket));
         let source = async move |after: Option<Marker>| {
-            persist(async || self.source.versions(bucket, after.as_ref()).await).await
+            let page = persist(async || self.source.versions(bucket, after.as_ref()).await).await?;
+            Ok(hidden_keys::merge(page, &mut hidden.borrow_mut()))
         };
-        let target = async move |after: Option<Marker>| {
-            persist(async || {
-                list_versions(&self.target, bucket, after.as_ref(), self.source.lists_tags()).await
-            })
-            .await
-        };
+        let target = async move |after: Option<Marker>| self.page_here(bucket, after).await;
         let begin = (KeyVersions::new(bucket, source), KeyVersions::new(bucket, target));
         stream::unfold(Some(begin), async |sides| {
             let (mut source, mut target) = sides?;
@@ -153,18 +179,21 @@ impl Copier {
         let deleted = changes.deleted.iter().filter(|_| self.deletes);
         for (version, id) in changes.missing.iter().chain(&replaced).chain(deleted) {
             let copied = self.repeat(async || self.copy(bucket, version, *id).await).await;
-            if self.note(bucket, version, copied, progress)?.is_some() {
+            if self.note(bucket, version, copied, progress).await?.is_some() {
                 add(&progress.copied, 1);
                 add(&progress.bytes, version.size);
             }
         }
         for (version, id) in &changes.other_tags {
             let copied = self.repeat(async || self.copy_tags(bucket, version, *id).await).await;
-            add(&progress.updated, u64::from(self.note(bucket, version, copied, progress)?.is_some()));
+            add(&progress.updated, u64::from(self.note(bucket, version, copied, progress).await?.is_some()));
         }
         for (version, id) in changes.equal.iter().chain(&changes.other_tags).filter(|_| has_locks) {
             let copied = self.repeat(async || self.copy_locks(bucket, version, *id).await).await;
-            add(&progress.updated, u64::from(self.note(bucket, version, copied, progress)? == Some(true)));
+            add(
+                &progress.updated,
+                u64::from(self.note(bucket, version, copied, progress).await? == Some(true)),
+            );
         }
         let extra = changes.extra.iter().filter(|version| self.may_be_imported(version));
         if !self.deletes {
@@ -172,14 +201,34 @@ impl Copier {
             return Ok(());
         }
         for version in extra {
-            let outcome = self.repeat(async || self.delete(bucket, version).await).await;
-            match self.note(bucket, version, outcome, progress)? {
+            let outcome = self.repeat(async || self.delete_unless_hidden(bucket, version).await).await;
+            match self.note(bucket, version, outcome, progress).await? {
                 Some(DeletionOutcome::Deleted) => add(&progress.deleted, 1),
                 Some(DeletionOutcome::Locked) => add(&progress.locked, 1),
                 Some(DeletionOutcome::NotImported) | None => {}
             }
         }
         Ok(())
+    }
+
+    /// Deletes a version that the listing of the source lacks, unless the source still has it.
+    async fn delete_unless_hidden(
+        &self,
+        bucket: &str,
+        version: &SourceVersion,
+    ) -> Result<DeletionOutcome, RequestError> {
+        match self.source.server() {
+            Some(server) if server.hides(bucket, version).await? => Ok(DeletionOutcome::NotImported),
+            _ => self.delete(bucket, version).await,
+        }
+    }
+
+    /// Returns whether the source has deleted a version after it was listed.
+    async fn is_gone(&self, bucket: &str, version: &SourceVersion) -> Result<bool, RequestError> {
+        let Some(server) = self.source.server() else { return Ok(false) };
+        let has =
+            async || Ok(server.still_lists(bucket, version).await? || server.hides(bucket, version).await?);
+        Ok(!persist(has).await?)
     }
 
     /// Repeats an attempt that is about one version, and waits for servers that are away.
@@ -192,7 +241,7 @@ impl Copier {
     }
 
     /// Counts a version that cannot be copied. Only a server that is away ends the pass.
-    fn note<T>(
+    async fn note<T>(
         &self,
         bucket: &str,
         version: &SourceVersion,
@@ -202,8 +251,8 @@ impl Copier {
         match result {
             Ok(done) => Ok(Some(done)),
             Err(error @ RequestError::Unavailable(_)) => Err(error),
-            // The source has deleted it after the listing. The next pass sees that.
-            Err(error) if error.has_status(404) => Ok(None),
+            // The next pass sees that it is deleted.
+            Err(error) if error.has_status(404) && self.is_gone(bucket, version).await? => Ok(None),
             Err(error) => {
                 progress.add_failure(bucket, version, &error.to_string());
                 Ok(None)

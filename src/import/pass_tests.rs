@@ -179,3 +179,88 @@ async fn damaged_parts_do_not_become_an_object() {
         assert_eq!((completions.len(), aborts.len()), (usize::from(!is_damaged), usize::from(is_damaged)));
     }
 }
+
+/// An object that the source lists and cannot find is a failure, unless it was deleted meanwhile.
+#[actix_rt::test]
+async fn a_listed_object_that_is_not_found_is_reported() {
+    const LISTED: &str = "<Version><Key>a</Key><VersionId>null</VersionId><Size>1</Size></Version>";
+    for is_deleted in [false, true] {
+        let source = FakeServer::start(move |_, target| match target {
+            "/" => ok(""),
+            _ if target.contains("prefix=a") && is_deleted => listing(""),
+            _ if target.contains("versions=") => listing(LISTED),
+            _ => (404, String::new(), "<Error><Code>NoSuchKey</Code></Error>".to_owned()),
+        });
+        let progress = pass(&source, &FakeServer::start(|_, _| listing("")), false).await;
+        assert_eq!(progress.failed.get(), u64::from(!is_deleted));
+    }
+}
+
+/// MinIO stops listing `a/b` when `a` is written.
+#[actix_rt::test]
+async fn a_version_that_minio_hides_is_not_deleted() {
+    const COPY: &str = "<Version><Key>a/b</Key><VersionId>null</VersionId></Version>";
+    for (status, deleted) in [(200, 0), (405, 0), (404, 1)] {
+        let source = FakeServer::start(move |method, _| match method {
+            "HEAD" => (status, String::new(), String::new()),
+            _ => listing(""),
+        });
+        let target = FakeServer::start(|_, _| listing(COPY));
+        let progress = pass(&source, &target, true).await;
+        assert_eq!((target.requests("delete").len(), progress.failed.get()), (deleted, 0), "{status}");
+    }
+}
+
+#[actix_rt::test]
+async fn an_answer_that_is_no_complete_page_is_an_error() {
+    for answer in [
+        "<Error><Message>disk</Message></Error>",
+        "<ListVersionsResult><IsTruncated>true</IsTruncated></ListVersionsResult>",
+    ] {
+        let source = FakeServer::start(move |_, _| ok(answer));
+        assert!(list_versions(&source.server, "photos", None, false).await.is_err(), "{answer}");
+    }
+}
+
+#[actix_rt::test]
+async fn a_source_without_versions_is_read_page_by_page() {
+    let page = |key, more| {
+        ok(&format!(
+            "<ListBucketResult>{more}<Contents><Key>{key}</Key><Size>1</Size></Contents></ListBucketResult>"
+        ))
+    };
+    let source = FakeServer::start(move |_, target| match target {
+        _ if target.contains("version") => (501, String::new(), String::new()),
+        _ if target.contains("continuation-token=next") => page("b", ""),
+        _ if target.contains("list-type=2") => {
+            page("a", "<IsTruncated>true</IsTruncated><NextContinuationToken>next</NextContinuationToken>")
+        }
+        _ => ok("1"),
+    });
+    let progress = pass(&source, &FakeServer::start(|_, _| listing("")), false).await;
+    assert_eq!((progress.copied.get(), progress.failed.get()), (2, 0));
+}
+
+#[actix_rt::test]
+async fn a_setting_that_cannot_be_read_does_not_count_as_absent() {
+    let fake = FakeServer::start(|method, target| {
+        let status = match target {
+            _ if method == "HEAD" || target == "/" => 200,
+            "/photos?lifecycle=" => 400,
+            "/photos?cors=" => 501,
+            _ if target.contains("quota") => 403,
+            _ => 404,
+        };
+        (status, String::new(), String::new())
+    });
+    let source = Source::Server(S3Source::connect(Rc::clone(&fake.server)).await.unwrap());
+    source.named_buckets(&["photos".to_owned()]).await.unwrap();
+    let absent = ["tagging", "lifecycle", "cors", "quota"].map(|name| source.proves_absence("photos", name));
+    assert_eq!(absent, [true, false, false, false]);
+    let losses = source.losses();
+    assert!(
+        losses.len() == 1 && losses[0].text.starts_with("photos: lifecycle cannot be read"),
+        "{losses:?}"
+    );
+    assert!(source.warnings()[0].contains("quota"));
+}

@@ -1,48 +1,58 @@
 //! A running S3 server as the source.
 
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::collections::BTreeSet;
+use std::collections::VecDeque;
 use std::rc::Rc;
 
 use bytes::Bytes;
+use futures_util::stream;
 use zip::ZipArchive;
 
 use super::identities::Identities;
+use super::key_versions::Page;
+use super::listing;
 use super::server::Request;
 use super::server::RequestError;
 use super::server::Server;
 use super::server::header;
 use super::source::Content;
 use super::source::ContentError;
+use super::source::Loss;
 use super::source::Part;
-use super::source::SourceBucket;
 use super::source::SourceObject;
 use super::source::SourceVersion;
+use crate::client::StreamedResponse;
 use crate::client::byte_range;
 use crate::client::text_header;
 use crate::s3::tagging::Tags;
-use crate::s3::version_list;
 use crate::s3::version_list::Marker;
 use crate::s3::xml::read::Element;
-
-/// Settings of buckets, by the parameters that read them.
-const SETTINGS: [&str; 9] = [
-    "versioning",
-    "object-lock",
-    "policy",
-    "tagging",
-    "encryption",
-    "cors",
-    "lifecycle",
-    "notification",
-    "replication",
-];
 
 /// MinIO's export of identities.
 const EXPORT: &str = "minio/admin/v3/export-iam";
 
 /// An S3 server whose data is copied.
 pub struct S3Source {
-    server: Rc<Server>,
+    pub(super) server: Rc<Server>,
     kind: ServerKind,
+    /// Bucket that shows whether the server answers. It is empty if the key may list all buckets.
+    probe: String,
+    /// Versions that the listings of each bucket lack, in the order of a listing.
+    pub(super) hidden: RefCell<BTreeMap<String, VecDeque<SourceVersion>>>,
+    gaps: RefCell<SourceGaps>,
+}
+
+/// Data that the server has not shown so far.
+#[derive(Default)]
+struct SourceGaps {
+    warnings: BTreeSet<String>,
+    losses: Vec<Loss>,
+    /// Buckets with the settings of which it is not known whether they have them.
+    unknown: BTreeSet<(String, &'static str)>,
+    /// Buckets whose versions cannot be listed.
+    without_versions: BTreeSet<String>,
 }
 
 /// Kind of a server, by its own name for itself.
@@ -62,13 +72,24 @@ impl S3Source {
     /// # Errors
     /// The server cannot be reached, or refuses the credentials.
     pub async fn connect(server: Rc<Server>) -> Result<Self, RequestError> {
-        let response = server.send(Request::new("GET", "", "")).await?;
+        Self::connect_through(server, "").await
+    }
+
+    /// Connects with a request for one bucket, which is all that some keys may use. An empty name stands for the list of all buckets.
+    pub(crate) async fn connect_through(server: Rc<Server>, bucket: &str) -> Result<Self, RequestError> {
+        let response = probe(&server, bucket).await?;
         let kind = match header(&response.headers, "server") {
             Some(name) if name.starts_with("MinIO") => ServerKind::Minio,
             Some("Holdall") => ServerKind::Holdall,
             _ => ServerKind::Other,
         };
-        Ok(Self { server, kind })
+        Ok(Self {
+            server,
+            kind,
+            probe: bucket.to_owned(),
+            hidden: RefCell::default(),
+            gaps: RefCell::default(),
+        })
     }
 
     /// Returns the kind of the server.
@@ -86,51 +107,50 @@ impl S3Source {
     /// # Errors
     /// It does not.
     pub async fn answer(&self) -> Result<(), RequestError> {
-        self.server.send(Request::new("GET", "", "")).await.map(drop)
+        probe(&self.server, &self.probe).await.map(drop)
     }
 
-    /// Returns all buckets with their settings.
-    ///
-    /// # Errors
-    /// The server cannot be reached, or refuses the request.
-    pub async fn buckets(&self) -> Result<Vec<SourceBucket>, RequestError> {
-        let list = self.server.document(Request::new("GET", "", "")).await?;
-        let names = list.child("Buckets").into_iter().flat_map(|buckets| buckets.all("Bucket"));
-        let mut buckets = Vec::new();
-        for name in names.filter_map(|bucket| bucket.text_of("Name")) {
-            let mut settings = Vec::new();
-            for setting in SETTINGS {
-                let sent = self.server.read(Request::new("GET", name, "").with(setting, "")).await;
-                match sent {
-                    Ok(document) => settings.push((setting.to_owned(), document.to_vec())),
-                    // There is no such setting, or the server does not have the feature.
-                    Err(RequestError::Refused { status: 400 | 404 | 405 | 501, .. }) => {}
-                    Err(error) => return Err(error),
-                }
-            }
-            let quota = self.quota(name).await?;
-            buckets.push(SourceBucket { name: name.to_owned(), settings, quota });
-        }
-        Ok(buckets)
+    /// Returns whether a bucket exists.
+    pub(crate) async fn has_bucket(&self, name: &str) -> Result<bool, RequestError> {
+        self.server.has_bucket(name).await
     }
 
-    async fn quota(&self, bucket: &str) -> Result<Option<u64>, RequestError> {
-        if self.kind != ServerKind::Minio {
-            return Ok(None);
-        }
-        let request = Request::new("GET", "", "minio/admin/v3/get-bucket-quota").with("bucket", bucket);
-        let quota: serde_json::Value = match self.server.read(request).await {
-            Ok(document) => serde_json::from_slice(&document).unwrap_or_default(),
-            Err(RequestError::Refused { .. }) => return Ok(None),
-            Err(error) => return Err(error),
-        };
-        // The field has had both names.
-        let bytes = ["quota", "size"].iter().find_map(|name| quota.get(name)?.as_u64());
-        Ok(bytes.filter(|bytes| *bytes > 0))
+    /// Returns what the operator should know, although nothing is known to be lost.
+    pub(super) fn warnings(&self) -> Vec<String> {
+        self.gaps.borrow().warnings.iter().cloned().collect()
     }
 
-    /// Returns users, groups, policies and service accounts, if this is a MinIO server and the credentials are those of its root
-    /// user.
+    /// Returns what could not be read.
+    pub(super) fn losses(&self) -> Vec<Loss> {
+        self.gaps.borrow().losses.clone()
+    }
+
+    /// Returns whether the server has said if a bucket has this setting.
+    pub(super) fn knows(&self, bucket: &str, setting: &'static str) -> bool {
+        !self.gaps.borrow().unknown.contains(&(bucket.to_owned(), setting))
+    }
+
+    /// Returns whether the listings of a bucket had its versions so far.
+    pub(super) fn lists_versions(&self, bucket: &str) -> bool {
+        !self.gaps.borrow().without_versions.contains(bucket)
+    }
+
+    /// Adds a warning for the operator.
+    pub(crate) fn warn(&self, warning: String) {
+        self.gaps.borrow_mut().warnings.insert(warning);
+    }
+
+    /// Records something of a bucket that cannot be read.
+    pub(super) fn lose(&self, bucket: &str, text: String) {
+        self.gaps.borrow_mut().losses.push(Loss { bucket: bucket.to_owned(), text });
+    }
+
+    /// Records that the server has not said whether a bucket has a setting.
+    pub(super) fn note_unknown(&self, bucket: &str, setting: &'static str) {
+        self.gaps.borrow_mut().unknown.insert((bucket.to_owned(), setting));
+    }
+
+    /// Returns users, groups, policies and service accounts, if this is a MinIO server.
     ///
     /// # Errors
     /// The server cannot be reached, or its export cannot be read.
@@ -138,11 +158,7 @@ impl S3Source {
         if self.kind != ServerKind::Minio {
             return Ok(None);
         }
-        let archive = match self.server.read(Request::new("GET", "", EXPORT)).await {
-            Ok(archive) => archive,
-            Err(RequestError::Refused { .. }) => return Ok(None),
-            Err(error) => return Err(error),
-        };
+        let archive = self.server.read(Request::new("GET", "", EXPORT)).await?;
         let identities = read_export(&archive);
         identities.map(Some).map_err(|reason| {
             RequestError::Unavailable(format!("the export of the identities cannot be read: {reason}"))
@@ -158,8 +174,54 @@ impl S3Source {
         bucket: &str,
         after: Option<&Marker>,
     ) -> Result<(Vec<SourceVersion>, Option<Marker>), RequestError> {
-        let has_metadata = self.kind != ServerKind::Other;
-        list_versions(&self.server, bucket, after, has_metadata).await
+        self.list((bucket, ""), after).await
+    }
+
+    /// Returns a page of the versions whose keys have a prefix. A server without ListObjectVersions shows its objects as null versions.
+    async fn list(
+        &self,
+        (bucket, prefix): (&str, &str),
+        after: Option<&Marker>,
+    ) -> Result<Page, RequestError> {
+        if self.lists_versions(bucket) {
+            let has_metadata = self.kind != ServerKind::Other;
+            match listing::versions(&self.server, (bucket, prefix), after, has_metadata).await? {
+                Some(page) => return Ok(page),
+                None if after.is_some() => return Err(no_versions(bucket)),
+                None => drop(self.gaps.borrow_mut().without_versions.insert(bucket.to_owned())),
+            }
+        }
+        listing::objects(&self.server, (bucket, prefix), after).await
+    }
+
+    /// Returns whether a version is in the listing now.
+    pub(super) async fn still_lists(
+        &self,
+        bucket: &str,
+        version: &SourceVersion,
+    ) -> Result<bool, RequestError> {
+        let (versions, _) = self.list((bucket, &version.key), None).await?;
+        let identity = (&version.key, &version.id, version.modified);
+        Ok(versions.iter().any(|listed| (&listed.key, &listed.id, listed.modified) == identity))
+    }
+
+    /// Returns whether the server has a version that its listing lacks. Only MinIO hides versions, and only in folders.
+    pub(super) async fn hides(&self, bucket: &str, version: &SourceVersion) -> Result<bool, RequestError> {
+        if self.kind != ServerKind::Minio || !version.key.contains('/') {
+            return Ok(false);
+        }
+        match self.server.send(self.about("HEAD", bucket, version)).await {
+            Err(error) if error.has_status(404) => Ok(false),
+            // These are a delete marker and an object with SSE-C.
+            Err(error) if error.has_status(405) || error.has_status(400) => Ok(true),
+            result => result.map(|_| true),
+        }
+    }
+
+    /// Returns a request about a version.
+    fn about<'a>(&self, method: &'static str, bucket: &'a str, version: &'a SourceVersion) -> Request<'a> {
+        let id = if self.lists_versions(bucket) { version.id.as_str() } else { "" };
+        Request::new(method, bucket, &version.key).with_optional("versionId", id)
     }
 
     /// Opens the content of a version, or of a part of it.
@@ -172,9 +234,13 @@ impl S3Source {
         version: &SourceVersion,
         part: Option<&Part>,
     ) -> Result<Content, RequestError> {
-        let request = Request::new("GET", bucket, &version.key).with("versionId", &version.id);
-        let range = part.map(|part| text_header("range", byte_range(&part.range)));
-        let response = self.server.send(request.with_headers(range)).await?;
+        if part.is_some_and(|part| part.range.is_empty()) {
+            // No range can be empty.
+            let (object, body) = (SourceObject::default(), Box::pin(stream::empty()));
+            return Ok(Content { object, length: 0, body, error: ContentError::default() });
+        }
+        let wanted = part.map_or_else(with_checksum, |part| text_header("range", byte_range(&part.range)));
+        let response = self.server.send(self.about("GET", bucket, version).with_headers([wanted])).await?;
         let length = part.map_or(version.size, |part| part.range.end - part.range.start);
         let said = header(&response.headers, "content-length").and_then(|length| length.parse().ok());
         if said.is_some_and(|said: u64| said != length) {
@@ -199,9 +265,7 @@ impl S3Source {
         if !version.tags.is_empty() || !has_more {
             return Ok(version.tags.clone());
         }
-        let request =
-            Request::new("GET", bucket, &version.key).with("tagging", "").with("versionId", &version.id);
-        let document = self.server.document(request).await?;
+        let document = self.server.document(self.about("GET", bucket, version).with("tagging", "")).await?;
         let tag = |tag: &Element| {
             Some((tag.text_of("Key")?.to_owned(), tag.text_of("Value").unwrap_or_default().to_owned()))
         };
@@ -218,7 +282,7 @@ impl S3Source {
         bucket: &str,
         version: &SourceVersion,
     ) -> Result<SourceObject, RequestError> {
-        let request = Request::new("HEAD", bucket, &version.key).with("versionId", &version.id);
+        let request = self.about("HEAD", bucket, version).with_headers([with_checksum()]);
         let headers = self.server.send(request).await?.headers;
         Ok(SourceObject { tags: self.tags(bucket, version, &headers).await?, headers, parts: Vec::new() })
     }
@@ -235,12 +299,15 @@ impl S3Source {
     ) -> Result<Option<Vec<u64>>, RequestError> {
         let mut sizes = Vec::new();
         for number in 1..=count {
-            let number = number.to_string();
-            let request = Request::new("HEAD", bucket, &version.key)
-                .with("partNumber", &number)
-                .with("versionId", &version.id);
+            let text = number.to_string();
+            let request = self.about("HEAD", bucket, version).with("partNumber", &text);
             let headers = match self.server.send(request).await {
                 Ok(response) => response.headers,
+                // MinIO says this of an empty last part.
+                Err(error) if error.has_status(416) && number == count && self.kind == ServerKind::Minio => {
+                    sizes.push(0);
+                    break;
+                }
                 Err(RequestError::Refused { status: 400 | 416 | 501, .. }) => return Ok(None),
                 Err(error) => return Err(error),
             };
@@ -265,9 +332,28 @@ pub async fn list_versions(
     after: Option<&Marker>,
     has_metadata: bool,
 ) -> Result<(Vec<SourceVersion>, Option<Marker>), RequestError> {
-    let request = Request::list_versions(bucket, after);
-    let request = if has_metadata { request.with("metadata", "true") } else { request };
-    Ok(version_list::read(&server.document(request).await?))
+    listing::versions(server, (bucket, ""), after, has_metadata).await?.ok_or_else(|| no_versions(bucket))
+}
+
+fn no_versions(bucket: &str) -> RequestError {
+    RequestError::Disk(format!("the server does not list the versions of {bucket}"))
+}
+
+/// Sends a cheap request for a bucket, or for the list of all buckets if the name is empty.
+async fn probe(server: &Server, bucket: &str) -> Result<StreamedResponse, RequestError> {
+    if bucket.is_empty() {
+        return server.send(Request::new("GET", "", "")).await;
+    }
+    let list = |name, value| Request::new("GET", bucket, "").with("max-keys", "1").with(name, value);
+    match server.send(list("list-type", "2")).await {
+        // A key may be allowed to list versions only.
+        Err(error) if error.has_status(403) => server.send(list("versions", "")).await,
+        result => result,
+    }
+}
+
+fn with_checksum() -> (String, Vec<u8>) {
+    text_header("x-amz-checksum-mode", "ENABLED")
 }
 
 /// Reads the archive that MinIO exports.

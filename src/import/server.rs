@@ -54,7 +54,7 @@ pub enum RequestError {
     /// Each attempt has failed, although both servers answer other requests. The version may be damaged.
     #[error("{ATTEMPTS_MAX} attempts have failed: {0}")]
     Broken(String),
-    /// The disks of the source cannot be read.
+    /// The disks of the source cannot be read, or a server has answered with data that cannot be used.
     #[error("{0}")]
     Disk(String),
     /// The parts of a multipart object have another ETag, so the source has sent something else than it has stored.
@@ -88,6 +88,11 @@ impl RequestError {
             Self::Damaged { .. } | Self::Disk(_) | Self::Broken(_) | Self::Unordered { .. } => false,
             Self::Unavailable(_) => true,
         }
+    }
+
+    /// Returns whether the server has answered with this code.
+    pub(crate) fn has_code(&self, expected: &str) -> bool {
+        matches!(self, Self::Refused { code, .. } if code == expected)
     }
 
     /// Returns whether the server has answered with this status.
@@ -194,6 +199,11 @@ pub async fn repeat<T>(
         false => error,
     };
     attempt().await.map_err(broken)
+}
+
+/// Repeats an attempt for a few seconds. It is for a request whose failure does not stop the import.
+pub(super) async fn retry<T>(attempt: impl AsyncFn() -> Result<T, RequestError>) -> Result<T, RequestError> {
+    repeat(attempt, async || Ok(())).await
 }
 
 #[cfg(test)]

@@ -54,3 +54,12 @@ pub struct Content {
     /// Set if the content is damaged at the source, so that it is useless to read it again.
     pub error: ContentError,
 }
+
+/// Something that the source has, but does not show.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Loss {
+    /// Name of the bucket. It is empty for identities.
+    pub(crate) bucket: String,
+    /// The missing part and the reason, in one sentence.
+    pub(crate) text: String,
+}

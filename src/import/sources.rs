@@ -1,5 +1,7 @@
 //! The source of an import, whatever its kind.
 
+use std::collections::VecDeque;
+
 use super::disk_source::DiskSource;
 use super::identities::Identities;
 use super::key_versions::Page;
@@ -7,6 +9,7 @@ use super::s3_source::S3Source;
 use super::s3_source::ServerKind;
 use super::server::RequestError;
 use super::source::Content;
+use super::source::Loss;
 use super::source::Part;
 use super::source::SourceBucket;
 use super::source::SourceObject;
@@ -25,9 +28,50 @@ impl Source {
     /// Returns what the operator should know before an import, such as missing disks.
     pub fn warnings(&self) -> Vec<String> {
         match self {
-            Self::Server(_) => Vec::new(),
+            Self::Server(server) => server.warnings(),
             Self::Disks(disks) => disks.warnings(),
         }
+    }
+
+    /// Returns the settings and identities that could not be read so far.
+    pub(crate) fn losses(&self) -> Vec<Loss> {
+        match self {
+            Self::Server(server) => server.losses(),
+            Self::Disks(disks) => disks.losses(),
+        }
+    }
+
+    /// Returns the server, if the source is one.
+    pub(crate) const fn server(&self) -> Option<&S3Source> {
+        match self {
+            Self::Server(server) => Some(server),
+            Self::Disks(_) => None,
+        }
+    }
+
+    /// Returns whether a setting that a bucket was read without is known to be absent.
+    pub(crate) fn proves_absence(&self, bucket: &str, setting: &'static str) -> bool {
+        self.server().is_some_and(|server| server.knows(bucket, setting))
+    }
+
+    /// Returns whether the listings of a bucket had all its versions, and not only the latest.
+    pub(crate) fn lists_versions(&self, bucket: &str) -> bool {
+        self.server().is_none_or(|server| server.lists_versions(bucket))
+    }
+
+    /// Returns the versions that a search has found, and that the listings of a bucket lack.
+    pub(super) fn hidden(&self, bucket: &str) -> VecDeque<SourceVersion> {
+        self.server().and_then(|server| server.hidden.borrow().get(bucket).cloned()).unwrap_or_default()
+    }
+
+    /// Returns the buckets with these names as far as they exist, or all if there is no name.
+    pub(crate) async fn named_buckets(&self, names: &[String]) -> Result<Vec<SourceBucket>, RequestError> {
+        if let Some(server) = self.server().filter(|_| !names.is_empty()) {
+            return server.named_buckets(names).await;
+        }
+        let mut buckets = self.buckets().await?;
+        buckets.retain(|bucket| names.is_empty() || names.contains(&bucket.name));
+        Ok(buckets)
     }
 
     /// Returns whether the source is a Holdall, whose version ids are in the order of versions.

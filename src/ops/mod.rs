@@ -21,6 +21,7 @@ mod error;
 pub mod event_target;
 mod events;
 mod home;
+mod import_source;
 mod lasting_access;
 pub mod multipart;
 pub mod object;

@@ -48,7 +48,7 @@ pub enum InvalidTags {
 }
 
 /// Validates tags and sorts them.
-pub fn checked(mut tags: Tags, max: usize) -> Result<Tags, InvalidTags> {
+pub fn checked(tags: Tags, max: usize) -> Result<Tags, InvalidTags> {
     for (key, value) in &tags {
         if key.is_empty() || !is_allowed(key, KEY_CHARS_MAX) {
             return Err(InvalidTags::Key);
@@ -60,6 +60,30 @@ pub fn checked(mut tags: Tags, max: usize) -> Result<Tags, InvalidTags> {
             return Err(InvalidTags::System);
         }
     }
+    sorted(tags, max)
+}
+
+/// Validates the tags of an object that is copied from another server, and sorts them. Other servers allow more characters, and
+/// keys that begin with `aws:`.
+pub(crate) fn checked_of_copy(tags: Tags) -> Result<Tags, InvalidTags> {
+    let fits = |text: &str, max| text.chars().count() <= max && !text.contains(char::is_control);
+    for (key, value) in &tags {
+        if key.is_empty() || !fits(key, KEY_CHARS_MAX) {
+            return Err(InvalidTags::Key);
+        }
+        if !fits(value, VALUE_CHARS_MAX) {
+            return Err(InvalidTags::Value);
+        }
+    }
+    sorted(tags, OBJECT_TAGS_MAX)
+}
+
+/// Parses `x-amz-tagging` of an object that is copied from another server.
+pub(crate) fn of_copy(text: &str) -> Result<Tags, InvalidTags> {
+    checked_of_copy(query(text).ok_or(InvalidTags::Encoding)?)
+}
+
+fn sorted(mut tags: Tags, max: usize) -> Result<Tags, InvalidTags> {
     if tags.len() > max {
         return Err(InvalidTags::TooMany(max));
     }

@@ -7,11 +7,14 @@ use std::sync::Arc;
 
 use super::Error;
 use super::plan::DirectoryState;
-use super::plan::MINIO;
 use super::plan::ObservedDirectory;
+use super::plan::Plan;
 use crate::store::METADATA;
 use crate::sys::disk::Disk;
+use crate::sys::disk::MINIO;
+use crate::sys::disk::danger_inside;
 use crate::sys::disk::is_on_root;
+use crate::sys::disk::minio_data_around;
 use crate::volume::Roster;
 use crate::volume::Volume;
 use crate::volume::VolumeErrorKind;
@@ -38,6 +41,19 @@ pub(super) fn observe_all(disk: &Arc<dyn Disk>, given: &[PathBuf]) -> Result<Vec
         }
     }
     Ok(observed)
+}
+
+/// Refuses a new deployment with a volume inside the data of a MinIO server. An existing deployment must still start there.
+pub(super) fn check_outside_minio(given: &[PathBuf], plan: &Plan) -> Result<(), Error> {
+    let mut new = given.iter().filter(|_| matches!(plan, Plan::NewDeployment(_)));
+    match new.find_map(|path| Some((path, minio_data_around(path)?))) {
+        Some((path, minio)) => Err(Error::Other(format!(
+            "{} {}. Nothing was written. Use a directory outside of it (docs/import.md)",
+            path.display(),
+            danger_inside(&minio)
+        ))),
+        None => Ok(()),
+    }
 }
 
 /// Returns the absolute path without `.` components.

@@ -148,6 +148,12 @@ pub fn file_system_of(path: &Path) -> io::Result<u64> {
     Ok(rustix::fs::stat(path)?.st_dev)
 }
 
+/// Returns the device of a path's file system as `MAJOR:MINOR`; `None` if the path cannot be read.
+pub(crate) fn device_number(path: &Path) -> Option<String> {
+    let device = file_system_of(path).ok()?;
+    Some(format!("{}:{}", rustix::fs::major(device), rustix::fs::minor(device)))
+}
+
 #[cfg(test)]
 #[path = "machine_tests.rs"]
 mod tests;

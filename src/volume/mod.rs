@@ -45,6 +45,8 @@ use crate::sys::disk::FileLock;
 use crate::sys::disk::FileStat;
 use crate::sys::disk::NewFile;
 use crate::sys::disk::Space;
+use crate::sys::disk::minio_data_around;
+use crate::sys::machine::device_number;
 use flushes::SlowFlushes;
 
 pub use buffer::AlignedBuffer;
@@ -75,6 +77,7 @@ pub use roster::RosterMember;
 pub use roster::VOTERS_MAX;
 pub use roster::VolumeState;
 pub use space::has_free_space;
+pub(crate) use space::reserve_bytes;
 
 /// Files of at least this size do not stay in the page cache, because an upload would evict the data that clients
 /// read.
@@ -93,6 +96,10 @@ pub struct Volume {
     has_slow_syncs: Arc<AtomicBool>,
     /// Set if flushes were slow when the volume was opened.
     slow_flushes: Option<SlowFlushes>,
+    /// Device number of the file system, if it is known.
+    device: Option<String>,
+    /// Directory of a MinIO server that contained the volume when it was opened.
+    minio_around: Option<PathBuf>,
     /// Lock that keeps other processes from opening the volume.
     _lock: Option<FileLock>,
 }
@@ -138,6 +145,8 @@ impl Volume {
             writing: Arc::default(),
             has_slow_syncs: Arc::default(),
             slow_flushes: None,
+            device: device_number(root),
+            minio_around: minio_data_around(root),
             _lock: None,
         }
     }
@@ -178,6 +187,16 @@ impl Volume {
     /// Returns the id of the deployment that the volume belongs to.
     pub const fn deployment(&self) -> DeploymentId {
         self.identity.deployment_id
+    }
+
+    /// Returns the device number of the volume's file system, if it is known.
+    pub(crate) fn device(&self) -> Option<&str> {
+        self.device.as_deref()
+    }
+
+    /// Returns the directory of a MinIO server that contained the volume when it was opened.
+    pub(crate) fn minio_around(&self) -> Option<&Path> {
+        self.minio_around.as_deref()
     }
 
     /// Returns the root directory of the volume.

@@ -11,6 +11,10 @@ const RESERVE_DIVISOR: u64 = 10;
 /// Returns whether a part file of `bytes` fits. The smaller of 1 GiB and a tenth of the disk stays free, so
 /// that metadata can grow and deletions always work.
 pub fn has_free_space(space: Space, bytes: u64) -> bool {
-    let reserve = RESERVE_BYTES_MAX.min(space.total_bytes / RESERVE_DIVISOR);
-    space.available_bytes >= reserve.saturating_add(bytes)
+    space.available_bytes >= reserve_bytes(space.total_bytes).saturating_add(bytes)
+}
+
+/// Returns the space that stays free on a disk of this size.
+pub(crate) fn reserve_bytes(total_bytes: u64) -> u64 {
+    RESERVE_BYTES_MAX.min(total_bytes / RESERVE_DIVISOR)
 }

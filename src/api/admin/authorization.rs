@@ -149,6 +149,8 @@ async fn resource(request: &AdminRequest<'_>) -> Result<Resource<'static>, Admin
         Operation::GetBucket
         | Operation::GetBucketUsage
         | Operation::SetQuota
+        | Operation::GetImportSource
+        | Operation::SetImportSource
         | Operation::PreviewLifecycle => bucket_arn(&name),
         Operation::PutEventTarget | Operation::DeleteEventTarget | Operation::TestEventTarget => {
             format!("arn:aws:holdall:::event-target/{name}")
@@ -178,7 +180,9 @@ async fn resource(request: &AdminRequest<'_>) -> Result<Resource<'static>, Admin
 const fn is_reserved_for_root(operation: Operation) -> bool {
     matches!(
         operation,
-        Operation::ListAccounts
+        Operation::GetImportSource
+            | Operation::SetImportSource
+            | Operation::ListAccounts
             | Operation::CreateAccount
             | Operation::GetAccount
             | Operation::RenameAccount
@@ -210,6 +214,7 @@ const fn is_recorded(operation: Operation) -> bool {
             | Operation::ResumeJob
             | Operation::SetJobRate
             | Operation::SetQuota
+            | Operation::SetImportSource
             | Operation::Migrate
             | Operation::RetryRefusedEvents
             | Operation::DropRefusedEvents

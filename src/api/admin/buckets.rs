@@ -15,7 +15,7 @@ use crate::jobs::lifecycle;
 use crate::ops::Service;
 use crate::ops::quota::BucketUsage;
 use crate::s3::date;
-use crate::s3::lifecycle::read;
+use crate::s3::lifecycle::read_with_keys;
 use crate::s3::name::BucketName;
 use crate::store::records::Quota;
 use crate::store::records::UsagePoint;
@@ -68,8 +68,8 @@ async fn preview(request: &AdminRequest<'_>, name: &str) -> Result<HttpResponse,
         number += 1;
         format!("rule {number}")
     };
-    let rules = options.configuration.map(|text| read(text.as_bytes(), id)).transpose();
-    let rules = rules.map_err(|error| AdminError::invalid(error.to_string()))?;
+    let rules = options.configuration.map(|text| read_with_keys(text.as_bytes(), id)).transpose();
+    let (rules, keys) = rules.map_err(|error| AdminError::invalid(error.to_string()))?.unzip();
     if options.days > DAYS_MAX {
         return Err(AdminError::invalid(format!("days must not be more than {DAYS_MAX}")));
     }
@@ -81,7 +81,11 @@ async fn preview(request: &AdminRequest<'_>, name: &str) -> Result<HttpResponse,
         days: options.days,
         after: options.after,
     };
-    let preview = request.state.backend.preview_lifecycle(bucket, options).await?.ok_or_else(no_bucket)?;
+    let preview = match keys.filter(|keys| !keys.is_empty()).zip(request.state.store.upgrade()) {
+        Some((keys, store)) => lifecycle::preview_with_keys(&store, &bucket, options, keys).await?,
+        None => request.state.backend.preview_lifecycle(bucket, options).await?,
+    };
+    let preview = preview.ok_or_else(no_bucket)?;
     let planned = preview.planned.into_iter().map(|planned| wire::PreviewedLifecycleAction {
         key: planned.key,
         version: planned.version,

@@ -32,6 +32,9 @@ pub(super) enum Operation {
     PreviewLifecycle,
     GetUsage,
     GetBucketUsage,
+    GetSpace,
+    GetImportSource,
+    SetImportSource,
     ListAccounts,
     CreateAccount,
     GetAccount,
@@ -86,6 +89,7 @@ impl Operation {
                 | Self::SetJobRate
                 | Self::SetQuota
                 | Self::PreviewLifecycle
+                | Self::SetImportSource
                 | Self::CreateAccount
                 | Self::RenameAccount
                 | Self::CreateUser
@@ -141,6 +145,9 @@ pub(super) const ENDPOINTS: &[Endpoint] = &[
     endpoint("POST", "/admin/v1/buckets/{name}/lifecycle", Operation::PreviewLifecycle),
     endpoint("GET", "/admin/v1/usage", Operation::GetUsage),
     endpoint("GET", "/admin/v1/buckets/{name}/usage", Operation::GetBucketUsage),
+    endpoint("GET", "/admin/v1/space", Operation::GetSpace),
+    endpoint("GET", "/admin/v1/buckets/{name}/import-source", Operation::GetImportSource),
+    endpoint("PUT", "/admin/v1/buckets/{name}/import-source", Operation::SetImportSource),
     endpoint("GET", "/admin/v1/accounts", Operation::ListAccounts),
     endpoint("POST", "/admin/v1/accounts", Operation::CreateAccount),
     endpoint("GET", "/admin/v1/accounts/{name}", Operation::GetAccount),

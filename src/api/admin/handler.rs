@@ -24,6 +24,7 @@ use super::health;
 use super::health::ChangeKind;
 use super::health::ChangeRecord;
 use super::identity;
+use super::import;
 use super::refused_events;
 use super::replication;
 use super::status;
@@ -148,6 +149,9 @@ impl<'a> AdminRequest<'a> {
             | Operation::PreviewLifecycle
             | Operation::GetUsage
             | Operation::GetBucketUsage => buckets::handle(self).await,
+            Operation::GetSpace | Operation::GetImportSource | Operation::SetImportSource => {
+                import::handle(self).await
+            }
             Operation::ListAccounts
             | Operation::CreateAccount
             | Operation::GetAccount

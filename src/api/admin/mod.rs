@@ -23,6 +23,7 @@ mod event_targets;
 mod handler;
 mod health;
 pub mod identity;
+pub(crate) mod import;
 mod process;
 pub(crate) mod refused_events;
 mod remote_targets;

@@ -58,6 +58,7 @@ async fn add_rows(
     reasons.extend(health::paused_events(event_targets, jobs));
     if let Some(store) = request.state.store.upgrade() {
         reasons.extend(events_without_target(&store, event_targets).await?);
+        reasons.extend(store.volumes().inside_minio());
     }
     let targets = report(request, backend.replication(ReplicationCommand::List).await?).await?.targets;
     reasons.extend(targets.into_iter().flat_map(|target| target.problems));

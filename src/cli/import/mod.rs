@@ -1,6 +1,9 @@
 //! `holdall import`: moves the data of another server here.
 
+mod buckets;
+mod leftovers;
 mod progress;
+mod space;
 mod verify;
 
 use std::io::BufRead as _;
@@ -21,8 +24,6 @@ use super::remote::RemoteArgs;
 use crate::api::admin::identity::wire::AccessKey;
 use crate::api::admin::identity::wire::Applied;
 use crate::api::admin::identity::wire::KeyState;
-use crate::api::admin::wire::Bucket;
-use crate::api::admin::wire::Quota;
 use crate::auth::Secret;
 use crate::auth::sign::Credentials;
 use crate::auth::sign::encoded;
@@ -33,6 +34,7 @@ use crate::import::copy::Copier;
 use crate::import::disk_source::DiskSource;
 use crate::import::identity_plan::IdentityPlan;
 use crate::import::s3_source::S3Source;
+use crate::import::server::RequestError;
 use crate::import::server::Server;
 use crate::import::source::SourceBucket;
 use crate::import::sources::Source;
@@ -40,7 +42,7 @@ use crate::jobs::Bandwidth;
 use crate::sys::clock::SystemClock;
 use crate::sys::disk::read_text_file;
 
-use progress::Totals;
+use buckets::BucketImport;
 
 /// Move the data of MinIO or another S3 server here
 #[derive(Debug, Args)]
@@ -49,9 +51,10 @@ use progress::Totals;
     subcommand_negates_reqs = true,
     after_help = "\
 Copies identities with their secrets, buckets with their settings, and all versions of all objects with
-their ids, dates and ETags. First it lists what does not fit, and asks. Clients can go on writing to the
-old server: passes are repeated until nothing is new. After an interruption, run the same command again.
-Without --delete, what is deleted on the old server stays here.
+their ids, dates and ETags. First it checks the space, lists what does not fit, and asks. Clients can go on
+writing to the old server: passes are repeated until nothing is new. After an interruption, run the same
+command again. Without --delete, what is deleted on the old server stays here. The exit code is 1 if
+anything did not arrive.
 
 Examples:
   holdall import http://minio:9000 --access-key admin --secret-key-env MINIO_ROOT_PASSWORD
@@ -75,6 +78,9 @@ pub(super) struct ImportArgs {
     /// Delete imported versions here that were deleted on the old server. Do not use this after you empty the old server
     #[arg(long)]
     delete: bool,
+    /// Begin although the estimate says that the space is not enough
+    #[arg(long)]
+    ignore_space: bool,
     /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
@@ -117,6 +123,9 @@ struct Sides {
     /// Only this bucket; can be given more than once
     #[arg(long = "bucket", value_name = "NAME")]
     buckets: Vec<String>,
+    /// Do not search a running MinIO for keys that it does not list, such as a/b beside a
+    #[arg(long)]
+    skip_hidden: bool,
 }
 
 /// Runs `holdall import`.
@@ -127,7 +136,7 @@ pub(super) fn run(args: &ImportArgs) -> anyhow::Result<()> {
     let system = actix_rt::System::new();
     if let Some(Command::Verify(sides)) = &args.command {
         let copier = system.block_on(sides.connect(&args.remote, 0, false))?;
-        return system.block_on(verify::run(&copier, &sides.buckets));
+        return system.block_on(verify::run(&copier, sides));
     }
     let copier = system.block_on(args.sides.connect(&args.remote, args.limit, args.delete))?;
     if args.delete && !copier.source.proves_deletes() {
@@ -137,41 +146,27 @@ pub(super) fn run(args: &ImportArgs) -> anyhow::Result<()> {
     }
     say!("Reading {} at {} …", copier.source.description(), args.sides.source.join(" "));
     let mut buckets = system.block_on(chosen_buckets(&copier, &args.sides.buckets))?;
-    let mut identities = match args.objects_only {
-        true => None,
-        false => system.block_on(copier.source.identities())?,
-    }
-    .map(|identities| identities.plan(args.sides.access_key.as_deref().unwrap_or_default()));
-    let totals = system.block_on(Totals::of(&copier, &buckets))?;
-    say!("{totals}");
-    print_list("Read this first:", &copier.source.warnings());
-    if !is_confirmed(args, &buckets, identities.as_ref()) {
+    let read = if args.objects_only { Ok(None) } else { system.block_on(copier.source.identities()) };
+    let unread =
+        read.as_ref().err().map(|error| format!("users, groups and policies cannot be read: {error}"));
+    let root = args.sides.access_key.as_deref().unwrap_or_default();
+    let mut identities = read.ok().flatten().map(|identities| identities.plan(root));
+    let mut admin = AdminClient::new(&args.remote)?;
+    let mut import = BucketImport::prepare(&system, &copier, args, &mut buckets, &mut admin)?;
+    if !is_confirmed(args, import.problems(), identities.as_ref()) {
         bail!("nothing was copied; confirm with --yes");
     }
-    buckets.retain(SourceBucket::has_valid_name);
-    let mut admin = AdminClient::new(&args.remote)?;
-    let mut refused = Vec::new();
+    let mut refused: Vec<String> = unread.into_iter().filter(|_| args.sides.buckets.is_empty()).collect();
     if let Some(plan) = identities.take() {
         create_identities(&mut admin, plan, &mut refused);
     }
-    for bucket in buckets.iter().filter(|_| !args.objects_only) {
-        refused.extend(system.block_on(bucket.create(&copier.target))?);
+    import.create(&mut buckets, &mut admin)?;
+    let objects = import.copy(&buckets, &mut admin);
+    print_list("Identities that did not arrive:", &refused);
+    if !refused.is_empty() {
+        return objects.and(Err(anyhow::anyhow!("some identities did not arrive")));
     }
-    let failures = system.block_on(progress::passes(&copier, &buckets, &totals))?;
-    for bucket in buckets.iter().filter(|_| !args.objects_only) {
-        refused.extend(system.block_on(bucket.finish(&copier.target))?);
-        if let Some(bytes) = bucket.quota {
-            let path = format!("/admin/v1/buckets/{}/quota", encoded(&bucket.name));
-            let quota = Quota { bytes: Some(bytes), ..Quota::default() };
-            let set = admin.change::<Bucket>("PUT", &path, Some(&quota));
-            refused.extend(set.err().map(|error| format!("{}: quota: {error}", bucket.name)));
-        }
-    }
-    print_list("Not accepted here:", &refused);
-    match failures {
-        0 => Ok(()),
-        count => bail!("{} could not be copied", human::count(count, "version", "versions")),
-    }
+    objects
 }
 
 impl Sides {
@@ -208,7 +203,13 @@ impl Sides {
         let credentials =
             Credentials { access_key, secret: Secret::new(secret), region: self.source_region.clone() };
         let server = Server::new(connection(url, credentials)?, Arc::clone(clock) as _);
-        Ok(S3Source::connect(Rc::new(server)).await?)
+        let server = Rc::new(server);
+        match (S3Source::connect(Rc::clone(&server)).await, self.buckets.first()) {
+            (Err(RequestError::Refused { .. }), Some(bucket)) => {
+                Ok(S3Source::connect_through(server, bucket).await?)
+            }
+            (connected, _) => Ok(connected?),
+        }
     }
 }
 
@@ -231,17 +232,15 @@ fn connection(url: &str, credentials: Credentials) -> anyhow::Result<S3Endpoint>
 
 /// Returns the buckets of the source that are copied.
 async fn chosen_buckets(copier: &Copier, names: &[String]) -> anyhow::Result<Vec<SourceBucket>> {
-    let mut buckets = copier.source.buckets().await?;
+    let buckets = copier.source.named_buckets(names).await?;
     if let Some(missing) = names.iter().find(|name| !buckets.iter().any(|bucket| bucket.name == **name)) {
         bail!("the source has no bucket {missing}");
     }
-    buckets.retain(|bucket| names.is_empty() || names.contains(&bucket.name));
     Ok(buckets)
 }
 
 /// Shows what does not fit, and asks whether to begin.
-fn is_confirmed(args: &ImportArgs, buckets: &[SourceBucket], identities: Option<&IdentityPlan>) -> bool {
-    let mut problems: Vec<String> = buckets.iter().flat_map(SourceBucket::problems).collect();
+fn is_confirmed(args: &ImportArgs, mut problems: Vec<String>, identities: Option<&IdentityPlan>) -> bool {
     match identities {
         Some(plan) => problems.extend(plan.problems.iter().cloned()),
         None if args.objects_only => {}

@@ -11,11 +11,12 @@ use indicatif::ProgressStyle;
 use crate::cli::human;
 use crate::cli::terminal::say;
 use crate::cli::terminal::say_aside;
+use crate::import::compare::KeyChanges;
 use crate::import::copy::Copier;
 use crate::import::pass::Progress;
 use crate::import::server::RequestError;
-use crate::import::server::persist;
 use crate::import::source::SourceBucket;
+use crate::import::space::SpaceNeed;
 
 /// Time between two updates of the progress bar.
 const INTERVAL: Duration = Duration::from_millis(500);
@@ -33,11 +34,13 @@ pub(super) struct Totals {
     versions: u64,
     markers: u64,
     bytes: u64,
+    /// Size of what is not here yet.
+    pub(super) need: SpaceNeed,
 }
 
 impl fmt::Display for Totals {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { buckets, versions, markers, bytes } = self;
+        let Self { buckets, versions, markers, bytes, .. } = self;
         let buckets = human::count(*buckets, "bucket", "buckets");
         let versions = human::count(*versions, "version", "versions");
         let markers = human::count(*markers, "delete marker", "delete markers");
@@ -46,25 +49,20 @@ impl fmt::Display for Totals {
 }
 
 impl Totals {
-    /// Counts the versions of the source.
-    pub(super) async fn of(copier: &Copier, buckets: &[SourceBucket]) -> Result<Self, RequestError> {
-        let mut totals = Self { buckets: buckets.len() as u64, ..Self::default() };
-        for bucket in buckets {
-            let mut next = None;
-            loop {
-                let page =
-                    persist(async || copier.source.versions(&bucket.name, next.as_ref()).await).await?;
-                for version in &page.0 {
-                    *if version.is_delete_marker { &mut totals.markers } else { &mut totals.versions } += 1;
-                    totals.bytes += version.size;
-                }
-                next = page.1;
-                if next.is_none() {
-                    break;
-                }
+    /// Counts the versions of a bucket of the source.
+    pub(super) async fn add(&mut self, copier: &Copier, bucket: &str) -> Result<(), RequestError> {
+        let count = |changes: KeyChanges| {
+            let KeyChanges { missing, different, other_tags, deleted, newer, equal, .. } = &changes;
+            for (version, _) in [missing, different, other_tags, deleted, newer, equal].into_iter().flatten()
+            {
+                *if version.is_delete_marker { &mut self.markers } else { &mut self.versions } += 1;
+                self.bytes += version.size;
             }
-        }
-        Ok(totals)
+            missing.iter().chain(different).for_each(|(version, _)| self.need.add(version.size));
+        };
+        copier.verify(bucket, count).await?;
+        self.buckets += 1;
+        Ok(())
     }
 
     const fn cost(&self) -> u64 {
@@ -72,25 +70,30 @@ impl Totals {
     }
 }
 
-/// Repeats passes over all buckets until nothing is new. Returns the number of versions that could not be copied.
+/// Repeats passes over all buckets until nothing is new. Returns the number of versions that could not be copied, and a
+/// sentence for each bucket whose last pass has stopped.
 pub(super) async fn passes(
     copier: &Copier,
     buckets: &[SourceBucket],
     totals: &Totals,
-) -> Result<u64, RequestError> {
+) -> Result<(u64, Vec<String>), RequestError> {
     let mut before = u64::MAX;
     for number in 1_u32.. {
         let (progress, began) = (Progress::default(), Instant::now());
         let run = async {
+            let mut stopped = Vec::new();
             for bucket in buckets {
-                copier.pass(&bucket.name, bucket.has_locks(), &progress).await?;
+                match copier.pass(&bucket.name, bucket.has_locks(), &progress).await {
+                    Err(error @ RequestError::Unavailable(_)) => return Err(error),
+                    result => stopped.extend(result.err().map(|error| format!("{}: {error}", bucket.name))),
+                }
             }
-            Ok::<(), RequestError>(())
+            Ok(stopped)
         };
-        tokio::select! {
+        let stopped = tokio::select! {
             result = run => result?,
-            () = show(&progress, totals, began, number == 1) => {}
-        }
+            () = show(&progress, totals, began, number == 1) => Vec::new(),
+        };
         let (copied, bytes) = (progress.copied.get(), progress.bytes.get());
         say!(
             "Pass {number}: {} copied ({}), {} updated, {} deleted, {} compared, {}.",
@@ -110,15 +113,15 @@ pub(super) async fn passes(
         progress.failures.borrow().iter().for_each(|failure| say!("Not copied: {failure}"));
         print_kept(&progress, copier.source.proves_deletes());
         match changes {
-            0 if failed == 0 => say!("Nothing is new."),
+            0 if failed == 0 && stopped.is_empty() => say!("Nothing is new."),
             0 => say!("Nothing else is new."),
             _ => say!(
                 "Clients still write to the source. After the switch, run the command again with --objects-only."
             ),
         }
-        return Ok(failed);
+        return Ok((failed, stopped));
     }
-    Ok(0)
+    Ok((0, Vec::new()))
 }
 
 /// Prints how many versions are only here.

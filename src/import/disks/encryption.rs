@@ -123,6 +123,11 @@ pub fn etag(object: &Key, sealed: &[u8]) -> Option<String> {
     dare::decrypt(derive(&**object, &[b"SSE-etag"]), sealed).map(hex::encode)
 }
 
+/// Decrypts the checksums of an object.
+pub fn checksums(object: &Key, sealed: &[u8]) -> Option<Vec<u8>> {
+    dare::decrypt(derive(&**object, &[b"object-checksum"]), sealed)
+}
+
 fn derive(key: &[u8], message: &[&[u8]]) -> Key {
     let mut hmac = Hmac::<Sha256>::new_from_slice(key).unwrap_or_else(|_| Hmac::new(&[0; 64].into()));
     message.iter().for_each(|part| hmac.update(part));

@@ -34,6 +34,7 @@ mod encryption;
 mod error;
 mod format_file;
 mod identity_files;
+pub(super) mod inspection;
 mod key_versions;
 mod listing;
 mod message_pack;
@@ -69,6 +70,7 @@ use listing::Listing;
 use records::Uuid;
 
 use super::identities::Identities;
+use super::source::Loss;
 use super::source::SourceBucket;
 use super::source::SourceObject;
 use super::source::SourceVersion;
@@ -91,6 +93,7 @@ pub struct Disks {
     sets: Vec<Arc<ErasureSet>>,
     server_key: Option<ServerKey>,
     warnings: Mutex<Vec<String>>,
+    losses: Mutex<Vec<Loss>>,
     listings: Mutex<VecDeque<Listing>>,
     recent: Mutex<VecDeque<RecentKey>>,
 }
@@ -111,6 +114,7 @@ impl Disks {
             sets: layout.sets.into_iter().map(Arc::new).collect(),
             server_key: None,
             warnings: Mutex::new(layout.warnings),
+            losses: Mutex::default(),
             listings: Mutex::default(),
             recent: Mutex::default(),
         })
@@ -125,6 +129,11 @@ impl Disks {
     /// Returns what the operator should know: missing disks, and after `buckets` also buckets without readable settings.
     pub fn warnings(&self) -> Vec<String> {
         self.warnings.lock().clone()
+    }
+
+    /// Returns the warnings that stand for settings or identities which cannot be read.
+    pub(super) fn losses(&self) -> Vec<Loss> {
+        self.losses.lock().clone()
     }
 
     /// Returns the buckets with their settings, in the order of their names.
@@ -176,7 +185,9 @@ impl Disks {
     /// Returns the metadata of a version.
     pub fn object(&self, bucket: &str, version: &SourceVersion) -> Result<SourceObject, DiskError> {
         let (_, object) = self.find(bucket, &version.key, &version.id)?;
-        Ok(source_object::object(&object.record))
+        // Without the key, the content cannot be read either, and that is reported.
+        let secret = encryption::object_key(self.server_key.as_ref(), &object.record, bucket, &version.key);
+        Ok(source_object::object(&object.record, secret.ok().flatten().as_ref()))
     }
 
     /// Reads the content of a version, or of the part with this index in `SourceObject::parts`.
@@ -215,7 +226,7 @@ impl Disks {
             match added {
                 Ok(()) => is_empty = false,
                 Err(error) => {
-                    self.warn(error.to_string());
+                    self.lose("", error.to_string());
                     failure.get_or_insert(error);
                 }
             }
@@ -267,9 +278,14 @@ impl Disks {
             Ok(content) => bucket_settings::parse(name, &content),
         };
         parsed.unwrap_or_else(|reason| {
-            self.warn(format!("the settings of the bucket {name} are lost: {reason}"));
+            self.lose(name, format!("the settings of the bucket {name} are lost: {reason}"));
             without_settings()
         })
+    }
+
+    fn lose(&self, bucket: &str, text: String) {
+        self.warn(text.clone());
+        self.losses.lock().push(Loss { bucket: bucket.to_owned(), text });
     }
 
     fn warn(&self, warning: String) {

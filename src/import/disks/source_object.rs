@@ -3,12 +3,16 @@
 use percent_encoding::percent_decode_str;
 
 use super::encryption;
+use super::encryption::Key;
 use super::encryption::ServerKey;
 use super::key_versions::StoredVersion;
 use super::records::ObjectRecord;
 use crate::base::Timestamp;
 use crate::import::source::SourceObject;
 use crate::import::source::SourceVersion;
+use crate::s3::checksum::Checksum;
+use crate::s3::checksum::ChecksumAlgorithm;
+use crate::s3::checksum::ChecksumType;
 
 /// Length of an MD5 digest in hexadecimal digits.
 const MD5_DIGITS: usize = 32;
@@ -25,6 +29,21 @@ const HEADERS: [&str; 9] = [
     "x-amz-storage-class",
     "x-amz-website-redirect-location",
 ];
+
+/// Bits for the algorithms in the type of a stored checksum.
+const ALGORITHM_BITS: [(u16, ChecksumAlgorithm); 5] = [
+    (1 << 1, ChecksumAlgorithm::Sha256),
+    (1 << 2, ChecksumAlgorithm::Sha1),
+    (1 << 3, ChecksumAlgorithm::Crc32),
+    (1 << 4, ChecksumAlgorithm::Crc32c),
+    (1 << 8, ChecksumAlgorithm::Crc64Nvme),
+];
+
+/// Bit for the checksum of a multipart object.
+const MULTIPART_BIT: u16 = 1 << 6;
+
+/// Bit for a checksum of a multipart object that does not depend on its parts.
+const FULL_OBJECT_BIT: u16 = 1 << 9;
 
 /// Returns a version as a listing shows it. Which one is the latest is not known yet.
 pub fn version(server: Option<&ServerKey>, bucket: &str, key: &str, stored: &StoredVersion) -> SourceVersion {
@@ -44,18 +63,39 @@ pub fn version(server: Option<&ServerKey>, bucket: &str, key: &str, stored: &Sto
     version
 }
 
-/// Returns the metadata of an object.
-pub fn object(record: &ObjectRecord) -> SourceObject {
+/// Returns the metadata of an object. `secret` is its key, if it is encrypted.
+pub fn object(record: &ObjectRecord, secret: Option<&Key>) -> SourceObject {
     let is_shown = |name: &str, value: &[u8]| {
         let is_default = name == "x-amz-storage-class" && value == b"STANDARD";
         !is_default && HEADERS.iter().any(|header| name.starts_with(header))
     };
     let headers = record.headers().filter(|(name, value)| is_shown(name, value));
-    let headers =
+    let mut headers: Vec<_> =
         headers.map(|(name, value)| (name, value.to_vec())).chain(encryption_headers(record)).collect();
+    if let Some((checksum, kind)) = checksum(record, secret) {
+        headers.push((checksum.algorithm().header().to_owned(), checksum.to_base64().into_bytes()));
+        headers.push(("x-amz-checksum-type".to_owned(), kind.name().into()));
+    }
     let is_multipart = record.header("etag").is_some_and(|etag| etag.contains(&b'-'));
     let parts = if is_multipart { record.original_sizes() } else { Vec::new() };
     SourceObject { headers, tags: tags(record), parts }
+}
+
+/// Returns the checksum that the client has sent. It is stored behind its type, a number with seven bits in each of up to two bytes.
+fn checksum(record: &ObjectRecord, secret: Option<&Key>) -> Option<(Checksum, ChecksumType)> {
+    let stored = record.internal("crc")?;
+    let opened = secret.and_then(|secret| encryption::checksums(secret, stored));
+    let (bits, rest) = match if secret.is_some() { opened.as_deref()? } else { stored } {
+        [low @ 0..=0x7f, rest @ ..] => (u16::from(*low), rest),
+        [low, high @ 0..=0x7f, rest @ ..] => (u16::from(low & 0x7f) | (u16::from(*high) << 7), rest),
+        _ => return None,
+    };
+    let (_, algorithm) = ALGORITHM_BITS.into_iter().find(|(bit, _)| bits & bit != 0)?;
+    let kind = match bits & (MULTIPART_BIT | FULL_OBJECT_BIT) {
+        MULTIPART_BIT => algorithm.default_type(),
+        _ => ChecksumType::FullObject,
+    };
+    Some((Checksum::new(algorithm, rest.get(..algorithm.length())?.to_vec())?, kind))
 }
 
 /// Returns the ETag. Encrypted objects have an encrypted ETag. With SSE-KMS, clients see the end of it, as they do without the key.

@@ -32,6 +32,8 @@ pub(super) struct LifecycleAction {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum ActionKind {
     Expire(ObjectHead, VersionState),
+    /// Permanent deletion of the latest version, after all others are gone.
+    ExpireKey(ObjectHead),
     /// Change to this storage class.
     Transition(ObjectHead, String),
     Abort(UploadId),
@@ -55,12 +57,14 @@ struct VersionCursor {
     noncurrent_since: Option<Timestamp>,
     /// Number of noncurrent versions before the cursor, which are newer.
     newer_noncurrent: u32,
+    /// Action that is due and deletes the key with all its versions.
+    key_expiration: Option<LifecycleAction>,
 }
 
 impl VersionCursor {
     fn new(key: &str) -> Self {
         let query = ListVersionsQuery { prefix: key.to_owned(), limit: PAGE, ..Default::default() };
-        Self { query, noncurrent_since: None, newer_noncurrent: 0 }
+        Self { query, noncurrent_since: None, newer_noncurrent: 0, key_expiration: None }
     }
 
     /// Returns the next versions of the key with their states, and moves the cursor behind them.
@@ -118,6 +122,19 @@ fn version_actions(
     expiration.into_iter().chain(transition).map(action).collect()
 }
 
+/// Returns the earliest action that deletes a key with all its versions, if this is its latest version.
+fn key_expiration(
+    bucket_rules: &BucketWithRules,
+    version: &VersionInfo<'_>,
+    (head, state): (&ObjectHead, VersionState),
+    calendar: Calendar,
+) -> Option<LifecycleAction> {
+    let due =
+        bucket_rules.keys.iter().filter_map(|key| Some((key.due(version, state, calendar)?, &key.rule.id)));
+    let (at, rule) = due.min()?;
+    Some(LifecycleAction { at, rule: rule.clone(), kind: ActionKind::ExpireKey(head.clone()) })
+}
+
 /// Returns when the next action for the versions of a key is due, from a listing of all of them. Returns `None` if that needs
 /// more than the listing, because an action is due now or a rule depends on tags.
 pub(super) fn next_action_later(
@@ -132,7 +149,10 @@ pub(super) fn next_action_later(
     let mut next = None;
     for (head, state) in cursor.states(heads, true) {
         let version = version_info(key, head, &[]);
-        for action in version_actions(bucket_rules, &version, (head, state), (calendar, now)) {
+        let actions = version_actions(bucket_rules, &version, (head, state), (calendar, now));
+        for action in
+            actions.into_iter().chain(key_expiration(bucket_rules, &version, (head, state), calendar))
+        {
             if action.at <= now {
                 return None;
             }
@@ -180,6 +200,11 @@ impl<'a> ActionPlanner<'a> {
         let needs_tags = needs_tags(self.bucket_rules);
         let mut actions = Vec::new();
         for (head, state) in cursor.states(&heads, is_last_page) {
+            if let Some(LifecycleAction { at, rule, .. }) = &cursor.key_expiration {
+                let kind = ActionKind::Expire(head.clone(), state);
+                actions.push(LifecycleAction { at: *at, rule: rule.clone(), kind });
+                continue;
+            }
             let object = match needs_tags {
                 true => {
                     let bucket = self.bucket_rules.bucket.record.id;
@@ -189,6 +214,12 @@ impl<'a> ActionPlanner<'a> {
             };
             let tags = object.as_ref().map_or(&[][..], |object| object.record.body.tags.as_slice());
             let version = version_info(key, head, tags);
+            let of_key = key_expiration(self.bucket_rules, &version, (head, state), store.calendar());
+            if of_key.as_ref().is_some_and(|action| action.at <= now) {
+                cursor.key_expiration = of_key;
+                continue;
+            }
+            actions.extend(of_key);
             actions.extend(version_actions(
                 self.bucket_rules,
                 &version,
@@ -200,6 +231,9 @@ impl<'a> ActionPlanner<'a> {
             cursor.query.key_marker = Some(key.to_owned());
             cursor.query.version_marker = Some(last.version);
             self.versions = Some(cursor);
+        } else {
+            // The latest version goes last, so that no older one takes its place.
+            actions.extend(cursor.key_expiration);
         }
         Ok(actions)
     }

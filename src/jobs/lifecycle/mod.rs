@@ -43,6 +43,7 @@ pub use preview::Preview;
 pub use preview::PreviewOptions;
 pub use preview::PreviewedAction;
 pub use preview::preview;
+pub(crate) use preview::preview_with_keys;
 
 /// Tasks handled in one step.
 const BATCH: usize = 64;
@@ -63,6 +64,8 @@ pub struct LifecycleJob {
 struct BucketWithRules {
     bucket: Arc<Bucket>,
     rules: lifecycle::LifecycleConfiguration,
+    /// Actions of the rules that delete whole keys.
+    keys: Vec<lifecycle::KeyExpiration>,
 }
 
 /// Reason why an expiration was skipped.
@@ -139,8 +142,9 @@ impl LifecycleJob {
         let Ok(name) = BucketName::new(task.bucket_name()) else { return Ok(None) };
         let bucket = self.store.buckets().get(&name).await?.filter(|bucket| bucket.record.id == task.bucket);
         let Some(bucket) = bucket else { return Ok(None) };
-        let rules = bucket.record.configuration::<BucketLifecycle>()?;
-        Ok(rules.map(|rules| BucketWithRules { bucket, rules: rules.0 }))
+        let Some(BucketLifecycle(rules)) = bucket.record.configuration()? else { return Ok(None) };
+        let keys = bucket.record.key_expirations(&rules)?;
+        Ok(Some(BucketWithRules { bucket, rules, keys }))
     }
 
     /// Applies new rules to the next page of keys of a bucket: first to keys with versions, then to those
@@ -248,6 +252,12 @@ impl LifecycleJob {
                 };
                 ("expire", self.expire(bucket_rules, key, &object.record, *state).await)
             }
+            ActionKind::ExpireKey(head) => {
+                let Some(object) = self.replicated(bucket_rules, key, head).await? else {
+                    return Ok(ActionOutcome::CheckAgain);
+                };
+                ("expire", self.expire_last_version(&bucket_rules.bucket, key, &object.record).await)
+            }
             ActionKind::Transition(head, class) => {
                 let Some(object) = self.replicated(bucket_rules, key, head).await? else {
                     return Ok(ActionOutcome::CheckAgain);
@@ -306,12 +316,7 @@ impl LifecycleJob {
                     .await
             }
             VersionState::Noncurrent { .. } => {
-                let is_unlocked = |object: Option<&records::Object>| match object {
-                    Some(object) if object.body.is_locked(now, false) => Err(SkipReason::Locked),
-                    // A replication target may wait for the change.
-                    Some(object) if object != read => Err(SkipReason::Changed),
-                    _ => Ok(()),
-                };
+                let is_unlocked = |object: Option<&records::Object>| check_expirable(object, read, now);
                 // The version may have become the latest again, because a client deleted the newer version or
                 // delete marker. Then `delete_noncurrent` keeps it.
                 store
@@ -321,6 +326,25 @@ impl LifecycleJob {
             }
         };
         expiration_outcome(deleted)
+    }
+
+    /// Deletes the latest version permanently, unless the key still has another one, which is locked or waits for replication.
+    async fn expire_last_version(
+        &self,
+        bucket: &Bucket,
+        key: &ObjectKey,
+        read: &records::Object,
+    ) -> Result<ActionOutcome, Error> {
+        let (objects, now) = (self.store.objects(), self.clock.now());
+        let query = ListVersionsQuery { prefix: key.as_str().to_owned(), limit: 2, ..Default::default() };
+        let page = objects.list_versions(bucket.record.id, query).await?;
+        if page.items.into_iter().filter_map(|item| item.into_head_of(key.as_str())).count() > 1 {
+            return Ok(ActionOutcome::CheckAgain);
+        }
+        let is_unlocked = |object: Option<&records::Object>| check_expirable(object, read, now);
+        let deleted =
+            objects.delete_version(bucket, key, read.head.version, &ChangeOrigin::Server, is_unlocked);
+        expiration_outcome(deleted.await)
     }
 
     async fn change_class(
@@ -384,6 +408,20 @@ impl ScanPhase {
     }
 }
 
+/// Checks that a version is not locked, and is still as it was read.
+fn check_expirable(
+    object: Option<&records::Object>,
+    read: &records::Object,
+    now: Timestamp,
+) -> Result<(), SkipReason> {
+    match object {
+        Some(object) if object.body.is_locked(now, false) => Err(SkipReason::Locked),
+        // A replication target may wait for the change.
+        Some(object) if object != read => Err(SkipReason::Changed),
+        _ => Ok(()),
+    }
+}
+
 /// Converts the result of a deletion. A skipped version is checked again; in a deleted bucket nothing is left
 /// to do.
 fn expiration_outcome<T>(deleted: Result<T, UpdateError<SkipReason>>) -> Result<ActionOutcome, Error> {
@@ -418,5 +456,7 @@ impl Job for LifecycleJob {
     }
 }
 
+#[cfg(test)]
+mod key_tests;
 #[cfg(test)]
 mod tests;

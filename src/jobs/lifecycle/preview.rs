@@ -8,6 +8,7 @@ use super::actions::ActionPlanner;
 use super::actions::LifecycleAction;
 use crate::base::Timestamp;
 use crate::meta::records::BucketLifecycle;
+use crate::s3::lifecycle::KeyExpiration;
 use crate::s3::lifecycle::LifecycleConfiguration;
 use crate::s3::lifecycle::VersionState;
 use crate::s3::name::BucketName;
@@ -73,16 +74,26 @@ pub async fn preview(
     name: &BucketName,
     options: PreviewOptions,
 ) -> Result<Option<Preview>, Error> {
+    preview_with_keys(store, name, options, Vec::new()).await
+}
+
+/// Like [`preview`], with the actions that delete whole keys for the rules to try out.
+pub(crate) async fn preview_with_keys(
+    store: &Store,
+    name: &BucketName,
+    options: PreviewOptions,
+    keys: Vec<KeyExpiration>,
+) -> Result<Option<Preview>, Error> {
     let Some(bucket) = store.buckets().get(name).await? else { return Ok(None) };
-    let rules = match options.rules {
-        Some(rules) => rules,
+    let (keys, rules) = match options.rules {
+        Some(rules) => (keys, rules),
         None => match bucket.record.configuration::<BucketLifecycle>()? {
-            Some(rules) => rules.0,
+            Some(rules) => (bucket.record.key_expirations(&rules.0)?, rules.0),
             None => return Ok(Some(Preview::default())),
         },
     };
     let keeps_versions = bucket.record.versioning()? != Versioning::Never;
-    let bucket_rules = BucketWithRules { bucket, rules };
+    let bucket_rules = BucketWithRules { bucket, rules, keys };
     let until = options.now.plus(store.calendar().day.saturating_mul(options.days));
     let (keys, is_last_page) = next_keys(store, &bucket_rules, options.after).await?;
     let mut planned = Vec::new();
@@ -106,7 +117,9 @@ fn previewed(key: &ObjectKey, action: LifecycleAction, keeps_versions: bool) -> 
         ActionKind::Expire(head, VersionState::Current) if keeps_versions => {
             ("delete-marker", head.version.to_string(), 0, None)
         }
-        ActionKind::Expire(head, _) => ("expire", head.version.to_string(), head.size, None),
+        ActionKind::Expire(head, _) | ActionKind::ExpireKey(head) => {
+            ("expire", head.version.to_string(), head.size, None)
+        }
         ActionKind::Transition(head, class) => {
             ("transition", head.version.to_string(), head.size, Some(class))
         }

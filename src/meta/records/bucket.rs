@@ -5,6 +5,7 @@ use std::sync::Arc;
 use serde::Deserialize;
 use serde::Serialize;
 
+use super::BucketKeyExpirations;
 use super::BucketVersioning;
 use super::Configuration;
 use super::Documents;
@@ -14,6 +15,8 @@ use crate::base::Timestamp;
 use crate::meta::Error;
 use crate::meta::codec;
 use crate::meta::error::MetadataErrorKind;
+use crate::s3::lifecycle::KeyExpiration;
+use crate::s3::lifecycle::LifecycleConfiguration;
 use crate::s3::versioning::Versioning;
 
 /// A bucket and its configuration documents.
@@ -59,6 +62,17 @@ impl Bucket {
     /// Returns the versioning state.
     pub fn versioning(&self) -> Result<Versioning, Error> {
         Ok(self.configuration::<BucketVersioning>()?.map(|set| set.0).unwrap_or_default())
+    }
+
+    /// Returns the actions that delete whole keys, for those of these lifecycle rules that have any. An older server can have replaced
+    /// the rules and left the actions behind.
+    pub(crate) fn key_expirations(
+        &self,
+        lifecycle: &LifecycleConfiguration,
+    ) -> Result<Vec<KeyExpiration>, Error> {
+        let mut keys = self.configuration::<BucketKeyExpirations>()?.map(|set| set.0).unwrap_or_default();
+        keys.retain(|key| lifecycle.rules.contains(&key.rule));
+        Ok(keys)
     }
 
     /// Stores a configuration document.

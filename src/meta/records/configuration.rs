@@ -16,6 +16,7 @@ use crate::s3::acl::Grant;
 use crate::s3::configuration::Kind;
 use crate::s3::cors;
 use crate::s3::encryption::BucketEncryption as Rule;
+use crate::s3::lifecycle::KeyExpiration;
 use crate::s3::lifecycle::LifecycleConfiguration;
 use crate::s3::logging::Logging;
 use crate::s3::notification::Notifications;
@@ -96,6 +97,26 @@ impl Record for BucketIsLocal {}
 
 impl Configuration for BucketIsLocal {
     const SUB_RESOURCE: &'static str = "local";
+}
+
+/// Names the server from which an import of all buckets has copied this one. An import from there may delete the bucket.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct BucketImportSource(pub(crate) String);
+
+impl Record for BucketImportSource {}
+
+impl Configuration for BucketImportSource {
+    const SUB_RESOURCE: &'static str = "import-source";
+}
+
+/// The actions of the lifecycle rules that delete whole keys. A server that does not know this document deletes less.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct BucketKeyExpirations(pub(crate) Vec<KeyExpiration>);
+
+impl Record for BucketKeyExpirations {}
+
+impl Configuration for BucketKeyExpirations {
+    const SUB_RESOURCE: &'static str = "key-expirations";
 }
 
 /// Lifecycle rules.

@@ -152,7 +152,9 @@ impl Authorizer<'_> {
         self.refuse_probes(operation_request.operation)?;
         let tags = match self.context.request.header("x-amz-tagging") {
             // Tags that cannot be parsed are refused with the request.
-            Some(text) => tagging::of_new_object(&text).unwrap_or_default(),
+            Some(text) => {
+                tagging::of_new_object(&text).or_else(|_| tagging::of_copy(&text)).unwrap_or_default()
+            }
             None => Vec::new(),
         };
         let change = RequestedChange {

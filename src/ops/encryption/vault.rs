@@ -118,7 +118,8 @@ impl Vault {
         mut request: Value,
         member: &str,
     ) -> Result<Zeroizing<String>, KeyError> {
-        let name = key.name();
+        // MinIO writes the name of a key behind this prefix, and imported objects keep their key ids.
+        let name = key.name().trim_start_matches("arn:aws:kms:");
         let is_safe = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.');
         // Vault does not allow other names, and some of them would change the path of the URL.
         if name.is_empty() || name.starts_with('.') || !name.bytes().all(is_safe) {

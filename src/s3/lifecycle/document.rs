@@ -7,6 +7,7 @@ use std::collections::HashSet;
 use super::Expiration;
 use super::Filter;
 use super::FilterForm;
+use super::KeyExpiration;
 use super::LifecycleConfiguration;
 use super::LifecycleRule;
 use super::MinimumSize;
@@ -55,11 +56,19 @@ fn argument(message: impl Into<Cow<'static, str>>) -> InvalidLifecycle {
     InvalidLifecycle::Argument(message.into())
 }
 
-/// Parses a configuration. `name` creates ids for rules without one.
-pub fn read(document: &[u8], mut name: impl FnMut() -> String) -> Read<LifecycleConfiguration> {
+/// Parses the part of a configuration that AWS defines. `name` creates ids for rules without one.
+pub fn read(document: &[u8], name: impl FnMut() -> String) -> Read<LifecycleConfiguration> {
+    read_with_keys(document, name).map(|(lifecycle, _)| lifecycle)
+}
+
+/// Parses a configuration, and its actions that delete whole keys. `name` creates ids for rules without one.
+pub(crate) fn read_with_keys(
+    document: &[u8],
+    mut name: impl FnMut() -> String,
+) -> Read<(LifecycleConfiguration, Vec<KeyExpiration>)> {
     let root = root(document, "LifecycleConfiguration")
         .or_else(|_| root(document, "BucketLifecycleConfiguration"))?;
-    let mut rules = Vec::new();
+    let (mut rules, mut keys) = (Vec::new(), Vec::new());
     let mut ids = HashSet::new();
     for element in root.all("Rule") {
         let mut rule = rule(element)?;
@@ -69,12 +78,38 @@ pub fn read(document: &[u8], mut name: impl FnMut() -> String) -> Read<Lifecycle
         if !ids.insert(rule.id.clone()) {
             return Err(argument("Rule ID must be unique. Found same ID for more than one rule"));
         }
+        keys.extend(key_expiration(element, &rule)?);
         rules.push(rule);
     }
     if rules.is_empty() || rules.len() > RULES_MAX {
         return Err(Malformed.into());
     }
-    Ok(LifecycleConfiguration { rules, minimum: MinimumSize::default() })
+    Ok((LifecycleConfiguration { rules, minimum: MinimumSize::default() }, keys))
+}
+
+/// Returns an action of a rule, unless it is empty. Some clients send empty elements for actions that a rule does not have.
+fn action<'a>(rule: &'a Element, name: &str) -> Option<&'a Element> {
+    rule.child(name).filter(|action| !action.children.is_empty())
+}
+
+fn key_expiration(element: &Element, rule: &LifecycleRule) -> Read<Option<KeyExpiration>> {
+    if action(element, "AllVersionsExpiration").is_some() {
+        return Err(InvalidLifecycle::Request(
+            "AllVersionsExpiration is not supported. Use ExpiredObjectAllVersions or DelMarkerExpiration",
+        ));
+    }
+    let all_versions = element.child("Expiration").map(|action| flag(action, "ExpiredObjectAllVersions"));
+    let all_versions = all_versions.transpose()?.flatten() == Some(true);
+    if all_versions && !matches!(rule.expiration, Some(Expiration::Days(_))) {
+        return Err(InvalidLifecycle::Request("ExpiredObjectAllVersions can only be specified with Days"));
+    }
+    let marker_days =
+        action(element, "DelMarkerExpiration").map(|action| positive(action, "Days")).transpose()?;
+    if marker_days.is_some() && !rule.filter.tags.is_empty() {
+        return Err(InvalidLifecycle::Request("DelMarkerExpiration cannot be specified with Tags"));
+    }
+    let acts = all_versions || marker_days.is_some();
+    Ok(acts.then(|| KeyExpiration { rule: rule.clone(), all_versions, marker_days }))
 }
 
 fn rule(element: &Element) -> Read<LifecycleRule> {
@@ -97,7 +132,9 @@ fn rule(element: &Element) -> Read<LifecycleRule> {
             .map(noncurrent_transition)
             .collect::<Read<_>>()?,
     };
-    if element.child("Expiration").is_none() && !acts(&rule) {
+    if element.child("Expiration").or_else(|| action(element, "DelMarkerExpiration")).is_none()
+        && !acts(&rule)
+    {
         return Err(InvalidLifecycle::Request("At least one action needs to be specified in a rule"));
     }
     check(&rule)?;
@@ -198,8 +235,11 @@ fn expiration(element: &Element) -> Read<Option<Expiration>> {
     }
 }
 
+/// Parses `NoncurrentVersionExpiration`. As on MinIO, a number of versions is enough.
 fn noncurrent(element: &Element) -> Read<Noncurrent> {
-    Ok(Noncurrent { days: positive(element, "NoncurrentDays")?, keep: keep(element)? })
+    let keep = keep(element)?;
+    let has_no_days = keep.is_some() && element.child("NoncurrentDays").is_none();
+    Ok(Noncurrent { days: if has_no_days { 0 } else { positive(element, "NoncurrentDays")? }, keep })
 }
 
 fn storage_class(element: &Element) -> Read<String> {
@@ -229,12 +269,17 @@ fn noncurrent_transition(element: &Element) -> Read<NoncurrentTransition> {
 
 /// Writes a configuration as the client sent it.
 pub fn write(lifecycle: &LifecycleConfiguration) -> Vec<u8> {
+    write_with_keys(lifecycle, &[])
+}
+
+/// Writes a configuration with its actions that delete whole keys.
+pub(crate) fn write_with_keys(lifecycle: &LifecycleConfiguration, keys: &[KeyExpiration]) -> Vec<u8> {
     let mut writer = Writer::document("LifecycleConfiguration", 256 + lifecycle.rules.len() * 512);
     for rule in &lifecycle.rules {
         writer.open("Rule").text("ID", &rule.id);
         write_filter(&mut writer, &rule.filter);
         writer.text("Status", if rule.is_enabled { "Enabled" } else { "Disabled" });
-        write_actions(&mut writer, rule);
+        write_actions(&mut writer, rule, keys.iter().find(|key| key.rule == *rule));
         writer.close("Rule");
     }
     writer.finish("LifecycleConfiguration")
@@ -261,8 +306,10 @@ fn write_filter(writer: &mut Writer, filter: &Filter) {
     writer.close("Filter");
 }
 
-fn write_actions(writer: &mut Writer, rule: &LifecycleRule) {
-    if !acts(rule) {
+fn write_actions(writer: &mut Writer, rule: &LifecycleRule, key: Option<&KeyExpiration>) {
+    if let Some(days) = key.and_then(|key| key.marker_days) {
+        writer.open("DelMarkerExpiration").number("Days", u64::from(days)).close("DelMarkerExpiration");
+    } else if !acts(rule) {
         // No other action of a document has no effect.
         writer.open("Expiration").boolean("ExpiredObjectDeleteMarker", false).close("Expiration");
     }
@@ -273,6 +320,9 @@ fn write_actions(writer: &mut Writer, rule: &LifecycleRule) {
             Expiration::Date(date) => writer.date("Date", date),
             Expiration::DeleteMarker => writer.boolean("ExpiredObjectDeleteMarker", true),
         };
+        if key.is_some_and(|key| key.all_versions) {
+            writer.boolean("ExpiredObjectAllVersions", true);
+        }
         writer.close("Expiration");
     }
     for transition in &rule.transitions {
@@ -289,7 +339,8 @@ fn write_actions(writer: &mut Writer, rule: &LifecycleRule) {
         writer.text("StorageClass", &transition.storage_class).close("NoncurrentVersionTransition");
     }
     if let Some(Noncurrent { days, keep }) = rule.noncurrent {
-        writer.open("NoncurrentVersionExpiration").number("NoncurrentDays", u64::from(days));
+        writer.open("NoncurrentVersionExpiration");
+        writer.optional_number("NoncurrentDays", (days > 0).then_some(u64::from(days)));
         writer.optional_number("NewerNoncurrentVersions", keep.map(u64::from));
         writer.close("NoncurrentVersionExpiration");
     }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::Expiration;
 use super::Filter;
+use super::KeyExpiration;
 use super::LifecycleConfiguration;
 use super::LifecycleRule;
 use super::MinimumSize;
@@ -256,6 +257,38 @@ impl LifecycleRule {
         let days = [self.noncurrent.map(|rule| rule.days), self.abort_days].into_iter().flatten();
         let days = days.chain(self.noncurrent_transitions.iter().map(|rule| rule.days)).map(later);
         expiration.into_iter().chain(transitions).chain(days)
+    }
+}
+
+impl KeyExpiration {
+    /// Returns when all versions of a key are deleted, if this is its latest version.
+    pub(crate) fn due(
+        &self,
+        latest: &VersionInfo<'_>,
+        state: VersionState,
+        calendar: Calendar,
+    ) -> Option<Timestamp> {
+        let rule = &self.rule;
+        match state {
+            VersionState::Current
+                if self.all_versions && rule.is_enabled && rule.filter.matches(latest, state) =>
+            {
+                rule.expires(latest, state, calendar)
+            }
+            VersionState::DeleteMarker { .. } => self.due_after_marker(latest.key, latest.modified, calendar),
+            _ => None,
+        }
+    }
+
+    /// Returns when a delete marker of this date deletes all versions of its key. As on MinIO, a filter on sizes does not exclude it.
+    pub(crate) fn due_after_marker(
+        &self,
+        key: &str,
+        date: Timestamp,
+        calendar: Calendar,
+    ) -> Option<Timestamp> {
+        let days = self.marker_days.filter(|_| self.rule.is_enabled && self.rule.filter.has_prefix(key))?;
+        Some(calendar.midnight(date, days))
     }
 }
 

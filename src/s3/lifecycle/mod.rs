@@ -10,7 +10,9 @@ use crate::base::Timestamp;
 pub use document::InvalidLifecycle;
 pub(crate) use document::RULES_MAX;
 pub use document::read;
+pub(crate) use document::read_with_keys;
 pub use document::write;
+pub(crate) use document::write_with_keys;
 pub use due::Action;
 pub use due::Calendar;
 pub use due::ScheduledAction;
@@ -73,6 +75,17 @@ pub struct LifecycleRule {
     pub noncurrent_transitions: Vec<NoncurrentTransition>,
 }
 
+/// The actions of a rule that delete a key with all its versions. They are extensions of MinIO.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct KeyExpiration {
+    /// The rest of the rule. The actions only apply while the bucket has exactly this rule.
+    pub(crate) rule: LifecycleRule,
+    /// `ExpiredObjectAllVersions`: the expiration of the current version deletes all versions.
+    pub(crate) all_versions: bool,
+    /// `DelMarkerExpiration`: number of days after which a delete marker that is the latest version deletes all versions.
+    pub(crate) marker_days: Option<u32>,
+}
+
 /// Filter of a rule. An object matches if it meets all conditions.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Filter {
@@ -114,7 +127,7 @@ pub enum Expiration {
 /// When noncurrent versions go.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Noncurrent {
-    /// Number of days after a newer version replaced the version.
+    /// Number of days after a newer version replaced the version. It is 0 if the rule only limits the number of versions.
     pub days: u32,
     /// Number of newest noncurrent versions to keep.
     pub keep: Option<u32>,

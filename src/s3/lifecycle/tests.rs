@@ -206,3 +206,30 @@ fn unknown_elements_in_a_filter_are_rejected() {
     }
     assert!(with(&format!("<Prefix>tmp/</Prefix><And>{tag}{tag}</And>")).is_err());
 }
+
+#[test]
+fn the_actions_of_minio_are_returned_unchanged() {
+    let document = |actions: &str| {
+        format!(
+            "<LifecycleConfiguration><Rule><ID>r</ID><Filter></Filter><Status>Enabled</Status>{actions}</Rule></LifecycleConfiguration>"
+        )
+    };
+    for actions in [
+        "<Expiration><Days>3</Days><ExpiredObjectAllVersions>true</ExpiredObjectAllVersions></Expiration>",
+        "<DelMarkerExpiration><Days>4</Days></DelMarkerExpiration>",
+        "<NoncurrentVersionExpiration><NewerNoncurrentVersions>3</NewerNoncurrentVersions></NoncurrentVersionExpiration>",
+    ] {
+        let (lifecycle, keys) = read_with_keys(document(actions).as_bytes(), String::new).unwrap();
+        let written = String::from_utf8(write_with_keys(&lifecycle, &keys)).unwrap();
+        assert!(written.contains(&format!("</Status>{actions}</Rule>")), "{written}");
+    }
+    for actions in [
+        "<Expiration><Date>2030-01-01T00:00:00Z</Date><ExpiredObjectAllVersions>true</ExpiredObjectAllVersions></Expiration>",
+        "<DelMarkerExpiration><Days>0</Days></DelMarkerExpiration>",
+        "<DelMarkerExpiration/>",
+        "<NoncurrentVersionExpiration/>",
+        "<Expiration><Days>3</Days></Expiration><AllVersionsExpiration><Days>3</Days></AllVersionsExpiration>",
+    ] {
+        assert!(read(document(actions).as_bytes(), String::new).is_err(), "{actions}");
+    }
+}

@@ -16,6 +16,8 @@ use crate::sys::disk::FileSystem;
 use crate::sys::disk::RealDisk;
 use crate::sys::disk::Space;
 use crate::sys::disk::check_writable;
+use crate::sys::disk::danger_inside;
+use crate::sys::disk::minio_data_around;
 use crate::volume::has_free_space;
 
 /// A disk with less than this part of its space or inodes free is nearly full: one tenth.
@@ -28,6 +30,7 @@ pub(super) fn examine(config: &Config, is_running: bool) -> Vec<Diagnosis> {
     if !is_running {
         found.extend(examine_start(config, &paths));
     }
+    found.extend(paths.iter().filter_map(|path| examine_place(path)));
     let systems: Vec<(&PathBuf, FileSystem)> =
         paths.iter().filter_map(|path| Some((path, FileSystem::observe(path).ok()?))).collect();
     for (number, (path, system)) in systems.iter().enumerate() {
@@ -72,6 +75,15 @@ fn examine_start(config: &Config, paths: &[PathBuf]) -> Vec<Diagnosis> {
         }
     }
     found
+}
+
+fn examine_place(path: &Path) -> Option<Diagnosis> {
+    let problem = format!("{} {}", path.display(), danger_inside(&minio_data_around(path)?));
+    Some(Diagnosis::error(
+        "volumes",
+        problem,
+        "use a directory outside of it, and move the volume there (docs/import.md)",
+    ))
 }
 
 fn examine_file_system(path: &Path, system: &FileSystem) -> Option<Diagnosis> {

@@ -41,6 +41,10 @@ impl Store {
     /// Returns an event for each target that a notification rule names.
     pub(super) fn events_of(&self, source: &EventSource<'_>) -> Result<Vec<DetailedEvent>, Error> {
         let EventSource { bucket, key, name, cause, content, version } = *source;
+        // The source of an import has sent the event when the change happened there.
+        if cause.original().is_some_and(|original| original.is_import) {
+            return Ok(Vec::new());
+        }
         let (rules, listeners) =
             (bucket.shared::<BucketNotifications>()?, bucket.shared::<BucketListeners>()?);
         let mut matching: Vec<RuleMatch<'_>> =

@@ -15,6 +15,7 @@ use crate::meta::Stored;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records;
+use crate::meta::records::BucketKeyExpirations;
 use crate::meta::records::BucketLifecycle;
 use crate::meta::records::Configuration as _;
 use crate::meta::records::LifecycleTask;
@@ -73,9 +74,11 @@ impl<'a> Outbox<'a> {
     ) -> Result<(), Error> {
         let (bucket, key) = (versioned_key.bucket(), versioned_key.key.as_str());
         let Some(lifecycle) = bucket.shared::<BucketLifecycle>()? else { return Ok(()) };
-        if let Some(at) =
-            lifecycle.0.first_due_for_versions(key, self.store.calendar(), self.store.clock.now())
-        {
+        let (calendar, now) = (self.store.calendar(), self.store.clock.now());
+        let keys = bucket.shared::<BucketKeyExpirations>()?;
+        let markers =
+            keys.iter().flat_map(|keys| &keys.0).filter_map(|rule| rule.due_after_marker(key, now, calendar));
+        if let Some(at) = markers.chain(lifecycle.0.first_due_for_versions(key, calendar, now)).min() {
             put_task(transaction, (at, bucket.id, key), &bucket.name);
         }
         Ok(())
@@ -107,8 +110,9 @@ impl<'a> Outbox<'a> {
         before: &records::Bucket,
         after: &records::Bucket,
     ) {
-        let rules = |bucket: &records::Bucket| bucket.documents.get(BucketLifecycle::SUB_RESOURCE).cloned();
-        if rules(after).is_some() && rules(after) != rules(before) {
+        let names = [BucketLifecycle::SUB_RESOURCE, BucketKeyExpirations::SUB_RESOURCE];
+        let has_changed = names.iter().any(|name| after.documents.get(*name) != before.documents.get(*name));
+        if has_changed && after.documents.contains_key(BucketLifecycle::SUB_RESOURCE) {
             let at = self.store.clock.now().plus(SCAN_DELAY.min(self.store.calendar().day / 4));
             put_task(transaction, (at, after.id, ""), &after.name);
         }

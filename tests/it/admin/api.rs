@@ -62,6 +62,7 @@ fn all_readable_resources_match_their_description() {
         let name = job["name"].as_str().unwrap();
         assert_eq!(api.get(&format!("/admin/v1/jobs/{name}"))["name"], name);
     }
+    assert_eq!(api.get("/admin/v1/space")["volumes"].as_array().unwrap().len(), 3);
     let redundancy = api.get("/admin/v1/redundancy");
     assert_eq!((&redundancy["replicas"], &redundancy["queued"]), (&3.into(), &0.into()));
     assert_eq!(api.get("/admin/v1/status")["redundancy"]["replicas"], 3);

@@ -45,3 +45,17 @@ fn lifecycle_rules_can_be_previewed() {
     assert_eq!(preview("photos", &json!({"configuration": "<Rules/>"})).status, 400);
     assert_eq!(preview("photos", &json!({"days": 40_000})).status, 400);
 }
+
+#[test]
+fn a_bucket_remembers_the_source_of_its_import() {
+    let (listener, fixture) = TestListener::with_identities();
+    tokio::runtime::Runtime::new().unwrap().block_on(fixture.bucket("photos"));
+    let path = "/admin/v1/buckets/photos/import-source";
+    assert_eq!(listener.get(path).json(), json!({"source": null}));
+    for source in [json!({"source": "http://minio:9000"}), json!({"source": null})] {
+        assert_eq!(listener.send_json("PUT", path, &source).status, 200);
+        assert_eq!(listener.get(path).json(), source);
+    }
+    assert_eq!(listener.send_json("PUT", path, &json!({"source": "x".repeat(301)})).status, 400);
+    assert_eq!(listener.get("/admin/v1/buckets/none/import-source").status, 404);
+}

@@ -16,8 +16,8 @@ const MINIMUM_SIZE: &str = "x-amz-transition-default-minimum-object-size";
 
 pub(super) async fn get_lifecycle(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
     let bucket = authorized.bucket()?;
-    let rules = bucket::lifecycle::get(&authorized.call, &bucket).await?;
-    let mut reply = Reply::document(lifecycle::write(&rules));
+    let (rules, keys) = bucket::lifecycle::get_with_keys(&authorized.call, &bucket).await?;
+    let mut reply = Reply::document(lifecycle::write_with_keys(&rules, &keys));
     reply.set(MINIMUM_SIZE, rules.minimum.name());
     Ok(reply)
 }

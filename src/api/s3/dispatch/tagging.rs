@@ -11,7 +11,6 @@ use crate::http::reply::Reply;
 use crate::ops::bucket;
 use crate::ops::object;
 use crate::s3::tagging::BUCKET_TAGS_MAX;
-use crate::s3::tagging::OBJECT_TAGS_MAX;
 
 pub(super) async fn put_bucket_tags(input: RequestWithDocument<'_>) -> ReplyResult {
     let tags = access::new_tags(&input.document, BUCKET_TAGS_MAX)?;
@@ -39,7 +38,7 @@ pub(super) async fn get_object_tags(authorized: &AuthorizedRequest<'_>) -> Reply
 }
 
 pub(super) async fn put_object_tags(input: RequestWithDocument<'_>) -> ReplyResult {
-    let tags = access::new_tags(&input.document, OBJECT_TAGS_MAX)?;
+    let tags = access::new_object_tags(input.request, &input.document)?;
     let version = object::tagging::put(&input.context, &input.object()?, &tags).await?;
     Ok(Reply::empty(StatusCode::OK).of_version(version))
 }

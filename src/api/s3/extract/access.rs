@@ -68,8 +68,17 @@ pub fn ownership(request: &Request<'_>) -> Result<Option<ObjectOwnership>, Error
 /// Parses the tags of a new object from `x-amz-tagging`.
 pub fn tags(source: &impl Source) -> Result<Tags, Error> {
     match source.single_value("x-amz-tagging")? {
+        Some(text) if source.copies_original() => Ok(tagging::of_copy(&text)?),
         Some(text) => Ok(tagging::of_new_object(&text)?),
         None => Ok(Tags::new()),
+    }
+}
+
+/// Parses the tags that PutObjectTagging sets.
+pub fn new_object_tags(request: &Request<'_>, document: &[u8]) -> Result<Tags, Error> {
+    match request.copies_original() {
+        true => Ok(tagging::checked_of_copy(document::tagging(document)?)?),
+        false => new_tags(document, tagging::OBJECT_TAGS_MAX),
     }
 }
 

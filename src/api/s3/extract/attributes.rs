@@ -36,6 +36,10 @@ pub trait Source {
     fn single_value(&self, name: &'static str) -> Result<Option<Cow<'_, str>>, Error>;
     /// Iterates over all names, in lower case. A name that was sent twice can occur twice.
     fn names(&self) -> impl Iterator<Item = &str>;
+    /// Returns whether the request copies a version of another server. It then needs a permission of replication.
+    fn copies_original(&self) -> bool {
+        false
+    }
 }
 
 impl Source for Request<'_> {
@@ -49,6 +53,12 @@ impl Source for Request<'_> {
 
     fn names(&self) -> impl Iterator<Item = &str> {
         Request::names(self)
+    }
+
+    fn copies_original(&self) -> bool {
+        // CopyObject ignores the original.
+        let has = |wanted| Request::names(self).any(|name| name == wanted);
+        has(ORIGINAL_HEADER) && !has("x-amz-copy-source")
     }
 }
 

@@ -5,6 +5,7 @@ use crate::base::Timestamp;
 use crate::s3::lifecycle::Expiration;
 use crate::s3::lifecycle::Filter;
 use crate::s3::lifecycle::FilterForm;
+use crate::s3::lifecycle::KeyExpiration;
 use crate::s3::lifecycle::LifecycleConfiguration;
 use crate::s3::lifecycle::LifecycleRule;
 use crate::s3::lifecycle::MinimumSize;
@@ -29,6 +30,8 @@ stored! {
         transitions: Vec<Transition>,
         noncurrent_transitions: Vec<NoncurrentTransition>,
     }
+
+    struct KeyExpiration { rule: LifecycleRule, all_versions: bool, marker_days: Option<u32> }
 
     struct Filter {
         form: FilterForm,

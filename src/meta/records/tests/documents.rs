@@ -9,6 +9,7 @@ use crate::s3::cors::CorsRule;
 use crate::s3::lifecycle::Expiration;
 use crate::s3::lifecycle::Filter;
 use crate::s3::lifecycle::FilterForm;
+use crate::s3::lifecycle::KeyExpiration;
 use crate::s3::lifecycle::LifecycleConfiguration;
 use crate::s3::lifecycle::LifecycleRule;
 use crate::s3::lifecycle::MinimumSize;
@@ -64,6 +65,18 @@ fn lifecycle_rules() {
         01                                          ; minimum size
     ";
     assert_document(&BucketLifecycle(configuration), "lifecycle", 2, expected);
+}
+
+#[test]
+fn actions_that_delete_keys_and_the_source_of_an_import() {
+    let key = KeyExpiration { rule: LifecycleRule::default(), all_versions: true, marker_days: Some(7) };
+    let expected = "
+        01                                          ; number of rules
+        00 00 00 00 00 00 00 00 00 00 00 00         ; the default rule
+        01 01 07                                    ; all_versions, marker_days
+    ";
+    assert_document(&BucketKeyExpirations(vec![key]), "key-expirations", 1, expected);
+    assert_document(&BucketImportSource("id".to_owned()), "import-source", 1, "02 'id'");
 }
 
 #[test]

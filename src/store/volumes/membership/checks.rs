@@ -10,6 +10,8 @@ use crate::base::VolumeId;
 use crate::meta::Role;
 use crate::store::Volumes;
 use crate::store::volumes::local::VolumeMap;
+use crate::sys::disk::danger_inside;
+use crate::sys::disk::minio_data_around;
 use crate::sys::machine;
 use crate::volume::Roster;
 use crate::volume::Volume;
@@ -47,6 +49,9 @@ impl Membership {
     /// added.
     pub(super) fn check_contents(&self, members: &VolumeMap, path: &Path) -> Result<bool, MembershipError> {
         let refused = |reason: String| MembershipError::Path { path: path.to_owned(), reason };
+        if let Some(minio) = minio_data_around(path) {
+            return Err(refused(format!("it {}", danger_inside(&minio))));
+        }
         let names = match self.disk.list(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(false),
             listed => listed.map_err(|error| refused(error.to_string()))?,

@@ -44,6 +44,7 @@ use crate::store::blocking::ThreadPool;
 use crate::sys::clock::Clock;
 use crate::sys::disk::Disk;
 use crate::sys::disk::RealDisk;
+use crate::sys::disk::danger_inside;
 use crate::sys::entropy::Entropy;
 use crate::sys::metrics::Metrics;
 use crate::volume::Roster;
@@ -192,6 +193,25 @@ impl<'a> Volumes<'a> {
         let mut volumes = service.membership.status();
         volumes.iter_mut().for_each(|volume| volume.copies = self.store.maintenance().copies_on(volume.id));
         volumes
+    }
+
+    /// Returns the device number of a volume's file system; `None` if it is unknown or the volume is absent.
+    pub(crate) fn device(self, id: VolumeId) -> Option<String> {
+        self.store.local_volumes.members().slot(id)?.volume()?.device().map(str::to_owned)
+    }
+
+    /// Returns a sentence for each volume that lay inside the data of a MinIO server when it was opened.
+    pub(crate) fn inside_minio(self) -> Vec<String> {
+        let members = self.store.local_volumes.members();
+        let present = members.slots().iter().filter_map(|slot| slot.volume());
+        let dangers = present.filter_map(|volume| {
+            let danger = danger_inside(volume.minio_around()?);
+            Some(format!(
+                "the volume {} {danger}: stop the server and move the volume",
+                volume.root().display()
+            ))
+        });
+        dangers.collect()
     }
 
     /// Returns the ids of all volumes of the deployment, also of absent ones.

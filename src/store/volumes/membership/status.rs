@@ -44,7 +44,7 @@ impl VolumeHealth {
     }
 
     /// Returns whether the volume can be read and written.
-    pub(super) const fn is_usable(self) -> bool {
+    pub(crate) const fn is_usable(self) -> bool {
         matches!(self, Self::Healthy | Self::Suspect)
     }
 }

@@ -1,0 +1,78 @@
+//! Endpoints that `holdall import` needs: the space on the volumes, and the source of each imported bucket.
+
+use actix_web::HttpResponse;
+use actix_web::http::StatusCode;
+use serde::Deserialize;
+use serde::Serialize;
+
+use super::body;
+use super::endpoints::Operation;
+use super::error::AdminError;
+use super::handler::AdminRequest;
+use super::handler::json;
+use super::identity::percent_decode;
+use crate::store::VolumeState;
+use crate::store::VolumeStatus;
+
+/// Maximum length of the name of a source. It is enough for a URL with the longest host name.
+const SOURCE_BYTES_MAX: usize = 300;
+
+/// The volumes that take new data. Shared mode has none.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct WritableVolumes {
+    pub(crate) volumes: Vec<VolumeSpace>,
+}
+
+/// Space on the file system of a volume.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct VolumeSpace {
+    pub(crate) path: String,
+    /// `MAJOR:MINOR`. Volumes with the same device share their space.
+    pub(crate) device: Option<String>,
+    pub(crate) capacity_bytes: u64,
+    pub(crate) available_bytes: u64,
+    /// `true` if the volume has a replica of the metadata.
+    pub(crate) has_metadata: bool,
+}
+
+/// The server from which a bucket was imported.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct BucketSource {
+    pub(crate) source: Option<String>,
+}
+
+/// Handles a request to one of these endpoints.
+pub(super) async fn handle(request: &AdminRequest<'_>) -> Result<HttpResponse, AdminError> {
+    if request.operation == Operation::GetSpace {
+        return Ok(json(StatusCode::OK, &space(request)));
+    }
+    let (service, bucket) = (request.state.backend.identities()?, percent_decode(request.parameter)?);
+    if request.operation == Operation::SetImportSource {
+        let BucketSource { source } = body::parse(&request.body)?;
+        if source.as_ref().is_some_and(|source| source.len() > SOURCE_BYTES_MAX) {
+            return Err(AdminError::invalid(format!(
+                "source must not have more than {SOURCE_BYTES_MAX} bytes"
+            )));
+        }
+        service.set_import_source(&bucket, source.as_deref()).await?;
+    }
+    Ok(json(StatusCode::OK, &BucketSource { source: service.import_source(&bucket).await? }))
+}
+
+fn space(request: &AdminRequest<'_>) -> WritableVolumes {
+    let Some(store) = request.state.store.upgrade() else { return WritableVolumes::default() };
+    let space = |volume: VolumeStatus| {
+        Some(VolumeSpace {
+            path: volume.path.display().to_string(),
+            device: store.volumes().device(volume.id),
+            capacity_bytes: volume.capacity_bytes,
+            available_bytes: volume.available_bytes?,
+            has_metadata: volume.metadata.is_some(),
+        })
+    };
+    let takes_data = |volume: &VolumeStatus| volume.state == VolumeState::Active && volume.health.is_usable();
+    WritableVolumes {
+        volumes: store.volumes().list().into_iter().filter(takes_data).filter_map(space).collect(),
+    }
+}

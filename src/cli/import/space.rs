@@ -1,0 +1,94 @@
+//! Prints how much space an import needs and how much there is, and refuses what does not fit.
+
+use std::net::IpAddr;
+
+use anyhow::bail;
+
+use super::Sides;
+use crate::api::admin::import::VolumeSpace;
+use crate::api::admin::import::WritableVolumes;
+use crate::api::admin::wire::Redundancy;
+use crate::cli::human;
+use crate::cli::remote::AdminClient;
+use crate::cli::terminal::say;
+use crate::client::Uri;
+use crate::import::minio_deployment::MinioDeployment;
+use crate::import::space::Shortage;
+use crate::import::space::SpaceNeed;
+
+/// Advice for the operator if the space is not enough.
+const ADVICE: &str = "Nothing was copied. Add volumes, use fewer copies, or move one bucket after the other (docs/import.md). \
+                      --ignore-space begins anyway";
+
+/// Prints the estimate.
+///
+/// # Errors
+/// The import does not fit, or would fill a disk of the old server.
+pub(super) fn check(
+    admin: &mut AdminClient,
+    need: SpaceNeed,
+    sides: &Sides,
+    deployment: Option<&MinioDeployment>,
+) -> anyhow::Result<()> {
+    let (volumes, copies) = match read(admin) {
+        Ok(read) => read,
+        Err(reason) => {
+            say!(
+                "Space: needs {} for each copy. The free space is unknown: {reason}",
+                human::size(need.bytes())
+            );
+            return Ok(());
+        }
+    };
+    let is_shared = |volume: &VolumeSpace| match deployment {
+        Some(minio) => {
+            volume.device.as_ref().is_some_and(|device| minio.uses(device, volume.available_bytes))
+        }
+        None => is_same_machine(&sides.source.concat(), &sides.to),
+    };
+    let estimate = need.estimate(&volumes, copies, is_shared);
+    let (needed, free) = (human::size(estimate.needed), human::size(estimate.free));
+    let beside = match (estimate.is_shared, deployment) {
+        (false, _) => "",
+        (true, Some(_)) => " The source uses the same disks, so a reserve for it is not counted.",
+        (true, None) => " The source may use the same disks, so a reserve for it is not counted.",
+    };
+    say!(
+        "Space: needs {needed} with {}, and {free} are free.{beside}",
+        human::count(copies, "copy", "copies")
+    );
+    match estimate.shortage {
+        None => Ok(()),
+        Some(Shortage::Volumes) if estimate.needed <= estimate.free => {
+            bail!(
+                "the space is not enough: each copy needs a volume of its own, and too few have room. {ADVICE}"
+            )
+        }
+        Some(Shortage::Volumes) => bail!("the space is not enough. {ADVICE}"),
+        Some(Shortage::OldServer(path)) => {
+            bail!("the import would fill the disk of {path}, and the old server needs space there. {ADVICE}")
+        }
+    }
+}
+
+/// Returns the volumes and the number of copies.
+fn read(admin: &mut AdminClient) -> anyhow::Result<(Vec<VolumeSpace>, u64)> {
+    let WritableVolumes { volumes } = admin.get("/admin/v1/space")?;
+    if volumes.is_empty() {
+        bail!(
+            "this server has no volumes that take data. In shared mode, look at its part store and its database."
+        );
+    }
+    Ok((volumes, admin.get::<Redundancy>("/admin/v1/redundancy")?.replicas))
+}
+
+/// Returns whether two URLs name one machine. Folders do not, because no server writes to them.
+fn is_same_machine(source: &str, target: &str) -> bool {
+    let host = |url: &str| {
+        let uri = url.parse::<Uri>().ok().filter(|uri| uri.scheme().is_some())?;
+        let host = uri.host()?.trim_matches(['[', ']']);
+        let is_loopback = host.parse().is_ok_and(|address: IpAddr| address.is_loopback());
+        Some(if is_loopback { "localhost".to_owned() } else { host.to_ascii_lowercase() })
+    };
+    host(source).is_some_and(|source| Some(source) == host(target))
+}

@@ -1,0 +1,31 @@
+//! Finds the data directory of a MinIO server above a path.
+
+use std::path::Component;
+use std::path::Path;
+use std::path::PathBuf;
+
+/// Name of the directory in which MinIO keeps its own data.
+pub(crate) const MINIO: &str = ".minio.sys";
+
+/// Returns the directory of MinIO that contains a path, which need not exist. MinIO takes everything in there for buckets. The path
+/// counts as it is written, and with its symbolic links resolved.
+pub(crate) fn minio_data_around(path: &Path) -> Option<PathBuf> {
+    let resolved = path.ancestors().find_map(|existing| {
+        Some(std::fs::canonicalize(existing).ok()?.join(path.strip_prefix(existing).ok()?))
+    });
+    let written = Some(path).filter(|path| path.components().all(|part| part != Component::ParentDir));
+    let mut above = written.into_iter().chain(resolved.as_deref()).flat_map(|path| path.ancestors().skip(1));
+    above.find(|directory| directory.join(MINIO).is_dir()).map(Path::to_owned)
+}
+
+/// Returns the danger for a volume inside a directory of MinIO.
+pub(crate) fn danger_inside(minio: &Path) -> String {
+    format!(
+        "lies inside {}, the data of a MinIO server. MinIO takes it for a bucket, and deletes it together with its buckets",
+        minio.display()
+    )
+}
+
+#[cfg(test)]
+#[path = "minio_data_tests.rs"]
+mod tests;
