@@ -63,6 +63,7 @@ async fn add_rows(
     if let Some(store) = request.state.store.upgrade() {
         reasons.extend(events_without_target(&store, event_targets).await?);
         reasons.extend(lost_events(&store).await?);
+        reasons.extend(store.volumes().inside_minio());
     }
     let targets = report(request, backend.replication(ReplicationCommand::List).await?).await?.targets;
     reasons.extend(targets.into_iter().flat_map(|target| target.problems));

@@ -1,7 +1,10 @@
 //! `holdall import`: moves the data of another server here.
 
+mod buckets;
+mod leftovers;
 mod progress;
 mod rights;
+mod space;
 mod verify;
 
 use std::io::BufRead as _;
@@ -19,11 +22,8 @@ use super::human;
 use super::job::parse_rate;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;
-use crate::api::admin::wire::Bucket;
-use crate::api::admin::wire::Quota;
 use crate::auth::Secret;
 use crate::auth::sign::Credentials;
-use crate::auth::sign::encoded;
 use crate::cli::terminal::say;
 use crate::client::S3Endpoint;
 use crate::config;
@@ -31,6 +31,7 @@ use crate::iam::import::entry::ImportStep;
 use crate::import::copy::Copier;
 use crate::import::disk_source::DiskSource;
 use crate::import::s3_source::S3Source;
+use crate::import::server::RequestError;
 use crate::import::server::Server;
 use crate::import::source::SourceBucket;
 use crate::import::sources::Source;
@@ -38,7 +39,7 @@ use crate::jobs::Bandwidth;
 use crate::sys::clock::SystemClock;
 use crate::sys::disk::read_text_file;
 
-use progress::Totals;
+use buckets::BucketImport;
 use rights::Rights;
 
 /// Move the data of MinIO or another S3 server here
@@ -48,9 +49,10 @@ use rights::Rights;
     subcommand_negates_reqs = true,
     after_help = "\
 Copies identities with their secrets, buckets with their settings, and all versions of all objects with
-their ids, dates and ETags. First it lists what does not fit, and asks. Clients can go on writing to the
-old server: passes are repeated until nothing is new. After an interruption, run the same command again.
-Without --delete, what is deleted on the old server stays here.
+their ids, dates and ETags. First it checks the space, lists what does not fit, and asks. Clients can go on
+writing to the old server: passes are repeated until nothing is new. After an interruption, run the same
+command again. Without --delete, what is deleted on the old server stays here. The exit code is 1 if
+anything did not arrive.
 
 Examples:
   holdall import http://minio:9000 --access-key admin --secret-key-env MINIO_ROOT_PASSWORD
@@ -74,6 +76,9 @@ pub(super) struct ImportArgs {
     /// Delete imported versions and identities here that were deleted on the old server. Do not use this after you empty the old server
     #[arg(long)]
     delete: bool,
+    /// Begin although the estimate says that the space is not enough
+    #[arg(long)]
+    ignore_space: bool,
     /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
@@ -122,6 +127,9 @@ struct Sides {
     /// Only this bucket; can be given more than once
     #[arg(long = "bucket", value_name = "NAME")]
     buckets: Vec<String>,
+    /// Do not search a running MinIO for keys that it does not list, such as a/b beside a
+    #[arg(long)]
+    skip_hidden: bool,
 }
 
 /// Runs `holdall import`.
@@ -132,7 +140,7 @@ pub(super) fn run(args: &ImportArgs) -> anyhow::Result<()> {
     let system = actix_rt::System::new();
     if let Some(Command::Verify { sides, objects_only }) = &args.command {
         let copier = system.block_on(sides.connect(&args.remote, 0, false))?;
-        let objects = system.block_on(verify::run(&copier, &sides.buckets));
+        let objects = system.block_on(verify::run(&copier, sides));
         let rights =
             if *objects_only { Ok(()) } else { rights::verify(&system, &copier, sides, &args.remote) };
         return objects.and(rights);
@@ -149,39 +157,19 @@ pub(super) fn run(args: &ImportArgs) -> anyhow::Result<()> {
     if !args.objects_only {
         system.block_on(rights.read_identities(&copier.source, &args.sides));
     }
-    let totals = system.block_on(Totals::of(&copier, &buckets))?;
-    say!("{totals}");
-    print_list("Read this first:", &copier.source.warnings());
-    if !is_confirmed(args, &buckets, &rights) {
+    let mut admin = AdminClient::new(&args.remote)?;
+    let mut import = BucketImport::prepare(&system, &copier, args, &mut buckets, &mut admin)?;
+    if !is_confirmed(args, import.problems().into_iter().chain(rights.problems()).collect()) {
         bail!("nothing was copied; confirm with --yes");
     }
-    buckets.retain(SourceBucket::has_valid_name);
-    let mut admin = AdminClient::new(&args.remote)?;
-    let mut refused = Vec::new();
     rights.import_identities(&mut admin, args.delete)?;
-    for bucket in buckets.iter().filter(|_| !args.objects_only) {
-        refused.extend(system.block_on(bucket.create(&copier.target))?);
-    }
+    import.create(&mut buckets, &mut admin)?;
     if !args.objects_only {
         let step = if args.delete { ImportStep::Delete } else { ImportStep::Disable };
-        system.block_on(rights.check_buckets(&copier.target, &buckets, step))?;
+        system.block_on(rights.check_buckets(&copier, &buckets, step))?;
     }
-    let failures = system.block_on(progress::passes(&copier, &buckets, &totals))?;
-    for bucket in buckets.iter().filter(|_| !args.objects_only) {
-        refused.extend(system.block_on(bucket.finish(&copier.target))?);
-        if let Some(bytes) = bucket.quota {
-            let path = format!("/admin/v1/buckets/{}/quota", encoded(&bucket.name));
-            let quota = Quota { bytes: Some(bytes), ..Quota::default() };
-            let set = admin.change::<Bucket>("PUT", &path, Some(&quota));
-            refused.extend(set.err().map(|error| format!("{}: quota: {error}", bucket.name)));
-        }
-    }
-    print_list("Not accepted here:", &refused);
-    let rights = rights.report();
-    match failures {
-        0 => rights,
-        count => bail!("{} could not be copied", human::count(count, "version", "versions")),
-    }
+    let objects = import.copy(&buckets, &mut admin);
+    objects.and(rights.report())
 }
 
 impl Sides {
@@ -218,7 +206,13 @@ impl Sides {
         let credentials =
             Credentials { access_key, secret: Secret::new(secret), region: self.source_region.clone() };
         let server = Server::new(connection(url, credentials)?, Arc::clone(clock) as _);
-        Ok(S3Source::connect(Rc::new(server)).await?)
+        let server = Rc::new(server);
+        match (S3Source::connect(Rc::clone(&server)).await, self.buckets.first()) {
+            (Err(RequestError::Refused { .. }), Some(bucket)) => {
+                Ok(S3Source::connect_through(server, bucket).await?)
+            }
+            (connected, _) => Ok(connected?),
+        }
     }
 }
 
@@ -241,18 +235,15 @@ fn connection(url: &str, credentials: Credentials) -> anyhow::Result<S3Endpoint>
 
 /// Returns the buckets of the source that are copied.
 async fn chosen_buckets(copier: &Copier, names: &[String]) -> anyhow::Result<Vec<SourceBucket>> {
-    let mut buckets = copier.source.buckets().await?;
+    let buckets = copier.source.named_buckets(names).await?;
     if let Some(missing) = names.iter().find(|name| !buckets.iter().any(|bucket| bucket.name == **name)) {
         bail!("the source has no bucket {missing}");
     }
-    buckets.retain(|bucket| names.is_empty() || names.contains(&bucket.name));
     Ok(buckets)
 }
 
 /// Shows what does not fit, and asks whether to begin.
-fn is_confirmed(args: &ImportArgs, buckets: &[SourceBucket], rights: &Rights) -> bool {
-    let mut problems: Vec<String> = buckets.iter().flat_map(SourceBucket::problems).collect();
-    problems.extend(rights.problems());
+fn is_confirmed(args: &ImportArgs, mut problems: Vec<String>) -> bool {
     problems.push("objects with SSE-C can only be read by those who have their keys".to_owned());
     problems.push("unfinished multipart uploads cannot be read".to_owned());
     print_list("What does not fit:", &problems);

@@ -29,7 +29,6 @@ use crate::import::identity_entries::marked;
 use crate::import::s3_source::ServerKind;
 use crate::import::server::Request;
 use crate::import::server::RequestError;
-use crate::import::server::Server;
 use crate::import::server::persist;
 use crate::import::source::SourceBucket;
 use crate::import::sources::Source;
@@ -222,10 +221,11 @@ impl Rights {
     /// has in this form. With `Delete`, it deletes any policy of a bucket that has none at the source.
     pub(super) async fn check_buckets(
         &mut self,
-        here: &Server,
+        copier: &Copier,
         buckets: &[SourceBucket],
         step: ImportStep,
     ) -> Result<(), RequestError> {
+        let here = &copier.target;
         let read = |text: &[u8]| serde_json::from_slice::<Value>(text).ok().map(minio::normalized);
         for SourceBucket { name, settings, .. } in buckets.iter().filter(|bucket| bucket.has_valid_name()) {
             let request = |method| Request::new(method, name, "").with("policy", "");
@@ -236,6 +236,10 @@ impl Rights {
             let wanted =
                 settings.iter().find(|(setting, _)| setting == "policy").and_then(|(_, text)| read(text));
             if current == wanted {
+                continue;
+            }
+            if wanted.is_none() && !copier.source.proves_absence(name, "policy") {
+                self.only_here.push(format!("the policy of the bucket {name}, unless the source hides its own"));
                 continue;
             }
             let is_imported = current.as_ref().is_some_and(|policy| policy.get(minio::DIALECT).is_some());
@@ -287,7 +291,7 @@ pub(super) fn verify(
 ) -> anyhow::Result<()> {
     let mut buckets = system.block_on(chosen_buckets(copier, &sides.buckets))?;
     let mut rights = Rights::new(&copier.source, sides, &mut buckets);
-    system.block_on(rights.check_buckets(&copier.target, &buckets, ImportStep::Compare))?;
+    system.block_on(rights.check_buckets(copier, &buckets, ImportStep::Compare))?;
     if sides.buckets.is_empty() {
         system.block_on(rights.read_identities(&copier.source, sides));
         rights.compare_identities(&mut AdminClient::new(remote)?)?;
