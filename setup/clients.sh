@@ -152,6 +152,7 @@ need() { # need SUITE: what the suite of this name calls
     replication) python_clients; moto_server; minio_server ;;
     import) python_clients; moto_server; minio_server ;;
     events | minio-client) python_clients; minio_client; minio_server ;;
+    directories) python_clients; minio_client; minio_server ;;
     restic) python_clients; go_toolchain; restic_client ;;
     console) node_packages console conformance/console; browser ;;
     console-lint) node_packages console conformance/console ;;

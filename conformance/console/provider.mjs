@@ -10,6 +10,8 @@ export class Provider {
   /** Questions by their code. @type {Map<string, URLSearchParams>} */
   codes = new Map();
   issuer = "";
+  /** Secret that clients must send in the form; empty for public clients. */
+  secret = "";
 
   static async start() {
     const provider = new Provider();
@@ -54,14 +56,16 @@ export class Provider {
 
   /** @param {URLSearchParams} form */
   token(form) {
+    if ((form.get("client_secret") ?? "") !== this.secret) return { error: "invalid_client" };
     const question = this.codes.get(form.get("code") ?? "");
     this.codes.delete(form.get("code") ?? "");
     const challenge = createHash("sha256").update(form.get("code_verifier") ?? "").digest("base64url");
-    if (!question || question.get("code_challenge") !== challenge || question.get("code_challenge_method") !== "S256") {
+    if (!question || question.get("code_challenge") !== challenge || question.get("code_challenge_method") !== "S256"
+      || question.get("redirect_uri") !== form.get("redirect_uri")) {
       return { error: "invalid_grant" };
     }
     const now = Math.floor(Date.now() / 1000);
-    const claims = { iss: this.issuer, sub: "u-17", aud: question.get("client_id"), iat: now, exp: now + 300, nonce: question.get("nonce"), preferred_username: "carla" };
+    const claims = { iss: this.issuer, sub: "u-17", aud: question.get("client_id"), iat: now, exp: now + 300, nonce: question.get("nonce"), preferred_username: "carla", policy: "readwrite" };
     const message = [{ alg: "RS256", typ: "JWT", kid: "one" }, claims].map((part) => encode(JSON.stringify(part))).join(".");
     return { id_token: `${message}.${createSign("RSA-SHA256").update(message).sign(this.key.privateKey).toString("base64url")}`, token_type: "Bearer" };
   }

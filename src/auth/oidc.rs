@@ -6,24 +6,34 @@
 
 use std::collections::HashMap;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use jsonwebtoken::Algorithm;
 use jsonwebtoken::DecodingKey;
-use jsonwebtoken::Validation;
-use jsonwebtoken::dangerous::insecure_decode_claims;
-use jsonwebtoken::decode;
-use jsonwebtoken::decode_header;
+use jsonwebtoken::crypto;
 use jsonwebtoken::jwk::AlgorithmParameters;
 use jsonwebtoken::jwk::EllipticCurve;
 use jsonwebtoken::jwk::Jwk;
 use jsonwebtoken::jwk::JwkSet;
 use jsonwebtoken::jwk::KeyAlgorithm;
 use jsonwebtoken::jwk::PublicKeyUse;
+use p521::ecdsa::Signature;
+use p521::ecdsa::VerifyingKey;
+use p521::ecdsa::signature::Verifier as _;
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::base::Timestamp;
 
 /// Maximum clock difference to the provider, in seconds.
 const SKEW_SECONDS: u64 = 60;
+
+/// Shortest client secret that can sign tokens, in bytes. One token is enough to guess a shorter one (RFC 7518, section 3.2).
+const SECRET_BYTES_MIN: usize = 32;
+
+/// Bytes of a coordinate on the curve P-521.
+const P521_BYTES: usize = 66;
 
 /// An ID token is invalid.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -51,10 +61,13 @@ pub enum IdTokenError {
 /// An ID token that is not verified yet.
 #[derive(Debug)]
 pub struct IdToken<'a> {
-    text: &'a str,
-    algorithm: Algorithm,
+    /// The parts that are signed.
+    message: &'a str,
+    signature: &'a str,
+    algorithm: TokenAlgorithm,
     key_id: Option<String>,
     issuer: String,
+    claims: HashMap<String, Value>,
 }
 
 /// Verified claims of a provider about a user.
@@ -79,14 +92,44 @@ impl KeySet {
     }
 }
 
+/// The first part of a token (RFC 7515).
+#[derive(Deserialize)]
+struct TokenHeader {
+    alg: String,
+    kid: Option<String>,
+    /// Extensions that a reader must understand. This one knows none.
+    crit: Option<Value>,
+}
+
+/// Algorithm of a signature.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum TokenAlgorithm {
+    Common(Algorithm),
+    /// ECDSA with P-521, which `jsonwebtoken` does not have.
+    Es512,
+}
+
+fn decode_part<T: DeserializeOwned>(part: &str) -> Option<T> {
+    serde_json::from_slice(&URL_SAFE_NO_PAD.decode(part).ok()?).ok()
+}
+
 impl<'a> IdToken<'a> {
     /// Parses a token without verifying it.
     pub fn parse(text: &'a str) -> Result<Self, IdTokenError> {
-        let header = decode_header(text).map_err(|_| IdTokenError::Malformed)?;
-        let claims: HashMap<String, Value> =
-            insecure_decode_claims(text).map_err(|_| IdTokenError::Malformed)?;
-        let issuer = claims.get("iss").and_then(Value::as_str).ok_or(IdTokenError::Malformed)?;
-        Ok(Self { text, algorithm: header.alg, key_id: header.kid, issuer: issuer.to_owned() })
+        let parse = || {
+            let (message, signature) = text.rsplit_once('.')?;
+            let (header, claims) = message.split_once('.')?;
+            let header = decode_part::<TokenHeader>(header).filter(|header| header.crit.is_none())?;
+            let algorithm = match header.alg.as_str() {
+                "ES512" => TokenAlgorithm::Es512,
+                "Ed25519" => TokenAlgorithm::Common(Algorithm::EdDSA),
+                name => TokenAlgorithm::Common(name.parse().ok()?),
+            };
+            let claims: HashMap<String, Value> = decode_part(claims)?;
+            let issuer = claims.get("iss")?.as_str()?.to_owned();
+            Some(Self { message, signature, algorithm, key_id: header.kid, issuer, claims })
+        };
+        parse().ok_or(IdTokenError::Malformed)
     }
 
     /// Returns the issuer that the token names.
@@ -103,39 +146,87 @@ impl<'a> IdToken<'a> {
     ) -> Result<Claims, IdTokenError> {
         let mut error = IdTokenError::UnknownKey;
         for key in keys.0.keys.iter().filter(|key| self.can_verify_with(key)) {
-            match self.verify_signature(key) {
-                Some(claims) => return check_claims(claims, audiences, now),
-                None => error = IdTokenError::Signature,
+            match self.is_signed_by(key) {
+                true => return check_claims(self.claims.clone(), audiences, now),
+                false => error = IdTokenError::Signature,
             }
         }
         Err(error)
     }
 
+    /// Like [`Self::verify`], for a provider that signs with the secret of the client.
+    pub(crate) fn verify_with_secret(
+        &self,
+        secret: &str,
+        audiences: &[String],
+        now: Timestamp,
+    ) -> Result<Claims, IdTokenError> {
+        use Algorithm as A;
+        let TokenAlgorithm::Common(algorithm @ (A::HS256 | A::HS384 | A::HS512)) = self.algorithm else {
+            return Err(IdTokenError::UnknownKey);
+        };
+        let key =
+            DecodingKey::from_secret(secret.as_bytes()).ok().filter(|_| secret.len() >= SECRET_BYTES_MIN);
+        match self.has_signature(&key.ok_or(IdTokenError::UnknownKey)?, algorithm) {
+            true => check_claims(self.claims.clone(), audiences, now),
+            false => Err(IdTokenError::Signature),
+        }
+    }
+
     /// Returns whether a key can have signed the token: it has the same id and fits the algorithm.
     fn can_verify_with(&self, key: &Jwk) -> bool {
+        use Algorithm as A;
+        use TokenAlgorithm::Common;
         let Jwk { common, algorithm } = key;
-        let fits = match algorithm {
-            AlgorithmParameters::RSA(_) => {
-                matches!(self.algorithm, Algorithm::RS256 | Algorithm::RS384 | Algorithm::RS512)
+        let fits = match (algorithm, self.algorithm) {
+            (AlgorithmParameters::RSA(_), Common(algorithm)) => {
+                matches!(algorithm, A::RS256 | A::RS384 | A::RS512 | A::PS256 | A::PS384 | A::PS512)
             }
-            AlgorithmParameters::EllipticCurve(curve) => matches!(
-                (&curve.curve, self.algorithm),
-                (EllipticCurve::P256, Algorithm::ES256) | (EllipticCurve::P384, Algorithm::ES384)
+            (AlgorithmParameters::EllipticCurve(key), algorithm) => matches!(
+                (&key.curve, algorithm),
+                (EllipticCurve::P256, Common(A::ES256))
+                    | (EllipticCurve::P384, Common(A::ES384))
+                    | (EllipticCurve::P521, TokenAlgorithm::Es512)
             ),
+            (AlgorithmParameters::OctetKeyPair(key), Common(A::EdDSA)) => key.curve == EllipticCurve::Ed25519,
             _ => false,
         };
-        fits && common.key_algorithm.is_none_or(|named| named == KeyAlgorithm::from(self.algorithm))
+        // `jsonwebtoken` does not know the names ES512 and Ed25519. The curves of these keys allow only one algorithm.
+        let is_named = |named: KeyAlgorithm| match self.algorithm {
+            TokenAlgorithm::Es512 => named == KeyAlgorithm::UNKNOWN_ALGORITHM,
+            Common(A::EdDSA) if named == KeyAlgorithm::UNKNOWN_ALGORITHM => true,
+            Common(algorithm) => named == KeyAlgorithm::from(algorithm),
+        };
+        fits && common.key_algorithm.is_none_or(is_named)
             && common.public_key_use.as_ref().is_none_or(|use_| *use_ == PublicKeyUse::Signature)
             && (self.key_id.is_none() || self.key_id == common.key_id)
     }
 
-    fn verify_signature(&self, key: &Jwk) -> Option<HashMap<String, Value>> {
-        let key = DecodingKey::from_jwk(key).ok()?;
-        let mut validation = Validation::new(self.algorithm);
-        // [`check_claims`] checks these, with a clock that tests can set.
-        (validation.validate_exp, validation.validate_aud) = (false, false);
-        validation.required_spec_claims.clear();
-        decode(self.text, &key, &validation).ok().map(|token| token.claims)
+    fn is_signed_by(&self, key: &Jwk) -> bool {
+        match (self.algorithm, &key.algorithm) {
+            (TokenAlgorithm::Common(algorithm), _) => {
+                DecodingKey::from_jwk(key).is_ok_and(|key| self.has_signature(&key, algorithm))
+            }
+            (TokenAlgorithm::Es512, AlgorithmParameters::EllipticCurve(key)) => {
+                self.verify_es512([&key.x, &key.y]).is_some()
+            }
+            (TokenAlgorithm::Es512, _) => false,
+        }
+    }
+
+    fn has_signature(&self, key: &DecodingKey, algorithm: Algorithm) -> bool {
+        crypto::verify(self.signature, self.message.as_bytes(), key, algorithm).unwrap_or(false)
+    }
+
+    fn verify_es512(&self, coordinates: [&str; 2]) -> Option<()> {
+        // An uncompressed point of SEC 1. Some providers leave out the zeros at the start of a coordinate.
+        let mut point = vec![4];
+        for coordinate in coordinates {
+            let bytes = URL_SAFE_NO_PAD.decode(coordinate).ok()?;
+            point.extend(std::iter::repeat_n(0, P521_BYTES.checked_sub(bytes.len())?).chain(bytes));
+        }
+        let signature = Signature::from_slice(&URL_SAFE_NO_PAD.decode(self.signature).ok()?).ok()?;
+        VerifyingKey::from_sec1_bytes(&point).ok()?.verify(self.message.as_bytes(), &signature).ok()
     }
 }
 
@@ -170,6 +261,11 @@ fn texts(claim: Option<&Value>) -> Vec<&str> {
 }
 
 impl Claims {
+    /// Returns the strings of a claim that is a string or a list of strings.
+    pub(crate) fn texts(&self, name: &str) -> Vec<&str> {
+        texts(self.all.get(name))
+    }
+
     /// Returns the claims as condition keys, such as `accounts.example.com:sub`. Included are strings,
     /// numbers, booleans, and the elements of lists.
     pub fn condition_keys(&self, provider: &str) -> Vec<(String, String)> {

@@ -49,7 +49,7 @@ fn verified(token: &str) -> Result<Claims, IdTokenError> {
 
 #[test]
 fn a_key_verifies_tokens_with_every_algorithm_that_fits_it() {
-    for algorithm in [Algorithm::RS256, Algorithm::RS384, Algorithm::RS512] {
+    for &algorithm in jsonwebtoken::AlgorithmFamily::Rsa.algorithms() {
         for key_id in ["r", ""] {
             let claims = verified(&token(algorithm, key_id, &rsa(), &claims())).unwrap();
             assert_eq!((claims.subject.as_str(), claims.audience.as_str()), ("alice", "app"));
@@ -85,7 +85,25 @@ fn the_key_decides_on_the_algorithm() {
     }
     // A key with the id of another key.
     assert_eq!(verified(&token(Algorithm::ES256, "r", &ec(), &claims())), Err(IdTokenError::UnknownKey));
-    assert_eq!(verified(&token(Algorithm::PS256, "r", &rsa(), &claims())), Err(IdTokenError::UnknownKey));
+    assert_eq!(verified(&token(Algorithm::PS256, "e", &rsa(), &claims())), Err(IdTokenError::UnknownKey));
+    // A key that names its algorithm is used for no other.
+    let mut named = keys();
+    named.0.keys[0].common.key_algorithm = Some(KeyAlgorithm::RS256);
+    let other = token(Algorithm::PS256, "r", &rsa(), &claims());
+    assert_eq!(IdToken::parse(&other).unwrap().verify(&named, &[], NOW), Err(IdTokenError::UnknownKey));
+}
+
+#[test]
+fn only_a_long_client_secret_can_sign() {
+    let verified = |signing: &str, known: &str| {
+        let text =
+            token(Algorithm::HS256, "", &EncodingKey::from_secret(signing.as_bytes()).unwrap(), &claims());
+        IdToken::parse(&text)?.verify_with_secret(known, &["app".to_owned()], NOW).map(drop)
+    };
+    let (long, other) = ("s".repeat(32), "t".repeat(32));
+    assert_eq!(verified(&long, &long), Ok(()));
+    assert_eq!(verified(&other, &long), Err(IdTokenError::Signature));
+    assert_eq!(verified(&long[1..], &long[1..]), Err(IdTokenError::UnknownKey));
 }
 
 #[test]

@@ -3,8 +3,14 @@
 //! permissions of its role or user are read for every request
 //! (<https://docs.aws.amazon.com/IAM/latest/UserGuide/id_credentials_temp.html>).
 
+use std::io::BufReader;
+use std::io::Read as _;
+
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use flate2::Compression;
+use flate2::read::DeflateDecoder;
+use flate2::read::DeflateEncoder;
 use serde::Deserialize;
 use serde::Serialize;
 use zeroize::Zeroizing;
@@ -92,6 +98,13 @@ struct TokenDocument {
     lineage: Option<Lineage>,
 }
 
+/// Size of a document with claims from which it is compressed, in bytes. Its token then has about 8 KiB, which is the limit
+/// of many proxies for a header.
+const COMPRESSED_FROM: usize = 5 << 10;
+
+/// First byte of a compressed document. Earlier releases refuse such a token.
+const COMPRESSED: u8 = 1;
+
 /// The encryption key changes every day.
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1000;
 
@@ -119,7 +132,13 @@ impl SessionToken {
     ) -> String {
         let (day, document) = (day(self.issued), TokenDocument { session: self.clone(), lineage });
         // Serialization into memory fails only for types that cannot be serialized at all.
-        let json = Zeroizing::new(serde_json::to_vec(&document).unwrap_or_default());
+        let mut json = Zeroizing::new(serde_json::to_vec(&document).unwrap_or_default());
+        if json.len() >= COMPRESSED_FROM && !self.claims.is_empty() {
+            let mut compressed = Zeroizing::new(vec![COMPRESSED]);
+            // Neither does reading from memory fail.
+            let _ = DeflateEncoder::new(json.as_slice(), Compression::best()).read_to_end(&mut compressed);
+            json = compressed;
+        }
         let sealed = day_key(master, day).seal(&json, &self.access_key, entropy);
         URL_SAFE_NO_PAD.encode([&day.to_be_bytes()[..], &sealed].concat())
     }
@@ -154,8 +173,12 @@ impl SessionToken {
         }
         let opened =
             day_key(master, issued).open(sealed, access_key).map_err(|_| CredentialError::InvalidToken)?;
-        let TokenDocument { session, lineage } =
-            serde_json::from_slice(&opened).map_err(|_| CredentialError::InvalidToken)?;
+        // Only this deployment can have sealed these bytes, so their size needs no limit.
+        let document = match opened.split_first() {
+            Some((&COMPRESSED, rest)) => serde_json::from_reader(BufReader::new(DeflateDecoder::new(rest))),
+            _ => serde_json::from_slice(&opened),
+        };
+        let TokenDocument { session, lineage } = document.map_err(|_| CredentialError::InvalidToken)?;
         Ok((session, lineage))
     }
 }

@@ -63,6 +63,9 @@ impl FromStr for AccountId {
 /// contain it, so it never changes, whatever the root credentials are.
 pub const MAIN_CANONICAL_ID: &str = "d7d7a92c40f0c180ca663ef4ef20c155207294867a5bfdc2b19c0ceebaaa67b6";
 
+/// Beginning of the keys under which [`Caller::tags`] has claims that do not depend on a session. No tag can begin so.
+const CLAIM_TAG: &str = "aws:claim/";
+
 /// Identity that sent a request. Only [`crate::auth`] derives one from a request; [`crate::policy`] decides
 /// what it is allowed to do.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -224,6 +227,25 @@ impl Caller {
             }
             Some(_) => None,
         }
+    }
+
+    /// Returns the claims of a directory or identity provider about the caller: condition keys and values.
+    pub(crate) fn claims(&self) -> impl Iterator<Item = (&str, &str)> {
+        let of_session = self.session.iter().flat_map(|session| &session.claims);
+        let lasting =
+            self.tags.iter().filter_map(|(key, value)| Some((key.strip_prefix(CLAIM_TAG)?, &**value)));
+        of_session.map(|(key, value)| (key.as_str(), value.as_str())).chain(lasting)
+    }
+
+    /// Adds claims that the caller has also without a session, such as with an access key.
+    pub(crate) fn add_lasting_claims(&mut self, claims: Vec<(String, String)>) {
+        self.tags.extend(claims.into_iter().map(|(key, value)| (format!("{CLAIM_TAG}{key}"), value)));
+    }
+
+    /// Removes the claims of [`Self::add_lasting_claims`], and returns them.
+    pub(crate) fn take_lasting_claims(&mut self) -> Vec<(String, String)> {
+        let claims = self.tags.extract_if(.., |(key, _)| key.starts_with(CLAIM_TAG));
+        claims.map(|(mut key, value)| (key.split_off(CLAIM_TAG.len()), value)).collect()
     }
 
     /// Returns `aws:userid`, which is also `UserId` of GetCallerIdentity.

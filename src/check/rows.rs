@@ -38,6 +38,7 @@ use crate::meta::records::Bucket;
 use crate::meta::records::CredentialState;
 use crate::meta::records::Empty;
 use crate::meta::records::EndedUpload;
+use crate::meta::records::ExternalUser;
 use crate::meta::records::Group;
 use crate::meta::records::Invitation;
 use crate::meta::records::LifecycleTask;
@@ -322,6 +323,7 @@ impl<'a> RowCheck<'a> {
         match name.split('/').next() {
             Some("usage-history") => drop(self.decode::<UsageHistory>(row)),
             Some("credential") => drop(self.decode::<CredentialState>(row)),
+            Some("external") => drop(self.decode::<ExternalUser>(row)),
             Some("principals") => drop(self.decode::<PrincipalIds>(row)),
             Some("awaited") => drop(self.decode::<AwaitedId>(row)),
             Some("charge") => {

@@ -11,12 +11,15 @@
 //!   only changes to another region of the same server or provider.
 //! - Errors contain no URL, because the URLs of webhooks and proxies contain secrets. Callers add the place.
 //!
+//! `ldap` is the client of a directory, and does not use HTTP.
+//!
 //! This module knows nothing about the store, or about the purpose of a request.
 
 mod credentials;
 mod dialer;
 mod error;
 mod http;
+pub(crate) mod ldap;
 mod message;
 #[cfg(test)]
 mod mock_tests;

@@ -12,6 +12,8 @@ use super::archive::REMOTE_STORAGE_CLASS;
 use super::given::Given;
 use super::origin::Origin;
 use super::outgoing::OUTGOING;
+use super::sign_in;
+use super::sign_in::SignInSettings;
 use super::units::show_size;
 use crate::sys::machine::Machine;
 
@@ -24,6 +26,8 @@ pub struct Loaded {
     pub warnings: Vec<String>,
     /// Variables of MinIO that set something, for the log.
     pub notes: Vec<String>,
+    /// The directory and the identity providers.
+    pub(crate) sign_in: SignInSettings,
     /// Settings that a source has set, by key.
     values: BTreeMap<&'static str, SourceValue>,
 }
@@ -57,7 +61,13 @@ pub struct EffectiveSetting {
 impl Loaded {
     pub(super) fn defaults(machine: &Machine) -> Self {
         let (warnings, notes) = (Vec::new(), Vec::new());
-        Self { config: Config::defaults(machine), warnings, notes, values: BTreeMap::new() }
+        Self {
+            config: Config::defaults(machine),
+            warnings,
+            notes,
+            sign_in: SignInSettings::default(),
+            values: BTreeMap::new(),
+        }
     }
 
     /// Returns the source that has set a setting.
@@ -68,6 +78,11 @@ impl Loaded {
     /// Returns the text that a source has for a setting with one value.
     pub(super) fn text(&self, key: &str) -> Option<&str> {
         self.values.get(key)?.texts.first().map(String::as_str)
+    }
+
+    /// Returns the texts that a source has for a setting.
+    pub(super) fn given(&self, key: &str) -> Option<Given> {
+        self.values.get(key).map(|value| Given::new(value.texts.to_vec()))
     }
 
     /// Notes the text that a source has for a setting. A later source replaces an earlier one.
@@ -114,7 +129,8 @@ impl Loaded {
                 let _ = (setting.apply)(&mut config, &Given::new(value.texts.to_vec()));
             }
             let is_outside_config = OUTGOING.contains(setting) || setting.key == REMOTE_STORAGE_CLASS;
-            (config, loaded.text(setting.key).filter(|_| is_outside_config).map(str::to_owned))
+            let texts = loaded.values.get(setting.key).map(|value| value.texts.clone());
+            (config, texts.filter(|_| is_outside_config || sign_in::is_setting(setting)))
         };
         SETTINGS.iter().filter(|setting| alone(self, setting) != alone(newer, setting)).collect()
     }

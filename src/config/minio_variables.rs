@@ -14,6 +14,7 @@ use super::load;
 use super::loaded::Loaded;
 use super::minio_targets;
 use super::origin::Origin;
+use super::sign_in;
 use super::variable::unquoted;
 use crate::sys::disk::read_text_file;
 
@@ -56,22 +57,14 @@ const ACCESS_KEY: &str = "credentials.access_key";
 const SECRET_KEY: &str = "credentials.secret_key";
 
 /// Settings to use instead of variables without an effect, by the beginning of their names.
-const INSTEAD: [(&str, &str); 21] = [
+const INSTEAD: [(&str, &str); 19] = [
     ("MINIO_KMS_SECRET_KEY", "Holdall creates the key for SSE-S3 itself, and HOLDALL_MASTER_KEY protects it"),
     ("MINIO_KMS_", "HOLDALL_VAULT_ADDRESS connects a Vault with the keys for SSE-KMS"),
     (
         "MINIO_PROMETHEUS_",
         "the admin listener has the metrics at /metrics, without credentials; HOLDALL_ADMIN_ADDRESS sets its address",
     ),
-    (
-        "MINIO_IDENTITY_OPENID_",
-        "register the provider with `aws iam create-open-id-connect-provider`; HOLDALL_CONSOLE_ISSUER adds it to the console",
-    ),
-    (
-        "MINIO_IDENTITY_LDAP_",
-        "Holdall does not use LDAP, but OpenID Connect providers that know the users of an LDAP server",
-    ),
-    ("MINIO_IDENTITY_", "Holdall supports OpenID Connect providers"),
+    ("MINIO_IDENTITY_", "Holdall supports LDAP and OpenID Connect"),
     ("MINIO_POLICY_", "policies of users, groups and buckets decide about each request"),
     ("MINIO_STORAGE_CLASS_", "HOLDALL_REPLICAS sets the number of copies"),
     ("MINIO_AUDIT_", "HOLDALL_AUDIT_FILE sets the file of the audit log"),
@@ -128,7 +121,8 @@ pub(super) fn apply(loaded: &mut Loaded, environment: &[(String, String)]) -> Ve
             Err(why) => loaded.warnings.push(format!("{name} has no effect: {why}")),
         }
     }
-    let names = variables.iter().map(|(name, _)| name.as_str());
+    problems.extend(sign_in::read(loaded, &variables));
+    let names = variables.iter().map(|(name, _)| name.as_str()).filter(|name| !sign_in::is_variable(name));
     loaded.warnings.extend(names.filter(|name| !is_known(name)).map(without_effect));
     problems
 }

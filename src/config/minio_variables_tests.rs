@@ -124,7 +124,7 @@ fn each_variable_without_an_effect_is_named_with_what_to_use() {
         ("MINIO_STORAGE_CLASS_STANDARD", "EC:2", "HOLDALL_REPLICAS"),
         ("MINIO_KMS_SECRET_KEY", "key:c2VjcmV0", "HOLDALL_MASTER_KEY"),
         ("MINIO_PROMETHEUS_AUTH_TYPE", "public", "/metrics"),
-        ("MINIO_IDENTITY_OPENID_CONFIG_URL", "https://id", "HOLDALL_CONSOLE_ISSUER"),
+        ("MINIO_IDENTITY_PLUGIN_URL", "https://id", "OpenID Connect"),
         ("MINIO_SOMETHING", "x", "no such setting"),
         ("MINIO_VOLUMES", "https://m{1...4}:9000/disk", "several servers"),
         ("MINIO_ADDRESS", "minio.example.com:9000", "not an IP address"),

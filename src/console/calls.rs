@@ -94,6 +94,8 @@ async fn answer(call: &Call<'_>, method: &str, name: &str) -> Result<Reply, Erro
     match (method, name) {
         ("GET", "settings") => settings(call).await,
         ("POST", "sign-in") => sessions::sign_in(call).await,
+        ("POST", "provider") => Box::pin(sessions::authorization_page(call)).await,
+        ("POST", "provider-code") => Box::pin(sessions::redeem_code(call)).await,
         ("POST", "session") => sessions::start(call).await,
         ("DELETE", "sessions") => sessions::end_all(call).await,
         ("GET", "invitations") => people::list_invitations(call).await,
@@ -116,13 +118,14 @@ pub(super) fn unknown_call(method: &str, name: &str) -> Error {
 
 /// Returns what the page must know before anybody has signed in.
 async fn settings(call: &Call<'_>) -> Result<Reply, Error> {
-    let region = call.service.region();
+    let (region, iam) = (call.service.region(), call.service.iam());
     let provider = call.settings.provider.as_ref().map(|provider| {
         serde_json::json!({
             "issuer": provider.issuer,
             "client_id": provider.client_id,
             "role": provider.role,
             "label": provider.label,
+            "has_secret": iam.has_console_secret(),
         })
     });
     Ok(json(&serde_json::json!({
@@ -130,8 +133,9 @@ async fn settings(call: &Call<'_>) -> Result<Reply, Error> {
         "region": region,
         "registration": call.settings.registration,
         "home_quota": call.settings.home_quota,
-        "passwords": login_profile::exist(call.service.iam()).await?,
+        "passwords": iam.has_directory() || login_profile::exist(iam).await?,
         "provider": provider,
+        "providers": iam.provider_buttons(),
     })))
 }
 

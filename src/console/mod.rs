@@ -60,6 +60,9 @@ const CONFINED: &str =
 /// Path of a share link, before its token.
 const LINK_PATH: &str = "/-/s/";
 
+/// Path to which providers send the browser back. MinIO's console has the same, and no bucket can have this name.
+const CALLBACK_PATH: &str = "/oauth_callback";
+
 /// The console.
 pub struct Console {
     pipeline: Arc<Pipeline>,
@@ -109,7 +112,7 @@ impl Console {
                 _ => files::file(name, &head),
             };
         }
-        if path == "/" && is_read && !is_signed(&head) {
+        if matches!(path, "/" | CALLBACK_PATH) && is_read && !is_signed(&head) {
             return files::page(gateway.entropy.as_ref());
         }
         let mut response = self.pipeline.serve(head, payload).await;

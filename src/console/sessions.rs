@@ -8,6 +8,9 @@ use crate::auth::Secret;
 use crate::http::reply::Reply;
 use crate::iam::console_session;
 use crate::iam::console_session::ConsoleSession;
+use crate::iam::external;
+use crate::iam::external::openid;
+use crate::iam::external::openid::RedeemedCode;
 use crate::iam::sign_in;
 use crate::s3::date::iso;
 use crate::s3::error::Error;
@@ -29,6 +32,26 @@ pub async fn sign_in(call: &Call<'_>) -> Result<Reply, Error> {
     let credentials = sign_in::Credentials { account, user, password, new_password };
     let session = sign_in::sign_in(call.service.iam(), &call.context, &credentials).await?;
     reply(call, &session).await
+}
+
+/// Document that names an identity provider.
+#[derive(Deserialize)]
+struct ChosenProvider {
+    client_id: String,
+}
+
+/// Returns the page of an identity provider at which people sign in.
+pub async fn authorization_page(call: &Call<'_>) -> Result<Reply, Error> {
+    let ChosenProvider { client_id } = call.document()?;
+    Ok(json(&openid::authorization_page(call.service.iam(), &client_id).await?))
+}
+
+/// Ends a sign-in with an identity provider.
+pub async fn redeem_code(call: &Call<'_>) -> Result<Reply, Error> {
+    match openid::redeem(call.service.iam(), &call.context, &call.document()?).await? {
+        RedeemedCode::Session(session) => reply(call, &session).await,
+        RedeemedCode::Token(token) => Ok(json(&serde_json::json!({ "id_token": token }))),
+    }
 }
 
 /// Starts or renews a session.
@@ -57,7 +80,7 @@ pub async fn reply(call: &Call<'_>, session: &ConsoleSession) -> Result<Reply, E
         "session_token": credentials.token,
         "expires": iso(credentials.expires),
         "seconds": lifetime.as_secs(),
-        "name": caller.arn.rsplit(['/', ':']).next(),
+        "name": external::display_name(caller),
         "arn": caller.arn,
         "account": caller.account.to_string(),
         "home": home,

@@ -34,7 +34,13 @@ use crate::s3::operation::Operation;
 use crate::sys::trace;
 
 /// Anonymous calls whose `AccessDenied` is in the audit log already, with the user or role that they name.
-const AUDITED_BY_IAM: [&str; 2] = ["sign-in", "AssumeRoleWithWebIdentity"];
+const AUDITED_BY_IAM: [&str; 5] = [
+    "sign-in",
+    "provider-code",
+    "AssumeRoleWithWebIdentity",
+    "AssumeRoleWithClientGrants",
+    "AssumeRoleWithLDAPIdentity",
+];
 
 /// Name in metrics and audit records for the limits that `iam` has on passwords and registrations.
 const ATTEMPTS_LIMIT: &str = "attempts";

@@ -55,7 +55,9 @@ impl IamService {
             IdentityReference::Claims(provider) if provider.contains('.') => return Ok(true),
             IdentityReference::Claims(provider) => {
                 let Some(owner) = self.account_of(owner).await? else { return Ok(false) };
-                return self.has_provider(owner, provider).await;
+                // The server sets these keys for people of the main account.
+                let is_own = owner == AccountId::MAIN && ["jwt", "ldap"].contains(&provider);
+                return Ok(is_own || self.has_provider(owner, provider).await?);
             }
         };
         let account = match account {

@@ -18,6 +18,7 @@ use super::context::ConditionKeys;
 use super::context::authorize;
 use super::entity::Entity as _;
 use super::entity::arn;
+use super::external::is_renewable;
 use super::lineage::fingerprint;
 use super::login;
 use super::session;
@@ -39,7 +40,7 @@ use crate::store::records::Password;
 use crate::store::records::User;
 
 /// Length of a session. The page renews it early.
-const SESSION: Duration = Duration::from_secs(12 * 60 * 60);
+pub(super) const SESSION: Duration = Duration::from_secs(12 * 60 * 60);
 
 /// Time after a sign-in from which its session cannot be renewed.
 const SIGN_IN: Duration = Duration::from_secs(7 * 24 * 60 * 60);
@@ -73,7 +74,7 @@ pub async fn start(service: &IamService, context: &RequestContext<'_>) -> Result
                 ended_sessions: login.ended_sessions,
             }
         }
-        Some(Session { sign_in: Some(sign_in), .. }) => sign_in.clone(),
+        Some(Session { sign_in: Some(sign_in), claims, .. }) if is_renewable(claims) => sign_in.clone(),
         Some(_) => {
             let message = "Temporary credentials from STS cannot be used to sign in.";
             return Err(Error::with(ErrorCode::AccessDenied, message));
@@ -123,7 +124,7 @@ pub(super) async fn issue(
 }
 
 /// Returns whether the caller looks after people, or after the deployment.
-fn is_administrator(service: &IamService, context: &RequestContext<'_>, caller: &Caller) -> bool {
+pub(super) fn is_administrator(service: &IamService, context: &RequestContext<'_>, caller: &Caller) -> bool {
     let users = arn(caller.account, User::KIND, "/", "");
     let permissions = [
         RequiredPermission::named("iam:ListUsers", users),

@@ -4,6 +4,7 @@ use super::Error;
 use super::IamService;
 use super::RequestContext;
 use super::entity::root_arn;
+use super::external::minio_key_action;
 use super::share_link::is_visitor;
 use crate::base::AccountId;
 use crate::base::Caller;
@@ -142,7 +143,8 @@ impl<'a> IamContext<'a> {
         let result = authorize(self.service, self.context, access, tags, conditions, None);
         let authorized = result.map_err(|_| self.deny(self.action, resource))?;
         let equivalents = IAM_EQUIVALENTS.iter().filter(|(minio, _)| *minio == self.action);
-        for (_, action) in equivalents {
+        for action in equivalents.map(|(_, action)| *action).chain(minio_key_action(self.caller, self.action))
+        {
             if !(IamContext { action, ..*self }).is_not_denied(resource, tags, conditions) {
                 return Err(self.deny(action, resource));
             }

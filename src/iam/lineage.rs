@@ -196,11 +196,10 @@ impl IamService {
         name: &str,
     ) -> Result<Option<String>, Error> {
         Ok(match kind {
-            EntityKind::User => self
-                .entity::<records::User>(account, name)
-                .await?
-                .filter(|user| !user.is_disabled)
-                .map(|user| user.id),
+            EntityKind::User => match self.entity::<records::User>(account, name).await? {
+                Some(user) if !user.is_disabled && !self.is_gone(&user.id).await? => Some(user.id),
+                _ => None,
+            },
             EntityKind::Group => self.entity::<records::Group>(account, name).await?.map(|group| group.id),
             EntityKind::Role => self.entity::<records::Role>(account, name).await?.map(|role| role.id),
             EntityKind::Policy => {

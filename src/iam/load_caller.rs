@@ -9,6 +9,7 @@ use super::aws_managed;
 use super::caller_cache::CachedCaller;
 use super::caller_cache::LookupError;
 use super::entity::Entity as _;
+use super::external::is_external;
 use super::lineage::earliest;
 use super::lineage::fingerprint;
 use super::policy::name_in_arn;
@@ -44,6 +45,8 @@ pub(super) struct LoadedCaller {
     pub(super) ends: Option<Timestamp>,
     /// Time at which the sessions of these credentials were last ended.
     pub(super) changed: Option<Timestamp>,
+    /// Number of policies at the end of the identity policies that come from a directory or provider.
+    pub(super) external_policies: usize,
 }
 
 impl LoadedCaller {
@@ -53,7 +56,15 @@ impl LoadedCaller {
     }
 
     fn new(caller: Caller, policies: PrincipalPolicies, policy_bytes: u64) -> Self {
-        Self { caller, policies, policy_bytes, lineage: Lineage::default(), ends: None, changed: None }
+        Self {
+            caller,
+            policies,
+            policy_bytes,
+            lineage: Lineage::default(),
+            ends: None,
+            changed: None,
+            external_policies: 0,
+        }
     }
 
     /// Returns the caller for the cache.
@@ -87,7 +98,7 @@ impl LoadedCaller {
 #[derive(Default)]
 pub(super) struct PolicySet {
     pub(super) documents: Vec<Arc<PolicyDocument>>,
-    bytes: u64,
+    pub(super) bytes: u64,
 }
 
 impl PolicySet {
@@ -183,7 +194,13 @@ impl IamService {
             tags: user.tags,
             session: None,
         };
-        Ok(Some(self.with_boundary(caller, policies, user.boundary.as_deref()).await?))
+        let loaded = self.with_boundary(caller, policies, user.boundary.as_deref()).await?;
+        match &loaded.caller.principal {
+            Principal::User { id, .. } if is_external(id) => {
+                Box::pin(self.with_external_rights(loaded)).await
+            }
+            _ => Ok(Some(loaded)),
+        }
     }
 
     /// Loads a user of any account by its name.
@@ -227,7 +244,7 @@ impl IamService {
     }
 
     /// Adds the inline and managed policies of a user, group or role.
-    async fn add_policies(
+    pub(super) async fn add_policies(
         &self,
         account: AccountId,
         entity: &records::EntityPolicies,

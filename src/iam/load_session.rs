@@ -6,10 +6,12 @@ use super::aws_managed;
 use super::caller_cache::CachedCaller;
 use super::caller_cache::LookupError;
 use super::console_session;
+use super::external::is_external;
 use super::lineage::earliest;
 use super::load_caller::LoadedCaller;
 use super::load_caller::PolicySet;
 use super::share_link::visitor_policy;
+use super::web_identity;
 use crate::auth::CredentialError;
 use crate::auth::SessionSource;
 use crate::auth::SessionToken;
@@ -66,7 +68,13 @@ impl IamService {
         let expires = session.expires;
         // Renewed sessions keep the time of their sign-in, so that a policy that denies older sessions ends them too.
         let issued = sign_in.as_ref().map_or(session.issued, |sign_in| sign_in.at);
-        caller.session = Some(Session { issued, expires, claims: session.claims.clone(), sign_in });
+        let claims = web_identity::with_jwt_keys(session.account, session.claims.clone());
+        loaded.policy_bytes +=
+            claims.iter().map(|(key, value)| (key.len() + value.len()) as u64).sum::<u64>();
+        caller.session = Some(Session { issued, expires, claims, sign_in });
+        if is_external(&caller.user_id()) {
+            Box::pin(self.complete_external_session(&mut loaded, &session)).await?;
+        }
         Ok(loaded.cached(session.secret(), Some(token), Some(expires)))
     }
 
@@ -143,7 +151,7 @@ impl IamService {
         let has_password = match (&sign_in.method, &loaded.caller.principal) {
             (SignInMethod::AccessKey(_), _) => true,
             (SignInMethod::Password { id, .. }, Principal::User { id: current, .. }) => {
-                id == current && login.password.is_some()
+                id == current && (login.password.is_some() || is_external(id))
             }
             _ => false,
         };
@@ -199,6 +207,7 @@ impl IamService {
             ShareLinkOwner::Role { .. } => return Ok(true),
             ShareLinkOwner::Root if account == AccountId::MAIN => return Ok(true),
             ShareLinkOwner::Root => "",
+            ShareLinkOwner::User { id, .. } if is_external(id) => return Ok(true),
             ShareLinkOwner::User { name, .. } => name,
         };
         if let ShareLinkOwner::User { id, .. } = owner

@@ -33,6 +33,7 @@ mod context;
 mod derived_key;
 mod document;
 pub mod entity;
+pub(crate) mod external;
 pub mod federation_token;
 pub mod group;
 pub mod home;
@@ -82,6 +83,7 @@ use crate::sys::entropy::Entropy;
 
 use caller_cache::CachedCaller;
 use caller_cache::CallerCache;
+use external::IdentitySources;
 use password_attempts::PasswordAttempts;
 use password_hasher::PasswordHasher;
 use provider_keys::NoFetcher;
@@ -119,6 +121,7 @@ pub struct IamService {
     root_caller: Arc<CachedCaller>,
     callers: CallerCache,
     provider_keys: ProviderKeyCache,
+    sources: IdentitySources,
     passwords: PasswordHasher,
     password_attempts: PasswordAttempts,
     link_passwords: PasswordChecks,
@@ -137,6 +140,7 @@ impl IamService {
             root,
             callers: CallerCache::new(),
             provider_keys: ProviderKeyCache::new(Arc::new(NoFetcher), Arc::clone(&clock)),
+            sources: IdentitySources::default(),
             passwords: PasswordHasher::new(),
             password_attempts: PasswordAttempts::new(),
             clock,

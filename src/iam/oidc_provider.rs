@@ -37,14 +37,14 @@ pub struct CreateProviderInput {
 
 impl IamService {
     /// Checks whether the next tokens of the main account's identity providers can be verified. Providers
-    /// that no token has named since the start are not contacted.
+    /// of IAM that no token has named since the start are not contacted.
     ///
     /// # Errors
     /// The reasons why the keys of some providers cannot be read.
     pub async fn check_providers(&self) -> Result<(), String> {
         let prefix = OidcProvider::ALL(AccountId::MAIN);
         let providers = self.store.identities().scan::<OidcProvider>(prefix, None, PROVIDERS_MAX).await;
-        let mut reasons = Vec::new();
+        let mut reasons = self.check_configured_providers().await;
         for (_, provider) in providers.map_err(|error| error.to_string())? {
             reasons.extend(self.provider_keys.check(&provider.record).await.err());
         }
@@ -84,7 +84,7 @@ pub async fn create(call: &IamContext<'_>, new: &CreateProviderInput) -> Result<
 
 /// Prefixes of condition keys that this server sets. The condition keys of a provider start with its name, so
 /// no provider can have one of these names.
-const SERVICES: [&str; 4] = ["aws", "iam", "s3", "sts"];
+const SERVICES: [&str; 7] = ["aws", "holdall", "iam", "jwt", "ldap", "s3", "sts"];
 
 /// Returns the name of the provider with this URL, and whether it is contacted without TLS. A slash at the
 /// end belongs to the name, as it belongs to the issuer in tokens.

@@ -53,10 +53,10 @@ impl DocumentFetcher for NoFetcher {
 }
 
 /// Time that keys are used without being fetched again. A withdrawn key is accepted for at most this long.
-const KEYS_VALID_FOR: Duration = Duration::from_secs(60 * 60);
+pub(super) const KEYS_VALID_FOR: Duration = Duration::from_secs(60 * 60);
 
 /// Shortest time between two fetches from one provider.
-const REFRESH_INTERVAL_MIN: Duration = Duration::from_secs(30);
+pub(super) const REFRESH_INTERVAL_MIN: Duration = Duration::from_secs(30);
 
 /// Providers in the cache, which then takes a few hundred KiB.
 const PROVIDERS_MAX: usize = 256;
@@ -82,7 +82,7 @@ struct CachedKeys {
 
 /// Returns whether `then` is less than `span` ago. If the clock was set back, times in the future must not
 /// keep old keys valid.
-fn is_recent(now: Timestamp, then: Timestamp, span: Duration) -> bool {
+pub(super) fn is_recent(now: Timestamp, then: Timestamp, span: Duration) -> bool {
     then <= now && now.since(then) < span
 }
 
@@ -91,7 +91,7 @@ fn is_recent(now: Timestamp, then: Timestamp, span: Duration) -> bool {
 pub(super) enum KeyFreshness {
     /// Keys from the cache are sufficient.
     Cached,
-    /// Keys are fetched again, because the provider may have added one.
+    /// Keys are fetched again, because the provider may have added or replaced one.
     Refreshed,
 }
 

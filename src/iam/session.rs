@@ -32,8 +32,11 @@ const SECONDS: u32 = 43_200;
 /// seconds.
 pub(super) const SECONDS_MAX_SHORT: u32 = 3600;
 
-/// Longest session token in bytes, without its lineage. Requests send it in a header.
+/// Longest session token in bytes, without its lineage and its claims. Requests send it in a header.
 const TOKEN_BYTES_MAX: usize = 8 << 10;
+
+/// Longest session token with its claims in bytes: half of the default limit for all headers of a request.
+const WITH_CLAIMS_BYTES_MAX: usize = 32 << 10;
 
 /// Keys, users and roles that one session can derive from.
 const SOURCES_MAX: usize = 16;
@@ -116,7 +119,8 @@ pub(super) fn issue(
     lineage: Lineage,
 ) -> Result<TemporaryCredentials, Error> {
     let (master_key, entropy) = (&service.root.master_key, service.entropy.as_ref());
-    let packed_bytes = contents.seal(master_key, entropy).len();
+    let packed_bytes =
+        SessionToken { claims: Vec::new(), ..contents.clone() }.seal(master_key, entropy).len();
     if packed_bytes > TOKEN_BYTES_MAX {
         return Err(Error::new(ErrorCode::PackedPolicyTooLarge));
     }
@@ -124,6 +128,11 @@ pub(super) fn issue(
         return Err(document::limit_exceeded("CredentialsInChain", SOURCES_MAX));
     }
     let token = contents.seal_with(Some(lineage), master_key, entropy);
+    if token.len() > WITH_CLAIMS_BYTES_MAX {
+        let message =
+            "The claims of the identity provider do not fit into a session token. Let it send fewer groups.";
+        return Err(Error::with(ErrorCode::PackedPolicyTooLarge, message));
+    }
     Ok(TemporaryCredentials {
         packed_percent: (packed_bytes * 100 / TOKEN_BYTES_MAX) as u64,
         secret: contents.secret(),

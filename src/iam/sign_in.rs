@@ -1,7 +1,8 @@
 //! Sign-in of a user with a password.
 //!
 //! Guesses reveal nothing: the answer and its duration are the same for a wrong password, a user without
-//! one, and a user or account that does not exist.
+//! one, and a user or account that does not exist. If there is a directory, it gets all passwords that fit no user of the main
+//! account.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -12,6 +13,7 @@ use super::RequestContext;
 use super::console_session;
 use super::console_session::ConsoleSession;
 use super::context::IamContext;
+use super::external::directory;
 use super::load_caller::LoadedCaller;
 use super::login;
 use super::login_profile;
@@ -49,13 +51,19 @@ pub async fn sign_in(
     context: &RequestContext<'_>,
     credentials: &Credentials,
 ) -> Result<ConsoleSession, Error> {
-    let wrong = |user: &str| {
+    let account = service.account_to_sign_in(credentials.account.as_deref()).await?;
+    let asks_directory =
+        service.has_directory() && account == Some(AccountId::MAIN) && credentials.new_password.is_none();
+    let wrong = async |user: &str| {
+        if asks_directory {
+            return Box::pin(directory::sign_in(service, context, &credentials.user, &credentials.password))
+                .await;
+        }
         context.entry(ACTION, user).refused(ErrorCode::AccessDenied.as_str(), None);
-        Error::with(ErrorCode::AccessDenied, "The name or the password is wrong.")
+        Err(Error::with(ErrorCode::AccessDenied, "The name or the password is wrong."))
     };
     // A text that is not a user's name may be a password in the wrong field, so it is not logged.
-    let name = Name::new(&credentials.user, Name::SHORT).ok_or_else(|| wrong("*"))?;
-    let account = service.account_to_sign_in(credentials.account.as_deref()).await?;
+    let Some(name) = Name::new(&credentials.user, Name::SHORT) else { return wrong("*").await };
     let (attempts, subject) = (&service.password_attempts, login::subject(account, &name));
     attempts.check(&subject, context.source_ip, Instant::now())?;
     let turn = match attempts.is_known(&subject, context.source_ip) {
@@ -74,9 +82,14 @@ pub async fn sign_in(
     };
     let is_right = service.verify_password(&turn, &credentials.password, id, &hashes).await?;
     let arn = user.as_ref().map_or_else(|| "*".to_owned(), |(user, _)| user.caller.arn.clone());
+    // The directory has counts of its own, and a right password of one of its people is no failure.
+    let counts = user.is_some() || !asks_directory;
     let Some((user, password)) = user.filter(|_| is_right) else {
-        attempts.failed(&subject, context.source_ip, Instant::now());
-        return Err(wrong(&arn));
+        if counts {
+            attempts.failed(&subject, context.source_ip, Instant::now());
+        }
+        drop(turn);
+        return wrong(&arn).await;
     };
     attempts.succeeded(&subject, context.source_ip);
     drop(turn);

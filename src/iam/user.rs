@@ -8,6 +8,7 @@ use super::context::ConditionKeys;
 use super::context::IamContext;
 use super::entity::Entity;
 use super::entity::arn;
+use super::external;
 use super::id;
 use super::login;
 use super::name::Name;
@@ -112,7 +113,7 @@ async fn end_sessions(transaction: &mut IamTransaction<'_>, user: &User) -> Resu
         transaction.end_sessions_of_key(&id).await?;
     }
     let mut login = login::read(transaction, &user.id).await?;
-    if login.password.is_some() {
+    if login.password.is_some() || external::is_external(&user.id) {
         login.ended_sessions += 1;
         login::put(transaction, &user.id, &login);
     }
@@ -144,6 +145,10 @@ pub async fn update(
             transaction.authorize_entity(&user)?;
         }
         if let Some(new) = new_name {
+            if external::is_external(&user.id) {
+                let message = "A user of a directory or identity provider cannot be renamed.";
+                return Err(Error::with(ErrorCode::InvalidInput, message));
+            }
             let old = std::mem::replace(&mut user.name, new.to_string());
             transaction.authorize_entity(&user)?;
             if !new.eq_ignore_ascii_case(&old) {
@@ -204,6 +209,9 @@ pub async fn delete(call: &IamContext<'_>, name: &Name, force: bool) -> Result<(
                 .await?;
         }
         transaction.delete(identity_keys::login(account, &user.id));
+        if let Some(key) = external::row_key(&user.id) {
+            transaction.delete(key);
+        }
         share_link::delete_all(transaction, &user).await?;
         transaction.delete(User::KEY(account, name));
         Ok(())

@@ -41,6 +41,9 @@ const ACTIONS: [&str; 2] = ["sts:AssumeRoleWithWebIdentity", "sts:TagSession"];
 /// Condition key with the ARN of the identity provider.
 const PROVIDER_KEY: &str = "aws:FederatedProvider";
 
+/// Prefix of the condition keys that have the claims of any provider of the main account, as on MinIO.
+pub(super) const JWT: &str = "jwt";
+
 /// Claim that contains the session tags.
 const TAGS_CLAIM: &str = "https://aws.amazon.com/tags";
 
@@ -87,11 +90,12 @@ pub async fn assume(
     let role = AssumableRole::find(service, &input.role_arn).await?.ok_or_else(|| denied(ACTIONS[0]))?;
     let SessionTags { tags, transitive } = SessionTags::of(&claims)?;
     tag::check(&tags)?;
-    let mut keys = claims.condition_keys(&provider.url);
+    let mut keys = condition_keys(&claims, &provider);
     keys.push((PROVIDER_KEY.to_owned(), provider.arn(role.account)));
+    let all_keys = with_jwt_keys(account, keys.clone());
     let conditions = ConditionKeys::tags(&tags).and("sts:RoleSessionName", Some(&*input.session));
     let conditions =
-        keys.iter().fold(conditions, |conditions, (key, value)| conditions.and(key, Some(value)));
+        all_keys.iter().fold(conditions, |conditions, (key, value)| conditions.and(key, Some(value)));
     // The trust policy decides by the identity provider. The signature of the request, if there is one, does
     // not count.
     let (anonymous, no_policies) = (Identity::Anonymous, PrincipalPolicies::default());
@@ -112,6 +116,46 @@ pub async fn assume(
     let role =
         role.assumed(&input.session, session::issue(service, session, Lineage::default().with(source))?);
     Ok(WebIdentityOutput { role, subject: claims.subject, audience: claims.audience, provider: provider.url })
+}
+
+/// Returns the claims as condition keys. As on AWS, `aud` is the client that has asked for the token (`azp`), and `oaud` is
+/// the audience in the token.
+fn condition_keys(claims: &Claims, provider: &OidcProvider) -> Tags {
+    let mut claims = claims.clone();
+    let party =
+        claims.all.get("azp").filter(|party| provider.client_ids.iter().any(|id| **party == *id)).cloned();
+    let audience = claims.all.get("aud").cloned().unwrap_or_default();
+    claims.all.insert("oaud".to_owned(), audience);
+    claims.all.extend(party.map(|party| ("aud".to_owned(), party)));
+    claims.condition_keys(&provider.url)
+}
+
+/// Adds the claims of a provider again with the prefix `jwt:`. Other accounts do not get these keys: their administrators can
+/// register any provider, and could then take the name of any person in a bucket policy.
+pub(super) fn with_jwt_keys(account: AccountId, mut keys: Tags) -> Tags {
+    let arn = keys.iter().find(|(key, _)| key == PROVIDER_KEY).filter(|_| account == AccountId::MAIN);
+    let Some((_, provider)) = arn.and_then(|(_, arn)| arn.split_once(":oidc-provider/")) else { return keys };
+    // A share link stores all keys of the session that has made it.
+    if keys.iter().any(|(key, _)| key == "jwt:sub") {
+        return keys;
+    }
+    let renamed = |(key, value): &(String, String)| match key.strip_prefix(provider)?.strip_prefix(':')? {
+        "aud" => None,
+        "oaud" => Some((format!("{JWT}:aud"), value.clone())),
+        name => Some((format!("{JWT}:{name}"), value.clone())),
+    };
+    let more: Tags = keys.iter().filter_map(renamed).collect();
+    keys.extend(more);
+    keys
+}
+
+/// Returns whether the account of a role has registered a provider for this issuer.
+pub(super) async fn is_registered(service: &IamService, role_arn: &str, issuer: &str) -> Result<bool, Error> {
+    let Some((account, _)) = assumable_role::parse_arn(role_arn) else { return Ok(false) };
+    match find_provider(service, account, issuer).await {
+        Err(error) if error.code == ErrorCode::InvalidIdentityToken => Ok(false),
+        found => found.map(|_| true),
+    }
 }
 
 fn deny(context: &RequestContext<'_>, action: &str, role: &str) -> Error {
@@ -137,8 +181,8 @@ async fn find_provider(
     })
 }
 
-/// Verifies a token with the cached keys. If the token was signed with an unknown key, fetches the keys
-/// again.
+/// Verifies a token with the cached keys. If none of them has signed it, fetches the keys again: some providers
+/// give a new key the id of the old one.
 async fn verify(
     service: &IamService,
     account: AccountId,
@@ -152,12 +196,15 @@ async fn verify(
     };
     match verify(KeyFreshness::Cached).await? {
         Err(IdTokenError::UnknownKey) => verify(KeyFreshness::Refreshed).await?,
+        Err(IdTokenError::Signature) => {
+            verify(KeyFreshness::Refreshed).await.unwrap_or(Err(IdTokenError::Signature))
+        }
         result => result,
     }
     .map_err(token_error)
 }
 
-fn token_error(error: IdTokenError) -> Error {
+pub(super) fn token_error(error: IdTokenError) -> Error {
     let code = match error {
         IdTokenError::Expired => ErrorCode::ExpiredTokenException,
         _ => ErrorCode::InvalidIdentityToken,
@@ -199,3 +246,7 @@ impl SessionTags {
         Ok(Self { tags, transitive: claim.transitive_tag_keys })
     }
 }
+
+#[cfg(test)]
+#[path = "web_identity_tests.rs"]
+mod tests;

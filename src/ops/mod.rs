@@ -167,6 +167,13 @@ impl Service {
         self
     }
 
+    /// Lets the people of a directory and of identity providers sign in.
+    #[must_use]
+    pub(crate) fn admitting(mut self, sources: crate::iam::external::IdentitySources) -> Self {
+        self.iam = self.iam.with_sources(sources);
+        self
+    }
+
     /// Accounts, users, policies and access keys.
     pub const fn iam(&self) -> &IamService {
         &self.iam

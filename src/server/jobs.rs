@@ -9,6 +9,7 @@ use super::reports::ReportEncryptor;
 use super::services::CertificateJob;
 use super::services::Dependency;
 use super::services::DependencyJob;
+use super::sign_in::DirectoryJob;
 use crate::api::admin::ReplicationControl;
 use crate::jobs::AccessLogJob;
 use crate::jobs::ArchiveJob;
@@ -67,6 +68,7 @@ pub(super) fn start(
             Box::new(OrphanSweepJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock), sweep)),
         ];
         jobs.extend(service.has_old_server().then(|| check(Dependency::ImportSource)));
+        jobs.extend(DirectoryJob::new(&service).map(|job| Box::new(job) as Box<dyn Job>));
         jobs.extend(events());
         jobs.extend(certificates.map(|job| Box::new(job) as Box<dyn Job>));
         jobs.push(Box::new(replication.job(Arc::clone(&store_for_jobs), service)));

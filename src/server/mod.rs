@@ -35,6 +35,7 @@ mod remembered;
 mod reports;
 mod roster;
 mod services;
+mod sign_in;
 mod storage;
 pub mod telemetry;
 mod trace_variables;
@@ -72,6 +73,7 @@ use crate::config::Config;
 use crate::console;
 use crate::console::Console;
 use crate::http;
+use crate::iam::external::IdentitySources;
 use crate::jobs::AccessLogJob;
 use crate::jobs::Command;
 use crate::jobs::EventTargets;
@@ -167,7 +169,7 @@ pub fn start(config: &Config) -> Result<(RunningServer, StartupBanner), Error> {
 
 /// Like [`start`], also with the settings that [`Config`] has no field for.
 pub(crate) fn start_loaded(loaded: &config::Loaded) -> Result<(RunningServer, StartupBanner), Error> {
-    start_with(&loaded.config, EngineAccess::of(&loaded.config), loaded.remote_storage_class())
+    start_with(&loaded.config, EngineAccess::of(&loaded.config), Some(loaded))
 }
 
 /// Starts a server that changes nothing in its shared engines, and that accepts a copy of the database.
@@ -188,8 +190,10 @@ fn system_machine() -> Result<Machine, Error> {
 fn start_with(
     config: &Config,
     access: EngineAccess,
-    archive_class: Option<&str>,
+    loaded: Option<&config::Loaded>,
 ) -> Result<(RunningServer, StartupBanner), Error> {
+    let archive_class = loaded.and_then(config::Loaded::remote_storage_class);
+    let sources = sign_in::sources(loaded.map(|loaded| loaded.sign_in.clone()).unwrap_or_default())?;
     let config = &limit_connections(config.clone(), machine::raise_open_files());
     let tls = ListenerTls::load(&config.tls)?;
     let listeners = Listeners::bind(config)?;
@@ -211,7 +215,7 @@ fn start_with(
     let master_key = opened.master_key(&credential_files, config, &machine)?;
     let root = RootCredentials { access_key: root.access_key, secret_key: root.secret_key, master_key };
     let heartbeat = engines::announce(config, &store, &root, (address, &machine))?;
-    let service = service(config, root, &store, &machine);
+    let service = service(config, (root, sources), &store, &machine);
     if !is_moving && !store.is_trial() {
         apply_setup(config, &service)?;
     }
@@ -358,7 +362,12 @@ fn open_store(
     }))
 }
 
-fn service(config: &Config, root: RootCredentials, store: &Arc<Store>, machine: &Machine) -> Arc<Service> {
+fn service(
+    config: &Config,
+    (root, sources): (RootCredentials, IdentitySources),
+    store: &Arc<Store>,
+    machine: &Machine,
+) -> Arc<Service> {
     let settings = ops::Settings {
         region: config.s3.region.clone(),
         any_region: config.s3.any_region,
@@ -374,6 +383,7 @@ fn service(config: &Config, root: RootCredentials, store: &Arc<Store>, machine: 
     let http_client = Arc::new(client::HttpClient::default());
     let http_client_of_targets = Arc::clone(&http_client);
     let service = Service::new(Arc::clone(store), machine, root, settings)
+        .admitting(sources)
         .fetching(Arc::clone(&http_client) as _)
         .checking_event_targets(Box::new(move |target| events::check(target, &http_client_of_targets)));
     let service = match services::old_server(&config.import, machine) {

@@ -92,6 +92,7 @@ STEPS = [
     clients("events", TEST, load=0.5),
     clients("minio-client", TEST, load=0.5),
     clients("tls", TEST, load=0.5),
+    clients("openid", TEST, suites="directories/openid", load=0.5),
     part_store("ceph", "HOLDALL_TEST_RADOS", TEST),
     Step("fleet-races", "RACES_SECONDS=5 conformance/fleet/run.py conformance/run.sh races", (*TEST, "fleet"), needs=("server",)),
     # It copies every kind of object to six targets, among them Ceph's gateway, and runs all random histories.
@@ -99,6 +100,7 @@ STEPS = [
     # It has the sizes of the quick run, but also starts RabbitMQ and Kafka.
     clients("brokers", EXTRA, "EVENTS_CHANGES=600 EVENTS_KILLS=1 CONFORMANCE_JOBS=1", "events/amqp events/kafka", packages=JAVA),
     clients("import", EXTRA),
+    clients("directories", EXTRA, "CONFORMANCE_JOBS=1", "directories/slapd directories/samba"),
     clients("webhooks", EXTRA, "CONFORMANCE_JOBS=1", "events/hooks events/like_minio"),
     clients("console", EXTRA, load=1.5, packages=("chromium:chromium",)),
     # Its timeouts are those of a real deployment, which a build beside it would trigger.

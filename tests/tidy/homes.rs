@@ -24,6 +24,7 @@ pub const HOMES: &[(&str, &[&str])] = &[
     ("listenfd", &["server/listeners.rs"]),
     ("opentelemetry_otlp", &["server/traces.rs"]),
     ("jsonwebtoken", &["auth/"]),
+    ("p521", &["auth/"]),
     ("argon2", &["auth/password"]),
     ("rocksdb", &["meta/"]),
     ("postcard", &["meta/"]),
@@ -39,7 +40,16 @@ pub const HOMES: &[(&str, &[&str])] = &[
     ("parquet", &["select/", "jobs/inventory/"]),
     ("rust_decimal", &["select/"]),
     // Request bodies are never decompressed (docs/decisions/http.md), only objects that a query reads.
-    ("flate2", &["select/", "jobs/inventory/", "console/files.rs", "client/trace_transport.rs"]),
+    (
+        "flate2",
+        &[
+            "select/",
+            "jobs/inventory/",
+            "console/files.rs",
+            "client/trace_transport.rs",
+            "auth/session_token.rs",
+        ],
+    ),
     ("bzip2", &["select/"]),
     ("toml", &["config/"]),
     ("prometheus", &["sys/metrics.rs"]),

@@ -123,13 +123,14 @@ async function iam(server, parameters) {
   assert.equal(reply.status, 200, await reply.text());
 }
 
-/** @param {Visitor} visitor */
-async function companyAccount(visitor) {
-  const provider = await Provider.start();
+/** @param {Visitor} visitor @param {string} secret of the client */
+async function companyAccount(visitor, secret = "") {
+  const provider = Object.assign(await Provider.start(), { secret });
   const account = "arn:aws:iam::000000000000";
   const server = await Server.start({
     HOLDALL_CONSOLE_ISSUER: provider.issuer,
     HOLDALL_CONSOLE_CLIENT_ID: "console",
+    HOLDALL_CONSOLE_CLIENT_SECRET: secret,
     HOLDALL_CONSOLE_ROLE: `${account}:role/staff`,
     HOLDALL_CONSOLE_PROVIDER_LABEL: "Example Ltd",
   });
@@ -152,11 +153,40 @@ async function companyAccount(visitor) {
   }
 }
 
+/** @param {Visitor} visitor */
+async function providerOfMinio(visitor) {
+  const provider = Object.assign(await Provider.start(), { secret: "the secret" });
+  const server = await Server.start({
+    MINIO_IDENTITY_OPENID_CONFIG_URL: `${provider.issuer}/.well-known/openid-configuration`,
+    MINIO_IDENTITY_OPENID_CLIENT_ID: "console",
+    MINIO_IDENTITY_OPENID_CLIENT_SECRET: provider.secret,
+    MINIO_IDENTITY_OPENID_DISPLAY_NAME: "Example Ltd",
+  });
+  try {
+    const person = await guest(visitor, server.url);
+    await person.getByRole("button", { name: "Sign in with Example Ltd" }).click();
+    await person.getByText("carla").first().waitFor();
+    assert.equal(new URL(person.url()).pathname, "/", "the callback stays in the address");
+    await person.goto(`${server.url}#/account`);
+    await person.getByRole("heading", { name: "Access keys" }).waitFor();
+    assert.equal(await person.locator("input[type=password]").count(), 0, "the page offers to change the password");
+  } finally {
+    await server.stop();
+    provider.stop();
+  }
+}
+
+/** A running console has its own settings. @type {[string, (visitor: Visitor) => Promise<void>][]} */
+const WITH_OWN_SERVER = process.env.HOLDALL_CONSOLE ? [] : [
+  ["a person signs in with a company account", (visitor) => companyAccount(visitor)],
+  ["a person signs in with a company account whose client has a secret", (visitor) => companyAccount(visitor, "the secret")],
+  ["a person signs in with a provider in the variables of MinIO", providerOfMinio],
+];
+
 /** @type {[string, (visitor: Visitor) => Promise<void>][]} */
 export const checks = [
   ["an invited person creates a user and gets a home folder", invitation],
   ["a user chooses a password, ends all sessions, and is disabled", passwords],
-  // A running console has its own settings.
-  ...(process.env.HOLDALL_CONSOLE ? [] : [/** @type {[string, typeof companyAccount]} */ (["a person signs in with a company account", companyAccount])]),
+  ...WITH_OWN_SERVER,
   ["policies are checked while somebody writes, and simulated", policies],
 ];

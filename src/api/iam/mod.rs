@@ -12,6 +12,7 @@ pub mod action;
 mod attached_policies;
 mod dispatch;
 pub mod error;
+mod external_sign_in;
 mod groups;
 mod inline_policies;
 mod login_profiles;
@@ -52,6 +53,7 @@ use crate::s3::xml::write::Writer;
 
 use action::IamAction;
 use action::StsAction;
+use external_sign_in::MinioStsAction;
 use parameters::Parameters;
 use xml::within;
 
@@ -80,18 +82,20 @@ enum QueryApi {
     /// Also answers unknown actions, with an error.
     Iam,
     Sts(StsAction),
+    MinioSts(MinioStsAction),
 }
 
 impl QueryApi {
     fn of(action: &str) -> Self {
-        action.parse().map_or(Self::Iam, Self::Sts)
+        let minio = || MinioStsAction::named(action).map_or(Self::Iam, Self::MinioSts);
+        action.parse().map_or_else(|_| minio(), Self::Sts)
     }
 
     /// The XML namespace of its documents.
     const fn namespace(self) -> &'static str {
         match self {
             Self::Iam => "xmlns=\"https://iam.amazonaws.com/doc/2010-05-08/\"",
-            Self::Sts(_) => "xmlns=\"https://sts.amazonaws.com/doc/2011-06-15/\"",
+            Self::Sts(_) | Self::MinioSts(_) => "xmlns=\"https://sts.amazonaws.com/doc/2011-06-15/\"",
         }
     }
 }
@@ -160,6 +164,9 @@ async fn document(
     xml.open_with(&response, api.namespace()).open(&result);
     match api {
         QueryApi::Sts(action) => sts::answer(action, service, context, parameters, xml).await?,
+        QueryApi::MinioSts(action) => {
+            Box::pin(external_sign_in::answer(action, service, context, parameters, xml)).await?;
+        }
         QueryApi::Iam => {
             let permission = format!("iam:{name}");
             let call = &IamContext::new(service, context, &permission)?;

@@ -2,6 +2,7 @@
 
 use super::IamRequest;
 use super::action::StsAction;
+use super::external_sign_in;
 use super::parameters::Parameters;
 use super::xml;
 use crate::base::without_byte_order_mark;
@@ -85,6 +86,10 @@ async fn assume_role_with_web_identity(
 ) -> Result<(), Error> {
     // With this parameter, the token is an OAuth 2.0 access token and no JSON Web Token.
     parameters.reject_unsupported(&["ProviderId"])?;
+    let names = ("WebIdentityToken", "SubjectFromWebIdentityToken");
+    if Box::pin(external_sign_in::with_token(service, context, parameters, names, xml)).await? {
+        return Ok(());
+    }
     let input = web_identity::WebIdentityInput {
         role_arn: parameters.required("RoleArn")?.to_owned(),
         session: session_name(parameters)?,
@@ -127,11 +132,11 @@ fn session_name(parameters: &Parameters<'_>) -> Result<Name, Error> {
 }
 
 /// Returns the requested length of the session. The bounds depend on the action and the caller, so `iam` checks them.
-fn session_seconds(parameters: &Parameters<'_>) -> Result<Option<u32>, Error> {
+pub(super) fn session_seconds(parameters: &Parameters<'_>) -> Result<Option<u32>, Error> {
     parameters.number("DurationSeconds", 0..=u32::MAX)
 }
 
-fn session_policies(parameters: &Parameters<'_>) -> Result<SessionPolicies, Error> {
+pub(super) fn session_policies(parameters: &Parameters<'_>) -> Result<SessionPolicies, Error> {
     let policy = parameters.text("Policy").map(without_byte_order_mark).map(str::to_owned);
     Ok(SessionPolicies { policy, policy_arns: parameters.list("PolicyArns", ".arn")? })
 }
@@ -149,7 +154,7 @@ fn write_assumed_role(xml: &mut Writer, role: &AssumedRole) {
     });
 }
 
-fn write_credentials(xml: &mut Writer, credentials: &TemporaryCredentials) {
+pub(super) fn write_credentials(xml: &mut Writer, credentials: &TemporaryCredentials) {
     xml::within(xml, "Credentials", |xml| {
         xml.text("AccessKeyId", &credentials.access_key).text("SecretAccessKey", credentials.secret.expose());
         xml.text("SessionToken", &credentials.token).date("Expiration", credentials.expires);

@@ -33,9 +33,9 @@ use crate::s3::error_code::ErrorCode;
 /// A service account to create.
 #[derive(Deserialize, Default)]
 #[serde(rename_all = "camelCase", default)]
-struct NewServiceAccount {
+pub(super) struct NewServiceAccount {
     policy: Option<Value>,
-    target_user: String,
+    pub(super) target_user: String,
     access_key: String,
     secret_key: String,
     name: String,
@@ -59,7 +59,7 @@ struct ServiceAccountChange {
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct ServiceAccount {
+pub(super) struct ServiceAccount {
     parent_user: String,
     account_status: &'static str,
     implied_policy: bool,
@@ -151,6 +151,16 @@ pub(super) async fn add(call: &Call<'_>) -> Answer {
     let iam = call.iam("admin:CreateServiceAccount")?;
     let new: NewServiceAccount = call.document().await?;
     let owner = owner(call, &iam, &new.target_user)?;
+    add_for(call, &iam, &owner, new).await
+}
+
+/// Creates a service account of this owner.
+pub(super) async fn add_for(
+    call: &Call<'_>,
+    iam: &IamContext<'_>,
+    owner: &TargetUser,
+    new: NewServiceAccount,
+) -> Answer {
     let given = match (new.access_key.is_empty(), new.secret_key.is_empty()) {
         (true, true) => None,
         (false, false) => Some((new.access_key, users::secret(new.secret_key)?)),
@@ -164,7 +174,7 @@ pub(super) async fn add(call: &Call<'_>) -> Answer {
         policy: Some(policy.unwrap_or_else(|| EVERYTHING.to_owned())),
         expires: expiration(new.expiration.as_ref())?,
     };
-    let created = access_key::create(&iam, &owner, &input).await.map_err(missing(NO_SUCH_USER))?;
+    let created = access_key::create(iam, owner, &input).await.map_err(missing(NO_SUCH_USER))?;
     let mut credentials =
         serde_json::json!({ "accessKey": created.key.id, "secretKey": created.secret.expose() });
     if let Some(expires) = created.key.record.expires {
@@ -207,7 +217,7 @@ pub(super) async fn info(call: &Call<'_>) -> Answer {
 }
 
 /// Returns the service accounts of a user.
-async fn of_user(
+pub(super) async fn of_user(
     call: &Call<'_>,
     iam: &IamContext<'_>,
     owner: &TargetUser,

@@ -3,6 +3,7 @@
 use super::access_keys;
 use super::call::Answer;
 use super::call::Call;
+use super::directory;
 use super::entities;
 use super::groups;
 use super::policies;
@@ -34,6 +35,9 @@ pub(super) async fn answer(call: &Call<'_>, path: &str) -> Answer {
         ("POST", "idp/builtin/policy/detach") => policies::change_attachments(call, false).await,
         ("PUT", "set-user-or-group-policy") => policies::set(call).await,
         ("GET", "idp/builtin/policy-entities") => entities::list(call).await,
+        _ if name.starts_with("idp/ldap/") && call.service.iam().has_directory() => {
+            Box::pin(directory::answer(call, path, name)).await
+        }
         ("PUT", "add-service-account") => access_keys::add(call).await,
         ("POST", "update-service-account") => access_keys::edit(call).await,
         ("GET", "info-service-account") => access_keys::info(call).await,

@@ -12,6 +12,7 @@
 mod access_keys;
 mod call;
 pub mod canned_policies;
+mod directory;
 mod dispatch;
 mod entities;
 mod error;

@@ -167,7 +167,7 @@ pub(super) fn attachment_context<'a>(call: &'a Call<'a>) -> Result<IamContext<'a
 }
 
 /// Attaches or detaches policies. Returns the names of those that changed.
-async fn set_attached<E: HasPolicies>(
+pub(super) async fn set_attached<E: HasPolicies>(
     iam: &IamContext<'_>,
     entity: &Name,
     policies: &[String],

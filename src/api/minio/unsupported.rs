@@ -5,7 +5,7 @@ use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 
 /// Commands and settings to use instead of a call, by the beginning of its path.
-const INSTEAD: [(&str, &str); 27] = [
+const INSTEAD: [(&str, &str); 28] = [
     ("service", "restart the service, for example with `systemctl restart holdall`"),
     ("update", "install the new package or image, and restart the service"),
     ("config", "`holdall config show` shows the settings"),
@@ -34,7 +34,11 @@ const INSTEAD: [(&str, &str); 27] = [
     ("site-replication", "`holdall replication add` copies a bucket to another server"),
     ("replication", "`holdall replication list` shows what waits"),
     ("tier", "HOLDALL_ARCHIVE_ENDPOINT sets the server for archived objects"),
-    ("idp-config", "`aws iam create-open-id-connect-provider` registers an identity provider"),
+    ("idp-config", "LDAP and OpenID Connect are settings of the server; see docs/directories.md"),
+    (
+        "idp/ldap",
+        "the setting ldap.address connects a directory; docs/directories.md lists the commands for it",
+    ),
     ("idp", "`aws iam create-open-id-connect-provider` registers an identity provider"),
     ("export-iam", "`aws iam list-users` and the console show users and policies"),
     ("import-iam", "`holdall apply` creates users, groups, policies and keys from a file"),

@@ -4,14 +4,21 @@ mod background;
 mod machine;
 mod service;
 
+use super::ldap::LDAP;
+use super::openid::OPENID;
 use super::outgoing::OUTGOING;
 use super::setting::PLAIN;
 use super::setting::Setting;
 
-const TABLES: [&[Setting]; 4] = [machine::MACHINE, service::SERVICE, background::BACKGROUND, &OUTGOING];
+const TABLES: [&[Setting]; 6] =
+    [machine::MACHINE, service::SERVICE, background::BACKGROUND, &OUTGOING, &LDAP, &OPENID];
 
-const COUNT: usize =
-    machine::MACHINE.len() + service::SERVICE.len() + background::BACKGROUND.len() + OUTGOING.len();
+const COUNT: usize = machine::MACHINE.len()
+    + service::SERVICE.len()
+    + background::BACKGROUND.len()
+    + OUTGOING.len()
+    + LDAP.len()
+    + OPENID.len();
 
 /// All settings, in the order of [`Config`](super::Config).
 pub const SETTINGS: &[Setting] = &{

@@ -128,7 +128,7 @@ pub(super) const SERVICE: &[Setting] = &[
         variable: "HOLDALL_CONSOLE_CLIENT_ID",
         meaning: "Client id of the console at the identity provider",
         default: "none",
-        allowed: "the id of a public client, which has no secret",
+        allowed: "the id of a client; one with a secret also needs console.client_secret",
         apply: crate::config::console::apply_client_id,
         ..PLAIN
     },

@@ -5,8 +5,9 @@ import { call, setRegion } from './client.js';
  * @typedef {object} Settings
  * @property {string} region
  * @property {boolean} registration whether people can create a user without an invitation
- * @property {boolean} passwords whether anybody has a password
- * @property {{ issuer: string, client_id: string, role: string, label: string } | null} provider
+ * @property {boolean} passwords whether anybody has a password, here or in a directory
+ * @property {{ issuer: string, client_id: string, role: string, label: string, has_secret: boolean } | null} provider the provider whose people get a role
+ * @property {{ client_id: string, label: string }[]} providers the providers whose people need no role
  */
 
 /** @type {Settings} */

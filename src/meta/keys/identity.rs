@@ -227,6 +227,12 @@ pub(crate) fn root_state() -> RowKey {
     system("credential/root")
 }
 
+/// Returns the key of the facts about a person of a directory or provider. With the first character of the id alone, it is
+/// the prefix of all people of one kind.
+pub(crate) fn external_user(person: &str) -> RowKey {
+    system(&format!("external/{person}"))
+}
+
 /// Returns the key of the unique ids in the trust policy of the role with this unique id.
 pub(crate) fn trusted_ids(account: AccountId, role_id: &str) -> RowKey {
     system(&format!("principals/{account}/{role_id}"))

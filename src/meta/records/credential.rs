@@ -23,6 +23,25 @@ pub(crate) struct CredentialState {
 
 impl Record for CredentialState {}
 
+/// Last answer of an LDAP directory or an OpenID Connect provider about a person who has a user in the main account.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ExternalUser {
+    /// Name of the user.
+    pub user: String,
+    /// Unique id of the user.
+    pub user_id: String,
+    /// Discovery URL and client id of the provider; empty for the directory.
+    pub source: String,
+    /// Condition keys and their values.
+    pub claims: Vec<(String, String)>,
+    /// Names of the policies in the last token.
+    pub policies: Vec<String>,
+    /// `true` if the directory no longer has the person, or has disabled the account.
+    pub is_gone: bool,
+}
+
+impl Record for ExternalUser {}
+
 /// Unique ids of the users and roles that a bucket policy or trust policy named when it was stored. The key is the
 /// end of the ARN: `account:resource`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -52,6 +52,7 @@ pub use configuration::BucketWebsite;
 pub use configuration::Configuration;
 pub(crate) use credential::AwaitedId;
 pub(crate) use credential::CredentialState;
+pub(crate) use credential::ExternalUser;
 pub(crate) use credential::PrincipalIds;
 pub use documents::Documents;
 pub use encryption::Encryption;

@@ -398,10 +398,10 @@ fn tag<'a>(tags: &'a [(String, String)], key: &str) -> Option<&'a str> {
 }
 
 fn claims<'a>(caller: &'a Caller, name: &str) -> Values<'a> {
-    let claims = caller.session.iter().flat_map(|session| &session.claims);
-    claims
+    caller
+        .claims()
         .filter(|(claim, _)| claim.eq_ignore_ascii_case(name))
-        .map(|(_, value)| value.as_str().into())
+        .map(|(_, value)| value.into())
         .collect()
 }
 

@@ -10,7 +10,8 @@ import { Ask } from '../people/parts.js';
 export default function Account() {
   const person = session();
   if (!person) return null;
-  const isUser = person.arn.includes(':user/');
+  // People of a directory or identity provider change their password there.
+  const isUser = person.arn.includes(':user/') && !/:user\/(ldap|openid)\/.*@\1-\w{8}$/.test(person.arn);
   const isRole = person.arn.includes(':assumed-role/');
   /** A new password ends all sessions, so this is also a new sign-in. @param {Record<string, any>} values */
   const changePassword = async ({ password, next }) => {

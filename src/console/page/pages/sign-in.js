@@ -39,10 +39,14 @@ export default function SignIn() {
     setUsesKey(!usesKey);
   };
   const [failure, setFailure] = useState(problem);
+  /** @param {string} label @param {string} [clientId] */
+  const button = (label, clientId) =>
+    html`<p><button class="primary wide" onClick=${() => startSignIn(clientId).catch(setFailure)}>${t('signIn.with', { name: label || t('signIn.company') })}</button></p>`;
   return html`<main class="narrow">
     <h1>${t('signIn.title')}</h1>
     <${Problem} error=${failure} />
-    ${settings.provider && html`<p><button class="primary wide" onClick=${() => startSignIn().catch(setFailure)}>${t('signIn.with', { name: settings.provider.label || t('signIn.company') })}</button></p>`}
+    ${settings.provider && button(settings.provider.label)}
+    ${settings.providers.map(({ label, client_id }) => button(label, client_id))}
     <${Form} key=${usesKey} submit=${t('signIn.submit')} onSubmit=${usesKey ? signInWithKey : signInWithPassword}>
       <${Field} label=${t(usesKey ? 'signIn.accessKey' : 'signIn.name')} name="id" autocomplete="username" autocapitalize="none" required />
       <${Field} label=${t(usesKey ? 'signIn.secretKey' : 'signIn.password')} name="secret" type="password" autocomplete="current-password" required />

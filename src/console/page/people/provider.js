@@ -3,9 +3,11 @@
  *
  * The provider sends the browser back to the address of the page, which therefore works behind every proxy. The answer is only
  * used if this tab has asked for it (`state`), and the token only if it was made for this question (`nonce`).
+ *
+ * If the client has a secret, or the provider needs no role, the server redeems the code.
  */
-import { iam, value } from '../client.js';
-import { setSession } from '../session.js';
+import { call, iam, value } from '../client.js';
+import { setSession, toSession } from '../session.js';
 import { settings } from '../settings.js';
 import { sha256 } from '../sigv4.js';
 import { t } from '../text.js';
@@ -20,6 +22,9 @@ const base64url = bytes => btoa(String.fromCharCode(...bytes)).replaceAll('+', '
 
 const random = () => base64url(crypto.getRandomValues(new Uint8Array(32)));
 
+/** @param {string} verifier */
+const challenge = verifier => base64url(sha256(verifier));
+
 /** Addresses of the provider. */
 async function discover() {
   const issuer = /** @type {NonNullable<typeof settings.provider>} */ (settings.provider).issuer.replace(/\/$/, '');
@@ -28,20 +33,30 @@ async function discover() {
   return response.json();
 }
 
-/** Sends the browser to the provider. */
-export async function startSignIn() {
-  const { authorization_endpoint } = await discover();
-  const pending = { state: random(), nonce: random(), verifier: random(), hash: location.hash };
+/** Returns the page at which people sign in, and its parameters. @param {string} [clientId] */
+async function signInPage(clientId) {
+  if (!clientId) return { authorization_endpoint: (await discover()).authorization_endpoint, scope: 'openid profile email', redirect_uri: redirect() };
+  const page = await call('POST', 'provider', { client_id: clientId }, { credentials: null });
+  return { ...page, redirect_uri: page.redirect_uri ?? `${redirect()}oauth_callback` };
+}
+
+/**
+ * Sends the browser to the provider.
+ * @param {string} [clientId] chooses one of `settings.providers`; without it, the provider is `settings.provider`
+ */
+export async function startSignIn(clientId) {
+  const { authorization_endpoint, scope, redirect_uri } = await signInPage(clientId);
+  const pending = { state: random(), verifier: random(), hash: location.hash, clientId, redirect_uri };
   sessionStorage.setItem(KEY, JSON.stringify(pending));
   const url = new URL(authorization_endpoint);
   const parameters = {
     response_type: 'code',
-    client_id: settings.provider?.client_id ?? '',
-    redirect_uri: redirect(),
-    scope: 'openid profile email',
+    client_id: clientId ?? settings.provider?.client_id ?? '',
+    redirect_uri,
+    scope,
     state: pending.state,
-    nonce: pending.nonce,
-    code_challenge: base64url(sha256(pending.verifier)),
+    nonce: challenge(pending.verifier),
+    code_challenge: challenge(pending.verifier),
     code_challenge_method: 'S256',
   };
   Object.entries(parameters).forEach(([name, text]) => url.searchParams.set(name, text));
@@ -63,6 +78,11 @@ async function readAnswer() {
   history.replaceState(null, '', `${redirect()}${pending?.hash ?? ''}`);
   if (pending?.state !== query.get('state')) throw new Error(t('signIn.otherTab'));
   if (query.has('error')) throw new Error(t('signIn.providerFailed', { reason: query.get('error_description') ?? query.get('error') }));
+  if (pending.clientId || settings.provider?.has_secret) {
+    const { clientId, verifier, redirect_uri } = pending;
+    const reply = await call('POST', 'provider-code', { client_id: clientId, code: query.get('code'), verifier, redirect_uri }, { credentials: null });
+    return clientId ? setSession({ ...toSession(reply), renewAt: undefined }) : assumeRole(reply.id_token, challenge(verifier));
+  }
   const { token_endpoint } = await discover();
   const body = new URLSearchParams({
     grant_type: 'authorization_code',
@@ -74,7 +94,7 @@ async function readAnswer() {
   const response = await fetch(token_endpoint, { method: 'POST', body });
   const answer = await response.json();
   if (!response.ok) throw new Error(t('signIn.providerFailed', { reason: answer.error_description ?? answer.error }));
-  await assumeRole(answer.id_token, pending.nonce);
+  await assumeRole(answer.id_token, challenge(pending.verifier));
 }
 
 /** @param {string} token @param {string} nonce */

@@ -398,6 +398,7 @@ export default {
     'job_event-delivery': 'Sends notifications to their targets',
     job_events: 'Drops notifications that have waited too long',
     'job_old-server': 'Checks the old server of an import',
+    job_directory: 'Compares people with the LDAP directory',
     'job_identity-providers': 'Watches the keys of sign-in providers',
     job_inventory: 'Writes lists of the objects in buckets',
     job_lifecycle: 'Deletes and moves files by the rules of their buckets',

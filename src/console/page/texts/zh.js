@@ -395,6 +395,7 @@ export default {
     'job_event-delivery': '向目标发送通知',
     job_events: '丢弃等待过久的通知',
     'job_old-server': '检查导入的旧服务器',
+    job_directory: '将人员与 LDAP 目录进行比对',
     'job_identity-providers': '检查登录提供方的密钥',
     job_inventory: '写入存储桶的对象清单',
     job_lifecycle: '按存储桶的规则删除和移动文件',

@@ -288,3 +288,16 @@ fn uses_of_share_links() {
     assert_row(&used, 1, "02 09 01 07*8 08");
     assert_row(&ShareLinkUse::default(), 1, "00 00 00");
 }
+
+#[test]
+fn external_users() {
+    let row = crate::meta::records::ExternalUser {
+        user: "al".to_owned(),
+        user_id: "AIDA".to_owned(),
+        source: "idp".to_owned(),
+        claims: vec![pair("c", "d")],
+        policies: vec!["p".to_owned()],
+        is_gone: true,
+    };
+    assert_row(&row, 1, "02 'al' 04 'AIDA' 03 'idp' 01 01 'c' 01 'd' 01 01 'p' 01");
+}

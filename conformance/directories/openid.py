@@ -1,0 +1,286 @@
+"""People of an OpenID Connect provider sign in: with a role of IAM, and with the variables of MinIO."""
+
+import base64
+import hashlib
+import hmac
+import http.server
+import json
+import threading
+import time
+import unittest
+import urllib.parse
+import uuid
+from collections.abc import Callable
+from typing import Any
+
+from checks import equal
+from checks import main
+from checks import true
+from Crypto.Hash import SHA256
+from Crypto.Hash import SHA384
+from Crypto.Hash import SHA512
+from Crypto.PublicKey import ECC
+from Crypto.PublicKey import RSA
+from Crypto.Signature import DSS
+from Crypto.Signature import eddsa
+from Crypto.Signature import pkcs1_15
+from Crypto.Signature import pss
+from people import Holdall
+from people import Keys
+from people import Refused
+from people import Site
+from people import allow
+from people import check
+from people import keys_of
+from people import policy
+from people import refusal
+from people import start_minio
+
+PREFIX = "MINIO_IDENTITY_OPENID_"
+SECRET = "a secret with + and : and 32 characters"
+HASHES: dict[str, Any] = {"256": SHA256, "384": SHA384, "512": SHA512}
+CURVES = {"ES256": ("P-256", 32), "ES384": ("P-384", 48), "ES512": ("P-521", 66)}
+ALGORITHMS = [*(f"{kind}{bits}" for kind in ("RS", "PS", "ES") for bits in HASHES), "EdDSA", "Ed25519"]
+
+
+def encode(data: bytes) -> str:
+    """Returns base64url without padding."""
+    return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
+
+
+class Provider(http.server.ThreadingHTTPServer):
+    """A provider with a key for each algorithm. Its clients need the secret: `basic` in a header, all others in the form."""
+
+    def __init__(self) -> None:
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.name = f"127.0.0.1:{self.server_port}/{uuid.uuid4()}/v2.0"
+        self.issuer = f"http://{self.name}"
+        self.algorithms = ALGORITHMS
+        self.rsa = RSA.generate(2048)
+        self.curves = {name: ECC.generate(curve=curve) for name, (curve, _) in CURVES.items()}
+        self.edwards = ECC.generate(curve="ed25519")
+        self.codes: dict[str, str] = {}
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def keys(self) -> list[dict[str, str]]:
+        """Returns the public keys. The id of each is the name of its algorithm."""
+        rsa = {"kty": "RSA", "n": encode(self.rsa.n.to_bytes(256, "big")), "e": "AQAB"}
+        keys = {name: rsa for name in self.algorithms if name[:2] in ("RS", "PS")}
+        for name, (curve, size) in CURVES.items():
+            x, y = (encode(int(number).to_bytes(size, "big")) for number in self.curves[name].pointQ.xy)
+            keys[name] = {"kty": "EC", "crv": curve, "x": x, "y": y}
+        edwards = {"kty": "OKP", "crv": "Ed25519", "x": encode(self.edwards.public_key().export_key(format="raw"))}
+        keys |= {"EdDSA": edwards, "Ed25519": edwards}
+        return [{**key, "kid": name, "alg": name, "use": "sig"} for name, key in keys.items() if name in self.algorithms]
+
+    def token(self, algorithm: str = "RS256", **claims: Any) -> str:
+        """Returns an ID token."""
+        claims = {"iss": self.issuer, "aud": "files", "sub": "u-1", "exp": int(time.time()) + 3600, "jti": str(uuid.uuid4()), **claims}
+        message = ".".join(encode(json.dumps(part).encode()) for part in ({"alg": algorithm, "kid": algorithm}, claims)).encode()
+        digest = HASHES.get(algorithm[2:], SHA256).new(message)
+        signatures: dict[str, Callable[[], bytes]] = {
+            "RS": lambda: pkcs1_15.new(self.rsa).sign(digest), "PS": lambda: pss.new(self.rsa).sign(digest),
+            "ES": lambda: DSS.new(self.curves[algorithm], "fips-186-3").sign(digest),
+            "Ed": lambda: eddsa.new(self.edwards, "rfc8032").sign(message),
+            "HS": lambda: hmac.digest(SECRET.encode(), message, "sha256")}
+        return f"{message.decode()}.{encode(signatures[algorithm[:2]]())}"
+
+    def variables(self, suffix: str = "", **more: str) -> dict[str, str]:
+        """Returns the variables of MinIO for a client of this provider."""
+        variables = {"CONFIG_URL": f"{self.issuer}/.well-known/openid-configuration", "CLIENT_ID": "files", "CLIENT_SECRET": SECRET, **more}
+        return {f"{PREFIX}{name}{suffix}": text for name, text in variables.items()}
+
+    def answer(self, **claims: Any) -> dict[str, str]:
+        """Lets a person sign in. Returns what the page of the console sends to its server."""
+        code, verifier = str(uuid.uuid4()), str(uuid.uuid4())
+        self.codes[code] = self.token(nonce=encode(hashlib.sha256(verifier.encode()).digest()), **claims)
+        return {"code": code, "verifier": verifier, "redirect_uri": "http://console/oauth_callback"}
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    """The endpoints of a provider."""
+
+    server: Provider
+
+    def do_GET(self) -> None:
+        provider, name = self.server, self.path.rpartition("/")[2]
+        if name == "userinfo":
+            self.reply(200, {"sub": self.headers["Authorization"].removeprefix("Bearer access-"), "policy": "red"})
+        elif name == "keys":
+            self.reply(200, {"keys": provider.keys()})
+        else:
+            endpoints = {f"{name}_endpoint": f"{provider.issuer}/{name}" for name in ("authorization", "token", "userinfo")}
+            self.reply(200, {"issuer": provider.issuer, "jwks_uri": f"{provider.issuer}/keys", **endpoints,
+                             "scopes_supported": ["openid", "email", "offline_access", "policy"],
+                             "id_token_signing_alg_values_supported": provider.algorithms})
+
+    def do_POST(self) -> None:
+        form = dict(urllib.parse.parse_qsl(self.rfile.read(int(self.headers["Content-Length"])).decode()))
+        header = base64.b64decode(self.headers.get("Authorization", "").removeprefix("Basic ")).decode()
+        in_header = [urllib.parse.unquote_plus(part) for part in header.split(":")]
+        if in_header != ["basic", SECRET] and (header or form.get("client_secret") != SECRET or form["client_id"] == "basic"):
+            self.reply(401, {"error": "invalid_client"})
+        elif form["code"] in self.server.codes and form["code_verifier"] and form["redirect_uri"]:
+            self.reply(200, {"id_token": self.server.codes.pop(form["code"]), "access_token": "access-u-1"})
+        else:
+            self.reply(400, {"error": "invalid_grant"})
+
+    def reply(self, status: int, document: object) -> None:
+        """Sends a JSON document."""
+        body = json.dumps(document).encode()
+        self.send_response(status)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *_: Any) -> None:
+        pass
+
+
+def assume(site: Site, token: str, **more: str) -> Keys:
+    """Returns temporary credentials."""
+    return site.sts("AssumeRoleWithWebIdentity", WebIdentityToken=token, **more)
+
+
+def role_of(client_id: str) -> str:
+    """Returns the ARN that MinIO has for a provider with a role policy."""
+    return f"arn:minio:iam:::role/{encode(hashlib.sha1(client_id.encode()).digest())}"
+
+
+class Company:
+    """A Holdall with two clients of a provider in its variables, and with another provider that a role trusts."""
+
+    def __init__(self) -> None:
+        self.provider, self.trusted = Provider(), Provider()
+        self.settings = self.provider.variables() | self.provider.variables("_ALL", CLIENT_ID="basic", ROLE_POLICY="blue")
+        self.site = Holdall(self.settings)
+        iam = self.site.client("iam")
+        for name in ("red", "blue"):
+            iam.create_policy(PolicyName=name, PolicyDocument=policy(allow(name), allow("home/${jwt:preferred_username}")))
+        arn = iam.create_open_id_connect_provider(Url=self.trusted.issuer, ClientIDList=["files"])["OpenIDConnectProviderArn"]
+        trust = {"Effect": "Allow", "Principal": {"Federated": arn}, "Action": "sts:AssumeRoleWithWebIdentity",
+                 "Condition": {"StringEquals": {f"{self.trusted.name}:aud": "files"}}}
+        self.role = iam.create_role(RoleName="staff", AssumeRolePolicyDocument=policy(trust), MaxSessionDuration=43200)["Role"]["Arn"]
+        self.groups = [str(uuid.uuid4()) for _ in range(200)]
+        keys = {"jwt": "jwt:groups", "issuer": f"{self.trusted.name}:groups"}
+        by_group = [allow(folder, Condition={"ForAnyValue:StringEquals": {key: self.groups[-1]}}) for folder, key in keys.items()]
+        iam.put_role_policy(RoleName="staff", PolicyName="own", PolicyDocument=policy(allow("home/${jwt:preferred_username}"), *by_group))
+
+    def with_role(self, token: str) -> Keys:
+        """Assumes the role."""
+        return assume(self.site, token, RoleArn=self.role, RoleSessionName="web")
+
+
+@check("tokens with all common algorithms are accepted, and changed ones are not")
+def algorithms(company: Company) -> None:
+    for algorithm in ALGORITHMS:
+        token = company.trusted.token(algorithm)
+        company.with_role(token)
+        changed = f"{company.trusted.token(algorithm, sub='other').rpartition('.')[0]}.{token.rpartition('.')[2]}"
+        true("signature" in refusal(company.with_role, changed), algorithm)
+    true("InvalidIdentityToken" in refusal(assume, company.site, company.provider.token("HS256", policy="red")), "the client secret")
+
+
+@check("a role gets 200 groups, the keys jwt:…, and azp as its audience")
+def role_claims(company: Company) -> None:
+    keys = company.with_role(company.trusted.token(groups=company.groups, preferred_username="ann", aud="account", azp="files"))
+    equal(company.site.writable(keys, "home/ann", "home/bob", "jwt", "issuer"), ["home/ann", "jwt", "issuer"])
+    true(len(keys[2] or "") < 8000, f"the token has {len(keys[2] or '')} bytes, too many for the headers of common proxies")
+    equal(company.site.writable(company.with_role(company.trusted.token(groups=company.groups[:-1])), "jwt", "issuer"), [])
+    for_ann = allow("shared", Principal={"AWS": company.role}, Condition={"StringEquals": {"jwt:preferred_username": "ann"}})
+    company.site.client("s3").put_bucket_policy(Bucket="photos", Policy=policy(for_ann))
+    equal([company.site.writable(one, "shared") for one in (keys, company.with_role(company.trusted.token()))], [["shared"], []])
+    too_many = company.trusted.token(groups=[encode(uuid.uuid4().bytes) for _ in range(1500)])
+    true("fewer groups" in refusal(company.with_role, too_many), "the message names the claims")
+
+
+def outcomes(site: Site, provider: Provider) -> list[list[str] | None]:
+    """Returns the folders that the people with some tokens can write; `None` if they cannot sign in."""
+    seen: list[list[str] | None] = []
+    requests: list[tuple[dict[str, Any], dict[str, str]]] = [
+        ({"policy": "red"}, {}), ({"policy": "red, blue,missing"}, {}), ({"policy": ["blue", "missing"]}, {}), ({"policy": "readwrite"}, {}),
+        ({"policy": "red", "aud": "account", "azp": "files"}, {}), ({"aud": "basic", "policy": "red"}, {"RoleArn": role_of("basic")}),
+        ({"policy": "red,blue"}, {"Policy": policy(allow("blue"))}),
+        ({"policy": "RED"}, {}), ({}, {}), ({"policy": "red", "aud": "basic"}, {}), ({"policy": "red"}, {"RoleArn": role_of("basic")}),
+        ({"policy": "red", "exp": 1}, {})]
+    for number, (claims, parameters) in enumerate(requests):
+        token = provider.token(sub=f"person-{number}", preferred_username="ann", **claims)
+        try:
+            seen.append(site.writable(assume(site, token, **parameters), "red", "blue", "home/ann", "home/bob"))
+        except Refused:
+            seen.append(None)
+    return seen
+
+
+@check("with the variables of MinIO, a claim or a role policy gives the policies")
+def policies_by_name(company: Company) -> None:
+    red, blue = ["red", "home/ann"], ["blue", "home/ann"]
+    expected = [red, ["red", *blue], blue, ["red", *blue, "home/bob"], red, blue, ["blue"], *[None] * 5]
+    equal(outcomes(company.site, company.provider), expected)
+    site, token = company.site, company.provider.token(policy="red", groups=company.groups)
+    equal(site.writable(assume(site, token, RoleArn="arn:aws:iam::123456789012:role/any", RoleSessionName="sdk"), "red"), ["red"])
+    equal(site.writable(site.sts("AssumeRoleWithClientGrants", Token=token), "red"), ["red"])
+    true("its issuer is not" in refusal(assume, site, company.provider.token(policy="red", iss="https://other")), "another issuer")
+
+
+@check("MinIO gives the same people the same rights")
+def like_minio(company: Company) -> None:
+    provider = Provider()
+    provider.algorithms = ["RS256"]
+    minio = start_minio(provider.variables() | provider.variables("_ALL", CLIENT_ID="basic", ROLE_POLICY="blue"))
+    for name in ("red", "blue"):
+        minio.add_policy(name, allow(name), allow("home/${jwt:preferred_username}"))
+    equal(outcomes(company.site, company.provider), outcomes(minio, provider))
+
+
+@check("a session keeps the rights of its token, and access keys follow the last sign-in")
+def later_tokens(company: Company) -> None:
+    site = company.site
+
+    def sign_in(policies: str) -> Keys:
+        return assume(site, company.provider.token(sub="bea", preferred_username="bea", policy=policies))
+
+    first = sign_in("red")
+    key = site.new_key(first)
+    second = sign_in("blue")
+    equal([site.writable(keys, "red", "blue", "home/bea") for keys in (first, second, key)], [["red", "home/bea"], *[["blue", "home/bea"]] * 2])
+    with unittest.TestCase().assertRaisesRegex(Exception, "AccessDenied"):
+        site.new_key(first)
+    true("AccessDenied" in refusal(site.console, "session", keys=second), "the session cannot be renewed")
+    site.client("iam").put_user_policy(UserName=site.users("/openid/")["bea"], PolicyName="no", PolicyDocument=policy(allow("blue", "Deny")))
+    equal(site.writable(second, "blue", "home/bea"), ["home/bea"])
+    refusal(sign_in, "none")
+    equal(site.writable(key, "home/bea"), [], "after a token without policies")
+
+
+@check("the server redeems the codes of the console with the client secret")
+def console(company: Company) -> None:
+    site, provider = company.site, company.provider
+    page = site.console("provider", {"client_id": "files"})
+    equal((page["authorization_endpoint"], page["scope"]), (f"{provider.issuer}/authorization", "email openid policy"))
+    for client, folder in [("files", "red"), ("basic", "blue")]:
+        answer = {"client_id": client, **provider.answer(aud=client, policy="red", preferred_username="cem")}
+        session = site.console("provider-code", answer)
+        equal((session["name"], site.writable(keys_of(session), "red", "blue")), ("cem", [folder]))
+        true("invalid_grant" in refusal(site.console, "provider-code", answer), "a code works once")
+    stolen = {"client_id": "files", **provider.answer(policy="red"), "verifier": "of another browser"}
+    true("another sign-in" in refusal(site.console, "provider-code", stolen), "the code of another browser")
+
+
+@check("a client secret for a role, claims from UserInfo, and a provider that signs with the secret")
+def other_settings(company: Company) -> None:
+    site, trusted, provider = company.site, company.trusted, Provider()
+    provider.algorithms = ["HS256"]
+    key = site.new_key(assume(site, company.provider.token(policy="red")))
+    role = {"ISSUER": trusted.issuer, "CLIENT_ID": "files", "CLIENT_SECRET": SECRET, "ROLE": company.role}
+    site.restart({**provider.variables(CLAIM_USERINFO="on"), **{f"HOLDALL_CONSOLE_{name}": text for name, text in role.items()}})
+    equal(site.writable(key, "red"), [], "a key of a provider that is no longer in the settings")
+    token = site.console("provider-code", trusted.answer(preferred_username="dan"))["id_token"]
+    equal(site.writable(company.with_role(token), "home/dan"), ["home/dan"])
+    equal(site.writable(assume(site, provider.token("HS256"), WebIdentityAccessToken="access-u-1"), "red"), ["red"])
+    true("another person" in refusal(assume, site, provider.token("HS256"), WebIdentityAccessToken="access-u-2"), "another subject")
+    true("WebIdentityAccessToken" in refusal(assume, site, provider.token("HS256")), "no access token")
+
+
+if __name__ == "__main__":
+    main("directories/openid", Company())

@@ -1,0 +1,242 @@
+//! Sign-in with the password of an LDAP directory, and the check that takes access away from people who have left it.
+
+use std::time::Duration;
+use std::time::Instant;
+
+use super::rights::FIXED_KEY;
+use super::rights::values;
+use super::user::NewSession;
+use super::user::PersonFacts;
+use super::user::PersonId;
+use super::user::SessionRequest;
+use super::user::SourceKind;
+use super::user::refuse;
+use crate::auth::Secret;
+use crate::client::ldap::DirectoryPerson;
+use crate::client::ldap::DirectorySession;
+use crate::client::ldap::LdapError;
+use crate::config::Dn;
+use crate::iam::Error;
+use crate::iam::IamService;
+use crate::iam::RequestContext;
+use crate::iam::console_session::ConsoleSession;
+use crate::iam::session::TemporaryCredentials;
+use crate::s3::error_code::ErrorCode;
+use crate::store::RowKey;
+use crate::store::identity_keys;
+use crate::store::records::EntityPolicies;
+use crate::store::records::ExternalUser;
+
+/// Condition key with the distinguished name of the person.
+pub(super) const DN_KEY: &str = "ldap:user";
+/// Condition key with the login name.
+pub(super) const LOGIN_KEY: &str = "ldap:username";
+/// Condition key with the distinguished names of the groups.
+pub(super) const GROUPS_KEY: &str = "ldap:groups";
+
+/// Longest login name in bytes. An e-mail address fits.
+const LOGIN_BYTES_MAX: usize = 256;
+
+/// Default length of a session of STS.
+const SESSION: Duration = Duration::from_secs(60 * 60);
+
+/// Time that a request waits for a free connection.
+const WAIT_MAX: Duration = Duration::from_secs(10);
+
+/// People that one step of the check compares on one connection.
+const BATCH: usize = 200;
+
+impl From<LdapError> for Error {
+    /// The reason can name hosts and accounts, so only the log gets it.
+    fn from(error: LdapError) -> Self {
+        tracing::warn!(%error, "the directory gave no answer");
+        let message = "The directory gave no answer. The log of the server has the reason.";
+        Self::with(ErrorCode::ServiceUnavailable, message)
+    }
+}
+
+/// AssumeRoleWithLDAPIdentity of MinIO: temporary credentials for a name and a password.
+pub(crate) async fn assume(
+    service: &IamService,
+    context: &RequestContext<'_>,
+    (login, password): (&str, &Secret),
+    request: SessionRequest,
+) -> Result<TemporaryCredentials, Error> {
+    request.check()?;
+    let user = authenticate(service, context, login, password).await?;
+    let (action, claims) = ("sts:AssumeRoleWithLDAPIdentity", vec![(FIXED_KEY.to_owned(), String::new())]);
+    let new = NewSession { action, request, default_length: SESSION, claims };
+    Ok(service.start_external_session(context, &user, Some(new)).await?.credentials)
+}
+
+/// Signs in a person to the console.
+pub(in crate::iam) async fn sign_in(
+    service: &IamService,
+    context: &RequestContext<'_>,
+    login: &str,
+    password: &Secret,
+) -> Result<ConsoleSession, Error> {
+    let user = authenticate(service, context, login, password).await?;
+    service.start_external_session(context, &user, None).await
+}
+
+/// Verifies a password, and records the person. Returns the name of the user.
+async fn authenticate(
+    service: &IamService,
+    context: &RequestContext<'_>,
+    login: &str,
+    password: &Secret,
+) -> Result<String, Error> {
+    // The text may be a password in the wrong field, so it is not logged.
+    let wrong = || refuse(context, "*", "The name or the password is wrong.".to_owned());
+    let login = login.trim();
+    if !is_login(login) {
+        return Err(wrong());
+    }
+    let (attempts, address) = (&service.password_attempts, context.source_ip);
+    let typed = format!("ldap/{}", login.to_lowercase());
+    attempts.check(&typed, address, Instant::now())?;
+    let verified = service.ask_directory(async |directory| {
+        let person = directory.person(login).await?;
+        // All spellings of a name share one count.
+        let subject = person.as_ref().map_or(typed, |person| format!("ldap/{}", person.login.to_lowercase()));
+        attempts.check(&subject, address, Instant::now())?;
+        let is_right = directory.verify(person.as_ref(), password).await?;
+        let Some(person) = person.filter(|_| is_right) else {
+            attempts.failed(&subject, address, Instant::now());
+            return Ok(None);
+        };
+        attempts.succeeded(&subject, address);
+        Ok(Some((facts(directory, &person, login).await?, person)))
+    });
+    let (facts, person) = verified.await?.ok_or_else(wrong)?;
+    let id = person_id(&person);
+    let user = service.user_of(&id).await?;
+    let has_policies = service.has_policies_of_groups(&facts.claims).await?
+        || user
+            .as_ref()
+            .is_some_and(|user| user.policies != EntityPolicies::default() || !user.groups.is_empty());
+    if has_policies || user.is_some() {
+        let name = service.record_person(&id, &person.login, &facts).await?;
+        if has_policies {
+            return Ok(name);
+        }
+    }
+    let dn = person.dn.to_string();
+    let message = format!("No policy is attached to {dn} or to one of its groups. Ask an administrator.");
+    Err(refuse(context, &dn, message))
+}
+
+pub(super) fn is_login(text: &str) -> bool {
+    (1..=LOGIN_BYTES_MAX).contains(&text.len()) && !text.contains(char::is_control)
+}
+
+pub(super) fn person_id(person: &DirectoryPerson) -> PersonId {
+    PersonId::new(SourceKind::Directory, &person.id)
+}
+
+/// Reads the groups of a person, and returns all facts. `typed` is the name that the person has signed in with.
+pub(super) async fn facts(
+    directory: &mut DirectorySession<'_>,
+    person: &DirectoryPerson,
+    typed: &str,
+) -> Result<PersonFacts, LdapError> {
+    // MinIO uses the name as it was typed, so people whom the directory writes with capitals have folders without.
+    let login = if typed == person.login.to_lowercase() { typed } else { &person.login };
+    let own = [(DN_KEY, person.dn.ascii()), (LOGIN_KEY, login.to_owned())];
+    let groups = directory.groups(person).await?;
+    let all = own.into_iter().chain(groups.iter().map(Dn::ascii).map(|group| (GROUPS_KEY, group)));
+    let claims = all.map(|(key, value)| (key.to_owned(), value)).collect();
+    Ok(PersonFacts { claims, is_gone: person.is_disabled, ..PersonFacts::default() })
+}
+
+/// Returns the row of a person as it should be now. An entry that has taken over the login name is another person.
+async fn current_row(
+    directory: &mut DirectorySession<'_>,
+    row: &ExternalUser,
+) -> Result<ExternalUser, LdapError> {
+    let login = values(&row.claims, LOGIN_KEY).next().unwrap_or_default();
+    let is_same = |person: &DirectoryPerson| Some(person_id(person)) == PersonId::of_user(&row.user_id);
+    match directory.person(login).await?.filter(|person| is_same(person) && !person.is_disabled) {
+        Some(person) => Ok(facts(directory, &person, login).await?.row(&row.user, &row.user_id)),
+        None => Ok(ExternalUser { is_gone: true, ..row.clone() }),
+    }
+}
+
+/// Progress of a comparison of all known people with the directory.
+#[derive(Default)]
+pub(crate) struct DirectoryPass {
+    /// The last person who was compared.
+    after: Option<RowKey>,
+    /// The last error about a single person. It must not keep the others from being compared.
+    failure: Option<String>,
+}
+
+impl IamService {
+    /// Runs requests on a new connection to the directory.
+    pub(super) async fn ask_directory<T>(
+        &self,
+        ask: impl AsyncFnOnce(&mut DirectorySession<'_>) -> Result<T, Error>,
+    ) -> Result<T, Error> {
+        let Some(directory) = &self.sources.directory else {
+            let message = "This server has no LDAP directory; the setting ldap.address names one.";
+            return Err(Error::with(ErrorCode::InvalidRequest, message));
+        };
+        let Ok(Ok(_turn)) = tokio::time::timeout(WAIT_MAX, self.sources.connections.acquire()).await else {
+            return Err(Error::with(
+                ErrorCode::SlowDown,
+                "Too many requests wait for the directory. Try again.",
+            ));
+        };
+        let mut session = Box::pin(directory.open(self.clock.now())).await?;
+        let answer = Box::pin(ask(&mut session)).await;
+        session.close().await;
+        answer
+    }
+
+    /// Returns the time between two comparisons with the directory, if there is one.
+    pub(crate) fn directory_interval(&self) -> Option<Duration> {
+        self.sources.directory.as_ref().map(|directory| directory.settings.check_interval)
+    }
+
+    /// Compares the next people with the directory. Returns `true` at the end of the pass.
+    ///
+    /// # Errors
+    /// The reason why some people could not be compared. They keep what they have.
+    pub(crate) async fn check_directory(&self, pass: &mut DirectoryPass) -> Result<bool, String> {
+        let Some(directory) = &self.sources.directory else { return Ok(true) };
+        let prefix = identity_keys::external_user(SourceKind::Directory.mark());
+        let rows = self.store.identities().scan::<ExternalUser>(prefix, pass.after.clone(), BATCH).await;
+        let rows = rows.map_err(|error| error.to_string())?;
+        let failed = |error: LdapError| format!("the directory gave no answer: {error}");
+        let mut session = directory.open(self.clock.now()).await.map_err(failed)?;
+        session.check_bases().await.map_err(failed)?;
+        for (key, row) in &rows {
+            let (row, user) = (&row.record, &row.record.user);
+            match current_row(&mut session, row).await {
+                Ok(current) if current == *row => {}
+                Ok(current) => {
+                    self.update_person(row, &current).await.map_err(|error| error.to_string())?;
+                    tracing::info!(
+                        user,
+                        has_access = !current.is_gone,
+                        "a person has changed in the directory"
+                    );
+                }
+                Err(error @ LdapError::Connection(_)) => {
+                    // If this person causes the error, the next attempt must still reach the others.
+                    pass.after = Some(key.clone());
+                    pass.failure = Some(format!("{user}: {error}"));
+                    return Err(failed(error));
+                }
+                Err(error) => pass.failure = Some(format!("{user}: {error}")),
+            }
+            pass.after = Some(key.clone());
+        }
+        session.close().await;
+        match rows.len() < BATCH {
+            true => std::mem::take(pass).failure.map_or(Ok(true), Err),
+            false => Ok(false),
+        }
+    }
+}

@@ -1,0 +1,72 @@
+//! Connects the directory and the identity providers in the settings.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::Error;
+use crate::api::minio::canned_policies;
+use crate::config::SignInSettings;
+use crate::iam::external::IdentitySources;
+use crate::iam::external::directory::DirectoryPass;
+use crate::jobs::JobControl;
+use crate::jobs::worker::Job;
+use crate::jobs::worker::Sharing;
+use crate::jobs::worker::Step;
+use crate::jobs::worker::StepFuture;
+use crate::ops::Service;
+use crate::store;
+
+/// Returns the directory and the providers. Tokens can name the policies that MinIO has built in.
+pub(super) fn sources(settings: SignInSettings) -> Result<IdentitySources, Error> {
+    let built_in =
+        canned_policies::documents().into_iter().map(|(name, document)| (name, document.to_string()));
+    let sources = IdentitySources::new(settings, built_in.collect())?;
+    for (client_id, role_arn) in sources.provider_roles() {
+        tracing::info!(client_id, role_arn, "clients of this identity provider must send this role");
+    }
+    Ok(sources)
+}
+
+/// Compares all known people with the directory, so that they lose the groups and the access that they have lost there.
+pub(super) struct DirectoryJob {
+    service: Arc<Service>,
+    interval: Duration,
+    pass: DirectoryPass,
+}
+
+impl DirectoryJob {
+    /// Returns the job, if there is a directory.
+    pub(super) fn new(service: &Arc<Service>) -> Option<Self> {
+        let interval = service.iam().directory_interval()?;
+        Some(Self { service: Arc::clone(service), interval, pass: DirectoryPass::default() })
+    }
+}
+
+impl Job for DirectoryJob {
+    fn name(&self) -> &'static str {
+        "directory"
+    }
+
+    fn pause(&self) -> Duration {
+        self.interval
+    }
+
+    fn sharing(&self) -> Sharing {
+        Sharing::OneServer
+    }
+
+    fn reset(&mut self) {
+        self.pass = DirectoryPass::default();
+    }
+
+    fn step<'a>(&'a mut self, control: &'a JobControl) -> StepFuture<'a> {
+        Box::pin(async move {
+            control.take_request();
+            match self.service.iam().check_directory(&mut self.pass).await {
+                Ok(true) => Ok(Step::Idle),
+                Ok(false) => Ok(Step::Busy),
+                Err(reason) => Err(store::Error::Unavailable { reason }),
+            }
+        })
+    }
+}
