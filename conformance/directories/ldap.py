@@ -91,7 +91,7 @@ def wrong_passwords(company: Company) -> None:
                             ("c" * 300, PASSWORD)]:
         equal(refusal(sign_in, site, login, password), wrong, login)
     equal(refusal(site.console, "sign-in", {"user": "carl", "password": ""}), wrong, "an empty password")
-    true(any("SlowDown" in refusal(sign_in, site, ["carl", "CARL"][number % 2], "wrong") for number in range(20)), "a limit")
+    true(any("Throttling" in refusal(sign_in, site, ["carl", "CARL"][number % 2], "wrong") for number in range(20)), "a limit")
     company.directory.add_person("dora")
     true("No policy is attached" in refusal(sign_in, site, "dora"), "a person without policies")
     true("dora" not in site.users("/ldap/"), "such a person gets no user")

@@ -259,7 +259,7 @@ def console(company: Company) -> None:
     page = site.console("provider", {"client_id": "files"})
     equal((page["authorization_endpoint"], page["scope"]), (f"{provider.issuer}/authorization", "email openid policy"))
     for client, folder in [("files", "red"), ("basic", "blue")]:
-        answer = {"client_id": client, **provider.answer(aud=client, policy="red", preferred_username="cem")}
+        answer = {"client_id": client, **provider.answer(aud=client, sub="cem", policy="red", preferred_username="cem")}
         session = site.console("provider-code", answer)
         equal((session["name"], site.writable(keys_of(session), "red", "blue")), ("cem", [folder]))
         true("invalid_grant" in refusal(site.console, "provider-code", answer), "a code works once")
