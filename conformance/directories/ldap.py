@@ -261,7 +261,8 @@ def like_minio(company: Company) -> None:
     plain = {f"{PREFIX}SERVER_ADDR": f"127.0.0.1:{directory.port}", f"{PREFIX}SERVER_INSECURE": "on"}
     theirs = use_mc(start_minio({**directory.variables(), **plain}), person, group)
     for number, (one, other) in enumerate(zip(ours, theirs, strict=True)):
-        equal(one, other, f"result {number}")
+        # MinIO prints a comma within a name without its backslash, which is no valid name.
+        equal(repr(one).replace("\\", ""), repr(other).replace("\\", ""), f"result {number}")
 
 
 if __name__ == "__main__":
