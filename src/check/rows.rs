@@ -38,6 +38,7 @@ use crate::meta::records::Bucket;
 use crate::meta::records::CredentialState;
 use crate::meta::records::Empty;
 use crate::meta::records::EndedUpload;
+use crate::meta::records::ExternalUser;
 use crate::meta::records::Group;
 use crate::meta::records::ImportOrigin;
 use crate::meta::records::Invitation;
@@ -324,6 +325,7 @@ impl<'a> RowCheck<'a> {
             Some("usage-history") => drop(self.decode::<UsageHistory>(row)),
             Some("credential") => drop(self.decode::<CredentialState>(row)),
             Some("imported") => drop(self.decode::<ImportOrigin>(row)),
+            Some("external") => drop(self.decode::<ExternalUser>(row)),
             Some("principals") => drop(self.decode::<PrincipalIds>(row)),
             Some("awaited") => drop(self.decode::<AwaitedId>(row)),
             Some("charge") => {

@@ -14,6 +14,8 @@ use super::given::Given;
 use super::listen;
 use super::origin::Origin;
 use super::outgoing::OUTGOING;
+use super::sign_in;
+use super::sign_in::SignInSettings;
 use super::units::show_size;
 use super::wire;
 use crate::sys::machine::Machine;
@@ -30,6 +32,8 @@ pub struct Loaded {
     pub warnings: Vec<String>,
     /// Variables of MinIO that set something, for the log.
     pub notes: Vec<String>,
+    /// The directory and the identity providers.
+    pub(crate) sign_in: SignInSettings,
     /// Settings that a source has set, by key.
     values: BTreeMap<&'static str, SourceValue>,
 }
@@ -63,7 +67,13 @@ pub struct EffectiveSetting {
 impl Loaded {
     pub(super) fn defaults(machine: &Machine) -> Self {
         let (warnings, notes) = (Vec::new(), Vec::new());
-        Self { config: Config::defaults(machine), warnings, notes, values: BTreeMap::new() }
+        Self {
+            config: Config::defaults(machine),
+            warnings,
+            notes,
+            sign_in: SignInSettings::default(),
+            values: BTreeMap::new(),
+        }
     }
 
     /// Returns the source that has set a setting.
@@ -79,6 +89,11 @@ impl Loaded {
     /// Returns the texts that a source has for a list.
     pub(super) fn texts(&self, key: &str) -> &[String] {
         self.values.get(key).map_or(&[], |value| value.texts.as_slice())
+    }
+
+    /// Returns the texts that a source has for a setting.
+    pub(super) fn given(&self, key: &str) -> Option<Given> {
+        self.values.get(key).map(|value| Given::new(value.texts.to_vec()))
     }
 
     /// Notes the text that a source has for a setting. A later source replaces an earlier one.
@@ -125,11 +140,8 @@ impl Loaded {
                 let _ = (setting.apply)(&mut config, &Given::new(value.texts.to_vec()));
             }
             let is_outside_config = OUTGOING.contains(setting) || setting.key == REMOTE_STORAGE_CLASS;
-            (
-                config,
-                (is_outside_config || ONLY_TEXTS.contains(&setting.key))
-                    .then(|| loaded.texts(setting.key).to_vec()),
-            )
+            let is_text = is_outside_config || ONLY_TEXTS.contains(&setting.key) || sign_in::is_setting(setting);
+            (config, is_text.then(|| loaded.texts(setting.key).to_vec()))
         };
         SETTINGS.iter().filter(|setting| alone(self, setting) != alone(newer, setting)).collect()
     }

@@ -36,6 +36,7 @@ mod remembered;
 mod reports;
 mod roster;
 mod services;
+mod sign_in;
 mod storage;
 pub mod telemetry;
 mod trace_variables;
@@ -73,6 +74,7 @@ use crate::config::Config;
 use crate::console;
 use crate::console::Console;
 use crate::http;
+use crate::iam::external::IdentitySources;
 use crate::jobs::AccessLogJob;
 use crate::jobs::Command;
 use crate::jobs::EventTargets;
@@ -192,6 +194,7 @@ fn start_with(
     loaded: Option<&config::Loaded>,
 ) -> Result<(RunningServer, StartupBanner), Error> {
     let archive_class = loaded.and_then(config::Loaded::remote_storage_class);
+    let sources = sign_in::sources(loaded.map(|loaded| loaded.sign_in.clone()).unwrap_or_default())?;
     let config = &limit_connections(config.clone(), machine::raise_open_files());
     let tls = ListenerTls::load(&config.tls)?;
     let listeners = Listeners::bind(config)?;
@@ -213,7 +216,7 @@ fn start_with(
     let master_key = opened.master_key(&credential_files, config, &machine)?;
     let root = RootCredentials { access_key: root.access_key, secret_key: root.secret_key, master_key };
     let heartbeat = engines::announce(config, &store, &root, (address, &machine))?;
-    let service = service(config, root, &store, &machine);
+    let service = service(config, (root, sources), &store, &machine);
     if !is_moving && !store.is_trial() {
         apply_setup(config, &service)?;
         loaded.map_or(Ok(()), |loaded| default_buckets::create(loaded, &service))?;
@@ -362,7 +365,12 @@ fn open_store(
     }))
 }
 
-fn service(config: &Config, root: RootCredentials, store: &Arc<Store>, machine: &Machine) -> Arc<Service> {
+fn service(
+    config: &Config,
+    (root, sources): (RootCredentials, IdentitySources),
+    store: &Arc<Store>,
+    machine: &Machine,
+) -> Arc<Service> {
     let settings = ops::Settings {
         region: config.s3.region.clone(),
         any_region: config.s3.any_region,
@@ -378,6 +386,7 @@ fn service(config: &Config, root: RootCredentials, store: &Arc<Store>, machine: 
     let http_client = Arc::new(client::HttpClient::default());
     let http_client_of_targets = Arc::clone(&http_client);
     let service = Service::new(Arc::clone(store), machine, root, settings)
+        .admitting(sources)
         .fetching(Arc::clone(&http_client) as _)
         .checking_event_targets(Box::new(move |target| events::check(target, &http_client_of_targets)));
     let service = match services::old_server(&config.import, machine) {

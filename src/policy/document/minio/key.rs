@@ -190,8 +190,7 @@ pub(super) fn expand<'a>(text: &'a str, context: &EvaluationContext<'_>) -> Opti
 }
 
 fn claims<'a>(context: &'a EvaluationContext<'_>, name: &str) -> impl Iterator<Item = Cow<'a, str>> {
-    let session = context.caller().and_then(|caller| caller.session.as_ref());
-    let claims = session.into_iter().flat_map(|session| &session.claims);
+    let claims = context.caller().into_iter().flat_map(|caller| caller.claims());
     claims.filter(move |(claim, _)| claim.eq_ignore_ascii_case(name)).map(|(_, value)| Cow::from(value))
 }
 
