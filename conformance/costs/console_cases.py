@@ -33,12 +33,13 @@ ADMIN = """
     ListKeys CreateKey SetKeyState DeleteKey ApplySetup Migrate
     ListEventTargets PutEventTarget DeleteEventTarget TestEventTarget ListRefusedEvents RetryRefusedEvents DropRefusedEvents
     ListReplicationTargets AddReplicationTarget RemoveReplicationTarget CheckReplicationTarget BeginReplicationPass
-    ListReplicationFailures DropReplicationFailures
+    ListReplicationFailures DropReplicationFailures Trace
 """
 
 MINIO = {
     "GET": """info list-users user-info groups group info-canned-policy list-canned-policies idp/builtin/policy-entities
-        info-service-account info-access-key list-service-accounts list-access-keys-bulk get-bucket-quota list-remote-targets""",
+        info-service-account info-access-key list-service-accounts list-access-keys-bulk get-bucket-quota list-remote-targets
+        datausageinfo trace""",
     "PUT": """add-user set-user-status update-group-members set-group-status add-canned-policy set-user-or-group-policy
         add-service-account set-bucket-quota set-remote-target""",
     "POST": "idp/builtin/policy/attach idp/builtin/policy/detach update-service-account",
@@ -50,7 +51,7 @@ MINIO_ENCRYPTED = """
     add-user add-service-account update-service-account idp/builtin/policy/attach idp/builtin/policy/detach set-remote-target
 """
 MINIO_HEALTH = "health/live health/ready health/cluster health/cluster/read"
-MINIO_METRICS = "v2/metrics/cluster v2/metrics/node v2/metrics/bucket v2/metrics/resource prometheus/metrics"
+MINIO_METRICS = "v2/metrics/cluster v2/metrics/node v2/metrics/bucket v2/metrics/resource prometheus/metrics metrics/v3"
 
 CALL_BYTES_MAX = 64 * KIB
 MINIO_BYTES_MAX = 256 * KIB
@@ -196,8 +197,7 @@ def minio_cases(method: str, name: str) -> list[Case]:
 
 def probe_cases(path: str) -> list[Case]:
     """Returns the cases of one of MinIO's paths for health checks and metrics."""
-    is_unsupported = path in MINIO_METRICS.split()
-    return plain_cases(lambda _: Request("GET", f"/minio/{path}"), json_of_size(MINIO_BYTES_MAX), is_unsupported=is_unsupported)
+    return plain_cases(lambda _: Request("GET", f"/minio/{path}"), json_of_size(MINIO_BYTES_MAX))
 
 
 def all_cases() -> Cases:

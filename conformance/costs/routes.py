@@ -54,7 +54,7 @@ def admin_endpoints() -> dict[str, tuple[str, str]]:
 
 def minio_probes() -> list[str]:
     """Returns the paths of MinIO's health checks and metrics."""
-    found = search("api/minio/mod.rs", r'"((?:health|v2/metrics|prometheus)/[a-z/]+)"')
+    found = search("api/minio/mod.rs", r'"(health/[a-z/]+)"') + search("api/minio/metrics.rs", r'"((?:v2|prometheus|metrics)/[a-z0-9/]+)"')
     return list(dict.fromkeys(path for (path,) in found))
 
 

@@ -8,7 +8,10 @@ import atexit
 import json
 import os
 import pathlib
+import re
+import select
 import shutil
+import subprocess
 import sys
 import tempfile
 import time
@@ -237,9 +240,58 @@ def replication(mc):
     while mc.mc.run("cat", "ours/copies/k").stdout != b"content":
         true(time.monotonic() < end, "the object is copied")
         time.sleep(0.1)
-    # The rule is removed, but mc expects the status 200 of MinIO, and not the 204 of AWS.
-    mc.refuse("replicate rm @/photos --all --force", "204 No Content")
+    while not (status := mc.rows("replicate status @/photos")[0])["replicationstats"]["currStats"].get("replicationCount"):
+        true(time.monotonic() < end + 20, f"the copy is counted: {status}")
+        time.sleep(0.1)
+    text = mc.mc("replicate", "status", "ours/photos")
+    true(f"127.0.0.1:{mc.server.port}" in text and " online " in text and "1 objects (7 B)" in text, text)
+    mc.mc("replicate", "rm", "ours/photos", "--all", "--force")
     mc.refuse("replicate ls @/photos", "replication configuration not set")
+
+
+@check("stat shows the usage of a bucket")
+def usage(mc):
+    mc.mc("mb", "--with-versioning", "ours/counted")
+    for key in ("a", "a", "b"):
+        mc.mc("cp", mc.mc.file("five", b"12345"), f"ours/counted/{key}")
+    shown = mc.rows("stat @/counted")[0]["Usage"]
+    equal((shown["size"], shown["objectsCount"], shown["versionsCount"]), (15, 2, 3), "bytes, objects and versions")
+
+
+@check("prometheus: the generated configuration works, and MinIO has metrics of the same names")
+def prometheus(mc):
+    def names(alias, *arguments):
+        generated = mc.mc("admin", "prometheus", "generate", alias, *arguments)
+        token, path = (re.search(rf"{name}: (\S+)", generated)[1] for name in ("bearer_token", "metrics_path"))
+        status, _, page = http("GET", f"http://127.0.0.1:{mc.ports[alias]}{path}", headers={"Authorization": f"Bearer {token}"})
+        equal(status, 200, f"{alias}: {path}")
+        return set(re.findall(r"(?m)^minio_\w+", page.decode()))
+
+    for arguments in (["cluster"], ["node"], ["--api-version", "v3"]):
+        ours = names("ours", *arguments)
+        true(ours, f"{arguments} has metrics")
+        if "theirs" in mc.ports:
+            # MinIO has these only after its scanner has run, or when they are not zero.
+            equal({name for name in ours - names("theirs", *arguments) if not re.search("usage|errors|bucket|offline", name)}, set(), "unknown names")
+    true("holdall_requests_total" in mc.mc("admin", "prometheus", "metrics", "ours"), "the metrics of Holdall")
+
+
+@check("mc admin trace and holdall trace show the requests that match their filters")
+def trace(mc):
+    own = {**holdall.environment(), "HOLDALL_ADMIN_ADDRESS": f"127.0.0.1:{mc.server.admin_port}"}
+    for command, variables, expected in (
+        ([MC, "--no-color", "admin", "trace", "--path", "photos/wanted*", "ours"], mc.mc.environment, "[403 Forbidden] s3.GetObject"),
+        ([holdall.binary(), "trace", "--errors", "--path", "photos/wanted"], own, "403 AccessDenied  GetObject"),
+    ):
+        with subprocess.Popen(command, env=variables, stdout=subprocess.PIPE, text=True) as process:
+            try:
+                while not select.select([process.stdout], [], [], 0.2)[0]:
+                    for key in ("other", "wanted?token=hush"):
+                        http("GET", f"http://127.0.0.1:{mc.server.port}/photos/{key}")
+                line = process.stdout.readline()
+            finally:
+                process.kill()
+        true(expected in line and "/photos/wanted?token=*REDACTED*" in line, line)
 
 
 @check("what is not supported says what to use")

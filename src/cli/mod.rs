@@ -35,6 +35,7 @@ mod serve;
 mod settings;
 mod status;
 mod terminal;
+mod trace;
 mod user;
 mod volume;
 
@@ -64,6 +65,8 @@ enum Command {
     Serve(serve::ServeCommand),
     /// Check the health and redundancy of a running server
     Status(status::StatusArgs),
+    /// Show the requests of a running server as they end
+    Trace(trace::TraceArgs),
     /// Show and change the volumes of a running server
     Volume(volume::VolumeArgs),
     /// Show and control the background jobs of a running server
@@ -113,6 +116,7 @@ pub fn main() -> ExitCode {
     let outcome = match Cli::parse().command {
         Command::Serve(args) => serve::run(&args),
         Command::Status(args) => return status::run(&args),
+        Command::Trace(args) => trace::run(&args),
         Command::Volume(args) => volume::run(&args),
         Command::Job(args) => job::run(&args),
         Command::Bucket(args) => bucket::run(&args),

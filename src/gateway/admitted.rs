@@ -19,6 +19,7 @@ use super::refusal::denies_access;
 use super::request::latin1;
 use crate::base::Identity;
 use crate::base::Lineage;
+use crate::ops::ClaimedCaller;
 use crate::ops::OperationContext;
 use crate::ops::OperationRequest;
 use crate::ops::RequestBuckets;
@@ -90,6 +91,11 @@ impl<'r> Admitted<'r> {
     /// Returns the sender of the request.
     pub(crate) const fn identity(&self) -> &Identity {
         &self.sender.identity
+    }
+
+    /// Returns the credentials that were verified.
+    pub(crate) const fn caller(&self) -> &ClaimedCaller {
+        &self.sender.caller
     }
 
     /// Returns address and TLS state of the client.

@@ -19,10 +19,12 @@ mod admitted;
 mod budgets;
 mod client_info;
 mod entrance;
+pub(crate) mod live_trace;
 pub(crate) mod proof;
 pub mod query;
 pub mod rate_limit;
 pub mod read_marks;
+pub(crate) mod redaction;
 mod refusal;
 pub mod request;
 pub mod request_log;
@@ -44,6 +46,7 @@ use crate::s3::target::Target;
 use crate::sys::entropy::Entropy;
 use crate::sys::metrics::Metrics;
 use crate::sys::trace;
+use live_trace::LiveTrace;
 use proof::Proof;
 use rate_limit::RateLimiter;
 use request::Request;
@@ -58,12 +61,13 @@ pub(crate) use entrance::Entrance;
 pub(crate) struct Gateway {
     service: Arc<Service>,
     verifier: Verifier,
-    metrics: Arc<Metrics>,
+    pub metrics: Arc<Metrics>,
     /// Domains whose subdomains are bucket names, in lower case.
     pub domains: Vec<String>,
     pub entropy: Arc<dyn Entropy>,
     pub limiter: Arc<RateLimiter>,
     pub tracer: Option<SdkTracer>,
+    pub live_trace: Arc<LiveTrace>,
     budgets: budgets::RequestBudgets,
 }
 
@@ -117,6 +121,7 @@ impl Gateway {
             entropy,
             limiter,
             tracer: None,
+            live_trace: Arc::default(),
             budgets: budgets::RequestBudgets::new(),
         }
     }
@@ -131,7 +136,12 @@ impl Gateway {
     /// Starts the log entry and the trace of a request that has just arrived.
     pub(crate) fn begin_log(&self, client: ClientInfo, request: &impl RequestSummary) -> RequestLog {
         let metrics = Arc::clone(&self.metrics);
-        RequestLog::start(metrics, self.tracer.as_ref(), self.new_request_id(), client, request)
+        let mut log =
+            RequestLog::start(metrics, self.tracer.as_ref(), self.new_request_id(), client, request);
+        if self.live_trace.is_followed() {
+            log.follow(&self.live_trace, self.service.clock().now(), request);
+        }
+        log
     }
 
     /// Admits a request. `route` is its operation of S3, if it has one. `proof` says where its credentials are; the

@@ -10,6 +10,7 @@ use crate::auth::AuthenticatedRequest;
 use crate::auth::CredentialProvider as _;
 use crate::auth::FormFields;
 use crate::auth::PayloadVerification;
+use crate::auth::ScrapeToken;
 use crate::auth::Secret;
 use crate::auth::UnverifiedCredentials;
 use crate::base::Identity;
@@ -112,6 +113,29 @@ impl Proof for RequiredSignature {
         let (sender, payload) = HeadSignature.verify(gateway, arrival).await?;
         let secret = sender.identity.caller().and(sender.caller.secret()).cloned();
         Ok((sender, (payload, secret.ok_or_else(|| Error::new(ErrorCode::AccessDenied))?)))
+    }
+}
+
+/// The bearer token that `mc admin prometheus generate` makes from an access key. Anonymous requests are refused.
+pub(crate) struct BearerToken;
+
+impl Proof for BearerToken {
+    type Verified = ();
+
+    async fn verify(self, gateway: &Gateway, arrival: &Arrival<'_>) -> Verification<Self> {
+        let denied = || {
+            let message = "The metrics need a valid token of `mc admin prometheus generate`. The admin listener has them without \
+                           credentials at /metrics, by default on port 9001.";
+            Error::with(ErrorCode::AccessDenied, message)
+        };
+        let token = arrival.request.text("authorization")?.and_then(ScrapeToken::parse).ok_or_else(denied)?;
+        let claimed = UnverifiedCredentials { access_key: token.access_key().into(), token: None };
+        let caller = gateway.service.look_up_caller(Some(claimed)).await?;
+        let found = caller.find(token.access_key(), None).map_err(|_| denied())?;
+        if !token.is_valid(&found.secret, gateway.service.clock().now()) {
+            return Err(denied());
+        }
+        Ok((VerifiedSender { identity: found.identity, caller, signed: None, visit: None }, ()))
     }
 }
 

@@ -1,6 +1,6 @@
 //! Log line and metrics of each request, written when its reply has ended.
 //!
-//! Headers and the query are not logged, because both can contain signatures.
+//! Headers and the query are not logged, because both can contain signatures. The live trace gets them without secrets.
 
 use std::borrow::Cow;
 use std::net::IpAddr;
@@ -14,9 +14,14 @@ use opentelemetry_sdk::trace::SdkTracer;
 use super::ClientInfo;
 use super::Entrance;
 use super::access_log::PendingLogEntry;
+use super::live_trace::LiveTrace;
+use super::live_trace::TracedRequest;
 use super::rate_limit::ByteAccounts;
+use super::redaction;
 use crate::base::Identity;
 use crate::base::RequestId;
+use crate::base::Timestamp;
+use crate::s3::date;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
 use crate::store::Bucket;
@@ -35,6 +40,9 @@ pub(crate) trait RequestSummary {
 
     /// Returns the trace of the caller, if the request has one.
     fn caller_trace(&self) -> CallerTrace<'_>;
+
+    /// Returns the query as the client sent it, and the headers.
+    fn query_and_headers(&self) -> (&str, impl Iterator<Item = (&str, &[u8])>);
 }
 
 /// Returns a path without the token of a share link, which gives access to files. A client or a proxy may have put
@@ -77,12 +85,27 @@ pub struct RequestLog {
     pub access_log_entry: Option<Box<PendingLogEntry>>,
 }
 
-/// Fields of the log line and the trace that come from the request head. They are copied only if one of the two is written.
+/// Fields of the log line and the traces that come from the request head. They are copied only if one of these is written.
 struct RequestFields {
     remote: Option<IpAddr>,
     method: String,
     path: String,
     trace_id: Option<String>,
+    /// The entry of the live trace, if it had a follower when the request arrived.
+    followed: Option<(Arc<LiveTrace>, TracedRequest)>,
+}
+
+impl RequestFields {
+    fn new(client: ClientInfo, request: &impl RequestSummary, trace: Option<&RequestTrace>) -> Box<Self> {
+        let (method, path) = request.method_and_path();
+        Box::new(Self {
+            remote: client.address,
+            method: method.to_owned(),
+            path: logged_path(path).into_owned(),
+            trace_id: trace.map_or_else(|| request.caller_trace().id(), |trace| Some(trace.id())),
+            followed: None,
+        })
+    }
 }
 
 impl RequestLog {
@@ -96,17 +119,8 @@ impl RequestLog {
     ) -> Self {
         let trace = tracer.and_then(|tracer| RequestTrace::begin(tracer, request.caller_trace()));
         let is_logged = tracing::enabled!(target: "holdall::access", tracing::Level::INFO);
-        let fields = (is_logged || trace.is_some()).then(|| {
-            let (method, path) = request.method_and_path();
-            Box::new(RequestFields {
-                remote: client.address,
-                method: method.to_owned(),
-                path: logged_path(path).into_owned(),
-                trace_id: trace
-                    .as_ref()
-                    .map_or_else(|| request.caller_trace().id(), |trace| Some(trace.id())),
-            })
-        });
+        let fields =
+            (is_logged || trace.is_some()).then(|| RequestFields::new(client, request, trace.as_deref()));
         Self {
             metrics,
             started_at: Instant::now(),
@@ -125,6 +139,60 @@ impl RequestLog {
             turn_around: Duration::ZERO,
             access_log_entry: None,
         }
+    }
+
+    /// Begins the entry of the live trace.
+    #[cold]
+    pub(super) fn follow(&mut self, trace: &Arc<LiveTrace>, now: Timestamp, request: &impl RequestSummary) {
+        let fields = self.fields.get_or_insert_with(|| RequestFields::new(self.client, request, None));
+        let (query, headers) = request.query_and_headers();
+        let entry = TracedRequest {
+            time: date::iso(now),
+            request_id: self.scope.id.to_string(),
+            method: redaction::bounded(&fields.method),
+            path: redaction::bounded(&fields.path),
+            query: redaction::query(query),
+            client: self.client.address,
+            request_headers: redaction::headers(headers),
+            ..TracedRequest::default()
+        };
+        fields.followed = Some((Arc::clone(trace), entry));
+    }
+
+    /// Adds the headers of the reply to the entry of the live trace, if the request has one.
+    pub(crate) fn note_reply_headers<'a, I>(&mut self, headers: impl FnOnce() -> I)
+    where
+        I: Iterator<Item = (&'a str, &'a [u8])>,
+    {
+        if let Some((_, entry)) = self.fields.as_mut().and_then(|fields| fields.followed.as_mut()) {
+            entry.reply_headers = redaction::headers(headers());
+        }
+    }
+
+    /// Completes the entry of the live trace, if the request has one, and gives it to the followers.
+    fn publish(&mut self, operation: &str, elapsed: Duration) {
+        let Some((trace, entry)) = self.fields.as_mut().and_then(|fields| fields.followed.take()) else {
+            return;
+        };
+        trace.publish(TracedRequest {
+            operation: operation.to_owned(),
+            is_s3: match self.entrance {
+                Some(entrance) => entrance.service() == "s3",
+                None => !entry.path.starts_with("/minio/") && !entry.path.starts_with("/-/"),
+            },
+            access_key: self
+                .identity
+                .as_ref()
+                .and_then(Identity::caller)
+                .map(|caller| caller.access_key.clone()),
+            status: self.status,
+            code: self.code.map(|code| code.as_str().to_owned()),
+            received: self.received,
+            sent: self.sent,
+            micros: elapsed.as_micros() as u64,
+            head_micros: self.turn_around.as_micros() as u64,
+            ..entry
+        });
     }
 
     /// Sets the status of the reply and the time that it took.
@@ -187,6 +255,7 @@ impl Drop for RequestLog {
         self.metrics.bytes(self.received, self.sent);
         self.bill.charge(self.received + self.sent, self.started_at + elapsed);
         self.finish_access_log_entry(elapsed);
+        self.publish(operation, elapsed);
         let Some(fields) = &self.fields else { return };
         self.end_trace(operation, fields);
         tracing::info!(

@@ -108,6 +108,8 @@ fn respond(mut reply: Reply, mut request_log: RequestLog, is_fully_read: bool) -
         .headers
         .insert(const { HeaderName::from_static("x-amz-id-2") }, const { HeaderValue::from_static(HOST_ID) });
     reply.headers.insert(header::SERVER, HeaderValue::from_static("Holdall"));
+    let headers = &reply.headers;
+    request_log.note_reply_headers(|| headers.iter().map(|(name, value)| (name.as_str(), value.as_bytes())));
     let body = match reply.body {
         ReplyBody::Empty => BoxBody::new(()),
         ReplyBody::Bytes(bytes) => {

@@ -34,6 +34,10 @@ impl RequestSummary for HttpRequest {
         let header = |name| self.headers().get(name).and_then(|value| value.to_str().ok());
         CallerTrace { parent: header("traceparent"), state: header("tracestate") }
     }
+
+    fn query_and_headers(&self) -> (&str, impl Iterator<Item = (&str, &[u8])>) {
+        (self.query_string(), self.headers().iter().map(|(name, value)| (name.as_str(), value.as_bytes())))
+    }
 }
 
 impl RateLimiter {

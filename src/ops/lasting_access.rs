@@ -1,4 +1,4 @@
-//! Access that outlasts the handler of its request: an archive that is being sent, or a listener. It is authorized again
+//! Access that outlasts the handler of its request: an archive that is being sent, a listener, or a trace. It is authorized again
 //! and again, with the credentials and policies as they are then.
 
 use std::borrow::Cow;
@@ -14,13 +14,15 @@ use crate::base::Identity;
 use crate::base::RequestId;
 use crate::base::SignatureInfo;
 use crate::policy::RequestValues;
+use crate::policy::RequiredPermission;
+use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
 
 /// Headers that policy conditions can read.
 const KEPT_HEADERS: [&str; 2] = ["user-agent", "referer"];
 
 /// Sender of a request, with all that policies know about it.
-pub(super) struct LastingAccess {
+pub(crate) struct LastingAccess {
     pub service: Arc<Service>,
     pub identity: Identity,
     pub caller: ClaimedCaller,
@@ -40,9 +42,16 @@ impl<'a> OperationContext<'a> {
 
     /// Returns the sender for later authorizations. `None` if the operation did not come through the gateway.
     pub(super) fn lasting_access(&self) -> Option<LastingAccess> {
-        let ((service, caller), context) = (self.sender?, self.context);
+        let (service, caller) = self.sender?;
+        Some(LastingAccess::new(service, caller, self.context))
+    }
+}
+
+impl LastingAccess {
+    /// Keeps the sender of a request. `caller` has the credentials that the gateway has verified.
+    pub(crate) fn new(service: &Arc<Service>, caller: &ClaimedCaller, context: &RequestContext<'_>) -> Self {
         let header = |name| Some((name, context.request.header(name)?.into_owned()));
-        Some(LastingAccess {
+        Self {
             service: Arc::clone(service),
             identity: context.identity.clone(),
             caller: caller.clone(),
@@ -51,11 +60,33 @@ impl<'a> OperationContext<'a> {
             signed: context.signed,
             request_id: context.request_id,
             headers: KEPT_HEADERS.into_iter().filter_map(header).collect(),
-        })
+        }
     }
-}
 
-impl LastingAccess {
+    /// Requires that the credentials are still valid, and that their policies allow an action on everything of this owner.
+    pub(crate) async fn require(
+        &mut self,
+        action: &str,
+        owner: &str,
+        prefix: Option<&str>,
+    ) -> Result<(), Error> {
+        // This fetches the changes of other servers.
+        self.service.store.refresh().await?;
+        let is_valid = self.refresh().await?;
+        let session = self.identity.caller().and_then(|caller| caller.session.as_ref());
+        if !is_valid || session.is_some_and(|session| session.expires <= self.service.clock.now()) {
+            return Err(Error::new(ErrorCode::AccessDenied));
+        }
+        let (values, permission) = (self.values(prefix), RequiredPermission::new(action, None, None));
+        let context = RequestContext { operation: action, ..self.context(&values, Operation::Iam) };
+        self.service.authorize_administration(&context, &permission, owner)
+    }
+
+    /// Returns whether the server stops, so that a reply without an end of its own must end.
+    pub(crate) fn must_end(&self) -> bool {
+        self.service.store.has_ended_listening()
+    }
+
     /// Loads the current policies of the sender. Returns `false` if its credentials were revoked.
     pub(super) async fn refresh(&mut self) -> Result<bool, Error> {
         if self.identity == Identity::Anonymous {

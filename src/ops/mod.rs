@@ -70,6 +70,7 @@ pub use crate::iam::ClaimedCaller;
 pub use crate::iam::Error;
 pub use crate::iam::RequestContext;
 pub use crate::iam::RootCredentials;
+pub(crate) use lasting_access::LastingAccess;
 pub(crate) use original::copies_original;
 
 pub use authorization::required_permissions::OperationRequest;

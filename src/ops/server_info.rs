@@ -1,7 +1,14 @@
-//! Volumes and contents of the server, for `mc admin info`.
+//! Volumes and contents of the server, for `mc admin info`, `mc stat` and the metrics with the names of MinIO.
 
 use super::Error;
 use super::Service;
+use super::quota::BucketUsage;
+use crate::base::BucketId;
+use crate::s3::name::BucketName;
+use crate::s3::versioning::Versioning;
+use crate::store;
+use crate::store::ListVersionsQuery;
+use crate::store::VersionItem;
 use crate::store::VolumeStatus;
 
 /// Volumes and contents of the server.
@@ -46,5 +53,71 @@ impl Service {
     /// Returns whether other servers can have the same data.
     pub fn shares_data(&self) -> bool {
         self.store.is_distributed()
+    }
+}
+
+/// A bucket with the number of its keys.
+pub(crate) struct CountedBucket {
+    pub(crate) usage: BucketUsage,
+    pub(crate) has_versions: bool,
+    /// Number of keys. If the bucket has too many versions to count them, each version counts as a key.
+    pub(crate) keys: u64,
+}
+
+/// Maximum number of versions that a request reads to count keys: of one bucket, and of all buckets.
+const COUNTED_OF_BUCKET: u64 = 10_000;
+const COUNTED_MAX: u64 = 100_000;
+
+impl Service {
+    /// Returns the usage of all buckets.
+    pub(crate) async fn all_bucket_usage(&self) -> Result<Vec<BucketUsage>, Error> {
+        let mut all: Vec<BucketUsage> = Vec::new();
+        loop {
+            let (buckets, more) = self.list_bucket_usage(all.last().map(|last| last.name.as_str())).await?;
+            all.extend(buckets);
+            if !more {
+                return Ok(all);
+            }
+        }
+    }
+
+    /// Returns the usage of all buckets, with their keys. The counter of a bucket does not tell keys from versions.
+    pub(crate) async fn count_keys(&self) -> Result<Vec<CountedBucket>, Error> {
+        let (mut all, mut left) = (Vec::new(), COUNTED_MAX);
+        for usage in self.all_bucket_usage().await? {
+            let Ok(name) = BucketName::new(&usage.name) else { continue };
+            let Some(bucket) = self.store.buckets().get(&name).await? else { continue };
+            let has_versions = bucket.record.versioning().map_err(store::Error::from)? != Versioning::Never;
+            let mut keys = usage.objects;
+            if has_versions && (2..=COUNTED_OF_BUCKET.min(left)).contains(&usage.objects) {
+                left -= usage.objects;
+                keys = self.keys_of(bucket.record.id, usage.objects).await?;
+            }
+            all.push(CountedBucket { usage, has_versions, keys });
+        }
+        Ok(all)
+    }
+
+    /// Counts the keys among the first `versions` versions of a bucket.
+    async fn keys_of(&self, bucket: BucketId, versions: u64) -> Result<u64, Error> {
+        const PAGE: usize = 1000;
+        let (mut keys, mut key_marker) = (0, None);
+        for _ in 0..versions.div_ceil(PAGE as u64) {
+            let query = ListVersionsQuery {
+                prefix: String::new(),
+                delimiter: None,
+                key_marker,
+                version_marker: None,
+                limit: PAGE,
+            };
+            let mut page = self.store.objects().list_versions(bucket, query).await?;
+            let is_key = |item: &&VersionItem| matches!(item, VersionItem::Version { is_latest: true, .. });
+            keys += page.items.iter().filter(is_key).count() as u64;
+            if !page.truncated {
+                break;
+            }
+            key_marker = page.items.pop().and_then(VersionItem::into_key);
+        }
+        Ok(keys)
     }
 }

@@ -42,3 +42,8 @@ pub mod xml;
 
 /// Value of `x-amz-id-2` and `HostId`, which identify the server.
 pub const HOST_ID: &str = "holdall";
+
+/// Returns whether a `User-Agent` is that of `mc` or of one of MinIO's libraries.
+pub(crate) fn is_minio_client(user_agent: &str) -> bool {
+    user_agent.starts_with("MinIO (")
+}

@@ -418,9 +418,10 @@ fn pipeline(
     let (metrics, entropy) = (Arc::clone(&machine.metrics), Arc::clone(&machine.entropy));
     let rate_limiter = Arc::clone(&live_settings.rate_limiter);
     let (service, store, control) = (Arc::clone(service), Arc::clone(store), replication.clone());
-    let remote_targets = ServerTargets { store, service: Arc::clone(&service), control };
+    let remote_targets = Arc::new(ServerTargets { store, service: Arc::clone(&service), control });
     Pipeline::new(service, verifier, &config.s3.domains, metrics, entropy, rate_limiter)
-        .with_remote_targets(Arc::new(remote_targets))
+        .with_replication_progress(Arc::<ServerTargets>::clone(&remote_targets))
+        .with_remote_targets(remote_targets)
 }
 
 fn start_http(

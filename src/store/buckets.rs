@@ -122,11 +122,12 @@ impl<'a> BucketCatalog<'a> {
     /// concurrent deletion of the account has a conflict.
     pub async fn create(
         self,
-        bucket: records::Bucket,
+        mut bucket: records::Bucket,
         account: Option<&RowKey>,
     ) -> Result<Result<(), Bucket>, Error> {
         self.store.check_room()?;
         let key = keys::bucket(&bucket.name);
+        self.add_account_listeners(&mut bucket).await?;
         loop {
             if let Some(existing) = self.store.metadata.get::<records::Bucket>(&key).await? {
                 return Ok(Err(existing));

@@ -138,6 +138,7 @@ pub use identity::IdentityStore;
 pub use jobs::JobState;
 pub use jobs::access_logs::AccessLogs;
 pub use jobs::access_logs::Taken;
+pub(crate) use jobs::account_listeners::ACCOUNT_LISTENERS_MAX;
 pub(crate) use jobs::event_source::has_event_rules;
 pub use jobs::events::ChangeOrigin;
 pub use jobs::events::LISTENER;

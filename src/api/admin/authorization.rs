@@ -192,6 +192,7 @@ const fn is_reserved_for_root(operation: Operation) -> bool {
             | Operation::DeleteKey
             | Operation::ApplySetup
             | Operation::Migrate
+            | Operation::Trace
     )
 }
 

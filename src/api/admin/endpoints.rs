@@ -60,6 +60,7 @@ pub(super) enum Operation {
     BeginReplicationPass,
     ListReplicationFailures,
     DropReplicationFailures,
+    Trace,
 }
 
 impl Operation {
@@ -169,6 +170,7 @@ pub(super) const ENDPOINTS: &[Endpoint] = &[
     endpoint("POST", "/admin/v1/replication-targets/{id}/passes", Operation::BeginReplicationPass),
     endpoint("GET", "/admin/v1/replication-targets/{id}/failures", Operation::ListReplicationFailures),
     endpoint("DELETE", "/admin/v1/replication-targets/{id}/failures", Operation::DropReplicationFailures),
+    endpoint("GET", "/admin/v1/trace", Operation::Trace),
 ];
 
 /// Result of the lookup of a method and a path.

@@ -27,6 +27,7 @@ use super::identity;
 use super::refused_events;
 use super::replication;
 use super::status;
+use super::trace;
 use super::wire;
 use crate::base::VolumeId;
 use crate::jobs::Command;
@@ -121,6 +122,7 @@ impl<'a> AdminRequest<'a> {
             Operation::ListJobs => Ok(json(StatusCode::OK, &wire::Jobs { jobs: self.state.backend.jobs()? })),
             Operation::GetJob => Ok(json(StatusCode::OK, &self.job(self.parameter)?)),
             Operation::Migrate => self.migrate().await,
+            Operation::Trace => trace::follow(self),
             Operation::ListEventTargets
             | Operation::PutEventTarget
             | Operation::DeleteEventTarget
@@ -192,6 +194,7 @@ impl<'a> AdminRequest<'a> {
                 | Operation::DeleteUser
                 | Operation::ListKeys
                 | Operation::CreateKey
+                | Operation::Trace
         );
         if !takes_query && !self.query.is_empty() {
             return Err(AdminError::invalid("this request has no query parameters"));

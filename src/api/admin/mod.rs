@@ -32,6 +32,7 @@ pub(crate) mod replication_report;
 mod routes;
 mod server_control;
 mod status;
+pub(crate) mod trace;
 pub mod wire;
 
 use std::io;
@@ -73,6 +74,7 @@ pub use error::AdminErrorKind;
 pub use routes::ConsoleRequest;
 pub use routes::answer;
 
+pub(crate) use process::metrics_text;
 pub(crate) use remote_targets::ServerTargets;
 pub(crate) use replication_control::ReplicationControl;
 pub(crate) use server_control::RootKey;

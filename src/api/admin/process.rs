@@ -3,8 +3,16 @@
 use std::fmt::Write as _;
 
 use crate::sys::machine::Usage;
+use crate::sys::metrics::Metrics;
 
-/// Appends the metrics in the text format of Prometheus.
+/// Returns all metrics of the server in the text format of Prometheus.
+pub(crate) fn metrics_text(metrics: &Metrics) -> String {
+    let mut text = metrics.render();
+    render(&mut text, &Usage::observe());
+    text
+}
+
+/// Appends the metrics of the process.
 pub(super) fn render(text: &mut String, usage: &Usage) {
     let figures: [(&str, &str, &str, f64); 5] = [
         ("process_resident_memory_bytes", "gauge", "Memory in RAM", usage.resident_bytes as f64),

@@ -9,13 +9,17 @@ use crate::api::admin::ReplicationCommand;
 use crate::api::admin::wire;
 use crate::api::minio::NewRemoteTarget;
 use crate::api::minio::RemoteTargets;
+use crate::api::minio::ReplicationProgress;
 use crate::api::minio::TargetFuture;
+use crate::api::minio::TargetProgress;
 use crate::client::uses_own_credentials;
 use crate::ops::Error;
 use crate::ops::Service;
 use crate::s3::error_code::ErrorCode;
+use crate::s3::name::BucketName;
 use crate::store::Store;
 use crate::store::records::ReplicationTarget;
+use crate::store::skipped_queue;
 
 /// The replication targets of a running server.
 pub(crate) struct ServerTargets {
@@ -60,6 +64,28 @@ impl RemoteTargets for ServerTargets {
             let command = ReplicationCommand::Remove(id, false);
             let removed = self.control.run(&self.store, &self.service, command).await;
             removed.map(drop).map_err(|error| error_of(&error))
+        })
+    }
+}
+
+impl ReplicationProgress for ServerTargets {
+    fn of_bucket<'a>(&'a self, bucket: &'a BucketName) -> TargetFuture<'a, Vec<TargetProgress>> {
+        Box::pin(async move {
+            let (jobs, mut all) = (self.store.job_state(), Vec::new());
+            for target in self.list().await?.into_iter().filter(|target| target.bucket == bucket.as_str()) {
+                let target =
+                    self.control.document(&self.store, target).await.map_err(|error| error_of(&error))?;
+                let (skipped, _) = jobs.waiting_events(&[skipped_queue(&target.arn)]).await?;
+                all.push(TargetProgress {
+                    is_online: target.last_error.is_none(),
+                    copied: (target.copied, target.copied_bytes),
+                    waiting: (target.waiting, target.waiting_bytes),
+                    failed: target.refused + skipped as u64,
+                    last_copied: target.last_copied,
+                    arn: target.arn,
+                });
+            }
+            Ok(all)
         })
     }
 }

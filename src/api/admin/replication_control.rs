@@ -247,7 +247,7 @@ impl ReplicationControl {
         Ok(target)
     }
 
-    async fn document(
+    pub(super) async fn document(
         &self,
         store: &Store,
         target: ReplicationTarget,

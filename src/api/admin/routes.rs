@@ -133,8 +133,7 @@ fn public_page(operation: Operation, state: &AdminState) -> HttpResponse {
         Operation::ReadyForReads => readiness(ready_for(0)),
         Operation::ReadyForWrites => readiness(ready_for(1)),
         Operation::Metrics => {
-            let mut text = state.metrics.render();
-            process::render(&mut text, &crate::sys::machine::Usage::observe());
+            let text = process::metrics_text(&state.metrics);
             HttpResponse::Ok().insert_header((header::CONTENT_TYPE, METRICS_TYPE)).body(text)
         }
         Operation::Document => {

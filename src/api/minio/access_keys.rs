@@ -238,9 +238,14 @@ pub(super) async fn list_all(call: &Call<'_>) -> Answer {
     } else if owners.is_empty() {
         owners.push(owner(call, &iam, "")?);
     }
+    if call.parameter("listType") == "sts-only" {
+        return Err(CallError::invalid("Holdall keeps no list of temporary credentials."));
+    }
     let mut accounts = BTreeMap::new();
     for owner in &owners {
-        let keys = of_user(call, &iam, owner).await.map_err(|error| missing(NO_SUCH_USER)(error.error))?;
+        let mut keys =
+            of_user(call, &iam, owner).await.map_err(|error| missing(NO_SUCH_USER)(error.error))?;
+        keys.retain(|_| call.parameter("listType") != "users-only");
         let keys = serde_json::json!({ "serviceAccounts": keys, "stsKeys": [] });
         accounts.insert(name_of(call, &iam, owner), keys);
     }

@@ -8,12 +8,14 @@ use serde::de::DeserializeOwned;
 
 use super::dispatch;
 use super::error::CallError;
+use super::metrics;
 use super::remote_targets::RemoteTargets;
 use crate::api::s3::pipeline::Pipeline;
 use crate::auth::Secret;
 use crate::base::MAIN_CANONICAL_ID;
 use crate::base::Timestamp;
 use crate::gateway::Entrance;
+use crate::gateway::proof::BearerToken;
 use crate::gateway::proof::RequiredSignature;
 use crate::gateway::request::Request;
 use crate::gateway::request_log::RequestLog;
@@ -23,6 +25,7 @@ use crate::iam::IamContext;
 use crate::iam::Name;
 use crate::iam::Page;
 use crate::iam::Paging;
+use crate::ops::ClaimedCaller;
 use crate::ops::RequestContext;
 use crate::ops::Service;
 use crate::policy::RequiredPermission;
@@ -41,6 +44,9 @@ pub(super) struct Call<'a> {
     /// Time at which the server started.
     pub started: Timestamp,
     pub remote_targets: Option<&'a dyn RemoteTargets>,
+    pub pipeline: &'a Pipeline,
+    /// The credentials that the gateway has verified.
+    pub caller: &'a ClaimedCaller,
     secret: &'a Secret,
     body: Vec<u8>,
 }
@@ -48,21 +54,27 @@ pub(super) struct Call<'a> {
 /// Result of a call.
 pub(super) type Answer = Result<Reply, CallError>;
 
-/// Answers a call of the admin API.
+/// Answers a call of the admin API, or a request for metrics.
 pub async fn serve(
     pipeline: &Pipeline,
     request: &Request<'_>,
     body: &mut RequestBody,
     log: &mut RequestLog,
 ) -> Result<Reply, Error> {
+    let (path, entrance) = (request.path.strip_prefix("/minio/").unwrap_or_default(), Entrance::MinioAdmin);
+    if metrics::is_page(path) {
+        let (admitted, ()) = pipeline.gateway.admit(entrance, request, None, BearerToken, log).await?;
+        return metrics::page(pipeline, &admitted, request, path).await;
+    }
     let (admitted, (payload, secret)) =
-        pipeline.gateway.admit(Entrance::MinioAdmin, request, None, RequiredSignature, log).await?;
-    let path = request.path.strip_prefix("/minio/").unwrap_or_default();
+        pipeline.gateway.admit(entrance, request, None, RequiredSignature, log).await?;
     let answered = admitted.call(path, async |service, context| {
         let _document = admitted.reserve_document(BODY_BYTES_MAX).await?;
         let body = body.text_document(request, payload, BODY_BYTES_MAX).await?;
         let (started, remote_targets) = (pipeline.started, pipeline.remote_targets.as_deref());
-        let call = Call { service, context, request, started, remote_targets, secret: &secret, body };
+        let (caller, secret) = (admitted.caller(), &secret);
+        let call =
+            Call { service, context, request, started, remote_targets, pipeline, caller, secret, body };
         Ok(dispatch::answer(&call, path).await)
     });
     let answer = answered.await?;

@@ -9,7 +9,9 @@ use super::policies;
 use super::quota;
 use super::remote_targets;
 use super::server_info;
+use super::trace;
 use super::unsupported;
+use super::usage;
 use super::users;
 
 /// Answers a call. `path` is what follows `/minio/`.
@@ -17,6 +19,8 @@ pub(super) async fn answer(call: &Call<'_>, path: &str) -> Answer {
     let name = path.strip_prefix("admin/v3/").or_else(|| path.strip_prefix("admin/v4/")).unwrap_or_default();
     match (call.request.method, name) {
         ("GET", "info") => server_info::info(call).await,
+        ("GET", "datausageinfo") => usage::info(call).await,
+        ("GET", "trace") => trace::follow(call),
         ("PUT", "add-user") => users::add(call).await,
         ("GET", "list-users") => users::list(call).await,
         ("GET", "user-info") => users::info(call).await,

@@ -1,10 +1,10 @@
 //! Paths below `/minio/` that belong to MinIO's own API, and not to a bucket called `minio`: health checks, which
 //! compose files and probes of its users request, and calls of its admin API, which `mc admin` sends.
 //!
-//! MinIO also has parameters of its own for requests of S3. Listings return metadata with `metadata=true`, and `events` waits for events
-//! (`src/ops/bucket/listen.rs`).
+//! MinIO also has parameters of its own for requests of S3. Listings return metadata with `metadata=true`, `events` waits for events
+//! (`src/ops/bucket/listen.rs`), and `replication-metrics` shows the progress of copies. `extensions` refuses the others.
 //!
-//! A bucket called `minio` can exist, so only these exact paths are taken, and health checks only without a signature.
+//! A bucket called `minio` can exist, so only these exact paths are taken, and health checks and metrics only without a signature.
 //!
 //! `call` authenticates a call of the admin API, and `dispatch` has one line for each. The other files answer them with the functions of
 //! `iam` and `ops`, so there is one set of users. The name of a user is also the id of its first access key.
@@ -15,12 +15,17 @@ pub mod canned_policies;
 mod dispatch;
 mod entities;
 mod error;
+pub(crate) mod extensions;
 mod groups;
+mod metrics;
 mod policies;
 mod quota;
 mod remote_targets;
+mod replication_status;
 mod server_info;
+mod trace;
 mod unsupported;
+mod usage;
 mod users;
 
 use actix_web::http::StatusCode;
@@ -30,17 +35,19 @@ use crate::gateway::request::Request;
 use crate::http::reply::Reply;
 use crate::ops::Service;
 use crate::s3::error::Error;
-use crate::s3::error_code::ErrorCode;
 use crate::s3::host::bucket_of;
 
 pub use call::serve;
 pub use remote_targets::NewRemoteTarget;
 pub use remote_targets::RemoteTargets;
 pub use remote_targets::TargetFuture;
+pub(crate) use replication_status::ReplicationProgress;
+pub(crate) use replication_status::TargetProgress;
+pub(crate) use replication_status::replication_status;
 
 /// A request for MinIO's own API.
 pub enum MinioRequest {
-    /// A call of the admin API, which [`serve`] answers.
+    /// A call of the admin API or a request for metrics, which [`serve`] answers.
     Call,
     /// Another request, with its answer.
     Answered(Result<Reply, Error>),
@@ -62,21 +69,11 @@ pub fn answer(request: &Request<'_>, domains: &[String], service: &Service) -> O
     if !is_probe {
         return None;
     }
-    if METRICS.contains(&call) {
-        let message = "The metrics are on the admin listener: GET /metrics, by default on port 9001, without credentials.";
-        return Some(MinioRequest::Answered(Err(Error::with(ErrorCode::NotImplemented, message))));
+    if metrics::is_page(call) {
+        return Some(MinioRequest::Call);
     }
     health(request, call, service).map(|status| MinioRequest::Answered(Ok(Reply::empty(status))))
 }
-
-/// Paths from which Prometheus reads the metrics of MinIO.
-const METRICS: [&str; 5] = [
-    "v2/metrics/cluster",
-    "v2/metrics/node",
-    "v2/metrics/bucket",
-    "v2/metrics/resource",
-    "prometheus/metrics",
-];
 
 /// Returns the status of a health check.
 fn health(request: &Request<'_>, call: &str, service: &Service) -> Option<StatusCode> {

@@ -11,6 +11,8 @@ use serde_json::json;
 use super::call::Answer;
 use super::call::Call;
 use super::error::CallError;
+use super::replication_status::TargetProgress;
+use super::replication_status::progress_of;
 use super::unsupported;
 use crate::auth::Secret;
 use crate::http::reply::Reply;
@@ -61,6 +63,8 @@ struct BucketTarget {
     #[serde(rename = "replicationSync")]
     replication_sync: bool,
     storageclass: String,
+    /// `off` asks for the bucket in the host name.
+    path: String,
 }
 
 #[derive(Deserialize, Default)]
@@ -87,6 +91,7 @@ pub(super) async fn add(call: &Call<'_>) -> Answer {
         (new.bandwidthlimit > 0, "a limit for the bandwidth"),
         (new.replication_sync, "synchronous copies"),
         (!new.storageclass.is_empty(), "a storage class for copies"),
+        (new.path == "off", "a setting that puts the bucket into the host name"),
     ];
     if let Some((_, what)) = unsupported.iter().find(|(is_set, _)| *is_set) {
         return Err(CallError::invalid(format!("Replication targets do not have {what}.")));
@@ -104,12 +109,15 @@ pub(super) async fn add(call: &Call<'_>) -> Answer {
 
 pub(super) async fn list(call: &Call<'_>) -> Answer {
     let (bucket, targets) = source(call, "admin:GetBucketTarget")?;
-    let targets = targets.list().await?;
+    let (targets, progress) = (targets.list().await?, progress_of(call.pipeline, &bucket).await?);
     let targets = targets.iter().filter(|target| target.bucket == bucket.as_str());
-    Ok(Reply::json(&targets.map(document).collect::<Vec<_>>()))
+    let documents =
+        targets.map(|target| document(target, progress.iter().find(|own| own.arn == target.arn())));
+    Ok(Reply::json(&documents.collect::<Vec<_>>()))
 }
 
-fn document(target: &ReplicationTarget) -> Value {
+fn document(target: &ReplicationTarget, progress: Option<&TargetProgress>) -> Value {
+    let last_copied = progress.and_then(|progress| progress.last_copied.clone());
     let (scheme, endpoint) = target.endpoint.split_once("://").unwrap_or(("http", &target.endpoint));
     json!({
         "sourcebucket": target.bucket,
@@ -120,7 +128,8 @@ fn document(target: &ReplicationTarget) -> Value {
         "arn": target.arn(),
         "type": "replication",
         "region": target.region,
-        "lastOnline": date::iso(target.added),
+        "isOnline": progress.is_some_and(|progress| progress.is_online),
+        "lastOnline": last_copied.unwrap_or_else(|| date::iso(target.added)),
     })
 }
 

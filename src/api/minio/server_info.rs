@@ -51,9 +51,9 @@ pub(super) async fn info(call: &Call<'_>) -> Answer {
 }
 
 /// State of a drive that works.
-const OK: &str = "ok";
+pub(super) const OK: &str = "ok";
 
-fn state(volume: &VolumeStatus) -> &'static str {
+pub(super) fn state(volume: &VolumeStatus) -> &'static str {
     match volume.health {
         VolumeHealth::Healthy | VolumeHealth::Suspect => OK,
         VolumeHealth::ReadOnly | VolumeHealth::Failed | VolumeHealth::Probing => "faulty",

@@ -4,8 +4,11 @@ use super::error::CallError;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 
+/// Replacement for `mc batch`.
+const BATCH: &str = "`holdall replication add` copies buckets, and lifecycle rules delete old objects";
+
 /// Commands and settings to use instead of a call, by the beginning of its path.
-const INSTEAD: [(&str, &str); 27] = [
+const INSTEAD: &[(&str, &str)] = &[
     ("service", "restart the service, for example with `systemctl restart holdall`"),
     ("update", "install the new package or image, and restart the service"),
     ("config", "`holdall config show` shows the settings"),
@@ -22,7 +25,6 @@ const INSTEAD: [(&str, &str); 27] = [
         "damaged and missing copies are repaired without a command; `holdall status` shows what is left",
     ),
     ("scanner", "`holdall job list` shows the background jobs"),
-    ("trace", "HOLDALL_LOG_ACCESS=true logs every request"),
     ("log", "the log is on standard error of the server, for example in `journalctl -u holdall`"),
     ("pools", "`holdall volume drain` empties a volume"),
     ("rebalance", "the copies are balanced without a command"),
@@ -30,12 +32,32 @@ const INSTEAD: [(&str, &str); 27] = [
     ("healthinfo", "`holdall doctor` examines server and machine"),
     ("inspect-data", "`holdall check` examines the data"),
     ("storageinfo", "`holdall volume list` shows the volumes"),
-    ("datausageinfo", "`holdall bucket list` shows the sizes of the buckets"),
+    ("accountinfo", "`holdall bucket list` shows the sizes of the buckets"),
+    (
+        "metrics",
+        "`holdall job list` shows the background jobs, and `mc admin prometheus metrics` the metrics",
+    ),
+    ("list-config-history-kv", "settings are in the configuration file and the environment"),
+    ("clear-config-history-kv", "settings are in the configuration file and the environment"),
+    ("restore-config-history-kv", "settings are in the configuration file and the environment"),
+    ("export-bucket-metadata", "`holdall import` copies buckets with their settings"),
+    ("import-bucket-metadata", "`holdall import` copies buckets with their settings"),
+    ("start-job", BATCH),
+    ("list-jobs", BATCH),
+    ("list-supported-job-types", BATCH),
+    ("generate-job", BATCH),
+    ("status-job", BATCH),
+    ("describe-job", BATCH),
+    ("cancel-job", BATCH),
+    ("temporary-account-info", "the server keeps no list of temporary credentials"),
+    ("revoke-tokens", "temporary credentials end when their user is disabled or gets another secret key"),
     ("site-replication", "`holdall replication add` copies a bucket to another server"),
     ("replication", "`holdall replication list` shows what waits"),
     ("tier", "HOLDALL_ARCHIVE_ENDPOINT sets the server for archived objects"),
-    ("idp-config", "`aws iam create-open-id-connect-provider` registers an identity provider"),
-    ("idp", "`aws iam create-open-id-connect-provider` registers an identity provider"),
+    (
+        "idp",
+        "the settings of the server name its directory and its identity providers; see docs/directories.md",
+    ),
     ("export-iam", "`aws iam list-users` and the console show users and policies"),
     ("import-iam", "`holdall apply` creates users, groups, policies and keys from a file"),
     ("top", "the metrics of the admin listener count requests"),

@@ -29,6 +29,7 @@ use crate::api::iam::LargeFormLimit;
 use crate::api::minio;
 use crate::api::minio::MinioRequest;
 use crate::api::minio::RemoteTargets;
+use crate::api::minio::ReplicationProgress;
 use crate::auth::PayloadVerification;
 use crate::auth::Verifier;
 use crate::base::Identity;
@@ -73,11 +74,12 @@ const SMALL_REPLY_BYTES: usize = 512 << 10;
 pub struct Pipeline {
     pub(crate) gateway: Gateway,
     /// For health checks and the facts in replies. Operations get their context from the gateway.
-    pub(super) service: Arc<Service>,
+    pub(in crate::api) service: Arc<Service>,
     pub(crate) large_forms: LargeFormLimit,
     /// Time at which the server started.
     pub(crate) started: Timestamp,
     pub(crate) remote_targets: Option<Arc<dyn RemoteTargets>>,
+    pub(crate) replication_progress: Option<Arc<dyn ReplicationProgress>>,
 }
 
 impl Pipeline {
@@ -92,13 +94,26 @@ impl Pipeline {
     ) -> Self {
         let gateway = Gateway::new(Arc::clone(&service), verifier, domains, metrics, entropy, limiter.into());
         let started = service.clock().now();
-        Self { gateway, service, large_forms: LargeFormLimit::default(), started, remote_targets: None }
+        Self {
+            gateway,
+            service,
+            large_forms: LargeFormLimit::default(),
+            started,
+            remote_targets: None,
+            replication_progress: None,
+        }
     }
 
     /// Sets the replication targets, which clients of MinIO's admin API can change.
     #[must_use]
     pub fn with_remote_targets(self, remote_targets: Arc<dyn RemoteTargets>) -> Self {
         Self { remote_targets: Some(remote_targets), ..self }
+    }
+
+    /// Sets the source of what `mc replicate status` shows.
+    #[must_use]
+    pub(crate) fn with_replication_progress(self, progress: Arc<dyn ReplicationProgress>) -> Self {
+        Self { replication_progress: Some(progress), ..self }
     }
 
     /// Sets the tracer of requests.
@@ -234,6 +249,12 @@ impl FrontEnd for Pipeline {
                 let (admitted, payload) =
                     self.gateway.admit(Entrance::S3, request, Some(route), HeadSignature, log).await?;
                 match request.has(VIA_HEADER) {
+                    _ if route.operation == Operation::GetBucketReplication
+                        && request.query.has("replication-metrics") =>
+                    {
+                        Box::pin(minio::replication_status(self, &admitted, request, route, payload, body))
+                            .await
+                    }
                     true => Box::pin(self.run_for_site(&admitted, request, route, payload, body)).await,
                     false => self.run(&admitted, request, route, payload, body).await,
                 }

@@ -141,6 +141,7 @@ const PARAMETERS: &[&str] = &[
     "part-number-marker",
     "partNumber",
     "prefix",
+    "replication-metrics",
     "select-type",
     "start-after",
     "suffix",
@@ -196,7 +197,13 @@ fn refuse_unknown_sub_resource(
     };
     match query.parameters().find(|(name, value)| value.is_empty() && !is_known(name)) {
         Some((name, _)) => {
-            let message = format!("Holdall does not have the sub-resource {name}");
+            let instead = match name.starts_with("replication-") {
+                true => {
+                    ". `holdall replication check` tries a target, and `holdall replication verify --repair` copies again"
+                }
+                false => "",
+            };
+            let message = format!("Holdall does not have the sub-resource {name}{instead}");
             Err(Error::with(ErrorCode::NotImplemented, message).element("ResourceType", name))
         }
         None => Ok(()),
@@ -247,10 +254,7 @@ fn service_operation(method: &str, query: &Query<'_>) -> Result<Operation, Error
     match method {
         "POST" => Ok(Operation::Iam),
         "GET" if query.has("Action") => Ok(Operation::Iam),
-        "GET" if query.has("events") => {
-            let message = "Events can only be heard from one bucket: name it in the URL";
-            Err(Error::with(ErrorCode::NotImplemented, message))
-        }
+        "GET" if query.has("events") => Ok(Operation::ListenBucketNotification),
         "GET" => Ok(Operation::ListBuckets),
         _ => Err(not_allowed(method, "SERVICE")),
     }
@@ -263,8 +267,9 @@ fn bucket_operation(method: &str, query: &Query<'_>) -> Result<Operation, Error>
         return Ok(if query.has("id") { single_configuration(operation) } else { operation });
     }
     match method {
-        // An extension of MinIO. AWS ignores the parameter.
+        // Extensions of MinIO. AWS ignores these parameters.
         "GET" if query.has("events") => Ok(Operation::ListenBucketNotification),
+        "GET" if query.has("replication-metrics") => Ok(Operation::GetBucketReplication),
         "GET" => match query.get("list-type") {
             None => Ok(Operation::ListObjects),
             Some("2") => Ok(Operation::ListObjectsV2),

@@ -38,12 +38,12 @@ async fn a_bucket_called_minio_keeps_its_objects() {
 }
 
 #[actix_rt::test]
-async fn scrapers_of_minios_metrics_learn_where_those_of_holdall_are() {
+async fn scrapers_without_a_valid_token_learn_where_the_metrics_are() {
     let server = Server::new();
     let headers = [("host", HOST), ("authorization", "Bearer token")];
     let refused = server.raw("GET", "/minio/v2/metrics/cluster", &headers, b"").await;
-    assert_eq!(refused.error(), (501, "NotImplemented".to_owned()));
-    assert!(refused.text().contains("GET /metrics"), "{}", refused.text());
+    assert_eq!(refused.error(), (403, "AccessDenied".to_owned()));
+    assert!(refused.text().contains("without credentials at /metrics"), "{}", refused.text());
 }
 
 #[actix_rt::test]

@@ -18,6 +18,7 @@ mod identity;
 mod logging;
 mod minio;
 mod minio_admin;
+mod minio_programs;
 mod multipart;
 mod notifications;
 mod objects;

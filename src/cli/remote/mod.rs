@@ -14,6 +14,7 @@ use anyhow::Context as _;
 use anyhow::anyhow;
 use anyhow::bail;
 use clap::Args;
+use futures_util::StreamExt as _;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -26,6 +27,7 @@ use crate::client::OutgoingRequest;
 use crate::client::Retries;
 use crate::client::S3Client;
 use crate::client::S3Endpoint;
+use crate::client::StreamedResponse;
 use crate::client::Uri;
 use crate::client::text_header;
 use crate::client::within;
@@ -209,8 +211,38 @@ impl AdminClient {
         // Only GET requests are repeated, because they change nothing.
         let sent =
             async { if method == "GET" { Retries::QUICK.run(attempt).await } else { attempt().await } };
+        self.runtime.block_on(within(self.timeout, sent)).map_err(|error| self.explain(error))
+    }
+
+    /// Sends a GET request whose reply has no end, and gives each of its lines to `handle`.
+    ///
+    /// # Errors
+    /// The server cannot be reached, rejects the request, or has ended the reply; or `handle` has failed.
+    pub(super) fn follow(
+        &self,
+        target: &str,
+        mut handle: impl FnMut(&[u8]) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        self.runtime.block_on(async {
+            let opened = within(self.timeout, self.open_reply("GET", target, &[])).await;
+            let (mut body, mut received) = (opened.map_err(|error| self.explain(error))?.body, Vec::new());
+            while let Some(Ok(chunk)) = body.next().await {
+                received.extend_from_slice(&chunk);
+                let end = received.iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last + 1);
+                received[..end]
+                    .split(|byte| *byte == b'\n')
+                    .filter(|line| !line.is_empty())
+                    .try_for_each(&mut handle)?;
+                received.drain(..end);
+            }
+            bail!("the connection to {} has ended", self.address)
+        })
+    }
+
+    /// Returns the message for a request that has failed.
+    fn explain(&self, error: ClientError) -> anyhow::Error {
         let address = &self.address;
-        self.runtime.block_on(within(self.timeout, sent)).map_err(|error| match error {
+        match error {
             ClientError::Status(reply) => self.error(&reply.response),
             ClientError::Unavailable(reason) => anyhow!(
                 "the server's admin listener cannot be reached at {address}: {reason}. Is the server running? Set its address \
@@ -221,7 +253,7 @@ impl AdminClient {
                  --client-certificate the one that the server may require"
             ),
             ClientError::Setup(reason) => anyhow!("no connection to {address}: {reason}"),
-        })
+        }
     }
 
     async fn send_once(
@@ -230,6 +262,20 @@ impl AdminClient {
         target: &str,
         body: &[u8],
     ) -> Result<BufferedResponse, ClientError> {
+        // Lists of the admin API have no pages, so their length has no bound.
+        self.open_reply(method, target, body)
+            .await?
+            .read_up_to(usize::MAX)
+            .await
+            .map_err(ClientError::Unavailable)
+    }
+
+    async fn open_reply(
+        &self,
+        method: &'static str,
+        target: &str,
+        body: &[u8],
+    ) -> Result<StreamedResponse, ClientError> {
         // The runtime stands still between two requests, so it would not notice that an idle connection ends.
         let headers =
             vec![text_header("content-type", "application/json"), text_header("connection", "close")];
@@ -242,8 +288,7 @@ impl AdminClient {
             }
             None => self.client.http.request(&self.url, request).await,
         };
-        // Lists of the admin API have no pages, so their length has no bound.
-        response?.success().await?.read_up_to(usize::MAX).await.map_err(ClientError::Unavailable)
+        response?.success().await
     }
 
     /// Returns the error message of the server. For problems with the credentials, it adds a solution.

@@ -13,6 +13,7 @@ use crate::policy::RequiredPermission;
 use crate::s3::acl::Grant;
 use crate::s3::acl::RequestedAcl;
 use crate::s3::error_code::ErrorCode;
+use crate::s3::is_minio_client;
 use crate::s3::name::BucketName;
 use crate::s3::object_lock::ObjectLock;
 use crate::s3::operation::Operation;
@@ -86,7 +87,10 @@ pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<Output, Er
             // In `us-east-1`, AWS returns success if the caller already owns the bucket, and resets its ACL. The tags
             // stay, so the request must not ask for others.
             let has_tags = input.tags.is_empty() || tags_of(&existing.record)? == input.tags;
-            if is_own && has_tags && existing.record.region == "us-east-1" {
+            // Nor does the bucket get object lock.
+            let has_lock = !input.object_lock || configured::<BucketObjectLock>(&existing.record)?.is_some();
+            let is_same = is_own && has_tags && has_lock;
+            if is_same && !expects_conflict(call) && existing.record.region == "us-east-1" {
                 reset_acl(call, &input.bucket, existing, input.acl.as_ref()).await?;
                 return Ok(Output { location: format!("/{}", input.bucket) });
             }
@@ -97,6 +101,13 @@ pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<Output, Er
             Err(Error::new(code).element("BucketName", input.bucket.as_str()))
         }
     }
+}
+
+/// Returns whether the client expects an error for a bucket that it already owns. Programs for MinIO take success for a new, empty bucket.
+fn expects_conflict(call: &OperationContext<'_>) -> bool {
+    let header = |name| call.context.request.header(name);
+    header("user-agent").is_some_and(|agent| is_minio_client(&agent))
+        && header("x-minio-force-create").is_none_or(|value| value != "true")
 }
 
 /// Creates a bucket with the default settings for the account of `owner`, unless the account has it already.

@@ -13,6 +13,7 @@ use bytes::Bytes;
 use futures_util::Stream;
 use futures_util::stream;
 
+use crate::base::Timestamp;
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::OperationRequest;
@@ -33,6 +34,7 @@ use crate::store::Bucket;
 use crate::store::LISTENER;
 use crate::store::Store;
 use crate::store::listens_until;
+use crate::store::records;
 use crate::store::records::BucketListeners;
 use crate::sys::clock::Clock;
 use crate::sys::peer::Peer;
@@ -41,16 +43,16 @@ use crate::sys::peer::Peer;
 const LIFETIME: Duration = Duration::from_secs(60);
 
 /// Time between two looks into the queue.
-const INTERVAL: Duration = Duration::from_millis(200);
+pub(super) const INTERVAL: Duration = Duration::from_millis(200);
 
 /// Maximum number of events that are read at once.
-const BATCH: usize = 100;
+pub(super) const BATCH: usize = 100;
 
 /// Maximum number of clients that listen to a bucket.
 const LISTENERS_MAX: usize = 100;
 
 /// Name of the event for the deletion of a bucket.
-const BUCKET_REMOVED: &str = "s3:BucketRemoved:*";
+pub(super) const BUCKET_REMOVED: &str = "s3:BucketRemoved:*";
 
 /// Time between two checks whether the bucket still exists.
 const REMOVAL_INTERVAL: Duration = Duration::from_secs(1);
@@ -68,6 +70,14 @@ pub struct Input {
     pub suffix: Option<String>,
     /// Time after which a client without events gets a space, so that it sees that the connection is open.
     pub ping: Duration,
+}
+
+/// The events that a client wants: [`Input`] without the bucket.
+pub(crate) struct WantedEvents {
+    pub(crate) events: Vec<String>,
+    pub(crate) prefix: Option<String>,
+    pub(crate) suffix: Option<String>,
+    pub(crate) ping: Duration,
 }
 
 /// Messages, each a JSON document and a line end.
@@ -88,32 +98,86 @@ struct Listener {
     peer: Option<Rc<Peer>>,
 }
 
-/// Adds the rule, and returns the messages, which only end with an error.
-pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<Messages, Error> {
-    if let Some(event) = input.events.iter().find(|event| !is_event(event)) {
+/// Returns the rule of a new client.
+pub(super) fn new_rule(call: &OperationContext<'_>, wanted: WantedEvents) -> Result<NotificationRule, Error> {
+    if let Some(event) = wanted.events.iter().find(|event| !is_event(event)) {
         let message = "A specified event is not supported for notifications.";
         return Err(Error::invalid_argument("events", event, message));
     }
     let mut id = [0; 16];
     call.service.entropy.fill(&mut id);
-    let rule = NotificationRule {
+    Ok(NotificationRule {
         id: String::new(),
         receiver: DestinationType::Queue,
         arn: format!("{LISTENER}{:032x}", u128::from_be_bytes(id)),
-        events: input.events,
-        prefix: input.prefix,
-        suffix: input.suffix,
+        events: wanted.events,
+        prefix: wanted.prefix,
+        suffix: wanted.suffix,
+    })
+}
+
+/// Writes the rule of a client into a bucket, and removes those that have ended.
+pub(super) async fn put_rule(
+    store: &Store,
+    bucket: &Bucket,
+    new: &NotificationRule,
+    now: Timestamp,
+) -> Result<(), Error> {
+    let change = |row: &mut records::Bucket| {
+        let before = super::configured::<BucketListeners>(row)?;
+        let mut rules = before.map(|before| before.0.rules).unwrap_or_default();
+        rules.retain(|rule| listens_until(rule) > now && rule.arn != new.arn);
+        if rules.len() >= LISTENERS_MAX {
+            let message = format!("{LISTENERS_MAX} clients already listen to this bucket");
+            return Err(Error::with(ErrorCode::SlowDown, message));
+        }
+        rules.push(new.clone());
+        row.configure(&BucketListeners(Notifications { rules, event_bus: false }));
+        Ok::<_, Error>(())
     };
+    Ok(store.buckets().change(bucket, change).await?)
+}
+
+/// Removes the rule of a client from a bucket. If this fails, the rule ends by itself.
+pub(super) async fn remove_rule(store: &Store, bucket: &Bucket, arn: &str) {
+    let remove = |row: &mut records::Bucket| {
+        let mut listeners =
+            super::configured::<BucketListeners>(row)?.ok_or_else(|| Error::new(ErrorCode::NoSuchBucket))?;
+        let own = listeners.0.rules.iter().position(|rule| rule.arn == arn);
+        listeners.0.rules.remove(own.ok_or_else(|| Error::new(ErrorCode::NoSuchBucket))?);
+        row.configure(&listeners);
+        Ok::<_, Error>(())
+    };
+    drop(store.buckets().change(bucket, remove).await);
+}
+
+/// Returns the message for an event of a bucket itself.
+pub(super) fn bucket_message(store: &Store, bucket: &records::Bucket, name: &str, at: Timestamp) -> String {
+    let event = Event {
+        bucket: bucket.name.clone(),
+        bucket_owner: bucket.owner.clone(),
+        region: bucket.region.clone(),
+        ..Event::without_object(EventType::Delete, at)
+    };
+    let details = EventDetails { minio_name: Some(name.to_owned()), ..EventDetails::default() };
+    let event = DetailedEvent { event, details: Some(details) };
+    event.message(store.newest_commit(), MessageFormat::Listening) + "\n"
+}
+
+/// Adds the rule, and returns the messages, which only end with an error.
+pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<Messages, Error> {
+    let Input { bucket, events, prefix, suffix, ping } = input;
+    let rule = new_rule(call, WantedEvents { events, prefix, suffix, ping })?;
     let now = Instant::now();
     let mut listener = Listener {
         store: Arc::clone(&call.service.store),
         clock: Arc::clone(&call.service.clock),
-        bucket: call.bucket(&input.bucket).await?,
+        bucket: call.bucket(&bucket).await?,
         rule,
         renewed: now,
         sent: now,
         checked: now,
-        ping: input.ping,
+        ping,
         access: call.lasting_access(),
         peer: Peer::current(),
     };
@@ -128,43 +192,23 @@ pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<Messages, 
 }
 
 impl Drop for Listener {
-    /// Frees the place of the client. If this fails, the rule ends by itself.
+    /// Frees the place of the client.
     fn drop(&mut self) {
         let (store, bucket, arn) =
             (Arc::clone(&self.store), Arc::clone(&self.bucket), std::mem::take(&mut self.rule.arn));
-        let remove = move |row: &mut crate::store::records::Bucket| {
-            let mut listeners = super::configured::<BucketListeners>(row)?
-                .ok_or_else(|| Error::new(ErrorCode::NoSuchBucket))?;
-            let own = listeners.0.rules.iter().position(|rule| rule.arn == arn);
-            listeners.0.rules.remove(own.ok_or_else(|| Error::new(ErrorCode::NoSuchBucket))?);
-            row.configure(&listeners);
-            Ok::<_, Error>(())
-        };
         if let Ok(runtime) = tokio::runtime::Handle::try_current() {
-            drop(runtime.spawn(async move { drop(store.buckets().change(&bucket, remove).await) }));
+            drop(runtime.spawn(async move { remove_rule(&store, &bucket, &arn).await }));
         }
     }
 }
 
 impl Listener {
-    /// Writes the rule with a new end, and removes those that have ended.
+    /// Writes the rule with a new end.
     async fn renew(&mut self) -> Result<(), Error> {
         let now = self.clock.now();
         self.rule.id = now.plus(LIFETIME).as_millis().to_string();
         self.renewed = Instant::now();
-        let change = |row: &mut crate::store::records::Bucket| {
-            let before = super::configured::<BucketListeners>(row)?;
-            let mut rules = before.map(|before| before.0.rules).unwrap_or_default();
-            rules.retain(|rule| listens_until(rule) > now && rule.arn != self.rule.arn);
-            if rules.len() >= LISTENERS_MAX {
-                let message = format!("{LISTENERS_MAX} clients already listen to this bucket");
-                return Err(Error::with(ErrorCode::SlowDown, message));
-            }
-            rules.push(self.rule.clone());
-            row.configure(&BucketListeners(Notifications { rules, event_bus: false }));
-            Ok::<_, Error>(())
-        };
-        Ok(self.store.buckets().change(&self.bucket, change).await?)
+        put_rule(&self.store, &self.bucket, &self.rule, now).await
     }
 
     /// Checks that the client could begin to listen now.
@@ -194,15 +238,7 @@ impl Listener {
         if self.store.buckets().get(&BucketName::new(&bucket.name).ok()?).await.ok()?.is_some() {
             return None;
         }
-        let event = Event {
-            bucket: bucket.name.clone(),
-            bucket_owner: bucket.owner.clone(),
-            region: bucket.region.clone(),
-            ..Event::without_object(EventType::Delete, self.clock.now())
-        };
-        let details = EventDetails { minio_name: Some(BUCKET_REMOVED.to_owned()), ..EventDetails::default() };
-        let event = DetailedEvent { event, details: Some(details) };
-        Some((event.message(self.store.newest_commit(), MessageFormat::Listening) + "\n").into())
+        Some(bucket_message(&self.store, bucket, BUCKET_REMOVED, self.clock.now()).into())
     }
 
     /// Returns the next messages, or a space after some time. `None` if the bucket was deleted, the client has lost its

@@ -11,6 +11,7 @@ pub mod head;
 pub mod lifecycle;
 pub mod list;
 pub mod listen;
+pub(crate) mod listen_all;
 pub mod logging;
 pub mod notification;
 pub mod object_lock;

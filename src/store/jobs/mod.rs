@@ -1,6 +1,7 @@
 //! Rows that requests write for background jobs, and the saved state of the jobs.
 
 pub(super) mod access_logs;
+pub(super) mod account_listeners;
 pub(super) mod event_source;
 pub(super) mod events;
 pub(super) mod lease;

@@ -8,6 +8,7 @@ use futures_util::StreamExt as _;
 use super::AuthorizedRequest;
 use super::ReplyResult;
 use super::RequestWithDocument;
+use crate::api::minio::extensions;
 use crate::api::s3::extract::parameter;
 use crate::api::s3::reply;
 use crate::gateway::request::Request;
@@ -68,23 +69,28 @@ pub(super) async fn listen(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
         let seconds = ping.parse().ok().filter(|seconds| (1..=3600).contains(seconds));
         seconds.ok_or_else(|| Error::invalid_argument("ping", ping, "ping must be a number of seconds"))
     });
-    let input = bucket::listen::Input {
-        bucket: authorized.bucket()?,
-        events: query.all("events").map(str::to_owned).collect(),
-        prefix: parameter(authorized.request, "prefix"),
-        suffix: parameter(authorized.request, "suffix"),
-        ping: Duration::from_secs(ping.transpose()?.unwrap_or(10)),
+    let events = query.all("events").map(str::to_owned).collect();
+    let (prefix, suffix) = (parameter(authorized.request, "prefix"), parameter(authorized.request, "suffix"));
+    let (call, ping) = (&authorized.call, Duration::from_secs(ping.transpose()?.unwrap_or(10)));
+    let messages = match authorized.route.target.bucket.clone() {
+        Some(bucket) => {
+            bucket::listen::run(call, bucket::listen::Input { bucket, events, prefix, suffix, ping }).await?
+        }
+        None => {
+            bucket::listen_all::run(call, bucket::listen::WantedEvents { events, prefix, suffix, ping })
+                .await?
+        }
     };
     let mut reply = Reply::empty(StatusCode::OK);
     reply.set("content-type", "text/event-stream");
-    let events = bucket::listen::run(&authorized.call, input).await?.map(Ok);
-    reply.body = ReplyBody::Stream(None, Box::pin(events));
+    reply.body = ReplyBody::Stream(None, Box::pin(messages.map(Ok)));
     Ok(reply)
 }
 
 pub(super) async fn put_notifications(input: RequestWithDocument<'_>) -> ReplyResult {
     check_rule_count(&input.document, notification::RULES_MAX)?;
     let notifications = notification::read(&input.document)?;
+    extensions::refuse_repeated_rule(input.request, &notifications)?;
     bucket::notification::put(&input.context, &input.bucket()?, notifications).await?;
     Ok(Reply::empty(StatusCode::OK))
 }

@@ -15,6 +15,7 @@ use super::extract;
 use super::extract::bucket_of;
 use super::extract::name_of;
 use super::extract::not_implemented;
+use crate::api::minio::extensions;
 use crate::api::s3::reply;
 use crate::auth::PayloadVerification;
 use crate::gateway::ClientInfo;
@@ -104,7 +105,7 @@ pub async fn dispatch(
         O::ListBuckets => list_buckets(&authorized).await,
         O::CreateBucket => Box::pin(create_bucket(authorized, request_body)).await,
         O::HeadBucket => head_bucket(&authorized).await,
-        O::DeleteBucket => Box::pin(on_bucket(&authorized, bucket::delete::run, no_content)).await,
+        O::DeleteBucket => Box::pin(delete_bucket(&authorized)).await,
         O::GetBucketLocation => on_bucket(&authorized, bucket::head::run, |head| reply::bucket::location(&head)).await,
         O::ListObjects => list_objects(&authorized).await,
         O::ListObjectsV2 => list_objects_v2(&authorized).await,
@@ -161,7 +162,7 @@ pub async fn dispatch(
         O::DeleteBucketWebsite => Box::pin(on_bucket(&authorized, bucket::website::delete, no_content)).await,
         O::GetBucketLogging => Box::pin(on_bucket(&authorized, bucket::logging::get, |logging| reply::configuration::logging(logging.as_ref()))).await,
         O::PutBucketLogging => Box::pin(with_document(authorized, request_body, configuration::put_logging)).await,
-        O::GetBucketNotificationConfiguration => Box::pin(on_bucket(&authorized, bucket::notification::get, |rules| reply::configuration::notifications(&rules))).await,
+        O::GetBucketNotificationConfiguration => Box::pin(on_bucket(&authorized, bucket::notification::get, |rules| extensions::notifications(authorized.request, &rules))).await,
         O::PutBucketNotificationConfiguration => Box::pin(with_document(authorized, request_body, configuration::put_notifications)).await,
         O::ListenBucketNotification => Box::pin(configuration::listen(&authorized)).await,
         O::GetBucketRequestPayment => Box::pin(on_bucket(&authorized, bucket::request_payment::get, reply::configuration::request_payment)).await,
@@ -205,7 +206,7 @@ pub async fn dispatch(
 
         O::GetBucketReplication => Box::pin(on_bucket(&authorized, bucket::replication::get, |rules| reply::configuration::replication(&rules))).await,
         O::PutBucketReplication => Box::pin(with_document(authorized, request_body, configuration::put_replication)).await,
-        O::DeleteBucketReplication => Box::pin(on_bucket(&authorized, bucket::replication::delete, no_content)).await,
+        O::DeleteBucketReplication => Box::pin(on_bucket(&authorized, bucket::replication::delete, |()| extensions::replication_deleted(authorized.request))).await,
 
         // `pipeline` handles forms, preflight requests and IAM calls before they get here: a form contains
         // its own signature, and a preflight request has none.
@@ -251,6 +252,11 @@ async fn create_bucket(authorized: AuthorizedRequest<'_>, request_body: &mut Req
     let input = extract::bucket::create(request, &route.target, &document)?;
     let name = bucket_of(&route.target)?;
     Ok(reply::bucket::create(&bucket::create::run(&call, input).await?, &name))
+}
+
+async fn delete_bucket(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
+    let deleted = on_bucket(authorized, bucket::delete::run, no_content).await;
+    deleted.map_err(|error| extensions::explain_forced_deletion(authorized.request, error))
 }
 
 async fn head_bucket(authorized: &AuthorizedRequest<'_>) -> ReplyResult {

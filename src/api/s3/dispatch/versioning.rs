@@ -5,6 +5,7 @@ use actix_web::http::StatusCode;
 use super::AuthorizedRequest;
 use super::ReplyResult;
 use super::RequestWithDocument;
+use crate::api::minio::extensions;
 use crate::api::s3::extract::not_implemented;
 use crate::api::s3::reply;
 use crate::http::reply::Reply;
@@ -24,6 +25,7 @@ pub(super) async fn put_versioning(input: RequestWithDocument<'_>) -> ReplyResul
     if mfa_delete == Some(true) {
         return Err(not_implemented("Element", "MfaDelete"));
     }
+    extensions::refuse_exclusions(&input.document)?;
     let versioning =
         versioning.ok_or_else(|| Error::new(ErrorCode::IllegalVersioningConfigurationException))?;
     bucket::versioning::put(&input.context, &input.bucket()?, versioning, mfa_delete).await?;

@@ -2,28 +2,26 @@
 
 use super::not_implemented;
 use super::refuse_headers;
+use crate::api::minio::extensions;
 use crate::gateway::request::Request;
 use crate::s3::error::Error;
-use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
 
 /// Headers of features that Holdall does not have. Requests with them are denied, whatever the value.
 const REFUSED: &[&str] =
     &["x-amz-if-match-initiated-time", "x-amz-if-match-last-modified-time", "x-amz-if-match-size"];
 
-/// Header of MinIO's own replication. Without its meaning, a new delete marker would look like the deletion of a version.
-const MINIO_REPLICATION: &str = "x-minio-source-replication-request";
-
 /// Returns 501 if a request has a header that would change its meaning and that Holdall does not support. As on AWS,
 /// unknown headers are ignored; `conformance/model` finds new ones of AWS.
 pub fn refuse_unsupported(request: &Request<'_>, operation: Operation) -> Result<(), Error> {
-    match request.names().find(|name| REFUSED.contains(name) || *name == MINIO_REPLICATION) {
-        Some(MINIO_REPLICATION) => {
-            let message = "Holdall is no target for MinIO's replication. `holdall import` copies from MinIO, and can be repeated.";
-            return Err(Error::with(ErrorCode::NotImplemented, message));
+    for name in request.names() {
+        if REFUSED.contains(&name) {
+            return Err(not_implemented("Header", name));
         }
-        Some(name) => return Err(not_implemented("Header", name)),
-        None => {}
+        extensions::refuse_header(request, operation, name)?;
+    }
+    if !request.raw_query.is_empty() {
+        extensions::refuse_parameters(request, operation)?;
     }
     if takes_no_conditions(operation) {
         refuse_headers(request, &["if-match", "if-none-match"])?;

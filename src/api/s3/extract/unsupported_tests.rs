@@ -11,7 +11,7 @@ fn refusal(name: &str, operation: Operation) -> Option<ErrorCode> {
 
 #[test]
 fn headers_of_missing_features_are_refused() {
-    for name in REFUSED.iter().chain([&MINIO_REPLICATION]) {
+    for name in REFUSED.iter().chain([&"x-minio-source-replication-request"]) {
         assert_eq!(refusal(name, Operation::PutObject), Some(ErrorCode::NotImplemented), "{name}");
     }
 }

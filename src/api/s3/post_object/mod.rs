@@ -23,6 +23,7 @@ use super::extract::attributes::Source;
 use super::extract::bucket_of;
 use super::pipeline::Pipeline;
 use super::route::key_too_long;
+use crate::api::minio::extensions;
 use crate::auth::AuthenticatedForm;
 use crate::auth::sign::encoded;
 use crate::base::Md5Digest;
@@ -66,6 +67,7 @@ pub(crate) async fn upload(
     let proof = FormSignature(async {
         let boundary = multipart_form::boundary(request.text("content-type")?.unwrap_or_default())?;
         let (mut form, file) = multipart_form::read(request_body.take_raw()?, &boundary).await?;
+        extensions::refuse_fan_out(form.get("x-minio-fanout-list"))?;
         expand_filename(&mut form)?;
         Ok((form, file))
     });

@@ -135,6 +135,14 @@ pub fn acceleration(is_enabled: Option<bool>) -> Reply {
 
 /// Builds the reply to GetBucketNotificationConfiguration.
 pub fn notifications(notifications: &Notifications) -> Reply {
+    notifications_with_names(notifications, ("Prefix", "Suffix"))
+}
+
+/// Like [`notifications`], with these names for the filters.
+pub(crate) fn notifications_with_names(
+    notifications: &Notifications,
+    (prefix, suffix): (&str, &str),
+) -> Reply {
     let mut writer = Writer::document("NotificationConfiguration", 256 + notifications.rules.len() * 512);
     for rule in &notifications.rules {
         let (element, receiver) = rule.receiver.elements();
@@ -144,7 +152,7 @@ pub fn notifications(notifications: &Notifications) -> Reply {
         }
         if rule.prefix.is_some() || rule.suffix.is_some() {
             writer.open("Filter").open("S3Key");
-            for (name, value) in [("Prefix", &rule.prefix), ("Suffix", &rule.suffix)] {
+            for (name, value) in [(prefix, &rule.prefix), (suffix, &rule.suffix)] {
                 if let Some(value) = value {
                     writer.open("FilterRule").text("Name", name).text("Value", value).close("FilterRule");
                 }
@@ -159,11 +167,22 @@ pub fn notifications(notifications: &Notifications) -> Reply {
     Reply::document(writer.finish("NotificationConfiguration"))
 }
 
-/// Builds the reply to GetBucketReplication: the document as the client sent it.
+/// Builds the reply to GetBucketReplication: the document as the client sent it. `mc` sends filters with empty elements beside their
+/// condition. minio-py cannot read those, so they are left out.
 pub fn replication(replication: &Replication) -> Reply {
     let mut writer = Writer::document("ReplicationConfiguration", 256 + replication.rules.len() * 512);
-    writer.inside(&replication.document);
+    let mut document = replication.document.clone();
+    let filters = document.children.iter_mut().flat_map(|rule| &mut rule.children);
+    for filter in filters.filter(|element| element.name == "Filter") {
+        let is_empty = !has_text(filter);
+        filter.children.retain(|condition| has_text(condition) || (is_empty && condition.name == "Prefix"));
+    }
+    writer.inside(&document);
     Reply::document(writer.finish("ReplicationConfiguration"))
+}
+
+fn has_text(element: &Element) -> bool {
+    (element.children.is_empty() && !element.text.is_empty()) || element.children.iter().any(has_text)
 }
 
 /// Builds the reply to GetBucketMetricsConfiguration and the same operation of other configurations.
