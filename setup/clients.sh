@@ -78,6 +78,14 @@ go_sdk() {
     remember "$cache/sdk-go.stamp" conformance/sdk-go/{go.mod,go.sum,*.go}
 }
 
+minio_go() {
+    local sources=(conformance/minio-client/go/{go.mod,go.sum,*.go})
+    [ -x "$cache/go/bin/conformance-minio-go" ] && unchanged "$cache/minio-go.stamp" "${sources[@]}" && return
+    say "compiling the calls of minio-go"
+    (cd conformance/minio-client/go && nice go build -p "$jobs" -o "$cache/go/bin/conformance-minio-go" .)
+    remember "$cache/minio-go.stamp" "${sources[@]}"
+}
+
 node_packages() { # node_packages NAME FOLDER: the packages in the lock file of the folder
     node_toolchain
     [ -d "$cache/$1/node_modules" ] && unchanged "$cache/$1.stamp" "$2/package-lock.json" && return
@@ -157,6 +165,7 @@ need() { # need SUITE: what the suite of this name calls
     console-lint) node_packages console conformance/console ;;
     sdk-js) node_packages sdk-js conformance/sdk-js ;;
     azurite) node_packages azurite setup/azurite ;;
+    minio-go) go_toolchain; minio_go ;;
     sdk-go) go_toolchain; go_sdk ;;
     sdk-java) java_sdk ;;
     sdk-rust) rust_sdk ;;

@@ -114,6 +114,8 @@ STEPS = [
     clients("s3cmd", EXTRA),
     clients("s5cmd", EXTRA),
     clients("minio-py", EXTRA),
+    clients("mc-commands", EXTRA, suites="minio-client/commands"),
+    clients("minio-libraries", EXTRA, suites="minio-client/libraries"),
     part_store("hdfs", "HOLDALL_TEST_HDFS", EXTRA, JAVA),
     part_store("azure", "HOLDALL_TEST_AZURE", EXTRA),
     Step("packages", 'deploy/packages/check.sh "$HOLDALL_BIN"', EXTRA, Kind.CHECK, needs=("server",), packages=("systemd-analyze:systemd",)),
