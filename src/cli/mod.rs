@@ -37,6 +37,7 @@ mod serve;
 mod settings;
 mod status;
 mod terminal;
+mod trace;
 mod user;
 mod volume;
 
@@ -68,6 +69,8 @@ enum Command {
     Server(minio_server::MinioServerArgs),
     /// Check the health and redundancy of a running server
     Status(status::StatusArgs),
+    /// Show the requests of a running server as they end
+    Trace(trace::TraceArgs),
     /// Show and change the volumes of a running server
     Volume(volume::VolumeArgs),
     /// Show and control the background jobs of a running server
@@ -114,32 +117,33 @@ enum Command {
 pub fn main() -> ExitCode {
     allocator::share_one_arena();
     // `parse` ends the process with exit code 2 if the arguments are not valid.
-    let outcome =
-        match Cli::parse_from(minio_server::with_command_first(std::env::args_os().collect())).command {
-            Command::Serve(args) => serve::run(&args),
-            Command::Server(args) => minio_server::run(&args),
-            Command::Status(args) => return status::run(&args),
-            Command::Volume(args) => volume::run(&args),
-            Command::Job(args) => job::run(&args),
-            Command::Bucket(args) => bucket::run(&args),
-            Command::Account(args) => account::run(&args),
-            Command::User(args) => user::run(&args),
-            Command::Apply(args) => apply::run(&args),
-            Command::Key(args) => key::run(&args),
-            Command::EventTarget(args) => event_target::run(&args),
-            Command::Replication(args) => replication::run(&args),
-            Command::Import(args) => import::run(&args),
-            Command::Migrate(args) => migrate::run(&args),
-            Command::Engines(args) => engines::run(&args),
-            Command::Check(args) => return check::run(&args),
-            Command::Config(args) => return config_file::run(&args),
-            Command::Doctor(args) => return doctor::run(&args),
-            Command::Policy(args) => return policy::run(&args),
-            Command::Bench(args) => bench::run(args),
-            Command::Manual(args) => manual::run(&args, Cli::command()),
-            #[cfg(feature = "select")]
-            Command::SelectChild => select_child::run(),
-        };
+    let arguments = minio_server::with_command_first(std::env::args_os().collect());
+    let outcome = match Cli::parse_from(arguments).command {
+        Command::Serve(args) => serve::run(&args),
+        Command::Server(args) => minio_server::run(&args),
+        Command::Status(args) => return status::run(&args),
+        Command::Trace(args) => trace::run(&args),
+        Command::Volume(args) => volume::run(&args),
+        Command::Job(args) => job::run(&args),
+        Command::Bucket(args) => bucket::run(&args),
+        Command::Account(args) => account::run(&args),
+        Command::User(args) => user::run(&args),
+        Command::Apply(args) => apply::run(&args),
+        Command::Key(args) => key::run(&args),
+        Command::EventTarget(args) => event_target::run(&args),
+        Command::Replication(args) => replication::run(&args),
+        Command::Import(args) => import::run(&args),
+        Command::Migrate(args) => migrate::run(&args),
+        Command::Engines(args) => engines::run(&args),
+        Command::Check(args) => return check::run(&args),
+        Command::Config(args) => return config_file::run(&args),
+        Command::Doctor(args) => return doctor::run(&args),
+        Command::Policy(args) => return policy::run(&args),
+        Command::Bench(args) => bench::run(args),
+        Command::Manual(args) => manual::run(&args, Cli::command()),
+        #[cfg(feature = "select")]
+        Command::SelectChild => select_child::run(),
+    };
     exit_code(outcome)
 }
 

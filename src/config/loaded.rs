@@ -140,7 +140,8 @@ impl Loaded {
                 let _ = (setting.apply)(&mut config, &Given::new(value.texts.to_vec()));
             }
             let is_outside_config = OUTGOING.contains(setting) || setting.key == REMOTE_STORAGE_CLASS;
-            let is_text = is_outside_config || ONLY_TEXTS.contains(&setting.key) || sign_in::is_setting(setting);
+            let is_text =
+                is_outside_config || ONLY_TEXTS.contains(&setting.key) || sign_in::is_setting(setting);
             (config, is_text.then(|| loaded.texts(setting.key).to_vec()))
         };
         SETTINGS.iter().filter(|setting| alone(self, setting) != alone(newer, setting)).collect()

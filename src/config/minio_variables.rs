@@ -100,7 +100,7 @@ pub(super) fn apply(loaded: &mut Loaded, variables: &[(String, String)]) -> Vec<
     if let Some(path) = path.filter(|path| !Path::new(path).exists()) {
         loaded.warnings.push(format!("{ENVIRONMENT_FILE} has no effect: there is no file {path}"));
     }
-    problems.extend(sign_in::read(loaded, &variables));
+    problems.extend(sign_in::read(loaded, variables));
     let names = variables.iter().map(|(name, _)| name.as_str()).filter(|name| !sign_in::is_variable(name));
     loaded.warnings.extend(names.filter(|name| !is_known(name)).map(without_effect));
     problems

@@ -198,6 +198,7 @@ const fn is_reserved_for_root(operation: Operation) -> bool {
             | Operation::ListIdentities
             | Operation::ImportIdentity
             | Operation::Migrate
+            | Operation::Trace
     )
 }
 

@@ -29,6 +29,7 @@ use crate::api::iam::LargeFormLimit;
 use crate::api::minio;
 use crate::api::minio::MinioRequest;
 use crate::api::minio::RemoteTargets;
+use crate::api::minio::ReplicationProgress;
 use crate::auth::PayloadVerification;
 use crate::auth::Verifier;
 use crate::base::Identity;
@@ -73,12 +74,13 @@ const SMALL_REPLY_BYTES: usize = 512 << 10;
 pub struct Pipeline {
     pub(crate) gateway: Gateway,
     /// For health checks and the facts in replies. Operations get their context from the gateway.
-    pub(super) service: Arc<Service>,
+    pub(in crate::api) service: Arc<Service>,
     pub(crate) large_forms: LargeFormLimit,
     cors: ServerCors,
     /// Time at which the server started.
     pub(crate) started: Timestamp,
     pub(crate) remote_targets: Option<Arc<dyn RemoteTargets>>,
+    pub(crate) replication_progress: Option<Arc<dyn ReplicationProgress>>,
 }
 
 impl Pipeline {
@@ -100,6 +102,7 @@ impl Pipeline {
             cors: ServerCors::default(),
             started,
             remote_targets: None,
+            replication_progress: None,
         }
     }
 
@@ -113,6 +116,12 @@ impl Pipeline {
     #[must_use]
     pub(crate) fn allowing_origins(self, origins: Vec<String>) -> Self {
         Self { cors: ServerCors::new(origins), ..self }
+    }
+
+    /// Sets the source of what `mc replicate status` shows.
+    #[must_use]
+    pub(crate) fn with_replication_progress(self, progress: Arc<dyn ReplicationProgress>) -> Self {
+        Self { replication_progress: Some(progress), ..self }
     }
 
     /// Sets the tracer of requests.
@@ -248,6 +257,12 @@ impl FrontEnd for Pipeline {
                 let (admitted, payload) =
                     self.gateway.admit(Entrance::S3, request, Some(route), HeadSignature, log).await?;
                 match request.has(VIA_HEADER) {
+                    _ if route.operation == Operation::GetBucketReplication
+                        && request.query.has("replication-metrics") =>
+                    {
+                        Box::pin(minio::replication_status(self, &admitted, request, route, payload, body))
+                            .await
+                    }
                     true => Box::pin(self.run_for_site(&admitted, request, route, payload, body)).await,
                     false => self.run(&admitted, request, route, payload, body).await,
                 }

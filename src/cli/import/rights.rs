@@ -236,7 +236,11 @@ impl Rights {
             let wanted =
                 settings.iter().find(|(setting, _)| setting == "policy").and_then(|(_, text)| read(text));
             let is_unknown = wanted.is_none() && !copier.source.proves_absence(name, "policy");
-            if is_unknown && step == ImportStep::Compare && copier.source.server().is_some() && is_minio(&copier.source) {
+            if is_unknown
+                && step == ImportStep::Compare
+                && copier.source.server().is_some()
+                && is_minio(&copier.source)
+            {
                 self.failures.push(format!("bucket {name}: the source does not show its policy"));
                 continue;
             }
@@ -244,7 +248,8 @@ impl Rights {
                 continue;
             }
             if is_unknown {
-                self.only_here.push(format!("the policy of the bucket {name}, unless the source hides its own"));
+                self.only_here
+                    .push(format!("the policy of the bucket {name}, unless the source hides its own"));
                 continue;
             }
             let is_imported = current.as_ref().is_some_and(|policy| policy.get(minio::DIALECT).is_some());
