@@ -465,8 +465,16 @@ pub fn is_portable(key: &RowKey) -> bool {
             let is_job = key.bytes.starts_with(b"job/") && key.bytes != b"job/migrate";
             let is_target = key.bytes.starts_with(b"event-target/") || key.bytes.starts_with(b"replication-");
             let is_history = key.bytes.starts_with(b"usage-history/");
-            let kinds =
-                ["credential/", "principals/", "awaited/", "charge/", "event-refused/", "event-lost/"];
+            let kinds = [
+                "credential/",
+                "principals/",
+                "awaited/",
+                "charge/",
+                "event-refused/",
+                "event-lost/",
+                "external/",
+                "imported/",
+            ];
             let is_data = kinds.iter().any(|kind| key.bytes.starts_with(kind.as_bytes()));
             is_job || is_target || is_history || is_data || key.bytes == b"master-key"
         }

@@ -141,6 +141,25 @@ fn a_migration_moves_what_administrators_have_set() {
     }
 }
 
+/// A new kind of row must not stay behind by accident.
+#[test]
+fn a_migration_moves_each_documented_system_row_unless_it_belongs_to_the_engine() {
+    let staying = "format commit epoch deployment mark-request server roster changed part-store lease event-delivery \
+                   sequencer listeners job-request migration";
+    let table = include_str!("../../../docs/format.md").split("| row in `system` |").nth(1).unwrap();
+    let rows: Vec<&str> = table
+        .lines()
+        .skip(2)
+        .take_while(|line| !line.is_empty())
+        .filter_map(|line| line.split('`').nth(1))
+        .collect();
+    assert!(rows.len() > 30, "{rows:?}");
+    for row in rows {
+        let stays = staying.split(' ').any(|kind| row.split('/').next() == Some(kind));
+        assert_eq!(is_portable(&system(row)), !stays, "{row}");
+    }
+}
+
 #[test]
 fn exact_bytes_of_keys_of_blobs_and_tasks() {
     use ColumnFamily as F;
