@@ -72,10 +72,10 @@ class Sides:
             return [Anonymous(port, "", "") for port in ports]
         return [Client(port, key.encode().decode("latin-1"), secret) for port in ports]
 
-    def run(self, *words: str, code: int = 0) -> str:
+    def run(self, *words: str, code: int = 0, host: str = "127.0.0.1") -> str:
         """Runs `holdall import`, and returns what it prints."""
         addresses = {"HOLDALL_ADMIN_ADDRESS": f"127.0.0.1:{self.new.admin_port}", "HOLDALL_ENDPOINT": f"http://127.0.0.1:{self.new.port}"}
-        command = [holdall.binary(), "import", *words, f"http://127.0.0.1:{self.old.port}", "--access-key", holdall.ACCESS_KEY,
+        command = [holdall.binary(), "import", *words, f"http://{host}:{self.old.port}", "--access-key", holdall.ACCESS_KEY,
                    "--secret-key-env", "HOLDALL_SECRET_KEY"]
         done = subprocess.run(command, env=holdall.environment() | addresses, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                               check=False)
@@ -279,7 +279,8 @@ def check_second_import(_: None) -> None:
         for line in ("user removed: removed at the source", "user rotated: access key", "service account key-member: policy", "bucket photos"):
             true(line in text, f"{line} in {text}")
         for words, remains in ((["--yes"], True), (["--yes", "--delete"], False)):
-            text = sides.run(*words)
+            # The source has another address during the switch.
+            text = sides.run(*words, host="localhost")
             for key in (None, "removed", "rotated", "key-removed", "key-rotated", "key-member"):
                 equal(reads(key), [403, 403], f"{key} after {words}")
             equal([reads(key, "other-secret") for key in ("rotated", "key-rotated")], [[200, 200]] * 2, "new secrets")

@@ -18,7 +18,6 @@ use anyhow::bail;
 use clap::Args;
 use clap::Subcommand;
 
-use super::human;
 use super::job::parse_rate;
 use super::remote::AdminClient;
 use super::remote::RemoteArgs;

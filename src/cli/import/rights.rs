@@ -42,7 +42,7 @@ const NOTHING: &str = r#"{"Version":"2012-10-17","Statement":{"Effect":"Deny","A
 /// The permissions of a source, and what has become of them.
 #[derive(Default)]
 pub(super) struct Rights {
-    /// Address of the source, under which this server remembers what came from there.
+    /// Name of the source, under which this server remembers what came from there.
     source: String,
     identities: Option<IdentityEntries>,
     notes: Vec<String>,
@@ -67,7 +67,16 @@ impl Rights {
 
     /// Reads the identities. The import of single buckets does not need them, so there an error is only shown.
     pub(super) async fn read_identities(&mut self, source: &Source, sides: &Sides) {
-        let reason = match source.identities().await {
+        let identities = async {
+            // The source gets another address during the switch, and its deployment id stays.
+            if let Some(server) = source.server()
+                && let Some(deployment) = server.deployment().await?.filter(|found| !found.id.is_empty())
+            {
+                self.source = format!("MinIO {}", deployment.id);
+            }
+            source.identities().await
+        };
+        let reason = match identities.await {
             Ok(Some(identities)) => {
                 let mut entries = identities.entries(sides.access_key.as_deref().unwrap_or_default());
                 self.notes.append(&mut entries.notes);

@@ -64,7 +64,7 @@ impl Record for AwaitedId {}
 pub(crate) struct ImportOrigin {
     /// Unique id of the identity. For an access key, the time of its creation in milliseconds.
     pub id: String,
-    /// Address of the server, or its folders.
+    /// Deployment id or address of the server, or its folders.
     pub source: String,
 }
 
