@@ -75,7 +75,7 @@ impl Server {
     }
 
     /// Creates a user as `mc admin` does, with a policy of these statements.
-    async fn user_with(&self, name: &str, statements: Value) -> Credentials {
+    async fn signer_with(&self, name: &str, statements: Value) -> Credentials {
         let policy = json!({ "Version": "2012-10-17", "Statement": statements }).to_string();
         let path = format!("/minio/admin/v3/add-canned-policy?name={name}");
         let added = self.send("PUT", &path, &[], policy.as_bytes()).await;
@@ -134,12 +134,12 @@ async fn a_listener_of_all_buckets_hears_only_what_its_policies_allow() {
     let server = Server::with_bucket().await;
     assert_eq!(server.raw("GET", ALL_EVENTS, &[("host", HOST)], b"").await.status, 403);
     let one_by_one = json!([{ "Effect": "Allow", "Action": ["s3:ListenBucketNotification"], "Resource": ["arn:aws:s3:::*"] }]);
-    assert_eq!(server.follow(&server.user_with("bob", one_by_one).await, ALL_EVENTS).await.status, 403);
+    assert_eq!(server.follow(&server.signer_with("bob", one_by_one).await, ALL_EVENTS).await.status, 403);
     let statements = json!([
         { "Effect": "Allow", "Action": ["s3:*"], "Resource": ["arn:aws:s3:::*"] },
         { "Effect": "Deny", "Action": ["s3:ListenBucketNotification"], "Resource": ["arn:aws:s3:::private"] },
     ]);
-    let mut events = server.follow(&server.user_with("ann", statements).await, ALL_EVENTS).await;
+    let mut events = server.follow(&server.signer_with("ann", statements).await, ALL_EVENTS).await;
     for path in ["/private", "/private/k", "/bkt/k"] {
         assert_eq!(server.send("PUT", path, &[], b"").await.status, 200);
     }
@@ -182,8 +182,9 @@ async fn the_trace_has_requests_without_their_secrets() {
 async fn the_trace_needs_its_permission_for_as_long_as_it_lasts() {
     let (server, uri) = (Server::with_bucket().await, "/minio/admin/v3/trace?s3=true");
     let everything = json!([{ "Effect": "Allow", "Action": ["s3:*"], "Resource": ["arn:aws:s3:::*"] }]);
-    assert_eq!(server.follow(&server.user_with("bob", everything).await, uri).await.status, 403);
-    let ann = server.user_with("ann", json!([{ "Effect": "Allow", "Action": ["admin:ServerTrace"] }])).await;
+    assert_eq!(server.follow(&server.signer_with("bob", everything).await, uri).await.status, 403);
+    let ann =
+        server.signer_with("ann", json!([{ "Effect": "Allow", "Action": ["admin:ServerTrace"] }])).await;
     let mut trace = server.follow(&ann, uri).await;
     server.send("HEAD", "/bkt", &[], b"").await;
     assert_eq!(trace.next().await.unwrap()["funcname"], "s3.HeadBucket");
@@ -227,8 +228,8 @@ async fn metrics_need_a_valid_token_and_a_permission() {
         assert!(page.text().lines().any(|other| other == line), "{line}: {}", page.text());
     }
     assert_eq!(server.scrape("metrics/v3/scanner", &root).await.status, 501);
-    let ann = server.user_with("ann", json!([{ "Effect": "Allow", "Action": ["admin:Prometheus"] }])).await;
-    let bob = server.user_with("bob", json!([{ "Effect": "Allow", "Action": ["admin:ServerInfo"] }])).await;
+    let ann = server.signer_with("ann", json!([{ "Effect": "Allow", "Action": ["admin:Prometheus"] }])).await;
+    let bob = server.signer_with("bob", json!([{ "Effect": "Allow", "Action": ["admin:ServerInfo"] }])).await;
     let valid = token("ann", &ann.secret, "prometheus", later);
     assert_eq!(server.scrape("v2/metrics/cluster", &valid).await.status, 200);
     server.disable_user("ann").await;

@@ -91,7 +91,7 @@ enum VolumeCheck {
     /// The volume is still present.
     Present(Space),
     /// The volume was absent and is present again. It has this roster, if it can be read.
-    Returned(Volume, Option<Roster>),
+    Returned(Box<Volume>, Option<Roster>),
     /// The volume is absent, for this reason.
     Absent(String),
     /// The disk returned an error, which does not show whether the volume is present.
@@ -158,7 +158,7 @@ impl Membership {
             VolumeCheck::Present(space) => slot.free_space().update(space),
             VolumeCheck::Unknown => {}
             VolumeCheck::Returned(volume, roster) => {
-                return self.attach(members, slot, volume, roster.as_ref());
+                return self.attach(members, slot, *volume, roster.as_ref());
             }
             VolumeCheck::Absent(reason) => return self.mark_absent(slot, reason),
         }
@@ -284,5 +284,5 @@ fn check_absent(disk: Arc<dyn Disk>, path: &Path, (id, deployment): (VolumeId, D
     }
     // If the roster cannot be read, it will be written again.
     let roster = Roster::read(disk.as_ref(), path).unwrap_or_default();
-    VolumeCheck::Returned(volume, roster)
+    VolumeCheck::Returned(Box::new(volume), roster)
 }
