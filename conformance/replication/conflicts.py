@@ -386,22 +386,25 @@ def other_headers(_: object) -> None:
 
 
 def old_target_of_a_new_site(_: object) -> None:
-    """a target that has older tags and locks than the replicas of a new site is reported, until `verify --repair`"""
+    """a target gets the newer tags and locks of the replicas of a new site; tags of its own are reported, until `verify --repair`"""
     with running(4) as (lost, second, new, third):
         targets = [lost.copy_to(site.port) for site in (second, third)]
         put(lost, "a")
         put(lost, "b")
+        put(lost, "own")
         put(lost, "same")
         lost.settle()
         for target in targets:
             lost.command("remove", target)
         update(second, "a", "tagging", tagging({"new": "tag"}))
         update(second, "b", "legal-hold", legal_hold("ON"))
+        update(third, "own", "tagging", tagging({"own": "tag"}))
         second.copy_to(new.port)
         second.settle()
         target = new.copy_to(third.port)
         new.drain()
-        equal(sorted(failure["key"] for failure in new.failures()), ["a", "b"], "refused changes")
+        equal(sorted(failure["key"] for failure in new.failures()), ["own"], "refused changes")
+        equal(field(third, "tags")["a"], {"new": "tag"}, "tags before the repair")
         new.command("verify", target, "--repair")
         new.drain()
         new.job("start")
