@@ -183,6 +183,12 @@ def put_get(s3):
         true(abs(age.total_seconds()) < 120, f"LastModified is {age} ago")
 
 
+@check("the upload after that of an empty object needs no second attempt")
+def after_empty(s3):
+    for body in (b"", b"x", b"", b"x"):
+        equal(s3.put("after-empty", body)["ResponseMetadata"]["RetryAttempts"], 0, "retries")
+
+
 @check("overwrite and delete are visible immediately")
 def overwrite(s3):
     for turn in range(10):

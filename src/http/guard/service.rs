@@ -6,6 +6,9 @@
 //! if that returns a request. So the expect service here runs the handler. If the handler replies without
 //! reading the body, this is the final reply. If it waits for the body, the started handler is put into the
 //! request that actix passes on, and the main service continues it.
+//!
+//! A request without a body gets `100 Continue` at once. If the final reply comes first, boto3 cannot read the next reply
+//! on the connection.
 
 use std::cell::OnceCell;
 use std::future::Future;
@@ -214,21 +217,20 @@ impl Future for ExpectFuture {
         let Some(mut handler) = self.handler.take() else {
             return Poll::Ready(Err(ProtocolError::new(ErrorCode::InternalError).response()));
         };
-        match handler.as_mut().poll(cx) {
-            Poll::Ready(Ok(reply)) => Poll::Ready(Err(reply.map_into_boxed_body())),
-            Poll::Ready(Err(reply)) => Poll::Ready(Err(reply)),
-            Poll::Pending
-                if self.request_body.as_ref().is_some_and(|request_body| request_body.needs_continue()) =>
-            {
-                let request = Request::new();
-                request.extensions_mut().insert(StartedHandler(handler));
-                Poll::Ready(Ok(request))
-            }
-            Poll::Pending => {
-                self.handler = Some(handler);
-                Poll::Pending
+        if let Some(request_body) = self.request_body.clone() {
+            match handler.as_mut().poll(cx) {
+                Poll::Ready(Ok(reply)) => return Poll::Ready(Err(reply.map_into_boxed_body())),
+                Poll::Ready(Err(reply)) => return Poll::Ready(Err(reply)),
+                Poll::Pending if request_body.needs_continue() => {}
+                Poll::Pending => {
+                    self.handler = Some(handler);
+                    return Poll::Pending;
+                }
             }
         }
+        let request = Request::new();
+        request.extensions_mut().insert(StartedHandler(handler));
+        Poll::Ready(Ok(request))
     }
 }
 

@@ -60,13 +60,13 @@ fn a_body_without_waiting_for_continue_is_accepted() {
 }
 
 #[test]
-fn requests_without_a_body_get_no_continue() {
+fn requests_without_a_body_get_continue_at_once() {
     let echo_server = EchoServer::start();
     let mut raw = RawConnection::connect(echo_server.address);
     raw.send("PUT /a HTTP/1.1\r\nhost: h\r\nexpect: 100-continue\r\ncontent-length: 0\r\n\r\n");
-    assert_eq!(raw.reply().status, 200);
+    assert_eq!([raw.reply().status, raw.reply().status], [100, 200]);
     raw.send("GET /nothing HTTP/1.1\r\nhost: h\r\nexpect: 100-continue\r\n\r\n");
-    assert_eq!(raw.reply().status, 204);
+    assert_eq!([raw.reply().status, raw.reply().status], [100, 204]);
     raw.send("PUT /panic HTTP/1.1\r\nhost: h\r\nexpect: 100-continue\r\ncontent-length: 5\r\n\r\n");
     assert_eq!(raw.reply().status, 500);
 }
