@@ -1,6 +1,7 @@
 """Single situations in which the sides disagree: locks, deletions, several sites, a target that is away or restored."""
 
 import contextlib
+import functools
 import itertools
 import pathlib
 import shutil
@@ -12,6 +13,7 @@ from collections.abc import Iterator
 from checks import check
 from checks import equal
 from checks import true
+from kinds import PART
 from link import Link
 from others import Minio
 from reader import Reader
@@ -507,10 +509,37 @@ def tags_set_back(_: object) -> None:
         equal(field(hub, "tags"), {"a": {"state": "draft"}}, "tags")
 
 
+def changed_during_the_copy(_: object) -> None:
+    """tags and locks that change while a copy is interrupted arrive at MinIO, also those that were removed"""
+    first = {"x-amz-tagging": "old=tag", "x-amz-object-lock-legal-hold": "ON"}
+    changes = {"added": ({}, tagging({"new": "tag"}), "ON"), "removed": (first, tagging({}), "OFF")}
+    with running(1) as (one,), Minio(one.data.parent, lock=True) as minio:
+        one.copy_to(minio.port, key=minio.key_for_copies())
+        for key, (headers, tags, hold) in changes.items():
+            one.command("limit", "1MiB")
+            one.upload_parts(key, [PART] * 3, headers)
+            until("the copy begins", functools.partial(has_upload, minio, key))
+            one.job("pause")
+            update(one, key, "tagging", tags)
+            update(one, key, "legal-hold", legal_hold(hold))
+            update(one, key, "retention", retention("COMPLIANCE", in_hours(1)))
+            one.kill()
+            one.launch()
+            one.command("limit", "unlimited")
+            one.job("resume")
+            one.settle()
+        equal(list(map(str, compare(Reader(one.port).read(), Reader(minio.port).read(), "MinIO"))), [], "differences")
+
+
+def has_upload(minio: Minio, key: str) -> bool:
+    """Returns whether MinIO has an open upload for a key. It lists uploads only by their whole keys."""
+    return bool(Reader(minio.port).s3.list_multipart_uploads(Bucket="photos", Prefix=key).get("Uploads"))
+
+
 def register() -> None:
     """Adds the checks. The title of each is its docstring."""
     for test in (pause, circle, mesh, locks_of_the_target, unlock_and_delete, changes_of_both_sides, drop, target_away, restored_minio,
                  marker_twice, suspended_minio, restored_holdall, changed_rules, before_versioning, other_headers,
                  old_target_of_a_new_site, lost_history, impossible_keys, refused_before_the_body,
-                 overtaken_by_a_deletion, revived_with_other_tags, tags_set_back):
+                 overtaken_by_a_deletion, revived_with_other_tags, tags_set_back, changed_during_the_copy):
         check(test.__doc__)(test)

@@ -15,6 +15,7 @@ from checks import true
 
 import server as holdall
 from s3 import Client
+from s3 import without_namespace
 from server import Server
 
 QUICK = bool(os.environ.get("CONFORMANCE_QUICK"))
@@ -81,6 +82,16 @@ class Site:
             headers: dict[str, str] | None = None) -> tuple[dict[str, str], bytes]:
         """Sends a request that must succeed."""
         return versions.ask(self.client(), method, path, query, body, headers)
+
+    def upload_parts(self, key: str, sizes: list[int], headers: dict[str, str] | None = None) -> None:
+        """Uploads a multipart object."""
+        begun = without_namespace(self.ask("POST", f"/photos/{key}", {"uploads": ""}, headers=headers)[1])
+        upload, parts = begun.findtext("UploadId") or "", ""
+        for number, size in enumerate(sizes, 1):
+            query = {"partNumber": str(number * 2), "uploadId": upload}
+            etag = self.ask("PUT", f"/photos/{key}", query, os.urandom(size))[0]["etag"]
+            parts += f"<Part><PartNumber>{number * 2}</PartNumber><ETag>{etag}</ETag></Part>"
+        self.ask("POST", f"/photos/{key}", {"uploadId": upload}, f"<CompleteMultipartUpload>{parts}</CompleteMultipartUpload>".encode())
 
     def run(self, *words: str) -> subprocess.CompletedProcess[str]:
         """Runs a command of `holdall` against this server, whatever its exit code."""

@@ -60,17 +60,6 @@ def two_sites(test, lock: bool = False) -> None:
                 site.server.kill()
 
 
-def upload_parts(site: Site, key: str, sizes: list[int], headers: dict[str, str] | None = None) -> None:
-    """Uploads a multipart object."""
-    begun = without_namespace(site.ask("POST", f"/photos/{key}", {"uploads": ""}, headers=headers)[1])
-    upload, parts = begun.findtext("UploadId") or "", ""
-    for number, size in enumerate(sizes, 1):
-        query = {"partNumber": str(number * 2), "uploadId": upload}
-        etag = site.ask("PUT", f"/photos/{key}", query, os.urandom(size))[0]["etag"]
-        parts += f"<Part><PartNumber>{number * 2}</PartNumber><ETag>{etag}</ETag></Part>"
-    site.ask("POST", f"/photos/{key}", {"uploadId": upload}, f"<CompleteMultipartUpload>{parts}</CompleteMultipartUpload>".encode())
-
-
 @check("everything about an object is copied, also of objects that are older than the target")
 def _(_) -> None:
     def test(one: Site, two: Site) -> None:
@@ -94,8 +83,8 @@ def _(_) -> None:
         equal(one.ask("HEAD", "/photos/new")[0]["x-amz-replication-status"] in ("PENDING", "COMPLETED"), True, "status")
         one.ask("PUT", "/photos/new", {"tagging": ""}, b"<Tagging><TagSet><Tag><Key>e</Key><Value>f</Value></Tag></TagSet></Tagging>")
         one.ask("PUT", "/photos/new", {"legal-hold": ""}, b"<LegalHold><Status>OFF</Status></LegalHold>")
-        upload_parts(one, "parts", [PART, PART, 1000], {"x-amz-meta-colour": "red"})
-        upload_parts(one, "secret", [PART, 1000], {"x-amz-server-side-encryption": "AES256"})
+        one.upload_parts("parts", [PART, PART, 1000], {"x-amz-meta-colour": "red"})
+        one.upload_parts("secret", [PART, 1000], {"x-amz-server-side-encryption": "AES256"})
         gone = one.ask("PUT", "/photos/gone", body=b"gone")[0]["x-amz-version-id"]
         one.ask("PUT", "/photos/gone", body=b"stays")
         one.ask("DELETE", "/photos/gone", {"versionId": gone})
@@ -172,7 +161,7 @@ def _(_) -> None:
     def test(one: Site, two: Site) -> None:
         one.copy_to(two.server.port)
         one.command("limit", "20MiB")
-        upload_parts(one, "large", [PART] * 12)
+        one.upload_parts("large", [PART] * 12)
         end = time.monotonic() + PATIENCE
         while True:
             uploads = without_namespace(two.ask("GET", "/photos", {"uploads": ""})[1])
@@ -280,7 +269,7 @@ def _(_) -> None:
         one.ask("PUT", "/photos/old", body=b"newer", headers={"x-amz-meta-colour": "blue", "x-amz-tagging": "a=b"})
         one.copy_to(minio.port)
         true(one.command("list")["targets"][0]["exact"], "MinIO keeps version ids")
-        upload_parts(one, "parts", [PART, 1000])
+        one.upload_parts("parts", [PART, 1000])
         one.ask("PUT", "/photos/gone", body=b"gone")
         one.ask("DELETE", "/photos/gone")
         one.ask("PUT", "/photos/old", {"tagging": ""}, b"<Tagging><TagSet><Tag><Key>e</Key><Value>f</Value></Tag></TagSet></Tagging>")
@@ -342,7 +331,7 @@ def every_version_once(kind: type[Other]) -> None:
                 link.cut()
                 time.sleep(0.3)
                 link.mend()
-        upload_parts(one, "parts", [PART, 1000])
+        one.upload_parts("parts", [PART, 1000])
         gone = one.ask("PUT", "/photos/gone", body=b"gone")[0]["x-amz-version-id"]
         one.settle()
         one.ask("DELETE", "/photos/gone", {"versionId": gone})

@@ -14,7 +14,7 @@ use crate::s3::object_lock::Retention;
 use crate::s3::object_lock::RetentionMode;
 use crate::s3::version_list::ListedVersion;
 
-/// The first difference between a version and its copy.
+/// The most serious difference between a version and its copy.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum CopyDifference {
     Missing,
@@ -77,14 +77,7 @@ impl Copier {
         let was_lifted =
             is_held && body.legal_hold == Some(false) && changes.legal_hold_changed != Timestamp::default();
         let is_stricter = was_shortened || was_lifted;
-        let metadata = |what: &str| {
-            let what = what.to_owned();
-            Ok(Some(if is_stricter {
-                CopyDifference::StricterLock(Some(what))
-            } else {
-                CopyDifference::Metadata(what)
-            }))
-        };
+        let mut different = Vec::new();
         // Not all servers count the tags in the response to HEAD.
         let has_tags = response.header("x-amz-tagging-count").is_some_and(|count| count != "0");
         if has_tags || !body.tags.is_empty() || changes.tags_changed != Timestamp::default() {
@@ -92,17 +85,22 @@ impl Copier {
             ours.sort_unstable();
             theirs.sort_unstable();
             if ours != theirs {
-                return metadata("tags");
+                different.push("tags");
             }
         }
         // Without the permission to read locks, the response has none. The other requests then fail with that reason.
         if !covers(listed, wanted) && !covers(self.remote.retention(key, id).await?, wanted) {
-            return metadata("retention");
+            different.push("retention");
         }
         if body.legal_hold == Some(true) && !is_held && !self.remote.is_held(key, id).await? {
-            return metadata("legal hold");
+            different.push("legal hold");
         }
-        Ok(is_stricter.then_some(CopyDifference::StricterLock(None)))
+        let what = (!different.is_empty()).then(|| different.join(" and "));
+        Ok(if is_stricter {
+            Some(CopyDifference::StricterLock(what))
+        } else {
+            what.map(CopyDifference::Metadata)
+        })
     }
 }
 

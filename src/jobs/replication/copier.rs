@@ -361,9 +361,14 @@ impl Copier {
         if let Some(id) = known.as_deref().filter(|_| change.notes.replaces) {
             self.check_replaceable(source, id).await?;
         }
+        // An upload that is continued has the tags and locks from its beginning.
+        let is_continued = change.upload.borrow().is_some();
         let id = self.copy_content(change, source).await?;
         // If another Holdall had this version, it has kept its own metadata.
-        if self.remote.kind == TargetKind::Holdall || self.may_drop_metadata(&source.object.record) {
+        if is_continued
+            || self.remote.kind == TargetKind::Holdall
+            || self.may_drop_metadata(&source.object.record)
+        {
             self.copy_metadata(source, id.as_deref().unwrap_or_default(), &change.notes).await?;
         }
         if let Some(id) = id.as_deref().filter(|_| change.notes.replaces)
