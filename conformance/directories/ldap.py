@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import subprocess
 import sys
 import unittest
 import urllib.parse
@@ -30,6 +31,7 @@ from servers import Directory
 from servers import Samba
 from servers import Slapd
 
+import server as holdall
 from server import free_port
 
 PREFIX = "MINIO_IDENTITY_LDAP_"
@@ -263,6 +265,54 @@ def like_minio(company: Company) -> None:
     for number, (one, other) in enumerate(zip(ours, theirs, strict=True)):
         # MinIO prints a comma within a name without its backslash, which is no valid name.
         equal(repr(one).replace("\\", ""), repr(other).replace("\\", ""), f"result {number}")
+
+
+def run_import(old: Site, new: Holdall, *words: str) -> subprocess.CompletedProcess[str]:
+    """Runs `holdall import`."""
+    addresses = {"HOLDALL_ADMIN_ADDRESS": f"127.0.0.1:{new.server.admin_port}", "HOLDALL_ENDPOINT": new.url}
+    command = [holdall.binary(), "import", *words, old.url, "--access-key", holdall.ACCESS_KEY, "--secret-key-env", "HOLDALL_SECRET_KEY"]
+    return subprocess.run(command, env=holdall.environment() | addresses, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                          check=False)
+
+
+@check("the import brings the policies and access keys of people and groups, takes them back, and fails closed")
+def imported(company: Company) -> None:
+    directory = company.directory
+    if not isinstance(directory, Slapd):
+        raise Skipped("the comparison runs with slapd")
+    person = directory.add_person("mia", "Mia Müller")
+    group = directory.add_group("Back Office", person)
+    plain = {f"{PREFIX}SERVER_ADDR": f"127.0.0.1:{directory.port}", f"{PREFIX}SERVER_INSECURE": "on"}
+    old, new = start_minio({**directory.variables(), **plain}), Holdall({})
+    old.add_policy("homes", allow("home/${ldap:username}"))
+    old.add_policy("personal", allow("personal"), allow("home/mia/locked", "Deny"))
+    old.mc("idp", "ldap", "policy", "attach", "site", "homes", "--group", group)
+    old.mc("idp", "ldap", "policy", "attach", "site", "personal", "--user", person)
+    made = json.loads(old.mc("--json", "idp", "ldap", "accesskey", "create", "site", "mia"))
+    key, folders = (made["accessKey"], made["secretKey"], None), ("home/mia", "home/mia/locked", "personal")
+
+    def expect(code: int, text: str, *words: str) -> None:
+        done = run_import(old, new, *words)
+        equal((done.returncode, text in done.stdout), (code, True), done.stdout)
+
+    def rights(site: Site) -> list[list[str]]:
+        return [site.writable(keys, *folders) for keys in (sign_in(site, "mia"), key)]
+
+    expect(1, "has no LDAP directory", "--yes")
+    new.restart(company.settings)
+    directory.process.kill()
+    try:
+        expect(1, "did not arrive", "--yes")
+    finally:
+        directory.start()
+    equal(rights(new), [[], []], "the group must not allow what the person's policy denies")
+    expect(0, "Nothing is new", "--yes")
+    equal([rights(old), rights(new)], [[["home/mia", "personal"]] * 2] * 2)
+    expect(0, "identities compared", "verify", "--skip-hidden")
+    old.mc("idp", "ldap", "policy", "detach", "site", "homes", "--group", group)
+    expect(1, "removed at the source", "verify", "--skip-hidden")
+    expect(0, "it has lost its policies", "--yes")
+    equal([rights(old), rights(new)], [[["personal"]] * 2] * 2)
 
 
 if __name__ == "__main__":

@@ -10,6 +10,7 @@ use serde_json::Value;
 use super::identities::Identities;
 use super::identities::PolicyMapping;
 use super::identities::ServiceAccount;
+use crate::config::Dn;
 use crate::iam::aws_managed::EVERYTHING;
 use crate::iam::import::entry::IdentityEntry;
 use crate::iam::import::entry::IdentityKind;
@@ -59,17 +60,21 @@ impl Identities {
                 ..entry
             });
         }
+        self.add_federated(&mut all);
         for (id, account) in &self.service_accounts {
             let parent = &account.parent;
             match self.users.contains_key(parent) {
                 true => all.entries.push(service_account(id, account, Some(parent.clone()))),
                 false if parent == caller => all.entries.push(service_account(id, account, None)),
+                false if Dn::parse(parent).is_some() => {
+                    let entry = service_account(id, account, Some(parent.clone()));
+                    all.entries.push(IdentityEntry { has_directory_user: true, ..entry });
+                }
                 false => all.lost.push(format!(
-                    "service account {id}: its user {parent} comes from an identity provider, or is a root user other than --access-key"
+                    "service account {id}: its user {parent} comes from OpenID Connect, or is a root user other than --access-key"
                 )),
             }
         }
-        self.add_federated(&mut all);
         all
     }
 
@@ -90,24 +95,34 @@ impl Identities {
         IdentityEntry { policies, ..IdentityEntry::named(kind, name) }
     }
 
-    /// Names the users and groups of identity providers that have policies. Those of a directory have distinguished names, and an
-    /// administrator has attached their policies. For the others, MinIO only remembers what their last token has said.
+    /// Adds the people and groups of a directory that have policies, which have distinguished names. For people of other identity
+    /// providers, MinIO only remembers what their last token has said.
     fn add_federated(&self, all: &mut IdentityEntries) {
-        let users = self.federated_policies.iter().chain(&self.user_policies);
-        let users =
-            users.filter(|(name, _)| !self.users.contains_key(*name)).map(|mapping| ("user", mapping));
-        let groups = self.group_policies.iter().filter(|(name, _)| !self.groups.contains_key(*name));
-        for (kind, (name, PolicyMapping { policy })) in users.chain(groups.map(|mapping| ("group", mapping)))
+        let mut found = BTreeMap::new();
+        let people = [&self.federated_policies, &self.user_policies]
+            .map(|mappings| (IdentityKind::DirectoryUser, mappings));
+        for (kind, mappings) in
+            people.into_iter().chain([(IdentityKind::DirectoryGroup, &self.group_policies)])
         {
-            let line = format!(
-                "{kind} {name}: it comes from an identity provider; give it the policies {policy} here"
-            );
-            match name.contains('=') {
-                _ if policy.is_empty() => {}
-                true => all.lost.push(line),
-                false => all.notes.push(line),
+            let is_local = |name: &str| match kind {
+                IdentityKind::DirectoryUser => self.users.contains_key(name),
+                _ => self.groups.contains_key(name),
+            };
+            for (name, PolicyMapping { policy }) in mappings {
+                if policy.is_empty() || is_local(name) {
+                    continue;
+                }
+                if Dn::parse(name).is_none() {
+                    all.notes.push(format!("{name} is no user or group of MinIO or of a directory; its policies {policy} are not attached"));
+                    continue;
+                }
+                let entry = self.with_policies(kind, name, mappings, &mut all.notes);
+                // One entry of the directory can have several spellings, and each has its own policies.
+                let empty = IdentityEntry::named(kind, name);
+                found.entry((kind, entry.listed_name())).or_insert(empty).policies.extend(entry.policies);
             }
         }
+        all.entries.extend(found.into_values());
     }
 }
 

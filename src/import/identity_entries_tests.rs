@@ -21,10 +21,14 @@ fn export() -> Identities {
             r#"{"all":{"parent":"anna","secretKey":"s","sessionPolicy":{"Version":"","Statement":null},"status":"on"},
                 "none":{"parent":"anna","secretKey":"s","sessionPolicy":{"Version":"2012-10-17","Statement":[]},"status":"off"},
                 "root's":{"parent":"root","secretKey":"s","status":"on","expiration":"1970-01-01T00:00:00Z"},
+                "openid":{"parent":"aGFzaA","secretKey":"s","status":"on"},
                 "ldap":{"parent":"uid=x,dc=ldap","secretKey":"s","status":"on"}}"#,
         ),
         ("user_mappings.json", r#"{"anna":{"version":1,"policy":"photos,gone"}}"#),
-        ("group_mappings.json", r#"{"cn=staff,dc=ldap":{"policy":"photos"}}"#),
+        (
+            "group_mappings.json",
+            r#"{"cn=staff,dc=ldap":{"policy":"photos"},"CN=Staff, DC=ldap":{"policy":"broken"}}"#,
+        ),
     ] {
         identities.read(name, file.as_bytes()).unwrap();
     }
@@ -50,13 +54,22 @@ fn entries_have_what_the_source_has() {
 }
 
 #[test]
+fn the_spellings_of_a_group_of_a_directory_are_one_entry() {
+    let all = export().entries("root");
+    let groups: Vec<_> =
+        all.entries.iter().filter(|entry| entry.kind == IdentityKind::DirectoryGroup).collect();
+    assert_eq!(groups.iter().map(|group| group.policies.join(",")).collect::<Vec<_>>(), ["broken,photos"]);
+    assert!(entry(&all, "ldap").has_directory_user);
+}
+
+#[test]
 fn what_cannot_arrive_is_named() {
     let all = export().entries("root");
     let starts = |lines: &[String]| {
         lines.iter().map(|line| line.split(':').next().unwrap().to_owned()).collect::<Vec<_>>()
     };
     assert_eq!(starts(&all.notes), ["policy broken", "user anna"]);
-    assert_eq!(starts(&all.lost), ["service account ldap", "group cn=staff,dc=ldap"]);
+    assert_eq!(starts(&all.lost), ["service account openid"]);
 }
 
 #[test]

@@ -23,6 +23,8 @@ use crate::iam::import::entry::IdentityKind;
 use crate::iam::import::entry::ImportStep;
 use crate::iam::import::entry::ListedIdentities;
 use crate::iam::import::entry::ListedIdentity;
+use crate::iam::import::entry::NOT_IN_DIRECTORY;
+use crate::iam::import::entry::NOTHING;
 use crate::import::copy::Copier;
 use crate::import::identity_entries::IdentityEntries;
 use crate::import::identity_entries::marked;
@@ -36,9 +38,6 @@ use crate::policy::minio;
 
 const PATH: &str = "/admin/v1/identities";
 
-/// Policy of a service account whose own policy did not arrive.
-const NOTHING: &str = r#"{"Version":"2012-10-17","Statement":{"Effect":"Deny","Action":"*","Resource":"*"}}"#;
-
 /// The permissions of a source, and what has become of them.
 #[derive(Default)]
 pub(super) struct Rights {
@@ -50,6 +49,9 @@ pub(super) struct Rights {
     failures: Vec<String>,
     /// Identities and policies that exist only here, and stay.
     only_here: Vec<String>,
+    /// `true` if a person of the directory could neither get its policies nor be disabled. Its groups must not allow what
+    /// these policies deny.
+    has_open_person: bool,
 }
 
 impl Rights {
@@ -106,6 +108,7 @@ impl Rights {
         let (keys, others): (Vec<_>, Vec<_>) = absent_at_source(admin, &entries)?
             .into_iter()
             .partition(|listed| listed.kind <= IdentityKind::User);
+
         // Revoked keys end first. Groups and policies can go only after their users have lost them.
         let mut changes = self.withdraw(admin, keys, deletes);
         let mut incomplete = BTreeSet::new();
@@ -124,34 +127,50 @@ impl Rights {
         mut entry: IdentityEntry,
         incomplete: &mut BTreeSet<(IdentityKind, String)>,
     ) -> bool {
-        let (kind, name, mut lacking) = (entry.kind, entry.name.clone(), Vec::new());
+        let (kind, name, mut lacking) = (entry.kind, entry.listed_name(), Vec::new());
         for (of, names) in
             [(IdentityKind::Policy, &mut entry.policies), (IdentityKind::Group, &mut entry.groups)]
         {
             let failed = names.extract_if(.., |name| incomplete.contains(&(of, name.clone())));
             lacking.extend(failed.map(|name| format!("the {of} {name}")));
         }
-        let user =
-            entry.user.iter().filter(|user| incomplete.contains(&(IdentityKind::User, (*user).clone())));
+        let owner = if entry.has_directory_user { IdentityKind::DirectoryUser } else { IdentityKind::User };
+        let user = entry
+            .user
+            .iter()
+            .filter(|user| incomplete.contains(&(owner, IdentityEntry::named(owner, user).listed_name())));
         lacking.extend(user.map(|user| format!("the user {user}")));
-        entry.disabled |= kind <= IdentityKind::User && !lacking.is_empty();
+        if kind == IdentityKind::DirectoryGroup && self.has_open_person {
+            lacking.push("the policies of some people".to_owned());
+        }
+        let can_close = kind <= IdentityKind::DirectoryGroup;
+        entry.disabled |= can_close && !lacking.is_empty();
         let (reason, has_changed, is_closed) = match self.send(admin, ImportStep::Apply, &entry) {
+            Ok(differences) if differences == [NOT_IN_DIRECTORY] => {
+                (NOT_IN_DIRECTORY.to_owned(), false, false)
+            }
             Ok(differences) if lacking.is_empty() => return !differences.is_empty(),
-            Ok(differences) => (format!("it lacks {}", lacking.join(" and ")), !differences.is_empty(), true),
-            Err(error) => (error.to_string(), false, kind <= IdentityKind::User && self.close(admin, entry)),
+            Ok(differences) => {
+                (format!("it lacks {}", lacking.join(" and ")), !differences.is_empty(), can_close)
+            }
+            Err(error) => {
+                let is_closed = can_close && self.close(admin, entry);
+                self.has_open_person |= kind == IdentityKind::DirectoryUser && !is_closed;
+                (error.to_string(), false, is_closed)
+            }
         };
-        let outcome = if is_closed && kind <= IdentityKind::User { "is disabled" } else { "did not arrive" };
+        let outcome = if is_closed { "is disabled" } else { "did not arrive" };
         self.failures.push(format!("{kind} {name} {outcome}: {reason}"));
         incomplete.insert((kind, name));
         has_changed
     }
 
-    /// Disables a user or service account that this server has refused as it is. Returns `false` if that fails too.
+    /// Disables an identity that this server has refused as it is. Returns `false` if that fails too.
     fn close(&self, admin: &mut AdminClient, entry: IdentityEntry) -> bool {
         let (policies, groups, document) = (Vec::new(), Vec::new(), NOTHING.to_owned());
         let bare = IdentityEntry { policies, groups, document, disabled: true, expires: None, ..entry };
         self.send(admin, ImportStep::Apply, &bare).is_ok()
-            || self.send(admin, ImportStep::Disable, &bare).is_ok()
+            || !bare.kind.is_of_directory() && self.send(admin, ImportStep::Disable, &bare).is_ok()
     }
 
     /// Disables or deletes what the source has removed, and returns the number of changes.
@@ -159,7 +178,7 @@ impl Rights {
         let mut changes = 0;
         for listed in absent {
             let ListedIdentity { kind, name, .. } = &listed;
-            if !self.has_brought(&listed) || !deletes && !is_usable_key(&listed) {
+            if !self.has_brought(&listed) || !deletes && !gives_access(&listed) {
                 self.only_here.push(self.describe(&listed));
                 continue;
             }
@@ -169,7 +188,7 @@ impl Rights {
                     say!("The source has removed the {kind} {name}: {}.", done.concat());
                     changes += 1;
                 }
-                Err(error) if is_usable_key(&listed) => {
+                Err(error) if gives_access(&listed) => {
                     self.failures
                         .push(format!("{kind} {name} was removed at the source, and still works: {error}"));
                 }
@@ -210,7 +229,7 @@ impl Rights {
             return Ok(());
         };
         for listed in absent_at_source(admin, &entries)? {
-            match self.has_brought(&listed) && is_usable_key(&listed) {
+            match self.has_brought(&listed) && gives_access(&listed) {
                 true => self.failures.push(format!("{} {}: removed at the source", listed.kind, listed.name)),
                 false => self.only_here.push(self.describe(&listed)),
             }
@@ -325,9 +344,9 @@ fn is_minio(source: &Source) -> bool {
     }
 }
 
-/// Returns whether an identity is an access key that works.
-fn is_usable_key(listed: &ListedIdentity) -> bool {
-    listed.kind <= IdentityKind::User && !listed.disabled
+/// Returns whether an identity gives somebody access: an access key that works, or an entry of the directory with policies.
+fn gives_access(listed: &ListedIdentity) -> bool {
+    listed.kind <= IdentityKind::DirectoryGroup && !listed.disabled
 }
 
 /// Returns the identities that exist only here, each before those that it depends on.
@@ -335,9 +354,9 @@ fn absent_at_source(
     admin: &mut AdminClient,
     entries: &[IdentityEntry],
 ) -> anyhow::Result<Vec<ListedIdentity>> {
-    let known: BTreeSet<_> = entries.iter().map(|entry| (entry.kind, entry.name.as_str())).collect();
+    let known: BTreeSet<_> = entries.iter().map(|entry| (entry.kind, entry.listed_name())).collect();
     let mut absent = admin.get::<ListedIdentities>(PATH)?.identities;
-    absent.retain(|listed| !known.contains(&(listed.kind, listed.name.as_str())));
+    absent.retain(|listed| !known.contains(&(listed.kind, listed.name.clone())));
     absent.sort_by_key(|listed| listed.kind);
     Ok(absent)
 }

@@ -57,6 +57,8 @@ pub(crate) struct MappedEntry {
     pub(crate) name: Name,
     /// ARNs of its managed policies.
     pub(crate) policies: Vec<String>,
+    /// `true` if it has a managed or an inline policy.
+    pub(crate) has_policies: bool,
     /// Login name of a person; empty for a group.
     pub(crate) login: String,
     /// Groups of a person in the directory.
@@ -146,6 +148,7 @@ pub(crate) async fn people(call: &IamContext<'_>) -> Result<Vec<MappedEntry>, Er
         people.push(MappedEntry {
             dn,
             name: name(&user.name)?,
+            has_policies: user.policies != EntityPolicies::default(),
             policies: user.policies.attached,
             login: values(&row.claims, LOGIN_KEY).collect(),
             groups: values(&row.claims, GROUPS_KEY).filter_map(Dn::parse).collect(),
@@ -162,7 +165,15 @@ pub(crate) async fn groups(call: &IamContext<'_>) -> Result<Vec<MappedEntry>, Er
     for group in call.service.mapped_groups().await?.values().flatten() {
         let Some(dn) = dn_in(&group.path) else { continue };
         let (name, policies) = (name(&group.name)?, group.policies.attached.clone());
-        groups.push(MappedEntry { dn, name, policies, login: String::new(), groups: Vec::new() });
+        let has_policies = group.policies != EntityPolicies::default();
+        groups.push(MappedEntry {
+            dn,
+            name,
+            policies,
+            has_policies,
+            login: String::new(),
+            groups: Vec::new(),
+        });
     }
     groups.sort_by_cached_key(|group| (group.dn.key(), group.name.to_string()));
     Ok(groups)
@@ -189,6 +200,27 @@ pub(crate) async fn user_for(call: &IamContext<'_>, text: &str) -> Result<Name, 
     }
 }
 
+/// Returns the name of the user of a person, if the person has one. The rows also have people who have left the directory.
+pub(crate) async fn known_user(call: &IamContext<'_>, dn: &Dn) -> Result<Option<Name>, Error> {
+    authorize(call, User::KIND)?;
+    match call.service.ask_directory(async |directory| Ok(directory.person_at(dn).await?)).await? {
+        Some(person) => {
+            call.service.user_of(&person_id(&person)).await?.map(|user| name(&user.name)).transpose()
+        }
+        None => Ok(name_of(people(call).await?, dn)),
+    }
+}
+
+/// Returns the name of the group that stands for a group of the directory, if there is one.
+pub(crate) async fn known_group(call: &IamContext<'_>, dn: &Dn) -> Result<Option<Name>, Error> {
+    Ok(name_of(groups(call).await?, dn))
+}
+
+fn name_of(entries: Vec<MappedEntry>, dn: &Dn) -> Option<Name> {
+    let key = dn.key();
+    entries.into_iter().find(|entry| entry.dn.key() == key).map(|entry| entry.name)
+}
+
 /// Finds a group in the directory. Returns the name of the group that stands for it, which is created if there is none.
 pub(crate) async fn group_for(call: &IamContext<'_>, text: &str) -> Result<Name, Error> {
     if let Some(group) = groups(call).await?.into_iter().find(|group| group.is_called(text)) {
@@ -196,7 +228,14 @@ pub(crate) async fn group_for(call: &IamContext<'_>, text: &str) -> Result<Name,
     }
     let dn = Dn::parse(text).ok_or_else(|| not_found("group", text))?;
     let found = call.service.ask_directory(async |directory| Ok(directory.group_at(&dn).await?)).await?;
-    let dn = found.ok_or_else(|| not_found("group", text))?;
+    group_with(call, &found.ok_or_else(|| not_found("group", text))?).await
+}
+
+/// Returns the name of the group that stands for a distinguished name, and creates it if there is none.
+pub(crate) async fn group_with(call: &IamContext<'_>, dn: &Dn) -> Result<Name, Error> {
+    if let Some(name) = known_group(call, dn).await? {
+        return Ok(name);
+    }
     let path =
         Path::new(&format!("{PATH}{}/", utf8_percent_encode(&dn.to_string(), ENCODED))).ok_or_else(|| {
             let message =

@@ -6,14 +6,33 @@ use serde::Deserialize;
 use serde::Serialize;
 use zeroize::Zeroizing;
 
+use crate::config::Dn;
+
+/// Policy of an identity whose own policy did not arrive.
+pub(crate) const NOTHING: &str =
+    r#"{"Version":"2012-10-17","Statement":{"Effect":"Deny","Action":"*","Resource":"*"}}"#;
+
+/// The difference of a person whom the directory does not have. Nothing is stored for such a person.
+pub(crate) const NOT_IN_DIRECTORY: &str = "not in the directory";
+
 /// Kind of an identity. The two kinds of access keys come first, and each kind before those that it depends on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum IdentityKind {
     ServiceAccount,
     User,
+    /// The policies of a person of an LDAP directory.
+    DirectoryUser,
+    /// The policies of a group of an LDAP directory.
+    DirectoryGroup,
     Group,
     Policy,
+}
+
+impl IdentityKind {
+    pub(crate) const fn is_of_directory(self) -> bool {
+        matches!(self, Self::DirectoryUser | Self::DirectoryGroup)
+    }
 }
 
 impl fmt::Display for IdentityKind {
@@ -21,6 +40,8 @@ impl fmt::Display for IdentityKind {
         f.write_str(match self {
             Self::ServiceAccount => "service account",
             Self::User => "user",
+            Self::DirectoryUser => "LDAP user",
+            Self::DirectoryGroup => "LDAP group",
             Self::Group => "group",
             Self::Policy => "policy",
         })
@@ -64,6 +85,9 @@ pub(crate) struct IdentityEntry {
     /// User of a service account; `None` for the root user.
     #[serde(default)]
     pub user: Option<String>,
+    /// `true` if `user` is the distinguished name of a person of the directory.
+    #[serde(default)]
+    pub has_directory_user: bool,
     /// Name of a service account for people.
     #[serde(default)]
     pub title: String,
@@ -86,10 +110,17 @@ impl IdentityEntry {
             disabled: false,
             secret_key: Zeroizing::default(),
             user: None,
+            has_directory_user: false,
             title: String::new(),
             description: String::new(),
             expires: None,
         }
+    }
+
+    /// Returns the name as the list of identities has it. That is one spelling for all forms of a distinguished name.
+    pub(crate) fn listed_name(&self) -> String {
+        let dn = self.kind.is_of_directory().then(|| Dn::parse(&self.name)).flatten();
+        dn.map_or_else(|| self.name.clone(), |dn| dn.key())
     }
 }
 
@@ -97,7 +128,7 @@ impl IdentityEntry {
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct IdentityImport {
-    /// Address of the source. Only a later import from the same address removes the identity.
+    /// Name of the source. Only a later import from the same source removes the identity.
     pub source: String,
     pub step: ImportStep,
     pub entry: IdentityEntry,
@@ -109,7 +140,7 @@ pub(crate) struct ListedIdentity {
     pub kind: IdentityKind,
     pub name: String,
     pub disabled: bool,
-    /// Address of the source that it was imported from.
+    /// Name of the source that it was imported from.
     pub source: Option<String>,
 }
 

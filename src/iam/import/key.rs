@@ -3,6 +3,7 @@
 use super::ChangedProperties;
 use super::MISSING;
 use super::differing;
+use super::directory;
 use super::entry::IdentityEntry;
 use super::entry::IdentityKind;
 use super::origin;
@@ -28,6 +29,10 @@ pub(super) async fn equal_service_account(
     applies: bool,
 ) -> Result<ChangedProperties, Error> {
     let owner = match &entry.user {
+        Some(dn) if entry.has_directory_user => match directory::owner(call, dn, applies).await? {
+            Some(user) => TargetUser::User(user),
+            None => return Ok(vec![MISSING]),
+        },
         Some(user) => TargetUser::User(minio_name::stored::<User>(call, user).await?),
         None => TargetUser::Root,
     };

@@ -7,6 +7,7 @@
 //!
 //! The admin API calls this module for `holdall import`. It knows nothing about the source besides the entries.
 
+mod directory;
 pub(crate) mod entry;
 mod key;
 mod origin;
@@ -75,6 +76,9 @@ pub(crate) async fn run(call: &IamContext<'_>, import: &IdentityImport) -> Resul
         IdentityKind::Policy => equal_policy(call, entry, applies).await?,
         IdentityKind::Group => equal_group(call, entry, applies).await?,
         IdentityKind::User => equal_user(call, import, applies).await?,
+        IdentityKind::DirectoryUser | IdentityKind::DirectoryGroup => {
+            directory::equal(call, entry, applies).await?
+        }
         IdentityKind::ServiceAccount => key::equal_service_account(call, entry, applies).await?,
     };
     if applies {
@@ -264,7 +268,7 @@ async fn set_policies<E: HasPolicies>(
 /// Disables or deletes an identity that this source has brought here.
 async fn withdraw(call: &IamContext<'_>, import: &IdentityImport) -> Result<ChangedProperties, Error> {
     let IdentityImport { source, step, entry } = import;
-    if origin::get(call, entry.kind, &entry.name).await?.as_ref() != Some(source) {
+    if origin::get(call, entry.kind, &entry.listed_name()).await?.as_ref() != Some(source) {
         let message = format!("The {} {} was not imported from this source.", entry.kind, entry.name);
         return Err(Error::with(ErrorCode::NoSuchEntity, message));
     }
@@ -289,6 +293,11 @@ async fn withdraw(call: &IamContext<'_>, import: &IdentityImport) -> Result<Chan
         (IdentityKind::Policy, true) => {
             policy::delete_with_versions(call, &minio_name::stored::<ManagedPolicy>(call, name).await?)
                 .await?;
+        }
+        (IdentityKind::DirectoryUser | IdentityKind::DirectoryGroup, _) => {
+            directory::equal(call, &IdentityEntry::named(entry.kind, name), true).await?;
+            origin::set(call, entry, None).await?;
+            return Ok(vec!["it has lost its policies"]);
         }
         (IdentityKind::Group | IdentityKind::Policy, false) => {
             return Err(Error::with(

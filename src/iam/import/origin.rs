@@ -8,6 +8,8 @@ use crate::iam::Error;
 use crate::iam::context::ConditionKeys;
 use crate::iam::context::IamContext;
 use crate::iam::entity::Entity;
+use crate::iam::external::is_external;
+use crate::iam::external::mapping;
 use crate::iam::minio_name;
 use crate::store::RowKey;
 use crate::store::identity_keys;
@@ -23,6 +25,8 @@ fn row_key(kind: IdentityKind, name: &str) -> RowKey {
     let kind = match kind {
         IdentityKind::ServiceAccount => "key",
         IdentityKind::User => User::KIND,
+        IdentityKind::DirectoryUser => "ldap-user",
+        IdentityKind::DirectoryGroup => "ldap-group",
         IdentityKind::Group => Group::KIND,
         IdentityKind::Policy => ManagedPolicy::KIND,
     };
@@ -41,6 +45,8 @@ async fn unique_id(call: &IamContext<'_>, kind: IdentityKind, name: &str) -> Res
             call.service.record::<AccessKey>(&identity_keys::access_key(name)).await?.as_ref().map(id_of_key)
         }
         IdentityKind::User => minio_name::find::<User>(call, name).await?.1.map(|user| user.id),
+        // The distinguished name is all that the source knows.
+        IdentityKind::DirectoryUser | IdentityKind::DirectoryGroup => Some(String::new()),
         IdentityKind::Group => minio_name::find::<Group>(call, name).await?.1.map(|group| group.id),
         IdentityKind::Policy => {
             minio_name::find::<ManagedPolicy>(call, name).await?.1.map(|policy| policy.id)
@@ -78,7 +84,7 @@ pub(super) async fn set(
 ) -> Result<(), Error> {
     let id = unique_id(call, entry.kind, &entry.name).await?;
     let wanted = id.zip(source).map(|(id, source)| ImportOrigin { id, source: source.to_owned() });
-    let key = row_key(entry.kind, &entry.name);
+    let key = row_key(entry.kind, &entry.listed_name());
     call.change(async |transaction| {
         transaction.authorize("*".to_owned())?;
         transaction.does(call.action)?;
@@ -94,7 +100,7 @@ pub(super) async fn set(
 }
 
 /// Returns all users, groups, policies and service accounts of the account. Further access keys of a user count as service
-/// accounts.
+/// accounts. People and groups of the directory are listed if they have policies.
 pub(crate) async fn list(call: &IamContext<'_>) -> Result<Vec<ListedIdentity>, Error> {
     call.authorize("*", &[], &ConditionKeys::default())?;
     let (service, account) = (call.service, call.account);
@@ -102,9 +108,18 @@ pub(crate) async fn list(call: &IamContext<'_>) -> Result<Vec<ListedIdentity>, E
     let mut add = |kind, name: &str, id, disabled| {
         found.push((kind, minio_name::original(name).into_owned(), id, disabled));
     };
-    let user = |_: &RowKey, user: User| add(IdentityKind::User, &user.name, user.id, user.is_disabled);
+    let user = |_: &RowKey, user: User| {
+        if !is_external(&user.id) {
+            add(IdentityKind::User, &user.name, user.id, user.is_disabled);
+        }
+    };
     service.for_each_row(User::ALL(account), user).await?;
-    let group = |_: &RowKey, group: Group| add(IdentityKind::Group, &group.name, group.id, group.is_disabled);
+    let mapped = mapping::groups(call).await?;
+    let group = |_: &RowKey, group: Group| {
+        if !mapped.iter().any(|entry| *entry.name == *group.name) {
+            add(IdentityKind::Group, &group.name, group.id, group.is_disabled);
+        }
+    };
     service.for_each_row(Group::ALL(account), group).await?;
     let policy =
         |_: &RowKey, policy: ManagedPolicy| add(IdentityKind::Policy, &policy.name, policy.id, false);
@@ -112,6 +127,12 @@ pub(crate) async fn list(call: &IamContext<'_>) -> Result<Vec<ListedIdentity>, E
     let key =
         |key: &RowKey, _: Empty| keys.extend(identity_keys::names(key).get(1).map(|id| (*id).to_owned()));
     service.for_each_row(identity_keys::all_keys_of(account), key).await?;
+    for (kind, entries) in
+        [(IdentityKind::DirectoryUser, mapping::people(call).await?), (IdentityKind::DirectoryGroup, mapped)]
+    {
+        let used = entries.iter().filter(|entry| entry.has_policies);
+        found.extend(used.map(|entry| (kind, entry.dn.key(), String::new(), false)));
+    }
     for id in keys {
         let Some(key) = service.record::<AccessKey>(&identity_keys::access_key(&id)).await? else { continue };
         if !matches!(&key.holder, AccessKeyOwner::User(name) if minio_name::original(name) == id) {
