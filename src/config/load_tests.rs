@@ -342,7 +342,11 @@ fn the_defaults_of_the_table_match_the_code() {
         "audit.file",
         "setup.file",
     ];
-    for setting in SETTINGS.iter().filter(|setting| !DESCRIBED_IN_WORDS.contains(&setting.key)) {
+    // The settings of the sign-in have no fields in `Config`.
+    let has_field = |setting: &&crate::config::Setting| !crate::config::sign_in::is_setting(setting);
+    for setting in
+        SETTINGS.iter().filter(has_field).filter(|setting| !DESCRIBED_IN_WORDS.contains(&setting.key))
+    {
         let mut config = Config::defaults(&MACHINE);
         let given = Given::new(vec![setting.default.to_owned()]);
         assert!((setting.apply)(&mut config, &given).is_some(), "{}", setting.key);

@@ -344,7 +344,7 @@ fn is_minio(source: &Source) -> bool {
     }
 }
 
-/// Returns whether an identity gives somebody access: an access key that works, or an entry of the directory with policies.
+/// Returns whether an identity gives access: an access key that works, or an entry of the directory with policies.
 fn gives_access(listed: &ListedIdentity) -> bool {
     listed.kind <= IdentityKind::DirectoryGroup && !listed.disabled
 }

@@ -10,6 +10,8 @@ use serde::Deserialize;
 use crate::import::disks::DiskError;
 use crate::import::disks::Disks;
 use crate::import::source::SourceVersion;
+use crate::s3::checksum::ChecksumAlgorithm;
+use crate::s3::checksum::Hasher;
 
 /// Keys below an object. MinIO stores and returns them, but does not list them.
 pub const UNLISTED: &str = "a/b";
@@ -142,7 +144,10 @@ impl Version {
         let object = disks.object(bucket, found).unwrap();
         let headers =
             object.headers.into_iter().map(|(name, value)| (name, String::from_utf8(value).unwrap()));
-        assert_eq!(headers.collect::<BTreeMap<_, _>>(), self.headers, "{at}");
+        // The recorded requests did not ask for checksums, so these are compared with the content.
+        let (checksums, headers): (BTreeMap<_, _>, BTreeMap<_, _>) =
+            headers.partition(|(name, _)| name.starts_with("x-amz-checksum-"));
+        assert_eq!(headers, self.headers, "{at}");
         assert_eq!((&object.tags, &found.tags, &object.parts), (&self.tags, &self.tags, &self.parts), "{at}");
         let whole = content(disks, bucket, found, None);
         if intact == 2
@@ -153,6 +158,12 @@ impl Version {
         }
         let whole = whole.unwrap();
         assert_eq!(hex::encode(md5::Md5::digest(&whole)), self.md5, "{at}");
+        for (name, value) in checksums.iter().filter(|_| checksums["x-amz-checksum-type"] == "FULL_OBJECT") {
+            if let Some(mut hasher) = ChecksumAlgorithm::from_header(name).map(Hasher::new) {
+                hasher.update(&whole);
+                assert_eq!(&hasher.finish().to_base64(), value, "{at}");
+            }
+        }
         // The same code reads parts, so a second time is not necessary for all combinations of disks.
         let parts = if intact == 2 { &[][..] } else { &object.parts };
         let mut rest = whole.as_slice();
