@@ -13,6 +13,7 @@ use crate::policy::PolicyDocument;
 use crate::policy::PolicyType;
 use crate::policy::minio;
 use crate::s3::error_code::ErrorCode;
+use crate::s3::is_minio_client;
 use crate::s3::name::BucketName;
 use crate::store::records::BucketPolicy;
 use crate::store::records::PrincipalIds;
@@ -43,12 +44,16 @@ pub async fn put(call: &OperationContext<'_>, bucket: &BucketName, text: &[u8]) 
         return Err(malformed("Policy exceeds the maximum allowed document size.".to_owned()));
     }
     let row = call.bucket(bucket).await?;
+    let current = configured::<BucketPolicy>(&row.record)?.map(|current| current.0).unwrap_or_default();
     // A tool that writes back what it has read must not change the meaning.
-    if configured::<BucketPolicy>(&row.record)?
-        .is_some_and(|current| minio::is_marked_form(&current.0, &text))
-    {
+    if minio::is_marked_form(&current, &text) {
         return Ok(());
     }
+    // Neither must `mc anonymous`, which adds statements to a policy. A `Deny` for everyone would then stop all users.
+    let is_from_minio =
+        call.context.request.header("user-agent").is_some_and(|agent| is_minio_client(&agent));
+    let keeps_mark = is_from_minio && minio::unmark(&current) != current;
+    let text = if keeps_mark { minio::mark(&minio::unmark(&text)).into() } else { text };
     let policy =
         PolicyDocument::parse(&text, PolicyType::Bucket(bucket)).map_err(|error| malformed(error.message))?;
     policy.check_new(bucket).map_err(|error| malformed(error.message))?;
