@@ -288,6 +288,52 @@ def check_second_import(_: None) -> None:
             equal(("policy made here" in text, "user removed (disabled)" in text), (True, remains), text)
 
 
+def check_local_changes(_: None) -> None:
+    """the import of one bucket leaves keys revoked that were revoked here, and `verify` names settings that differ"""
+    def reads() -> list[int]:
+        return [Probe("ListObjects", "GET", "/photos").send(sides.clients(key, SECRET)[1])[0] for key in ("ann", "bob", "leaked", "late")]
+
+    with both() as sides:
+        (old, new), first, second = sides.clients(), Identities(), Identities()
+        for name in ("ann", "bob"):
+            first.user(name, "readwrite")
+        first.key("leaked", "bob", None)
+        first.load(old)
+        sides.run("--yes", "--bucket", "photos")
+        Probe("remove", "DELETE", f"{ADMIN}/remove-user", {"accessKey": "ann"}).need(new)
+        Probe("remove", "DELETE", f"{ADMIN}/delete-service-account", {"accessKey": "leaked"}).need(new)
+        second.user("late", "readwrite")
+        second.load(old)
+        true("user ann, changed here: missing" in sides.run("--yes", "--bucket", "photos"), "the list of changes")
+        equal(reads(), [403, 200, 403, 200], "after the import of one bucket")
+        second.user("ann", "readwrite,diagnostics")
+        second.load(old)
+        true("user ann, changed on both sides" in sides.run("--yes", "--bucket", "photos", code=1), "a conflict")
+        true("Now as at the source: service account leaked" in sides.run("--yes"), "the import of all buckets")
+        equal(reads(), [200] * 4, "after the import of all buckets")
+        rule = "<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/><Expiration><Days>{}</Days></Expiration></Rule></LifecycleConfiguration>"
+        for days in (9, 10):
+            Probe("PutBucketLifecycle", "PUT", "/photos", {"lifecycle": ""}, rule.format(days).encode()).need(old)
+            true("photos: lifecycle" in sides.run("verify", code=1), "a changed rule")
+            sides.run("--yes")
+            sides.run("verify")
+
+
+def check_extended_policy(_: None) -> None:
+    """an imported bucket policy keeps its meaning when a client of MinIO adds a statement"""
+    def put(root: Client, *statements: Document) -> None:
+        document = json.dumps({"Version": "2012-10-17", "Statement": statements}).encode()
+        Probe("PutBucketPolicy", "PUT", "/photos", {"policy": ""}, document, {"user-agent": "MinIO (linux; amd64) minio-go/v7"}).need(root)
+
+    with both() as sides:
+        (old, new), everyone = sides.clients(), {"Principal": {"AWS": ["*"]}, "Resource": ["arn:aws:s3:::photos/*"]}
+        statements = [everyone | {"Effect": "Deny", "Action": ["s3:PutObject"]}, everyone | {"Effect": "Allow", "Action": ["s3:GetObject"]}]
+        put(old, *statements)
+        sides.run("--yes")
+        put(new, *statements, everyone | {"Effect": "Allow", "Action": ["s3:GetObjectTagging"]})
+        Probe("PutObject", "PUT", "/photos/a", body=b"a").need(new)
+
+
 def check_failures(_: None) -> None:
     """a user who cannot get all its policies arrives disabled, and a failed export is an error"""
     with both() as sides:
@@ -312,6 +358,6 @@ def check_failures(_: None) -> None:
 
 
 if __name__ == "__main__":
-    for test in (check_decisions, check_second_import, check_failures):
+    for test in (check_decisions, check_second_import, check_local_changes, check_extended_policy, check_failures):
         check(test.__doc__)(test)
     main("permissions", None)

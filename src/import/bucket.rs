@@ -30,6 +30,27 @@ const REMOVABLE: [&str; 5] = ["tagging", "encryption", "cors", "lifecycle", "not
 const LOCK_ONLY: &str =
     "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled></ObjectLockConfiguration>";
 
+/// Returns whether two documents of a setting have the same effect.
+fn is_same_setting(setting: &str, one: &[u8], other: &[u8]) -> bool {
+    let rules = |document| {
+        let mut ids = 0..;
+        let mut rules = lifecycle::read(document, || format!("rule-{}", ids.next().unwrap_or(0))).ok()?.rules;
+        rules.iter_mut().for_each(|rule| rule.id.clear());
+        Some(rules)
+    };
+    let texts = |document| {
+        let root = parse(document).ok()?;
+        let default = root.child("Rule").and_then(|rule| rule.child("DefaultRetention")).unwrap_or(&root);
+        Some(["Status", "Mode", "Days", "Years"].map(|name| default.text_of(name).map(str::to_owned)))
+    };
+    match setting {
+        "lifecycle" => rules(one) == rules(other),
+        "cors" => cors::read(one).ok() == cors::read(other).ok(),
+        "versioning" | "object-lock" => texts(one) == texts(other),
+        _ => true,
+    }
+}
+
 impl SourceBucket {
     /// Returns whether this server accepts the name of the bucket.
     pub fn has_valid_name(&self) -> bool {
@@ -124,6 +145,23 @@ impl SourceBucket {
                 && source.proves_absence(&self.name, setting)
                 && target.setting(&self.name, setting).await?.is_some_and(|document| !is_empty(&document))
             {
+                found.push(setting);
+            }
+        }
+        Ok(found)
+    }
+
+    /// Returns the settings that the bucket lacks at the target, or has in another form. Of tags, encryption and notifications,
+    /// which servers write in their own ways, only the presence is compared.
+    pub(crate) async fn different_settings(
+        &self,
+        target: &Server,
+    ) -> Result<Vec<&'static str>, RequestError> {
+        let mut found = Vec::new();
+        for setting in REMOVABLE.into_iter().chain(["versioning", "object-lock"]) {
+            let Some(ours) = self.setting(setting) else { continue };
+            let theirs = target.setting(&self.name, setting).await?.filter(|document| !is_empty(document));
+            if !theirs.is_some_and(|theirs| is_same_setting(setting, ours, &theirs)) {
                 found.push(setting);
             }
         }

@@ -248,6 +248,26 @@ pub(super) async fn find_hidden(
     Ok(None)
 }
 
+/// Returns the settings of the source that the buckets here lack or have in another form, one line each.
+pub(super) fn different_settings(
+    system: &SystemRunner,
+    copier: &Copier,
+    buckets: &mut [SourceBucket],
+    admin: &mut AdminClient,
+) -> anyhow::Result<Vec<String>> {
+    let (here, mut lines) = (system.block_on(copier.target.bucket_names())?, Vec::new());
+    for bucket in buckets.iter_mut().filter(|bucket| here.contains(&bucket.name)) {
+        bucket.reduce_settings(copier.source.has_uuids());
+        let mut different = system.block_on(bucket.different_settings(&copier.target))?;
+        let path = format!("/admin/v1/buckets/{}", encoded(&bucket.name));
+        if bucket.quota.is_some() && admin.get::<Bucket>(&path)?.quota.bytes != bucket.quota {
+            different.push("quota");
+        }
+        lines.extend(different.iter().map(|setting| format!("{}: {setting}", bucket.name)));
+    }
+    Ok(lines)
+}
+
 /// Sets the quota on the bytes of a bucket, if `is_wanted` says so for the one that it has. Returns why that has failed, if it has.
 pub(super) fn set_quota(
     admin: &mut AdminClient,

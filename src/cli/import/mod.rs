@@ -87,7 +87,7 @@ pub(super) struct ImportArgs {
 enum Command {
     /// Compare both sides, and print the differences
     #[command(after_help = "\
-Compares the ids, dates, sizes, ETags and tags of all versions, and all permissions. The exit code is 1 if
+Compares the ids, dates, sizes, ETags and tags of all versions, the settings and all permissions. The exit code is 1 if
 any are missing here or different.
 
 Examples:
@@ -95,7 +95,7 @@ Examples:
     Verify {
         #[command(flatten)]
         sides: Sides,
-        /// Do not compare permissions. Use this if they have changed here since the switch
+        /// Do not compare settings and permissions. Use this if they have changed here since the switch
         #[arg(long)]
         objects_only: bool,
     },

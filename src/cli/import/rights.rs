@@ -10,6 +10,7 @@ use anyhow::bail;
 use serde_json::Value;
 
 use super::Sides;
+use super::buckets::different_settings;
 use super::chosen_buckets;
 use super::print_list;
 use crate::api::admin::identity::wire::Applied;
@@ -17,6 +18,8 @@ use crate::cli::human;
 use crate::cli::remote::AdminClient;
 use crate::cli::remote::RemoteArgs;
 use crate::cli::terminal::say;
+use crate::iam::import::entry::CHANGED_HERE;
+use crate::iam::import::entry::CHANGED_ON_BOTH_SIDES;
 use crate::iam::import::entry::IdentityEntry;
 use crate::iam::import::entry::IdentityImport;
 use crate::iam::import::entry::IdentityKind;
@@ -52,6 +55,8 @@ pub(super) struct Rights {
     /// `true` if a person of the directory could neither get its policies nor be disabled. Its groups must not allow what
     /// these policies deny.
     has_open_person: bool,
+    /// `true` if identities that were changed here stay as they are. Single buckets can move when others are in use here.
+    keeps_changes: bool,
 }
 
 impl Rights {
@@ -64,7 +69,7 @@ impl Rights {
             }
         }
         let address: Vec<&str> = sides.source.iter().map(|part| part.trim_end_matches('/')).collect();
-        Self { source: address.join(" "), ..Self::default() }
+        Self { source: address.join(" "), keeps_changes: !sides.buckets.is_empty(), ..Self::default() }
     }
 
     /// Reads the identities. The import of single buckets does not need them, so there an error is only shown.
@@ -99,7 +104,10 @@ impl Rights {
 
     /// Returns what the operator should know before the import.
     pub(super) fn problems(&self) -> impl Iterator<Item = String> {
-        self.notes.iter().chain(&self.failures).cloned()
+        let overwrites = (self.identities.is_some() && !self.keeps_changes).then(|| {
+            "imported identities that you have changed or deleted here become as at the source".to_owned()
+        });
+        self.notes.iter().chain(&self.failures).cloned().chain(overwrites)
     }
 
     /// Makes the identities equal. Those that an earlier run has brought and the source has removed are disabled, or deleted.
@@ -145,7 +153,12 @@ impl Rights {
         }
         let can_close = kind <= IdentityKind::DirectoryGroup;
         entry.disabled |= can_close && !lacking.is_empty();
-        let (reason, has_changed, is_closed) = match self.send(admin, ImportStep::Apply, &entry) {
+        let step = if self.keeps_changes { ImportStep::Merge } else { ImportStep::Apply };
+        let sent = self.send(admin, step, &entry);
+        if sent.as_ref().is_ok_and(|differences| self.note_local_change(&entry, differences)) {
+            return false;
+        }
+        let (reason, has_changed, is_closed) = match sent {
             Ok(differences) if differences == [NOT_IN_DIRECTORY] => {
                 (NOT_IN_DIRECTORY.to_owned(), false, false)
             }
@@ -163,6 +176,19 @@ impl Rights {
         self.failures.push(format!("{kind} {name} {outcome}: {reason}"));
         incomplete.insert((kind, name));
         has_changed
+    }
+
+    /// Tells the operator if an identity was changed here. Returns `true` if that change stays.
+    fn note_local_change(&mut self, entry: &IdentityEntry, differences: &[String]) -> bool {
+        let [change, rest @ ..] = differences else { return false };
+        let line = format!("{} {}, {change}: {}", entry.kind, entry.name, rest.join(", "));
+        match (change.as_str(), self.keeps_changes) {
+            (CHANGED_HERE, true) => self.only_here.push(line),
+            (CHANGED_ON_BOTH_SIDES, true) => self.failures.push(line),
+            (CHANGED_HERE | CHANGED_ON_BOTH_SIDES, false) => say!("Now as at the source: {line}."),
+            _ => return false,
+        }
+        self.keeps_changes
     }
 
     /// Disables an identity that this server has refused as it is. Returns `false` if that fails too.
@@ -317,7 +343,7 @@ impl Rights {
     }
 }
 
-/// Compares the permissions of both sides; with `--bucket`, only the policies of these buckets.
+/// Compares the permissions of both sides and the settings of the buckets; with `--bucket`, no identities.
 ///
 /// # Errors
 /// They are different, or cannot be read.
@@ -330,11 +356,18 @@ pub(super) fn verify(
     let mut buckets = system.block_on(chosen_buckets(copier, &sides.buckets))?;
     let mut rights = Rights::new(&copier.source, sides, &mut buckets);
     system.block_on(rights.check_buckets(copier, &buckets, ImportStep::Compare))?;
+    let mut admin = AdminClient::new(remote)?;
+    let settings = different_settings(system, copier, &mut buckets, &mut admin)?;
     if sides.buckets.is_empty() {
         system.block_on(rights.read_identities(&copier.source, sides));
-        rights.compare_identities(&mut AdminClient::new(remote)?)?;
+        rights.compare_identities(&mut admin)?;
     }
-    rights.report()
+    print_list("Settings that are not as at the source:", &settings);
+    rights.report()?;
+    if !settings.is_empty() {
+        bail!("the settings of buckets are different");
+    }
+    Ok(())
 }
 
 fn is_minio(source: &Source) -> bool {

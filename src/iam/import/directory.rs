@@ -51,6 +51,27 @@ pub(super) async fn equal(
     }
 }
 
+/// Returns the managed policies that a person or group has here.
+pub(super) async fn attached(call: &IamContext<'_>, entry: &IdentityEntry) -> Result<Vec<String>, Error> {
+    let dn = dn_of(call, &entry.name)?;
+    let policies = match entry.kind {
+        IdentityKind::DirectoryUser => {
+            policies_of::<User>(call, mapping::known_user(call, &dn).await?).await?
+        }
+        _ => policies_of::<Group>(call, mapping::known_group(call, &dn).await?).await?,
+    };
+    Ok(policies)
+}
+
+async fn policies_of<E: HasPolicies>(
+    call: &IamContext<'_>,
+    name: Option<Name>,
+) -> Result<Vec<String>, Error> {
+    let Some(name) = name else { return Ok(Vec::new()) };
+    let entity = call.service.record::<E>(&E::KEY(call.account, &name)).await?;
+    Ok(entity.map(|entity| entity.policies().attached.clone()).unwrap_or_default())
+}
+
 /// Returns the user of the person who owns a service account; `None` if the person has none and `creates` is not set.
 pub(super) async fn owner(call: &IamContext<'_>, dn: &str, creates: bool) -> Result<Option<Name>, Error> {
     let parsed = dn_of(call, dn)?;

@@ -15,6 +15,12 @@ pub(crate) const NOTHING: &str =
 /// The difference of a person whom the directory does not have. Nothing is stored for such a person.
 pub(crate) const NOT_IN_DIRECTORY: &str = "not in the directory";
 
+/// The first difference of an identity that was changed or deleted here since its last import, and not at the source.
+pub(crate) const CHANGED_HERE: &str = "changed here";
+
+/// The same if the source has changed it, too.
+pub(crate) const CHANGED_ON_BOTH_SIDES: &str = "changed on both sides";
+
 /// Kind of an identity. The two kinds of access keys come first, and each kind before those that it depends on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -56,6 +62,8 @@ pub(crate) enum ImportStep {
     Compare,
     /// Makes the identity equal to the entry.
     Apply,
+    /// The same, unless the identity was changed or deleted here since its last import.
+    Merge,
     /// Disables a user or service account that the source has removed.
     Disable,
     /// Deletes an identity that the source has removed.

@@ -10,6 +10,7 @@
 mod directory;
 pub(crate) mod entry;
 mod key;
+mod local_change;
 mod origin;
 
 use std::collections::BTreeSet;
@@ -67,12 +68,13 @@ pub(crate) async fn run(call: &IamContext<'_>, import: &IdentityImport) -> Resul
         let message = format!("The source has more than {SOURCE_BYTES_MAX} bytes.");
         return Err(Error::with(ErrorCode::ValidationError, message));
     }
-    let applies = match step {
-        ImportStep::Compare => false,
-        ImportStep::Apply => true,
+    let local_change = match step {
+        ImportStep::Compare => None,
+        ImportStep::Apply | ImportStep::Merge => origin::local_change(call, entry).await?,
         ImportStep::Disable | ImportStep::Delete => return withdraw(call, import).await,
     };
-    let differences = match entry.kind {
+    let applies = *step == ImportStep::Apply || *step == ImportStep::Merge && local_change.is_none();
+    let mut differences = match entry.kind {
         IdentityKind::Policy => equal_policy(call, entry, applies).await?,
         IdentityKind::Group => equal_group(call, entry, applies).await?,
         IdentityKind::User => equal_user(call, import, applies).await?,
@@ -81,8 +83,11 @@ pub(crate) async fn run(call: &IamContext<'_>, import: &IdentityImport) -> Resul
         }
         IdentityKind::ServiceAccount => key::equal_service_account(call, entry, applies).await?,
     };
-    if applies {
+    if applies || *step == ImportStep::Merge && differences.is_empty() {
         origin::set(call, entry, Some(source.as_str())).await?;
+    }
+    if let Some(change) = local_change.filter(|_| !differences.is_empty()) {
+        differences.insert(0, change);
     }
     Ok(differences)
 }
@@ -306,8 +311,6 @@ async fn withdraw(call: &IamContext<'_>, import: &IdentityImport) -> Result<Chan
             ));
         }
     }
-    if deletes {
-        origin::set(call, entry, None).await?;
-    }
+    origin::set(call, entry, (!deletes).then_some(source.as_str())).await?;
     Ok(vec![if deletes { "deleted" } else { "disabled" }])
 }

@@ -1,9 +1,12 @@
 //! Remembers the source of each imported identity, so that a later import can tell what the source has removed from what was
 //! created here. A row also has the unique id of its identity, and says nothing about a later one with the same name.
 
+use super::entry::CHANGED_HERE;
+use super::entry::CHANGED_ON_BOTH_SIDES;
 use super::entry::IdentityEntry;
 use super::entry::IdentityKind;
 use super::entry::ListedIdentity;
+use super::local_change;
 use crate::iam::Error;
 use crate::iam::context::ConditionKeys;
 use crate::iam::context::IamContext;
@@ -76,6 +79,19 @@ pub(super) async fn get(
     }
 }
 
+/// Returns [`CHANGED_HERE`] or [`CHANGED_ON_BOTH_SIDES`] if an identity was changed or deleted here since its last import.
+pub(super) async fn local_change(
+    call: &IamContext<'_>,
+    entry: &IdentityEntry,
+) -> Result<Option<&'static str>, Error> {
+    let row = call.service.record::<ImportOrigin>(&row_key(entry.kind, &entry.listed_name())).await?;
+    let Some(row) = row else { return Ok(None) };
+    let is_changed = row.state != local_change::state_digest(call, entry).await?;
+    let change =
+        if row.entry == local_change::entry_digest(entry) { CHANGED_HERE } else { CHANGED_ON_BOTH_SIDES };
+    Ok(is_changed.then_some(change))
+}
+
 /// Records the source of an identity, or forgets it.
 pub(super) async fn set(
     call: &IamContext<'_>,
@@ -83,7 +99,15 @@ pub(super) async fn set(
     source: Option<&str>,
 ) -> Result<(), Error> {
     let id = unique_id(call, entry.kind, &entry.name).await?;
-    let wanted = id.zip(source).map(|(id, source)| ImportOrigin { id, source: source.to_owned() });
+    let wanted = match id.zip(source) {
+        Some((id, source)) => Some(ImportOrigin {
+            id,
+            source: source.to_owned(),
+            entry: local_change::entry_digest(entry),
+            state: local_change::state_digest(call, entry).await?,
+        }),
+        None => None,
+    };
     let key = row_key(entry.kind, &entry.listed_name());
     call.change(async |transaction| {
         transaction.authorize("*".to_owned())?;

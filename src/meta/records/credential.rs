@@ -66,6 +66,10 @@ pub(crate) struct ImportOrigin {
     pub id: String,
     /// Deployment id or address of the server, or its folders.
     pub source: String,
+    /// Digest of the identity as the source had it at the last import.
+    pub entry: String,
+    /// Digest of the identity as that import has left it here.
+    pub state: String,
 }
 
 impl Record for ImportOrigin {}

@@ -97,6 +97,11 @@ fn replication_targets_and_passes() {
 
 #[test]
 fn origins_of_imported_identities() {
-    let origin = crate::meta::records::ImportOrigin { id: "AIDA".to_owned(), source: "old".to_owned() };
-    assert_row(&origin, 1, "04 'AIDA' 03 'old'");
+    let origin = crate::meta::records::ImportOrigin {
+        id: "AIDA".to_owned(),
+        source: "old".to_owned(),
+        entry: "e".to_owned(),
+        state: "s".to_owned(),
+    };
+    assert_row(&origin, 1, "04 'AIDA' 03 'old' 01 'e' 01 's'");
 }
