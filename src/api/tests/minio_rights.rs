@@ -141,3 +141,18 @@ async fn a_user_manages_its_own_keys_and_no_others() {
     let promotion = json!({ "secretKey": "some-secret", "policy": "consoleAdmin" });
     assert_eq!(server.minio_encrypted(&ann, "PUT", "add-user?accessKey=ann", &promotion).await.status, 403);
 }
+
+#[actix_rt::test]
+async fn an_allow_for_one_user_does_not_hold_for_others() {
+    let server = Server::new();
+    let own = "arn:aws:iam::000000000000:user/ann";
+    for name in ["ann", "bob"] {
+        server
+            .user_with(name, json!([{ "Effect": "Allow", "Action": ["admin:GetUser"], "Resource": [own] }]))
+            .await;
+    }
+    for (name, status) in [("ann", 200), ("bob", 403)] {
+        let path = format!("/minio/admin/v3/user-info?accessKey={name}");
+        assert_eq!(server.as_user("ann", "GET", &path, &[]).await.status, status, "{name}");
+    }
+}

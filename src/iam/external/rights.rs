@@ -36,9 +36,18 @@ pub(super) fn values<'a>(claims: &'a Tags, key: &'a str) -> impl Iterator<Item =
     claims.iter().filter(move |(other, _)| other == key).map(|(_, value)| value.as_str())
 }
 
-/// Returns the policy that lets a person manage their own access keys, as on MinIO. A Deny overrules it.
+/// Returns the policy that lets a person create, list and delete their own access keys, as on MinIO. A Deny overrules it.
 fn own_keys(caller: &Caller) -> String {
-    let actions = ["iam:GetUser", "iam:*AccessKey*", "admin:*ServiceAccount*"];
+    let actions = [
+        "iam:GetUser",
+        "iam:CreateAccessKey",
+        "iam:ListAccessKeys",
+        "iam:GetAccessKeyLastUsed",
+        "iam:DeleteAccessKey",
+        "admin:CreateServiceAccount",
+        "admin:ListServiceAccounts",
+        "admin:RemoveServiceAccount",
+    ];
     let statement = serde_json::json!({ "Effect": "Allow", "Action": actions, "Resource": caller.arn });
     serde_json::json!({ "Version": "2012-10-17", "Statement": statement }).to_string()
 }

@@ -16,6 +16,8 @@ pub(super) struct Resources {
     is_negated: bool,
     /// `true` if the element contains `*`.
     has_wildcard: bool,
+    /// `true` if the element contains an ARN of IAM.
+    pub names_iam: bool,
     arns: Vec<ArnPattern>,
 }
 
@@ -47,7 +49,8 @@ impl Resources {
             check(name)?;
             arns.extend(ArnPattern::parse(name, variables)?);
         }
-        Ok(Self { is_negated, has_wildcard, arns })
+        let names_iam = names.iter().any(|name| name.split(':').nth(2) == Some("iam"));
+        Ok(Self { is_negated, has_wildcard, names_iam, arns })
     }
 
     /// Returns whether the statement applies to the resource of a request.

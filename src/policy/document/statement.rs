@@ -165,9 +165,14 @@ impl Statement {
     }
 
     /// Returns whether an action has no resource for this statement. On MinIO, only those about buckets have one, but policies with
-    /// others often name all buckets.
+    /// others often name all buckets. An `Allow` that names users, groups or policies holds only for these.
     fn ignores_resources(&self, context: &EvaluationContext<'_>) -> bool {
-        context.action.starts_with("admin:") && context.resource.service != "s3" && self.actions.name_minio()
+        let is_limited = self.effect == Effect::Allow
+            && self.resources.as_ref().is_some_and(|resources| resources.names_iam);
+        context.action.starts_with("admin:")
+            && context.resource.service != "s3"
+            && self.actions.name_minio()
+            && !is_limited
     }
 
     /// Returns whether the statement allows callers that it does not name.
