@@ -23,6 +23,7 @@ use crate::base::Timestamp;
 use crate::client::BufferedResponse;
 use crate::client::HttpClient;
 use crate::client::OutgoingRequest;
+use crate::client::Retries;
 use crate::client::text_header;
 use crate::client::within;
 use crate::config::OpenIdSettings;
@@ -181,7 +182,7 @@ impl OpenIdProvider {
             let form = fields.iter().chain(more).map(field).collect::<Vec<_>>().join("&");
             let mut headers = vec![text_header("content-type", "application/x-www-form-urlencoded")];
             headers.extend(authorization.map(|value| text_header("authorization", value)));
-            self.send(url, OutgoingRequest::new("POST", headers, form)).await
+            self.send(url, || OutgoingRequest::new("POST", headers.clone(), form.clone())).await
         };
         let Some(secret) = secret else { return document(&post(&[("client_id", id)], None).await?) };
         let pair = format!("{}:{}", utf8_percent_encode(id, IN_FORM), utf8_percent_encode(secret, IN_FORM));
@@ -213,7 +214,7 @@ impl OpenIdProvider {
         let url = url.ok_or_else(|| unreachable("the provider has no UserInfo endpoint"))?;
         let headers = vec![text_header("authorization", format!("Bearer {token}"))];
         let more: HashMap<String, Value> =
-            document(&self.send(url, OutgoingRequest::new("GET", headers, "")).await?)?;
+            document(&self.send(url, || OutgoingRequest::new("GET", headers.clone(), "")).await?)?;
         if more.get("sub").and_then(Value::as_str) != Some(&claims.subject) {
             let message = "The access token belongs to another person than the web identity token.";
             return Err(Error::with(ErrorCode::InvalidIdentityToken, message));
@@ -224,9 +225,18 @@ impl OpenIdProvider {
         Ok(())
     }
 
-    async fn send(&self, url: &str, mut request: OutgoingRequest) -> Result<BufferedResponse, Error> {
-        request.headers.push(text_header("accept", "application/json"));
-        let response = within(REQUEST_MAX, async { self.http.request(url, request).await?.document().await });
+    /// Sends a request, and once more if the connection breaks. The provider may just have closed one that was idle.
+    async fn send(
+        &self,
+        url: &str,
+        request: impl Fn() -> OutgoingRequest,
+    ) -> Result<BufferedResponse, Error> {
+        let attempt = async || {
+            let mut request = request();
+            request.headers.push(text_header("accept", "application/json"));
+            self.http.request(url, request).await?.document().await
+        };
+        let response = within(REQUEST_MAX, Retries::QUICK.run(attempt));
         response.await.map_err(|error| unreachable(&format!("{url}: {error}")))
     }
 }
