@@ -8,11 +8,13 @@ import unittest
 import urllib.parse
 from typing import Any
 
+from checks import Command
 from checks import Skipped
 from checks import equal
 from checks import main
 from checks import true
 from minio.credentials import LdapIdentityProvider
+from people import MC
 from people import Holdall
 from people import Keys
 from people import Site
@@ -123,6 +125,33 @@ def session_policy(company: Company) -> None:
     company.iam.put_group_policy(GroupName="finn", PolicyName="no-keys", PolicyDocument=no_keys)
     with unittest.TestCase().assertRaisesRegex(Exception, "admin:CreateServiceAccount"):
         company.site.new_key(sign_in(company.site, "finn"))
+
+
+@check("people manage their own access keys, and not those of others")
+def keys_of_others(company: Company) -> None:
+    site = company.site
+    for login in ("nils", "olga"):
+        company.member(login)
+    theirs, (key, secret, token) = company.credentials("olga")[2], sign_in(site, "nils")
+    made = json.loads(site.mc("--json", "idp", "ldap", "accesskey", "create", "site", "olga"))["accessKey"]
+    mc = Command(str(MC), {"MC_HOST_site": site.url.replace("//", f"//{key}:{secret}:{token}@")}, ["--no-color"])
+    own = json.loads(mc("--json", "idp", "ldap", "accesskey", "create", "site"))["accessKey"]
+    site.mc("idp", "ldap", "accesskey", "disable", "site", own)
+    for words in (["create", "site", "olga"], ["edit", "site", made, "--secret-key", "other-secret"], ["disable", "site", made], ["rm", "site", made],
+                  ["info", "site", made], ["ls", "site", "--all"], ["ls", "site", "olga"], ["enable", "site", own]):
+        true(mc.run("idp", "ldap", "accesskey", *words).returncode != 0, " ".join(words))
+    true(mc.run("admin", "user", "svcacct", "add", "site", site.users("/ldap/")["olga"]).returncode != 0, "svcacct add")
+    mc("idp", "ldap", "accesskey", "rm", "site", own)
+    equal(site.writable(theirs, "olga"), ["olga"])
+
+
+@check("a sign-in with another spelling changes no permissions")
+def spellings(company: Company) -> None:
+    company.member("Paul")
+    company.iam.put_group_policy(GroupName="Paul", PolicyName="home", PolicyDocument=policy(allow("home/${ldap:username}")))
+    credentials = company.credentials("Paul")
+    for keys in [sign_in(company.site, "paul"), *credentials]:
+        equal(company.site.writable(keys, "home/Paul", "home/paul"), ["home/Paul"])
 
 
 @check("people lose their rights when they leave a group, are disabled or are deleted")
@@ -305,7 +334,7 @@ def imported(company: Company) -> None:
         expect(1, "did not arrive", "--yes")
     finally:
         directory.start()
-    equal(rights(new), [[], []], "the group must not allow what the person's policy denies")
+    true("AccessDenied" in refusal(sign_in, new, "mia"), "the group must not allow what the person's policy denies")
     expect(0, "Nothing is new", "--yes")
     equal([rights(old), rights(new)], [[["home/mia", "personal"]] * 2] * 2)
     expect(0, "identities compared", "verify", "--skip-hidden")
@@ -313,6 +342,9 @@ def imported(company: Company) -> None:
     expect(1, "removed at the source", "verify", "--skip-hidden")
     expect(0, "it has lost its policies", "--yes")
     equal([rights(old), rights(new)], [[["personal"]] * 2] * 2)
+    other = json.loads(old.mc("--json", "idp", "ldap", "accesskey", "create-with-login", old.url, "--ldap-username", "MIA", "--ldap-password", PASSWORD))
+    expect(1, "It was made with the login name MIA", "--yes")
+    equal(new.writable((other["accessKey"], other["secretKey"], None), *folders), [], "a key under another name")
 
 
 if __name__ == "__main__":

@@ -12,6 +12,7 @@ use tokio::sync::oneshot;
 use super::disks::DiskError;
 use super::disks::Disks;
 use super::identities::Identities;
+use super::identities::KeyLogins;
 use super::key_versions::Page;
 use super::server::RequestError;
 use super::source::Content;
@@ -89,6 +90,13 @@ impl DiskSource {
     /// They cannot be read or decrypted.
     pub async fn identities(&self) -> Result<Option<Identities>, RequestError> {
         self.read(Disks::identities).await
+    }
+
+    /// Like [`Self::identities`], with the login names of service accounts.
+    pub(super) async fn identities_and_logins(
+        &self,
+    ) -> Result<Option<(Identities, KeyLogins)>, RequestError> {
+        self.read(Disks::identities_and_logins).await
     }
 
     /// Returns a page of versions after a marker, and the marker of the next page.

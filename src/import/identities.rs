@@ -48,6 +48,25 @@ impl Identities {
     }
 }
 
+/// The login names with which people of a directory have made service accounts, by access key.
+pub(crate) type KeyLogins = BTreeMap<String, String>;
+
+/// Returns the login name in the claims of a service account.
+pub(super) fn login_in(claims: &Value) -> Option<String> {
+    claims.get("ldapUsername")?.as_str().map(str::to_owned)
+}
+
+/// Reads the login names from `svcaccts.json`.
+pub(super) fn read_logins(file: impl Read) -> serde_json::Result<KeyLogins> {
+    #[derive(Deserialize)]
+    struct WithClaims {
+        #[serde(default)]
+        claims: Value,
+    }
+    let accounts = read::<WithClaims>(file)?.into_iter();
+    Ok(accounts.filter_map(|(id, account)| Some((id, login_in(&account.claims)?))).collect())
+}
+
 /// Reads a map. MinIO writes `null` for an empty one.
 fn read<T: DeserializeOwned>(file: impl Read) -> serde_json::Result<BTreeMap<String, T>> {
     Ok(serde_json::from_reader::<_, Option<BTreeMap<String, T>>>(file)?.unwrap_or_default())

@@ -8,12 +8,14 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use super::identities::Identities;
+use super::identities::KeyLogins;
 use super::identities::PolicyMapping;
 use super::identities::ServiceAccount;
 use crate::config::Dn;
 use crate::iam::aws_managed::EVERYTHING;
 use crate::iam::import::entry::IdentityEntry;
 use crate::iam::import::entry::IdentityKind;
+use crate::iam::import::entry::KeyLogin;
 use crate::policy::PolicyDocument;
 use crate::policy::PolicyType;
 use crate::policy::minio;
@@ -36,7 +38,7 @@ pub(crate) fn marked(document: &Value) -> String {
 
 impl Identities {
     /// Returns the entries. `caller` is the access key that has read the identities: that of the root user, unless a user has it.
-    pub(crate) fn entries(&self, caller: &str) -> IdentityEntries {
+    pub(crate) fn entries(&self, caller: &str, logins: &KeyLogins) -> IdentityEntries {
         let mut all = IdentityEntries::default();
         for (name, document) in &self.policies {
             let document = marked(document);
@@ -61,6 +63,8 @@ impl Identities {
             });
         }
         self.add_federated(&mut all);
+        let reads_login = |document: &str| document.to_ascii_lowercase().contains("ldap:username");
+        let is_login_read = all.entries.iter().any(|entry| reads_login(&entry.document));
         for (id, account) in &self.service_accounts {
             let parent = &account.parent;
             match self.users.contains_key(parent) {
@@ -68,7 +72,9 @@ impl Identities {
                 false if parent == caller => all.entries.push(service_account(id, account, None)),
                 false if Dn::parse(parent).is_some() => {
                     let entry = service_account(id, account, Some(parent.clone()));
-                    all.entries.push(IdentityEntry { has_directory_user: true, ..entry });
+                    let name = logins.get(id).cloned().unwrap_or_default();
+                    let login = KeyLogin { name, is_exact: is_login_read || reads_login(&entry.document) };
+                    all.entries.push(IdentityEntry { login: Some(login), ..entry });
                 }
                 false => all.lost.push(format!(
                     "service account {id}: its user {parent} comes from OpenID Connect, or is a root user other than --access-key"

@@ -41,7 +41,7 @@ fn entry<'a>(all: &'a IdentityEntries, name: &str) -> &'a IdentityEntry {
 
 #[test]
 fn entries_have_what_the_source_has() {
-    let all = export().entries("root");
+    let all = export().entries("root", &KeyLogins::new());
     let anna = entry(&all, "anna");
     assert_eq!((anna.policies.join(","), anna.groups.join(",")), ("photos".to_owned(), "a team".to_owned()));
     assert!(entry(&all, "jürgen").disabled && entry(&all, "none").disabled && !anna.disabled);
@@ -55,16 +55,16 @@ fn entries_have_what_the_source_has() {
 
 #[test]
 fn the_spellings_of_a_group_of_a_directory_are_one_entry() {
-    let all = export().entries("root");
+    let all = export().entries("root", &KeyLogins::new());
     let groups: Vec<_> =
         all.entries.iter().filter(|entry| entry.kind == IdentityKind::DirectoryGroup).collect();
     assert_eq!(groups.iter().map(|group| group.policies.join(",")).collect::<Vec<_>>(), ["broken,photos"]);
-    assert!(entry(&all, "ldap").has_directory_user);
+    assert!(entry(&all, "ldap").login.is_some());
 }
 
 #[test]
 fn what_cannot_arrive_is_named() {
-    let all = export().entries("root");
+    let all = export().entries("root", &KeyLogins::new());
     let starts = |lines: &[String]| {
         lines.iter().map(|line| line.split(':').next().unwrap().to_owned()).collect::<Vec<_>>()
     };
@@ -74,7 +74,7 @@ fn what_cannot_arrive_is_named() {
 
 #[test]
 fn service_accounts_of_an_administrator_who_exports_do_not_become_those_of_the_root_user() {
-    let all = export().entries("anna");
+    let all = export().entries("anna", &KeyLogins::new());
     assert_eq!(entry(&all, "all").user.as_deref(), Some("anna"));
     assert!(all.lost.iter().any(|line| line.starts_with("service account root's")));
 }

@@ -11,6 +11,8 @@ use futures_util::stream;
 use zip::ZipArchive;
 
 use super::identities::Identities;
+use super::identities::KeyLogins;
+use super::identities::read_logins;
 use super::key_versions::Page;
 use super::listing;
 use super::server::Request;
@@ -155,6 +157,13 @@ impl S3Source {
     /// # Errors
     /// The server cannot be reached, or its export cannot be read.
     pub async fn identities(&self) -> Result<Option<Identities>, RequestError> {
+        Ok(self.identities_and_logins().await?.map(|(identities, _)| identities))
+    }
+
+    /// Like [`Self::identities`], with the login names of service accounts.
+    pub(super) async fn identities_and_logins(
+        &self,
+    ) -> Result<Option<(Identities, KeyLogins)>, RequestError> {
         if self.kind != ServerKind::Minio {
             return Ok(None);
         }
@@ -357,14 +366,18 @@ fn with_checksum() -> (String, Vec<u8>) {
 }
 
 /// Reads the archive that MinIO exports.
-fn read_export(archive: &Bytes) -> Result<Identities, String> {
+fn read_export(archive: &Bytes) -> Result<(Identities, KeyLogins), String> {
     let mut archive = ZipArchive::new(std::io::Cursor::new(archive)).map_err(|error| error.to_string())?;
-    let mut identities = Identities::default();
+    let (mut identities, mut logins) = (Identities::default(), KeyLogins::new());
     for index in 0..archive.len() {
         let file = archive.by_index(index).map_err(|error| error.to_string())?;
         let path = file.name().map_err(|error| error.to_string())?.into_owned();
         let name = path.rsplit('/').next().unwrap_or_default();
         identities.read(name, file).map_err(|error| format!("{name}: {error}"))?;
+        if name == "svcaccts.json" {
+            let file = archive.by_index(index).map_err(|error| error.to_string())?;
+            logins = read_logins(file).map_err(|error| format!("{name}: {error}"))?;
+        }
     }
-    Ok(identities)
+    Ok((identities, logins))
 }

@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 
 use super::disk_source::DiskSource;
 use super::identities::Identities;
+use super::identities::KeyLogins;
 use super::key_versions::Page;
 use super::s3_source::S3Source;
 use super::s3_source::ServerKind;
@@ -145,6 +146,16 @@ impl Source {
         match self {
             Self::Server(server) => server.identities().await,
             Self::Disks(disks) => disks.identities().await,
+        }
+    }
+
+    /// Like [`Self::identities`], with the login names of service accounts.
+    pub(crate) async fn identities_and_logins(
+        &self,
+    ) -> Result<Option<(Identities, KeyLogins)>, RequestError> {
+        match self {
+            Self::Server(server) => server.identities_and_logins().await,
+            Self::Disks(disks) => disks.identities_and_logins().await,
         }
     }
 

@@ -141,7 +141,8 @@ async fn add_access_key(call: &Call<'_>) -> Answer {
     let owner = match own(&iam, &new.target_user)? {
         Some((_, owner)) => owner,
         None => {
-            TargetUser::User(mapping::user_for(&iam, &new.target_user).await.map_err(missing(NO_SUCH_USER))?)
+            let found = mapping::key_owner(&iam, &new.target_user, &new.target_user).await;
+            TargetUser::User(found.map_err(missing(NO_SUCH_USER))?.0)
         }
     };
     access_keys::add_for(call, &iam, &owner, new).await

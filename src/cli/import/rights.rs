@@ -81,11 +81,12 @@ impl Rights {
             {
                 self.source = format!("MinIO {}", deployment.id);
             }
-            source.identities().await
+            source.identities_and_logins().await
         };
         let reason = match identities.await {
-            Ok(Some(identities)) => {
-                let mut entries = identities.entries(sides.access_key.as_deref().unwrap_or_default());
+            Ok(Some((identities, logins))) => {
+                let mut entries =
+                    identities.entries(sides.access_key.as_deref().unwrap_or_default(), &logins);
                 self.notes.append(&mut entries.notes);
                 self.failures.append(&mut entries.lost);
                 self.identities = Some(entries);
@@ -142,7 +143,7 @@ impl Rights {
             let failed = names.extract_if(.., |name| incomplete.contains(&(of, name.clone())));
             lacking.extend(failed.map(|name| format!("the {of} {name}")));
         }
-        let owner = if entry.has_directory_user { IdentityKind::DirectoryUser } else { IdentityKind::User };
+        let owner = if entry.login.is_some() { IdentityKind::DirectoryUser } else { IdentityKind::User };
         let user = entry
             .user
             .iter()

@@ -80,7 +80,17 @@ pub(crate) struct DirectoryPerson {
     raw_dn: String,
     /// The login name as the directory writes it.
     pub(crate) login: String,
+    /// All login names of the entry.
+    logins: Vec<String>,
     pub(crate) is_disabled: bool,
+}
+
+impl DirectoryPerson {
+    /// Makes another login name of the entry the one that counts. Returns `false` if the entry has no such name.
+    pub(crate) fn choose_login(&mut self, login: &str) -> bool {
+        let same = self.logins.iter().find(|other| other.to_lowercase() == login.to_lowercase());
+        same.map(|same| self.login.clone_from(same)).is_some()
+    }
 }
 
 /// The directory.
@@ -153,8 +163,12 @@ impl DirectorySession<'_> {
         match &entries[..] {
             [] => Ok(None),
             [entry] => {
-                let login = login_of(entry, &logins, login).unwrap_or_else(|| login.to_lowercase());
-                person(entry, login, self.now).map(Some)
+                let mut all = logins_of(entry, &logins);
+                all.extend(all.is_empty().then(|| login.to_lowercase()));
+                // Directories also ignore other differences than case, such as repeated spaces. Then the first name counts.
+                let mut person = person(entry, all, self.now)?;
+                person.choose_login(login);
+                Ok(Some(person))
             }
             [one, other, ..] => {
                 let (one, other) = (&one.dn, &other.dn);
@@ -175,7 +189,8 @@ impl DirectorySession<'_> {
         let entry =
             self.entry_at(dn, &users.bases, &users.filter.for_any_login(), &attributes(&logins)).await?;
         let Some(entry) = entry else { return Ok(None) };
-        login_of(&entry, &logins, "").map(|login| person(&entry, login, self.now)).transpose()
+        let logins = logins_of(&entry, &logins);
+        (!logins.is_empty()).then(|| person(&entry, logins, self.now)).transpose()
     }
 
     /// Returns the name of a group as the directory writes it, if the entry is within the bases of groups.
@@ -246,27 +261,33 @@ fn attributes(logins: &[LoginAttribute]) -> Vec<&str> {
     logins.iter().map(|login| login.name.as_str()).chain(ID_ATTRIBUTES).chain(STATE_ATTRIBUTES).collect()
 }
 
-/// Returns the login name of an entry that equals `typed` apart from case, or else its first one. Directories also
-/// ignore other differences, such as repeated spaces.
-fn login_of(entry: &LdapEntry, attributes: &[LoginAttribute], typed: &str) -> Option<String> {
+/// Returns the login names of an entry.
+fn logins_of(entry: &LdapEntry, attributes: &[LoginAttribute]) -> Vec<String> {
     let mut logins = Vec::new();
     for attribute in attributes {
         let texts = entry.values(&attribute.name).iter().filter_map(|value| std::str::from_utf8(value).ok());
-        logins.extend(texts.filter_map(|text| attribute.login_in(text)));
+        logins.extend(texts.filter_map(|text| attribute.login_in(text)).map(str::to_owned));
     }
-    let same = logins.iter().find(|login| login.to_lowercase() == typed.to_lowercase());
-    same.or(logins.first()).map(|login| (*login).to_owned())
+    logins
 }
 
 fn dn_of(entry: &LdapEntry) -> Result<Dn, LdapError> {
     Dn::parse(&entry.dn).ok_or_else(|| LdapError::Name(entry.dn.clone()))
 }
 
-fn person(entry: &LdapEntry, login: String, now: Timestamp) -> Result<DirectoryPerson, LdapError> {
+fn person(entry: &LdapEntry, logins: Vec<String>, now: Timestamp) -> Result<DirectoryPerson, LdapError> {
     let dn = dn_of(entry)?;
     let id = ID_ATTRIBUTES.iter().find_map(|name| entry.values(name).first());
     let id = id.map_or_else(|| dn.key(), hex::encode);
-    Ok(DirectoryPerson { id, dn, raw_dn: entry.dn.clone(), login, is_disabled: is_disabled(entry, now) })
+    let login = logins.first().cloned().unwrap_or_default();
+    Ok(DirectoryPerson {
+        id,
+        dn,
+        raw_dn: entry.dn.clone(),
+        login,
+        logins,
+        is_disabled: is_disabled(entry, now),
+    })
 }
 
 /// Returns whether an administrator has disabled an account, or it has expired. A lock after wrong passwords does not

@@ -35,7 +35,8 @@ fn the_login_name_has_the_spelling_of_the_directory() {
     let attributes = SearchFilter::parse("(|(uid=%s)(mail=%s))").unwrap().login_attributes();
     let ann = entry(&[("uid", "Ann B"), ("mail", "ann@x")]);
     for (typed, expected) in [("ANN b", "Ann B"), ("Ann@X", "ann@x"), ("ann  b", "Ann B")] {
-        assert_eq!(login_of(&ann, &attributes, typed).as_deref(), Some(expected));
+        let mut person = person(&ann, logins_of(&ann, &attributes), Timestamp::default()).unwrap();
+        assert_eq!((person.choose_login(typed), person.login.as_str()), (!typed.contains("  "), expected));
     }
 }
 

@@ -34,6 +34,9 @@ pub(super) const LOGIN_KEY: &str = "ldap:username";
 /// Condition key with the distinguished names of the groups.
 pub(super) const GROUPS_KEY: &str = "ldap:groups";
 
+/// Claim of a person who has had credentials. Their permissions can depend on the login name, so it no longer changes.
+const SETTLED_KEY: &str = "holdall:LoginIsSettled";
+
 /// Longest login name in bytes. An e-mail address fits.
 const LOGIN_BYTES_MAX: usize = 256;
 
@@ -107,7 +110,7 @@ async fn authenticate(
             return Ok(None);
         };
         attempts.succeeded(&subject, address);
-        Ok(Some((facts(directory, &person, login).await?, person)))
+        Ok(Some((settled_facts(service, directory, person.clone(), login).await?, person)))
     });
     let (facts, person) = verified.await?.ok_or_else(wrong)?;
     let id = person_id(&person);
@@ -135,6 +138,30 @@ pub(super) fn person_id(person: &DirectoryPerson) -> PersonId {
     PersonId::new(SourceKind::Directory, &person.id)
 }
 
+/// Returns the facts about a person who gets credentials. The login name of earlier credentials goes before `typed`, as long as the
+/// entry has it.
+pub(super) async fn settled_facts(
+    service: &IamService,
+    directory: &mut DirectorySession<'_>,
+    mut person: DirectoryPerson,
+    typed: &str,
+) -> Result<PersonFacts, Error> {
+    let id = person_id(&person);
+    let row = match service.user_of(&id).await? {
+        Some(_) => service.record::<ExternalUser>(&id.key()).await?.filter(is_settled),
+        None => None,
+    };
+    let earlier = row.as_ref().and_then(|row| values(&row.claims, LOGIN_KEY).next());
+    let login = earlier.into_iter().chain([typed]).find(|login| person.choose_login(login)).unwrap_or(typed);
+    let mut facts = facts(directory, &person, login).await?;
+    facts.claims.push((SETTLED_KEY.to_owned(), String::new()));
+    Ok(facts)
+}
+
+fn is_settled(row: &ExternalUser) -> bool {
+    values(&row.claims, SETTLED_KEY).next().is_some()
+}
+
 /// Reads the groups of a person, and returns all facts. `typed` is the name that the person has signed in with.
 pub(super) async fn facts(
     directory: &mut DirectorySession<'_>,
@@ -158,7 +185,11 @@ async fn current_row(
     let login = values(&row.claims, LOGIN_KEY).next().unwrap_or_default();
     let is_same = |person: &DirectoryPerson| Some(person_id(person)) == PersonId::of_user(&row.user_id);
     match directory.person(login).await?.filter(|person| is_same(person) && !person.is_disabled) {
-        Some(person) => Ok(facts(directory, &person, login).await?.row(&row.user, &row.user_id)),
+        Some(person) => {
+            let mut facts = facts(directory, &person, login).await?;
+            facts.claims.extend(is_settled(row).then(|| (SETTLED_KEY.to_owned(), String::new())));
+            Ok(facts.row(&row.user, &row.user_id))
+        }
         None => Ok(ExternalUser { is_gone: true, ..row.clone() }),
     }
 }

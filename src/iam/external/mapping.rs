@@ -17,10 +17,13 @@ use super::directory::LOGIN_KEY;
 use super::directory::facts;
 use super::directory::is_login;
 use super::directory::person_id;
+use super::directory::settled_facts;
 use super::rights::values;
 use super::user::SourceKind;
 use super::user::name_part;
 use crate::base::AccountId;
+use crate::client::ldap::DirectoryPerson;
+use crate::client::ldap::DirectorySession;
 use crate::config::Dn;
 use crate::iam::Error;
 use crate::iam::IamContext;
@@ -185,12 +188,7 @@ pub(crate) async fn user_for(call: &IamContext<'_>, text: &str) -> Result<Name, 
     authorize(call, User::KIND)?;
     let service = call.service;
     let found = service.ask_directory(async |directory| {
-        let person = match Dn::parse(text) {
-            Some(dn) => directory.person_at(&dn).await?,
-            None if is_login(text) => directory.person(text).await?,
-            None => None,
-        };
-        let person = person.ok_or_else(|| not_found("person", text))?;
+        let person = find_person(directory, text).await?;
         Ok((facts(directory, &person, text).await?, person))
     });
     let (facts, person) = found.await?;
@@ -198,6 +196,32 @@ pub(crate) async fn user_for(call: &IamContext<'_>, text: &str) -> Result<Name, 
         Some(user) => name(&user.name),
         None => name(&service.record_person(&person_id(&person), &person.login, &facts).await?),
     }
+}
+
+/// Like [`user_for`], for a person who gets an access key. `login` is the name that the key asks for. Also returns the login name
+/// that all credentials of the person have.
+pub(crate) async fn key_owner(
+    call: &IamContext<'_>,
+    text: &str,
+    login: &str,
+) -> Result<(Name, String), Error> {
+    authorize(call, User::KIND)?;
+    let found = call.service.ask_directory(async |directory| {
+        let person = find_person(directory, text).await?;
+        Ok((settled_facts(call.service, directory, person.clone(), login).await?, person))
+    });
+    let (facts, person) = found.await?;
+    let user = call.service.record_person(&person_id(&person), &person.login, &facts).await?;
+    Ok((name(&user)?, values(&facts.claims, LOGIN_KEY).collect()))
+}
+
+async fn find_person(directory: &mut DirectorySession<'_>, text: &str) -> Result<DirectoryPerson, Error> {
+    let person = match Dn::parse(text) {
+        Some(dn) => directory.person_at(&dn).await?,
+        None if is_login(text) => directory.person(text).await?,
+        None => None,
+    };
+    person.ok_or_else(|| not_found("person", text))
 }
 
 /// Returns the name of the user of a person, if the person has one. The rows also have people who have left the directory.

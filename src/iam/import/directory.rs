@@ -8,6 +8,7 @@ use super::MISSING;
 use super::differing;
 use super::entry::IdentityEntry;
 use super::entry::IdentityKind;
+use super::entry::KeyLogin;
 use super::entry::NOT_IN_DIRECTORY;
 use super::entry::NOTHING;
 use super::is_same;
@@ -73,12 +74,30 @@ async fn policies_of<E: HasPolicies>(
 }
 
 /// Returns the user of the person who owns a service account; `None` if the person has none and `creates` is not set.
-pub(super) async fn owner(call: &IamContext<'_>, dn: &str, creates: bool) -> Result<Option<Name>, Error> {
+///
+/// # Errors
+/// The service account is enabled, and was made with another login name than the person has here. It would get other permissions.
+pub(super) async fn owner(
+    call: &IamContext<'_>,
+    entry: &IdentityEntry,
+    (dn, login): (&str, &KeyLogin),
+    creates: bool,
+) -> Result<Option<Name>, Error> {
     let parsed = dn_of(call, dn)?;
-    match creates {
-        true => mapping::user_for(call, dn).await.map(Some),
-        false => mapping::known_user(call, &parsed).await,
+    if !creates {
+        return mapping::known_user(call, &parsed).await;
     }
+    let (user, settled) = mapping::key_owner(call, dn, &login.name).await?;
+    let is_same =
+        settled == login.name || !login.is_exact && settled.to_lowercase() == login.name.to_lowercase();
+    if is_same || login.name.is_empty() || entry.disabled {
+        return Ok(Some(user));
+    }
+    let message = format!(
+        "It was made with the login name {}, and all keys of its person have {settled} here.",
+        login.name
+    );
+    Err(Error::with(ErrorCode::ValidationError, message))
 }
 
 fn dn_of(call: &IamContext<'_>, text: &str) -> Result<Dn, Error> {

@@ -70,6 +70,16 @@ pub(crate) enum ImportStep {
     Delete,
 }
 
+/// The login name with which a person of a directory has made a service account.
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct KeyLogin {
+    /// The name; empty if the source does not show it.
+    pub name: String,
+    /// `true` if a policy reads the name, so that its case matters.
+    pub is_exact: bool,
+}
+
 /// An identity as the source has it. It has no `Debug` implementation, because it contains a secret.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -93,9 +103,9 @@ pub(crate) struct IdentityEntry {
     /// User of a service account; `None` for the root user.
     #[serde(default)]
     pub user: Option<String>,
-    /// `true` if `user` is the distinguished name of a person of the directory.
+    /// Set if `user` is the distinguished name of a person of the directory.
     #[serde(default)]
-    pub has_directory_user: bool,
+    pub login: Option<KeyLogin>,
     /// Name of a service account for people.
     #[serde(default)]
     pub title: String,
@@ -118,7 +128,7 @@ impl IdentityEntry {
             disabled: false,
             secret_key: Zeroizing::default(),
             user: None,
-            has_directory_user: false,
+            login: None,
             title: String::new(),
             description: String::new(),
             expires: None,

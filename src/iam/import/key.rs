@@ -28,13 +28,13 @@ pub(super) async fn equal_service_account(
     entry: &IdentityEntry,
     applies: bool,
 ) -> Result<ChangedProperties, Error> {
-    let owner = match &entry.user {
-        Some(dn) if entry.has_directory_user => match directory::owner(call, dn, applies).await? {
+    let owner = match (entry.user.as_deref(), &entry.login) {
+        (Some(dn), Some(login)) => match directory::owner(call, entry, (dn, login), applies).await? {
             Some(user) => TargetUser::User(user),
             None => return Ok(vec![MISSING]),
         },
-        Some(user) => TargetUser::User(minio_name::stored::<User>(call, user).await?),
-        None => TargetUser::Root,
+        (Some(user), None) => TargetUser::User(minio_name::stored::<User>(call, user).await?),
+        (None, _) => TargetUser::Root,
     };
     equal(call, entry, &owner, applies).await
 }

@@ -17,6 +17,7 @@ use crate::import::identities::Identities;
 use crate::import::identities::PolicyMapping;
 use crate::import::identities::ServiceAccount;
 use crate::import::identities::User;
+use crate::import::identities::login_in;
 
 /// Folder of the files.
 pub const FOLDER: &str = "config/iam/";
@@ -105,6 +106,7 @@ pub(super) fn replace_lost(identities: &mut Identities, path: &str) {
             return drop(identities.policies.insert((*name).into(), Value::Null));
         }
         ["policydb", "users", name @ ..] => (&mut identities.user_policies, entity(name)),
+        ["policydb", "sts-users", name @ ..] => (&mut identities.federated_policies, entity(name)),
         ["policydb", "groups", name @ ..] => (&mut identities.group_policies, entity(name)),
         ["groups", name @ .., "members.json"] => {
             let members = identities.users.keys().cloned().collect();
@@ -162,11 +164,20 @@ fn service_account(account: Credentials) -> ServiceAccount {
     }
 }
 
+/// Returns access key and login name, if the file is a service account of a person of a directory.
+pub(super) fn login(path: &str, content: &[u8]) -> Option<(String, String)> {
+    let id = path.strip_prefix("service-accounts/")?.strip_suffix("/identity.json")?;
+    let token = parse::<IdentityFile>(content).ok()?.credentials.session_token;
+    Some((id.to_owned(), login_in(&claims(&token)?)?))
+}
+
+fn claims(token: &str) -> Option<Value> {
+    serde_json::from_slice(&URL_SAFE_NO_PAD.decode(token.split('.').nth(1)?).ok()?).ok()
+}
+
 /// Returns the policy in the claims of a token.
 fn session_policy(token: &str) -> Option<Value> {
-    let claims: Value =
-        serde_json::from_slice(&URL_SAFE_NO_PAD.decode(token.split('.').nth(1)?).ok()?).ok()?;
-    serde_json::from_slice(&BASE64.decode(claims.get("sessionPolicy")?.as_str()?).ok()?).ok()
+    serde_json::from_slice(&BASE64.decode(claims(token)?.get("sessionPolicy")?.as_str()?).ok()?).ok()
 }
 
 fn parse<T: DeserializeOwned>(content: &[u8]) -> Result<T, String> {

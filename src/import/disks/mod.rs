@@ -70,6 +70,7 @@ use listing::Listing;
 use records::Uuid;
 
 use super::identities::Identities;
+use super::identities::KeyLogins;
 use super::source::Loss;
 use super::source::SourceBucket;
 use super::source::SourceObject;
@@ -207,6 +208,12 @@ impl Disks {
     /// Returns users, groups, policies and service accounts; `None` if there are none. Files that cannot be read become warnings, unless
     /// all of them cannot.
     pub fn identities(&self) -> Result<Option<Identities>, DiskError> {
+        Ok(self.identities_and_logins()?.map(|(identities, _)| identities))
+    }
+
+    /// Like [`Self::identities`], with the login names of service accounts.
+    pub(super) fn identities_and_logins(&self) -> Result<Option<(Identities, KeyLogins)>, DiskError> {
+        let mut logins = KeyLogins::new();
         // Every server has these policies without a file.
         let mut identities = Identities { policies: canned_policies::documents(), ..Identities::default() };
         let (mut is_empty, mut failure, mut lost) = (true, None, Vec::new());
@@ -221,6 +228,7 @@ impl Disks {
             let added = self.system_file(&key).and_then(|content| {
                 let content =
                     identity_files::decrypt(self.server_key.as_ref(), &key, content).map_err(unreadable)?;
+                logins.extend(identity_files::login(path, &content));
                 identity_files::add(&mut identities, path, &content).map_err(unreadable)
             });
             match added {
@@ -235,7 +243,7 @@ impl Disks {
         lost.iter().for_each(|path| identity_files::replace_lost(&mut identities, path));
         match failure {
             Some(error) if is_empty => Err(error),
-            _ => Ok((!is_empty).then_some(identities)),
+            _ => Ok((!is_empty).then_some((identities, logins))),
         }
     }
 
