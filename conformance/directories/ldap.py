@@ -44,6 +44,17 @@ def sign_in(site: Site, login: str, password: str = PASSWORD, **more: str) -> Ke
     return site.sts("AssumeRoleWithLDAPIdentity", LDAPUsername=login, LDAPPassword=password, **more)
 
 
+def mc_of(site: Site, login: str) -> Command:
+    """Returns mc with a session of a person."""
+    return Command(str(MC), {"MC_HOST_site": site.url.replace("//", f"//{':'.join(map(str, sign_in(site, login)))}@")}, ["--no-color"])
+
+
+def own_key(site: Site, login: str) -> Keys:
+    """Lets a person create an access key with mc."""
+    made = json.loads(mc_of(site, login)("--json", "idp", "ldap", "accesskey", "create", "site"))
+    return made["accessKey"], made["secretKey"], None
+
+
 class Company:
     """A directory, and a Holdall that has only the variables of MinIO, a certificate and a short interval."""
 
@@ -132,10 +143,8 @@ def keys_of_others(company: Company) -> None:
     site = company.site
     for login in ("nils", "olga"):
         company.member(login)
-    theirs, (key, secret, token) = company.credentials("olga")[2], sign_in(site, "nils")
+    theirs, mc, own = company.credentials("olga")[2], mc_of(site, "nils"), own_key(site, "nils")[0]
     made = json.loads(site.mc("--json", "idp", "ldap", "accesskey", "create", "site", "olga"))["accessKey"]
-    mc = Command(str(MC), {"MC_HOST_site": site.url.replace("//", f"//{key}:{secret}:{token}@")}, ["--no-color"])
-    own = json.loads(mc("--json", "idp", "ldap", "accesskey", "create", "site"))["accessKey"]
     site.mc("idp", "ldap", "accesskey", "disable", "site", own)
     for words in (["create", "site", "olga"], ["edit", "site", made, "--secret-key", "other-secret"], ["disable", "site", made], ["rm", "site", made],
                   ["info", "site", made], ["ls", "site", "--all"], ["ls", "site", "olga"], ["enable", "site", own]):
@@ -268,9 +277,8 @@ def use_mc(site: Site, person: str, group: str) -> list[Any]:
             mc("policy", "attach", "site", "missing", "--user", "lea")["status"],
             entities(), entities("--user", person), entities("--group", group), entities("--policy", "homes")]
     session = sign_in(site, "lea")
-    made = [mc("accesskey", "create", "site", "lea"),
-            mc("accesskey", "create-with-login", site.url, "--ldap-username", "lea", "--ldap-password", PASSWORD)]
-    keys = [(key["accessKey"], key["secretKey"], None) for key in made if "accessKey" in key]
+    made = mc("accesskey", "create", "site", "lea")
+    keys = [(made["accessKey"], made["secretKey"], None), own_key(site, "lea")]
     seen += [site.writable(one, *folders) for one in (session, *keys)]
     listed = mc("accesskey", "list", "site", person, "--svcacc-only")
     seen += [listed.get("user"), len(listed["svcaccs"])]
@@ -342,9 +350,9 @@ def imported(company: Company) -> None:
     expect(1, "removed at the source", "verify", "--skip-hidden")
     expect(0, "it has lost its policies", "--yes")
     equal([rights(old), rights(new)], [[["personal"]] * 2] * 2)
-    other = json.loads(old.mc("--json", "idp", "ldap", "accesskey", "create-with-login", old.url, "--ldap-username", "MIA", "--ldap-password", PASSWORD))
+    other = own_key(old, "MIA")
     expect(1, "It was made with the login name MIA", "--yes")
-    equal(new.writable((other["accessKey"], other["secretKey"], None), *folders), [], "a key under another name")
+    equal(new.writable(other, *folders), [], "a key under another name")
 
 
 if __name__ == "__main__":
