@@ -150,8 +150,26 @@ def keys_of_others(company: Company) -> None:
                   ["info", "site", made], ["ls", "site", "--all"], ["ls", "site", "olga"], ["enable", "site", own]):
         true(mc.run("idp", "ldap", "accesskey", *words).returncode != 0, " ".join(words))
     true(mc.run("admin", "user", "svcacct", "add", "site", site.users("/ldap/")["olga"]).returncode != 0, "svcacct add")
+    true(own in mc("idp", "ldap", "accesskey", "ls", "site"), "the list of one's own keys")
     mc("idp", "ldap", "accesskey", "rm", "site", own)
     equal(site.writable(theirs, "olga"), ["olga"])
+
+
+@check("a help desk with MinIO's actions for users and groups cannot change those of the directory")
+def help_desk(company: Company) -> None:
+    site = company.site
+    for login in ("quinn", "rita"):
+        company.member(login)
+        sign_in(site, login)
+    actions = ["CreateUser", "DeleteUser", "EnableUser", "AddUserToGroup", "EnableGroup", "ListUsers"]
+    site.add_policy("help-desk", {"Effect": "Allow", "Action": [f"admin:{action}" for action in actions]})
+    site.mc("idp", "ldap", "policy", "attach", "site", "help-desk", "--user", "quinn")
+    mc, users = mc_of(site, "quinn"), site.users("/ldap/")
+    mc("admin", "user", "add", "site", "local-user", "some-secret")
+    for words in (["user", "add", users["rita"], "other-secret"], ["user", "remove", users["rita"]], ["user", "disable", users["rita"]],
+                  ["group", "add", "rita", "local-user"], ["group", "add", "local-group", users["quinn"]], ["group", "disable", "rita"]):
+        done = mc.run("admin", *words[:2], "site", *words[2:])
+        true(done.returncode != 0 and b"iam:Update" in done.stdout + done.stderr, f"{words}: {done}")
 
 
 @check("a sign-in with another spelling changes no permissions")

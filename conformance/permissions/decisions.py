@@ -22,6 +22,8 @@ from dataclasses import field
 CONFORMANCE = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(CONFORMANCE), str(CONFORMANCE / "drills"), str(CONFORMANCE / "replication")]
 
+from boto3.session import Session
+from botocore.exceptions import ClientError
 from checks import check
 from checks import equal
 from checks import main
@@ -334,6 +336,29 @@ def check_extended_policy(_: None) -> None:
         Probe("PutObject", "PUT", "/photos/a", body=b"a").need(new)
 
 
+def check_refusals(_: None) -> None:
+    """a service account gets no session, a built-in policy stays, and only the root user reaches its service accounts"""
+    with both() as sides:
+        (old, new), identities = sides.clients(), Identities()
+        true(put_policy(old, "desk", {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": ["admin:*"]}]}), "a policy")
+        identities.user("ann", "desk")
+        identities.key("of-ann", "ann", None)
+        identities.key("of-root", holdall.ACCESS_KEY, None)
+        identities.load(old)
+        sides.run("--yes")
+        for key, is_issued in (("ann", True), ("of-ann", False)):
+            for port in (sides.old.port, sides.new.port):
+                sts = Session().client("sts", "us-east-1", endpoint_url=f"http://127.0.0.1:{port}", aws_access_key_id=key, aws_secret_access_key=SECRET)
+                try:
+                    sts.assume_role(RoleArn="arn:xxx:xxx:xxx:xxxx", RoleSessionName="some")
+                    true(is_issued, f"{key} gets a session at {port}")
+                except ClientError as error:
+                    equal((is_issued, error.response["ResponseMetadata"]["HTTPStatusCode"]), (False, 403), f"{key} at {port}")
+        equal(Probe("remove", "DELETE", f"{ADMIN}/remove-canned-policy", {"name": "readonly"}).send(new)[0], 400, "a built-in policy")
+        status, _headers, body = Probe("remove", "DELETE", f"{ADMIN}/delete-service-account", {"accessKey": "of-root"}).send(sides.clients("ann", SECRET)[1])
+        equal((status, b"Only the root user" in body), (403, True), "a service account of the root user")
+
+
 def check_failures(_: None) -> None:
     """a user who cannot get all its policies arrives disabled, and a failed export is an error"""
     with both() as sides:
@@ -358,6 +383,6 @@ def check_failures(_: None) -> None:
 
 
 if __name__ == "__main__":
-    for test in (check_decisions, check_second_import, check_local_changes, check_extended_policy, check_failures):
+    for test in (check_decisions, check_second_import, check_local_changes, check_extended_policy, check_refusals, check_failures):
         check(test.__doc__)(test)
     main("permissions", None)

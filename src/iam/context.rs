@@ -30,6 +30,14 @@ const IAM_EQUIVALENTS: [(&str, &str); 7] = [
     ("admin:ListServiceAccounts", "iam:ListAccessKeys"),
 ];
 
+/// Actions that MinIO allows only for its own users and groups. Its policies therefore give them to people who must not change those
+/// of a directory or provider.
+const FOR_LOCAL_IDENTITIES: [&str; 5] =
+    ["admin:CreateUser", "admin:DeleteUser", "admin:EnableUser", "admin:AddUserToGroup", "admin:EnableGroup"];
+
+/// Parts of the ARNs of users and groups that stand for those of a directory or provider.
+const EXTERNAL_PATHS: [&str; 3] = [":user/ldap/", ":user/openid/", ":group/ldap/"];
+
 /// An authenticated call of IAM or STS.
 pub struct IamContext<'a> {
     pub(super) service: &'a IamService,
@@ -153,6 +161,12 @@ impl<'a> IamContext<'a> {
             if !(IamContext { action, ..*self }).is_not_denied(resource, tags, conditions) {
                 return Err(self.deny(action, resource));
             }
+        }
+        if FOR_LOCAL_IDENTITIES.contains(&self.action)
+            && EXTERNAL_PATHS.iter().any(|path| resource.contains(path))
+        {
+            let action = if resource.contains(":group/") { "iam:UpdateGroup" } else { "iam:UpdateUser" };
+            IamContext { action, ..*self }.authorize(resource, tags, conditions)?;
         }
         Ok(authorized)
     }

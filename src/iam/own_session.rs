@@ -25,7 +25,8 @@ pub(crate) async fn is_meant(call: &IamContext<'_>, role_arn: Option<&str>) -> R
     Ok(is_from_minio && AssumableRole::find(call.service, arn).await?.is_none())
 }
 
-/// Issues the credentials. They need no permission, but a Deny for `sts:AssumeRole` refuses them.
+/// Issues the credentials. They need no permission, but a Deny for `sts:AssumeRole` refuses them. As on MinIO, a service account
+/// gets none.
 pub(crate) async fn issue(
     call: &IamContext<'_>,
     seconds: Option<u32>,
@@ -34,6 +35,12 @@ pub(crate) async fn issue(
     call.require_long_term_credentials()?;
     if !call.allows_unless_denied(&call.caller.arn, &[]) {
         return Err(call.deny(call.action, &call.caller.arn));
+    }
+    if !call.inherited_limits().await?.policies.is_empty() {
+        return Err(Error::with(
+            ErrorCode::AccessDenied,
+            "A service account cannot call AssumeRole without a role.",
+        ));
     }
     let seconds = seconds.unwrap_or(SECONDS);
     if !(session::SECONDS_MIN..=SECONDS_MAX).contains(&seconds) {

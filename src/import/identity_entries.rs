@@ -102,7 +102,7 @@ impl Identities {
     }
 
     /// Adds the people and groups of a directory that have policies, which have distinguished names. For people of other identity
-    /// providers, MinIO only remembers what their last token has said.
+    /// providers, MinIO only remembers what their last token has said, and their next token says it again.
     fn add_federated(&self, all: &mut IdentityEntries) {
         let mut found = BTreeMap::new();
         let people = [&self.federated_policies, &self.user_policies]
@@ -115,11 +115,7 @@ impl Identities {
                 _ => self.groups.contains_key(name),
             };
             for (name, PolicyMapping { policy }) in mappings {
-                if policy.is_empty() || is_local(name) {
-                    continue;
-                }
-                if Dn::parse(name).is_none() {
-                    all.notes.push(format!("{name} is no user or group of MinIO or of a directory; its policies {policy} are not attached"));
+                if policy.is_empty() || is_local(name) || Dn::parse(name).is_none() {
                     continue;
                 }
                 let entry = self.with_policies(kind, name, mappings, &mut all.notes);

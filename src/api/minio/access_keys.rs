@@ -108,11 +108,24 @@ async fn owner(call: &Call<'_>, iam: &IamContext<'_>, text: &str) -> Result<Targ
     match text {
         "" => Ok(TargetUser::named_or_caller(None, iam)?),
         _ if is_root && caller.is_root() => Ok(TargetUser::Root),
-        _ if is_root => {
-            let message = "Only the root user can manage its own access keys.";
-            Err(CallError::new("AccessDenied", ErrorCode::AccessDenied, message))
-        }
+        _ if is_root => Err(only_root()),
         _ => Ok(TargetUser::User(stored::<User>(iam, text).await?)),
+    }
+}
+
+fn only_root() -> CallError {
+    CallError::new(
+        "AccessDenied",
+        ErrorCode::AccessDenied,
+        "Only the root user can manage its own access keys.",
+    )
+}
+
+/// Gives the refusal to list all keys the text after which `mc` asks for the caller's own keys.
+pub(super) fn with_plain_denial(error: CallError) -> CallError {
+    match error.error.code {
+        ErrorCode::AccessDenied => CallError::new("AccessDenied", ErrorCode::AccessDenied, "Access Denied."),
+        _ => error,
     }
 }
 
@@ -135,9 +148,10 @@ fn is_service_account(owner: &TargetUser, id: &str) -> bool {
 /// Finds a service account by its access key.
 async fn find(iam: &IamContext<'_>, id: &str) -> Result<(TargetUser, AccessKeyMetadata), CallError> {
     let (owner, record) = access_key::get(iam, id).await.map_err(missing(NO_SUCH_ACCESS_KEY))?;
-    let is_reachable =
-        is_service_account(&owner, id) && (owner != TargetUser::Root || iam.caller().is_root());
-    match is_reachable {
+    if owner == TargetUser::Root && !iam.caller().is_root() {
+        return Err(only_root());
+    }
+    match is_service_account(&owner, id) {
         true => Ok((owner, AccessKeyMetadata { id: id.to_owned(), record })),
         false => {
             let message = format!("There is no service account {id}.");
@@ -257,7 +271,7 @@ pub(super) async fn list_all(call: &Call<'_>) -> Answer {
         owners.push(owner(call, &iam, name).await?);
     }
     if call.parameter("all") == "true" {
-        let users = users::all(&iam).await?;
+        let users = users::all(&iam).await.map_err(|error| with_plain_denial(error.into()))?;
         owners.extend(
             users.iter().filter_map(|user| Name::existing(&user.name, Name::LONG)).map(TargetUser::User),
         );

@@ -166,7 +166,9 @@ async fn list_access_keys(call: &Call<'_>) -> Answer {
     let mut owners: Vec<(String, TargetUser)> = caller.into_iter().collect();
     if owners.is_empty() {
         let is_named = |person: &MappedEntry| lists_all || named.iter().any(|text| person.is_called(text));
-        let people = mapping::people(&iam).await?.into_iter().filter(is_named);
+        let people =
+            mapping::people(&iam).await.map_err(|error| access_keys::with_plain_denial(error.into()))?;
+        let people = people.into_iter().filter(is_named);
         owners.extend(people.map(|person| (person.dn.to_string(), TargetUser::User(person.name))));
     }
     let mut keys: BTreeMap<String, Vec<_>> = BTreeMap::new();

@@ -121,10 +121,11 @@ pub(super) async fn remove(call: &Call<'_>) -> Answer {
             let message = format!("The policy {name} is attached to users or groups; detach it first.");
             return Err(CallError::new("XMinioIAMPolicyInUse", ErrorCode::DeleteConflict, message));
         }
-        Some(_) => policy::delete_with_versions(&iam, &stored::<ManagedPolicy>(&iam, name).await?).await?,
-        None if canned_policies::document(name).is_some() => {
+        // The built-in document would take the place of a stricter one with its name.
+        _ if canned_policies::document(name).is_some() => {
             return Err(CallError::invalid(format!("The policy {name} is built in and cannot be removed.")));
         }
+        Some(_) => policy::delete_with_versions(&iam, &stored::<ManagedPolicy>(&iam, name).await?).await?,
         None => {}
     }
     Ok(done())
