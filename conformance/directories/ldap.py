@@ -141,10 +141,11 @@ def session_policy(company: Company) -> None:
 @check("people manage their own access keys, and not those of others")
 def keys_of_others(company: Company) -> None:
     site = company.site
-    for login in ("nils", "olga"):
-        company.member(login)
+    company.member("nils")
+    olga, _group = company.member("olga")
     theirs, mc, own = company.credentials("olga")[2], mc_of(site, "nils"), own_key(site, "nils")[0]
     made = json.loads(site.mc("--json", "idp", "ldap", "accesskey", "create", "site", "olga"))["accessKey"]
+    true(made in site.mc("--json", "admin", "user", "svcacct", "list", "site", olga), "the keys of a distinguished name")
     site.mc("idp", "ldap", "accesskey", "disable", "site", own)
     for words in (["create", "site", "olga"], ["edit", "site", made, "--secret-key", "other-secret"], ["disable", "site", made], ["rm", "site", made],
                   ["info", "site", made], ["ls", "site", "--all"], ["ls", "site", "olga"], ["enable", "site", own]):
@@ -165,8 +166,11 @@ def help_desk(company: Company) -> None:
     site.add_policy("help-desk", {"Effect": "Allow", "Action": [f"admin:{action}" for action in actions]})
     site.mc("idp", "ldap", "policy", "attach", "site", "help-desk", "--user", "quinn")
     mc, users = mc_of(site, "quinn"), site.users("/ldap/")
-    mc("admin", "user", "add", "site", "local-user", "some-secret")
-    for words in (["user", "add", users["rita"], "other-secret"], ["user", "remove", users["rita"]], ["user", "disable", users["rita"]],
+    site.mc("admin", "user", "add", "site", "local-user", "some-secret")
+    mc("admin", "user", "disable", "site", "local-user")
+    true("help-desk" in mc("idp", "ldap", "policy", "entities", "site"), "admin:ListUsers shows who has which policy")
+    for words in (["user", "add", "other-user", "some-secret"],
+                  ["user", "add", users["rita"], "other-secret"], ["user", "remove", users["rita"]], ["user", "disable", users["rita"]],
                   ["group", "add", "rita", "local-user"], ["group", "add", "local-group", users["quinn"]], ["group", "disable", "rita"]):
         done = mc.run("admin", *words[:2], "site", *words[2:])
         true(done.returncode != 0 and b"iam:Update" in done.stdout + done.stderr, f"{words}: {done}")

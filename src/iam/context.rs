@@ -162,9 +162,11 @@ impl<'a> IamContext<'a> {
                 return Err(self.deny(action, resource));
             }
         }
-        if FOR_LOCAL_IDENTITIES.contains(&self.action)
-            && EXTERNAL_PATHS.iter().any(|path| resource.contains(path))
-        {
+        let is_external = || EXTERNAL_PATHS.iter().any(|path| resource.contains(path));
+        // With a directory, MinIO creates no users of its own. They would outlast the person who has made them.
+        let bypasses_directory =
+            self.action == "admin:CreateUser" && self.service.has_directory() && resource != self.caller.arn;
+        if bypasses_directory || FOR_LOCAL_IDENTITIES.contains(&self.action) && is_external() {
             let action = if resource.contains(":group/") { "iam:UpdateGroup" } else { "iam:UpdateUser" };
             IamContext { action, ..*self }.authorize(resource, tags, conditions)?;
         }

@@ -17,6 +17,7 @@ use super::error::missing;
 use super::users;
 use crate::base::AccountId;
 use crate::base::Timestamp;
+use crate::config::Dn;
 use crate::http::reply::Reply;
 use crate::iam::IamContext;
 use crate::iam::Name;
@@ -27,6 +28,7 @@ use crate::iam::access_key::CreateAccessKeyInput;
 use crate::iam::access_key::TargetUser;
 use crate::iam::aws_managed::EVERYTHING;
 use crate::iam::aws_managed::allows_everything;
+use crate::iam::external::mapping;
 use crate::iam::minio_name::original;
 use crate::iam::minio_name::stored;
 use crate::policy::minio;
@@ -100,7 +102,7 @@ fn limit(policy: &Value) -> String {
     }
 }
 
-/// Returns the owner of access keys with this name; without a name, the caller. Only a root user reaches the keys of root users.
+/// Returns the owner of access keys with this name or distinguished name; without a name, the caller. Only a root user reaches the keys of root users.
 async fn owner(call: &Call<'_>, iam: &IamContext<'_>, text: &str) -> Result<TargetUser, CallError> {
     let caller = iam.caller();
     let is_root =
@@ -109,7 +111,19 @@ async fn owner(call: &Call<'_>, iam: &IamContext<'_>, text: &str) -> Result<Targ
         "" => Ok(TargetUser::named_or_caller(None, iam)?),
         _ if is_root && caller.is_root() => Ok(TargetUser::Root),
         _ if is_root => Err(only_root()),
-        _ => Ok(TargetUser::User(stored::<User>(iam, text).await?)),
+        _ if Dn::parse(text).is_some() && mapping::is_caller(iam, text) => {
+            Ok(TargetUser::named_or_caller(None, iam)?)
+        }
+        _ => {
+            let person = match Dn::parse(text).filter(|_| call.service.iam().has_directory()) {
+                Some(dn) => mapping::known_user(iam, &dn).await?,
+                None => None,
+            };
+            match person {
+                Some(user) => Ok(TargetUser::User(user)),
+                None => Ok(TargetUser::User(stored::<User>(iam, text).await?)),
+            }
+        }
     }
 }
 

@@ -87,7 +87,7 @@ async fn change_attachments(call: &Call<'_>, attaches: bool) -> Answer {
 
 /// Lists who has which policies: for the people, groups and policies in the query, or else for all policies.
 async fn entities(call: &Call<'_>) -> Answer {
-    let iam = call.iam("admin:ListUserPolicies")?;
+    let iam = policies::entities_context(call)?;
     let (people, mut groups) = (mapping::people(&iam).await?, mapping::groups(&iam).await?);
     groups.retain(|group| !group.policies.is_empty());
     let asked = |name| call.request.query.all(name).filter(|text| !text.is_empty()).collect::<Vec<_>>();

@@ -57,7 +57,7 @@ struct PolicyMapping {
 /// Lists the policies of the users and groups that the query names, and the users and groups of its policies. Without names, lists all
 /// attached policies.
 pub(super) async fn list(call: &Call<'_>) -> Answer {
-    let iam = call.iam("admin:ListUserPolicies")?;
+    let iam = super::policies::entities_context(call)?;
     let named = |parameter| -> Vec<&str> {
         call.request.query.all(parameter).filter(|name| !name.is_empty()).collect()
     };

@@ -169,6 +169,12 @@ pub(super) fn attachment_context<'a>(call: &'a Call<'a>) -> Result<IamContext<'a
     call.iam(if call.allows(older) { older } else { newer })
 }
 
+/// Returns the context of a call that lists who has which policies. As on MinIO, each of three actions allows it.
+pub(super) fn entities_context<'a>(call: &'a Call<'a>) -> Result<IamContext<'a>, CallError> {
+    let actions = ["admin:ListUserPolicies", "admin:ListUsers", "admin:ListGroups"];
+    call.iam(actions.into_iter().find(|action| call.allows(action)).unwrap_or(actions[0]))
+}
+
 /// Attaches or detaches policies. Returns the names of those that changed.
 pub(super) async fn set_attached<E: HasPolicies>(
     iam: &IamContext<'_>,

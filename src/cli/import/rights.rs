@@ -88,6 +88,9 @@ impl Rights {
                 let mut entries =
                     identities.entries(sides.access_key.as_deref().unwrap_or_default(), &logins);
                 self.notes.append(&mut entries.notes);
+                self.notes.push(
+                    "temporary credentials of MinIO do not work here; programs must get new ones".to_owned(),
+                );
                 self.failures.append(&mut entries.lost);
                 self.identities = Some(entries);
                 return;
