@@ -2,7 +2,6 @@
 //! limited by a session policy. Its SDKs send no role, and those of AWS need a placeholder.
 
 use super::Error;
-use super::assumable_role::AssumableRole;
 use super::context::IamContext;
 use super::session;
 use super::session::SessionPolicies;
@@ -17,12 +16,16 @@ const SECONDS: u32 = 3600;
 /// Longest session in seconds, as on MinIO: 365 days.
 const SECONDS_MAX: u32 = 31_536_000;
 
-/// Returns whether AssumeRole with this ARN asks for a session of the caller itself. An ARN of IAM that names no role is a
-/// placeholder only for callers from MinIO. Others get an error for it, as on AWS, and not their own permissions.
+/// Returns whether AssumeRole with this ARN asks for a session of the caller itself. An ARN of IAM is a placeholder only for
+/// callers from MinIO, and only if its account does not exist. A role that was deleted must not give way to the caller's own
+/// permissions.
 pub(crate) async fn is_meant(call: &IamContext<'_>, role_arn: Option<&str>) -> Result<bool, Error> {
     let Some(arn) = role_arn.filter(|arn| arn.starts_with("arn:aws:iam:")) else { return Ok(true) };
     let is_from_minio = call.caller.is_operator() || call.context.permissions.has_minio();
-    Ok(is_from_minio && AssumableRole::find(call.service, arn).await?.is_none())
+    let Some(account) = arn.split(':').nth(4).and_then(|account| account.parse().ok()) else {
+        return Ok(is_from_minio);
+    };
+    Ok(is_from_minio && call.service.canonical_id(account).await?.is_none())
 }
 
 /// Issues the credentials. They need no permission, but a Deny for `sts:AssumeRole` refuses them. As on MinIO, a service account

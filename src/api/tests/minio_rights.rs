@@ -113,6 +113,8 @@ async fn assume_role_without_a_role_issues_a_session() {
         let issued = server.call("sts", &format!("Action=AssumeRole{more}")).await;
         assert!(issued.text().contains("<SessionToken>"), "{}", issued.text());
     }
+    let deleted = "Action=AssumeRole&RoleSessionName=up&RoleArn=arn:aws:iam::000000000000:role/deleted";
+    assert_eq!(server.call("sts", deleted).await.status, 403);
     assert_eq!(server.call("sts", "Action=AssumeRole&DurationSeconds=899").await.status, 400);
     assert_eq!(
         server.call("sts", "Action=AssumeRole&Tags.member.1.Key=a&Tags.member.1.Value=b").await.status,
