@@ -16,6 +16,7 @@ use super::report::VolumeSummary;
 use super::rows::RowCheck;
 use crate::base::BlobId;
 use crate::base::BucketId;
+use crate::base::ErasureCode;
 use crate::base::Md5Digest;
 use crate::base::Timestamp;
 use crate::base::UploadId;
@@ -31,6 +32,7 @@ use crate::meta::records::RepairTask;
 use crate::sys::clock::Clock as _;
 use crate::sys::clock::SystemClock;
 use crate::volume::Error;
+use crate::volume::PartName;
 use crate::volume::Volume;
 
 /// Bytes read at once when all blocks are verified.
@@ -38,7 +40,10 @@ const READ_BYTES: u64 = 1 << 20;
 
 /// Data from the footer and the owner section of a valid copy.
 struct CopySummary {
+    /// Length of the whole blob before compression.
     length: u64,
+    /// Length of the payload in this file.
+    stored: u64,
     md5: Md5Digest,
     created: Timestamp,
     /// Bucket and key of the object that the blob was written for, and the upload if it was a part of one.
@@ -79,7 +84,7 @@ impl BlobCheck<'_, '_> {
     fn read(&self, first: u8) -> Directory<CopySummary> {
         let (deep, progress) = (self.rows.deep, self.rows.progress);
         let inspect =
-            |volume: &Volume, blob: BlobId| inspect(volume, blob, deep, &|bytes| progress.read(bytes));
+            |volume: &Volume, name: PartName| inspect(volume, name, deep, &|bytes| progress.read(bytes));
         files::read_directory(self.volumes, first, deep, &inspect)
     }
 
@@ -98,8 +103,8 @@ impl BlobCheck<'_, '_> {
             volume.files += 1;
             match &copy.summary {
                 Ok(summary) => {
-                    volume.bytes += summary.length;
-                    self.rows.counts.verified_bytes += if self.rows.deep { summary.length } else { 0 };
+                    volume.bytes += summary.stored;
+                    self.rows.counts.verified_bytes += if self.rows.deep { summary.stored } else { 0 };
                 }
                 Err(_) => volume.bad += 1,
             }
@@ -160,40 +165,44 @@ impl BlobCheck<'_, '_> {
         copies: &[Copy<CopySummary>],
         queued: &mut Queued,
     ) {
-        let valid: Vec<(&CopySummary, usize)> =
-            copies.iter().filter_map(|copy| Some((copy.summary.as_ref().ok()?, copy.volume))).collect();
+        let valid: Vec<_> =
+            copies.iter().filter_map(|copy| Some((copy.summary.as_ref().ok()?, copy))).collect();
+        let files = files::valid_files(self.volumes, copies);
+        let code = files.strongest_code();
         self.rows.counts.blobs += 1;
-        *self.rows.counts.blobs_by_copies.entry(valid.len()).or_default() += 1;
+        *self.rows.counts.blobs_by_copies.entry(files.strength(code)).or_default() += 1;
         let repair = queued.repair.remove(&blob);
         let damaged = self.record_damaged(copies);
-        let Some(((first, volume), others)) = valid.split_first() else {
+        let Some(((first, file), others)) = valid.split_first().filter(|_| files.strength(code) > 0) else {
             let owner = self.rows.owner_name(blob);
             self.rows.findings.add(FindingKind::BlobLost, || format!("{blob} of {owner}"));
             return;
         };
-        let path = |volume: usize| files::path_of(&self.volumes[volume], blob);
-        for (other, other_volume) in others {
+        let path = |copy| files::path_of(self.volumes, copy);
+        for (other, other_file) in others {
             if (other.length, other.md5) != (first.length, first.md5) {
-                let paths = format!("{} and {}", path(*volume), path(*other_volume));
+                let paths = format!("{} and {}", path(*file), path(*other_file));
                 self.rows.findings.add(FindingKind::CopiesDiffer, || paths);
             }
         }
         self.rows.contents.subtract(blob, (first.length, first.md5), references.count);
         let has_owner = valid.iter().any(|(copy, _)| copy.written_for.is_some());
         if !has_owner {
-            self.rows.findings.add(FindingKind::OwnerUnreadable, || path(*volume));
+            self.rows.findings.add(FindingKind::OwnerUnreadable, || path(*file));
         }
         self.rows.counts.named_by_copies_alone += u64::from(has_owner && !references.include_first_owner);
-        let (existing, required) = (valid.len(), self.copies);
-        let copies = format!("{existing} of {required} copies");
+        let (existing, required) = (files.holders(code).len(), code.map_or(self.copies, ErasureCode::width));
+        let copies = format!("{existing} of {required} {}", if code.is_some() { "shards" } else { "copies" });
         if existing < required {
             let kind = if repair.is_some() { FindingKind::BlobShort } else { FindingKind::BlobShortUnknown };
             let owner = self.rows.owner_name(blob);
             self.rows.findings.add(kind, || format!("{blob} of {owner}: {copies}"));
         } else if repair.is_some() && damaged == 0 {
             self.rows.findings.add(FindingKind::RepairStale, || format!("{blob}: {copies}"));
-        } else if existing > required {
-            self.rows.findings.add(FindingKind::CopySurplus, || format!("{blob}: {copies}"));
+        } else if valid.len() > required {
+            self.rows.findings.add(FindingKind::CopySurplus, || {
+                format!("{blob}: {} files instead of {required}", valid.len())
+            });
         }
     }
 
@@ -208,14 +217,14 @@ impl BlobCheck<'_, '_> {
         for copy in copies {
             let volume = &self.volumes[copy.volume];
             self.rows.findings.add(FindingKind::Orphan, || {
-                let stat = volume.stat(blob).ok().flatten();
+                let stat = volume.stat_file(copy.name()).ok().flatten();
                 let modified = stat.map(|stat| stat.modified);
                 let created = copy.summary.as_ref().map(|summary| summary.created).ok();
                 let age = created.or(modified).map(|at| SystemClock.now().since(at).as_secs());
                 let age =
                     age.map_or_else(|| "age unknown".to_owned(), |age| format!("{} old", format_age(age)));
                 let bytes = stat.map_or(0, |stat| stat.length);
-                format!("{}: {age}, {bytes} bytes", files::path_of(volume, blob))
+                format!("{}: {age}, {bytes} bytes", files::path_of(self.volumes, copy))
             });
         }
     }
@@ -307,10 +316,11 @@ impl ReferenceSummary {
     }
 }
 
-/// Opens a copy. If `deep` is set, reads it completely.
-fn inspect(volume: &Volume, blob: BlobId, deep: bool, read: &dyn Fn(u64)) -> Result<CopySummary, Error> {
-    let part = volume.open_part(blob)?;
-    let owner = BlobOwner::decode(&part.owner()?);
+/// Opens a copy or a shard. If `deep` is set, reads it completely.
+fn inspect(volume: &Volume, name: PartName, deep: bool, read: &dyn Fn(u64)) -> Result<CopySummary, Error> {
+    let part = volume.open_file(name)?;
+    let tail = part.blob_tail()?;
+    let owner = BlobOwner::decode(tail.blob_owner());
     let footer = part.footer();
     if deep {
         let mut chunk = Vec::new();
@@ -324,7 +334,13 @@ fn inspect(volume: &Volume, blob: BlobId, deep: bool, read: &dyn Fn(u64)) -> Res
         }
     }
     let written_for = owner.map(|owner| (owner.bucket, owner.key, owner.part.map(|(upload, _)| upload)));
-    Ok(CopySummary { length: footer.length, md5: footer.md5, created: footer.created, written_for })
+    Ok(CopySummary {
+        length: tail.content_length(),
+        stored: footer.length,
+        md5: footer.md5,
+        created: footer.created,
+        written_for,
+    })
 }
 
 fn format_age(seconds: u64) -> String {

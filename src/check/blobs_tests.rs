@@ -16,7 +16,7 @@ fn merge(
     copies: &[(u8, usize)],
 ) -> Result<Vec<MergedBlob>, &'static str> {
     let references = references.iter().map(|reference| reference.map(|(id, owner)| (blob(id), owner)));
-    let copy = |&(id, volume): &(u8, usize)| Copy { blob: blob(id), volume, summary: Ok(()) };
+    let copy = |&(id, volume): &(u8, usize)| Copy { blob: blob(id), shard: None, volume, summary: Ok(()) };
     let copies: Vec<Copy<()>> = copies.iter().map(copy).collect();
     let mut blobs = MergedBlobs::new(references, &copies);
     let mut merged = Vec::new();

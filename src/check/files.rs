@@ -5,20 +5,38 @@
 use std::sync::Arc;
 
 use crate::base::BlobId;
+use crate::store::BlobFiles;
 use crate::volume::Error;
+use crate::volume::PartName;
+use crate::volume::ShardId;
 use crate::volume::Volume;
 
 /// Part files of one volume that are opened in parallel. A disk answers several small reads in the time of
 /// one.
 const READERS: usize = 4;
 
-/// A copy of a blob.
+/// A copy or a shard of a blob.
 pub(super) struct Copy<T> {
     pub(super) blob: BlobId,
+    /// `None` for a copy.
+    pub(super) shard: Option<ShardId>,
     /// Index of its volume.
     pub(super) volume: usize,
     /// Data from the part file, or the reason why the copy is not valid.
     pub(super) summary: Result<T, String>,
+}
+
+impl<T> Copy<T> {
+    /// Returns the name of the file.
+    pub(super) const fn name(&self) -> PartName {
+        PartName { blob: self.blob, shard: self.shard }
+    }
+}
+
+/// Returns the valid ones among the files of one blob.
+pub(super) fn valid_files<T>(volumes: &[Arc<Volume>], copies: &[Copy<T>]) -> BlobFiles {
+    let valid = copies.iter().filter(|copy| copy.summary.is_ok());
+    BlobFiles(valid.map(|copy| (volumes[copy.volume].id(), copy.name())).collect())
 }
 
 /// Part files of one directory on all volumes.
@@ -32,7 +50,7 @@ pub(super) struct Directory<T> {
 }
 
 /// Function that reads the required data of a part file.
-pub(super) type Inspect<'a, T> = &'a (dyn Fn(&Volume, BlobId) -> Result<T, Error> + Sync);
+pub(super) type Inspect<'a, T> = &'a (dyn Fn(&Volume, PartName) -> Result<T, Error> + Sync);
 
 /// Reads the part files of the directory `first`. With `one_by_one`, it reads them in the order of their
 /// names, which is faster if all blocks are read.
@@ -51,8 +69,8 @@ pub(super) fn read_directory<T: Send>(
         });
         let mut blobs = Vec::with_capacity(names.len());
         for name in names {
-            match name.parse::<BlobId>() {
-                Ok(blob) if blob.as_bytes()[0] == first && blob.to_string() == name => blobs.push(blob),
+            match PartName::parse(&name) {
+                Some(name) if name.blob.as_bytes()[0] == first => blobs.push(name),
                 _ => directory.unknown_files.push((number, format!("{first:02x}/{name}"))),
             }
         }
@@ -66,15 +84,15 @@ pub(super) fn read_directory<T: Send>(
 
 fn inspect_all<T: Send>(
     volumes: &[Arc<Volume>],
-    listed: &[Vec<BlobId>],
+    listed: &[Vec<PartName>],
     readers: usize,
     inspect: Inspect<'_, T>,
 ) -> Vec<Copy<T>> {
-    let read = |number: usize, blobs: &[BlobId]| -> Vec<Copy<T>> {
+    let read = |number: usize, blobs: &[PartName]| -> Vec<Copy<T>> {
         let volume = &volumes[number];
-        let copy = |blob: &BlobId| {
-            let summary = inspect(volume, *blob).map_err(|error| error.to_string());
-            Copy { blob: *blob, volume: number, summary }
+        let copy = |name: &PartName| {
+            let summary = inspect(volume, *name).map_err(|error| error.to_string());
+            Copy { blob: name.blob, shard: name.shard, volume: number, summary }
         };
         blobs.iter().map(copy).collect()
     };
@@ -90,8 +108,7 @@ fn inspect_all<T: Send>(
     })
 }
 
-/// Returns the path of a copy.
-pub(super) fn path_of(volume: &Volume, blob: BlobId) -> String {
-    let shard = format!("{:02x}", blob.as_bytes()[0]);
-    volume.root().join("blobs").join(shard).join(blob.to_string()).display().to_string()
+/// Returns the path of a part file.
+pub(super) fn path_of<T>(volumes: &[Arc<Volume>], copy: &Copy<T>) -> String {
+    volumes[copy.volume].path(copy.name()).display().to_string()
 }

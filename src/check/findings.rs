@@ -57,7 +57,7 @@ macro_rules! kinds {
 }
 
 kinds! {
-    BlobLost Loss "a referenced blob without a valid copy",
+    BlobLost Loss "a referenced blob without a valid copy or enough valid shards",
         "nothing: restore the object from a backup, or bring back a disk with a copy";
     BlobOther Loss "a blob whose content differs from its row",
         "nothing: reads of the object fail or end early; restore it from a backup";
@@ -89,9 +89,9 @@ kinds! {
         "it catches up when the server starts";
     ReplicaDiffers Degraded "a metadata replica with different rows at the same commit",
         "nothing: move its directory meta away, and the server rebuilds it";
-    BlobShort Degraded "a blob with too few valid copies that is queued for repair",
+    BlobShort Degraded "a blob with too few valid copies or shards that is queued for repair",
         "the repair job makes the missing copies";
-    BlobShortUnknown Degraded "a blob with too few valid copies that is not queued for repair",
+    BlobShortUnknown Degraded "a blob with too few valid copies or shards that is not queued for repair",
         "the next census or scrub finds it, and the repair job makes the missing copies";
     CopyBad Degraded "a damaged or unreadable copy",
         "the next scrub or read finds it, and the repair job replaces it from a valid copy";

@@ -96,10 +96,14 @@ fn has_content(bytes: &ReferencedBytes, body: &[u8]) -> bool {
 /// Returns how the first valid copy of a blob differs from its row. Returns `None` if they agree, or if no
 /// copy is valid, which is already reported.
 fn content_difference(volumes: &[Arc<Volume>], bytes: &ReferencedBytes) -> Option<String> {
-    let copy = volumes.iter().find_map(|volume| volume.open_part(bytes.id).ok())?;
-    let footer = copy.footer();
-    if footer.length != bytes.size {
-        return Some(format!("it has {} bytes instead of {}", footer.length, bytes.size));
+    let open = |volume: &Arc<Volume>| {
+        let of_shard = || volume.open_file(*volume.files_of(bytes.id).ok()?.first()?).ok();
+        volume.open_part(bytes.id).ok().or_else(of_shard)?.blob_tail().ok()
+    };
+    let tail = volumes.iter().find_map(open)?;
+    let (footer, length) = (tail.footer(), tail.content_length());
+    if length != bytes.size {
+        return Some(format!("it has {length} bytes instead of {}", bytes.size));
     }
     (Some(footer.md5) != bytes.md5).then(|| "its MD5 differs from the one in the row".to_owned())
 }

@@ -34,6 +34,7 @@ use crate::meta::records::Account;
 use crate::meta::records::AccountName;
 use crate::meta::records::AccountPublicAccess;
 use crate::meta::records::AwaitedId;
+use crate::meta::records::BlobLocation;
 use crate::meta::records::Bucket;
 use crate::meta::records::CredentialState;
 use crate::meta::records::Empty;
@@ -59,6 +60,7 @@ use crate::meta::records::Upload;
 use crate::meta::records::Usage;
 use crate::meta::records::UsageHistory;
 use crate::meta::records::User;
+use crate::meta::records::VolumeLabels;
 use crate::s3::name::ObjectKey;
 
 /// Results of the check of one metadata replica.
@@ -327,6 +329,8 @@ impl<'a> RowCheck<'a> {
             Some("imported") => drop(self.decode::<ImportOrigin>(row)),
             Some("external") => drop(self.decode::<ExternalUser>(row)),
             Some("principals") => drop(self.decode::<PrincipalIds>(row)),
+            Some("location") => drop(self.decode::<BlobLocation>(row)),
+            Some("volume-labels") => drop(self.decode::<VolumeLabels>(row)),
             Some("awaited") => drop(self.decode::<AwaitedId>(row)),
             Some("charge") => {
                 let bytes = self.decode::<QuotaCharge>(row).map_or(0, |charge| charge.bytes);

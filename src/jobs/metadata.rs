@@ -1,4 +1,4 @@
-//! Keeps a metadata replica on each of up to three volumes: adds replicas when volumes are added, and
+//! Keeps a metadata replica on each of up to five volumes: adds replicas when volumes are added, and
 //! replaces those on volumes that drain, are removed, or are absent for a long time.
 
 use std::sync::Arc;

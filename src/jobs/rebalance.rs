@@ -1,5 +1,6 @@
 //! Rebalance: counts all copies of all blobs (a census), enqueues missing copies for repair, and moves copies
-//! that are on the wrong volume. No copy belongs on a volume that drains, so the same job empties it.
+//! that are on the wrong volume. No copy belongs on a volume that drains, so the same job empties it. It also gives a new
+//! volume its share of the files.
 //!
 //! A census runs after a start, after volumes are added, removed or come back, and once a day. The job has no
 //! saved state: after a restart it starts with a new census.
@@ -17,6 +18,7 @@ use super::worker::Job;
 use super::worker::Step;
 use super::worker::StepFuture;
 use crate::base::BlobId;
+use crate::meta::records::BlobLocation;
 use crate::store::Census;
 use crate::store::Error;
 use crate::store::Placement;
@@ -58,8 +60,17 @@ pub struct RebalanceJob {
 
 enum Phase {
     Resting,
-    Counting { census: Box<Census>, shard: u16 },
-    Moving { census: Box<Census>, shard: u16, waiting: Vec<BlobId>, moved: u64, unmoved: u64 },
+    Counting {
+        census: Box<Census>,
+        shard: u16,
+    },
+    Moving {
+        census: Box<Census>,
+        shard: u16,
+        waiting: Vec<(BlobId, Option<BlobLocation>)>,
+        moved: u64,
+        unmoved: u64,
+    },
 }
 
 impl RebalanceJob {
@@ -78,6 +89,9 @@ impl RebalanceJob {
     async fn advance(&mut self, control: &JobControl) -> Result<Step, Error> {
         if control.take_request() {
             self.phase = Phase::Resting;
+            self.last_placement = None;
+        }
+        if matches!(self.phase, Phase::Resting) && self.store.maintenance().take_census_request() {
             self.last_placement = None;
         }
         if self.is_outdated() || (matches!(self.phase, Phase::Resting) && self.is_due(control)) {
@@ -141,18 +155,19 @@ impl RebalanceJob {
                 "found blobs with too few copies and added them to the repair queue"
             );
         }
-        if census.misplaced() == 0 {
+        let mut next = Box::new(self.store.maintenance().begin_census());
+        let total_items = census.misplaced() + next.balance_after(&census);
+        if total_items == 0 {
             return Ok(Step::Idle);
         }
         tracing::info!(
-            copies = census.misplaced(),
+            copies = total_items,
             bytes = census.misplaced_bytes(),
             "moving copies to the volumes where they belong"
         );
-        let (total_bytes, total_items) = (census.misplaced_bytes(), census.misplaced());
+        let total_bytes = census.misplaced_bytes();
         control.begin(Progress { total_bytes, total_items, ..Progress::default() });
-        let census = Box::new(self.store.maintenance().begin_census());
-        self.phase = Phase::Moving { census, shard: 0, waiting: Vec::new(), moved: 0, unmoved: 0 };
+        self.phase = Phase::Moving { census: next, shard: 0, waiting: Vec::new(), moved: 0, unmoved: 0 };
         Ok(Step::Busy)
     }
 
@@ -177,17 +192,19 @@ impl RebalanceJob {
                 }
                 return Ok(Step::Idle);
             }
-            *waiting = self.store.maintenance().census_shard(census, *shard as u8).await?;
+            let misplaced = self.store.maintenance().census_shard(census, *shard as u8).await?;
+            waiting.extend(misplaced.into_iter().map(|blob| (blob, None)));
+            waiting.extend(census.take_moves().into_iter().map(|(blob, target)| (blob, Some(target))));
             *shard += 1;
             return Ok(Step::Busy);
         }
-        let batch: Vec<BlobId> = waiting[waiting.len().saturating_sub(BATCH)..].to_vec();
+        let batch = waiting[waiting.len().saturating_sub(BATCH)..].to_vec();
         let store = Arc::clone(&self.store);
-        let repair = |blob: BlobId| {
+        let repair = |(blob, target): (BlobId, Option<BlobLocation>)| {
             let store = &store;
-            async move { store.maintenance().repair_blob(blob, control).await }
+            async move { store.maintenance().move_blob(blob, target.as_ref(), control).await }
         };
-        let mut moving = stream::iter(batch.iter().copied().map(repair)).buffer_unordered(PARALLEL);
+        let mut moving = stream::iter(batch.iter().cloned().map(repair)).buffer_unordered(PARALLEL);
         while let Some(repaired) = moving.next().await {
             let repaired = repaired?;
             control.advance(repaired.bytes, repaired.removed as u64);

@@ -372,6 +372,8 @@ impl JobStateWriter {
         // Jobs that drain a queue have an empty cursor, so they do not write a row each time the queue is
         // empty.
         let due = due || (rests && saved.cursor != row.cursor);
+        // A pass that an operator has started must survive a crash.
+        let due = due || (control.is_urgent() && saved.cursor.is_empty());
         if !due || *saved == row {
             return;
         }

@@ -24,6 +24,7 @@ use crate::jobs::ReadProtectionJob;
 use crate::jobs::RebalanceJob;
 use crate::jobs::RecheckJob;
 use crate::jobs::ReclaimJob;
+use crate::jobs::RecodeJob;
 use crate::jobs::RepairJob;
 use crate::jobs::ScrubJob;
 use crate::jobs::UsageHistoryJob;
@@ -84,6 +85,7 @@ pub(super) fn start(
                 Box::new(RepairJob::new(Arc::clone(&store_for_jobs))),
                 Box::new(RebalanceJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock))),
                 Box::new(ScrubJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock), scrub_interval)),
+                Box::new(RecodeJob::new(Arc::clone(&store_for_jobs))),
                 Box::new(MigrationJob::new(Arc::clone(&store_for_jobs))),
                 Box::new(ArchiveJob::new(store_for_jobs, clock)),
             ]),

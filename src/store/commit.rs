@@ -202,6 +202,7 @@ impl Store {
         let _activity = self.client_activity.enter();
         self.check_in_time(&mut transaction).await?;
         let quota = transaction.expected(|expect| matches!(expect, Expect::Quota(..)));
+        staged_blobs.blobs.iter().for_each(|blob| blob.add_rows(self, &mut transaction));
         let reservations = staged_blobs.redeem(&mut transaction);
         failpoint!("store::commit::before_submit");
         match self.metadata.commit(transaction, std::mem::take(staged_blobs)).await? {

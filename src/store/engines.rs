@@ -20,8 +20,11 @@ use super::shared_commit;
 use super::volumes::local;
 use super::volumes::local::LocalMetadata;
 use super::volumes::local::LocalPartFiles;
+use super::volumes::local::Written;
 use crate::base::BlobId;
 use crate::base::BucketId;
+use crate::base::ErasureCode;
+use crate::base::VolumeClass;
 use crate::meta::ListPage;
 use crate::meta::ListQuery;
 use crate::meta::ListVersionsQuery;
@@ -35,6 +38,7 @@ use crate::meta::VersionPage;
 use crate::meta::records::Record;
 use crate::meta::records::Usage;
 use crate::sys::trace;
+use crate::volume::PartTail;
 use crate::volume::Tail;
 
 /// Result of a commit.
@@ -67,6 +71,37 @@ pub(super) enum PartEngine {
     Remote(RemotePartFiles),
 }
 
+/// Properties of a blob that are known before it is written. They determine its volumes and its code.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct NewBlob {
+    /// Length before compression.
+    pub(super) content_length: Option<u64>,
+    pub(super) stored: StoredLength,
+    /// Class of the volumes; `None` for any.
+    pub(super) class: Option<VolumeClass>,
+}
+
+/// Length of the payload of a new blob.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum StoredLength {
+    /// As long as the content. Space is preallocated.
+    Same,
+    /// An estimate.
+    About(u64),
+    Unknown,
+}
+
+impl NewBlob {
+    /// Returns the probable length of the payload.
+    pub(super) const fn expected_length(&self) -> Option<u64> {
+        match self.stored {
+            StoredLength::Same => self.content_length,
+            StoredLength::About(length) => Some(length),
+            StoredLength::Unknown => None,
+        }
+    }
+}
+
 /// Writer of a blob. If it is dropped before [`Sink::finish`], the blob is incomplete and never read.
 pub(super) enum Sink {
     Local(local::Sink),
@@ -82,7 +117,7 @@ pub(super) enum Writes {
 
 /// Reader of a blob.
 pub(super) enum OpenPart {
-    Local(local::OpenPart),
+    Local(local::OpenBlob),
     Remote(RemotePart),
 }
 
@@ -262,18 +297,30 @@ impl MetadataEngine {
 }
 
 impl PartEngine {
-    /// Creates a blob of about `length` bytes.
+    /// Creates a blob of about `length` bytes, on the fastest volumes.
     pub(super) async fn create(&self, blob: BlobId, length: Option<u64>) -> Result<Sink, Error> {
+        let new =
+            NewBlob { content_length: length, stored: StoredLength::Same, class: Some(VolumeClass::Ssd) };
+        self.create_with(blob, new).await
+    }
+
+    /// Creates a blob.
+    pub(super) async fn create_with(&self, blob: BlobId, new: NewBlob) -> Result<Sink, Error> {
         match self {
-            Self::Local(local) => local.create(blob, length).await.map(Sink::Local),
-            Self::Remote(remote) => Ok(Sink::Remote(remote.create(blob, length))),
+            Self::Local(local) => local.create(blob, new).await.map(Sink::Local),
+            Self::Remote(remote) => Ok(Sink::Remote(remote.create(blob, new.expected_length()))),
         }
     }
 
     /// Opens a blob for verified reads. Returns `None` if no copy exists.
     pub(super) async fn open(&self, blob: BlobId) -> Result<Option<OpenPart>, Error> {
+        self.open_at(blob, 0).await
+    }
+
+    /// The same for a read that begins at `offset`. Only the shard with this byte is opened.
+    pub(super) async fn open_at(&self, blob: BlobId, offset: u64) -> Result<Option<OpenPart>, Error> {
         match self {
-            Self::Local(local) => Ok(local.open(blob).await?.map(OpenPart::Local)),
+            Self::Local(local) => Ok(local.open(blob, offset).await?.map(OpenPart::Local)),
             Self::Remote(remote) => Ok(Box::pin(remote.open(blob)).await?.map(OpenPart::Remote)),
         }
     }
@@ -281,7 +328,7 @@ impl PartEngine {
     /// Reads and verifies a range.
     pub(super) async fn read(&self, part: &mut OpenPart, range: Range<u64>) -> Result<Bytes, Error> {
         match (self, part) {
-            (Self::Local(_), OpenPart::Local(part)) => part.read(range).await,
+            (Self::Local(local), OpenPart::Local(part)) => local.read(part, range).await,
             (_, OpenPart::Remote(part)) => Box::pin(part.read(range)).await,
             (Self::Remote(_), OpenPart::Local(_)) => Err(other_engine()),
         }
@@ -307,9 +354,9 @@ impl PartEngine {
 
     /// Deletes a blob that no row has ever referenced, in the background. If this fails, the blob is deleted
     /// later.
-    pub(super) fn remove_later(&self, blob: BlobId) {
+    pub(super) fn remove_later(&self, blob: BlobId, code: Option<ErasureCode>) {
         match self {
-            Self::Local(local) => local.remove_later(blob),
+            Self::Local(local) => local.remove_later(blob, code),
             Self::Remote(remote) => remote.remove_later(blob),
         }
     }
@@ -349,6 +396,14 @@ impl Sink {
         }
     }
 
+    /// Returns the code of the shards, or `None` if the blob has none.
+    pub(super) fn code(&self) -> Option<ErasureCode> {
+        match self {
+            Self::Local(local) => local.code(),
+            Self::Remote(_) => None,
+        }
+    }
+
     /// Starts writing a buffer at `offset`.
     pub(super) fn write(&mut self, buffer: SharedBuffer, offset: u64) -> Writes {
         match self {
@@ -385,11 +440,11 @@ impl Sink {
         }
     }
 
-    /// Writes the tail and makes the blob durable. Returns the number of missing copies.
-    pub(super) async fn finish(self, tail: Tail) -> Result<usize, Error> {
+    /// Writes the tail and makes the blob durable.
+    pub(super) async fn finish(self, tail: Tail) -> Result<Written, Error> {
         match self {
             Self::Local(local) => local.finish(tail).await,
-            Self::Remote(remote) => Box::pin(remote.finish(tail)).await,
+            Self::Remote(remote) => Box::pin(remote.finish(tail)).await.map(|_| Written::default()),
         }
     }
 }
@@ -398,7 +453,7 @@ impl OpenPart {
     /// Stores the blocks in `cache` that volumes are slow to read.
     pub(super) fn cache_slow_reads(&mut self, cache: &Arc<ReadCache>) {
         if let Self::Local(local) = self {
-            local.cache = Some(Arc::clone(cache));
+            local.cache_slow_reads(cache);
         }
     }
 
@@ -424,6 +479,14 @@ impl OpenPart {
         match self {
             Self::Local(local) => local.length(),
             Self::Remote(remote) => Some(remote.length()),
+        }
+    }
+
+    /// Returns the tail of a compressed blob on the volumes.
+    pub(super) fn compressed_tail(&self) -> Option<Arc<PartTail>> {
+        match self {
+            Self::Local(local) => local.compressed_tail(),
+            Self::Remote(_) => None,
         }
     }
 

@@ -34,6 +34,7 @@ mod late_write;
 pub mod migration;
 mod objects;
 mod remote;
+mod rules;
 mod servers;
 mod shared_commit;
 mod shared_mode;
@@ -95,9 +96,14 @@ pub use crate::meta::VersionPage;
 pub use crate::meta::keys::identity as identity_keys;
 pub use crate::meta::records;
 
+pub(crate) use crate::base::VolumeClass;
+pub(crate) use crate::base::VolumeLabel;
+pub(crate) use crate::base::VolumeRole;
 pub(crate) use crate::meta::ReplicaStatus;
 pub(crate) use crate::meta::Role;
 pub(crate) use crate::volume::VOTERS_MAX;
+pub(crate) use crate::volume::capacity;
+pub(crate) use crate::volume::voters_for;
 pub use archive::ArchiveQueue;
 pub use archive::ArchiveTier;
 pub use archive::DueArchiveTask;
@@ -113,6 +119,7 @@ pub use blobs::digest::Digests;
 pub use blobs::encryption::Cipher;
 pub use blobs::md5::of_many as md5_of_many;
 pub(crate) use blobs::part_scrub::PartVerdict;
+pub(crate) use blobs::protection::Protection;
 pub use blobs::read::ObjectReader;
 pub use blobs::read::OpenError;
 pub use blobs::redundancy::Redundancy;
@@ -194,9 +201,13 @@ pub use usage_history::CountedUsage;
 pub use usage_history::UsageHistoryTable;
 pub use usage_history::UsageOf;
 pub use volumes::Volumes;
+pub(crate) use volumes::local::BlobFiles;
+pub(crate) use volumes::local::RecodeOutcome;
 pub use volumes::membership::DiscoveredVolumes;
+pub(crate) use volumes::membership::LabelError;
 pub use volumes::membership::METADATA;
 pub use volumes::membership::MembershipError;
+pub(crate) use volumes::membership::PoolStatus;
 pub use volumes::membership::PrivateFile;
 pub use volumes::membership::VolumeHealth;
 pub use volumes::membership::VolumeState;
@@ -265,6 +276,12 @@ pub struct Store {
     clock: Arc<dyn Clock>,
     entropy: Arc<dyn Entropy>,
     settings: Settings,
+    /// `true` if buckets without a setting of their own compress new bodies.
+    compresses_by_default: bool,
+    /// Storage classes whose objects belong on hard disks.
+    hdd_classes: Vec<String>,
+    /// `true` if a job has changed so many files that the census must count them again.
+    needs_census: AtomicBool,
     archive: Option<ArchiveTier>,
     /// Connection for downloads from the archive, from the first one on.
     archive_opener: Mutex<Option<Arc<remote::PartOpener>>>,
@@ -361,12 +378,14 @@ impl Store {
         check_deployment(&meta, &discovered)?;
         let upload_buffers = Arc::new(UploadBuffers::new(settings.upload_memory_bytes));
         let (buffers, metrics) = (Arc::clone(&upload_buffers), Arc::clone(&machine.metrics));
-        let local_volumes = Arc::new(LocalPartFiles::new(&discovered, &settings, buffers, metrics)?);
-        let storage = (Arc::clone(&local_volumes), Arc::clone(&meta));
+        let metadata = LocalMetadata::new(Arc::clone(&meta), settings.threads);
+        let local_volumes =
+            LocalPartFiles::new(&discovered, &settings, Some(metadata.clone()), buffers, metrics)?;
+        let local_volumes = Arc::new(local_volumes);
         let membership_service =
-            MembershipService::start(discovered, storage, machine.clone(), settings.replicas)?;
+            MembershipService::start(discovered, (Arc::clone(&local_volumes), meta), machine.clone())?;
         let engines = Engines {
-            metadata: MetadataEngine::Local(LocalMetadata::new(meta, settings.threads)),
+            metadata: MetadataEngine::Local(metadata),
             parts: PartEngine::Local(Arc::clone(&local_volumes)),
             local_volumes,
             upload_buffers,
@@ -397,7 +416,7 @@ impl Store {
         let engines = Engines {
             metadata: MetadataEngine::Shared(metadata),
             parts: PartEngine::Remote(RemotePartFiles::new(parts, Arc::clone(&metrics), &settings)?),
-            local_volumes: Arc::new(LocalPartFiles::new(&no_volumes, &settings, buffers, metrics)?),
+            local_volumes: Arc::new(LocalPartFiles::new(&no_volumes, &settings, None, buffers, metrics)?),
             upload_buffers,
             membership_service: None,
             shared_mode: Some(SharedMode::new(server, reclaim_delay)),
@@ -443,6 +462,9 @@ impl Store {
             clock,
             entropy,
             settings,
+            compresses_by_default: false,
+            hdd_classes: Vec::new(),
+            needs_census: AtomicBool::new(false),
             archive: None,
             archive_opener: Mutex::default(),
             broken_reads: Arc::default(),

@@ -20,7 +20,6 @@ use super::Staged;
 use super::Store;
 use super::UpdateError;
 use super::blobs::stage::StagedBody;
-use super::blobs::uncommitted_blobs::BlobGuard;
 use super::buckets::Bucket;
 use super::commit::CommitOutcome;
 use super::commit::StagedBlobs;
@@ -157,7 +156,6 @@ impl<'a> UploadTable<'a> {
         let modified = self.store.clock.now();
         let checksum = Some(digests.checksum);
         let mut part = Part { number, size, md5: digests.md5, modified, checksum, body, is_encrypted: false };
-        let degraded = guard.as_ref().and_then(BlobGuard::degraded);
         let mut staged_blobs = StagedBlobs::new(guard);
         let row = keys::part(id, number);
         // All parts of an upload change its charge.
@@ -186,9 +184,6 @@ impl<'a> UploadTable<'a> {
             }
             if let Some((blob, bytes)) = &inline {
                 transaction.put_inline(*blob, bytes);
-            }
-            if let Some((blob, missing)) = degraded {
-                self.store.outbox().enqueue_repair(&mut transaction, blob, missing);
             }
             transaction.put(row.clone(), &part);
             match self.store.commit_with_blobs(transaction, &mut staged_blobs).await? {
@@ -349,7 +344,7 @@ impl<'a> UploadTable<'a> {
         };
         let object =
             self.store.objects().object_record(new, (size, completion.etag), completion.checksum, layout);
-        PendingObject { object, parts: completion.parts, inline, degraded: Vec::new(), cause: cause.clone() }
+        PendingObject { object, parts: completion.parts, inline, cause: cause.clone() }
     }
 
     /// Deletes the part rows. The blobs of the chosen parts lose the reference of the part; the object

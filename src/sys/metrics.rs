@@ -48,6 +48,12 @@ pub struct Metrics {
     pub repaired_blobs: IntCounter,
     /// Bytes of these new copies.
     pub repaired_bytes: IntCounter,
+    /// Bytes of data shards that were calculated from other shards.
+    pub(crate) decoded_bytes: IntCounter,
+    /// Blobs that the recode job has converted.
+    pub(crate) recoded_blobs: IntCounter,
+    /// Payload bytes of these blobs.
+    pub(crate) recoded_bytes: IntCounter,
     blobs: IntGaugeVec,
     repair_queue: IntGaugeVec,
     /// Blobs without a good copy on any available volume.
@@ -323,6 +329,12 @@ impl Metrics {
             )?,
             repaired_blobs: counter("holdall_repaired_blobs_total", "Blobs that got a new copy")?,
             repaired_bytes: counter("holdall_repaired_bytes_total", "Bytes of new copies")?,
+            decoded_bytes: counter(
+                "holdall_decoded_bytes_total",
+                "Bytes of data that were calculated from parity",
+            )?,
+            recoded_blobs: counter("holdall_recoded_blobs_total", "Blobs that were recoded")?,
+            recoded_bytes: counter("holdall_recoded_bytes_total", "Payload bytes of recoded blobs")?,
             blobs: gauges(
                 "holdall_blobs",
                 "Blobs by their number of copies on available volumes",

@@ -7,6 +7,8 @@
 //!   owner              owner section; opaque in this module
 //!   footer, 80 bytes   see below; its last four bytes are its checksum
 //! ```
+//!
+//! A shard is a part file too. Its owner section is its code, and then everything after the payload of the whole blob.
 
 use bytes::Bytes;
 
@@ -14,19 +16,22 @@ use crate::base::BlobId;
 use crate::base::Md5Digest;
 use crate::base::Timestamp;
 
+use super::PartTail;
+use super::ShardId;
 use super::buffer::AlignedBuffer;
+use super::frames::FRAMES_MARK;
 
 /// Payload bytes per checksum. This is small enough for efficient range reads, and large enough for a small
 /// table.
 pub const BLOCK_BYTES: usize = 64 << 10;
 
 const MAGIC: &[u8; 8] = b"HOLDPART";
-/// Newest format that this release reads and writes.
-const FORMAT: u16 = 1;
+/// Newest format that this release reads and writes. Copies without compression keep format 1.
+const FORMAT: u16 = 2;
 
 const AT_MAGIC: usize = 0;
 const AT_FORMAT: usize = AT_MAGIC + 8;
-/// Zero: a complete copy. Other numbers are reserved for shards of erasure-coded blobs.
+/// Zero for a complete copy, one for a shard.
 const AT_SCHEME: usize = AT_FORMAT + 2;
 const AT_SHARD: usize = AT_SCHEME + 1;
 const AT_BLOCK_BYTES: usize = AT_SHARD + 1;
@@ -60,6 +65,17 @@ pub struct Footer {
     pub created: Timestamp,
 }
 
+/// Meaning of the payload of a part file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum PayloadKind {
+    /// The complete blob.
+    Plain,
+    /// The complete blob, in compressed frames.
+    Compressed,
+    /// The shard with this index.
+    Shard(u8),
+}
+
 /// Reason why bytes are not a valid footer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum FooterError {
@@ -78,11 +94,17 @@ impl Footer {
         self.length + self.table_bytes() + self.owner_length as u64 + FOOTER_BYTES as u64
     }
 
-    pub(super) fn encode(&self) -> [u8; FOOTER_BYTES] {
+    pub(super) fn encode(&self, kind: PayloadKind) -> [u8; FOOTER_BYTES] {
+        let (format, scheme) = match kind {
+            PayloadKind::Plain => (1, [0, 0]),
+            PayloadKind::Compressed => (FORMAT, [0, 0]),
+            PayloadKind::Shard(index) => (FORMAT, [1, index]),
+        };
         let mut bytes = [0; FOOTER_BYTES];
         let mut put = |at: usize, value: &[u8]| bytes[at..at + value.len()].copy_from_slice(value);
         put(AT_MAGIC, MAGIC);
-        put(AT_FORMAT, &FORMAT.to_le_bytes());
+        put(AT_FORMAT, &format.to_le_bytes());
+        put(AT_SCHEME, &scheme);
         put(AT_BLOCK_BYTES, &(BLOCK_BYTES as u32).to_le_bytes());
         put(AT_ID, self.id.as_bytes());
         put(AT_LENGTH, &self.length.to_le_bytes());
@@ -95,7 +117,7 @@ impl Footer {
         bytes
     }
 
-    pub(super) fn decode(bytes: &[u8; FOOTER_BYTES]) -> Result<Self, FooterError> {
+    pub(super) fn decode(bytes: &[u8; FOOTER_BYTES]) -> Result<(Self, PayloadKind), FooterError> {
         if &bytes[AT_MAGIC..AT_FORMAT] != MAGIC {
             return Err(FooterError::Corrupt("the file has no footer"));
         }
@@ -103,18 +125,21 @@ impl Footer {
             return Err(FooterError::Corrupt("the footer's checksum is wrong"));
         }
         let format = u16::from_le_bytes([bytes[AT_FORMAT], bytes[AT_FORMAT + 1]]);
-        let known = bytes[AT_SCHEME] == 0 && u32_at(bytes, AT_BLOCK_BYTES) as usize == BLOCK_BYTES;
-        if format > FORMAT || !known {
-            return Err(FooterError::Newer(format));
-        }
-        Ok(Self {
+        let kind = match (format, bytes[AT_SCHEME], u32_at(bytes, AT_BLOCK_BYTES) as usize) {
+            (..FORMAT, 0, BLOCK_BYTES) => PayloadKind::Plain,
+            (FORMAT, 0, BLOCK_BYTES) => PayloadKind::Compressed,
+            (FORMAT, 1, BLOCK_BYTES) => PayloadKind::Shard(bytes[AT_SHARD]),
+            _ => return Err(FooterError::Newer(format)),
+        };
+        let footer = Self {
             id: BlobId::from_bytes(array_at(bytes, AT_ID)),
             length: u64::from_le_bytes(array_at(bytes, AT_LENGTH)),
             owner_length: u32_at(bytes, AT_OWNER_LENGTH),
             table_crc: u32_at(bytes, AT_TABLE_CRC),
             md5: array_at(bytes, AT_MD5),
             created: Timestamp::from_millis(u64::from_le_bytes(array_at(bytes, AT_CREATED))),
-        })
+        };
+        Ok((footer, kind))
     }
 }
 
@@ -192,17 +217,42 @@ impl Tail {
         md5: Md5Digest,
         owner: &[u8],
     ) -> Self {
-        let table = sums.finish();
+        let is_compressed = owner.first() == Some(&FRAMES_MARK);
+        let kind = if is_compressed { PayloadKind::Compressed } else { PayloadKind::Plain };
+        let footer = Footer { id, length, owner_length: 0, table_crc: 0, md5, created };
+        Self::assemble(footer, kind, &[rest], &sums.finish(), owner)
+    }
+
+    /// Creates the tail of a shard of the blob with the tail `whole`. `rest` is the end of the shard's payload, in pieces.
+    /// Without `sums`, the shard must be a data shard, whose checksums are those of the blob.
+    pub(crate) fn of_shard(
+        shard: ShardId,
+        whole: &PartTail,
+        rest: &[&[u8]],
+        sums: Option<BlockSums>,
+    ) -> Self {
+        let (code, index) = (shard.code, usize::from(shard.index));
+        let length = code.shard_length(index, whole.footer().length);
+        let sum = |offset| whole.block_sum(code.payload_offset(index, offset));
+        let of_blob = || (0..length).step_by(BLOCK_BYTES).flat_map(sum).copied().collect();
+        let table = sums.map_or_else(of_blob, BlockSums::finish);
+        let owner = [&[code.data, code.parity, code.cell_blocks], &whole.bytes()[..]].concat();
+        let footer = Footer { length, ..whole.footer().clone() };
+        Self::assemble(footer, PayloadKind::Shard(shard.index), rest, &table, &owner)
+    }
+
+    /// Joins the sections, and writes their lengths and their checksum into the footer.
+    fn assemble(footer: Footer, kind: PayloadKind, rest: &[&[u8]], table: &[u8], owner: &[u8]) -> Self {
         let mut crc = crc32fast::Hasher::new();
-        crc.update(&table);
+        crc.update(table);
         crc.update(owner);
-        let owner_length = owner.len() as u32;
-        let footer = Footer { id, length, owner_length, table_crc: crc.finalize(), md5, created };
-        let mut buffer = AlignedBuffer::with_capacity(rest.len() + table.len() + owner.len() + FOOTER_BYTES);
-        for piece in [rest, &table, owner, &footer.encode()] {
+        let footer = Footer { owner_length: owner.len() as u32, table_crc: crc.finalize(), ..footer };
+        let rest_bytes: usize = rest.iter().map(|piece| piece.len()).sum();
+        let mut buffer = AlignedBuffer::with_capacity(rest_bytes + table.len() + owner.len() + FOOTER_BYTES);
+        for piece in rest.iter().copied().chain([table, owner, &footer.encode(kind)]) {
             buffer.fill_from(piece);
         }
-        Self { offset: length - rest.len() as u64, buffer, footer }
+        Self { offset: footer.length - rest_bytes as u64, buffer, footer }
     }
 
     /// Returns the rest of the payload, and everything after the payload.

@@ -13,12 +13,17 @@
 //! volume.
 
 mod buffer;
+pub(crate) mod capacity;
 mod copies;
+mod encoder;
+mod erasure;
 mod error;
 mod flushes;
 mod format;
+mod frames;
 mod health;
 mod identity;
+mod name;
 mod part_reader;
 mod part_tail;
 mod part_writer;
@@ -52,6 +57,10 @@ use flushes::SlowFlushes;
 pub use buffer::AlignedBuffer;
 pub use buffer::BUFFER_BYTES;
 pub use buffer::BufferPool;
+pub(crate) use encoder::ShardEncoder;
+pub(crate) use encoder::ShardWrite;
+pub(crate) use erasure::CELL_BLOCKS_MAX;
+pub(crate) use erasure::PARITY_SHARDS_MAX;
 pub use error::Error;
 pub use error::VolumeErrorKind;
 pub use format::BLOCK_BYTES;
@@ -59,23 +68,31 @@ pub use format::BlockSums;
 pub use format::FOOTER_BYTES;
 pub use format::Footer;
 pub use format::Tail;
+pub(crate) use frames::FRAME_BYTES;
+pub(crate) use frames::Frame;
+pub(crate) use frames::Frames;
+pub(crate) use frames::frames_section;
 pub use health::CircuitState;
 pub use health::DiskOperation;
 pub use health::Health;
 pub use health::PROBE_AFTER;
 pub use identity::VolumeIdentity;
 pub use identity::is_foreign;
+pub(crate) use name::PartName;
+pub(crate) use name::ShardId;
 pub use part_reader::PartReader;
 pub use part_tail::PartTail;
 pub use part_writer::PartWriter;
 pub use placement::Ring;
 pub use placement::Weight;
+pub(crate) use placement::order_by_free_space;
 pub use probe::Probe;
 pub use quarantine::Quarantined;
 pub use roster::Roster;
 pub use roster::RosterMember;
 pub use roster::VOTERS_MAX;
 pub use roster::VolumeState;
+pub(crate) use roster::voters_for;
 pub use space::has_free_space;
 pub(crate) use space::reserve_bytes;
 
@@ -83,8 +100,8 @@ pub(crate) use space::reserve_bytes;
 /// read.
 const UNCACHED_FROM_BYTES: u64 = 1 << 20;
 
-/// Ids of the part files that are being written.
-type Writing = Arc<Mutex<HashSet<BlobId>>>;
+/// Names of the part files that are being written.
+type Writing = Arc<Mutex<HashSet<PartName>>>;
 
 /// A volume: a directory on a disk of its own.
 pub struct Volume {
@@ -207,21 +224,28 @@ impl Volume {
     /// Creates a part file of `length_hint` bytes, if the length is known. Fails if less than the reserve
     /// would stay free.
     pub fn create(&self, id: BlobId, length_hint: Option<u64>) -> Result<PartWriter, Error> {
-        let path = self.path(id);
+        self.create_file(id.into(), length_hint)
+    }
+
+    /// The same for a copy or a shard.
+    pub(crate) fn create_file(&self, name: PartName, length_hint: Option<u64>) -> Result<PartWriter, Error> {
+        let path = self.path(name);
         self.check_free_space(&path, length_hint.unwrap_or(UNCACHED_FROM_BYTES))?;
-        let new = self.new_file(length_hint);
-        // Another writer has the id. Its entry in `writing` must stay.
-        if !self.writing.lock().insert(id) {
+        // Shards are short, but their blobs are long.
+        let blob_length = length_hint.map(|length| length * name.code().map_or(1, |code| code.data.into()));
+        let new = NewFile { reserve_bytes: length_hint.unwrap_or(0), ..self.new_file(blob_length) };
+        // Another writer has the name. Its entry in `writing` must stay.
+        if !self.writing.lock().insert(name) {
             return Err(Error::io("create", &path, std::io::ErrorKind::AlreadyExists.into()));
         }
         match self.disk.create(&path, new) {
             Ok(file) => {
                 let writing =
                     (Arc::clone(&self.writing), Arc::clone(&self.has_slow_syncs), length_hint.is_none());
-                Ok(PartWriter::new(Arc::clone(&self.disk), file, id, path, writing, self.slow_flushes()))
+                Ok(PartWriter::new(Arc::clone(&self.disk), file, name, path, writing, self.slow_flushes()))
             }
             Err(error) => {
-                self.writing.lock().remove(&id);
+                self.writing.lock().remove(&name);
                 // The directories for part files exist on every volume, so the whole volume is missing.
                 match error.kind() == std::io::ErrorKind::NotFound {
                     true => Err(Error::new("create", &path, VolumeErrorKind::Missing)),
@@ -241,7 +265,12 @@ impl Volume {
 
     /// Opens a part file and checks its id, length and format.
     pub fn open_part(&self, id: BlobId) -> Result<PartReader, Error> {
-        let opened = PartReader::open(self.disk.as_ref(), self.path(id), id);
+        self.open_file(id.into())
+    }
+
+    /// The same for a copy or a shard.
+    pub(crate) fn open_file(&self, name: PartName) -> Result<PartReader, Error> {
+        let opened = PartReader::open(self.disk.as_ref(), self.path(name), name);
         match opened {
             Err(error) if error.is_not_found() && !self.is_there() => {
                 Err(Error::new("open", &self.root, VolumeErrorKind::Missing))
@@ -262,7 +291,12 @@ impl Volume {
     /// Deletes a part file. Returns `false` if there is none. The deletion is not synced: if a crash undoes
     /// it, the file is an orphan, which the sweep deletes.
     pub fn remove(&self, id: BlobId) -> Result<bool, Error> {
-        let path = self.path(id);
+        self.remove_file(id.into())
+    }
+
+    /// The same for a copy or a shard.
+    pub(crate) fn remove_file(&self, name: PartName) -> Result<bool, Error> {
+        let path = self.path(name);
         match self.disk.remove(&path) {
             Ok(()) => Ok(true),
             Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
@@ -275,7 +309,12 @@ impl Volume {
 
     /// Returns the length and the modification time of a part file, or `None` if there is none.
     pub fn stat(&self, id: BlobId) -> Result<Option<FileStat>, Error> {
-        let path = self.path(id);
+        self.stat_file(id.into())
+    }
+
+    /// The same for a copy or a shard.
+    pub(crate) fn stat_file(&self, name: PartName) -> Result<Option<FileStat>, Error> {
+        let path = self.path(name);
         match self.disk.stat(&path) {
             Ok(stat) => Ok(Some(stat)),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
@@ -283,15 +322,16 @@ impl Volume {
         }
     }
 
-    /// Lists up to `limit` ids of part files after `after`, in order. Reads one directory after the other.
+    /// Lists up to `limit` blobs with a copy or a shard after `after`, in order. Reads one directory after the other.
     pub fn list(&self, after: Option<BlobId>, limit: usize) -> Result<Vec<BlobId>, Error> {
         let mut listed = Vec::new();
         let first = after.map_or(0, |after| after.as_bytes()[0]);
         for number in first..=u8::MAX {
             let names = self.names(number)?;
-            let ids = names.iter().filter_map(|name| name.parse::<BlobId>().ok());
+            let ids = names.iter().filter_map(|name| Some(PartName::parse(name)?.blob));
             let mut ids: Vec<BlobId> = ids.filter(|id| after.is_none_or(|after| *id > after)).collect();
             ids.sort_unstable();
+            ids.dedup();
             listed.extend(ids);
             if listed.len() >= limit {
                 listed.truncate(limit);
@@ -315,7 +355,7 @@ impl Volume {
 
     /// Returns the ids of the part files that are being written.
     pub fn writing(&self) -> Vec<BlobId> {
-        self.writing.lock().iter().copied().collect()
+        self.writing.lock().iter().map(|name| name.blob).collect()
     }
 
     /// Returns whether the reserve stays free if `bytes` are written.
@@ -330,8 +370,10 @@ impl Volume {
         }
     }
 
-    fn path(&self, id: BlobId) -> PathBuf {
-        self.shard(id.as_bytes()[0]).join(id.to_string())
+    /// Returns the path of a part file.
+    pub(crate) fn path(&self, name: impl Into<PartName>) -> PathBuf {
+        let name = name.into();
+        self.shard(name.blob.as_bytes()[0]).join(name.to_string())
     }
 }
 

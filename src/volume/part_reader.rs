@@ -4,14 +4,18 @@ use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::OnceLock;
 
+use bytes::Bytes;
+
 use super::AlignedBuffer;
 use super::BLOCK_BYTES;
 use super::Error;
 use super::FOOTER_BYTES;
 use super::Footer;
+use super::PartName;
+use super::PartTail;
 use super::VolumeErrorKind;
 use super::format::FooterError;
-use crate::base::BlobId;
+use super::format::PayloadKind;
 use crate::base::Md5Digest;
 use crate::sys::disk::Disk;
 use crate::sys::disk::DiskFile;
@@ -20,30 +24,36 @@ use crate::sys::disk::DiskFile;
 pub struct PartReader {
     file: Box<dyn DiskFile>,
     path: PathBuf,
+    name: PartName,
     footer: Footer,
+    kind: PayloadKind,
     /// Block table and owner section. They are read and checked on first use.
     table: OnceLock<Vec<u8>>,
 }
 
 impl PartReader {
-    pub(super) fn open(disk: &dyn Disk, path: PathBuf, id: BlobId) -> Result<Self, Error> {
+    pub(super) fn open(disk: &dyn Disk, path: PathBuf, name: PartName) -> Result<Self, Error> {
         let opened = disk.open(&path).and_then(|file| Ok((file.length()?, file)));
         let (length, file) = opened.map_err(|error| Error::io("open", &path, error))?;
         let corrupt = |why| Error::new("open", &path, VolumeErrorKind::Corrupt(why));
         let at = length.checked_sub(FOOTER_BYTES as u64).ok_or_else(|| corrupt("the file is too short"))?;
         let mut bytes = [0; FOOTER_BYTES];
         file.read_at(&mut bytes, at).map_err(|error| Error::io("read", &path, error))?;
-        let footer = Footer::decode(&bytes).map_err(|error| match error {
+        let (footer, kind) = Footer::decode(&bytes).map_err(|error| match error {
             FooterError::Corrupt(why) => corrupt(why),
             FooterError::Newer(format) => Error::new("open", &path, VolumeErrorKind::Newer(format)),
         })?;
-        if footer.id != id {
+        if footer.id != name.blob {
             return Err(corrupt("the footer belongs to another blob"));
+        }
+        let index = if let PayloadKind::Shard(index) = kind { Some(index) } else { None };
+        if index != name.shard.map(|shard| shard.index) {
+            return Err(corrupt("the footer belongs to another shard"));
         }
         if footer.file_bytes() != length {
             return Err(corrupt("the file length differs from the footer"));
         }
-        Ok(Self { file, path, footer, table: OnceLock::new() })
+        Ok(Self { file, path, name, footer, kind, table: OnceLock::new() })
     }
 
     /// Returns the footer.
@@ -63,7 +73,29 @@ impl PartReader {
 
     /// Returns everything after the payload, for a [`PartTail`](super::PartTail).
     pub fn tail(&self) -> Result<Vec<u8>, Error> {
-        Ok([self.table()?, &self.footer.encode()].concat())
+        Ok([self.table()?, &self.footer.encode(self.kind)].concat())
+    }
+
+    /// Returns whether the file is a copy of a compressed blob.
+    pub(crate) fn is_compressed(&self) -> bool {
+        self.kind == PayloadKind::Compressed
+    }
+
+    /// Returns the tail of the whole blob, also if the file is a shard.
+    pub(crate) fn blob_tail(&self) -> Result<PartTail, Error> {
+        let corrupt = |why| Error::new("read", &self.path, VolumeErrorKind::Corrupt(why));
+        let decode = |bytes: Bytes| PartTail::decode(self.name.blob, &bytes).map_err(corrupt);
+        let Some(shard) = self.name.shard else { return decode(self.tail()?.into()) };
+        let (code, section) = (shard.code, Bytes::from(self.owner()?));
+        let head = [code.data, code.parity, code.cell_blocks];
+        if !section.starts_with(&head) {
+            return Err(corrupt("the shard has another code than its name"));
+        }
+        let tail = decode(section.slice(head.len()..))?;
+        match code.shard_length(shard.index.into(), tail.footer().length) == self.footer.length {
+            true => Ok(tail),
+            false => Err(corrupt("the length of the shard does not match its blob")),
+        }
     }
 
     /// Appends exactly `range` of the payload to `out`, verified. After an error, `out` is unchanged.

@@ -7,6 +7,8 @@ use bytes::Bytes;
 use super::BLOCK_BYTES;
 use super::FOOTER_BYTES;
 use super::Footer;
+use super::format::PayloadKind;
+use super::frames::Frames;
 use super::part_reader::is_sound;
 use crate::base::BlobId;
 
@@ -15,6 +17,9 @@ pub struct PartTail {
     footer: Footer,
     /// Block table and owner.
     table: Bytes,
+    /// The same with the footer.
+    bytes: Bytes,
+    frames: Option<Frames>,
 }
 
 impl PartTail {
@@ -24,13 +29,46 @@ impl PartTail {
     /// Returns the reason why the bytes are not the tail of this blob.
     pub fn decode(id: BlobId, bytes: &Bytes) -> Result<Self, &'static str> {
         let (table, footer) = bytes.split_last_chunk::<FOOTER_BYTES>().ok_or("it is too short")?;
-        let footer = Footer::decode(footer).map_err(|_| "it has no footer that this release can read")?;
+        let (footer, kind) =
+            Footer::decode(footer).map_err(|_| "it has no footer that this release can read")?;
         let length = footer.table_bytes() + u64::from(footer.owner_length);
         if footer.id != id || table.len() as u64 != length || crc32fast::hash(table) != footer.table_crc {
             return Err("its footer does not match");
         }
-        let table = bytes.slice(..table.len());
-        Ok(Self { footer, table })
+        let owner = &table[footer.table_bytes() as usize..];
+        let frames = match kind {
+            PayloadKind::Plain => None,
+            PayloadKind::Compressed => {
+                Some(Frames::decode(owner, footer.length).ok_or("its frames are wrong")?)
+            }
+            PayloadKind::Shard(_) => return Err("it belongs to a shard"),
+        };
+        Ok(Self { footer, table: bytes.slice(..table.len()), bytes: bytes.clone(), frames })
+    }
+
+    /// Returns the bytes that were decoded.
+    pub(crate) const fn bytes(&self) -> &Bytes {
+        &self.bytes
+    }
+
+    /// Returns the frames of a compressed payload.
+    pub(crate) const fn frames(&self) -> Option<&Frames> {
+        self.frames.as_ref()
+    }
+
+    /// Returns the length of the payload before compression.
+    pub(crate) fn content_length(&self) -> u64 {
+        self.frames().map_or(self.footer.length, Frames::content_length)
+    }
+
+    /// Returns the owner section without a frame table.
+    pub(crate) fn blob_owner(&self) -> &[u8] {
+        &self.owner()[self.frames().map_or(0, Frames::table_bytes)..]
+    }
+
+    /// Returns the checksum of the block at `offset` of the payload.
+    pub(super) fn block_sum(&self, offset: u64) -> &[u8] {
+        &self.table[offset as usize / BLOCK_BYTES * 4..][..4]
     }
 
     /// Returns the footer.

@@ -22,6 +22,7 @@ use parking_lot::Mutex;
 
 use super::AlignedBuffer;
 use super::Error;
+use super::PartName;
 use super::SlowFlushes;
 use super::Tail;
 use super::UNCACHED_FROM_BYTES;
@@ -29,7 +30,6 @@ use super::VolumeErrorKind;
 use super::Writing;
 use super::space;
 use super::sync_group::Member;
-use crate::base::BlobId;
 use crate::sys::disk::Disk;
 use crate::sys::disk::DiskFile;
 use crate::sys::failpoint::failpoint;
@@ -42,7 +42,7 @@ const SLOW_SYNC: Duration = Duration::from_millis(5);
 pub struct PartWriter {
     disk: Arc<dyn Disk>,
     file: Box<dyn DiskFile>,
-    id: BlobId,
+    name: PartName,
     path: PathBuf,
     writing: Writing,
     /// `true` if the last sync of a part file on this volume was slow.
@@ -62,7 +62,7 @@ impl PartWriter {
     pub(super) fn new(
         disk: Arc<dyn Disk>,
         file: Box<dyn DiskFile>,
-        id: BlobId,
+        name: PartName,
         path: PathBuf,
         (writing, has_slow_syncs, has_unknown_length): (Writing, Arc<AtomicBool>, bool),
         slow_flushes: Option<&SlowFlushes>,
@@ -73,7 +73,7 @@ impl PartWriter {
         Self {
             disk,
             file,
-            id,
+            name,
             path,
             writing,
             has_slow_syncs,
@@ -90,17 +90,22 @@ impl PartWriter {
     /// # Errors
     /// Fails if the disk fails, or if a body of unknown length reaches the reserve.
     pub fn write_at(&self, buffer: &AlignedBuffer, offset: u64) -> Result<(), Error> {
+        self.write_bytes(buffer.bytes(), offset)
+    }
+
+    /// The same for bytes that are a part of a buffer.
+    pub(crate) fn write_bytes(&self, bytes: &[u8], offset: u64) -> Result<(), Error> {
         if self.has_unknown_length {
             let space = self.disk.space(&self.path).map_err(|error| self.failed("statvfs", error))?;
-            if !space::has_free_space(space, buffer.bytes().len() as u64) {
+            if !space::has_free_space(space, bytes.len() as u64) {
                 return Err(Error::new("write", &self.path, VolumeErrorKind::NoSpace));
             }
         }
         failpoint!("volume::part::before_write", error).map_err(|error| self.failed("write", error))?;
-        self.file.write_at(buffer.bytes(), offset).map_err(|error| self.failed("write", error))?;
+        self.file.write_at(bytes, offset).map_err(|error| self.failed("write", error))?;
         if !self.file.is_direct() {
             // The system starts to write the bytes to the disk now, so the sync at the end has less to do.
-            self.file.forget(offset, buffer.bytes().len() as u64);
+            self.file.forget(offset, bytes.len() as u64);
         }
         Ok(())
     }
@@ -168,7 +173,7 @@ impl PartWriter {
     /// Removes the id from the list of files that are being written.
     fn release_id(&self) {
         if self.owns_id.swap(false, Ordering::AcqRel) {
-            self.writing.lock().remove(&self.id);
+            self.writing.lock().remove(&self.name);
         }
     }
 

@@ -1,5 +1,6 @@
-//! Placement of copies: consistent hashing with virtual nodes, weighted by capacity. The functions are pure.
+//! Placement of part files: by free space, or by consistent hashing. The functions are pure.
 //!
+//! The ring needs no row for each blob, but it fills small disks first. So only copies on equally free volumes use it.
 //! Each volume has points on a ring of 64 bits, in proportion to its capacity. The home volumes of a blob are
 //! the first R volumes clockwise from the first eight bytes of its random id. Reads continue clockwise over
 //! all volumes, so they find copies that were placed by an earlier ring. A new volume takes points from all
@@ -7,6 +8,7 @@
 
 use sha2::Digest as _;
 
+use super::capacity::usable_per_volume;
 use crate::base::BlobId;
 use crate::base::VolumeId;
 
@@ -57,6 +59,30 @@ impl Ring {
             Some(self.volumes[usize::from(*index)])
         })
     }
+}
+
+/// Returns the indexes of all `volumes`, each with its free bytes, in the order in which they take files of a blob. The
+/// first `count` are a systematic sample: the probability of each volume is proportional to its free bytes, and at most one.
+/// So all volumes become full together, as far as this is possible. The others follow, the freest first.
+pub(crate) fn order_by_free_space(blob: BlobId, volumes: &[(VolumeId, u64)], count: usize) -> Vec<usize> {
+    let seed = twox_hash::XxHash3_64::oneshot(blob.as_bytes());
+    let mut shuffled: Vec<usize> = (0..volumes.len()).collect();
+    shuffled.sort_by_cached_key(|index| {
+        twox_hash::XxHash3_64::oneshot_with_seed(seed, volumes[*index].0.as_bytes())
+    });
+    let step = usable_per_volume(&volumes.iter().map(|(_, free)| *free).collect::<Vec<_>>(), count);
+    // The volumes lie side by side on a line. The sample has those at `count` points, which are one step apart.
+    let (mut to_point, mut left) = (seed % step.max(1), count);
+    let (mut order, mut others): (Vec<usize>, Vec<usize>) = shuffled.into_iter().partition(|index| {
+        let length = volumes[*index].1.min(step);
+        let is_chosen = left > 0 && to_point < length;
+        left -= usize::from(is_chosen);
+        to_point = if is_chosen { step - (length - to_point) } else { to_point.saturating_sub(length) };
+        is_chosen
+    });
+    others.sort_by_key(|index| std::cmp::Reverse(volumes[*index].1));
+    order.append(&mut others);
+    order
 }
 
 /// Returns the position of a volume's virtual node. SHA-256 distributes the positions evenly.

@@ -5,6 +5,7 @@
 //! hundredth of the disk.
 
 use super::Error;
+use super::PartName;
 use super::Volume;
 use super::VolumeErrorKind;
 use crate::base::BlobId;
@@ -40,11 +41,17 @@ impl Volume {
     /// Moves a bad copy to quarantine, so that it is never read again. If there are too many, the oldest are
     /// deleted. Returns `false` if the file does not exist. The change is durable when this returns.
     pub fn quarantine(&self, id: BlobId) -> Result<bool, Error> {
+        self.quarantine_file(id.into())
+    }
+
+    /// The same for a copy or a shard.
+    pub(crate) fn quarantine_file(&self, file: PartName) -> Result<bool, Error> {
+        let id = file.blob;
         if !self.is_there() {
             return Err(Error::new("quarantine", &self.root, VolumeErrorKind::Missing));
         }
-        let (path, quarantine) = (self.path(id), self.root.join(QUARANTINE));
-        let why = self.find_damage(id);
+        let (path, quarantine) = (self.path(file), self.root.join(QUARANTINE));
+        let why = self.find_damage(file);
         self.disk.create_dirs(&quarantine).map_err(|error| Error::io("quarantine", &quarantine, error))?;
         let name = self.free_name(&format!("{id}-{}-{why}", SystemClock.now().as_millis()))?;
         match self.disk.rename(&path, &quarantine.join(name)) {
@@ -85,8 +92,8 @@ impl Volume {
 
     /// Returns one word for the damage, for the file name. The payload is not read: if everything else is
     /// valid, the payload must be damaged.
-    fn find_damage(&self, id: BlobId) -> &'static str {
-        let looked = self.open_part(id).and_then(|reader| reader.owner());
+    fn find_damage(&self, file: PartName) -> &'static str {
+        let looked = self.open_file(file).and_then(|reader| reader.owner());
         match looked.as_ref().map_err(Error::kind) {
             Ok(_) => "payload",
             Err(VolumeErrorKind::Corrupt(_)) => "corrupt",

@@ -25,7 +25,17 @@ pub(super) const NEW_NAME: &str = "holdall-roster.new";
 const FORMAT: u16 = 1;
 
 /// Maximum number of volumes that vote on metadata commits. Each of them has a replica of the metadata.
-pub const VOTERS_MAX: usize = 3;
+pub const VOTERS_MAX: usize = 5;
+
+/// Returns the number of voters for so many volumes that can vote. Four would survive no more losses than three.
+pub(crate) const fn voters_for(eligible_volumes: usize) -> usize {
+    match eligible_volumes {
+        0 => 1,
+        4 => 3,
+        VOTERS_MAX.. => VOTERS_MAX,
+        few => few,
+    }
+}
 
 /// Points on the ring for a volume of average size when the deployment is created. The share of each volume
 /// then deviates by about 1/sqrt(512), less than 5 %.

@@ -356,8 +356,8 @@ fn exact_bytes_of_a_footer() {
         &[0, 0, 0, 0],
     ]
     .concat();
-    let bytes = footer.encode();
+    let bytes = footer.encode(format::PayloadKind::Plain);
     assert_eq!(bytes[..76], expected);
     assert_eq!(bytes[76..], crc32fast::hash(&expected).to_le_bytes());
-    assert!(format::Footer::decode(&bytes).is_ok_and(|decoded| decoded == footer));
+    assert!(format::Footer::decode(&bytes).is_ok_and(|(decoded, _)| decoded == footer));
 }

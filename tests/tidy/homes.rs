@@ -27,6 +27,7 @@ pub const HOMES: &[(&str, &[&str])] = &[
     ("p521", &["auth/"]),
     ("argon2", &["auth/password"]),
     ("rocksdb", &["meta/"]),
+    ("rusty_erasure", &["volume/erasure.rs"]),
     ("postcard", &["meta/"]),
     ("rmp_serde", &["import/disks/"]),
     ("highway", &["import/disks/"]),

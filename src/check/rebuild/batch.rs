@@ -188,6 +188,9 @@ impl<'a> RowBatch<'a> {
     fn add_blob_reference(&self, transaction: &mut Transaction, found_blob: &FoundBlob, row: &RowKey) {
         let blob = found_blob.blob;
         transaction.put_empty(keys::blobref(blob, row));
+        if let Some(location) = &found_blob.location {
+            transaction.put(keys::location(blob), location);
+        }
         if found_blob.copies < self.copies {
             let missing = u8::try_from(self.copies - found_blob.copies).unwrap_or(u8::MAX);
             transaction.put(keys::repair(blob), &RepairTask { blob, missing, at: SystemClock.now() });

@@ -9,8 +9,10 @@ use crate::base::Timestamp;
 use crate::check::files;
 use crate::check::files::Copy;
 use crate::crypto::opened_bytes;
+use crate::meta::records::BlobLocation;
 use crate::meta::records::BlobOwner;
 use crate::volume::Error;
+use crate::volume::PartName;
 use crate::volume::Volume;
 
 /// A blob with a valid copy and a readable owner section.
@@ -21,8 +23,10 @@ pub(super) struct FoundBlob {
     pub(super) md5: Md5Digest,
     pub(super) created: Timestamp,
     pub(super) owner: BlobOwner,
-    /// Number of valid copies.
+    /// Number of valid copies, or of the copies that would protect the blob as well as its shards do.
     pub(super) copies: usize,
+    /// Volumes of the shards, if the blob has any.
+    pub(super) location: Option<BlobLocation>,
 }
 
 /// Part files of one directory.
@@ -70,34 +74,36 @@ fn read(volumes: &[Arc<Volume>], first: u8) -> Shard {
 
 impl Shard {
     fn add(&mut self, volumes: &[Arc<Volume>], blob: BlobId, copies: Vec<Copy<ScannedCopy>>) {
-        let mut valid: Vec<(usize, ScannedCopy)> = Vec::with_capacity(copies.len());
+        let files = files::valid_files(volumes, &copies);
+        let Some(path) = copies.first().map(|copy| files::path_of(volumes, copy)) else { return };
+        let mut valid = Vec::with_capacity(copies.len());
         for copy in copies {
             match copy.summary {
-                Ok(summary) => valid.push((copy.volume, summary)),
+                Ok(summary) => valid.push(summary),
                 Err(why) => self.bad.push(why),
             }
         }
-        let count = valid.len();
-        let Some(volume) = valid.first().map(|(volume, _)| *volume) else { return };
+        if valid.is_empty() {
+            return;
+        }
+        // A blob with too few shards gets its row too, because the others may be on absent volumes.
+        let code = files.strongest_code();
+        let (copies, location) = (files.strength(code), code.map(|_| files.location(code, None)));
         match valid
             .into_iter()
-            .find_map(|(_, summary)| Some((summary.owner?, summary.length, summary.md5, summary.created)))
+            .find_map(|summary| Some((summary.owner?, summary.length, summary.md5, summary.created)))
         {
             Some((owner, length, md5, created)) => {
                 let length = if owner.encryption.is_some() { opened_bytes(length) } else { length };
-                self.blobs.push(FoundBlob { blob, length, md5, created, owner, copies: count });
+                self.blobs.push(FoundBlob { blob, length, md5, created, owner, copies, location });
             }
-            None => {
-                let path = files::path_of(&volumes[volume], blob);
-                self.unknown.push(format!("{path} has no readable owner section"));
-            }
+            None => self.unknown.push(format!("{path} has no readable owner section")),
         }
     }
 }
 
-fn inspect(volume: &Volume, blob: BlobId) -> Result<ScannedCopy, Error> {
-    let part = volume.open_part(blob)?;
-    let owner = BlobOwner::decode(&part.owner()?);
-    let footer = part.footer();
-    Ok(ScannedCopy { length: footer.length, md5: footer.md5, created: footer.created, owner })
+fn inspect(volume: &Volume, name: PartName) -> Result<ScannedCopy, Error> {
+    let tail = volume.open_file(name)?.blob_tail()?;
+    let (footer, owner) = (tail.footer(), BlobOwner::decode(tail.blob_owner()));
+    Ok(ScannedCopy { length: tail.content_length(), md5: footer.md5, created: footer.created, owner })
 }

@@ -15,8 +15,16 @@ use crate::base::UploadId;
 use crate::base::VersionId;
 
 pub mod identity;
+mod location;
 mod parsed;
 
+pub(crate) use location::blob_of_system_row;
+pub(crate) use location::location;
+pub(crate) use location::locations;
+pub(crate) use location::locations_in;
+pub(crate) use location::recode;
+pub(crate) use location::recodes;
+pub(crate) use location::volume_labels;
 pub use parsed::ParsedKey;
 
 macro_rules! families {

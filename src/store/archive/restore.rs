@@ -52,12 +52,8 @@ impl<'a> ArchiveQueue<'a> {
         }
         failpoint!("store::archive::fetched");
         let until = self.store.calendar().midnight(self.store.clock.now(), days);
-        let degraded: Vec<_> = guards.iter().filter_map(BlobGuard::degraded).collect();
         let change = |transaction: &mut Transaction, record: &mut records::Object| {
             blobs.iter().for_each(|blob| transaction.put_empty(keys::blobref(*blob, &owner)));
-            degraded
-                .iter()
-                .for_each(|(blob, missing)| self.store.outbox().enqueue_repair(transaction, *blob, *missing));
             set_restoration(record, Some(Restoration::Until(until)));
             let bucket = version.versioned_key.bucket().name.clone();
             transaction.put(keys::archive_task(until, &owner), &ArchiveTask { bucket, has_failed: false });
@@ -96,8 +92,7 @@ impl<'a> ArchiveQueue<'a> {
     /// read.
     fn check_free_space(self, size: u64) -> Result<(), Error> {
         self.store.check_room()?;
-        let free: u64 = self.store.volumes().list().iter().filter_map(|volume| volume.available_bytes).sum();
-        match size.saturating_mul(self.store.replicas() as u64) < free {
+        match self.store.volumes().pools().first().is_some_and(|pool| size < pool.free_bytes) {
             true => Ok(()),
             false => Err(Error::NoSpace),
         }

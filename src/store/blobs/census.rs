@@ -1,34 +1,56 @@
 //! The census: finds out which volumes have a copy of each blob.
 //!
-//! No row lists the copies of a blob. Placement computes where they belong, and directories show where they are. The
+//! The ring or a location row says where the copies or shards of a blob belong, and directories show where they are. The
 //! census compares both, one of the 256 directories at a time, so it holds only one directory of each volume in memory.
 //! It adds blobs with missing copies to the repair queue, and returns blobs with misplaced copies to its caller.
 //!
 //! References are read before directories, because the files of a blob exist before a row references it. If a blob is
 //! deleted in between, it may be added to the repair queue without need. The repair job then removes it from the queue.
 
+use std::collections::BTreeMap;
 use std::collections::HashMap;
 use std::sync::Arc;
 
 use futures_util::future::join_all;
 
+use super::balance::Balance;
+use super::protection::LOST_SHOWN;
 use crate::base::BlobId;
+use crate::base::ErasureCode;
 use crate::base::Timestamp;
 use crate::base::VolumeId;
 use crate::meta::Transaction;
 use crate::meta::keys;
+use crate::meta::records::BlobLocation;
 use crate::meta::records::Empty;
 use crate::meta::records::RepairTask;
+use crate::store::BlobFiles;
 use crate::store::BlobMaintenance;
 use crate::store::Error;
 use crate::store::volumes::local::VolumeMap;
 use crate::store::volumes::local::VolumeSlot;
+use crate::volume::PartName;
 
 /// Rows read at once.
 const BATCH: usize = 4096;
 
 /// Maximum number of repair rows written in one transaction.
 const ROWS_MAX: usize = 512;
+
+/// Maximum number of different sets of volumes that a census remembers. With many volumes, nearly every blob has another.
+const HOLDER_SETS_MAX: usize = 50_000;
+
+/// Volumes with the files of a blob.
+#[derive(PartialEq, Eq, Hash)]
+struct Holders {
+    /// Number of files that a read needs.
+    needed: u8,
+    /// Indexes in [`Census::volumes`]. Beyond [`HOLDER_SETS_MAX`] sets, each of them is [`ANY_VOLUME`].
+    volumes: Box<[u16]>,
+}
+
+/// Stands for a volume that was not remembered.
+const ANY_VOLUME: u16 = u16::MAX;
 
 /// The volumes, the home volumes of each blob, and the volumes that respond. A census is outdated when these change.
 #[derive(Clone)]
@@ -54,9 +76,16 @@ impl Placement {
 pub struct Census {
     placement: Placement,
     began: Timestamp,
-    /// Number of blobs for each set of volumes that have their copies, as indexes in `volumes`. Blobs in the repair queue
-    /// are not included.
-    blobs_by_holders: HashMap<Box<[u16]>, u64>,
+    /// Number of blobs for each set of volumes that have their files. Blobs in the repair queue are not included.
+    blobs_by_holders: HashMap<Holders, u64>,
+    /// Number of blobs for each number of data and parity shards; `None` for copies.
+    blobs_by_scheme: BTreeMap<Option<(u8, u8)>, u64>,
+    /// The first blobs that could not be read, because volumes did not respond.
+    unreadable: Vec<BlobId>,
+    /// Moves that this census may choose.
+    balance: Balance,
+    /// Blobs whose files should move, with their new locations.
+    moves: Vec<(BlobId, BlobLocation)>,
     /// Number of blobs in the repair queue.
     queued: u64,
     volumes: Vec<CountedVolume>,
@@ -75,14 +104,17 @@ struct CountedVolume {
     is_listed: bool,
     /// Number of copies of referenced blobs.
     copies: u64,
+    /// Number of those that belong to a blob with a location.
+    located: u64,
 }
 
 /// Rows and files of the blobs in one directory.
-struct Shard {
+struct CensusDirectory {
     /// Referenced blobs, in order.
     blobs: Vec<BlobId>,
     /// Part files on each volume, in order; `None` if the directory could not be read.
-    listings: Vec<Option<Vec<BlobId>>>,
+    listings: Vec<Option<Vec<PartName>>>,
+    locations: HashMap<BlobId, BlobLocation>,
     /// Blobs in the repair queue, with their number of missing copies.
     queued_repairs: HashMap<BlobId, u8>,
 }
@@ -140,12 +172,49 @@ impl Census {
     /// index. Blobs that were in the repair queue are not included.
     pub(in crate::store) fn by_copies(&self) -> Vec<u64> {
         let responds: Vec<bool> = self.volumes.iter().map(|volume| volume.slot.answers()).collect();
-        let mut counts = Vec::new();
-        for (holders, blobs) in &self.blobs_by_holders {
-            let copies = holders.iter().filter(|index| responds[usize::from(**index)]).count();
-            add_count(&mut counts, copies, *blobs);
+        let (failed, mut counts) = (self.failed_volumes(), Vec::new());
+        for (Holders { needed, volumes }, blobs) in &self.blobs_by_holders {
+            let files = match volumes.contains(&ANY_VOLUME) {
+                true => volumes.len().saturating_sub(failed).max(usize::from(*needed)),
+                false => volumes.iter().filter(|index| responds[usize::from(**index)]).count(),
+            };
+            add_count(&mut counts, (files + 1).saturating_sub(usize::from(*needed)), *blobs);
         }
         counts
+    }
+
+    /// Returns the number of volumes that were counted, and do not respond now.
+    pub(super) fn failed_volumes(&self) -> usize {
+        self.volumes.iter().filter(|volume| volume.is_listed && !volume.slot.answers()).count()
+    }
+
+    /// Returns the number of blobs outside the repair queue that cannot be read because volumes do not respond.
+    pub(super) fn unreachable(&self) -> u64 {
+        let has_returned = self.volumes.iter().any(|volume| !volume.is_listed && volume.slot.answers());
+        self.by_copies().first().copied().filter(|_| !has_returned).unwrap_or(0)
+    }
+
+    /// Returns the first of these blobs.
+    pub(super) fn unreadable(&self) -> Vec<BlobId> {
+        if self.unreachable() > 0 { self.unreadable.clone() } else { Vec::new() }
+    }
+
+    /// Returns the number of blobs for each number of data and parity shards; `None` for copies.
+    pub(super) fn by_scheme(&self) -> impl Iterator<Item = (Option<(u8, u8)>, u64)> + Clone {
+        self.blobs_by_scheme.iter().map(|(scheme, blobs)| (*scheme, *blobs))
+    }
+
+    /// Lets this census choose files that should move, from the counts of a complete one. Returns their number.
+    pub(crate) fn balance_after(&mut self, counted: &Self) -> u64 {
+        let listed = counted.volumes.iter().filter(|volume| volume.is_listed);
+        self.balance =
+            Balance::plan(&self.placement.members, &listed.map(|it| (it.id, it.located)).collect());
+        self.balance.moves()
+    }
+
+    /// Returns the blobs that should move to other volumes, as far as they were counted since the last call.
+    pub(crate) fn take_moves(&mut self) -> Vec<(BlobId, BlobLocation)> {
+        std::mem::take(&mut self.moves)
     }
 
     /// Returns the current number of blobs. `created` and `deleted` are the current counters of this process.
@@ -155,40 +224,84 @@ impl Census {
         (counted + (created - created_before)).saturating_sub(deleted - deleted_before)
     }
 
-    /// Returns the volumes on which the copies of a blob belong.
-    fn homes(&self, blob: BlobId) -> Vec<HomeVolume> {
-        let index_of = |slot: &Arc<VolumeSlot>| self.volumes.iter().position(|volume| volume.id == slot.id());
-        let home =
-            |index: usize| HomeVolume { index: index as u16, is_listed: self.volumes[index].is_listed };
-        self.placement.members.targets(blob).filter_map(index_of).map(home).collect()
+    fn index_of(&self, id: VolumeId) -> Option<u16> {
+        self.volumes.iter().position(|volume| volume.id == id).map(|index| index as u16)
     }
 
-    /// Counts a blob and its copies. `holders` are the indexes of the volumes that have one.
-    fn count(&mut self, holders: Vec<u16>, is_queued: bool) {
-        holders.iter().for_each(|index| self.volumes[usize::from(*index)].copies += 1);
-        if is_queued {
-            self.queued += 1;
-            return;
+    /// Compares the files of a blob with the volumes on which they belong, and counts them. `queued` is the number of
+    /// missing copies in its repair row. Also returns whether the blob has files that its location does not explain.
+    fn examine(
+        &mut self,
+        (blob, files): (BlobId, &BlobFiles),
+        location: Option<&BlobLocation>,
+        queued: Option<u8>,
+    ) -> (BlobPlacement, bool) {
+        let (members, recorded) = (Arc::clone(&self.placement.members), location.and_then(|it| it.code));
+        let codes = files.codes(recorded);
+        // Files of another code count only if they can be read.
+        let code = codes.first().copied().filter(|code| files.strength(*code) > 0).unwrap_or(recorded);
+        let is_confused = codes.iter().any(|other| *other != recorded);
+        let (width, holders) = (code.map_or(members.replicas(), ErasureCode::width), files.holders(code));
+        let found = (code != recorded).then(|| files.location(code, None));
+        let homes = members.homes(blob, found.as_ref().or(location), &holders);
+        let home = |index: u16| HomeVolume { index, is_listed: self.volumes[usize::from(index)].is_listed };
+        let homes: Vec<_> =
+            homes.iter().take(width).filter_map(|slot| self.index_of(slot.id())).map(home).collect();
+        let holders: Vec<u16> = holders.iter().filter_map(|id| self.index_of(*id)).collect();
+        let missing = members.missing_copies(files.strength(code));
+        let is_too_wide =
+            code.is_some() && width > members.pool(location.and_then(|it| it.class)).members.len();
+        let is_recorded =
+            |it: &BlobLocation| files.0.iter().all(|file| it.files(blob).any(|other| other == *file));
+        let is_untidy = is_confused || location.is_some_and(|location| !is_recorded(location));
+        let placement = match classify(&holders, &homes, width) {
+            BlobPlacement::Unconfirmed if !is_too_wide => BlobPlacement::Unconfirmed,
+            BlobPlacement::Degraded { .. } | BlobPlacement::Unconfirmed => match queued {
+                Some(queued) if usize::from(queued) >= missing => BlobPlacement::AwaitsRepair,
+                _ => BlobPlacement::Degraded { missing },
+            },
+            BlobPlacement::Complete if is_untidy => {
+                BlobPlacement::Misplaced { wrong_volumes: holders[..1].to_vec() }
+            }
+            placement => placement,
+        };
+        for index in files.0.iter().filter_map(|(volume, _)| self.index_of(*volume)).collect::<Vec<_>>() {
+            self.volumes[usize::from(index)].copies += 1;
+            self.volumes[usize::from(index)].located += u64::from(location.is_some());
         }
-        match self.blobs_by_holders.get_mut(&holders[..]) {
-            Some(blobs) => *blobs += 1,
-            None => drop(self.blobs_by_holders.insert(holders.into_boxed_slice(), 1)),
+        *self.blobs_by_scheme.entry(code.map(|code| (code.data, code.parity))).or_default() += 1;
+        match queued.is_some() || matches!(placement, BlobPlacement::Degraded { .. }) {
+            true => self.queued += 1,
+            false => self
+                .count(blob, Holders { needed: code.map_or(1, |code| code.data), volumes: holders.into() }),
         }
+        (placement, is_confused)
+    }
+
+    /// Counts a blob that is not in the repair queue.
+    fn count(&mut self, blob: BlobId, mut holders: Holders) {
+        let is_readable = holders.volumes.len() >= usize::from(holders.needed);
+        if !is_readable && self.unreadable.len() < LOST_SHOWN {
+            self.unreadable.push(blob);
+        }
+        if self.blobs_by_holders.len() >= HOLDER_SETS_MAX && !self.blobs_by_holders.contains_key(&holders) {
+            holders.volumes =
+                if is_readable { vec![ANY_VOLUME; holders.volumes.len()].into() } else { [].into() };
+        }
+        *self.blobs_by_holders.entry(holders).or_default() += 1;
     }
 }
 
 /// Compares the copies of a blob with its home volumes. `holders` are the indexes of the volumes that have a copy,
-/// `replicas` is the number of copies that each blob should have, and `queued` is the number of missing copies in the
-/// blob's repair row.
-fn classify(holders: &[u16], homes: &[HomeVolume], replicas: usize, queued: Option<u8>) -> BlobPlacement {
+/// and `replicas` is the number of copies or shards that the blob should have.
+fn classify(holders: &[u16], homes: &[HomeVolume], replicas: usize) -> BlobPlacement {
     let missing = replicas.saturating_sub(holders.len());
     let home_lacks_copy = homes.iter().any(|home| home.is_listed && !holders.contains(&home.index));
     if missing > 0 {
-        let is_queued = queued.is_some_and(|queued| usize::from(queued) >= missing);
-        return match (home_lacks_copy, is_queued) {
-            (false, _) => BlobPlacement::Unconfirmed,
-            (true, true) => BlobPlacement::AwaitsRepair,
-            (true, false) => BlobPlacement::Degraded { missing },
+        return if home_lacks_copy {
+            BlobPlacement::Degraded { missing }
+        } else {
+            BlobPlacement::Unconfirmed
         };
     }
     let is_home = |holder: u16| homes.iter().any(|home| home.index == holder);
@@ -223,12 +336,17 @@ impl<'a> BlobMaintenance<'a> {
             slot: Arc::clone(slot),
             is_listed: slot.answers(),
             copies: 0,
+            located: 0,
         };
         Census {
             volumes: placement.members.slots().iter().map(volume).collect(),
             placement,
             began: self.store.clock.now(),
             blobs_by_holders: HashMap::new(),
+            blobs_by_scheme: BTreeMap::new(),
+            unreadable: Vec::new(),
+            balance: Balance::default(),
+            moves: Vec::new(),
             queued: 0,
             misplaced: 0,
             misplaced_bytes: 0,
@@ -243,25 +361,34 @@ impl<'a> BlobMaintenance<'a> {
     /// # Errors
     /// Metadata cannot be read or written. A volume that cannot be read is left out and causes no error.
     pub async fn census_shard(self, census: &mut Census, shard: u8) -> Result<Vec<BlobId>, Error> {
-        let contents = self.read_shard(census, shard).await?;
-        let replicas = census.placement.members.replicas();
+        let contents = self.read_directory(census, shard).await?;
         let mut positions = vec![0; census.volumes.len()];
         let mut repairs = Vec::new();
         let mut misplaced_blobs = Vec::new();
-        // For each volume, the blobs of which it has a misplaced copy.
-        let mut misplaced_copies: Vec<Vec<BlobId>> = vec![Vec::new(); census.volumes.len()];
+        // For each volume, its misplaced files.
+        let mut misplaced_copies: Vec<Vec<PartName>> = vec![Vec::new(); census.volumes.len()];
         for blob in &contents.blobs {
-            let holders = contents.holders(*blob, &mut positions);
-            let queued = contents.queued_repairs.get(blob).copied();
-            let placement = classify(&holders, &census.homes(*blob), replicas, queued);
-            let is_queued = queued.is_some() || matches!(placement, BlobPlacement::Degraded { .. });
-            census.count(holders, is_queued);
+            let files = contents.files(*blob, &census.volumes, &mut positions);
+            let (location, queued) =
+                (contents.locations.get(blob), contents.queued_repairs.get(blob).copied());
+            let (placement, is_confused) = census.examine((*blob, &files), location, queued);
+            if is_confused {
+                self.store.suspect_blobs.insert(*blob);
+            }
             match placement {
-                BlobPlacement::Complete | BlobPlacement::AwaitsRepair | BlobPlacement::Unconfirmed => {}
+                BlobPlacement::Complete => {
+                    let moved =
+                        location.and_then(|it| census.balance.next_move(&census.placement.members, it));
+                    census.moves.extend(moved.map(|location| (*blob, location)));
+                }
+                BlobPlacement::AwaitsRepair | BlobPlacement::Unconfirmed => {}
                 BlobPlacement::Degraded { missing } => repairs.push((*blob, missing)),
                 BlobPlacement::Misplaced { wrong_volumes } => {
                     misplaced_blobs.push(*blob);
-                    wrong_volumes.iter().for_each(|index| misplaced_copies[usize::from(*index)].push(*blob));
+                    for index in wrong_volumes.into_iter().map(usize::from) {
+                        let file = files.0.iter().find(|(volume, _)| *volume == census.volumes[index].id);
+                        misplaced_copies[index].extend(file.map(|(_, name)| *name));
+                    }
                 }
             }
         }
@@ -277,15 +404,16 @@ impl<'a> BlobMaintenance<'a> {
         Ok(misplaced_blobs)
     }
 
-    /// Reads the references, the repair rows and the directories of a shard, in this order.
-    async fn read_shard(self, census: &mut Census, shard: u8) -> Result<Shard, Error> {
+    /// Reads the references, the repair rows, the locations and the directories, in this order.
+    async fn read_directory(self, census: &mut Census, shard: u8) -> Result<CensusDirectory, Error> {
         let blobs = self.referenced_blobs(shard).await?;
         let queued_repairs = self.queued_repairs(shard).await?;
+        let locations = self.locations(shard).await?;
         let list = |volume: &CountedVolume| {
             let (slot, is_listed) = (Arc::clone(&volume.slot), volume.is_listed);
             async move {
                 match is_listed && slot.answers() {
-                    true => slot.list_shard(shard).await.ok(),
+                    true => slot.list_files(shard).await.ok(),
                     false => None,
                 }
             }
@@ -294,7 +422,7 @@ impl<'a> BlobMaintenance<'a> {
         for (volume, listing) in census.volumes.iter_mut().zip(&listings) {
             volume.is_listed &= listing.is_some();
         }
-        Ok(Shard { blobs, listings, queued_repairs })
+        Ok(CensusDirectory { blobs, listings, locations, queued_repairs })
     }
 
     /// Returns the referenced blobs of a shard, in order.
@@ -309,6 +437,22 @@ impl<'a> BlobMaintenance<'a> {
         }
         blobs.dedup();
         Ok(blobs)
+    }
+
+    /// Returns the locations of the blobs in a directory.
+    async fn locations(self, directory: u8) -> Result<HashMap<BlobId, BlobLocation>, Error> {
+        let (mut locations, mut after) = (HashMap::new(), None);
+        loop {
+            let rows =
+                self.store.metadata.scan::<BlobLocation>(keys::locations_in(directory), after, BATCH).await?;
+            after = rows.last().filter(|_| rows.len() == BATCH).map(|(key, _)| key.clone());
+            locations.extend(
+                rows.into_iter().filter_map(|(key, row)| Some((keys::blob_of_system_row(&key)?, row.record))),
+            );
+            if after.is_none() {
+                return Ok(locations);
+            }
+        }
     }
 
     /// Returns the blobs of a shard that are in the repair queue, with their number of missing copies.
@@ -362,21 +506,19 @@ impl<'a> BlobMaintenance<'a> {
     }
 }
 
-impl Shard {
-    /// Returns the indexes of the volumes that have a copy. The blobs must be passed in order, because `positions`
-    /// contains the position in each listing that the previous call has reached.
-    fn holders(&self, blob: BlobId, positions: &mut [usize]) -> Vec<u16> {
-        let mut holders = Vec::new();
-        for (index, (listing, position)) in self.listings.iter().zip(positions).enumerate() {
+impl CensusDirectory {
+    /// Returns the files of a blob. The blobs must be passed in order, because `positions` contains the position in each
+    /// listing that the previous call has reached.
+    fn files(&self, blob: BlobId, volumes: &[CountedVolume], positions: &mut [usize]) -> BlobFiles {
+        let mut files = BlobFiles::default();
+        for ((listing, position), volume) in self.listings.iter().zip(positions).zip(volumes) {
             let Some(listing) = listing else { continue };
-            while listing.get(*position).is_some_and(|listed| *listed < blob) {
+            while let Some(name) = listing.get(*position).filter(|name| name.blob <= blob) {
+                files.0.extend((name.blob == blob).then_some((volume.id, *name)));
                 *position += 1;
             }
-            if listing.get(*position) == Some(&blob) {
-                holders.push(index as u16);
-            }
         }
-        holders
+        files
     }
 }
 

@@ -109,6 +109,11 @@ impl BlobMaintenance<'_> {
 
     /// Returns the id of the version that references blobs with this key, if the version exists.
     pub(super) async fn version_of_owner(self, owner: &RowKey) -> Result<Option<VersionId>, Error> {
+        Ok(self.object_of_owner(owner).await?.map(|object| object.head.version))
+    }
+
+    /// Returns the version that references blobs with this key.
+    pub(super) async fn object_of_owner(self, owner: &RowKey) -> Result<Option<records::Object>, Error> {
         let (bucket, key, id) = match owner.parse() {
             Some(ParsedKey::Current(bucket, key)) => (bucket, key, VersionId::NULL),
             Some(ParsedKey::Version(bucket, key, id)) => (bucket, key, id),
@@ -116,9 +121,8 @@ impl BlobMaintenance<'_> {
         };
         for row in [keys::current(bucket, &key), keys::version(bucket, &key, id)] {
             let found = self.store.metadata.get::<records::Object>(&row).await?;
-            if let Some(version) = found.map(|object| object.record.head.version).filter(|it| it.is_same(id))
-            {
-                return Ok(Some(version));
+            if let Some(object) = found.filter(|object| object.record.head.version.is_same(id)) {
+                return Ok(Some(object.record));
             }
         }
         Ok(None)

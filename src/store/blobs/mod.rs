@@ -3,6 +3,7 @@
 //! Requests use [`BlobStore`], and background jobs use [`BlobMaintenance`].
 
 pub(super) mod active_reads;
+mod balance;
 pub(super) mod blob_locks;
 pub(super) mod byte_source;
 pub(super) mod census;
@@ -16,9 +17,11 @@ pub(super) mod hashers;
 pub(super) mod md5;
 pub(super) mod part_scrub;
 pub(super) mod part_sweep;
+pub(super) mod protection;
 pub(super) mod read;
 pub(super) mod read_cache;
 pub(super) mod reclaim;
+pub(super) mod recode;
 pub(super) mod redundancy;
 pub(super) mod repair;
 pub(super) mod reply;

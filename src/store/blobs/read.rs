@@ -526,7 +526,7 @@ impl SegmentStream {
             return Ok(());
         }
         let reason = "no copy was found".to_owned();
-        let opened = self.parts.open(id).await;
+        let opened = self.parts.open_at(id, self.segments.front().map_or(0, |it| it.range.start)).await;
         let part = opened.and_then(|part| part.ok_or(Error::Damaged { blob: id, reason }));
         if let Err(Error::Damaged { .. }) = &part {
             let copies = self.parts.replicas();

@@ -105,7 +105,11 @@ impl<'a> BlobMaintenance<'a> {
             failpoint!("store::reclaim::after_unlink");
             // A deleted blob needs no repair.
             transaction.delete(keys::repair(blob));
+            self.store.local_volumes.put_location(&mut transaction, blob, None);
             is_deleted = true;
+        } else if self.store.has_classes() {
+            // The remaining objects may ask for slower volumes.
+            transaction.put_empty(keys::recode(blob));
         }
         transaction.expect(Expect::Revision(key.clone(), row.revision));
         transaction.delete(key.clone());
@@ -150,7 +154,7 @@ impl<'a> BlobMaintenance<'a> {
             if self.store.local_volumes.written(volume, *blob).await?.is_some_and(|written| written < before)
             {
                 failpoint!("store::sweep::before_unlink");
-                match self.store.parts.remove(*blob).await {
+                match self.store.local_volumes.remove_orphan(*blob).await {
                     Ok(()) => deleted += 1,
                     Err(error) => tracing::debug!(%blob, %error, "an orphan is left to the next pass"),
                 }

@@ -17,7 +17,7 @@ const BATCH: usize = 4096;
 /// Redundancy of all blobs.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Redundancy {
-    /// Number of copies that each blob should have.
+    /// Number of copies that each blob should have. Shards count as the copies that survive as many lost volumes.
     pub replicas: usize,
     /// Number of blobs for each number of copies on volumes that respond. The number of copies is the index. The values
     /// are from the last census, updated with the repair queue, with the volumes that respond now, and with the blobs
@@ -25,7 +25,7 @@ pub struct Redundancy {
     pub blobs_by_copies: Option<Vec<u64>>,
     /// Number of blobs in the repair queue for each number of missing copies, which is the index. Includes lost blobs.
     pub queue_by_missing: Vec<u64>,
-    /// Number of blobs in the repair queue that have no good copy on a volume that responds.
+    /// Number of blobs that cannot be read from the volumes that respond.
     pub lost: u64,
     /// Number of copies that the last census found on a volume where they do not belong.
     pub misplaced_copies: u64,
@@ -105,6 +105,7 @@ impl<'a> BlobMaintenance<'a> {
             counts[replicas] = total.saturating_sub(others);
             counts
         });
+        let unreachable = census.as_ref().map_or(0, |census| census.unreachable());
         let responding = members.slots().iter().filter(|slot| slot.answers());
         let quarantined = join_all(responding.clone().map(|slot| slot.quarantined())).await;
         let last_scrub = *self.store.last_scrub.read();
@@ -114,7 +115,7 @@ impl<'a> BlobMaintenance<'a> {
         let redundancy = Redundancy {
             replicas,
             blobs_by_copies,
-            lost: queue_by_missing.iter().skip(replicas).sum(),
+            lost: queue_by_missing.iter().skip(replicas).sum::<u64>() + unreachable,
             misplaced_copies: census.as_ref().map_or(0, |census| census.misplaced()),
             quarantined_files: quarantined.into_iter().flatten().map(|files| files as u64).sum(),
             last_census: census.map(|census| census.began()),

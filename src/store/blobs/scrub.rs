@@ -12,12 +12,8 @@ use crate::meta::records::RepairTask;
 use crate::store::BlobMaintenance;
 use crate::store::Error;
 use crate::store::Throttle;
-use crate::store::volumes::local::CopyState;
+use crate::store::volumes::local::FileVerdict;
 use crate::store::volumes::local::LocalMetadata;
-
-/// Number of bytes verified at once. This is enough for the full speed of a disk, and few enough that clients do not wait
-/// long for the disk.
-const VERIFY_BYTES: u64 = 2 << 20;
 
 /// Result of verifying one copy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -33,14 +29,17 @@ pub enum ScrubResult {
 }
 
 impl<'a> BlobMaintenance<'a> {
-    /// Returns the part files in one directory of a volume, in order, or `None` if the volume does not respond.
+    /// Returns the blobs with a file in one directory of a volume, in order, or `None` if the volume does not respond.
     pub async fn list_shard(self, volume: VolumeId, shard: u8) -> Option<Vec<BlobId>> {
         let members = self.store.local_volumes.members();
         let slot = members.slot(volume).filter(|slot| slot.answers())?;
-        slot.list_shard(shard).await.ok()
+        let mut blobs: Vec<BlobId> =
+            slot.list_files(shard).await.ok()?.into_iter().map(|name| name.blob).collect();
+        blobs.dedup();
+        Some(blobs)
     }
 
-    /// Reads and verifies one copy. If it is damaged, its blob is added to the repair queue. Returns the result and the
+    /// Reads and verifies one copy or shard. If it is damaged, its blob is added to the repair queue. Returns the result and the
     /// number of bytes read.
     ///
     /// # Errors
@@ -51,31 +50,15 @@ impl<'a> BlobMaintenance<'a> {
         blob: BlobId,
         throttle: &P,
     ) -> Result<(ScrubResult, u64), Error> {
-        let members = self.store.local_volumes.members();
-        let Some(slot) = members.slot(volume) else { return Ok((ScrubResult::Skipped, 0)) };
-        let mut begun = Instant::now();
-        let reader = match slot.look(blob).await {
-            CopyState::Valid(reader) => reader,
-            CopyState::Missing => return Ok((ScrubResult::Skipped, 0)),
-            CopyState::Unreachable(_) if slot.answers() => return Ok((ScrubResult::Skipped, 0)),
-            CopyState::Unreachable(_) => return Ok((ScrubResult::Unread, 0)),
-            CopyState::Bad(why) => return Ok((self.report_bad_copy(volume, blob, &why).await?, 0)),
+        let sample = self.store.clock.now().as_millis();
+        let (verdict, bytes) = self.store.local_volumes.verify((volume, blob), sample, throttle).await?;
+        let result = match verdict {
+            FileVerdict::Good => ScrubResult::Good,
+            FileVerdict::Bad(why) => self.report_bad_copy(volume, blob, &why).await?,
+            FileVerdict::Absent => ScrubResult::Skipped,
+            FileVerdict::Unread(_) => ScrubResult::Unread,
         };
-        let length = reader.footer().length;
-        let mut from = 0;
-        while from < length {
-            let end = length.min(from + VERIFY_BYTES);
-            match slot.verify(&reader, from..end).await {
-                Ok(()) => {}
-                Err(failure) if failure.is_of_copy() => {
-                    return Ok((self.report_bad_copy(volume, blob, &failure.to_string()).await?, end));
-                }
-                Err(_) => return Ok((ScrubResult::Unread, from)),
-            }
-            throttle.spent(end - from, begun.elapsed()).await;
-            (from, begun) = (end, Instant::now());
-        }
-        Ok((ScrubResult::Good, reader.footer().file_bytes()))
+        Ok((result, bytes))
     }
 
     /// Returns the names of the metadata replicas that can be verified now.
@@ -121,7 +104,9 @@ impl<'a> BlobMaintenance<'a> {
         self.store.metrics.copies_bad.inc();
         self.store.suspect_blobs.insert(blob);
         let key = keys::repair(blob);
-        let replicas = self.store.local_volumes.members().replicas();
+        // Only the repair can tell whether damaged shards are too many, because their bad blocks may differ.
+        let has_shards = self.store.local_volumes.location(blob).await?.is_some_and(|it| it.code.is_some());
+        let replicas = self.store.replicas() - usize::from(has_shards);
         // Damaged copies on other volumes may be reported at the same time. Each of them increases the number in the row.
         loop {
             let row = self.store.metadata.get::<RepairTask>(&key).await?;

@@ -159,7 +159,8 @@ impl<'a> BlobStore<'a> {
                 let reservation = self.store.upload_buffers.wait()?;
                 // The blob is registered before its first byte is written, so that the sweep never treats it as an orphan.
                 let guard = self.register_new().await?;
-                let sink = self.store.parts.create(guard.id(), source.length()).await?;
+                let new = self.store.new_blob(source.length(), &options.owner.storage_class);
+                let sink = self.store.parts.create_with(guard.id(), new).await?;
                 let upload = Upload::new(self.store, (guard, sink), reservation, hasher);
                 upload.run(chunks, source, options).await
             }

@@ -2,7 +2,8 @@
 //!
 //! A repair row contains the number of missing and damaged copies, but not which they are. So the number alone does not
 //! show whether the copies that are visibly missing are all that is wrong. This set is kept in memory only. A wrong
-//! entry costs one extra read. After a restart, every blob with an older repair row counts as suspect.
+//! entry costs one extra read. After a restart, every blob with an older repair row counts as suspect. So does a blob with
+//! files that its location does not explain.
 
 use std::collections::HashSet;
 

@@ -7,11 +7,16 @@ use parking_lot::Mutex;
 
 use super::redundancy::BlobCounters;
 use crate::base::BlobId;
+use crate::base::ErasureCode;
+use crate::meta::Transaction;
+use crate::meta::keys;
 use crate::store::BlobStore;
 use crate::store::Error;
+use crate::store::Store;
 use crate::store::engines::PartEngine;
 use crate::store::engines::Sink;
 use crate::store::shared_mode::Reservation;
+use crate::store::volumes::local::Written;
 use crate::volume::Tail;
 
 /// Blobs that exist on volumes and are not referenced by a committed row yet. The sweep must not delete them as orphans.
@@ -25,13 +30,29 @@ impl UncommittedBlobs {
     pub(in crate::store) fn contains(&self, blob: BlobId) -> bool {
         self.blobs.lock().contains(&blob)
     }
+
+    /// Protects the files with an id from the sweep until the returned guard is dropped.
+    pub(in crate::store) fn claim(&self, blob: BlobId) -> ClaimedId<'_> {
+        self.blobs.lock().insert(blob);
+        ClaimedId(self, blob)
+    }
+}
+
+/// Id under which a repair writes files.
+pub(in crate::store) struct ClaimedId<'a>(&'a UncommittedBlobs, BlobId);
+
+impl Drop for ClaimedId<'_> {
+    fn drop(&mut self) {
+        self.0.blobs.lock().remove(&self.1);
+    }
 }
 
 /// Owner of a blob that no row references yet. Dropping it deletes the copies in the background.
 pub(in crate::store) struct BlobGuard {
     id: BlobId,
-    /// Number of missing copies. If it is not 0, the commit that references the blob also writes a repair row.
-    missing: usize,
+    /// Code of the shards; `None` for copies.
+    code: Option<ErasureCode>,
+    written: Written,
     parts: Arc<PartEngine>,
     uncommitted_blobs: Arc<UncommittedBlobs>,
     counters: Arc<BlobCounters>,
@@ -57,9 +78,18 @@ impl BlobGuard {
         self.id
     }
 
-    /// Returns the blob and the number of its missing copies, or `None` if no copy is missing.
-    pub(in crate::store) fn degraded(&self) -> Option<(BlobId, usize)> {
-        (self.missing > 0).then_some((self.id, self.missing))
+    /// Adds the rows about the files of the blob to the transaction that references it.
+    pub(in crate::store) fn add_rows(&self, store: &Store, transaction: &mut Transaction) {
+        let Written { missing, location, is_narrow } = &self.written;
+        if *missing > 0 {
+            store.outbox().enqueue_repair(transaction, self.id, *missing);
+        }
+        if let Some(location) = location {
+            store.local_volumes.put_location(transaction, self.id, Some(location));
+        }
+        if *is_narrow {
+            transaction.put_empty(keys::recode(self.id));
+        }
     }
 
     pub(in crate::store) const fn reservation(&self) -> Option<&Reservation> {
@@ -85,7 +115,7 @@ impl BlobGuard {
 impl Drop for BlobGuard {
     fn drop(&mut self) {
         if self.drop_action == DropAction::Delete {
-            self.parts.remove_later(self.id);
+            self.parts.remove_later(self.id, self.code);
         }
         if self.drop_action != DropAction::LeaveToRestart {
             self.uncommitted_blobs.blobs.lock().remove(&self.id);
@@ -99,7 +129,8 @@ impl<'a> BlobStore<'a> {
         self.store.uncommitted_blobs.blobs.lock().insert(id);
         BlobGuard {
             id,
-            missing: 0,
+            code: None,
+            written: Written::default(),
             parts: Arc::clone(&self.store.parts),
             uncommitted_blobs: Arc::clone(&self.store.uncommitted_blobs),
             counters: Arc::clone(&self.store.blob_counters),
@@ -125,7 +156,8 @@ impl<'a> BlobStore<'a> {
         sink: Sink,
         tail: Tail,
     ) -> Result<BlobGuard, Error> {
-        guard.missing = sink.finish(tail).await?;
+        guard.code = sink.code();
+        guard.written = sink.finish(tail).await?;
         Ok(guard)
     }
 }

@@ -2,6 +2,8 @@
 //! than their budget.
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering;
 use std::task::Poll;
 use std::time::Duration;
 
@@ -33,7 +35,7 @@ pub(in crate::store) struct UploadBuffers {
     permits: Arc<Semaphore>,
     /// One permit for each upload that can wait for its first buffer.
     waiting: Arc<Semaphore>,
-    count: usize,
+    count: AtomicUsize,
 }
 
 impl UploadBuffers {
@@ -44,7 +46,7 @@ impl UploadBuffers {
             pool: BufferPool::new(volume::BUFFER_BYTES, count),
             permits: Arc::new(Semaphore::new(count)),
             waiting: Arc::new(Semaphore::new(WAITING_PER_BUFFER * count)),
-            count,
+            count: count.into(),
         }
     }
 
@@ -55,7 +57,24 @@ impl UploadBuffers {
 
     /// Returns whether more than half of the buffers are free, so that an upload can use more than it needs.
     pub(in crate::store) fn are_plentiful(&self) -> bool {
-        self.permits.available_permits() > self.count / 2
+        self.permits.available_permits() > self.count.load(Ordering::Relaxed) / 2
+    }
+
+    /// Leaves a third of the memory to parity that is being written. It exists only for a moment, and is not counted.
+    pub(in crate::store) fn leave_room_for_parity(&self) {
+        let left = self.permits.forget_permits(self.count.load(Ordering::Relaxed) / 3);
+        self.count.fetch_sub(left, Ordering::Relaxed);
+    }
+
+    /// Lends the memory of some buffers for any length of time, but only while they are plentiful.
+    pub(in crate::store) fn borrow(&self, buffers: usize) -> Option<OwnedSemaphorePermit> {
+        let is_spare = self.permits.available_permits() > self.count.load(Ordering::Relaxed) / 2 + buffers;
+        is_spare.then(|| Arc::clone(&self.permits).try_acquire_many_owned(buffers as u32).ok())?
+    }
+
+    /// Returns the pool of the buffers.
+    pub(in crate::store) fn pool(&self) -> Arc<BufferPool> {
+        Arc::clone(&self.pool)
     }
 
     /// Lets an upload wait for its first buffer. Returns [`Error::Overloaded`] if too many uploads wait.

@@ -297,9 +297,7 @@ impl Source<'_> {
         for (blob, fetched) in fetched {
             match fetched {
                 Fetched::Part(guard, length) => {
-                    if let Some((blob, missing)) = guard.degraded() {
-                        self.store.outbox().enqueue_repair(&mut transaction, blob, missing);
-                    }
+                    guard.add_rows(self.store, &mut transaction);
                     self.copied.bytes += length;
                     guards.push(guard);
                 }

@@ -105,8 +105,7 @@ impl<'a> ObjectIndex<'a> {
         inline.extend(part.inline.clone());
         let layout = self.layout_of(&parts, &mut inline);
         let object = self.extended_record(current, new, &parts, layout);
-        let (degraded, cause) = (part.degraded.into_iter().collect(), new.cause.clone());
-        Ok(Some(PendingObject { object, parts, inline, degraded, cause }))
+        Ok(Some(PendingObject { object, parts, inline, cause: new.cause.clone() }))
     }
 
     /// Returns the parts of an object, and the inline bodies that must be written again. An object without
@@ -169,8 +168,6 @@ struct NewPart {
     entry: PartEntry,
     /// Inline body to write.
     inline: Option<(BlobId, Bytes)>,
-    /// The blob and the number of its missing copies, if there are any.
-    degraded: Option<(BlobId, usize)>,
 }
 
 impl NewPart {
@@ -184,8 +181,7 @@ impl NewPart {
         };
         let checksum = Some(digests.checksum);
         let entry = PartEntry { number: 0, size, md5: digests.md5, checksum, body };
-        let degraded = guard.as_ref().and_then(BlobGuard::degraded);
-        (Self { entry, inline, degraded }, guard)
+        (Self { entry, inline }, guard)
     }
 }
 

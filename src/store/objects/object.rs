@@ -29,6 +29,7 @@ use crate::s3::name::ObjectKey;
 use crate::s3::object_lock::Retention;
 use crate::s3::tagging::Tags;
 use crate::store::ObjectIndex;
+use crate::store::blobs::recode::enqueue_recodes;
 
 use super::current_row::CurrentRow;
 use super::versions::VersionedKey;
@@ -37,7 +38,6 @@ use crate::store::Error;
 use crate::store::Staged;
 use crate::store::UpdateError;
 use crate::store::blobs::stage::StagedBody;
-use crate::store::blobs::uncommitted_blobs::BlobGuard;
 use crate::store::buckets::Bucket;
 use crate::store::commit::CommitOutcome;
 use crate::store::commit::StagedBlobs;
@@ -119,8 +119,6 @@ pub(in crate::store) struct PendingObject {
     pub(in crate::store) parts: Vec<PartEntry>,
     /// Inline bodies and manifests.
     pub(in crate::store) inline: Vec<(BlobId, Bytes)>,
-    /// Blobs with missing copies, and the number of copies that are missing.
-    pub(in crate::store) degraded: Vec<(BlobId, usize)>,
     pub(in crate::store) cause: ChangeOrigin,
 }
 
@@ -159,8 +157,7 @@ impl<'a> ObjectIndex<'a> {
         let (cause, known_current) = (new.cause.clone(), new.known_current.clone());
         let object =
             self.object_record(new, (staged.size, ETag::plain(staged.digests.md5)), checksum, layout);
-        let degraded = guard.iter().filter_map(BlobGuard::degraded).collect();
-        let mut pending = PendingObject { object, parts: Vec::new(), inline, degraded, cause };
+        let mut pending = PendingObject { object, parts: Vec::new(), inline, cause };
         let mut staged_blobs = StagedBlobs::new(guard);
         // An `async fn` would also keep `new` and `staged` in the future of every request.
         async move {
@@ -221,6 +218,10 @@ impl<'a> ObjectIndex<'a> {
         transaction.put(updated.row.clone(), replicated.as_ref().unwrap_or(&updated.record));
         self.store.outbox().schedule_lifecycle_task(&mut transaction, &versioned_key)?;
         self.store.outbox().schedule_move(&mut transaction, &versioned_key, &updated.record);
+        if self.store.changes_class(&old.record, &updated.record) {
+            let parts = Box::pin(self.part_entries(&old.record.body.layout)).await?.unwrap_or_default();
+            enqueue_recodes(&mut transaction, &updated.record, &parts);
+        }
         // A copied change can bring only its time.
         if old.record != updated.record {
             self.store.outbox().record_event(
@@ -256,13 +257,16 @@ impl<'a> ObjectIndex<'a> {
         };
         let (checksum, cause) = (from.body.checksum.clone(), new.cause.clone());
         let object = self.object_record(new, (from.head.size, from.head.etag), checksum, layout);
-        let mut pending = PendingObject { object, parts, inline, degraded: Vec::new(), cause };
+        let mut pending = PendingObject { object, parts, inline, cause };
         let mut versioned_key = self.versioned_key(bucket, key).await?;
         let mut retry = self.store.commit_retry(&versioned_key.lock());
         loop {
             retry.next_attempt().await?;
             let mut transaction = versioned_transaction(&versioned_key);
             transaction.expect(Expect::Revision(source.row.clone(), source.revision));
+            if self.store.changes_class(from, &pending.object) {
+                enqueue_recodes(&mut transaction, &pending.object, &pending.parts);
+            }
             self.put_latest_within_quota(&mut transaction, &versioned_key, &mut pending, &check).await?;
             match self.store.commit_with_blobs(transaction, &mut StagedBlobs::default()).await? {
                 CommitOutcome::Committed => {
@@ -384,9 +388,6 @@ impl<'a> ObjectIndex<'a> {
         }
         for (id, bytes) in &pending.inline {
             transaction.put_inline(*id, bytes);
-        }
-        for (id, missing) in &pending.degraded {
-            self.store.outbox().enqueue_repair(transaction, *id, *missing);
         }
         self.store.outbox().schedule_move(transaction, versioned_key, &pending.object);
         transaction.put(row, &pending.object);

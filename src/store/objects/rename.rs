@@ -83,7 +83,7 @@ impl<'a> ObjectIndex<'a> {
         object.body.layout = layout;
         object.body.retention = Retention::stricter(object.body.retention, input.retention);
         let cause = input.cause.clone();
-        Ok(Some(PendingObject { object, parts, inline, degraded: Vec::new(), cause }))
+        Ok(Some(PendingObject { object, parts, inline, cause }))
     }
 
     /// Makes `pending` the latest version of the new key.

@@ -1,22 +1,22 @@
-//! Operations on single copies, for repair, census and scrub. Requests of clients use any copies that answer.
+//! Operations on single files, for repair, census and scrub. Requests of clients use any files that answer.
 
 use std::ops::Range;
 use std::sync::Arc;
 
 use super::LocalPartFiles;
-use super::VolumeMap;
 use super::slot::VolumeFailure;
 use super::slot::VolumeSlot;
 use crate::base::BlobId;
 use crate::volume;
 use crate::volume::AlignedBuffer;
 use crate::volume::DiskOperation;
+use crate::volume::PartName;
 use crate::volume::PartReader;
 use crate::volume::PartWriter;
 use crate::volume::Tail;
 use crate::volume::VolumeErrorKind;
 
-/// State of the copy of a blob on one volume.
+/// State of a copy or a shard on one volume.
 pub(in crate::store) enum CopyState {
     /// Copy whose footer, block table and owner are valid. Its payload has not been read.
     Valid(Arc<PartReader>),
@@ -70,13 +70,6 @@ impl NewCopy {
     }
 }
 
-impl VolumeMap {
-    /// Returns the home volumes of a blob, on which its copies belong. Some may be absent.
-    pub(in crate::store) fn targets(&self, blob: BlobId) -> impl Iterator<Item = &Arc<VolumeSlot>> {
-        self.order(blob).take(self.replicas())
-    }
-}
-
 impl VolumeSlot {
     /// Returns whether the volume can be read now. This does not wait for its disk.
     pub(in crate::store) fn answers(&self) -> bool {
@@ -84,17 +77,17 @@ impl VolumeSlot {
     }
 
     /// Checks the copy on the volume without reading its payload.
-    pub(in crate::store) async fn look(self: &Arc<Self>, blob: BlobId) -> CopyState {
+    pub(in crate::store) async fn look(self: &Arc<Self>, name: PartName) -> CopyState {
         if !self.may_read() {
             return CopyState::Unreachable("the volume does not answer".to_owned());
         }
         let opened = self.call(move |volume| {
-            if volume.is_writing(blob) {
+            if volume.is_writing_file(name) {
                 return Ok(None);
             }
-            let reader = volume.open_part(blob)?;
+            let reader = volume.open_file(name)?;
             // This reads and verifies the block table and the owner.
-            reader.owner()?;
+            reader.blob_tail()?;
             Ok(Some(Arc::new(reader)))
         });
         match opened.await {
@@ -118,41 +111,64 @@ impl VolumeSlot {
     }
 
     /// Moves a bad copy to quarantine, so that it is never read again. Returns `false` if there is no copy.
-    pub(in crate::store) async fn quarantine(self: &Arc<Self>, blob: BlobId) -> Result<bool, VolumeFailure> {
-        self.call_for(DiskOperation::Write, move |volume| volume.quarantine(blob)).await
+    pub(in crate::store) async fn quarantine(
+        self: &Arc<Self>,
+        name: PartName,
+    ) -> Result<bool, VolumeFailure> {
+        self.call_for(DiskOperation::Write, move |volume| volume.quarantine_file(name)).await
     }
 
     /// Renames a copy that was written under the name `written` to its final name.
     pub(in crate::store) async fn adopt(
         self: &Arc<Self>,
         written: BlobId,
-        blob: BlobId,
+        name: PartName,
     ) -> Result<(), VolumeFailure> {
-        self.call_for(DiskOperation::Write, move |volume| volume.adopt(written, blob)).await
+        self.call_for(DiskOperation::Write, move |volume| volume.adopt_file(written, name)).await
     }
 
     /// Deletes the copy on this volume. Returns `false` if there is none.
-    pub(in crate::store) async fn remove(self: &Arc<Self>, blob: BlobId) -> Result<bool, VolumeFailure> {
-        self.call_for(DiskOperation::Write, move |volume| volume.remove(blob)).await
+    pub(in crate::store) async fn remove(self: &Arc<Self>, name: PartName) -> Result<bool, VolumeFailure> {
+        self.call_for(DiskOperation::Write, move |volume| volume.remove_file(name)).await
     }
 
     /// Lists the part files of one directory, in order.
-    pub(in crate::store) async fn list_shard(
+    pub(in crate::store) async fn list_files(
         self: &Arc<Self>,
-        shard: u8,
-    ) -> Result<Vec<BlobId>, VolumeFailure> {
-        self.call(move |volume| volume.list_shard(shard)).await
+        first: u8,
+    ) -> Result<Vec<PartName>, VolumeFailure> {
+        self.call(move |volume| volume.list_files(first)).await
+    }
+
+    /// Lists the files of one blob. This reads its whole directory.
+    pub(super) async fn files_of(self: &Arc<Self>, blob: BlobId) -> Result<Vec<PartName>, VolumeFailure> {
+        self.call(move |volume| volume.files_of(blob)).await
+    }
+
+    /// Returns those of the files that exist.
+    pub(super) async fn existing(
+        self: &Arc<Self>,
+        names: Vec<PartName>,
+    ) -> Result<Vec<PartName>, VolumeFailure> {
+        let existing = self.call(move |volume| {
+            let mut existing = Vec::new();
+            for name in names {
+                existing.extend(volume.stat_file(name)?.map(|_| name));
+            }
+            Ok((!existing.is_empty() || volume.is_there()).then_some(existing))
+        });
+        existing.await?.ok_or(VolumeFailure::Absent)
     }
 
     /// Returns the total length of part files in bytes. Missing files count as empty.
     pub(in crate::store) async fn lengths(
         self: &Arc<Self>,
-        blobs: Vec<BlobId>,
+        names: Vec<PartName>,
     ) -> Result<u64, VolumeFailure> {
         self.call(move |volume| {
             let mut bytes = 0;
-            for blob in blobs {
-                bytes += volume.stat(blob)?.map_or(0, |stat| stat.length);
+            for name in names {
+                bytes += volume.stat_file(name)?.map_or(0, |stat| stat.length);
             }
             Ok(bytes)
         })
@@ -178,19 +194,19 @@ impl VolumeFailure {
 }
 
 impl LocalPartFiles {
-    /// Creates a copy with `length` bytes of payload on one volume, under the name `name`. If an earlier
+    /// Creates a file with `length` bytes of payload on one volume, under the name `name`. If an earlier
     /// attempt left a file of this name, that file is deleted.
     pub(in crate::store) async fn create_on(
         &self,
         slot: &Arc<VolumeSlot>,
-        name: BlobId,
+        name: PartName,
         length: u64,
     ) -> Result<NewCopy, VolumeFailure> {
         let created =
-            slot.call_for(DiskOperation::Write, move |volume| match volume.create(name, Some(length)) {
-                Err(error) if is_existing_file(&error) && !volume.is_writing(name) => {
-                    volume.remove(name)?;
-                    volume.create(name, Some(length))
+            slot.call_for(DiskOperation::Write, move |volume| match volume.create_file(name, Some(length)) {
+                Err(error) if is_existing_file(&error) && !volume.is_writing_file(name) => {
+                    volume.remove_file(name)?;
+                    volume.create_file(name, Some(length))
                 }
                 created => created,
             });

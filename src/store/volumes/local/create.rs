@@ -19,6 +19,7 @@ use super::volume_map::VolumeMap;
 use crate::base::BlobId;
 use crate::store::Error;
 use crate::volume::DiskOperation;
+use crate::volume::PartName;
 
 /// Volume with its answer to the request for a new copy.
 type VolumeAnswer = (Arc<VolumeSlot>, Result<CopyWrite, VolumeFailure>);
@@ -36,7 +37,7 @@ enum CreateAnswer {
 /// Phase of the creation, which determines how long it waits.
 #[derive(Clone, Copy)]
 enum Phase {
-    /// Requests go to the volumes in the order of the ring. If none answers before `deadline`, the next
+    /// Requests go to the volumes in their order. If none answers before `deadline`, the next
     /// volumes get a request as well.
     Preferred { deadline: Instant },
     /// All volumes have a request, but there is no quorum. The creation waits for it without a deadline.
@@ -56,7 +57,7 @@ struct CopyRequests {
     last_failure: Option<VolumeFailure>,
 }
 
-/// Volumes that have no request yet, in the order of the ring. Suspended volumes are used last.
+/// Volumes that have no request yet, in order. Suspended volumes are used last.
 struct Candidates<'a, Order> {
     order: Order,
     suspended: VecDeque<&'a Arc<VolumeSlot>>,
@@ -81,16 +82,17 @@ impl<'a, Order: Iterator<Item = &'a Arc<VolumeSlot>>> Candidates<'a, Order> {
     }
 }
 
-/// Creates the copies of a blob on the first volumes of its order that accept one. If a volume does not
+/// Creates the copies of a blob on the first volumes of `order` that accept one. If a volume does not
 /// answer within [`LAG_MAX`], or within its time after the quorum, the next volume gets a request as well. If
 /// there is no other volume, the blob has fewer copies, but at least a quorum.
 pub(super) async fn create(
     members: &VolumeMap,
+    order: impl Iterator<Item = &Arc<VolumeSlot>>,
     blob: BlobId,
     length: Option<u64>,
 ) -> Result<Vec<CopyWrite>, Error> {
     let (replicas, quorum) = (members.replicas(), members.quorum());
-    let order = members.order(blob).filter(|slot| slot.may_write());
+    let order = order.filter(|slot| slot.may_write());
     let mut candidates = Candidates { order, suspended: VecDeque::new() };
     let mut requests = CopyRequests::new(blob, length);
     candidates.take(replicas, quorum).into_iter().for_each(|slot| requests.start(slot));
@@ -145,7 +147,7 @@ impl CopyRequests {
 
     /// Sends a request to a volume.
     fn start(&mut self, slot: &Arc<VolumeSlot>) {
-        let started = start_copy(slot, self.blob, self.length);
+        let started = start_file(slot, self.blob.into(), self.length);
         self.unanswered.push((Arc::clone(slot), Instant::now()));
         let slot = Arc::clone(slot);
         self.running.push(Box::pin(async move {
@@ -204,13 +206,15 @@ impl CopyRequests {
     }
 }
 
-/// Starts to create a copy on a thread of the volume.
-fn start_copy(
+/// Starts to create a file on a thread of the volume.
+pub(super) fn start_file(
     slot: &Arc<VolumeSlot>,
-    blob: BlobId,
+    name: PartName,
     length: Option<u64>,
 ) -> Result<StartedCall<CopyWrite>, VolumeFailure> {
     let volume = slot.volume().ok_or(VolumeFailure::Absent)?;
     let copy_slot = Arc::clone(slot);
-    slot.start_call(DiskOperation::Write, move || Ok(CopyWrite::new(copy_slot, volume.create(blob, length)?)))
+    slot.start_call(DiskOperation::Write, move || {
+        Ok(CopyWrite::new(copy_slot, volume.create_file(name, length)?))
+    })
 }

@@ -30,6 +30,15 @@ impl FreeSpace {
         *self.space.lock() = Some(space);
     }
 
+    /// Subtracts a new file until the next refresh, so that a burst of uploads does not choose the same volumes.
+    pub(in crate::store) fn reserve(&self, bytes: u64) {
+        if let Some(space) = self.space.lock().as_mut() {
+            // A file that is refused must not make the reserve look used.
+            let reserve = volume::reserve_bytes(space.total_bytes).min(space.available_bytes);
+            space.available_bytes = space.available_bytes.saturating_sub(bytes).max(reserve);
+        }
+    }
+
     /// Returns whether the reserve is free. An unknown disk counts as one with enough space.
     pub(super) fn has_reserve(&self) -> bool {
         self.last().is_none_or(|space| volume::has_free_space(space, 0))

@@ -27,6 +27,7 @@ use crate::volume;
 use crate::volume::AlignedBuffer;
 use crate::volume::DiskOperation;
 use crate::volume::PartReader;
+use crate::volume::PartTail;
 
 /// Volume that may have a copy.
 #[derive(Clone)]
@@ -56,7 +57,9 @@ pub(in crate::store) struct OpenPart {
     read_ahead: Option<(Range<u64>, StartedRead)>,
     untried: VecDeque<Candidate>,
     /// Number of bad and missing copies since the last call of [`OpenPart::take_bad`].
-    bad: usize,
+    pub(super) bad: usize,
+    /// Tail of the blob, if it is compressed.
+    pub(super) compressed_tail: Option<Arc<PartTail>>,
     /// Error of the last copy that failed.
     last_error: Option<String>,
     /// `true` if a volume that may have a copy did not answer.
@@ -83,6 +86,7 @@ impl OpenPart {
             read_ahead: None,
             untried: candidates.collect(),
             bad: 0,
+            compressed_tail: None,
             last_error: None,
             has_unreachable_volume: false,
             was_hedged: false,
@@ -90,7 +94,13 @@ impl OpenPart {
             metrics,
         };
         match part.read_hedged(None, None).await {
-            Some(_) => Ok(Some(part)),
+            Some(_) => {
+                let compressed = part.current.as_ref().filter(|(_, reader)| reader.is_compressed());
+                let tail = compressed.map(|(_, reader)| reader.blob_tail()).transpose();
+                let tail = tail.map_err(|error| Error::Damaged { blob, reason: error.to_string() })?;
+                part.compressed_tail = tail.map(Arc::new);
+                Ok(Some(part))
+            }
             None if part.last_error.is_none() => Ok(None),
             None => Err(part.no_copy_error()),
         }
@@ -201,6 +211,10 @@ impl OpenPart {
                 Some(reader) => reader,
                 None => Arc::new(volume.open_part(blob)?),
             };
+            if range.is_none() && reader.is_compressed() {
+                // The frame table is needed before the first read, and on a thread that must not wait.
+                reader.owner()?;
+            }
             let Some(range) = range else { return Ok((reader, Bytes::new())) };
             let cache_if_slow = |offset, blocks: &[u8]| {
                 // The next reader can use the blocks, even if this one no longer waits for them.

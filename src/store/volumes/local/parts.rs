@@ -1,30 +1,47 @@
 //! Part files on local volumes, and the memory for reading and writing them.
 
 use std::collections::HashSet;
-use std::ops::Range;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
-use bytes::Bytes;
-use futures_util::StreamExt as _;
-use futures_util::stream::FuturesUnordered;
+use futures_util::future::join_all;
 use parking_lot::RwLock;
+use tokio::sync::OwnedSemaphorePermit;
 
 use super::create::create;
-use super::open_part::OpenPart;
+use super::create_shards::create_shards;
+use super::locations::BlobFiles;
+use super::metadata::LocalMetadata;
+use super::pool::VolumePool;
+use super::pool::by_free_space;
+use super::shard_reads::HedgeBudget;
+use super::sink::CopyWrite;
+use super::sink::PlacedFiles;
 use super::sink::Sink;
 use super::slot::VolumeFailure;
 use super::slot::VolumeSlot;
+use super::volume_map::PlacementRules;
 use super::volume_map::VolumeMap;
 use crate::base::BlobId;
+use crate::base::ErasureCode;
 use crate::base::Timestamp;
+use crate::base::VolumeClass;
 use crate::base::VolumeId;
+use crate::base::VolumeRole;
+use crate::meta::ReadLevel;
+use crate::meta::keys;
+use crate::meta::records::Empty;
 use crate::store::Error;
 use crate::store::Settings;
 use crate::store::blobs::upload_buffers::UploadBuffers;
+use crate::store::engines::NewBlob;
+use crate::store::engines::StoredLength;
 use crate::store::volumes::membership::DiscoveredVolumes;
 use crate::sys::metrics::Metrics;
 use crate::volume::BufferPool;
-use crate::volume::DiskOperation;
+use crate::volume::CELL_BLOCKS_MAX;
+use crate::volume::PartName;
+use crate::volume::ShardEncoder;
 
 /// Maximum length of a read from the page cache on the calling thread. It is short enough that other requests
 /// on this thread do not wait long, and long enough that the client does not receive many small pieces.
@@ -40,8 +57,13 @@ pub(in crate::store) struct LocalPartFiles {
     /// Buffers of uploads and repairs.
     pub(super) buffers: Arc<UploadBuffers>,
     /// Buffers for data from the page cache that is sent to a client.
-    page_cache_buffers: Arc<BufferPool>,
-    metrics: Arc<Metrics>,
+    pub(super) page_cache_buffers: Arc<BufferPool>,
+    /// Metadata with the locations of blobs; `None` with shared engines.
+    pub(super) metadata: Option<LocalMetadata>,
+    /// `true` if there may be a location row. Until then, reads and deletions do not look for one.
+    pub(super) has_locations: AtomicBool,
+    pub(super) hedges: Arc<HedgeBudget>,
+    pub(super) metrics: Arc<Metrics>,
 }
 
 impl LocalPartFiles {
@@ -50,6 +72,7 @@ impl LocalPartFiles {
     pub(in crate::store) fn new(
         discovered: &DiscoveredVolumes,
         settings: &Settings,
+        metadata: Option<LocalMetadata>,
         buffers: Arc<UploadBuffers>,
         metrics: Arc<Metrics>,
     ) -> Result<Self, Error> {
@@ -74,11 +97,21 @@ impl LocalPartFiles {
             slots.push(Arc::new(slot));
         }
         let roster = Arc::new(discovered.roster.clone());
-        let members = VolumeMap::new(slots, roster, settings.replicas, &HashSet::new());
+        let (mut rules, mut has_locations) = (PlacementRules::default(), false);
+        rules.replicas_max = settings.replicas;
+        if let Some(rows) = metadata.as_ref().map(LocalMetadata::store) {
+            let labels = rows.get(&keys::volume_labels(), ReadLevel::Any)?.into_option();
+            rules.labels = labels.map(|row| row.record).unwrap_or_default();
+            has_locations = !rows.scan::<Empty>(&keys::locations(), None, 1)?.is_empty();
+        }
+        let members = VolumeMap::new(slots, roster, Arc::new(rules), &HashSet::new());
         Ok(Self {
             members: RwLock::new(Arc::new(members)),
             buffers,
             page_cache_buffers: BufferPool::new(AT_ONCE_BYTES, PAGE_CACHE_BUFFERS),
+            metadata,
+            has_locations: has_locations.into(),
+            hedges: Arc::default(),
             metrics,
         })
     }
@@ -112,7 +145,7 @@ impl LocalPartFiles {
         slot.call(move |volume| volume.list(after, limit)).await.map_err(unavailable)
     }
 
-    /// Returns the modification time of a part file on a volume, or `None` if there is none.
+    /// Returns the modification time of a file of a blob on a volume, or `None` if there is none.
     pub(in crate::store) async fn written(
         &self,
         volume: VolumeId,
@@ -120,44 +153,103 @@ impl LocalPartFiles {
     ) -> Result<Option<Timestamp>, Error> {
         let members = self.members();
         let Some(slot) = members.slot(volume) else { return Ok(None) };
-        let stat = slot.call(move |volume| volume.stat(blob)).await.map_err(unavailable)?;
+        let stat = slot.call(move |volume| match volume.stat(blob)? {
+            None => volume.files_of(blob)?.first().map_or(Ok(None), |name| volume.stat_file(*name)),
+            of_copy => Ok(of_copy),
+        });
+        let stat = stat.await.map_err(unavailable)?;
         Ok(stat.map(|stat| stat.modified))
     }
 
-    pub(in crate::store) async fn create(&self, blob: BlobId, length: Option<u64>) -> Result<Sink, Error> {
+    pub(in crate::store) async fn create(&self, blob: BlobId, new: NewBlob) -> Result<Sink, Error> {
         let members = self.members();
-        let copies = create(&members, blob, length).await?;
-        Ok(Sink::new(blob, copies, members.replicas(), Arc::clone(&self.metrics)))
-    }
-
-    pub(in crate::store) async fn open(&self, blob: BlobId) -> Result<Option<OpenPart>, Error> {
-        OpenPart::open(blob, self.members().candidates(blob), Arc::clone(&self.metrics)).await
-    }
-
-    pub(in crate::store) fn read_at_once(&self, part: &mut OpenPart, range: Range<u64>) -> Option<Bytes> {
-        part.read_at_once(&range, self.page_cache_buffers.take())
-    }
-
-    pub(in crate::store) async fn remove(&self, blob: BlobId) -> Result<(), Error> {
-        let remove = |slot: &Arc<VolumeSlot>| {
-            let slot = Arc::clone(slot);
-            async move { slot.call_for(DiskOperation::Write, move |volume| volume.remove(blob)).await }
-        };
-        let members = self.members();
-        let mut removals: FuturesUnordered<_> = members.slots().iter().map(remove).collect();
-        let mut failed = None;
-        while let Some(removed) = removals.next().await {
-            failed = failed.or(removed.err());
+        let pool = members.pool(new.class);
+        let full_code = pool.full_code_for(&new);
+        if let Some(full_code) = full_code
+            && let Some(sink) = Box::pin(self.create_coded(pool, blob, &new, full_code)).await
+        {
+            return Ok(sink);
         }
-        failed.map_or(Ok(()), |failure| Err(unavailable(failure)))
+        self.create_copies(&members, blob, &new, full_code.is_some()).await
     }
 
-    /// Deletes every copy in the background. The sweep deletes the copies for which this fails.
-    pub(in crate::store) fn remove_later(&self, blob: BlobId) {
+    /// Creates shards. Long cells need memory for their parity throughout the upload. Without that memory, a stripe is no
+    /// longer than a buffer, so that slow clients hold little.
+    async fn create_coded(
+        &self,
+        pool: &VolumePool,
+        blob: BlobId,
+        new: &NewBlob,
+        full: ErasureCode,
+    ) -> Option<Sink> {
+        let short_cell = CELL_BLOCKS_MAX / full.data;
+        let loan = (full.cell_blocks > short_cell).then(|| self.buffers.borrow(full.parity.into())).flatten();
+        let cell_blocks_max = if loan.is_some() { CELL_BLOCKS_MAX } else { short_cell };
+        let (code, files) = create_shards(pool, blob, new, (cell_blocks_max, 2)).await?;
+        Some(self.sink_of_shards(blob, (code, files), (pool.class, code.data < full.data), loan))
+    }
+
+    /// Returns the writer of shards that were just created.
+    pub(super) fn sink_of_shards(
+        &self,
+        blob: BlobId,
+        (code, files): (ErasureCode, Vec<CopyWrite>),
+        (class, is_narrow): (Option<VolumeClass>, bool),
+        _loan: Option<OwnedSemaphorePermit>,
+    ) -> Sink {
+        let encoder = Some(ShardEncoder::new(code, self.buffers.pool()));
+        let placed = PlacedFiles { class, code: Some(code), encoder, _loan, is_narrow };
+        Sink::new(blob, (files, code.width()), Some(placed), Arc::clone(&self.metrics))
+    }
+
+    /// Creates copies: on the ring if that fills the volumes together, and otherwise by free space.
+    pub(super) async fn create_copies(
+        &self,
+        members: &VolumeMap,
+        blob: BlobId,
+        new: &NewBlob,
+        is_narrow: bool,
+    ) -> Result<Sink, Error> {
+        let (pool, replicas) = (members.pool(new.class), members.replicas());
+        let uses_ring =
+            !is_narrow && pool.class.is_none() && (pool.slots.len() <= replicas || pool.is_evenly_free());
+        let order = match uses_ring {
+            true => members.order(blob).collect(),
+            false => by_free_space(blob, pool.slots.iter(), replicas),
+        };
+        for slot in order.iter().take(if uses_ring { 0 } else { replicas }) {
+            slot.free_space().reserve(new.expected_length().unwrap_or(0));
+        }
+        let length = new.content_length.filter(|_| new.stored == StoredLength::Same);
+        let copies = create(members, order.into_iter(), blob, length).await?;
+        let placed = PlacedFiles { class: pool.class, code: None, encoder: None, _loan: None, is_narrow };
+        Ok(Sink::new(blob, (copies, replicas), (!uses_ring).then_some(placed), Arc::clone(&self.metrics)))
+    }
+
+    /// Deletes a blob. The sweep deletes shards that are not at its location.
+    pub(in crate::store) async fn remove(&self, blob: BlobId) -> Result<(), Error> {
+        let members = self.members();
+        let files = match self.location(blob).await?.filter(|location| location.code.is_some()) {
+            Some(location) => location.files(blob).collect(),
+            None => members.slots().iter().map(|slot| (slot.id(), blob.into())).collect(),
+        };
+        members.remove_files(BlobFiles(files)).await
+    }
+
+    /// Deletes all files that have the id of a blob, whatever their code.
+    pub(in crate::store) async fn remove_orphan(&self, blob: BlobId) -> Result<(), Error> {
+        let members = self.members();
+        members.remove_files(members.list_blob(blob).await).await
+    }
+
+    /// Deletes every copy, or every shard of a code, in the background. The sweep deletes the files for which this fails.
+    pub(in crate::store) fn remove_later(&self, blob: BlobId, code: Option<ErasureCode>) {
         for slot in self.members().slots() {
             let Some(volume) = slot.volume() else { continue };
-            let started = slot.pool.start(move || volume.remove(blob));
-            if let Err(error) = started {
+            let remove = move || {
+                names_of(blob, code).into_iter().try_for_each(|name| volume.remove_file(name).map(drop))
+            };
+            if let Err(error) = slot.pool.start(remove) {
                 tracing::debug!(%blob, %error, "left to the sweep");
             }
         }
@@ -182,14 +274,32 @@ impl LocalPartFiles {
 
     pub(in crate::store) fn check_ready(&self) -> Result<(), Error> {
         let members = self.members();
-        let (answering, quorum) =
-            (members.slots().iter().filter(|slot| slot.may_write()).count(), members.quorum());
+        let has_files =
+            |slot: &&Arc<VolumeSlot>| members.rules().labels.get(slot.id()).role != VolumeRole::Metadata;
+        let answering = members.slots().iter().filter(has_files).filter(|slot| slot.may_write()).count();
+        let quorum = members.quorum();
         match answering >= quorum {
             true => Ok(()),
             false => Err(Error::unavailable(format!(
                 "a write needs {quorum} volumes, but only {answering} respond"
             ))),
         }
+    }
+}
+
+impl VolumeMap {
+    /// Deletes files, as far as their volumes still belong to the deployment.
+    pub(super) async fn remove_files(&self, files: BlobFiles) -> Result<(), Error> {
+        let removals = files.0.into_iter().filter_map(|(volume, name)| Some(self.slot(volume)?.remove(name)));
+        join_all(removals).await.into_iter().try_for_each(|removed| removed.map(drop)).map_err(unavailable)
+    }
+}
+
+/// Returns the name of a copy, or the names of all shards of a code.
+pub(super) fn names_of(blob: BlobId, code: Option<ErasureCode>) -> Vec<PartName> {
+    match code {
+        Some(code) => (0..code.width()).map(|index| PartName::of_shard(blob, code, index)).collect(),
+        None => vec![blob.into()],
     }
 }
 

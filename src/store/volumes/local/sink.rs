@@ -4,10 +4,15 @@
 //! copy is given up. If fewer copies than the quorum are left, the upload fails. When the quorum has
 //! answered, the other volumes get a limited time, which depends on their recent results (`lag`). Copies that
 //! are not written by then are given up too.
+//!
+//! Shards are written in the same way. Their quorum is one more than the data shards, so that it survives one more loss, as two
+//! of three copies do.
 
 use std::sync::Arc;
+use std::time::Duration;
 use std::time::Instant;
 
+use bytes::Bytes;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use tokio::sync::OwnedSemaphorePermit;
@@ -18,15 +23,25 @@ use super::lag::QuorumTimer;
 use super::slot::StartedCall;
 use super::slot::VolumeSlot;
 use crate::base::BlobId;
+use crate::base::ErasureCode;
+use crate::base::VolumeClass;
+use crate::base::VolumeId;
+use crate::meta::records::BlobLocation;
 use crate::store::Error;
 use crate::store::blobs::upload_buffers::SharedBuffer;
 use crate::sys::metrics::Metrics;
 use crate::volume;
+use crate::volume::AlignedBuffer;
 use crate::volume::DiskOperation;
 use crate::volume::PartWriter;
+use crate::volume::ShardEncoder;
+use crate::volume::ShardWrite;
 use crate::volume::Tail;
 
-/// Copy of a blob that is being written to one volume. If it is dropped before it is complete, its file is
+/// Time that a late shard has in addition to that of a late copy. Its repair reads several volumes.
+const SHARD_PATIENCE: Duration = Duration::from_secs(2);
+
+/// Copy or shard that is being written to one volume. If it is dropped before it is complete, its file is
 /// deleted.
 pub(super) struct CopyWrite {
     slot: Arc<VolumeSlot>,
@@ -56,6 +71,10 @@ impl CopyWrite {
     pub(super) fn new(slot: Arc<VolumeSlot>, writer: PartWriter) -> Self {
         let (writer, since) = (Some(Arc::new(writer)), Instant::now());
         Self { slot, writer, state: WriteState::Done, since, was_late: false }
+    }
+
+    pub(super) fn volume(&self) -> VolumeId {
+        self.slot.id()
     }
 
     /// Records whether the volume was late with its last write. A sync always counts. A late buffer only
@@ -96,43 +115,100 @@ impl Drop for CopyWrite {
     }
 }
 
-/// Writer of a blob, with one copy on each of its volumes.
+/// Writer of a blob, with one file on each of its volumes.
 pub(in crate::store) struct Sink {
     id: BlobId,
+    /// The copies, or all shards in order.
     copies: Vec<CopyWrite>,
+    /// Number of files that the blob should have.
     replicas: usize,
+    /// `None` for copies that follow the ring.
+    placed: Option<Box<PlacedFiles>>,
     metrics: Arc<Metrics>,
 }
 
-/// Running writes of one buffer, each with the index of its copy. There is none for a copy whose volume did
+/// Properties of a blob that needs a location row.
+pub(super) struct PlacedFiles {
+    pub(super) class: Option<VolumeClass>,
+    /// Code of the shards; `None` for copies.
+    pub(super) code: Option<ErasureCode>,
+    /// `None` for copies, and after the last byte.
+    pub(super) encoder: Option<ShardEncoder>,
+    /// Memory for the parity of long cells.
+    pub(super) _loan: Option<OwnedSemaphorePermit>,
+    pub(super) is_narrow: bool,
+}
+
+/// Result of writing a blob.
+#[derive(Default)]
+pub(in crate::store) struct Written {
+    /// Number of missing copies or shards.
+    pub(in crate::store) missing: usize,
+    /// `None` for copies that follow the ring, and in a part store.
+    pub(in crate::store) location: Option<Box<BlobLocation>>,
+    /// `true` if the blob has fewer data shards than it should, because volumes were away or full.
+    pub(in crate::store) is_narrow: bool,
+}
+
+/// Running writes of one buffer, each with the index of its file. There is none for a file whose volume did
 /// not accept the write. If this is dropped, writes that have not begun are cancelled and release the buffer.
 pub(in crate::store) struct Writes {
     started: Vec<(usize, Arc<VolumeSlot>, StartedCall<()>)>,
+    /// One bit for each shard that has no bytes of the buffer.
+    idle: u16,
     operation: DiskOperation,
     /// Part of the memory budget that the buffer uses.
     _permit: Option<Arc<OwnedSemaphorePermit>>,
 }
 
+/// Buffer whose pieces several threads write.
+struct BufferOwner(Arc<AlignedBuffer>);
+
+impl AsRef<[u8]> for BufferOwner {
+    fn as_ref(&self) -> &[u8] {
+        self.0.bytes()
+    }
+}
+
 impl Sink {
-    pub(super) fn new(id: BlobId, copies: Vec<CopyWrite>, replicas: usize, metrics: Arc<Metrics>) -> Self {
-        Self { id, copies, replicas, metrics }
+    pub(super) fn new(
+        id: BlobId,
+        (copies, replicas): (Vec<CopyWrite>, usize),
+        placed: Option<PlacedFiles>,
+        metrics: Arc<Metrics>,
+    ) -> Self {
+        Self { id, copies, replicas, placed: placed.map(Box::new), metrics }
     }
 
-    /// Starts an operation on every copy that was not given up.
-    fn start(
+    /// Starts an operation on every file that was not given up. `work_for` gets the index of each file in order, and returns
+    /// `None` if there is nothing to write to it.
+    fn start<W: FnOnce(&PartWriter) -> Result<(), volume::Error> + Send + 'static>(
         &self,
         operation: DiskOperation,
-        work: impl Fn(&PartWriter) -> Result<(), volume::Error> + Send + Clone + 'static,
-    ) -> Vec<(usize, Arc<VolumeSlot>, StartedCall<()>)> {
-        let mut started = Vec::with_capacity(self.copies.len());
+        mut work_for: impl FnMut(usize) -> Option<W>,
+    ) -> Writes {
+        let (mut started, mut idle) = (Vec::with_capacity(self.copies.len()), 0);
         for (index, copy) in self.copies.iter().enumerate() {
-            let Some(writer) = copy.writer.clone() else { continue };
-            let work = work.clone();
-            if let Ok(call) = copy.slot.start_call(operation, move || work(&writer)) {
-                started.push((index, Arc::clone(&copy.slot), call));
+            match (work_for(index), copy.writer.clone()) {
+                (_, None) => {}
+                (None, Some(_)) => idle |= 1 << index,
+                (Some(work), Some(writer)) => {
+                    let call = copy.slot.start_call(operation, move || work(&writer));
+                    started.extend(call.ok().map(|call| (index, Arc::clone(&copy.slot), call)));
+                }
             }
         }
-        started
+        Writes { started, idle, operation, _permit: None }
+    }
+
+    /// Returns the code of the shards, or `None` for copies.
+    pub(in crate::store) fn code(&self) -> Option<ErasureCode> {
+        self.placed.as_ref()?.code
+    }
+
+    /// Returns whether the blob gets all its files, and as many data shards as it should.
+    pub(super) fn is_complete(&self) -> bool {
+        self.copies.len() == self.replicas && !self.placed.as_ref().is_some_and(|placed| placed.is_narrow)
     }
 
     /// Returns the lag of each volume that has not answered yet.
@@ -146,8 +222,8 @@ impl Sink {
         self.copies.iter().filter(|copy| copy.state == WriteState::Done).count()
     }
 
-    const fn quorum(&self) -> usize {
-        self.replicas / 2 + 1
+    fn quorum(&self) -> usize {
+        self.code().map_or(self.replicas / 2 + 1, |code| code.needed() + 1)
     }
 
     pub(in crate::store) fn id(&self) -> BlobId {
@@ -156,22 +232,42 @@ impl Sink {
 
     pub(in crate::store) fn write(&mut self, buffer: SharedBuffer, offset: u64) -> Writes {
         let (memory, permit) = buffer.into_parts();
-        let started = self.start(DiskOperation::Write, move |writer| writer.write_at(&memory, offset));
-        Writes { started, operation: DiskOperation::Write, _permit: Some(permit) }
+        let Some(encoder) = self.placed.as_mut().and_then(|placed| placed.encoder.as_mut()) else {
+            let write =
+                |memory: Arc<AlignedBuffer>| move |writer: &PartWriter| writer.write_at(&memory, offset);
+            let writes = self.start(DiskOperation::Write, |_| Some(write(Arc::clone(&memory))));
+            return Writes { _permit: Some(permit), ..writes };
+        };
+        // Without any write, all shards are given up.
+        let Some(mut pieces) = encoder.add(&Bytes::from_owner(BufferOwner(memory)), offset) else {
+            return Writes { started: Vec::new(), idle: 0, operation: DiskOperation::Write, _permit: None };
+        };
+        let writes = self.start(DiskOperation::Write, |index| {
+            let own: Vec<ShardWrite> = pieces.extract_if(.., |piece| piece.index == index).collect();
+            (!own.is_empty()).then_some(move |writer: &PartWriter| {
+                own.iter().try_for_each(|piece| writer.write_bytes(&piece.bytes, piece.offset))
+            })
+        });
+        Writes { _permit: Some(permit), ..writes }
     }
 
-    /// Waits for writes, and gives up the copies that failed or are late. Returns an error if fewer copies
+    /// Waits for writes, and gives up the files that failed or are late. Returns an error if fewer files
     /// than the quorum are left.
     pub(in crate::store) async fn settle(&mut self, writes: Writes) -> Result<(), Error> {
-        let Writes { started, operation, _permit } = writes;
-        self.copies.iter_mut().for_each(|copy| copy.state = WriteState::Failed);
+        let quorum = self.quorum();
+        let Writes { started, idle, operation, _permit } = writes;
+        for (index, copy) in self.copies.iter_mut().enumerate() {
+            let is_idle = idle != 0 && idle >> index & 1 == 1;
+            copy.state = if is_idle { WriteState::Done } else { WriteState::Failed };
+        }
+        let patience = if self.code().is_some() { SHARD_PATIENCE } else { Duration::ZERO };
         for (index, _, write) in &started {
             let copy = &mut self.copies[*index];
             (copy.state, copy.since) = (WriteState::Running, write.since());
         }
         // If the quorum needs every copy, there is nothing to compare a volume with, so its delay is not
         // recorded.
-        let is_comparable = started.len() > self.quorum();
+        let is_comparable = started.len() > quorum;
         let mut timer = QuorumTimer::new(Instant::now());
         let results = started
             .into_iter()
@@ -179,7 +275,10 @@ impl Sink {
         let mut running: FuturesUnordered<_> = results.collect();
         let mut full = 0;
         loop {
-            let deadline = timer.deadline(self.unanswered());
+            if self.done() >= quorum {
+                timer.record_quorum(Instant::now());
+            }
+            let deadline = timer.deadline(self.unanswered()).map(|deadline| deadline + patience);
             let next = match deadline {
                 None => running.next().await,
                 Some(deadline) => timeout_at(deadline.into(), running.next()).await.unwrap_or(None),
@@ -199,9 +298,6 @@ impl Sink {
                     tracing::warn!(blob = %self.id, %error, "a copy was dropped from a write");
                 }
             }
-            if self.done() >= self.quorum() {
-                timer.record_quorum(now);
-            }
         }
         // The calls must end before the copies are given up. Otherwise this thread could close a file.
         drop(running);
@@ -212,17 +308,34 @@ impl Sink {
             self.metrics.copies_dropped.inc_by(u64::from(copy.give_up(operation)));
         }
         match self.done() {
-            done if done >= self.quorum() => Ok(()),
+            done if done >= quorum => Ok(()),
             // The quorum failed only because disks are full.
-            done if done + full >= self.quorum() => Err(Error::NoSpace),
-            done => Err(Error::unavailable(format!("{done} of {} copies could be written", self.replicas))),
+            done if done + full >= quorum => Err(Error::NoSpace),
+            done => Err(Error::unavailable(format!("{done} of {} files could be written", self.replicas))),
         }
     }
 
-    pub(in crate::store) async fn finish(mut self, tail: Tail) -> Result<usize, Error> {
-        let tail = Arc::new(tail);
-        let started = self.start(DiskOperation::Sync, move |writer| writer.finish(&tail));
-        self.settle(Writes { started, operation: DiskOperation::Sync, _permit: None }).await?;
-        Ok(self.replicas - self.done())
+    pub(in crate::store) async fn finish(mut self, tail: Tail) -> Result<Written, Error> {
+        let code = self.code();
+        let finish = |tail: Arc<Tail>| move |writer: &PartWriter| writer.finish(&tail);
+        let writes = match self.placed.as_mut().and_then(|placed| placed.encoder.take()) {
+            Some(encoder) => {
+                let tails =
+                    encoder.finish(tail).ok_or_else(|| Error::internal("encode", "the payload has a gap"))?;
+                let mut tails = tails.into_iter().map(Arc::new);
+                self.start(DiskOperation::Sync, |_| tails.next().map(finish))
+            }
+            None => {
+                let tail = Arc::new(tail);
+                self.start(DiskOperation::Sync, |_| Some(finish(Arc::clone(&tail))))
+            }
+        };
+        self.settle(writes).await?;
+        let volumes = || self.copies.iter().map(|copy| Some(copy.volume())).collect();
+        let placed = self.placed.as_deref();
+        let location =
+            placed.map(|placed| Box::new(BlobLocation { code, class: placed.class, volumes: volumes() }));
+        let is_narrow = placed.is_some_and(|placed| placed.is_narrow);
+        Ok(Written { missing: self.replicas - self.done(), location, is_narrow })
     }
 }

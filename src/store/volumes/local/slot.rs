@@ -19,6 +19,7 @@ use crate::base::VolumeId;
 use crate::store::blocking::PendingTask;
 use crate::store::blocking::ThreadPool;
 use crate::store::volumes::membership::VolumeHealth;
+use crate::sys::disk::Space;
 use crate::sys::trace;
 use crate::volume;
 use crate::volume::CircuitState;
@@ -185,6 +186,14 @@ impl VolumeSlot {
         &self.free_space
     }
 
+    /// Returns the last known free space for part files.
+    pub(in crate::store) fn free_bytes(&self) -> u64 {
+        self.refresh_free_space();
+        let free =
+            |space: Space| space.available_bytes.saturating_sub(volume::reserve_bytes(space.total_bytes));
+        self.free_space.last().map_or(0, free)
+    }
+
     /// Reads the free space of the disk in the background, unless the last value is recent.
     pub(super) fn refresh_free_space(&self) {
         if self.free_space.begin_refresh()
@@ -218,7 +227,7 @@ impl VolumeSlot {
     }
 
     /// Returns whether the volume is present and its circuits let writes pass.
-    pub(super) fn may_write(&self) -> bool {
+    pub(in crate::store) fn may_write(&self) -> bool {
         self.may(DiskOperation::Sync)
     }
 

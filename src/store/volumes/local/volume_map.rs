@@ -1,4 +1,4 @@
-//! Snapshot of the volumes, and of the hash ring that determines where the copies of a blob belong.
+//! Snapshot of the volumes, which determines where the files of a blob belong.
 //!
 //! A change of membership creates a new snapshot. A request uses one snapshot from its beginning to its end.
 
@@ -6,14 +6,42 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use super::open_part::Candidate;
+use super::pool::VolumePool;
+use super::pool::by_free_space;
 use super::slot::VolumeSlot;
 use crate::base::BlobId;
+use crate::base::ErasureCode;
+use crate::base::VolumeClass;
 use crate::base::VolumeId;
+use crate::base::VolumeRole;
+use crate::meta::records::BlobLocation;
+use crate::meta::records::VolumeLabels;
 use crate::volume::Ring;
 use crate::volume::Roster;
 use crate::volume::RosterMember;
 use crate::volume::VolumeState;
 use crate::volume::Weight;
+use crate::volume::capacity;
+
+/// Choices of the operator that placement follows.
+#[derive(Clone, Default)]
+pub(in crate::store) struct PlacementRules {
+    /// Number of copies of each blob without shards, if there are enough volumes.
+    pub(in crate::store) replicas_max: usize,
+    /// Number of parity shards; 0 without erasure coding.
+    pub(in crate::store) parity: u8,
+    pub(in crate::store) labels: VolumeLabels,
+}
+
+impl PlacementRules {
+    /// Returns the volumes that take new part files.
+    pub(in crate::store) fn data_volumes<'a>(&self, roster: &'a Roster) -> Vec<&'a RosterMember> {
+        let takes_files = |member: &&RosterMember| {
+            member.state == VolumeState::Active && self.labels.get(member.volume).role != VolumeRole::Metadata
+        };
+        roster.members.iter().filter(takes_files).collect()
+    }
+}
 
 /// Snapshot of the volumes of this machine.
 pub(in crate::store) struct VolumeMap {
@@ -23,34 +51,74 @@ pub(in crate::store) struct VolumeMap {
     /// Ring of the volumes that take new copies, weighted by capacity.
     ring: Ring,
     replicas: usize,
+    rules: Arc<PlacementRules>,
+    /// All volumes that take part files.
+    all: VolumePool,
+    /// A pool for each class. The list is empty unless each class has enough volumes for all copies.
+    classes: Vec<VolumePool>,
 }
 
 impl VolumeMap {
-    /// Creates the snapshot of a roster, with a slot for each volume of the deployment. Each blob has
-    /// `replicas_max` copies if there are enough volumes. The volumes in `out` have been absent or failed for
+    /// Creates the snapshot of a roster, with a slot for each volume of the deployment. The volumes in `out` have been absent or failed for
     /// so long that their copies go to other volumes.
     pub(in crate::store) fn new(
         slots: Vec<Arc<VolumeSlot>>,
         roster: Arc<Roster>,
-        replicas_max: usize,
+        rules: Arc<PlacementRules>,
         out: &HashSet<VolumeId>,
     ) -> Self {
-        let active: Vec<&RosterMember> =
-            roster.belonging().filter(|member| member.state == VolumeState::Active).collect();
+        let active = rules.data_volumes(&roster);
+        let pool = |class: Option<VolumeClass>| {
+            let is_hdd = |class| class == Some(VolumeClass::Hdd);
+            let member = |member: &&RosterMember| {
+                let slot = slots.iter().find(|slot| slot.id() == member.volume)?;
+                let belongs =
+                    class.is_none() || is_hdd(class) == is_hdd(rules.labels.get(member.volume).class);
+                belongs.then(|| (Arc::clone(slot), capacity::without_reserve(member.capacity_bytes)))
+            };
+            VolumePool::new(class, active.iter().filter_map(member).collect(), rules.parity, |id| {
+                out.contains(&id)
+            })
+        };
+        let replicas = rules.replicas_max.min(active.len()).max(1);
+        let (all, mut classes) =
+            (pool(None), vec![pool(Some(VolumeClass::Ssd)), pool(Some(VolumeClass::Hdd))]);
+        if classes.iter().any(|pool| pool.members.len() < replicas) {
+            classes.clear();
+        }
         let weight = |member: &&RosterMember| Weight {
             volume: member.volume,
             place: member.place,
             capacity_bytes: member.capacity_bytes,
         };
-        let is_on_ring = |member: &&&RosterMember| !out.contains(&member.volume);
-        let mut weights: Vec<Weight> = active.iter().filter(is_on_ring).map(weight).collect();
-        // If all volumes are out, all of them stay on the ring.
-        if weights.is_empty() {
-            weights = active.iter().map(weight).collect();
-        }
+        let weights: Vec<Weight> =
+            active.iter().filter(|it| all.slot(it.volume).is_some()).map(weight).collect();
         let ring = Ring::new(&weights, roster.point_bytes);
-        let replicas = replicas_max.min(active.len()).max(1);
-        Self { slots, roster, ring, replicas }
+        Self { slots, roster, ring, replicas, rules, all, classes }
+    }
+
+    /// Returns the choices of the operator.
+    pub(in crate::store) const fn rules(&self) -> &Arc<PlacementRules> {
+        &self.rules
+    }
+
+    /// Returns the pool of a class, or that of all volumes if there is no class or classes are not in effect.
+    pub(in crate::store) fn pool(&self, class: Option<VolumeClass>) -> &VolumePool {
+        self.classes.iter().find(|pool| pool.class == class).unwrap_or(&self.all)
+    }
+
+    /// Returns the pools that new blobs use.
+    pub(in crate::store) fn pools(&self) -> &[VolumePool] {
+        if self.classes.is_empty() { std::slice::from_ref(&self.all) } else { &self.classes }
+    }
+
+    /// Returns the number of missing copies that stands for a blob of this strength in the repair queue. All copies are
+    /// missing only if the blob is lost.
+    pub(in crate::store) fn missing_copies(&self, strength: usize) -> usize {
+        match strength {
+            0 => self.replicas,
+            _ => self.replicas.saturating_sub(strength).max(1).min(self.replicas - 1),
+        }
     }
 
     /// Returns the roster of the snapshot.
@@ -93,14 +161,44 @@ impl VolumeMap {
         self.ring.order(blob).filter_map(|id| self.slot(id))
     }
 
+    /// Returns the volumes on which the files of a blob belong, in order, and then the volumes that can take their place.
+    /// A blob with a location stays on the volumes of its pool that have it, or that are among `holders`.
+    pub(in crate::store) fn homes(
+        &self,
+        blob: BlobId,
+        location: Option<&BlobLocation>,
+        holders: &[VolumeId],
+    ) -> Vec<&Arc<VolumeSlot>> {
+        let Some(location) = location else { return self.order(blob).collect() };
+        let (pool, mut homes) = (self.pool(location.class), Vec::<&Arc<VolumeSlot>>::new());
+        for slot in location.volumes.iter().flatten().chain(holders).filter_map(|id| pool.slot(*id)) {
+            if !homes.iter().any(|home| home.id() == slot.id()) {
+                homes.push(slot);
+            }
+        }
+        let lacking = location.code.map_or(self.replicas, ErasureCode::width).saturating_sub(homes.len());
+        let others = pool.slots.iter().filter(|slot| !homes.iter().any(|home| home.id() == slot.id()));
+        let others = if lacking == 0 { others.collect() } else { by_free_space(blob, others, lacking) };
+        homes.extend(others);
+        homes
+    }
+
     /// Returns the volumes that may have a copy, in the order in which a read tries them: first the volumes
     /// that answer, then the suspended ones, then the failed and absent ones. Each group begins with the
-    /// volumes on the ring, in their order.
-    pub(super) fn candidates(&self, blob: BlobId) -> impl Iterator<Item = Candidate> {
-        let on_ring: Vec<&Arc<VolumeSlot>> = self.order(blob).collect();
-        let off_ring = self.slots.iter().filter(|slot| !on_ring.iter().any(|other| other.id() == slot.id()));
-        let candidates = on_ring.iter().copied().chain(off_ring).enumerate().map(|(number, slot)| {
-            let candidate = Candidate { slot: Arc::clone(slot), is_home: number < self.replicas };
+    /// volumes of the location, or with those on the ring.
+    pub(super) fn candidates(
+        &self,
+        blob: BlobId,
+        location: Option<&BlobLocation>,
+    ) -> impl Iterator<Item = Candidate> + use<> {
+        let likely: Vec<&Arc<VolumeSlot>> = match location {
+            Some(location) => location.volumes.iter().filter_map(|volume| self.slot((*volume)?)).collect(),
+            None => self.order(blob).collect(),
+        };
+        let homes = if location.is_some() { likely.len() } else { self.replicas };
+        let others = self.slots.iter().filter(|slot| !likely.iter().any(|other| other.id() == slot.id()));
+        let candidates = likely.iter().copied().chain(others).enumerate().map(|(number, slot)| {
+            let candidate = Candidate { slot: Arc::clone(slot), is_home: number < homes };
             let group = match slot.may_read() {
                 true => u8::from(slot.lag().is_suspended()),
                 false => 2,

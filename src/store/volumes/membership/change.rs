@@ -9,6 +9,8 @@ use super::Membership;
 use super::MembershipError;
 use super::VolumeState;
 use crate::base::VolumeId;
+use crate::base::VolumeLabel;
+use crate::store::volumes::local::PlacementRules;
 use crate::store::volumes::local::VolumeMap;
 use crate::store::volumes::local::VolumeSlot;
 use crate::volume::Roster;
@@ -21,11 +23,12 @@ pub(super) const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Membership {
     /// Adds a volume in a new or empty directory.
-    pub(super) fn add(&self, path: &Path) -> Result<VolumeId, MembershipError> {
+    pub(super) fn add(&self, path: &Path, label: VolumeLabel) -> Result<VolumeId, MembershipError> {
         let mut last_revision = self.last_revision.lock();
         let members = self.parts.members();
         let (volume, capacity) = self.prepare_volume(&members, path, None)?;
         let id = volume.id();
+        self.store_labels(&[(id, label)])?;
         let mut roster = Roster::clone(members.roster());
         roster.members.push(RosterMember::new(id, volume.root().to_owned(), capacity, self.clock.now()));
         self.commit_with_volume(&mut last_revision, &members, roster, volume)?;
@@ -97,6 +100,7 @@ impl Membership {
         let replaced = (state == VolumeState::Removed).then_some(old);
         let (volume, capacity) = self.prepare_volume(&members, path, replaced)?;
         let id = volume.id();
+        self.store_labels(&[(id, members.rules().labels.get(old))])?;
         let mut member = RosterMember::new(id, volume.root().to_owned(), capacity, self.clock.now());
         if let Some(old) = roster.member_mut(old) {
             // The new volume takes over the points of the old one. The old one gets other points, in case it
@@ -271,9 +275,19 @@ impl Membership {
 
     /// Uses these volumes for new requests, and notifies the subscribers of changes.
     pub(super) fn publish(&self, slots: Vec<Arc<VolumeSlot>>, roster: Arc<Roster>) {
+        self.publish_with(slots, roster, Arc::clone(self.parts.members().rules()));
+    }
+
+    /// The same with other rules.
+    pub(super) fn publish_with(
+        &self,
+        slots: Vec<Arc<VolumeSlot>>,
+        roster: Arc<Roster>,
+        rules: Arc<PlacementRules>,
+    ) {
         let out = self.presence.lock().out();
         let revision = roster.revision;
-        self.parts.set_members(VolumeMap::new(slots, roster, self.replicas_max, &out));
+        self.parts.set_members(VolumeMap::new(slots, roster, rules, &out));
         self.changes.send_replace(revision);
     }
 

@@ -2,6 +2,7 @@
 
 use std::io;
 use std::path::Path;
+use std::sync::Arc;
 
 use super::Membership;
 use super::MembershipError;
@@ -56,7 +57,7 @@ impl Membership {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(false),
             listed => listed.map_err(|error| refused(error.to_string()))?,
         };
-        match Volume::open(std::sync::Arc::clone(&self.disk), path) {
+        match Volume::open(Arc::clone(&self.disk), path) {
             Ok(volume) => {
                 let is_known = members.roster().member(volume.id()).is_some();
                 let has_parts = volume.list(None, 1).map_or(true, |parts| !parts.is_empty());
@@ -98,8 +99,9 @@ impl Membership {
     /// Checks that enough active volumes are left for the number of copies that the operator chose. At least
     /// one must be left.
     pub(super) fn check_enough_left(&self, roster: &Roster) -> Result<(), MembershipError> {
-        let active = roster.belonging().filter(|member| member.state == VolumeState::Active).count();
-        let replicas = if self.is_fixed { self.replicas_max } else { 1 };
+        let rules = Arc::clone(self.parts.members().rules());
+        let active = rules.data_volumes(roster).len();
+        let replicas = if self.is_fixed { rules.replicas_max } else { 1 };
         match active >= replicas {
             true => Ok(()),
             false => Err(MembershipError::TooFewLeft { active, replicas }),
@@ -114,8 +116,8 @@ impl Membership {
         members: &VolumeMap,
         roster: &Roster,
     ) -> Result<(), MembershipError> {
-        let active = roster.belonging().filter(|member| member.state == VolumeState::Active).count();
-        let (now, then) = (members.replicas(), self.replicas_max.min(active));
+        let active = members.rules().data_volumes(roster).len();
+        let (now, then) = (members.replicas(), members.rules().replicas_max.min(active));
         match then >= now {
             true => Ok(()),
             false => Err(MembershipError::FewerCopies { active, now, then }),
@@ -143,10 +145,9 @@ impl Membership {
             voters += 1;
             current += usize::from(is_current(member.volume));
         }
-        // Commits need a majority of the remaining voters. If two remain, one of them is enough for the next
-        // start, so both must have every commit.
-        let needed = if voters == 2 { 2 } else { voters / 2 + 1 };
-        match voters > 0 && current >= needed {
+        // Commits need a majority of the remaining voters. Only if that majority has every commit, the next start
+        // finds it.
+        match current > voters / 2 {
             true => Ok(()),
             false => Err(MembershipError::Metadata(volume)),
         }

@@ -1,13 +1,13 @@
-//! Moves the metadata replicas: up to three volumes have one each, and vote on commits.
+//! Moves the metadata replicas: up to five volumes have one each, and vote on commits.
 //!
 //! The number of voters changes in steps of one. There are two lists of voters: the replicas that must
 //! acknowledge a commit, and the voters in the roster, which determine how many volumes a start needs. At
 //! every moment, the volumes that acknowledged a commit and the volumes that are enough for a start must have
 //! one in common.
 //!
-//! One of two voters is enough for a start. So while a roster names two voters, both must have every commit.
-//! From two voters to three, the roster changes first and then the commits. From three to two, the commits
-//! change first and then the roster. Between one and two, the order is the reverse.
+//! Half of an even number of voters is enough for a start. So while a roster names an even number, commits must need a
+//! majority of exactly these voters. On the way to an even number, the commits change first and then the roster. On the
+//! way to an odd number, the roster changes first.
 
 use std::sync::Arc;
 
@@ -16,7 +16,9 @@ use super::Membership;
 use super::MembershipError;
 use super::VolumeState;
 use super::change::WRITE_TIMEOUT;
+use crate::base::VolumeClass;
 use crate::base::VolumeId;
+use crate::base::VolumeRole;
 use crate::meta::ReplicaPlace;
 use crate::meta::ReplicaStatus;
 use crate::meta::Role;
@@ -27,25 +29,37 @@ use crate::sys::disk::create_private_file;
 use crate::volume::Roster;
 use crate::volume::RosterMember;
 use crate::volume::VOTERS_MAX;
+use crate::volume::voters_for;
 
 impl Membership {
-    /// Takes one step towards a metadata replica on each of up to three volumes. Returns whether another step
+    /// Takes one step towards a metadata replica on each of up to five volumes. Returns whether another step
     /// is due soon.
     pub(super) fn adjust_metadata_replicas(&self) -> Result<bool, MembershipError> {
         let mut last_revision = self.last_revision.lock();
         let members = self.parts.members();
         let replicas = self.meta.replicas();
         let out = self.presence.lock().out();
-        let is_eligible =
-            |member: &&RosterMember| member.state == VolumeState::Active && !out.contains(&member.volume);
-        let wanted = members.roster().belonging().filter(is_eligible).count().clamp(1, VOTERS_MAX);
+        let role = |member: &RosterMember| members.rules().labels.get(member.volume).role;
+        let is_eligible = |member: &&RosterMember| {
+            member.state == VolumeState::Active
+                && !out.contains(&member.volume)
+                && role(member) != VolumeRole::Data
+        };
+        let wanted = voters_for(members.roster().belonging().filter(is_eligible).count());
         let remaining = members.roster().voters().filter(is_eligible).count();
         if remaining < wanted {
             return self.add_voter(&mut last_revision, &members, &replicas);
         }
-        // A volume that is drained or out still votes.
-        if let Some(leaving) = members.roster().voters().find(|member| !is_eligible(member)) {
+        // A volume that is drained or out still votes. Volumes for metadata take the place of other voters.
+        let is_common = |member: &&RosterMember| role(member) == VolumeRole::Both;
+        let replaceable = members.roster().voters().filter(is_common).last();
+        let leaving = members.roster().voters().find(|member| !is_eligible(member));
+        if let Some(leaving) = leaving.or(replaceable.filter(|_| remaining > VOTERS_MAX)) {
             return self.remove_voter(&mut last_revision, &members, leaving.volume);
+        }
+        let next = self.next_voter(&members, &replicas).map(|volume| members.rules().labels.get(volume).role);
+        if next == Some(VolumeRole::Metadata) && replaceable.is_some() {
+            return self.add_voter(&mut last_revision, &members, &replicas);
         }
         self.detach_learners(&members, &replicas)
     }
@@ -75,10 +89,7 @@ impl Membership {
             Role::Lagging { .. } | Role::Rebuilding { .. } => return Ok(true),
         }
         self.write_private_file(members, candidate)?;
-        // With two voters, the roster must contain the third one before a commit can be acknowledged that
-        // only one of the two has. With one voter, commits must need both before a start can do with either
-        // of them.
-        let is_roster_first = members.roster().voters().count() >= 2;
+        let is_roster_first = members.roster().voters().count().is_multiple_of(2);
         if !replica.voter && !is_roster_first {
             self.meta.promote(&name)?;
         }
@@ -111,18 +122,23 @@ impl Membership {
         }
     }
 
-    /// Returns the volume that should vote next: one that already has a replica, or the one with the most
-    /// free space.
+    /// Returns the volume that should vote next: one for metadata, one that already has a replica, an SSD, or the one
+    /// with the most free space.
     fn next_voter(&self, members: &VolumeMap, replicas: &[ReplicaStatus]) -> Option<VolumeId> {
         let is_suitable = |member: &&RosterMember| {
             let slot = members.slot(member.volume);
             let is_usable = slot.is_some_and(|slot| slot.volume().is_some() && slot.health().is_usable());
-            is_usable && !member.metadata && member.state == VolumeState::Active
+            let may_vote = members.rules().labels.get(member.volume).role != VolumeRole::Data;
+            is_usable && may_vote && !member.metadata && member.state == VolumeState::Active
         };
         let rank = |member: &&RosterMember| {
             let name = member.volume.to_string();
             let space = members.slot(member.volume).and_then(|slot| slot.free_space().last());
-            (replicas.iter().any(|replica| replica.name == name), space.map(|space| space.available_bytes))
+            let label = members.rules().labels.get(member.volume);
+            let has_replica = replicas.iter().any(|replica| replica.name == name);
+            let (is_for_metadata, is_ssd) =
+                (label.role == VolumeRole::Metadata, label.class == Some(VolumeClass::Ssd));
+            (is_for_metadata, has_replica, is_ssd, space.map(|space| space.available_bytes))
         };
         members.roster().belonging().filter(is_suitable).max_by_key(rank).map(|member| member.volume)
     }
@@ -146,9 +162,7 @@ impl Membership {
         Ok(true)
     }
 
-    /// Commits a roster in which `volume` does not vote any more, and detaches its replica. If two voters are
-    /// left, either of them is enough for a start. So both must have every commit before the roster names
-    /// only these two.
+    /// Commits a roster in which `volume` does not vote any more, and detaches its replica.
     pub(super) fn commit_without_voter(
         &self,
         last_revision: &mut u64,
@@ -157,12 +171,12 @@ impl Membership {
         volume: VolumeId,
     ) -> Result<(), MembershipError> {
         let name = volume.to_string();
-        let are_two_left = roster.voters().count() == 2;
-        if are_two_left {
+        let is_roster_last = roster.voters().count().is_multiple_of(2);
+        if is_roster_last {
             self.meta.detach(&name)?;
         }
         self.commit(last_revision, slots, roster)?;
-        if !are_two_left {
+        if !is_roster_last {
             self.meta.detach(&name)?;
         }
         Ok(())

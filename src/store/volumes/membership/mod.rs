@@ -21,6 +21,7 @@
 mod change;
 mod checks;
 mod error;
+mod labels;
 mod metadata;
 mod status;
 mod watch;
@@ -37,6 +38,7 @@ use super::local::LocalPartFiles;
 use crate::base::DeploymentId;
 use crate::base::Timestamp;
 use crate::base::VolumeId;
+use crate::base::VolumeLabel;
 use crate::meta::MetadataStore;
 use crate::store::Volumes;
 use crate::store::blocking::PendingTask;
@@ -49,13 +51,15 @@ use crate::sys::entropy::Entropy;
 use crate::sys::metrics::Metrics;
 use crate::volume::Roster;
 use crate::volume::RosterMember;
-use crate::volume::VOTERS_MAX;
 use crate::volume::Volume;
+use crate::volume::voters_for;
 
 use watch::VolumePresence;
 
 pub use crate::volume::VolumeState;
 pub use error::MembershipError;
+pub(crate) use labels::LabelError;
+pub(crate) use labels::PoolStatus;
 pub use status::VolumeHealth;
 pub use status::VolumeStatus;
 
@@ -99,7 +103,7 @@ impl From<Vec<Arc<Volume>>> for DiscoveredVolumes {
         let member = |(number, volume): (usize, &Arc<Volume>)| {
             let capacity = volume.space().map_or(0, |space| space.total_bytes);
             let path = volume.root().to_owned();
-            let metadata = number < VOTERS_MAX && disk.list(&path.join(METADATA)).is_ok();
+            let metadata = number < voters_for(present.len()) && disk.list(&path.join(METADATA)).is_ok();
             RosterMember { metadata, ..RosterMember::new(volume.id(), path, capacity, Timestamp::default()) }
         };
         let members = present.iter().enumerate().map(member).collect();
@@ -116,8 +120,6 @@ pub(in crate::store) struct Membership {
     clock: Arc<dyn Clock>,
     entropy: Arc<dyn Entropy>,
     metrics: Arc<Metrics>,
-    /// Number of copies of each blob if there are enough volumes.
-    replicas_max: usize,
     /// See [`DiscoveredVolumes::is_fixed`].
     is_fixed: bool,
     out_after: Duration,
@@ -144,7 +146,6 @@ impl MembershipService {
         discovered: DiscoveredVolumes,
         (parts, meta): (Arc<LocalPartFiles>, Arc<MetadataStore>),
         machine: crate::store::Machine,
-        replicas_max: usize,
     ) -> Result<Self, crate::store::Error> {
         let crate::store::Machine { clock, entropy, metrics } = machine;
         let presence = VolumePresence::new(&discovered.roster, clock.now());
@@ -155,7 +156,6 @@ impl MembershipService {
             clock,
             entropy,
             metrics,
-            replicas_max,
             is_fixed: discovered.is_fixed,
             out_after: discovered.out_after,
             private_file: discovered.private_file.map(Arc::new),
@@ -233,8 +233,17 @@ impl<'a> Volumes<'a> {
     /// # Errors
     /// The directory cannot become a volume, or too few volumes accepted the change.
     pub async fn add(self, path: &Path) -> Result<VolumeId, MembershipError> {
+        self.add_labelled(path, VolumeLabel::default()).await
+    }
+
+    /// The same for a volume with a role or a class.
+    pub(crate) async fn add_labelled(
+        self,
+        path: &Path,
+        label: VolumeLabel,
+    ) -> Result<VolumeId, MembershipError> {
         let path = path.to_owned();
-        self.service()?.run(move |membership| membership.add(&path))?.answer().await?
+        self.service()?.run(move |membership| membership.add(&path, label))?.answer().await?
     }
 
     /// Drains a volume: it takes no new copies, and its copies move to other volumes. `force` accepts that
@@ -278,7 +287,7 @@ impl<'a> Volumes<'a> {
         self.service()?.run(move |membership| membership.replace(volume, &path))?.answer().await?
     }
 
-    /// Takes one step towards a metadata replica on each of up to three volumes. Returns whether another step
+    /// Takes one step towards a metadata replica on each of up to five volumes. Returns whether another step
     /// is due soon.
     ///
     /// # Errors

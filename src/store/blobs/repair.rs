@@ -1,43 +1,28 @@
-//! Repair of a single blob. Afterwards, every volume on which the blob belongs has a good copy, and no other volume has
-//! one.
+//! The repair queue, and the repair of one blob from it. The volumes repair its files.
 //!
-//! The steps, and the state if the server stops after a step:
-//!
-//! 1. The copy on every volume is inspected. Nothing has changed.
-//! 2. A new copy is written and synced with its directory. If a bad copy is in the way, the new copy has a temporary name.
-//!    The bad copy is still there. A copy with a temporary name is an orphan, which the sweep deletes.
-//! 3. The bad copy moves to quarantine, and the new copy takes its name. Between the two, this volume has no copy with the
-//!    right name, but another volume has one that was read completely. The repair row still exists, so the blob is repaired
-//!    again. If no other copy was read completely, the new copy replaces the bad one in one step, without quarantine.
-//! 4. When every home volume has a good copy, the other copies are deleted. The next census finds those that are left.
-//! 5. The repair row is deleted, unless it was written again in the meantime. The blob is inspected once more.
-//!
-//! A new copy consists of blocks that were verified when they were read, from whichever copy has them. So two damaged
-//! copies are enough for a good one, unless the same block is damaged in both. The new copy has the same id, owner, digest
-//! and time, so all copies are identical files.
+//! The repair row is deleted last, and only if it was not written again in the meantime. So an interrupted repair is
+//! repeated.
 //!
 //! The reclaimer does not delete a blob while it is being repaired ([`crate::store::blobs::blob_locks`]). If the last
-//! reference is removed during a repair, the blob is deleted afterwards, with its new copies.
-
-mod copy;
-mod inspect;
+//! reference is removed during a repair, the blob is deleted afterwards, with its new files.
 
 use crate::base::BlobId;
 use crate::meta::RowKey;
 use crate::meta::Stored;
 use crate::meta::keys;
+use crate::meta::records::BlobLocation;
 use crate::meta::records::RepairTask;
 use crate::store::BlobMaintenance;
 use crate::store::Error;
 use crate::store::Throttle;
+use crate::store::volumes::local::RepairRequest;
+use crate::store::volumes::local::temporary_id;
 use crate::sys::failpoint::failpoint;
-
-use inspect::BlobRepair;
 
 /// Result of a repair.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RepairOutcome {
-    /// Every home volume has a good copy.
+    /// Every home volume has a good copy or shard.
     Healthy,
     /// There are enough good copies, but one of them cannot be moved to its home volume now.
     Misplaced,
@@ -68,7 +53,7 @@ pub struct RepairSummary {
 
 impl RepairSummary {
     /// Creates the summary of a repair that has changed nothing.
-    const fn unchanged(outcome: RepairOutcome) -> Self {
+    pub(in crate::store) const fn unchanged(outcome: RepairOutcome) -> Self {
         Self { outcome, copies: 0, bytes: 0, quarantined: 0, removed: 0 }
     }
 }
@@ -88,6 +73,16 @@ impl<'a> BlobMaintenance<'a> {
     /// # Errors
     /// Metadata cannot be read or written. If a volume fails, this is no error, but part of the outcome.
     pub async fn repair_blob<P: Throttle>(self, blob: BlobId, throttle: &P) -> Result<RepairSummary, Error> {
+        self.move_blob(blob, None, throttle).await
+    }
+
+    /// The same. With a `target`, its volumes become the home volumes.
+    pub(crate) async fn move_blob<P: Throttle>(
+        self,
+        blob: BlobId,
+        target: Option<&BlobLocation>,
+        throttle: &P,
+    ) -> Result<RepairSummary, Error> {
         let Some(_lock) = self.store.blob_locks.try_lock(blob) else {
             return Ok(RepairSummary::unchanged(RepairOutcome::Locked));
         };
@@ -97,40 +92,34 @@ impl<'a> BlobMaintenance<'a> {
             return Ok(RepairSummary::unchanged(RepairOutcome::Unreferenced));
         }
         let is_suspect = self.store.suspect_blobs.remove(blob);
-        let mut repair = BlobRepair::inspect(self.store, blob, throttle).await;
-        // A copy can be damaged behind a valid footer. This is possible if a read has found damage, if the row counts more
-        // copies than are visibly missing, or if the row is older than the server's start, because the list of suspect
-        // blobs is lost then. Besides, surplus copies are deleted only after the other copies were read.
-        let may_have_hidden_damage = |row: &Stored<RepairTask>| {
-            row.revision <= self.store.opened_at || usize::from(row.record.missing) > repair.visibly_missing()
-        };
-        if is_suspect || row.as_ref().is_some_and(may_have_hidden_damage) || repair.has_surplus() {
-            repair.read_all().await;
+        // The list of suspect blobs is lost when the server stops, so an older row may be about hidden damage.
+        let is_old = row.as_ref().is_some_and(|row| row.revision <= self.store.opened_at);
+        let queued = row.as_ref().map_or(0, |row| usize::from(row.record.missing));
+        let request = RepairRequest { blob, is_suspect: is_suspect || is_old, queued, target };
+        // The sweep must not delete a file with the temporary id as an orphan.
+        let _claim = self.store.uncommitted_blobs.claim(temporary_id(blob));
+        let repaired = self.store.local_volumes.repair(request, throttle).await?;
+        let (summary, outcome, replicas) =
+            (repaired.summary, repaired.summary.outcome, self.store.replicas());
+        if outcome == RepairOutcome::Lost && queued < replicas {
+            tracing::error!(%blob, "the volumes that answer have too few good copies or shards of it");
         }
-        repair.create_missing_copies().await;
-        let outcome = repair.outcome();
-        if outcome == RepairOutcome::Healthy {
-            repair.remove_surplus().await;
-        }
-        if outcome == RepairOutcome::Lost
-            && row.as_ref().is_none_or(|row| usize::from(row.record.missing) < repair.replicas())
-        {
-            tracing::error!(%blob, "no volume that answers has a good copy of it");
+        if repaired.needs_recode {
+            self.enqueue_recode(blob).await?;
         }
         // If a read has found damage during the repair, the row stays, so that the next repair reads every copy.
         let is_suspect_again = self.store.suspect_blobs.contains(blob);
         if is_suspect && outcome != RepairOutcome::Healthy {
             self.store.suspect_blobs.insert(blob);
         }
-        let summary = repair.summary(outcome);
         failpoint!("store::repair::before_row");
         let missing = match outcome {
             RepairOutcome::Degraded(missing) => Some(missing),
-            RepairOutcome::Lost => Some(repair.replicas()),
+            RepairOutcome::Lost => Some(replicas),
             _ => None,
         };
         // A volume that does not respond may have its copy. This alone is no reason to add the blob to the queue.
-        let needs_update = row.is_some() || missing.is_none() || repair.has_confirmed_damage();
+        let needs_update = row.is_some() || missing.is_none() || repaired.has_confirmed_damage;
         if needs_update && !is_suspect_again {
             self.update_repair_row(blob, row.as_ref(), missing).await?;
         }

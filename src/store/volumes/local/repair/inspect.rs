@@ -1,23 +1,25 @@
 //! Inspection of all copies of a blob, and the decisions that depend on it.
 
 use std::sync::Arc;
-use std::time::Instant;
 
 use futures_util::future::join_all;
 
-use super::RepairOutcome;
-use super::RepairSummary;
+use super::RepairRequest;
+use super::Repaired;
 use crate::base::BlobId;
-use crate::store::Store;
+use crate::meta::records::BlobLocation;
+use crate::store::Error;
+use crate::store::RepairOutcome;
+use crate::store::RepairSummary;
 use crate::store::Throttle;
-use crate::store::volumes::local::CopyState;
+use crate::store::volumes::local::LocalPartFiles;
 use crate::store::volumes::local::VolumeMap;
 use crate::store::volumes::local::VolumeSlot;
+use crate::store::volumes::local::copies::CopyState;
+use crate::store::volumes::local::scrub::FileVerdict;
+use crate::sys::failpoint::failpoint;
 use crate::volume::Footer;
 use crate::volume::PartReader;
-
-/// Number of bytes verified at once.
-const VERIFY_BYTES: u64 = 1 << 20;
 
 /// Volume with its copy of the blob, if it has one.
 pub(super) struct VolumeCopy {
@@ -25,7 +27,7 @@ pub(super) struct VolumeCopy {
     /// `true` if a copy belongs on this volume.
     pub(super) is_home: bool,
     /// `true` if the volume accepts new copies.
-    pub(super) is_on_ring: bool,
+    pub(super) is_in_pool: bool,
     pub(super) state: CopyState,
     /// Damage that was found in a copy with a valid footer. Its other blocks may still be good.
     pub(super) damage: Option<String>,
@@ -56,42 +58,95 @@ impl VolumeCopy {
     }
 }
 
-/// Repair of one blob.
-pub(super) struct BlobRepair<'a, P> {
-    pub(super) store: &'a Store,
+/// Repair of the copies of one blob.
+pub(super) struct CopyRepair<'a, P> {
+    pub(super) parts: &'a LocalPartFiles,
+    /// `None` if the copies follow the ring.
+    location: Option<&'a BlobLocation>,
     pub(super) blob: BlobId,
     pub(super) throttle: &'a P,
     pub(super) members: Arc<VolumeMap>,
-    /// All volumes: the home volumes, then the other volumes of the ring clockwise, then volumes outside the ring.
+    /// All volumes: the home volumes, then the other volumes of the pool, then the rest.
     pub(super) copies: Vec<VolumeCopy>,
     /// Work that is done so far. Its outcome is set at the end.
     pub(super) progress: RepairSummary,
 }
 
-impl<'a, P: Throttle> BlobRepair<'a, P> {
+impl<'a, P: Throttle> CopyRepair<'a, P> {
     /// Inspects the copy on every volume.
-    pub(super) async fn inspect(store: &'a Store, blob: BlobId, throttle: &'a P) -> Self {
-        let members = store.local_volumes.members();
-        let on_ring: Vec<Arc<VolumeSlot>> = members.order(blob).cloned().collect();
-        let off_ring = members.slots().iter().filter(|slot| !on_ring.iter().any(|on| on.id() == slot.id()));
-        let slots: Vec<Arc<VolumeSlot>> = on_ring.iter().chain(off_ring).cloned().collect();
-        let states = join_all(slots.iter().map(|slot| slot.look(blob))).await;
-        let copies = slots.into_iter().zip(states).enumerate().map(|(number, (slot, state))| VolumeCopy {
-            slot,
-            is_home: number < members.replicas(),
-            is_on_ring: number < on_ring.len(),
+    pub(super) async fn inspect(
+        parts: &'a LocalPartFiles,
+        blob: BlobId,
+        location: Option<&'a BlobLocation>,
+        throttle: &'a P,
+    ) -> Self {
+        let members = parts.members();
+        let states = join_all(members.slots().iter().map(|slot| slot.look(blob.into()))).await;
+        let found: Vec<_> = members.slots().iter().zip(states).collect();
+        let valid = found.iter().filter(|(_, state)| matches!(state, CopyState::Valid(_)));
+        let homes = members.homes(blob, location, &valid.map(|(slot, _)| slot.id()).collect::<Vec<_>>());
+        let rank =
+            |slot: &VolumeSlot| homes.iter().position(|home| home.id() == slot.id()).unwrap_or(usize::MAX);
+        let copies = found.into_iter().map(|(slot, state)| VolumeCopy {
+            slot: Arc::clone(slot),
+            is_home: rank(slot) < members.replicas(),
+            is_in_pool: rank(slot) < homes.len(),
             state,
             damage: None,
             is_verified: false,
             was_tried: false,
             is_new: false,
         });
-        let copies = copies.collect();
+        let mut copies: Vec<VolumeCopy> = copies.collect();
+        copies.sort_by_key(|copy| rank(&copy.slot));
         let progress = RepairSummary::unchanged(RepairOutcome::Healthy);
-        let mut repair = Self { store, blob, throttle, members, copies, progress };
+        let mut repair = Self { parts, location, blob, throttle, members, copies, progress };
         repair.mark_differing_copies();
         repair.log_bad_copies();
         repair
+    }
+
+    pub(super) async fn run(
+        mut self,
+        request: RepairRequest<'_>,
+        row: Option<&BlobLocation>,
+    ) -> Result<Repaired, Error> {
+        // Surplus copies are deleted only after the other copies were read.
+        if request.is_suspect || request.queued > self.visibly_missing() || self.has_surplus() {
+            self.read_all().await;
+        }
+        self.create_missing_copies().await;
+        let location = self.new_location();
+        let outcome = self.outcome();
+        // A row that names shards must not stay if only copies are left.
+        let replaces_shards = outcome != RepairOutcome::Lost && row.is_some_and(|row| row.code.is_some());
+        if (outcome == RepairOutcome::Healthy || replaces_shards) && location.as_ref() != row {
+            failpoint!("store::repair::before_location");
+            self.parts.commit_location(self.blob, location.as_ref()).await?;
+        }
+        if outcome == RepairOutcome::Healthy {
+            self.remove_surplus().await;
+        }
+        Ok(Repaired {
+            summary: RepairSummary { outcome, ..self.progress },
+            has_confirmed_damage: self.has_confirmed_damage(),
+            needs_recode: false,
+            verified_strength: self.copies.iter().filter(|copy| copy.is_good() && copy.is_verified).count(),
+        })
+    }
+
+    /// Returns the location of copies that do not follow the ring. If enough volumes of the pool have a good copy, they
+    /// become the home volumes.
+    fn new_location(&mut self) -> Option<BlobLocation> {
+        let (class, replicas) = (self.location?.class, self.replicas());
+        let is_settled = |copy: &VolumeCopy| copy.is_in_pool && copy.is_good();
+        if self.copies.iter().filter(|copy| is_settled(copy)).count() >= replicas {
+            self.copies.sort_by_key(|copy| !is_settled(copy));
+            (0..).zip(&mut self.copies).for_each(|(number, copy)| copy.is_home = number < replicas);
+        }
+        let volumes =
+            self.copies.iter().filter(|copy| copy.is_home).map(|copy| Some(copy.slot.id())).collect();
+        Some(BlobLocation { code: None, class, volumes })
     }
 
     fn log_bad_copies(&self) {
@@ -125,17 +180,17 @@ impl<'a, P: Throttle> BlobRepair<'a, P> {
     }
 
     /// Returns the number of home volumes without a copy that looks good. Damaged blocks are visible only after a read.
-    pub(super) fn visibly_missing(&self) -> usize {
+    fn visibly_missing(&self) -> usize {
         self.copies.iter().filter(|copy| copy.is_home && !copy.is_good()).count()
     }
 
     /// Returns whether a volume has a copy that does not belong there.
-    pub(super) fn has_surplus(&self) -> bool {
+    fn has_surplus(&self) -> bool {
         self.copies.iter().any(|copy| !copy.is_home && copy.has_file())
     }
 
     /// Returns whether a home volume responds and has no good copy.
-    pub(super) fn has_confirmed_damage(&self) -> bool {
+    fn has_confirmed_damage(&self) -> bool {
         let is_damaged = |copy: &VolumeCopy| {
             copy.is_home && !copy.is_good() && !matches!(copy.state, CopyState::Unreachable(_))
         };
@@ -143,7 +198,7 @@ impl<'a, P: Throttle> BlobRepair<'a, P> {
     }
 
     /// Reads every copy completely, to find copies with damaged blocks.
-    pub(super) async fn read_all(&mut self) {
+    async fn read_all(&mut self) {
         let is_unread = |copy: &VolumeCopy| copy.is_good() && !copy.is_verified;
         let unread: Vec<usize> =
             (0..self.copies.len()).filter(|index| is_unread(&self.copies[*index])).collect();
@@ -151,32 +206,21 @@ impl<'a, P: Throttle> BlobRepair<'a, P> {
         for (index, result) in unread.into_iter().zip(results) {
             let copy = &mut self.copies[index];
             match result {
-                Ok(()) => copy.is_verified = true,
-                Err(CopyError::Damaged(why)) => copy.damage = Some(why),
-                Err(CopyError::Unreachable(why)) => copy.state = CopyState::Unreachable(why),
+                FileVerdict::Good | FileVerdict::Absent => copy.is_verified = true,
+                FileVerdict::Bad(why) => copy.damage = Some(why),
+                FileVerdict::Unread(why) => copy.state = CopyState::Unreachable(why),
             }
         }
     }
 
-    async fn verify(&self, index: usize) -> Result<(), CopyError> {
+    async fn verify(&self, index: usize) -> FileVerdict {
         let copy = &self.copies[index];
-        let Some(reader) = copy.reader() else { return Ok(()) };
-        let length = reader.footer().length;
-        let mut from = 0;
-        while from < length {
-            let (begun, end) = (Instant::now(), length.min(from + VERIFY_BYTES));
-            copy.slot.verify(reader, from..end).await.map_err(|failure| match failure.is_of_copy() {
-                true => CopyError::Damaged(failure.to_string()),
-                false => CopyError::Unreachable(failure.to_string()),
-            })?;
-            self.throttle.spent(end - from, begun.elapsed()).await;
-            from = end;
-        }
-        Ok(())
+        let Some(reader) = copy.reader() else { return FileVerdict::Good };
+        copy.slot.verify_all(reader, self.throttle).await.0
     }
 
     /// Returns the outcome if the repair ends now.
-    pub(super) fn outcome(&self) -> RepairOutcome {
+    fn outcome(&self) -> RepairOutcome {
         let good = self.copies.iter().filter(|copy| copy.is_good()).count();
         let homes = self.copies.iter().filter(|copy| copy.is_home);
         match homes.clone().all(VolumeCopy::is_good) && homes.count() == self.replicas() {
@@ -188,7 +232,7 @@ impl<'a, P: Throttle> BlobRepair<'a, P> {
     }
 
     /// Deletes copies from volumes where they do not belong. Every home volume must have a good copy.
-    pub(super) async fn remove_surplus(&mut self) {
+    async fn remove_surplus(&mut self) {
         if self.replicas() == 1 {
             // Afterwards there is only one copy. So every byte of it must be verified before the other is deleted.
             self.read_all().await;
@@ -199,13 +243,13 @@ impl<'a, P: Throttle> BlobRepair<'a, P> {
         let blob = self.blob;
         for copy in self.copies.iter_mut().filter(|copy| !copy.is_home && copy.has_file()) {
             // If the volumes have changed since the inspection, this copy may be on a home volume now.
-            if !Arc::ptr_eq(&self.members, &self.store.local_volumes.members()) {
+            if !Arc::ptr_eq(&self.members, &self.parts.members()) {
                 return;
             }
             let (is_good, volume) = (copy.is_good(), copy.slot.id());
             let removed = match is_good {
-                true => copy.slot.remove(blob).await,
-                false => copy.slot.quarantine(blob).await,
+                true => copy.slot.remove(blob.into()).await,
+                false => copy.slot.quarantine(blob.into()).await,
             };
             match removed {
                 Ok(_) if is_good => self.progress.removed += 1,
@@ -216,15 +260,4 @@ impl<'a, P: Throttle> BlobRepair<'a, P> {
             copy.state = CopyState::Missing;
         }
     }
-
-    /// Returns the work of the repair with its outcome.
-    pub(super) const fn summary(&self, outcome: RepairOutcome) -> RepairSummary {
-        RepairSummary { outcome, ..self.progress }
-    }
-}
-
-/// Reason why a copy could not be read completely.
-enum CopyError {
-    Damaged(String),
-    Unreachable(String),
 }

@@ -6,13 +6,13 @@ use std::time::Instant;
 
 use futures_util::future::join;
 
-use super::inspect::BlobRepair;
+use super::inspect::CopyRepair;
 use super::inspect::VolumeCopy;
-use crate::base::BlobId;
+use super::temporary_id;
 use crate::store::Throttle;
-use crate::store::volumes::local::CopyState;
-use crate::store::volumes::local::NewCopy;
-use crate::store::volumes::local::VolumeFailure;
+use crate::store::volumes::local::copies::CopyState;
+use crate::store::volumes::local::copies::NewCopy;
+use crate::store::volumes::local::slot::VolumeFailure;
 use crate::sys::failpoint::failpoint;
 use crate::volume::AlignedBuffer;
 use crate::volume::BUFFER_BYTES;
@@ -34,14 +34,10 @@ impl From<VolumeFailure> for CreateCopyError {
     }
 }
 
-impl<P: Throttle> BlobRepair<'_, P> {
+impl<P: Throttle> CopyRepair<'_, P> {
     /// Creates a copy on every home volume that responds and has no good one. Copies that are found to be bad in the
     /// meantime are replaced too.
     pub(super) async fn create_missing_copies(&mut self) {
-        // The guard keeps the sweep from deleting a copy with the temporary id as an orphan. Dropping it deletes what is left
-        // under this id in the background. A guard for each copy could therefore delete the next copy, so one guard is held
-        // to the end.
-        let _guard = self.store.blobs().register(temporary_id(self.blob));
         while let Some(index) = self.next_target() {
             self.copies[index].was_tried = true;
             match self.create_copy(index).await {
@@ -73,7 +69,7 @@ impl<P: Throttle> BlobRepair<'_, P> {
         next_home(false).or_else(|| next_home(true)).or_else(|| self.next_substitute())
     }
 
-    /// Returns the index of the next volume on the ring that can store the copy of a home volume that failed, for example
+    /// Returns the index of the next volume of the pool that can store the copy of a home volume that failed, for example
     /// because it is full. Returns `None` if there are enough copies.
     fn next_substitute(&self) -> Option<usize> {
         let good = self.copies.iter().filter(|copy| copy.is_good()).count();
@@ -82,7 +78,7 @@ impl<P: Throttle> BlobRepair<'_, P> {
             return None;
         }
         let is_usable = |copy: &VolumeCopy| {
-            !copy.is_home && copy.is_on_ring && !copy.was_tried && matches!(copy.state, CopyState::Missing)
+            !copy.is_home && copy.is_in_pool && !copy.was_tried && matches!(copy.state, CopyState::Missing)
         };
         self.copies.iter().position(is_usable)
     }
@@ -94,7 +90,7 @@ impl<P: Throttle> BlobRepair<'_, P> {
         let replaces_file = self.copies[index].has_file();
         let id = if replaces_file { temporary_id(blob) } else { blob };
         failpoint!("store::repair::before_copy");
-        let new_copy = self.store.local_volumes.create_on(&slot, id, footer.length).await?;
+        let new_copy = self.parts.create_on(&slot, id.into(), footer.length).await?;
         let tail = self.write_payload(&new_copy, &footer).await?;
         failpoint!("store::repair::before_finish");
         new_copy.finish(tail).await?;
@@ -105,14 +101,14 @@ impl<P: Throttle> BlobRepair<'_, P> {
             // quarantine if another copy is known to be good. Otherwise the new copy replaces it in one step. Nothing is
             // lost, because the new copy contains all good blocks of the bad one.
             if self.copies.iter().any(|copy| copy.is_good() && copy.is_verified) {
-                self.progress.quarantined += usize::from(slot.quarantine(blob).await?);
+                self.progress.quarantined += usize::from(slot.quarantine(blob.into()).await?);
                 failpoint!("store::repair::before_adopt");
             }
-            slot.adopt(id, blob).await?;
+            slot.adopt(id, blob.into()).await?;
         }
         // If a copy is damaged, the new copy may be needed as the source of further copies, so it is opened.
         let state = match self.copies.iter().any(|copy| copy.damage.is_some()) {
-            true => slot.look(blob).await,
+            true => slot.look(blob.into()).await,
             false => CopyState::Missing,
         };
         let copy = &mut self.copies[index];
@@ -171,7 +167,7 @@ impl<P: Throttle> BlobRepair<'_, P> {
         for index in order {
             let copy = &self.copies[index];
             let Some(reader) = copy.reader() else { continue };
-            let read = self.store.local_volumes.read_on(&copy.slot, reader, range.clone()).await;
+            let read = self.parts.read_on(&copy.slot, reader, range.clone()).await;
             let failure = match read {
                 Ok(buffer) => return Ok((buffer, index)),
                 Err(failure) => failure,
@@ -191,12 +187,4 @@ impl<P: Throttle> BlobRepair<'_, P> {
     async fn owner(&self) -> Option<Vec<u8>> {
         self.copies.iter().filter_map(VolumeCopy::reader).find_map(|reader| reader.owner().ok())
     }
-}
-
-/// Returns the id under which a new copy is written while a bad copy has the name of the blob. Only the first byte is the
-/// same, so the file is in the same directory and no other blob has this id.
-fn temporary_id(blob: BlobId) -> BlobId {
-    let mut bytes = *blob.as_bytes();
-    bytes[1..].iter_mut().for_each(|byte| *byte = !*byte);
-    BlobId::from_bytes(bytes)
 }

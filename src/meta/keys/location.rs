@@ -1,0 +1,43 @@
+//! Keys of the system rows that describe the volumes of one machine. They never move to a shared database.
+
+use super::RowKey;
+use super::system;
+use crate::base::BlobId;
+
+const LOCATION: &str = "location/";
+const RECODE: &str = "recode/";
+
+/// Returns the key of the location of a blob.
+pub(crate) fn location(blob: BlobId) -> RowKey {
+    system(&format!("{LOCATION}{blob}"))
+}
+
+/// Returns the prefix of all locations.
+pub(crate) fn locations() -> RowKey {
+    system(LOCATION)
+}
+
+/// Returns the prefix of the locations of the blobs whose ids begin with this byte.
+pub(crate) fn locations_in(directory: u8) -> RowKey {
+    system(&format!("{LOCATION}{directory:02x}"))
+}
+
+/// Returns the key of a blob in the recode queue.
+pub(crate) fn recode(blob: BlobId) -> RowKey {
+    system(&format!("{RECODE}{blob}"))
+}
+
+/// Returns the prefix of the recode queue.
+pub(crate) fn recodes() -> RowKey {
+    system(RECODE)
+}
+
+/// Returns the blob in the key of a location, or of a row of the recode queue.
+pub(crate) fn blob_of_system_row(key: &RowKey) -> Option<BlobId> {
+    std::str::from_utf8(key.bytes()).ok()?.split_once('/')?.1.parse().ok()
+}
+
+/// Returns the key of the labels of all volumes.
+pub(crate) fn volume_labels() -> RowKey {
+    system("volume-labels")
+}

@@ -1,0 +1,90 @@
+//! The number of volumes that may fail, and the blobs that are protected less than the settings ask for.
+
+use super::damaged::DamagedPart;
+use crate::base::BlobId;
+use crate::meta::Role;
+use crate::store::BlobMaintenance;
+use crate::store::Error;
+use crate::store::Redundancy;
+
+/// Maximum number of lost objects that are named.
+pub(super) const LOST_SHOWN: usize = 100;
+
+/// Rows of the recode queue that are counted, and rows of the repair queue that are read at once.
+const ROWS_MAX: usize = 10_000;
+
+/// Protection of the data on the volumes.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub(crate) struct Protection {
+    /// Number of further volumes that may fail without a loss of data. `None` before the first census.
+    pub(crate) data_tolerance: Option<usize>,
+    /// Number of further volumes that may fail while commits go on.
+    pub(crate) metadata_tolerance: usize,
+    /// Number of blobs with `copies`, and with each code such as `4+2`, at the last census.
+    pub(crate) blobs_by_scheme: Vec<(String, u64)>,
+    /// Number of blobs with fewer parity shards than the settings ask for.
+    pub(crate) weaker_blobs: u64,
+    /// Length of the recode queue, up to [`ROWS_MAX`].
+    pub(crate) recode_queued: u64,
+    /// The first objects that cannot be read now.
+    pub(crate) lost_objects: Vec<DamagedPart>,
+}
+
+impl BlobMaintenance<'_> {
+    /// Returns the protection of the data. `redundancy` must be recent.
+    pub(crate) async fn protection(self, redundancy: &Redundancy) -> Result<Protection, Error> {
+        let census = self.census();
+        let schemes = census.iter().flat_map(|census| census.by_scheme());
+        let name = |scheme: Option<(u8, u8)>| {
+            scheme.map_or("copies".to_owned(), |(data, parity)| format!("{data}+{parity}"))
+        };
+        let is_weak = |scheme: Option<(u8, u8)>| {
+            scheme.is_some_and(|(_, it)| usize::from(it) + 1 < redundancy.replicas)
+        };
+        let data_tolerance =
+            census.as_ref().zip(redundancy.blobs_by_copies.as_ref()).map(|(census, counts)| {
+                let weakest = counts.iter().position(|blobs| *blobs > 0).unwrap_or(usize::MAX);
+                // Blobs that were written after the census may be on any volume that has failed since.
+                weakest.min(redundancy.replicas.saturating_sub(census.failed_volumes())).saturating_sub(1)
+            });
+        let mut lost_objects = self.owners_of(&self.lost_blobs(redundancy).await?).await?;
+        lost_objects.truncate(LOST_SHOWN);
+        Ok(Protection {
+            data_tolerance,
+            metadata_tolerance: self.metadata_tolerance(),
+            blobs_by_scheme: schemes.clone().map(|(scheme, blobs)| (name(scheme), blobs)).collect(),
+            weaker_blobs: schemes.filter(|(scheme, _)| is_weak(*scheme)).map(|(_, blobs)| blobs).sum(),
+            recode_queued: self.recodes(None, ROWS_MAX).await?.len() as u64,
+            lost_objects,
+        })
+    }
+
+    fn metadata_tolerance(self) -> usize {
+        let volumes = self.store.volumes().list();
+        let voters = volumes.iter().filter_map(|volume| Some((volume.health, volume.metadata.as_ref()?)));
+        let voters: Vec<_> = voters.filter(|(_, replica)| replica.voter).collect();
+        let is_current = |role: &Role| matches!(role, Role::Leader | Role::Follower | Role::Lagging { .. });
+        let current =
+            voters.iter().filter(|(health, replica)| health.is_usable() && is_current(&replica.role));
+        current.count().saturating_sub(voters.len() / 2 + 1)
+    }
+
+    /// Returns the first blobs that the census or the repair queue knows to be unreadable.
+    async fn lost_blobs(self, redundancy: &Redundancy) -> Result<Vec<BlobId>, Error> {
+        let mut lost = self.census().map(|census| census.unreadable()).unwrap_or_default();
+        let (mut after, mut has_more) = (None, redundancy.queue_by_missing.len() > redundancy.replicas);
+        while has_more && lost.len() < LOST_SHOWN {
+            let rows = self.repairs(after, ROWS_MAX).await?;
+            let tasks = rows.iter().map(|(_, row)| &row.record);
+            lost.extend(
+                tasks.filter(|task| usize::from(task.missing) >= redundancy.replicas).map(|task| task.blob),
+            );
+            has_more = rows.len() == ROWS_MAX;
+            after = rows.into_iter().last().map(|(key, _)| key);
+        }
+        lost.sort_unstable();
+        lost.dedup();
+        lost.truncate(LOST_SHOWN);
+        Ok(lost)
+    }
+}

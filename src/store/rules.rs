@@ -1,0 +1,62 @@
+//! Settings that decide how new blobs are stored: parity, compression, and the class of their volumes.
+
+use super::Store;
+use super::engines::NewBlob;
+use super::engines::StoredLength;
+use crate::base::VolumeClass;
+use crate::meta::records;
+use crate::volume::PARITY_SHARDS_MAX;
+
+impl Store {
+    /// Turns erasure coding on: long blobs on the volumes get this number of parity shards, from 1 to 4.
+    /// [`Settings::replicas`](super::Settings::replicas) must be one more, because short blobs keep their copies.
+    #[must_use]
+    pub fn with_parity(self, parity: u8) -> Self {
+        if let Some(service) = self.membership_service.as_ref().filter(|_| parity > 0) {
+            service.set_parity(parity.min(PARITY_SHARDS_MAX));
+            self.upload_buffers.leave_room_for_parity();
+        }
+        self
+    }
+
+    /// Sets whether buckets without a setting of their own compress new bodies.
+    #[must_use]
+    pub fn with_compression(mut self, is_default: bool) -> Self {
+        self.compresses_by_default = is_default;
+        self
+    }
+
+    /// Sets the storage classes whose objects belong on hard disks.
+    pub(crate) fn with_hdd_classes(mut self, storage_classes: Vec<String>) -> Self {
+        self.hdd_classes = storage_classes;
+        self
+    }
+
+    /// Returns whether buckets without a setting of their own compress new bodies.
+    pub(crate) const fn compresses_by_default(&self) -> bool {
+        self.compresses_by_default
+    }
+
+    /// Returns whether classes of volumes are in effect.
+    pub(super) fn has_classes(&self) -> bool {
+        self.local_volumes.members().pools().len() > 1
+    }
+
+    /// Returns the class of the volumes for a storage class, which is empty for `STANDARD`.
+    pub(super) fn volume_class(&self, storage_class: &str) -> VolumeClass {
+        let name = if storage_class.is_empty() { "STANDARD" } else { storage_class };
+        if self.hdd_classes.iter().any(|class| class == name) { VolumeClass::Hdd } else { VolumeClass::Ssd }
+    }
+
+    /// Returns whether the content of an object belongs on other volumes after a change or a copy.
+    pub(super) fn changes_class(&self, old: &records::Object, new: &records::Object) -> bool {
+        self.volume_class(&old.head.storage_class) != self.volume_class(&new.head.storage_class)
+            && new.body.is_on_volumes()
+            && self.has_classes()
+    }
+
+    /// Describes a new blob that is not compressed.
+    pub(super) fn new_blob(&self, content_length: Option<u64>, storage_class: &str) -> NewBlob {
+        NewBlob { content_length, stored: StoredLength::Same, class: Some(self.volume_class(storage_class)) }
+    }
+}

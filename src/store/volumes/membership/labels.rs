@@ -1,0 +1,153 @@
+//! Roles and classes of volumes, and the pools that follow from them. The labels are a row of the metadata.
+
+use std::sync::Arc;
+
+use super::Membership;
+use super::MembershipError;
+use super::MembershipService;
+use super::VolumeState;
+use crate::base::VolumeClass;
+use crate::base::VolumeId;
+use crate::base::VolumeLabel;
+use crate::base::VolumeRole;
+use crate::meta::Transaction;
+use crate::meta::keys;
+use crate::store::Error;
+use crate::store::Volumes;
+use crate::store::volumes::local::PlacementRules;
+use crate::store::volumes::local::VolumePool;
+use crate::volume::RosterMember;
+use crate::volume::capacity;
+
+/// Reason why labels were not changed.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum LabelError {
+    /// Too few volumes would be left for part files or for metadata.
+    #[error("{0}")]
+    Refused(String),
+    #[error(transparent)]
+    Membership(#[from] MembershipError),
+}
+
+/// Volumes that share new blobs, and the space that they give.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct PoolStatus {
+    /// `None` if classes are not in effect.
+    pub(crate) class: Option<VolumeClass>,
+    pub(crate) volumes: usize,
+    /// Number of data shards of long blobs; 1 for copies.
+    pub(crate) data_shards: u8,
+    /// Number of parity shards, or of copies after the first.
+    pub(crate) parity: u8,
+    /// Bytes of content that fit into the empty volumes.
+    pub(crate) usable_bytes: u64,
+    /// Bytes of content that still fit.
+    pub(crate) free_bytes: u64,
+    /// Bytes for part files on each volume.
+    pub(crate) sizes: Vec<u64>,
+}
+
+impl Membership {
+    fn set_labels(&self, labels: &[(VolumeId, VolumeLabel)]) -> Result<(), LabelError> {
+        let _one_at_a_time = self.last_revision.lock();
+        let members = self.parts.members();
+        let mut rules = PlacementRules::clone(members.rules());
+        for (volume, label) in labels {
+            members.slot(*volume).ok_or(MembershipError::Unknown(*volume))?;
+            rules.labels.set(*volume, *label);
+        }
+        let (left, copies) = (rules.data_volumes(members.roster()).len(), members.replicas());
+        if left < copies {
+            return Err(LabelError::Refused(format!(
+                "each part needs at least {copies} volumes, and {left} would be left for data; add a volume first"
+            )));
+        }
+        let voters = |rules: &PlacementRules| {
+            let may_vote = |member: &&RosterMember| {
+                member.state == VolumeState::Active
+                    && rules.labels.get(member.volume).role != VolumeRole::Data
+            };
+            members.roster().belonging().filter(may_vote).count()
+        };
+        let (left, needed) = (voters(&rules), voters(members.rules()).clamp(1, 3));
+        if left < needed {
+            return Err(LabelError::Refused(format!(
+                "the metadata needs at least {needed} volumes, and {left} would be left for it; add a volume with the \
+                 role metadata first"
+            )));
+        }
+        Ok(self.store_labels(labels)?)
+    }
+
+    /// Commits labels, and uses them from now on. The caller must hold the lock for changes.
+    pub(super) fn store_labels(&self, labels: &[(VolumeId, VolumeLabel)]) -> Result<(), MembershipError> {
+        let old = Arc::clone(self.parts.members().rules());
+        let mut rules = PlacementRules::clone(&old);
+        labels.iter().for_each(|(volume, label)| rules.labels.set(*volume, *label));
+        if rules.labels != old.labels {
+            let mut transaction = Transaction::new();
+            transaction.put(keys::volume_labels(), &rules.labels);
+            self.meta.commit(transaction).map_err(|error| Error::unavailable(error.to_string()))?;
+            self.use_rules(rules);
+        }
+        Ok(())
+    }
+
+    fn use_rules(&self, rules: PlacementRules) {
+        let members = self.parts.members();
+        self.publish_with(members.slots().to_vec(), Arc::clone(members.roster()), Arc::new(rules));
+    }
+}
+
+impl MembershipService {
+    /// Gives new blobs this number of parity shards.
+    pub(in crate::store) fn set_parity(&self, parity: u8) {
+        let membership = &self.membership;
+        let _one_at_a_time = membership.last_revision.lock();
+        membership.use_rules(PlacementRules {
+            parity,
+            ..PlacementRules::clone(membership.parts.members().rules())
+        });
+    }
+}
+
+impl Volumes<'_> {
+    /// Returns the role and the class of a volume.
+    pub(crate) fn label(self, id: VolumeId) -> VolumeLabel {
+        self.store.local_volumes.members().rules().labels.get(id)
+    }
+
+    /// Changes the labels of some volumes together. Jobs then move part files and metadata replicas.
+    pub(crate) async fn set_labels(self, labels: Vec<(VolumeId, VolumeLabel)>) -> Result<(), LabelError> {
+        let change = self.service()?.run(move |membership| Ok(membership.set_labels(&labels)))?;
+        change.answer().await.map_err(MembershipError::from)??
+    }
+
+    /// Returns the pools, that of SSDs first. This waits for no disk.
+    pub(crate) fn pools(self) -> Vec<PoolStatus> {
+        let members = self.store.local_volumes.members();
+        let status = |pool: &VolumePool| {
+            let copies = u8::try_from(members.replicas() - 1).unwrap_or(u8::MAX);
+            let (data_shards, parity) =
+                (pool.data_shards, if pool.data_shards > 1 { pool.parity } else { copies });
+            let sizes: Vec<u64> = pool.members.iter().map(|(_, size)| *size).collect();
+            let present = pool.slots.iter().filter(|slot| slot.volume().is_some());
+            let free: Vec<u64> = present.map(|slot| slot.free_bytes()).collect();
+            // A write uses fewer data shards if too few volumes have room, and needs only a quorum of copies.
+            let narrower = (1..=data_shards).map(|data| capacity::usable_bytes(&free, data, parity));
+            let fewer_copies =
+                (free.len() > usize::from(copies / 2)).then(|| free.len().min(members.replicas()));
+            let of_copies = fewer_copies.map(|copies| capacity::usable_per_volume(&free, copies));
+            PoolStatus {
+                class: pool.class,
+                volumes: sizes.len(),
+                data_shards,
+                parity,
+                usable_bytes: capacity::usable_bytes(&sizes, data_shards, parity),
+                free_bytes: narrower.chain(of_copies).max().unwrap_or(0),
+                sizes,
+            }
+        };
+        members.pools().iter().filter(|pool| !pool.members.is_empty()).map(status).collect()
+    }
+}

@@ -1,0 +1,128 @@
+//! The erasure code: which bytes of a blob each shard has, and how shards are calculated from others. The functions are pure.
+//!
+//! ```text
+//!   payload   | cell 0 | cell 1 | cell 2 | cell 3 | 4 |        with two data shards
+//!   shard 0   | cell 0 | cell 2 | 4 |
+//!   shard 1   | cell 1 | cell 3 |                              missing bytes count as zeros
+//!   shard 2   | parity | parity | p |                          as long as shard 0
+//! ```
+//!
+//! The bytes at the same offset of all shards form one code word. `docs/format.md` defines the code.
+
+use std::ops::Range;
+use std::sync::OnceLock;
+
+use rusty_erasure::Coder;
+use rusty_erasure::Matrix;
+
+use super::BLOCK_BYTES;
+use super::BUFFER_BYTES;
+use crate::base::ErasureCode;
+
+/// Maximum number of data shards. A repair reads so many bytes for each byte that it writes.
+pub(crate) const DATA_SHARDS_MAX: u8 = 8;
+
+/// Maximum number of parity shards.
+pub(crate) const PARITY_SHARDS_MAX: u8 = 4;
+
+/// Maximum length of a cell in blocks: one buffer.
+pub(crate) const CELL_BLOCKS_MAX: u8 = (BUFFER_BYTES / BLOCK_BYTES) as u8;
+
+/// Bytes of the payload that are in one cell.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct CellPiece {
+    /// Index of the data shard.
+    pub(crate) index: usize,
+    /// Position in this shard.
+    pub(crate) offset: u64,
+    /// Position in the payload.
+    pub(crate) range: Range<u64>,
+}
+
+impl ErasureCode {
+    /// Returns whether this release can use the code.
+    pub(crate) const fn is_valid(self) -> bool {
+        matches!(
+            (self.data, self.parity, self.cell_blocks),
+            (2..=DATA_SHARDS_MAX, 1..=PARITY_SHARDS_MAX, 1..=CELL_BLOCKS_MAX)
+        )
+    }
+
+    /// Returns the number of data shards.
+    pub(crate) const fn needed(self) -> usize {
+        self.data as usize
+    }
+
+    /// Returns the number of all shards.
+    pub(crate) const fn width(self) -> usize {
+        self.data as usize + self.parity as usize
+    }
+
+    /// Returns the length of a cell in bytes.
+    pub(crate) const fn cell_bytes(self) -> u64 {
+        self.cell_blocks as u64 * BLOCK_BYTES as u64
+    }
+
+    /// Returns the length of a shard of a payload with `length` bytes.
+    pub(crate) fn shard_length(self, index: usize, length: u64) -> u64 {
+        let (cell, stripe) = (self.cell_bytes(), self.cell_bytes() * u64::from(self.data));
+        let cells_before = if index < self.needed() { index as u64 } else { 0 };
+        length / stripe * cell + (length % stripe).saturating_sub(cells_before * cell).min(cell)
+    }
+
+    /// Returns the bytes of a data shard that belong to a range of the payload.
+    pub(crate) fn shard_range(self, index: usize, range: &Range<u64>) -> Range<u64> {
+        self.shard_length(index, range.start)..self.shard_length(index, range.end)
+    }
+
+    /// Returns the position in the payload of a byte of a data shard.
+    pub(crate) fn payload_offset(self, index: usize, offset: u64) -> u64 {
+        let cell = self.cell_bytes();
+        (offset / cell * u64::from(self.data) + index as u64) * cell + offset % cell
+    }
+
+    /// Cuts a range of the payload at the ends of cells.
+    pub(crate) fn pieces(self, mut range: Range<u64>) -> impl Iterator<Item = CellPiece> {
+        std::iter::from_fn(move || {
+            let (start, cell) = (range.start, range.start / self.cell_bytes());
+            range.start = range.end.min((cell + 1) * self.cell_bytes());
+            let index = (cell % u64::from(self.data)) as usize;
+            let offset = self.shard_length(index, start);
+            (start < range.start).then_some(CellPiece { index, offset, range: start..range.start })
+        })
+    }
+
+    /// Adds bytes of a data shard to the same bytes of all parity shards, which are zeros at first. Returns `None` if the
+    /// code or the lengths are invalid.
+    pub(super) fn add_to_parity(self, index: usize, bytes: &[u8], parity: &mut [&mut [u8]]) -> Option<()> {
+        self.coder()?.update(index, bytes, parity).ok()
+    }
+
+    /// Calculates the same range of the shards `targets` from `sources`, which has an entry for each shard. The entries
+    /// must have `length` bytes. Returns `None` if there are too few.
+    pub(crate) fn rebuild(
+        self,
+        sources: &[Option<&[u8]>],
+        targets: &[usize],
+        length: usize,
+    ) -> Option<Vec<Vec<u8>>> {
+        let mut rebuilt = vec![Vec::new(); targets.len()];
+        rebuilt.fill_with(|| vec![0; length]);
+        let mut out: Vec<&mut [u8]> = rebuilt.iter_mut().map(Vec::as_mut_slice).collect();
+        self.coder()?.recover(sources, targets, &mut out).ok()?;
+        Some(rebuilt)
+    }
+
+    /// Returns the multiplication tables of the code. They are calculated once.
+    fn coder(self) -> Option<&'static Coder> {
+        const CODES: usize = (DATA_SHARDS_MAX * PARITY_SHARDS_MAX) as usize;
+        static CODERS: [OnceLock<Option<Coder>>; CODES] = [const { OnceLock::new() }; CODES];
+        let number = self.is_valid().then(|| (self.data - 1) * PARITY_SHARDS_MAX + self.parity - 1)?;
+        let create = || rusty_erasure::coder(Matrix::cauchy(self.needed(), self.parity.into()).ok()?).ok();
+        CODERS[usize::from(number)].get_or_init(create).as_ref()
+    }
+}
+
+#[cfg(test)]
+#[path = "erasure_tests.rs"]
+mod tests;

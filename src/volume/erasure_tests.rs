@@ -1,0 +1,69 @@
+use super::*;
+use crate::base::BlobId;
+use crate::volume::PartName;
+
+#[test]
+fn the_parity_equals_that_of_isa_l_and_any_enough_shards_give_the_others() {
+    let lines = include_str!("../../tests/fixtures/erasure/isa-l.txt").lines();
+    let mut codes = 0;
+    for line in lines.filter(|line| !line.starts_with('#')) {
+        let words: Vec<&str> = line.split(' ').collect();
+        let code = ErasureCode {
+            data: words[0].parse().unwrap(),
+            parity: words[1].parse().unwrap(),
+            cell_blocks: 1,
+        };
+        let shards: Vec<Vec<u8>> = words[2..].iter().map(|shard| hex::decode(shard).unwrap()).collect();
+        let length = shards[0].len();
+        let mut parity = vec![vec![0; length]; code.parity.into()];
+        for (index, shard) in shards[..code.needed()].iter().enumerate() {
+            let mut out: Vec<&mut [u8]> = parity.iter_mut().map(Vec::as_mut_slice).collect();
+            code.add_to_parity(index, shard, &mut out).unwrap();
+        }
+        assert_eq!(parity, shards[code.needed()..], "{code:?}");
+        for lost in 1..1_u32 << code.width() {
+            let targets: Vec<usize> = (0..code.width()).filter(|index| lost >> index & 1 == 1).collect();
+            let source = |index| (!targets.contains(&index)).then(|| &shards[index][..]);
+            let rebuilt = code.rebuild(&(0..code.width()).map(source).collect::<Vec<_>>(), &targets, length);
+            let expected = targets.iter().map(|index| shards[*index].clone()).collect();
+            assert_eq!(
+                rebuilt,
+                (targets.len() <= usize::from(code.parity)).then_some(expected),
+                "{code:?} {targets:?}"
+            );
+        }
+        codes += 1;
+    }
+    assert_eq!(codes, 28);
+}
+
+#[test]
+fn the_pieces_of_a_payload_fill_its_data_shards_in_order() {
+    let code = ErasureCode { data: 3, parity: 2, cell_blocks: 2 };
+    for length in [0, 1, 131_072, 131_073, 393_216, 1_000_000] {
+        let mut ends = [0; 3];
+        for piece in code.pieces(0..length) {
+            assert_eq!(piece.offset, ends[piece.index]);
+            assert_eq!(code.payload_offset(piece.index, piece.offset), piece.range.start);
+            ends[piece.index] += piece.range.end - piece.range.start;
+        }
+        assert_eq!(ends, [0, 1, 2].map(|index| code.shard_length(index, length)));
+        assert_eq!(code.shard_length(4, length), ends[0]);
+    }
+}
+
+#[test]
+fn each_file_has_exactly_one_name() {
+    let blob = BlobId::from_bytes([0xab; 16]);
+    let shard = PartName::of_shard(blob, ErasureCode { data: 8, parity: 4, cell_blocks: 7 }, 11);
+    assert_eq!(shard.to_string(), format!("{blob}.8-4-7.11"));
+    for name in [shard, blob.into()] {
+        assert_eq!(PartName::parse(&name.to_string()), Some(name));
+    }
+    for suffix in
+        [".", ".4-2-8.6", ".4-2-8.05", ".4-2-8.+5", ".1-2-8.0", ".4-5-8.0", ".4-2-9.0", ".4-2-8.", "é"]
+    {
+        assert_eq!(PartName::parse(&format!("{blob}{suffix}")), None, "{suffix}");
+    }
+    assert_eq!(PartName::parse(&blob.to_string().to_uppercase()), None);
+}
