@@ -99,7 +99,7 @@ class Clients:
 def variables(mc):
     log = mc.server.last_words()
     true("MINIO_ROOT_USER sets credentials.access_key" in log, log)
-    true("MINIO_STORAGE_CLASS_STANDARD has no effect: HOLDALL_REPLICAS" in log, log)
+    true("MINIO_STORAGE_CLASS_STANDARD has no effect: a parity of 2 needs 3 volumes" in log, log)
 
 
 @check("ready, ping, health checks")

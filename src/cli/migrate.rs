@@ -47,6 +47,9 @@ pub(super) struct MigrateArgs {
     /// Move back: copy the data of these engines to new volumes on this machine
     #[arg(long, value_name = "DIR", num_args = 1..)]
     to_volumes: Vec<PathBuf>,
+    /// With --to-volumes: number of parity shards on the new volumes [default: 0] [env: HOLDALL_PARITY]
+    #[arg(long, value_name = "N", requires = "to_volumes")]
+    parity: Option<String>,
     /// Access key of the part store, if it is an S3 bucket
     #[arg(long, value_name = "KEY", env = "HOLDALL_ENGINES_ACCESS_KEY", hide_env_values = true)]
     access_key: Option<String>,
@@ -89,6 +92,7 @@ fn move_back(args: &MigrateArgs) -> anyhow::Result<()> {
         ("storage.engines.access_key", one(args.access_key.as_ref())),
         ("storage.engines.secret_key", one(args.secret_key.as_ref())),
         ("storage.engines.region", one(args.parts_region.as_ref())),
+        ("storage.parity", one(args.parity.as_ref())),
     ];
     let machine = Machine::observe();
     let mut loaded = config::load(&settings::sources(None, flags), &machine)?;
@@ -98,7 +102,7 @@ fn move_back(args: &MigrateArgs) -> anyhow::Result<()> {
     settings::apply_outgoing(&loaded)?;
     machine::keep_files_private();
     say!("Copying all data. The servers can be used meanwhile.");
-    let copied = server::migrate_to_volumes(&loaded.config, args.to_volumes.clone());
+    let copied = server::migrate_with_layout(&loaded.config, loaded.data_layout(), args.to_volumes.clone());
     let copied = copied.context("the data could not be moved; run the command again to continue, after `holdall check` if a part is damaged")?;
     say!(
         "{} rows and {} in parts were copied, and writes paused for {:.1} s. Start `holdall serve` with these volumes.",

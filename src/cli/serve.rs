@@ -63,6 +63,7 @@ settings.
 Examples:
   holdall serve
   holdall serve --address 0.0.0.0:9000 /mnt/disk{1...4}
+  holdall serve --parity 2 --compression zstd /mnt/disk{1...6}
   HOLDALL_ACCESS_KEY=admin HOLDALL_SECRET_KEY=correct-horse holdall serve --config /etc/holdall.toml")]
 pub(super) struct ServeArgs {
     /// Directories for the data, each on its own disk; /mnt/disk{1...4} expands to four [default: ./data]
@@ -100,6 +101,14 @@ pub(super) struct ServeArgs {
     /// less] [env: HOLDALL_REPLICAS]
     #[arg(long, value_name = "N")]
     replicas: Option<String>,
+    /// Number of parity shards of each large part, which is the number of volumes that may fail; 0 keeps whole
+    /// copies [default: 0] [env: HOLDALL_PARITY]
+    #[arg(long, value_name = "N")]
+    parity: Option<String>,
+    /// Compression of new objects in buckets without a setting of their own [default: off]
+    /// [env: HOLDALL_COMPRESSION]
+    #[arg(long, value_name = "off|zstd")]
+    compression: Option<String>,
     /// strict: acknowledged writes survive a power cut; relaxed: a power cut can lose the writes of the last
     /// seconds [default: strict] [env: HOLDALL_DURABILITY]
     #[arg(long, value_name = "strict|relaxed")]
@@ -142,6 +151,8 @@ impl ServeArgs {
             ("tls.certificate", self.tls_certificate.clone()),
             ("tls.key", self.tls_key.clone()),
             ("storage.replicas", one(&self.replicas)),
+            ("storage.parity", one(&self.parity)),
+            ("storage.compression", one(&self.compression)),
             ("storage.durability", one(&self.durability)),
             ("storage.new_deployment", switch(self.new_deployment)),
             ("s3.region", one(&self.region)),

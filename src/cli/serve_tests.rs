@@ -44,6 +44,8 @@ fn every_option_sets_its_setting() {
         "--tls-key=/a.key",
         "--tls-key=/b.key",
         "--replicas=2",
+        "--parity=1",
+        "--compression=zstd",
         "--durability=relaxed",
         "--new-deployment",
         "--region=eu",
@@ -55,7 +57,9 @@ fn every_option_sets_its_setting() {
     ];
     let machine = Machine { cores: 1, memory_bytes: 1 << 30 };
     let sources = Sources { environment: Vec::new(), ..parse(&arguments).sources() };
-    let config = config::load(&sources, &machine).unwrap().config;
+    let loaded = config::load(&sources, &machine).unwrap();
+    assert_eq!((loaded.data_layout().parity, loaded.data_layout().compresses), (1, true));
+    let config = loaded.config;
     assert_eq!((config.listen.address.port(), config.listen.admin_address.port()), (1, 2));
     assert_eq!((config.storage.volumes.len(), config.storage.copies(), config.storage.strict), (3, 2, false));
     assert_eq!((config.tls.certificates.len(), config.tls.keys.len()), (2, 2));

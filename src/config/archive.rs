@@ -132,7 +132,7 @@ pub(super) fn apply_secret_key(config: &mut Config, given: &Given) -> Option<()>
 }
 
 /// All S3 storage classes with slower or less frequent access than STANDARD.
-const STORAGE_CLASSES: [&str; 7] = [
+pub(super) const STORAGE_CLASSES: [&str; 7] = [
     "REDUCED_REDUNDANCY",
     "STANDARD_IA",
     "ONEZONE_IA",

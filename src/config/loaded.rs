@@ -11,6 +11,7 @@ use super::Setting;
 use super::archive::REMOTE_STORAGE_CLASS;
 use super::default_buckets;
 use super::given::Given;
+use super::layout;
 use super::listen;
 use super::origin::Origin;
 use super::outgoing::OUTGOING;
@@ -21,7 +22,14 @@ use super::wire;
 use crate::sys::machine::Machine;
 
 /// Settings that neither have a field in [`Config`] nor change one.
-const ONLY_TEXTS: [&str; 3] = [listen::ADDRESS_FILE, wire::CORS_ORIGINS, default_buckets::KEY];
+const ONLY_TEXTS: [&str; 6] = [
+    listen::ADDRESS_FILE,
+    wire::CORS_ORIGINS,
+    default_buckets::KEY,
+    layout::PARITY,
+    layout::COMPRESSION,
+    layout::HDD_CLASSES,
+];
 
 /// Settings from all sources.
 #[derive(Debug)]
@@ -123,7 +131,12 @@ impl Loaded {
         let Config { listen, storage, memory, .. } = &self.config;
         match setting.key {
             "listen.workers" => listen.workers.to_string(),
-            "storage.replicas" => storage.copies().min(storage.volumes.len()).to_string(),
+            "storage.replicas" => self
+                .data_layout()
+                .copies()
+                .unwrap_or_else(|| storage.copies())
+                .min(storage.volumes.len())
+                .to_string(),
             "memory.budget" => show_size(memory.budget_bytes >> 20 << 20),
             "memory.read_cache" => show_size(self.config.read_cache_bytes() >> 20 << 20),
             _ if setting.default.is_empty() => "none".to_owned(),

@@ -10,6 +10,7 @@ use super::SETTINGS;
 use super::default_buckets;
 use super::defaults::SEVERAL_SERVERS;
 use super::given::Given;
+use super::layout;
 use super::listen;
 use super::load;
 use super::loaded::Loaded;
@@ -63,6 +64,10 @@ const BITNAMI: [(&str, &str, Convert); 4] = [
 const SCHEME: &str = "MINIO_SCHEME";
 const DISTRIBUTED: &str = "MINIO_DISTRIBUTED_MODE_ENABLED";
 
+/// Reason why the variables that choose the objects to compress have no effect.
+const COMPRESSION: &str =
+    "with HOLDALL_COMPRESSION=zstd, Holdall compresses all unencrypted data that shrinks";
+
 /// Settings to use instead of variables without an effect, by the beginning of their names.
 const INSTEAD: [(&str, &str); 19] = [
     ("MINIO_KMS_SECRET_KEY", "Holdall creates the key for SSE-S3 itself, and HOLDALL_MASTER_KEY protects it"),
@@ -73,15 +78,15 @@ const INSTEAD: [(&str, &str); 19] = [
     ),
     ("MINIO_IDENTITY_", "Holdall supports LDAP and OpenID Connect"),
     ("MINIO_POLICY_", "policies of users, groups and buckets decide about each request"),
-    ("MINIO_STORAGE_CLASS_", "HOLDALL_REPLICAS sets the number of copies"),
+    ("MINIO_STORAGE_CLASS_", "HOLDALL_PARITY sets one parity for all storage classes"),
     ("MINIO_AUDIT_", "HOLDALL_AUDIT_FILE sets the file of the audit log"),
     ("MINIO_LOGGER_", "the log is on standard error, and HOLDALL_LOG_FORMAT sets its format"),
     ("MINIO_API_REQUESTS_", "HOLDALL_RATE_REQUESTS and HOLDALL_CONNECTIONS_MAX limit the requests"),
     ("MINIO_DISTRIBUTED_", SEVERAL_SERVERS),
     ("MINIO_CERT_PASSWD", "decrypt the key with openssl pkey"),
     ("MINIO_OPTS", "put its options on the command line of `holdall server`"),
-    ("MINIO_COMPRESSION_", "Holdall stores objects as they are"),
-    ("MINIO_COMPRESS", "Holdall stores objects as they are"),
+    ("MINIO_COMPRESSION_", COMPRESSION),
+    ("MINIO_COMPRESS", COMPRESSION),
     ("MINIO_SERVER_URL", "the server does not need to know its URL"),
     ("MINIO_BROWSER_REDIRECT_URL", "the console does not need to know its URL"),
     ("MINIO_BROWSER_", "the console has no such setting"),
@@ -96,6 +101,7 @@ pub(super) fn apply(loaded: &mut Loaded, variables: &[(String, String)]) -> Vec<
         let Some(text) = value(variables, name) else { continue };
         problems.extend(apply_one(loaded, (name, key, convert), unquoted(text)));
     }
+    layout::apply_minio(loaded, variables);
     let path = value(variables, ENVIRONMENT_FILE).filter(|path| *path != ENVIRONMENT_FILE_OF_IMAGE);
     if let Some(path) = path.filter(|path| !Path::new(path).exists()) {
         loaded.warnings.push(format!("{ENVIRONMENT_FILE} has no effect: there is no file {path}"));
@@ -225,6 +231,7 @@ pub(super) fn is_of_service(name: &str) -> bool {
 fn is_known(name: &str) -> bool {
     let is_setting = meanings().any(|(known, ..)| known == name)
         || minio_root::is_variable(name)
+        || layout::is_minio_variable(name)
         || [SCHEME, DISTRIBUTED].contains(&name);
     is_setting || is_of_service(name) || name == ENVIRONMENT_FILE || name.starts_with(minio_targets::PREFIX)
 }

@@ -165,7 +165,8 @@ fn the_file_of_variables_can_have_targets() {
 #[test]
 fn each_variable_without_an_effect_is_named_with_what_to_use() {
     for (variable, text, expected) in [
-        ("MINIO_STORAGE_CLASS_STANDARD", "EC:2", "HOLDALL_REPLICAS"),
+        ("MINIO_STORAGE_CLASS_RRS", "EC:2", "HOLDALL_PARITY"),
+        ("MINIO_COMPRESSION_EXTENSIONS", ".log", "HOLDALL_COMPRESSION"),
         ("MINIO_KMS_SECRET_KEY", "key:c2VjcmV0", "HOLDALL_MASTER_KEY"),
         ("MINIO_PROMETHEUS_AUTH_TYPE", "public", "/metrics"),
         ("MINIO_IDENTITY_PLUGIN_URL", "https://id", "OpenID Connect"),

@@ -7,6 +7,7 @@ use zeroize::Zeroizing;
 
 use super::Error;
 use super::credentials;
+use super::layout::open_storage;
 use super::open_store;
 use super::storage;
 use super::storage::EngineAccess;
@@ -15,6 +16,7 @@ use crate::api::admin::AdminError;
 use crate::api::admin::AdminErrorKind;
 use crate::api::admin::wire;
 use crate::config::Config;
+use crate::config::DataLayout;
 use crate::config::Engines;
 use crate::meta::MetadataStore;
 use crate::store::migration::CopiedBack;
@@ -81,6 +83,15 @@ pub(super) fn check_moved(metadata: &MetadataStore) -> Result<bool, Error> {
 /// # Errors
 /// The message tells the operator what is wrong. The same call continues.
 pub fn migrate_to_volumes(config: &Config, volumes: Vec<PathBuf>) -> Result<CopiedBack, Error> {
+    migrate_with_layout(config, DataLayout::default(), volumes)
+}
+
+/// Like [`migrate_to_volumes`], also with the settings that [`Config`] has no field for.
+pub(crate) fn migrate_with_layout(
+    config: &Config,
+    mut layout: DataLayout,
+    volumes: Vec<PathBuf>,
+) -> Result<CopiedBack, Error> {
     let machine = super::system_machine()?;
     // The data leaves this database, so its settings do not matter.
     let engines =
@@ -90,10 +101,10 @@ pub fn migrate_to_volumes(config: &Config, volumes: Vec<PathBuf>) -> Result<Copi
     };
     let mut config = config.clone();
     (config.storage.engines, config.storage.volumes) = (Engines::default(), volumes);
-    let opened = storage::open(&config, &machine, EngineAccess::of(&config))?;
+    let opened = open_storage(&config, &layout, &machine, EngineAccess::of(&config))?;
     let files = opened.credential_files();
     let root = credentials::load_or_generate(&config.credentials, &files, machine.entropy.as_ref())?;
-    let store = open_store(&config, &opened, &root, machine, None)?;
+    let store = open_store(&config, &opened, &root, &machine, (&mut layout, None))?;
     let copied = storage::runtime()?.block_on(store.copy_from_shared(metadata, parts));
     drop(store);
     if let Some(handles) = opened.into_handles() {

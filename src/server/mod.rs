@@ -23,6 +23,7 @@ pub(crate) mod engines;
 mod error;
 mod events;
 mod jobs;
+mod layout;
 mod listeners;
 mod live_settings;
 mod master_key;
@@ -71,6 +72,7 @@ use crate::base::Timestamp;
 use crate::client;
 use crate::config;
 use crate::config::Config;
+use crate::config::DataLayout;
 use crate::console;
 use crate::console::Console;
 use crate::http;
@@ -109,6 +111,7 @@ pub use banner::StartupBanner;
 pub use error::Error;
 use live_settings::LiveSettings;
 pub use migration::migrate_to_volumes;
+pub(crate) use migration::migrate_with_layout;
 pub use reload::SettingsReloader;
 pub(crate) use storage::runtime;
 pub use waiting::wait_for_migration;
@@ -199,12 +202,13 @@ fn start_with(
     let tls = ListenerTls::load(&config.tls)?;
     let listeners = Listeners::bind(config)?;
     let machine = system_machine()?;
-    let opened = storage::open(config, &machine, access)?;
+    let mut layout = loaded.map(config::Loaded::data_layout).unwrap_or_default();
+    let opened = layout::open_storage(config, &layout, &machine, access)?;
     let is_moving = opened.check_moved()?;
     let credential_files = opened.credential_files();
     let root =
         credentials::load_or_generate(&config.credentials, &credential_files, machine.entropy.as_ref())?;
-    let store = open_store(config, &opened, &root, machine.clone(), archive_class)?;
+    let store = open_store(config, &opened, &root, &machine, (&mut layout, archive_class))?;
     let Listeners { s3: s3_listener, admin: admin_listener, website, console: console_listener } = listeners;
     let (address, admin_address) = (local_address(&s3_listener)?, local_address(&admin_listener)?);
     let website_address = website.as_ref().map(local_address).transpose()?;
@@ -352,13 +356,12 @@ fn open_store(
     config: &Config,
     opened: &OpenedStorage,
     root: &LoadedCredentials,
-    machine: Machine,
-    archive_class: Option<&str>,
+    machine: &Machine,
+    (layout, archive_class): (&mut DataLayout, Option<&str>),
 ) -> Result<Arc<Store>, Error> {
-    let settings = store_settings(config);
-    let archive = services::archive(&config.archive, archive_class, &machine);
+    let archive = services::archive(&config.archive, archive_class, machine);
     let store =
-        opened.open_store(config, root, machine, settings)?.with_read_cache(config.read_cache_bytes());
+        layout::open_store(config, layout, opened, root, machine)?.with_read_cache(config.read_cache_bytes());
     Ok(Arc::new(match archive {
         Some(archive) => store.with_archive(archive),
         None => store,

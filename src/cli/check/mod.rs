@@ -41,7 +41,7 @@ const CONFIRM_KEEP_ONE: &str = "keep one";
 The server must be stopped, because the check locks its volumes. The check changes nothing, except
 with --rebuild-metadata and --metadata-from, which ask for confirmation.
 
-Volumes and copies are configured like those of holdall serve: by file, environment or command
+Volumes, copies and parity are configured like those of holdall serve: by file, environment or command
 line. Give all volumes of the deployment.
 
 With storage.engines, servers may run, and the database may be a restored copy. The check compares
@@ -65,6 +65,9 @@ pub(super) struct CheckArgs {
     /// HOLDALL_REPLICAS]
     #[arg(long, value_name = "N")]
     replicas: Option<String>,
+    /// Parity of the server; small parts are expected with one copy more than this [default: 0] [env: HOLDALL_PARITY]
+    #[arg(long, value_name = "N")]
+    parity: Option<String>,
     /// Read every block of all part files, and compare all rows of the metadata replicas
     #[arg(long)]
     deep: bool,
@@ -110,16 +113,23 @@ fn config_of(args: &CheckArgs) -> anyhow::Result<Config> {
     let flags = vec![
         ("storage.volumes", args.volumes.clone()),
         ("storage.replicas", args.replicas.iter().cloned().collect()),
+        ("storage.parity", args.parity.iter().cloned().collect()),
     ];
     let machine = Machine::observe();
     let loaded = config::load(&settings::sources(args.config.as_ref(), flags), &machine)?;
     loaded.config.check(&machine)?;
+    if let Some(problem) = loaded.parity_problem() {
+        anyhow::bail!(problem);
+    }
     if loaded.config.storage.engines.are_distributed() {
         settings::apply_outgoing(&loaded)?;
     }
     machine::raise_open_files();
     machine::keep_files_private();
-    Ok(loaded.config)
+    let layout = loaded.data_layout();
+    let keeps_copies =
+        layout.is_parity_optional && layout.shortage(loaded.config.storage.volumes.len()).is_some();
+    Ok(if keeps_copies { loaded.config } else { layout.applied_to(&loaded.config) })
 }
 
 fn check(args: &CheckArgs, config: &Config) -> anyhow::Result<ExitCode> {

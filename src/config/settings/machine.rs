@@ -160,6 +160,36 @@ pub(super) const MACHINE: &[Setting] = &[
         ..PLAIN
     },
     Setting {
+        key: crate::config::layout::PARITY,
+        variable: "HOLDALL_PARITY",
+        flag: Some("--parity"),
+        meaning: "Number of parity shards of each large part, which is the number of volumes that may fail; 0 keeps whole copies",
+        default: "0",
+        allowed: "a number from 0 to 4, less than the number of volumes",
+        apply: crate::config::layout::check_parity,
+        ..PLAIN
+    },
+    Setting {
+        key: crate::config::layout::COMPRESSION,
+        variable: "HOLDALL_COMPRESSION",
+        flag: Some("--compression"),
+        meaning: "Compression of new objects in buckets without a setting of their own",
+        default: "off",
+        allowed: "off or zstd",
+        apply: crate::config::layout::check_compression,
+        ..PLAIN
+    },
+    Setting {
+        key: crate::config::layout::HDD_CLASSES,
+        variable: "HOLDALL_HDD_CLASSES",
+        meaning: "Storage classes whose objects are stored on the volumes of the class hdd",
+        default: crate::config::layout::HDD_CLASSES_DEFAULT,
+        allowed: "storage classes of S3",
+        many: true,
+        apply: crate::config::layout::check_hdd_classes,
+        ..PLAIN
+    },
+    Setting {
         key: "storage.durability",
         variable: "HOLDALL_DURABILITY",
         flag: Some("--durability"),

@@ -1,0 +1,82 @@
+//! Opens the storage and the store with the parity, the compression and the classes of the settings, and refuses a parity
+//! that the volumes cannot fulfil.
+
+use super::Error;
+use super::credentials::LoadedCredentials;
+use super::plan::PlanError;
+use super::storage;
+use super::storage::EngineAccess;
+use super::storage::OpenedStorage;
+use super::store_settings;
+use crate::config::Config;
+use crate::config::DataLayout;
+use crate::config::MINIO_PARITY;
+use crate::store::Machine;
+use crate::store::Store;
+use crate::store::VolumeRole;
+use crate::store::VolumeStatus;
+use crate::volume::VolumeState;
+
+/// What an operator can do about too few volumes for the parity.
+pub(super) const MORE_VOLUMES: &str = "lower --parity, or add volumes first";
+
+/// Opens the storage. With too few volumes for the parity, nothing is formatted.
+pub(super) fn open_storage(
+    config: &Config,
+    layout: &DataLayout,
+    machine: &Machine,
+    access: EngineAccess,
+) -> Result<OpenedStorage, Error> {
+    if layout.is_parity_optional {
+        return storage::open(config, machine, access);
+    }
+    storage::open(&layout.applied_to(config), machine, access).map_err(|error| {
+        let Error::Volumes(PlanError::TooFewVolumes { volumes, .. }) = &error else { return error };
+        layout.shortage(*volumes).map_or(error, |shortage| refusal(&shortage))
+    })
+}
+
+/// Opens the store. If the volumes are too few for an optional parity, it keeps copies, and `layout` loses the parity.
+pub(super) fn open_store(
+    config: &Config,
+    layout: &mut DataLayout,
+    opened: &OpenedStorage,
+    root: &LoadedCredentials,
+    machine: &Machine,
+) -> Result<Store, Error> {
+    let open = |layout: &DataLayout| -> Result<Store, Error> {
+        let config = layout.applied_to(config);
+        let store = opened.open_store(&config, root, machine.clone(), store_settings(&config))?;
+        let store = store.with_compression(layout.compresses).with_hdd_classes(layout.hdd_classes.clone());
+        Ok(if layout.parity > 0 { store.with_parity(layout.parity) } else { store })
+    };
+    let OpenedStorage::Volumes(deployment) = opened else { return open(layout) };
+    let active = deployment.roster.belonging().filter(|member| member.state == VolumeState::Active);
+    let shortage = match layout.shortage(active.count()) {
+        Some(shortage) => shortage,
+        None => {
+            // Only the store knows the roles of the volumes.
+            let store = open(layout)?;
+            let Some(shortage) = layout.shortage(data_volumes(&store)) else { return Ok(store) };
+            shortage
+        }
+    };
+    if !layout.is_parity_optional {
+        return Err(refusal(&shortage));
+    }
+    tracing::warn!("{MINIO_PARITY} has no effect: {shortage}; the server keeps copies");
+    layout.parity = 0;
+    open(layout)
+}
+
+/// Counts the volumes that are meant to take part files. Absent ones count, because a start must not need them.
+fn data_volumes(store: &Store) -> usize {
+    let takes_parts = |volume: &&VolumeStatus| {
+        volume.state == VolumeState::Active && store.volumes().label(volume.id).role != VolumeRole::Metadata
+    };
+    store.volumes().list().iter().filter(takes_parts).count()
+}
+
+fn refusal(shortage: &str) -> Error {
+    Error::Other(format!("{shortage}; {MORE_VOLUMES}"))
+}
