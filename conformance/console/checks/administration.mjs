@@ -140,6 +140,19 @@ async function jobsAndTargets(visitor) {
 }
 
 /** @param {Visitor} visitor */
+async function disks(visitor) {
+  const { page } = visitor;
+  await visitor.go("volumes");
+  await visitor.sees("Usable room");
+  await visitor.sees("Disks that may fail");
+  await page.getByRole("button", { name: "More for" }).first().click();
+  await visitor.click("Role and kind");
+  await page.getByLabel("Kind of disk").selectOption("ssd");
+  await visitor.click("Save");
+  await visitor.sees("SSD · has a copy of the metadata");
+}
+
+/** @param {Visitor} visitor */
 async function policyDecides(visitor) {
   const { page, server } = visitor;
   const statement = { Effect: "Allow", Action: ["holdall:GetStatus", "holdall:ListJobs"], Resource: "*" };
@@ -166,5 +179,6 @@ export const checks = [
   ["the editor shows the error of the server, and keeps the text", editorKeepsText],
   ["a bucket is deleted with its content after its name was typed", deletesFullBucket],
   ["jobs and event targets can be changed", jobsAndTargets],
+  ["the page of disks shows the usable room, and sets the kind of a disk", disks],
   ["policies decide what an administrator may do", policyDecides],
 ];
