@@ -83,7 +83,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} has no good copy of {{ $value }} blobs"
+          summary: "{{ $labels.instance }} has neither a good copy nor enough shards of {{ $value }} blobs"
           runbook: docs/alerts.md#holdalldatawithoutgoodcopy
       - alert: HoldallVolumeNotHealthy
         # The health of a failed volume changes with each probe, so it must not be a label of the alert.
@@ -94,6 +94,23 @@ groups:
         annotations:
           summary: "The volume {{ $labels.path }} of {{ $labels.instance }} cannot be used"
           runbook: docs/alerts.md#holdallvolumenothealthy
+      - alert: HoldallNoVolumeMayFail
+        # A deployment that never could lose a volume, such as one with a single volume, gets no alert.
+        expr: holdall_volume_failures_tolerated == 0 and max_over_time(holdall_volume_failures_tolerated[7d]) > 0
+        for: 15m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The {{ $labels.of }} of {{ $labels.instance }} cannot lose another volume"
+          runbook: docs/alerts.md#holdallnovolumemayfail
+      - alert: HoldallParityTooLow
+        expr: holdall_blobs_weaker > 0 unless on (job, instance) holdall_job_state{exported_job="recode", state="running"} == 1
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} blobs of {{ $labels.instance }} have a lower parity than the settings ask for"
+          runbook: docs/alerts.md#holdallparitytoolow
       - alert: HoldallRepairMakesNoProgress
         expr: |
           min_over_time(sum by (job, instance) (holdall_repair_queue)[1h:1m]) > 0
@@ -109,7 +126,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} has found damaged or missing copies"
+          summary: "{{ $labels.instance }} has found damaged or missing copies or shards"
           runbook: docs/alerts.md#holdalldamagedcopies
       - alert: HoldallWritesMissCopies
         expr: increase(holdall_copies_dropped_total[15m]) > 0

@@ -217,7 +217,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: holdall, instance: "a:9001"}
             exp_annotations:
-              summary: a:9001 has no good copy of 3 blobs
+              summary: a:9001 has neither a good copy nor enough shards of 3 blobs
               runbook: docs/alerts.md#holdalldatawithoutgoodcopy
 
   # The server removes the series of the old health. Without that, Prometheus shows it for five minutes more.
@@ -242,6 +242,48 @@ tests:
             exp_annotations:
               summary: The volume /disk1 of a:9001 cannot be used
               runbook: docs/alerts.md#holdallvolumenothealthy
+
+  - name: a server that has lost its last spare volume, one that has one left, and one with a single volume
+    interval: 1m
+    input_series:
+      - series: holdall_volume_failures_tolerated{job="holdall", instance="a:9001", of="metadata"}
+        values: 1x9 0x60
+      - series: holdall_volume_failures_tolerated{job="holdall", instance="b:9001", of="data"}
+        values: 2x9 1x60
+      - series: holdall_volume_failures_tolerated{job="holdall", instance="c:9001", of="data"}
+        values: 0x70
+    alert_rule_test:
+      - alertname: HoldallNoVolumeMayFail
+        eval_time: 20m
+      - alertname: HoldallNoVolumeMayFail
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: holdall, instance: "a:9001", of: metadata}
+            exp_annotations:
+              summary: The metadata of a:9001 cannot lose another volume
+              runbook: docs/alerts.md#holdallnovolumemayfail
+
+  - name: a higher parity that nobody has applied, and one that the job is applying
+    interval: 1m
+    input_series:
+      - series: holdall_blobs_weaker{job="holdall", instance="a:9001"}
+        values: 40x90
+      - series: holdall_job_state{job="holdall", instance="a:9001", exported_job="recode", state="running"}
+        values: 0x90
+      - series: holdall_blobs_weaker{job="holdall", instance="b:9001"}
+        values: 40x90
+      - series: holdall_job_state{job="holdall", instance="b:9001", exported_job="recode", state="running"}
+        values: 1x90
+    alert_rule_test:
+      - alertname: HoldallParityTooLow
+        eval_time: 50m
+      - alertname: HoldallParityTooLow
+        eval_time: 70m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: holdall, instance: "a:9001"}
+            exp_annotations:
+              summary: 40 blobs of a:9001 have a lower parity than the settings ask for
+              runbook: docs/alerts.md#holdallparitytoolow
 
   # Both servers lose a disk after ten minutes. The first one repairs; the second one has no volume for the copies.
   - name: a repair that goes on, and one that does not
@@ -278,7 +320,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: holdall, instance: "a:9001"}
             exp_annotations:
-              summary: a:9001 has found damaged or missing copies
+              summary: a:9001 has found damaged or missing copies or shards
               runbook: docs/alerts.md#holdalldamagedcopies
       - alertname: HoldallDamagedCopies
         eval_time: 90m

@@ -1,4 +1,4 @@
-//! Prometheus metrics of the server. No other module uses the `prometheus` crate.
+//! Prometheus metrics of the server. Only this module and `metrics_protection` use the `prometheus` crate.
 
 use prometheus::Encoder as _;
 use prometheus::GaugeVec;
@@ -13,6 +13,8 @@ use prometheus::Opts;
 use prometheus::Registry;
 use prometheus::TextEncoder;
 use prometheus::core::Collector;
+
+use super::metrics_protection::ProtectionGauges;
 
 /// All metrics of the server. `docs/monitoring.md` lists their names and labels.
 pub struct Metrics {
@@ -92,6 +94,7 @@ pub struct Metrics {
     engine_up: IntGaugeVec,
     engine_problems: IntGaugeVec,
     servers: IntGaugeVec,
+    pub(crate) protection: ProtectionGauges,
 }
 
 /// Values shown for the engines of shared mode.
@@ -164,7 +167,7 @@ const HEALTH: &[&str] = &["volume", "path", "state", "health"];
 const GROUP_SIZES: &[f64] = &[1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0, 128.0, 256.0, 1024.0];
 
 /// Adds a new metric to the registry, and returns it.
-fn register<M: Collector + Clone + 'static>(
+pub(super) fn register<M: Collector + Clone + 'static>(
     registry: &Registry,
     metric: prometheus::Result<M>,
 ) -> prometheus::Result<M> {
@@ -378,6 +381,7 @@ impl Metrics {
             )?,
             // Without labels, a vector has no series until it is set, so a server with volumes does not show it.
             servers: gauges("holdall_servers", "Running servers that share the engines", &[])?,
+            protection: ProtectionGauges::new(&registry)?,
             registry,
         };
         metrics.repair_queue(&[]);
@@ -554,7 +558,7 @@ impl Metrics {
 }
 
 /// Converts a number to the type of gauges.
-fn clamp(number: u64) -> i64 {
+pub(super) fn clamp(number: u64) -> i64 {
     i64::try_from(number).unwrap_or(i64::MAX)
 }
 

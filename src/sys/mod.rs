@@ -14,6 +14,7 @@ pub mod entropy;
 pub mod failpoint;
 pub mod machine;
 pub mod metrics;
+mod metrics_protection;
 pub mod network;
 pub(crate) mod peer;
 pub mod rados;

@@ -52,7 +52,7 @@ pub const HOMES: &[(&str, &[&str])] = &[
     ),
     ("bzip2", &["select/"]),
     ("toml", &["config/"]),
-    ("prometheus", &["sys/metrics.rs"]),
+    ("prometheus", &["sys/metrics.rs", "sys/metrics_protection.rs"]),
     ("hdfs_native", &["store/remote/hdfs.rs"]),
     ("libloading", &["sys/rados.rs"]),
     ("rand", &["sys/entropy.rs"]),

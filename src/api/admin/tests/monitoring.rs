@@ -47,6 +47,9 @@ fn all_metrics() -> String {
         is_failing: true,
     }]);
     metrics.refused_events(&[("target".to_owned(), 1)]);
+    metrics.protection.tolerances(Some(1), 1);
+    metrics.protection.pools(&[("all", 2, 1)]);
+    metrics.protection.recodes(1, 1);
     metrics.part_store_request("get", true, 0.1);
     metrics.engines(&crate::sys::metrics::EngineFigures {
         database: [true; 2],
