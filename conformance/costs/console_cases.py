@@ -26,7 +26,7 @@ from wire import Request
 
 ADMIN = """
     Live Ready ReadyForReads ReadyForWrites Metrics Document GetStatus GetRedundancy ListServers
-    ListVolumes AddVolume GetVolume RemoveVolume DrainVolume UndrainVolume ReplaceVolume
+    ListVolumes AddVolume GetVolume RemoveVolume DrainVolume UndrainVolume ReplaceVolume SetVolumeLabels
     ListJobs GetJob StartJob PauseJob ResumeJob SetJobRate
     ListBuckets GetBucket SetQuota PreviewLifecycle GetUsage GetBucketUsage
     ListAccounts CreateAccount GetAccount RenameAccount DeleteAccount ListUsers CreateUser DeleteUser

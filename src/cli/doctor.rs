@@ -14,7 +14,8 @@ use super::terminal;
 use super::terminal::Lines;
 use super::terminal::print_json;
 use super::terminal::say_aside;
-use crate::api::admin::wire::Status;
+use crate::api::admin::engines::FullStatus;
+use crate::api::admin::protection::PoolReport;
 use crate::auth::sign::Credentials;
 use crate::config;
 use crate::config::Config;
@@ -56,6 +57,8 @@ struct Document {
     /// `true` if a server answers at the admin address.
     server_is_running: bool,
     findings: Vec<Diagnosis>,
+    /// Possible improvements. They are no problems, and do not change the exit code.
+    advice: Vec<String>,
 }
 
 /// Runs `holdall doctor`.
@@ -80,7 +83,11 @@ fn examine(args: &ServeArgs) -> Document {
     let (mut loaded, report) = match config::load_checked(&args.sources(), &Machine::observe()) {
         Ok(loaded) => loaded,
         Err(error) => {
-            return Document { server_is_running: false, findings: doctor::of_invalid_settings(&error) };
+            return Document {
+                server_is_running: false,
+                findings: doctor::of_invalid_settings(&error),
+                advice: Vec::new(),
+            };
         }
     };
     let state_directories = config::default_state_directories(|name| std::env::var(name).ok());
@@ -92,15 +99,17 @@ fn examine(args: &ServeArgs) -> Document {
         change: "correct the settings outgoing.* or the proxy variables (docs/outgoing.md)".to_owned(),
     });
     let listening = network::listening();
-    let server = ask_server(&loaded.config, &listening);
+    let (server, pools) = ask_server(&loaded.config, &listening).unzip();
+    let pools = pools.flatten().unwrap_or_else(|| doctor::pool_of_copies(&loaded).into_iter().collect());
+    let advice = pools.iter().filter_map(|pool| pool.advice(human::size)).collect();
     let found = doctor::examine((&loaded, &report), &listening, server.as_ref());
     let findings =
         outgoing.into_iter().chain(doctor::engines::examine(&loaded.config)).chain(found).collect();
-    Document { server_is_running: server.is_some(), findings }
+    Document { server_is_running: server.is_some(), findings, advice }
 }
 
-/// Asks the server at the admin address for its state. Connects only if a program of this machine listens there.
-fn ask_server(config: &Config, listening: &[SocketAddr]) -> Option<ServerState> {
+/// Asks the server at the admin address for its state, and for its pools if it tells them. Connects only if a program of this machine listens there.
+fn ask_server(config: &Config, listening: &[SocketAddr]) -> Option<(ServerState, Option<Vec<PoolReport>>)> {
     let address = config.listen.admin_address;
     if !doctor::answers_at(address, listening) {
         return None;
@@ -115,19 +124,21 @@ fn ask_server(config: &Config, listening: &[SocketAddr]) -> Option<ServerState> 
     let metrics = client.text("/metrics").map(|(_, text)| text).filter(|text| text.contains("\nholdall_"));
     let Some(metrics) = metrics else {
         // A listener that requires client certificates does not answer, so its state stays unknown.
-        return config.tls.client_ca.is_some().then(ServerState::default);
+        return config.tls.client_ca.is_some().then(|| (ServerState::default(), None));
     };
     let open_files = metrics.lines().find_map(|line| line.strip_prefix("process_max_fds "));
     let not_ready = client.text("/health/ready").filter(|(status, _)| *status != 200);
     let status = credentials.and_then(|credentials| {
         let mut client = AdminClient::local(reachable(address), config, Some(credentials)).ok()?;
-        client.get::<Status>("/admin/v1/status").ok()
+        client.get::<FullStatus>("/admin/v1/status").ok()
     });
-    Some(ServerState {
+    let (status, protection) = status.map(|full| (full.status, full.protection)).unzip();
+    let state = ServerState {
         not_ready: not_ready.map(|(_, reply)| reason(&reply)),
         reasons: status.map(|status| status.reasons).unwrap_or_default(),
         open_files_max: open_files.and_then(|number| Some(number.trim().parse::<f64>().ok()? as u64)),
-    })
+    };
+    Some((state, protection.flatten().map(|protection| protection.pools)))
 }
 
 /// Returns the reason in the reply of a server that is not ready.
@@ -152,5 +163,7 @@ fn text(document: &Document) -> Lines {
         0 => "there are no findings".to_owned(),
         number => human::count(number, "finding", "findings"),
     };
-    findings.chain([format!("{server}; {count}.")]).collect()
+    let advice =
+        document.advice.iter().flat_map(|advice| [format!("{:<8} {advice}", "advice"), String::new()]);
+    findings.chain(advice).chain([format!("{server}; {count}.")]).collect()
 }

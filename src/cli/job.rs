@@ -34,7 +34,9 @@ enum Command {
     #[command(after_help = "Examples:\n  holdall job list\n  watch holdall job list")]
     List,
     /// Start a pass now, at full speed
-    #[command(after_help = "This also resumes a paused job.\n\nExamples:\n  holdall job start scrub")]
+    #[command(
+        after_help = "This also resumes a paused job.\n\nExamples:\n  holdall job start scrub\n  holdall job start recode    # converts stored data to the present parity and classes"
+    )]
     Start {
         /// Name of the job
         name: String,

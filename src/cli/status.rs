@@ -1,4 +1,4 @@
-//! `holdall status`: shows on one screen whether the server is healthy and all data has enough copies.
+//! `holdall status`: shows on one screen whether the server is healthy and all data has enough copies or shards.
 
 use std::fmt::Write as _;
 use std::process::ExitCode;
@@ -17,10 +17,12 @@ use super::terminal::Lines;
 use super::volume::table_of;
 use crate::api::admin::engines::EngineStatus;
 use crate::api::admin::engines::FullStatus;
+use crate::api::admin::protection::ProtectionReport;
 use crate::api::admin::wire::Job;
 use crate::api::admin::wire::Redundancy;
 use crate::api::admin::wire::Status;
 use crate::base::Timestamp;
+use crate::store::DamagedPart;
 use crate::sys::clock::Clock as _;
 use crate::sys::clock::SystemClock;
 
@@ -51,24 +53,78 @@ pub(super) fn run(args: &StatusArgs) -> ExitCode {
 fn show(args: &StatusArgs) -> anyhow::Result<ExitCode> {
     let full: FullStatus = AdminClient::new(&args.remote)?.get("/admin/v1/status")?;
     let (status, now) = (&full.status, SystemClock.now());
-    let text = full
-        .engines
-        .as_ref()
-        .map_or_else(|| screen(status, now), |engines| shared_screen(status, engines, now));
+    let text = full.engines.as_ref().map_or_else(
+        || screen(status, full.protection.as_ref(), now),
+        |engines| shared_screen(status, engines, now),
+    );
     args.remote.print(&full, text)?;
     Ok(if status.healthy { ExitCode::SUCCESS } else { ExitCode::from(DEGRADED) })
 }
 
-/// Formats the status of a server with volumes for a terminal.
-fn screen(status: &Status, now: Timestamp) -> Lines {
+/// Formats the status of a server with volumes for a terminal. Servers of earlier releases do not report the protection.
+fn screen(status: &Status, protection: Option<&ProtectionReport>, now: Timestamp) -> Lines {
     let redundancy = &status.redundancy;
-    let facts = vec![
-        ("copies", copies(redundancy, now)),
+    let mut facts = protection.map(protection_facts).unwrap_or_default();
+    let has_shards =
+        protection.is_some_and(|report| report.blobs_by_scheme.iter().any(|group| group.scheme != "copies"));
+    facts.push(("copies", copies(redundancy, now)));
+    facts.extend(
+        has_shards.then(|| ("", "shards count as the number of copies with the same protection".to_owned())),
+    );
+    let commits = match protection.and_then(|report| report.commits_wait_for.as_deref()) {
+        Some("ssd") => "; commits wait only for SSDs",
+        Some("hdd") => "; commits wait for hard disks, because no majority of the replicas is on SSDs",
+        _ => "",
+    };
+    facts.extend([
         ("repair queue", queue(redundancy)),
         ("last scrub", scrub(redundancy, now)),
-        ("metadata", metadata(status)),
-    ];
-    layout(status, facts, &table_of(&status.volumes), now)
+        ("metadata", metadata(status) + commits),
+    ]);
+    let mut tables = table_of(&status.volumes);
+    if let Some(report) = protection {
+        facts.extend(report.notices.iter().map(|notice| ("note", notice.clone())));
+        if !report.lost_objects.is_empty() {
+            tables.gap();
+            tables.append(&lost_objects(&report.lost_objects));
+        }
+    }
+    layout(status, facts, &tables, now)
+}
+
+/// Returns the lines about tolerance, space and schemes.
+fn protection_facts(report: &ProtectionReport) -> Vec<(&'static str, String)> {
+    let metadata = report.metadata_tolerance;
+    let tolerance = match report.data_tolerance {
+        Some(data) => {
+            format!("{} (data: {data}, metadata: {metadata})", count(data.min(metadata), "volume", "volumes"))
+        }
+        None => format!("unknown (data: not counted yet, metadata: {metadata})"),
+    };
+    let mut facts = vec![("may fail", tolerance)];
+    facts.extend(report.pools.iter().map(|pool| ("space", pool.summary(human::size))));
+    let groups = report.blobs_by_scheme.iter().filter(|group| group.blobs > 0);
+    let mut groups: Vec<String> =
+        groups.map(|group| format!("{}: {}", group.scheme, count(group.blobs, "blob", "blobs"))).collect();
+    groups.extend(
+        (report.recode_queued > 0).then(|| {
+            format!("{} for the job recode", count(report.recode_queued, "blob waits", "blobs wait"))
+        }),
+    );
+    facts.extend((!groups.is_empty()).then(|| ("stored as", groups.join("; "))));
+    facts
+}
+
+/// Lists the objects that cannot be read.
+fn lost_objects(objects: &[DamagedPart]) -> Lines {
+    let row = |object: &DamagedPart| {
+        let upload = object.upload.as_ref().map(|upload| format!("unfinished upload {upload}"));
+        vec![object.bucket.clone(), object.key.clone(), object.version.clone().or(upload).unwrap_or_default()]
+    };
+    let mut text = Lines::default();
+    text.push("These objects cannot be read now (up to 100; `holdall check` finds all):");
+    text.append(&human::table(&["BUCKET", "KEY", "VERSION"], &objects.iter().map(row).collect::<Vec<_>>()));
+    text
 }
 
 /// Formats the status of a server in shared mode.
@@ -140,7 +196,7 @@ fn copies(redundancy: &Redundancy, now: Timestamp) -> String {
     let counted = redundancy.last_census.as_ref().map(|date| human::ago(date, now));
     let misplaced = match redundancy.misplaced_copies {
         0 => String::new(),
-        copies => format!(", {} to move", count(copies, "copy", "copies")),
+        copies => format!(", {} to move", count(copies, "file", "files")),
     };
     format!("{groups}; {expected}{misplaced}; counted {}", counted.as_deref().unwrap_or("at an unknown time"))
 }
@@ -151,13 +207,13 @@ fn queue(redundancy: &Redundancy) -> String {
         queued => count(queued, "blob", "blobs"),
     };
     if redundancy.lost > 0 {
-        let _ = write!(line, ", {} without any good copy", redundancy.lost);
+        let _ = write!(line, ", {} unreadable", redundancy.lost);
     }
     if redundancy.quarantined_files > 0 {
         let _ = write!(
             line,
             "; {} in quarantine",
-            count(redundancy.quarantined_files, "damaged copy", "damaged copies")
+            count(redundancy.quarantined_files, "damaged file", "damaged files")
         );
     }
     line

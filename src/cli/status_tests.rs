@@ -19,7 +19,7 @@ fn status() -> Status {
 }
 
 fn screen_of(status: &Status) -> String {
-    screen(status, crate::s3::date::parse_iso("2026-01-31T12:00:00.000Z").unwrap()).to_owned()
+    screen(status, None, crate::s3::date::parse_iso("2026-01-31T12:00:00.000Z").unwrap()).to_owned()
 }
 
 #[test]
@@ -49,11 +49,8 @@ fn problems_are_listed_first() {
     status.redundancy.misplaced_copies = 5;
     let text = screen_of(&status);
     assert!(text.starts_with("DEGRADED\n  - 3 blobs wait for another copy\n\n"), "{text}");
-    assert!(
-        text.contains("repair queue  3 blobs, 1 without any good copy; 2 damaged copies in quarantine\n"),
-        "{text}"
-    );
-    assert!(text.contains("5 copies to move"), "{text}");
+    assert!(text.contains("repair queue  3 blobs, 1 unreadable; 2 damaged files in quarantine\n"), "{text}");
+    assert!(text.contains("5 files to move"), "{text}");
 }
 
 #[test]
@@ -66,4 +63,32 @@ fn unknown_values_are_shown_as_unknown() {
     assert!(text.contains("not finished yet"), "{text}");
     status.redundancy.blobs_by_copies = Some(Vec::new());
     assert!(screen_of(&status).contains("no blob yet"));
+}
+
+#[test]
+fn the_protection_shows_the_weaker_tolerance_and_the_lost_objects() {
+    let document = serde_json::json!({
+        "tolerance": 1, "data_tolerance": 2, "metadata_tolerance": 1, "commits_wait_for": "hdd",
+        "pools": [{
+            "class": null, "volumes": 4, "data_shards": 2, "parity": 2, "usable_bytes": 2048, "free_bytes": 1024, "with_parity": null
+        }],
+        "blobs_by_scheme": [{"scheme": "copies", "blobs": 1}, {"scheme": "2+2", "blobs": 41}],
+        "weaker_blobs": 0, "recode_queued": 3, "notices": ["the classes have no effect yet"],
+        "lost_objects": [{"part": "ab", "bucket": "photos", "key": "cat.jpg", "version": "null", "upload": null}]
+    });
+    let mut report: ProtectionReport = serde_json::from_value(document).unwrap();
+    let text = screen(&status(), Some(&report), Timestamp::from_secs(0)).to_owned();
+    for line in [
+        "may fail      1 volume (data: 2, metadata: 1)\n",
+        "space         2.0 KiB usable, 1.0 KiB free, with 2+2 shards on 4 volumes\n",
+        "stored as     copies: 1 blob; 2+2: 41 blobs; 3 blobs wait for the job recode\n",
+        "shards count as the number of copies",
+        "up to date; commits wait for hard disks",
+        "note          the classes have no effect yet\n",
+        "photos  cat.jpg  null\n",
+    ] {
+        assert!(text.contains(line), "{line}\n{text}");
+    }
+    report.data_tolerance = None;
+    assert_eq!(protection_facts(&report)[0].1, "unknown (data: not counted yet, metadata: 1)");
 }

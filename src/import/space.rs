@@ -14,6 +14,15 @@ const ROW_BYTES: u64 = 1 << 10;
 /// A file needs its checksums, its footer and the rest of its last block in addition to its content.
 const FILE_BYTES: u64 = 8 << 10;
 
+/// A blob has one data shard for each of these amounts, up to the width of its pool.
+const SHARD_BYTES_MIN: u64 = 256 << 10;
+
+/// Maximum number of data shards.
+const DATA_SHARDS_MAX: usize = 8;
+
+/// A parity shard is as long as the longest data shard, which exceeds the average by about one block.
+const PADDING_BYTES: u64 = 64 << 10;
+
 /// This part of a disk stays free if the old server uses it too: one twentieth. MinIO stops all writes at a hundredth, and its
 /// clients go on writing during the import.
 const OLD_SERVER_DIVISOR: u64 = 20;
@@ -23,14 +32,23 @@ const OLD_SERVER_DIVISOR: u64 = 20;
 pub(crate) struct SpaceNeed {
     /// Bytes in each replica of the metadata.
     metadata: u64,
-    /// Bytes of one copy of all files.
-    files: u64,
+    /// Number and bytes of the larger versions. The index is one less than the most data shards that their size allows.
+    files: [(u64, u64); DATA_SHARDS_MAX],
+}
+
+/// The form in which the server stores large blobs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct StoredForm {
+    /// Number of data shards; 1 for copies.
+    pub(crate) data_shards: u64,
+    /// Number of parity shards, or one less than the number of copies.
+    pub(crate) parity: u64,
 }
 
 /// Result of the comparison of the need with the volumes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct SpaceEstimate {
-    /// Bytes of all copies.
+    /// Bytes of all copies and shards.
     pub(crate) needed: u64,
     /// Bytes that the volumes can take.
     pub(crate) free: u64,
@@ -42,7 +60,7 @@ pub(crate) struct SpaceEstimate {
 /// Reason why an import does not fit.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Shortage {
-    /// The volumes together are too small, or too few of them have room for a copy.
+    /// The volumes together are too small, or too few of them have room for a copy or shard.
     Volumes,
     /// The disk of the volume with this path would become too full for the old server.
     OldServer(String),
@@ -52,6 +70,7 @@ pub(crate) enum Shortage {
 #[derive(Default)]
 struct DiskRoom<'a> {
     path: &'a str,
+    /// Number of its volumes that take the files.
     volumes: u64,
     metadata_replicas: u64,
     /// Sum of the capacities of its volumes, by which it gets its share of the files.
@@ -70,32 +89,48 @@ impl DiskRoom<'_> {
 
 impl SpaceNeed {
     /// Adds a version of this size.
-    pub(crate) const fn add(&mut self, size: u64) {
+    pub(crate) fn add(&mut self, size: u64) {
         if size <= INLINE_BYTES_MAX {
             self.metadata += ROW_BYTES + size;
         } else {
             self.metadata += ROW_BYTES;
-            self.files = self.files.saturating_add(size).saturating_add(FILE_BYTES);
+            let index = (size / SHARD_BYTES_MIN).clamp(1, DATA_SHARDS_MAX as u64) as usize - 1;
+            let (count, bytes) = self.files[index];
+            self.files[index] = (count + 1, bytes.saturating_add(size));
         }
     }
 
     /// Returns the bytes of one copy of everything.
-    pub(crate) const fn bytes(self) -> u64 {
-        self.files.saturating_add(self.metadata)
+    pub(crate) fn bytes(self) -> u64 {
+        self.file_bytes(StoredForm { data_shards: 1, parity: 0 }, 1).0.saturating_add(self.metadata)
     }
 
-    /// Compares the need with the volumes, for this number of copies. `is_shared` says whether the old server uses the disk of a volume.
+    /// Returns the bytes of all files on this number of volumes, and the most bytes that one volume can take of them.
+    fn file_bytes(self, form: StoredForm, volumes: u64) -> (u64, u64) {
+        let parity = form.parity.min(volumes.saturating_sub(1));
+        let (mut all, mut most) = (0_u64, 0_u64);
+        for (widest, (count, bytes)) in (1_u64..).zip(self.files) {
+            let data_shards = widest.min(form.data_shards).min(volumes - parity).max(1);
+            let file = (bytes / data_shards).saturating_add(count * FILE_BYTES);
+            let padding = if data_shards > 1 { count * PADDING_BYTES * parity } else { 0 };
+            all = all.saturating_add(file.saturating_mul(data_shards + parity)).saturating_add(padding);
+            most = most.saturating_add(file).saturating_add(padding / parity.max(1));
+        }
+        (all, most)
+    }
+
+    /// Compares the need with the volumes. `is_shared` says whether the old server uses the disk of a volume.
     pub(crate) fn estimate(
         self,
         volumes: &[VolumeSpace],
-        copies: u64,
+        form: StoredForm,
         is_shared: impl Fn(&VolumeSpace) -> bool,
     ) -> SpaceEstimate {
         let disks = disks(volumes, is_shared);
-        let files = self.files.saturating_mul(copies.min(volumes.len() as u64));
+        let (files, on_one_volume) = self.file_bytes(form, disks.iter().map(|disk| disk.volumes).sum());
         let metadata = |disk: &DiskRoom<'_>| self.metadata.saturating_mul(disk.metadata_replicas);
-        // A volume has at most one copy of a file.
-        let most = |disk: &DiskRoom<'_>| self.files.saturating_mul(disk.volumes);
+        // A volume has at most one copy or shard of a blob.
+        let most = |disk: &DiskRoom<'_>| on_one_volume.saturating_mul(disk.volumes);
         let fits = |room: fn(&DiskRoom<'_>) -> u64| {
             let taken =
                 disks.iter().map(|disk| Some(room(disk).checked_sub(metadata(disk))?.min(most(disk))));
@@ -119,7 +154,10 @@ impl SpaceNeed {
         };
         SpaceEstimate {
             needed: disks.iter().map(metadata).fold(files, u64::saturating_add),
-            free: disks.iter().map(DiskRoom::free).sum(),
+            free: disks
+                .iter()
+                .map(|disk| if disk.volumes > 0 { disk.free() } else { disk.free().min(metadata(disk)) })
+                .sum(),
             is_shared: shared.is_some(),
             shortage,
         }
@@ -129,12 +167,15 @@ impl SpaceNeed {
 fn disks(volumes: &[VolumeSpace], is_shared: impl Fn(&VolumeSpace) -> bool) -> Vec<DiskRoom<'_>> {
     let mut disks: BTreeMap<&str, DiskRoom<'_>> = BTreeMap::new();
     for volume in volumes {
-        let VolumeSpace { path, device, capacity_bytes, available_bytes, has_metadata } = volume;
+        let VolumeSpace { path, device, capacity_bytes, available_bytes, has_metadata, is_outside_pool } =
+            volume;
         let disk = disks.entry(device.as_deref().unwrap_or(path)).or_default();
         disk.path = path;
-        disk.volumes += 1;
         disk.metadata_replicas += u64::from(*has_metadata);
-        disk.weight += capacity_bytes;
+        if !is_outside_pool {
+            disk.volumes += 1;
+            disk.weight += capacity_bytes;
+        }
         disk.room = available_bytes.saturating_sub(reserve_bytes(*capacity_bytes));
         disk.room_beside_old =
             is_shared(volume).then(|| available_bytes.saturating_sub(capacity_bytes / OLD_SERVER_DIVISOR));

@@ -10,14 +10,20 @@ fn volumes(disks: &[(u8, u64)]) -> Vec<VolumeSpace> {
         capacity_bytes: 1000 * GIB,
         available_bytes: free * GIB,
         has_metadata: number < 3,
+        is_outside_pool: false,
     };
     disks.iter().enumerate().map(volume).collect()
 }
 
+const ONE_COPY: StoredForm = StoredForm { data_shards: 1, parity: 0 };
+
 fn shortage(gibs: u64, disks: &[(u8, u64)], copies: u64, shared: &str) -> Option<Shortage> {
     let mut need = SpaceNeed::default();
     need.add(gibs * GIB);
-    need.estimate(&volumes(disks), copies, |volume| volume.path == shared).shortage
+    need.estimate(&volumes(disks), StoredForm { data_shards: 1, parity: copies - 1 }, |volume| {
+        volume.path == shared
+    })
+    .shortage
 }
 
 #[test]
@@ -49,11 +55,35 @@ fn the_old_server_keeps_room_on_each_of_its_disks() {
 fn small_objects_are_in_each_replica_of_the_metadata() {
     let mut need = SpaceNeed::default();
     let full = volumes(&[(0, 0), (1, 0), (2, 0), (3, 9)]);
-    assert_eq!(need.estimate(&full, 1, |_| true).shortage, None, "nothing to copy");
+    assert_eq!(need.estimate(&full, ONE_COPY, |_| true).shortage, None, "nothing to copy");
     need.add(1024);
-    let estimate = need.estimate(&full, 1, |_| false);
+    let estimate = need.estimate(&full, ONE_COPY, |_| false);
     assert_eq!(
         (estimate.needed, estimate.free, estimate.shortage),
         (3 * 2048, 8 * GIB, Some(Shortage::Volumes))
     );
+}
+
+#[test]
+fn shards_cost_by_the_size_of_each_object() {
+    let six = volumes(&[(0, 400), (1, 400), (2, 400), (3, 400), (4, 400), (5, 400)]);
+    let tenths = |size: u64| {
+        let mut need = SpaceNeed::default();
+        need.add(size);
+        need.estimate(&six, StoredForm { data_shards: 4, parity: 2 }, |_| false).needed * 10 / size
+    };
+    assert_eq!([tenths(500 << 10), tenths(512 << 10), tenths(GIB)], [30, 23, 15]);
+}
+
+#[test]
+fn shards_fit_where_copies_do_not_but_only_on_the_volumes_of_their_pool() {
+    let mut six = volumes(&[(0, 400), (1, 400), (2, 400), (3, 400), (4, 400), (5, 400)]);
+    let mut need = SpaceNeed::default();
+    need.add(1400 * GIB);
+    let shortage = |volumes: &[VolumeSpace], data_shards| {
+        need.estimate(volumes, StoredForm { data_shards, parity: 2 }, |_| false).shortage
+    };
+    assert_eq!((shortage(&six, 4), shortage(&six, 1)), (None, Some(Shortage::Volumes)));
+    six[0].is_outside_pool = true;
+    assert_eq!(shortage(&six, 4), Some(Shortage::Volumes));
 }

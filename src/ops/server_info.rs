@@ -8,7 +8,9 @@ use crate::s3::name::BucketName;
 use crate::s3::versioning::Versioning;
 use crate::store;
 use crate::store::ListVersionsQuery;
+use crate::store::PoolStatus;
 use crate::store::VersionItem;
+use crate::store::VolumeClass;
 use crate::store::VolumeStatus;
 
 /// Volumes and contents of the server.
@@ -48,6 +50,18 @@ impl Service {
                 None => return Ok(info),
             }
         }
+    }
+
+    /// Returns the pools of the volumes; none with shared engines.
+    pub(crate) fn pools(&self) -> Vec<PoolStatus> {
+        self.store.volumes().pools()
+    }
+
+    /// Returns the pool that takes objects of the storage class STANDARD.
+    pub(crate) fn standard_pool(&self) -> Option<PoolStatus> {
+        let is_hdd = |class| class == Some(VolumeClass::Hdd);
+        let wanted = is_hdd(self.store.new_blob(None, "STANDARD").class);
+        self.pools().into_iter().find(|pool| pool.class.is_none() || is_hdd(pool.class) == wanted)
     }
 
     /// Returns whether other servers can have the same data.

@@ -12,7 +12,10 @@ use super::credentials::LoadedCredentials;
 use super::plan::Absent;
 use super::storage::OpenedStorage;
 use super::volumes::OpenedDeployment;
+use crate::api::admin::protection::PoolReport;
 use crate::config::Config;
+use crate::config::DataLayout;
+use crate::store::Store;
 use crate::sys::disk::Space;
 use crate::sys::machine;
 use crate::volume::VolumeState;
@@ -28,6 +31,8 @@ pub struct StartupBanner {
     warnings: Vec<String>,
     copies: usize,
     active: usize,
+    layout: DataLayout,
+    pools: Vec<PoolReport>,
     is_strict: bool,
     is_new: bool,
     region: String,
@@ -55,6 +60,8 @@ impl StartupBanner {
             warnings: Vec::new(),
             copies: 1,
             active: 0,
+            layout: DataLayout::default(),
+            pools: Vec::new(),
             is_strict: config.storage.strict,
             is_new: false,
             region: config.s3.region.clone(),
@@ -78,6 +85,41 @@ impl StartupBanner {
         banner
     }
 
+    /// Adds the form in which the store keeps new data, and its usable space.
+    pub(super) fn with_layout(self, layout: DataLayout, store: &Store) -> Self {
+        let pools: Vec<PoolReport> = store.volumes().pools().into_iter().map(PoolReport::from).collect();
+        let copies = pools.first().map_or(self.copies, |pool| usize::from(pool.parity) + 1);
+        Self { copies, layout, pools, ..self }
+    }
+
+    fn write_layout(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let copies = if self.copies == 1 { "1 copy" } else { &format!("{} copies", self.copies) };
+        match self.layout.parity {
+            0 => writeln!(f, "  {:<12} {copies} of each part", "copies")?,
+            parity if self.has_shards() => {
+                writeln!(
+                    f,
+                    "  {:<12} {parity}: shards of large parts, and {copies} of small ones",
+                    "parity"
+                )?;
+            }
+            parity => writeln!(
+                f,
+                "  {:<12} {parity}: {copies} of each part, because shards would save no space on these volumes",
+                "parity"
+            )?,
+        }
+        for pool in &self.pools {
+            writeln!(f, "  {:<12} {}", "space", pool.summary(format_size))?;
+            pool.advice(format_size).map_or(Ok(()), |advice| writeln!(f, "  {:<12} {advice}", ""))?;
+        }
+        Ok(())
+    }
+
+    fn has_shards(&self) -> bool {
+        self.pools.iter().any(|pool| pool.data_shards > 1)
+    }
+
     fn describe_volumes(&mut self, config: &Config, opened: &OpenedDeployment, root: &LoadedCredentials) {
         let spaces = opened.volumes.iter().map(|volume| volume.space().ok());
         self.volumes = opened.roots().into_iter().zip(spaces).collect();
@@ -98,6 +140,9 @@ impl StartupBanner {
     pub fn copies(&self) -> String {
         if let Some((_, parts)) = &self.engines {
             return format!("parts in {parts}");
+        }
+        if self.has_shards() {
+            return self.pools.iter().map(|pool| pool.summary(format_size)).collect::<Vec<_>>().join("; ");
         }
         copies_on(self.copies, self.active)
     }
@@ -167,8 +212,7 @@ impl fmt::Display for StartupBanner {
             writeln!(f, "  {:<12} {parts}", "parts")?;
             return self.write_addresses(f);
         }
-        let copies = if self.copies == 1 { "1 copy" } else { &format!("{} copies", self.copies) };
-        writeln!(f, "  {:<12} {copies} of each part", "copies")?;
+        self.write_layout(f)?;
         match self.is_strict {
             true => writeln!(f, "  {:<12} strict: acknowledged writes survive a power cut", "durability")?,
             false => {
@@ -181,6 +225,9 @@ impl fmt::Display for StartupBanner {
 
 impl StartupBanner {
     fn write_addresses(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.layout.compresses {
+            writeln!(f, "  {:<12} zstd, unless a bucket turns it off", "compression")?;
+        }
         let (scheme, admin_scheme) = self.schemes;
         writeln!(f, "  {:<12} {scheme}://{}  (region {})", "S3", self.address, self.region)?;
         writeln!(

@@ -10,6 +10,8 @@ fn banner(origin: CredentialOrigin, secret_key: Option<&str>) -> StartupBanner {
         warnings: Vec::new(),
         copies: 2,
         active: 2,
+        layout: DataLayout::default(),
+        pools: Vec::new(),
         is_strict: true,
         is_new: secret_key.is_some(),
         region: "eu-1".to_owned(),
@@ -34,6 +36,23 @@ fn the_banner_contains_addresses_and_keys() {
     }
     // Clients cannot connect to 0.0.0.0.
     assert!(text.contains("--endpoint-url http://127.0.0.1:9000 s3 mb"), "{text}");
+}
+
+#[test]
+fn the_banner_has_the_scheme_and_the_usable_space() {
+    let text = |parity, pool| {
+        let layout = DataLayout { parity, compresses: parity > 0, ..DataLayout::default() };
+        StartupBanner { copies: 3, layout, pools: vec![pool], ..banner(CredentialOrigin::Configured, None) }
+            .to_string()
+    };
+    let copies = |volumes| PoolReport::of_copies(&vec![1 << 40; volumes], 3);
+    let six = text(0, copies(6));
+    assert!(six.contains("2.0 TiB usable") && six.contains("--parity 2 (4+2 shards)"), "{six}");
+    assert!(!six.contains("zstd") && !text(0, copies(3)).contains("--parity"), "{six}");
+    let three = text(2, copies(3));
+    assert!(three.contains("3 copies of each part, because shards would save no space"), "{three}");
+    let coded = text(2, PoolReport { data_shards: 4, with_parity: None, ..copies(6) });
+    assert!(coded.contains("with 4+2 shards on 6 volumes") && coded.contains("compression  zstd"), "{coded}");
 }
 
 #[test]

@@ -17,7 +17,7 @@ use crate::store::VolumeRole;
 use crate::store::VolumeStatus;
 use crate::volume::VolumeState;
 
-/// What an operator can do about too few volumes for the parity.
+/// Advice for an operator who has too few volumes for the parity.
 pub(super) const MORE_VOLUMES: &str = "lower --parity, or add volumes first";
 
 /// Opens the storage. With too few volumes for the parity, nothing is formatted.

@@ -214,7 +214,7 @@ fn start_with(
     let website_address = website.as_ref().map(local_address).transpose()?;
     let console_address = console_listener.as_ref().map(local_address).transpose()?;
     let addresses = (address, admin_address, website_address, console_address);
-    let banner = StartupBanner::new(config, &opened, &root, addresses);
+    let banner = StartupBanner::new(config, &opened, &root, addresses).with_layout(layout, &store);
     let is_stopping = Arc::new(AtomicBool::new(false));
     let authenticator = admin_authenticator(config, &root, &machine);
     let master_key = opened.master_key(&credential_files, config, &machine)?;

@@ -212,6 +212,7 @@ const fn is_recorded(operation: Operation) -> bool {
             | Operation::DrainVolume
             | Operation::UndrainVolume
             | Operation::ReplaceVolume
+            | Operation::SetVolumeLabels
             | Operation::StartJob
             | Operation::PauseJob
             | Operation::ResumeJob

@@ -20,6 +20,7 @@ pub(super) enum Operation {
     DrainVolume,
     UndrainVolume,
     ReplaceVolume,
+    SetVolumeLabels,
     ListJobs,
     GetJob,
     StartJob,
@@ -89,6 +90,7 @@ impl Operation {
             self,
             Self::AddVolume
                 | Self::ReplaceVolume
+                | Self::SetVolumeLabels
                 | Self::SetJobRate
                 | Self::SetQuota
                 | Self::PreviewLifecycle
@@ -137,6 +139,7 @@ pub(super) const ENDPOINTS: &[Endpoint] = &[
     endpoint("POST", "/admin/v1/volumes/{id}/drain", Operation::DrainVolume),
     endpoint("POST", "/admin/v1/volumes/{id}/undrain", Operation::UndrainVolume),
     endpoint("POST", "/admin/v1/volumes/{id}/replace", Operation::ReplaceVolume),
+    endpoint("POST", "/admin/v1/volume-labels", Operation::SetVolumeLabels),
     endpoint("GET", "/admin/v1/jobs", Operation::ListJobs),
     endpoint("GET", "/admin/v1/jobs/{name}", Operation::GetJob),
     endpoint("POST", "/admin/v1/jobs/{name}/start", Operation::StartJob),

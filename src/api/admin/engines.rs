@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use serde::Serialize;
 
+use super::protection::ProtectionReport;
 use super::wire::Status;
 use crate::base::Timestamp;
 use crate::s3::date;
@@ -12,13 +13,15 @@ use crate::store::DamagedPart;
 use crate::store::EngineHealth;
 use crate::store::KnownServer;
 
-/// The status of a server, with its engines if they are shared.
+/// The status of a server, with its engines if they are shared, and otherwise with the protection on its volumes.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct FullStatus {
     #[serde(flatten)]
     pub(crate) status: Status,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) engines: Option<EngineStatus>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) protection: Option<ProtectionReport>,
 }
 
 /// State of the database and the part store, as one server sees it.

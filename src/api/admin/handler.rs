@@ -25,6 +25,9 @@ use super::health::ChangeKind;
 use super::health::ChangeRecord;
 use super::identity;
 use super::import;
+use super::labels;
+use super::labels::LabelledVolume;
+use super::labels::VolumeAddition;
 use super::refused_events;
 use super::replication;
 use super::status;
@@ -35,6 +38,7 @@ use crate::jobs::Command;
 use crate::ops::RequestContext;
 use crate::ops::Service;
 use crate::s3::date;
+use crate::store::VolumeLabel;
 
 /// Maximum length of a volume's path in bytes: the limit of Linux.
 const PATH_BYTES_MAX: usize = 4095;
@@ -110,9 +114,8 @@ impl<'a> AdminRequest<'a> {
             Operation::GetStatus => Ok(json(StatusCode::OK, &status::status(self).await?)),
             Operation::ListServers => Ok(json(StatusCode::OK, &status::servers(self).await?)),
             Operation::GetRedundancy => Ok(json(StatusCode::OK, &self.state.backend.redundancy().await?)),
-            Operation::ListVolumes => {
-                Ok(json(StatusCode::OK, &wire::Volumes { volumes: self.volumes().await? }))
-            }
+            Operation::ListVolumes => Ok(json(StatusCode::OK, &labels::list(self).await?)),
+            Operation::SetVolumeLabels => Ok(json(StatusCode::OK, &labels::set(self).await?)),
             Operation::GetVolume => {
                 Ok(json(StatusCode::OK, &self.volume(&self.volume_id()?.to_string()).await?))
             }
@@ -225,15 +228,19 @@ impl<'a> AdminRequest<'a> {
         Ok(volumes)
     }
 
-    async fn volume(&self, id: &str) -> Result<wire::Volume, AdminError> {
+    async fn volume(&self, id: &str) -> Result<LabelledVolume, AdminError> {
         let volumes = self.volumes().await?;
-        volumes.into_iter().find(|volume| volume.id == id).ok_or_else(|| no_volume(id))
+        let found = volumes.into_iter().find(|volume| volume.id == id);
+        found.map(|volume| labels::labelled(self, volume)).ok_or_else(|| no_volume(id))
     }
 
     async fn change(&self) -> Result<HttpResponse, AdminError> {
+        let mut label = VolumeLabel::default();
         let (change, kind, status) = match self.operation {
             Operation::AddVolume => {
-                (MembershipChange::Add(self.volume_path()?), ChangeKind::Rebalance, StatusCode::CREATED)
+                let VolumeAddition { path, role, class } = body::parse(&self.body)?;
+                label = labels::changed(label, role.as_deref(), class.as_deref())?;
+                (MembershipChange::Add(volume_path(path)?), ChangeKind::Rebalance, StatusCode::CREATED)
             }
             Operation::DrainVolume => (
                 MembershipChange::Drain(self.volume_id()?, self.force()?),
@@ -244,7 +251,10 @@ impl<'a> AdminRequest<'a> {
                 (MembershipChange::Undrain(self.volume_id()?), ChangeKind::Rebalance, StatusCode::ACCEPTED)
             }
             Operation::ReplaceVolume => (
-                MembershipChange::Replace(self.volume_id()?, self.volume_path()?),
+                MembershipChange::Replace(
+                    self.volume_id()?,
+                    volume_path(body::parse::<wire::Place>(&self.body)?.path)?,
+                ),
                 ChangeKind::Refill,
                 StatusCode::ACCEPTED,
             ),
@@ -255,16 +265,17 @@ impl<'a> AdminRequest<'a> {
             ),
         };
         let record = ChangeRecord { kind, at: date::iso(self.state.authenticator.now()) };
-        let backend = Arc::clone(&self.state.backend);
+        let (backend, store) = (Arc::clone(&self.state.backend), self.state.store.upgrade());
         // The change runs in its own task, so that it also finishes when the client closes the connection.
-        let changed = actix_web::rt::spawn(async move { backend.change(change).await }).await;
-        let interrupted = |_| {
-            Err(AdminError::new(
-                AdminErrorKind::Internal,
-                "the change was interrupted; check its result in the list of volumes",
-            ))
-        };
-        let id = changed.unwrap_or_else(interrupted)?;
+        let changed = actix_web::rt::spawn(async move {
+            match change {
+                MembershipChange::Add(path) if label != VolumeLabel::default() => {
+                    labels::add(store, path, label).await
+                }
+                change => backend.change(change).await,
+            }
+        });
+        let id = changed.await.map_err(|_| labels::interrupted())??;
         if status == StatusCode::NO_CONTENT {
             self.state.changes.lock().remove(&id);
             return Ok(HttpResponse::NoContent().finish());
@@ -300,19 +311,18 @@ impl<'a> AdminRequest<'a> {
             _ => Err(AdminError::invalid("the only parameter is force; it must be true or false")),
         }
     }
-
-    fn volume_path(&self) -> Result<PathBuf, AdminError> {
-        let wire::Place { path } = body::parse(&self.body)?;
-        if !path.starts_with('/') || path.contains('\0') || path.len() > PATH_BYTES_MAX {
-            return Err(AdminError::invalid(
-                "path must be an absolute path on the server's machine, of at most 4095 bytes",
-            ));
-        }
-        Ok(PathBuf::from(path))
-    }
 }
 
-fn no_volume(id: &str) -> AdminError {
+fn volume_path(path: String) -> Result<PathBuf, AdminError> {
+    if !path.starts_with('/') || path.contains('\0') || path.len() > PATH_BYTES_MAX {
+        return Err(AdminError::invalid(
+            "path must be an absolute path on the server's machine, of at most 4095 bytes",
+        ));
+    }
+    Ok(PathBuf::from(path))
+}
+
+pub(super) fn no_volume(id: &str) -> AdminError {
     AdminError::unknown(format!("there is no volume {id:?} in this deployment"))
 }
 

@@ -15,27 +15,38 @@ use crate::s3::date;
 const SCRUB_AGAIN: &str = "run `holdall job start scrub` after the repair to check again";
 
 /// Returns the reasons why the server is not healthy, one sentence each. The list is empty if no problem is
-/// known: all acknowledged data has its full number of copies.
-pub(super) fn reasons(redundancy: &Redundancy, volumes: &[Volume], jobs: &[Job]) -> Vec<String> {
+/// known: all acknowledged data has all its copies or shards. `weaker` is the number of complete blobs with too low a parity.
+pub(super) fn reasons(redundancy: &Redundancy, weaker: u64, volumes: &[Volume], jobs: &[Job]) -> Vec<String> {
     let mut reasons = Vec::new();
     if redundancy.lost > 0 {
         let lost = count(redundancy.lost, "blob has", "blobs have");
-        reasons.push(format!("{lost} no valid copy on any reachable volume: bring absent volumes back, or restore from a backup"));
+        reasons.push(format!("{lost} neither a valid copy nor enough shards on reachable volumes: bring absent volumes back, or restore from a backup"));
     }
     let repairable = redundancy.queued.saturating_sub(redundancy.lost);
     if repairable > 0 {
         let repairable = count(repairable, "blob waits", "blobs wait");
-        reasons.push(format!("{repairable} for repair: a copy is missing or corrupt"));
+        reasons.push(format!("{repairable} for repair: a copy or shard is missing or corrupt"));
     }
-    let short = blobs_short_of_copies(redundancy);
+    let short = blobs_short_of_copies(redundancy).saturating_sub(weaker);
     if redundancy.queued == 0 && short > 0 {
         let short = count(short, "blob has", "blobs have");
-        reasons.push(format!("{short} fewer than {} copies on reachable volumes", redundancy.replicas));
+        reasons.push(format!(
+            "{short} fewer than {} copies on reachable volumes, or too few shards for the same protection",
+            redundancy.replicas
+        ));
+    }
+    if weaker > 0 {
+        let weaker = count(weaker, "blob has", "blobs have");
+        let is_recoding = jobs.iter().any(|job| job.name == "recode" && job.state == "running");
+        let remedy = if is_recoding { "if the running job recode leaves some, run" } else { "run" };
+        reasons.push(format!(
+            "{weaker} a lower parity than the settings ask for: {remedy} `holdall job start recode`"
+        ));
     }
     if let Some(scrub) = &redundancy.last_scrub {
         let ended = &scrub.ended;
         if scrub.bad > 0 {
-            let corrupt = count(scrub.bad, "corrupt copy", "corrupt copies");
+            let corrupt = count(scrub.bad, "corrupt copy or shard", "corrupt copies or shards");
             reasons.push(format!("the last scrub (ended {ended}) found {corrupt}; {SCRUB_AGAIN}"));
         }
         if scrub.unread > 0 {

@@ -9,7 +9,7 @@ use crate::api::admin::tests::fake::volume;
 fn reasons_of(change: impl FnOnce(&mut Redundancy, &mut Volume, &mut Job)) -> Vec<String> {
     let (mut redundancy, mut volume, mut job) = (redundancy(), volume(1, "/mnt/a"), job("repair"));
     change(&mut redundancy, &mut volume, &mut job);
-    reasons(&redundancy, &[volume], &[job])
+    reasons(&redundancy, 0, &[volume], &[job])
 }
 
 #[test]
@@ -31,16 +31,16 @@ fn every_problem_is_a_reason() {
     };
     assert_eq!(
         one(reasons_of(|it, _, _| it.queued = 1)),
-        "1 blob waits for repair: a copy is missing or corrupt"
+        "1 blob waits for repair: a copy or shard is missing or corrupt"
     );
     assert_eq!(
         one(reasons_of(|it, _, _| (it.queued, it.lost) = (4, 4))),
-        "4 blobs have no valid copy on any reachable volume: bring absent volumes back, or restore from a backup"
+        "4 blobs have neither a valid copy nor enough shards on reachable volumes: bring absent volumes back, or restore from a backup"
     );
     assert_eq!(reasons_of(|it, _, _| (it.queued, it.lost) = (5, 4)).len(), 2);
     assert_eq!(
         one(reasons_of(|it, _, _| it.blobs_by_copies = Some(vec![0, 1, 2, 9, 9]))),
-        "3 blobs have fewer than 3 copies on reachable volumes"
+        "3 blobs have fewer than 3 copies on reachable volumes, or too few shards for the same protection"
     );
     let bad = one(reasons_of(|it, _, _| it.last_scrub.as_mut().unwrap().bad = 2));
     assert!(bad.contains("2 corrupt copies"), "{bad}");
@@ -58,6 +58,15 @@ fn every_problem_is_a_reason() {
         job.last_error = Some("disk full".to_owned());
     }));
     assert_eq!(failed, "the job repair failed and will retry: disk full");
+}
+
+#[test]
+fn blobs_with_a_lower_parity_are_a_reason_of_their_own() {
+    let redundancy = Redundancy { blobs_by_copies: Some(vec![0, 0, 5, 9]), ..redundancy() };
+    let weaker = "5 blobs have a lower parity than the settings ask for: run `holdall job start recode`";
+    assert_eq!(reasons(&redundancy, 5, &[], &[]), [weaker]);
+    let both = reasons(&redundancy, 4, &[], &[]);
+    assert!(both.len() == 2 && both[0].starts_with("1 blob has fewer than 3 copies"), "{both:?}");
 }
 
 #[test]

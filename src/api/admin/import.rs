@@ -11,6 +11,9 @@ use super::error::AdminError;
 use super::handler::AdminRequest;
 use super::handler::json;
 use super::identity::percent_decode;
+use super::protection::PoolReport;
+use crate::store::VolumeClass;
+use crate::store::VolumeRole;
 use crate::store::VolumeState;
 use crate::store::VolumeStatus;
 
@@ -21,6 +24,9 @@ const SOURCE_BYTES_MAX: usize = 300;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct WritableVolumes {
     pub(crate) volumes: Vec<VolumeSpace>,
+    /// The pool for the storage class STANDARD. Servers of earlier releases do not send it.
+    #[serde(default)]
+    pub(crate) pool: Option<PoolReport>,
 }
 
 /// Space on the file system of a volume.
@@ -33,6 +39,9 @@ pub(crate) struct VolumeSpace {
     pub(crate) available_bytes: u64,
     /// `true` if the volume has a replica of the metadata.
     pub(crate) has_metadata: bool,
+    /// `true` if the volume takes no part files of the storage class STANDARD, because of its role or its class.
+    #[serde(default)]
+    pub(crate) is_outside_pool: bool,
 }
 
 /// The server from which a bucket was imported.
@@ -62,17 +71,24 @@ pub(super) async fn handle(request: &AdminRequest<'_>) -> Result<HttpResponse, A
 
 fn space(request: &AdminRequest<'_>) -> WritableVolumes {
     let Some(store) = request.state.store.upgrade() else { return WritableVolumes::default() };
+    let pool = request.state.backend.identities().ok().and_then(|service| service.standard_pool());
+    let is_on_hdd = pool.as_ref().and_then(|pool| pool.class).map(|class| class == VolumeClass::Hdd);
     let space = |volume: VolumeStatus| {
+        let label = store.volumes().label(volume.id);
+        let has_other_class =
+            is_on_hdd.is_some_and(|is_on_hdd| is_on_hdd != (label.class == Some(VolumeClass::Hdd)));
         Some(VolumeSpace {
             path: volume.path.display().to_string(),
             device: store.volumes().device(volume.id),
             capacity_bytes: volume.capacity_bytes,
             available_bytes: volume.available_bytes?,
             has_metadata: volume.metadata.is_some(),
+            is_outside_pool: label.role == VolumeRole::Metadata || has_other_class,
         })
     };
     let takes_data = |volume: &VolumeStatus| volume.state == VolumeState::Active && volume.health.is_usable();
     WritableVolumes {
         volumes: store.volumes().list().into_iter().filter(takes_data).filter_map(space).collect(),
+        pool: pool.map(PoolReport::from),
     }
 }

@@ -34,7 +34,8 @@ use crate::store::ReplicaStatus;
 use crate::store::Role;
 use crate::store::Store;
 use crate::store::ThreadPool;
-use crate::store::VOTERS_MAX;
+use crate::store::VolumeRole;
+use crate::store::VolumeState;
 use crate::store::VolumeStatus;
 use crate::store::migration::MigrationError;
 use crate::store::migration::MigrationTarget;
@@ -77,7 +78,7 @@ impl ServerControl {
     }
 }
 
-fn stopping() -> AdminError {
+pub(super) fn stopping() -> AdminError {
     AdminError::new(AdminErrorKind::Unavailable, "the server is stopping")
 }
 
@@ -94,7 +95,12 @@ impl admin::AdminBackend for ServerControl {
     }
 
     fn metadata_replicas_max(&self) -> usize {
-        VOTERS_MAX
+        let Some(store) = self.store.upgrade() else { return 0 };
+        let may_vote = |volume: &&VolumeStatus| {
+            let role = store.volumes().label(volume.id).role;
+            volume.state == VolumeState::Active && !volume.is_out && role != VolumeRole::Data
+        };
+        store::voters_for(store.volumes().list().iter().filter(may_vote).count())
     }
 
     fn jobs(&self) -> Result<Vec<wire::Job>, AdminError> {
@@ -206,7 +212,7 @@ async fn event_target_document(
     })
 }
 
-fn membership_error(error: MembershipError) -> AdminError {
+pub(super) fn membership_error(error: MembershipError) -> AdminError {
     let kind = match error {
         MembershipError::Unknown(_) => AdminErrorKind::Unknown,
         MembershipError::Path { .. }
@@ -287,7 +293,7 @@ fn job_document(status: JobStatus) -> wire::Job {
     }
 }
 
-fn redundancy_document(redundancy: store::Redundancy) -> wire::Redundancy {
+pub(super) fn redundancy_document(redundancy: store::Redundancy) -> wire::Redundancy {
     wire::Redundancy {
         replicas: redundancy.replicas as u64,
         queued: redundancy.queued(),

@@ -7,7 +7,9 @@ use super::engines::FullStatus;
 use super::engines::ServerList;
 use super::handler::AdminRequest;
 use super::health;
+use super::protection::ProtectionReport;
 use super::replication_report::report;
+use super::server_control::redundancy_document;
 use super::wire;
 use crate::s3::date;
 use crate::s3::name::BucketName;
@@ -34,27 +36,38 @@ pub(super) async fn status(request: &AdminRequest<'_>) -> Result<FullStatus, Adm
         jobs: backend.jobs()?,
         event_targets: Vec::new(),
     };
+    let mut protection = None;
     // Everything else is in the database.
     if engines.as_ref().is_none_or(|engines| engines.database.failure.is_none()) {
-        add_rows(request, &mut status, engines.is_some()).await?;
+        protection = add_rows(request, &mut status, engines.is_some()).await?;
     }
     status.healthy = status.reasons.is_empty();
-    Ok(FullStatus { status, engines: engines.map(Into::into) })
+    Ok(FullStatus { status, engines: engines.map(Into::into), protection })
 }
 
-/// Adds what the metadata says about redundancy, volumes and targets.
+/// Adds what the metadata says about redundancy, volumes and targets. Returns the protection, if there are volumes.
 async fn add_rows(
     request: &AdminRequest<'_>,
     status: &mut wire::Status,
     is_shared: bool,
-) -> Result<(), AdminError> {
+) -> Result<Option<ProtectionReport>, AdminError> {
     let backend = &request.state.backend;
-    (status.redundancy, status.volumes) = (backend.redundancy().await?, request.volumes().await?);
+    let mut protection = None;
+    status.redundancy = match request.state.store.upgrade().filter(|_| !is_shared) {
+        Some(store) => {
+            let redundancy = store.maintenance().redundancy().await?;
+            protection = Some(ProtectionReport::of(&store, &redundancy).await?);
+            redundancy_document(redundancy)
+        }
+        None => backend.redundancy().await?,
+    };
+    status.volumes = request.volumes().await?;
+    let weaker_blobs = protection.as_ref().map_or(0, |protection| protection.weaker_blobs);
     status.event_targets = backend.event_targets().await?;
     let wire::Status { reasons, redundancy, volumes, jobs, event_targets, .. } = status;
     reasons.extend(match is_shared {
         true => health::reasons_of_part_store(redundancy, jobs),
-        false => health::reasons(redundancy, volumes, jobs),
+        false => health::reasons(redundancy, weaker_blobs, volumes, jobs),
     });
     reasons.extend(health::missing_metadata_replicas(volumes, backend.metadata_replicas_max()));
     reasons.extend(health::failing_event_targets(event_targets));
@@ -67,7 +80,7 @@ async fn add_rows(
     }
     let targets = report(request, backend.replication(ReplicationCommand::List).await?).await?.targets;
     reasons.extend(targets.into_iter().flat_map(|target| target.problems));
-    Ok(())
+    Ok(protection)
 }
 
 /// Returns a reason for each target that has lost events in the last day.

@@ -107,7 +107,7 @@ fn of_server(service: &Service, info: &ServerInfo) -> Vec<MinioMetric> {
     let (total, free) = (sum(|volume| volume.capacity_bytes), sum(free_bytes));
     let (drives, online) =
         (sum(|_| 1), sum(|volume| u64::from(server_info::state(volume) == server_info::OK)));
-    let copies = info.copies.min(info.volumes.len()).max(1) as u64;
+    let pools = service.pools();
     let mut figures = vec![
         (
             "cluster_health_status",
@@ -131,12 +131,12 @@ fn of_server(service: &Service, info: &ServerInfo) -> Vec<MinioMetric> {
             (
                 "cluster_capacity_usable_total_bytes",
                 "cluster_health_capacity_usable_total_bytes",
-                total / copies,
+                pools.iter().map(|pool| pool.usable_bytes).sum(),
             ),
             (
                 "cluster_capacity_usable_free_bytes",
                 "cluster_health_capacity_usable_free_bytes",
-                free / copies,
+                pools.iter().map(|pool| pool.free_bytes).sum(),
             ),
         ]);
     }

@@ -1,7 +1,6 @@
 //! `mc admin info`: the server, its volumes, and the size of its contents.
 //!
-//! MinIO distributes the shards of an object, and Holdall stores complete copies. `mc` shows `EC:` with the number of drives that can
-//! fail, which is one less than the number of copies.
+//! `mc` shows `EC:` with the number of drives that can fail. Here it is the smaller one of the numbers for data and for metadata.
 
 use serde_json::Value;
 use serde_json::json;
@@ -16,10 +15,14 @@ pub(super) async fn info(call: &Call<'_>) -> Answer {
     call.authorize("admin:ServerInfo", None)?;
     let info = call.service.server_info().await?;
     let host = call.request.bytes("host").map(String::from_utf8_lossy).unwrap_or_default();
-    let tolerated = info.copies.min(info.volumes.len()).saturating_sub(1);
+    let voters =
+        info.volumes.iter().filter(|volume| volume.metadata.as_ref().is_some_and(|replica| replica.voter));
+    let tolerated = info.copies.saturating_sub(1).min(voters.count().saturating_sub(1) / 2);
     let online = info.volumes.iter().filter(|volume| state(volume) == OK).count();
-    let drives: Vec<Value> =
-        info.volumes.iter().enumerate().map(|(index, volume)| drive(index, volume)).collect();
+    let sizes: Vec<u64> = info.volumes.iter().map(|volume| volume.capacity_bytes).collect();
+    let usable = call.service.pools().iter().map(|pool| pool.usable_bytes).sum();
+    let indexes = first_index(&sizes[..sizes.len() - tolerated], usable)..;
+    let drives: Vec<Value> = indexes.zip(&info.volumes).map(|(index, volume)| drive(index, volume)).collect();
     let uptime = call.service.clock().now().since(call.started).as_secs();
     Ok(Reply::json(&json!({
         "mode": "online",
@@ -50,6 +53,13 @@ pub(super) async fn info(call: &Call<'_>) -> Answer {
     })))
 }
 
+/// Returns the index for the first drive. `mc` shows the sum of the drives with an index below `sizes.len()` as the usable
+/// space, so a higher first index leaves out the last ones. The result brings that sum as near to `usable` as whole drives allow.
+fn first_index(sizes: &[u64], usable: u64) -> usize {
+    let error = |skipped: &usize| sizes[..sizes.len() - skipped].iter().sum::<u64>().abs_diff(usable);
+    (0..sizes.len()).min_by_key(error).unwrap_or(0)
+}
+
 /// State of a drive that works.
 pub(super) const OK: &str = "ok";
 
@@ -77,3 +87,7 @@ fn drive(index: usize, volume: &VolumeStatus) -> Value {
         "disk_index": index,
     })
 }
+
+#[cfg(test)]
+#[path = "server_info_tests.rs"]
+mod tests;

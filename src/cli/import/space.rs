@@ -7,6 +7,7 @@ use anyhow::bail;
 use super::Sides;
 use crate::api::admin::import::VolumeSpace;
 use crate::api::admin::import::WritableVolumes;
+use crate::api::admin::protection::PoolReport;
 use crate::api::admin::wire::Redundancy;
 use crate::cli::human;
 use crate::cli::remote::AdminClient;
@@ -15,9 +16,10 @@ use crate::client::Uri;
 use crate::import::minio_deployment::MinioDeployment;
 use crate::import::space::Shortage;
 use crate::import::space::SpaceNeed;
+use crate::import::space::StoredForm;
 
 /// Advice for the operator if the space is not enough.
-const ADVICE: &str = "Nothing was copied. Add volumes, use fewer copies, or move one bucket after the other (docs/import.md). \
+const ADVICE: &str = "Nothing was copied. Add volumes, use a parity or fewer copies, or move one bucket after the other (docs/import.md). \
                       --ignore-space begins anyway";
 
 /// Prints the estimate.
@@ -30,7 +32,7 @@ pub(super) fn check(
     sides: &Sides,
     deployment: Option<&MinioDeployment>,
 ) -> anyhow::Result<()> {
-    let (volumes, copies) = match read(admin) {
+    let (volumes, pool) = match read(admin) {
         Ok(read) => read,
         Err(reason) => {
             say!(
@@ -46,22 +48,32 @@ pub(super) fn check(
         }
         None => is_same_machine(&sides.source.concat(), &sides.to),
     };
-    let estimate = need.estimate(&volumes, copies, is_shared);
+    let estimate_with = |data_shards: u8| {
+        let form = StoredForm { data_shards: data_shards.into(), parity: pool.parity.into() };
+        need.estimate(&volumes, form, is_shared)
+    };
+    let estimate = estimate_with(pool.data_shards);
     let (needed, free) = (human::size(estimate.needed), human::size(estimate.free));
     let beside = match (estimate.is_shared, deployment) {
         (false, _) => "",
         (true, Some(_)) => " The source uses the same disks, so a reserve for it is not counted.",
         (true, None) => " The source may use the same disks, so a reserve for it is not counted.",
     };
-    say!(
-        "Space: needs {needed} with {}, and {free} are free.{beside}",
-        human::count(copies, "copy", "copies")
-    );
+    say!("Space: needs {needed} with {}, and {free} are free.{beside}", pool.scheme());
+    if let Some(class) = &pool.class {
+        say!("All objects are counted on the {class} volumes, which take the storage class STANDARD.");
+    }
+    let with_parity = pool.with_parity.map(|gain| estimate_with(gain.data_shards));
+    if let Some(coded) = with_parity.filter(|coded| coded.needed < estimate.needed) {
+        let fits = if estimate.shortage.is_some() && coded.shortage.is_none() { ", and fit" } else { "" };
+        let (parity, needed) = (pool.parity, human::size(coded.needed));
+        say!("With --parity {parity} on the server, it would need {needed}{fits} (docs/erasure-coding.md).");
+    }
     match estimate.shortage {
         None => Ok(()),
         Some(Shortage::Volumes) if estimate.needed <= estimate.free => {
             bail!(
-                "the space is not enough: each copy needs a volume of its own, and too few have room. {ADVICE}"
+                "the space is not enough: each copy or shard needs a volume of its own, and too few have room. {ADVICE}"
             )
         }
         Some(Shortage::Volumes) => bail!("the space is not enough. {ADVICE}"),
@@ -71,15 +83,21 @@ pub(super) fn check(
     }
 }
 
-/// Returns the volumes and the number of copies.
-fn read(admin: &mut AdminClient) -> anyhow::Result<(Vec<VolumeSpace>, u64)> {
-    let WritableVolumes { volumes } = admin.get("/admin/v1/space")?;
+/// Returns the volumes and the pool that takes the objects.
+fn read(admin: &mut AdminClient) -> anyhow::Result<(Vec<VolumeSpace>, PoolReport)> {
+    let WritableVolumes { volumes, pool } = admin.get("/admin/v1/space")?;
     if volumes.is_empty() {
         bail!(
             "this server has no volumes that take data. In shared mode, look at its part store and its database."
         );
     }
-    Ok((volumes, admin.get::<Redundancy>("/admin/v1/redundancy")?.replicas))
+    if let Some(pool) = pool {
+        return Ok((volumes, pool));
+    }
+    // Servers of earlier releases have only copies.
+    let copies = admin.get::<Redundancy>("/admin/v1/redundancy")?.replicas;
+    let parity = u8::try_from(copies.saturating_sub(1)).unwrap_or(u8::MAX);
+    Ok((volumes, PoolReport { data_shards: 1, parity, ..PoolReport::default() }))
 }
 
 /// Returns whether two URLs name one machine. Folders do not, because no server writes to them.

@@ -1,4 +1,4 @@
-//! `holdall volume`: shows the volumes of a running server, and adds, drains, replaces and removes them.
+//! `holdall volume`: shows the volumes of a running server, and adds, labels, drains, replaces and removes them.
 
 mod list;
 mod wait;
@@ -7,6 +7,7 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use anyhow::bail;
+use clap::ArgGroup;
 use clap::Args;
 use clap::Subcommand;
 
@@ -14,6 +15,10 @@ use super::input_output::force_query;
 use super::remote::AdminClient;
 use super::remote::NOTHING;
 use super::remote::RemoteArgs;
+use crate::api::admin::labels::LabelChange;
+use crate::api::admin::labels::LabelledVolume;
+use crate::api::admin::labels::LabelledVolumes;
+use crate::api::admin::labels::VolumeAddition;
 use crate::api::admin::wire::Place;
 use crate::api::admin::wire::Volume;
 use crate::api::admin::wire::Volumes;
@@ -41,16 +46,35 @@ machine.
 
 Examples:
   holdall volume add /mnt/disk5
+  holdall volume add /mnt/ssd1 --role metadata --class ssd
   holdall volume add /mnt/disk5 --no-wait")]
     Add {
         /// Path of the directory on the server's machine
         path: String,
         #[command(flatten)]
+        label: LabelArgs,
+        #[command(flatten)]
         waiting: WaitArgs,
+    },
+    /// Change the role or the class of volumes
+    #[command(group = ArgGroup::new("change").args(["role", "class"]).required(true).multiple(true))]
+    #[command(after_help = "\
+An option that you leave out keeps its value. The server moves metadata replicas and part files
+to follow a new role. Stored data follows new classes after `holdall job start recode`.
+
+Examples:
+  holdall volume set /mnt/ssd{1..3} --class ssd
+  holdall volume set /mnt/disk{1..6} --role data --class hdd")]
+    Set {
+        /// Paths of the volumes, or the beginnings of their ids
+        #[arg(value_name = "ID", required = true)]
+        volumes: Vec<String>,
+        #[command(flatten)]
+        label: LabelArgs,
     },
     /// Move all data from a volume to the others, so that it can be removed
     #[command(after_help = "\
-The number of copies stays the same during the drain. The server continues after this command
+The protection of the data stays the same during the drain. The server continues after this command
 ends; undrain cancels the drain. The command fails if so few volumes would remain that each part
 had fewer copies than now: add a volume first, or replace this one.
 
@@ -75,7 +99,7 @@ Examples:
     },
     /// Remove a drained volume
     #[command(after_help = "\
-The command fails while the volume has a copy that is missing on the others: drain it first. The
+The command fails while the volume has data that is missing on the others: drain it first. The
 files on the volume are not deleted.
 
 Examples:
@@ -91,7 +115,7 @@ Examples:
     /// Replace a failed volume with a new disk
     #[command(after_help = "\
 The directory must be empty or new. It can be the path of the failed volume, with a new disk
-mounted there. The server creates the copies again from those on other volumes.
+mounted there. The server creates its copies and shards again from the other volumes.
 
 Examples:
   holdall volume replace /mnt/disk2 /mnt/disk2
@@ -113,6 +137,16 @@ struct VolumeSelector {
     volume: String,
 }
 
+#[derive(Debug, Args)]
+struct LabelArgs {
+    /// Content of the volume: part files (data), a metadata replica, or both, which is the default of a new volume
+    #[arg(long, value_parser = ["both", "data", "metadata"])]
+    role: Option<String>,
+    /// Kind of the disk; hdd volumes take the objects of storage.hdd_classes
+    #[arg(long, value_parser = ["ssd", "hdd", "none"])]
+    class: Option<String>,
+}
+
 #[derive(Debug, Clone, Copy, Args)]
 struct WaitArgs {
     /// Return at once instead of waiting with a progress bar
@@ -127,16 +161,25 @@ struct WaitArgs {
 pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
     let mut remote = AdminClient::new(&args.remote)?;
     let is_json = args.remote.json;
-    let done = |volume: &Volume, what: &str| {
-        args.remote.print(volume, format!("The volume {} ({}) {what}.", short(&volume.id), volume.path))
+    let done = |labelled: &LabelledVolume, what: &str| {
+        let Volume { id, path, .. } = &labelled.volume;
+        args.remote.print(labelled, format!("The volume {} ({path}) {what}.", short(id)))
     };
     match &args.command {
         Command::List => {
-            let volumes: Volumes = remote.get("/admin/v1/volumes")?;
-            args.remote.print(&volumes, list::table(&volumes.volumes))
+            let volumes: LabelledVolumes = remote.get("/admin/v1/volumes")?;
+            args.remote.print(&volumes, list::table_with_labels(&volumes.volumes))
         }
-        Command::Add { path, waiting } => {
-            let place = Place { path: absolute(path)? };
+        Command::Set { volumes, label } => {
+            let volumes = set_labels(&mut remote, volumes, label)?;
+            args.remote.print(&volumes, list::table_with_labels(&volumes.volumes))
+        }
+        Command::Add { path, label, waiting } => {
+            let place = VolumeAddition {
+                path: absolute(path)?,
+                role: label.role.clone(),
+                class: label.class.clone(),
+            };
             let volume = remote.change("POST", "/admin/v1/volumes", Some(&place))?;
             let volume = finish(&mut remote, volume, *waiting, is_json)?;
             done(&volume, "was added to the deployment")
@@ -148,9 +191,9 @@ pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
                 &format!("/admin/v1/volumes/{id}/drain?{}", force_query(*force)),
                 NOTHING,
             )?;
-            let volume = finish(&mut remote, volume, *waiting, is_json)?;
-            let is_done = volume.progress.as_ref().is_some_and(|progress| progress.done);
-            done(&volume, drained(&volume.health, is_done))
+            let labelled = finish(&mut remote, volume, *waiting, is_json)?;
+            let is_done = labelled.volume.progress.as_ref().is_some_and(|progress| progress.done);
+            done(&labelled, drained(&labelled.volume.health, is_done))
         }
         Command::Undrain { selector } => {
             let id = find(&mut remote, &selector.volume)?.id;
@@ -158,15 +201,15 @@ pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
             done(&volume, "is no longer being drained")
         }
         Command::Remove { selector, force } => {
-            let volume = find(&mut remote, &selector.volume)?;
-            remote.delete(&format!("/admin/v1/volumes/{}", volume.id), force_query(*force))?;
+            let path = format!("/admin/v1/volumes/{}", find(&mut remote, &selector.volume)?.id);
+            let volume = remote.get(&path)?;
+            remote.delete(&path, force_query(*force))?;
             done(&volume, "was removed from the deployment")
         }
         Command::Replace { selector, path, waiting } => {
             let place = Place { path: absolute(path)? };
             let old = find(&mut remote, &selector.volume)?.id;
-            let new: Volume =
-                remote.change("POST", &format!("/admin/v1/volumes/{old}/replace"), Some(&place))?;
+            let new = remote.change("POST", &format!("/admin/v1/volumes/{old}/replace"), Some(&place))?;
             let new = finish(&mut remote, new, *waiting, is_json)?;
             done(&new, "has replaced the old volume")?;
             let Volumes { volumes } = remote.get("/admin/v1/volumes")?;
@@ -182,6 +225,22 @@ pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
     }
 }
 
+/// Changes the labels of the volumes with these paths or ids, and returns all volumes.
+fn set_labels(
+    remote: &mut AdminClient,
+    texts: &[String],
+    label: &LabelArgs,
+) -> anyhow::Result<LabelledVolumes> {
+    let Volumes { volumes } = remote.get("/admin/v1/volumes")?;
+    let ids = texts.iter().map(|text| select_volume(volumes.clone(), text).map(|volume| volume.id));
+    let change = LabelChange {
+        volumes: ids.collect::<anyhow::Result<_>>()?,
+        role: label.role.clone(),
+        class: label.class.clone(),
+    };
+    remote.change("POST", "/admin/v1/volume-labels", Some(&change))
+}
+
 /// Describes the state of a drain. The server cannot check that an unavailable volume is empty, so it can
 /// only be removed with force.
 fn drained(health: &str, is_done: bool) -> &'static str {
@@ -189,7 +248,7 @@ fn drained(health: &str, is_done: bool) -> &'static str {
         (true, true) => "is drained and can be removed",
         (true, false) => "is being drained",
         (false, _) => {
-            "gets no new copies, but it is unavailable, so it may have data that exists only there. Mount it, or give it up with \
+            "gets no new data, but it is unavailable, so it may have data that exists only there. Mount it, or give it up with \
              `holdall volume remove --force`"
         }
     }
@@ -197,10 +256,10 @@ fn drained(health: &str, is_done: bool) -> &'static str {
 
 fn finish(
     remote: &mut AdminClient,
-    volume: Volume,
+    volume: LabelledVolume,
     waiting: WaitArgs,
     is_json: bool,
-) -> anyhow::Result<Volume> {
+) -> anyhow::Result<LabelledVolume> {
     if waiting.no_wait { Ok(volume) } else { wait::until_done(remote, volume, is_json) }
 }
 

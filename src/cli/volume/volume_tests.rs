@@ -69,6 +69,19 @@ fn the_table_shows_size_state_and_metadata_role() {
 }
 
 #[test]
+fn the_list_shows_role_and_class_also_for_a_server_without_them() {
+    let old: LabelledVolume =
+        serde_json::from_value(serde_json::to_value(volume("a", "/a")).unwrap()).unwrap();
+    let new = LabelledVolume { role: "data".to_owned(), class: Some("hdd".to_owned()), ..old.clone() };
+    let text = list::table_with_labels(&[old, new]).to_owned();
+    let ends = ["METADATA  ROLE  CLASS", "both  -", "data  hdd"];
+    assert!(
+        text.lines().count() == 3 && text.lines().zip(ends).all(|(line, end)| line.ends_with(end)),
+        "{text}"
+    );
+}
+
+#[test]
 fn an_unavailable_volume_is_not_reported_as_removable() {
     assert_eq!(drained("healthy", true), "is drained and can be removed");
     assert_eq!(drained("suspect", false), "is being drained");

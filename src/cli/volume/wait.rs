@@ -7,8 +7,8 @@ use std::time::Instant;
 use indicatif::ProgressBar;
 use indicatif::ProgressStyle;
 
+use crate::api::admin::labels::LabelledVolume;
 use crate::api::admin::wire::Progress;
-use crate::api::admin::wire::Volume;
 use crate::base::printable;
 use crate::cli::human;
 use crate::cli::remote::AdminClient;
@@ -24,18 +24,18 @@ const LINE_INTERVAL: Duration = Duration::from_secs(10);
 /// command does not stop the server's work.
 pub(super) fn until_done(
     remote: &mut AdminClient,
-    mut volume: Volume,
+    mut labelled: LabelledVolume,
     is_quiet: bool,
-) -> anyhow::Result<Volume> {
+) -> anyhow::Result<LabelledVolume> {
     let mut display = ProgressDisplay::new(is_quiet);
-    let path = format!("/admin/v1/volumes/{}", volume.id);
-    while let Some(progress) = volume.progress.as_ref().filter(|progress| !progress.done) {
+    let path = format!("/admin/v1/volumes/{}", labelled.volume.id);
+    while let Some(progress) = labelled.volume.progress.as_ref().filter(|progress| !progress.done) {
         display.show(progress);
         std::thread::sleep(POLL_INTERVAL);
-        volume = remote.get(&path)?;
+        labelled = remote.get(&path)?;
     }
     display.end();
-    Ok(volume)
+    Ok(labelled)
 }
 
 struct ProgressDisplay {

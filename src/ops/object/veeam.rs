@@ -64,12 +64,10 @@ fn system_xml() -> Vec<u8> {
     writer.finish("SystemInfo")
 }
 
-/// Capacity of the bucket: its quota, or the capacity of the volumes divided by the number of replicas.
+/// Capacity of the bucket: its quota, or the usable space for the storage class STANDARD.
 async fn capacity_xml(call: &OperationContext<'_>, bucket: &Bucket) -> Result<Vec<u8>, Error> {
-    let volumes = call.store().volumes().list();
-    let copies = call.store().replicas() as u64;
-    let available = volumes.iter().filter_map(|volume| volume.available_bytes).sum::<u64>() / copies;
-    let capacity = volumes.iter().map(|volume| volume.capacity_bytes).sum::<u64>() / copies;
+    let (capacity, available) =
+        call.service.standard_pool().map_or((0, 0), |pool| (pool.usable_bytes, pool.free_bytes));
     let usage = call.store().buckets().usage(bucket.record.id).await?;
     let bucket_bytes = u64::try_from(usage.bytes).unwrap_or(0);
     let (capacity, available, used) = match usage.quota.bytes {

@@ -15,6 +15,7 @@ use std::net::SocketAddr;
 
 use serde::Serialize;
 
+use crate::api::admin::protection::PoolReport;
 use crate::auth::Secret;
 use crate::config;
 use crate::config::Config;
@@ -95,7 +96,7 @@ pub fn examine(
     let warnings = loaded.warnings.iter().chain(&report.warnings);
     let mut found: Vec<Diagnosis> = warnings.map(|warning| of_warning(warning)).collect();
     if !config.storage.engines.are_distributed() {
-        found.extend(volumes::examine(config, server.is_some()));
+        found.extend(volumes::examine(config, &loaded.data_layout(), server.is_some()));
     }
     found.extend(machine::examine_clock(crate::sys::clock::is_synchronized()));
     let open_files_max = server.and_then(|server| server.open_files_max);
@@ -108,6 +109,13 @@ pub fn examine(
     }
     found.sort_by_key(|diagnosis| std::cmp::Reverse(diagnosis.urgency));
     found
+}
+
+/// Returns the pool that a server with these settings would have, if it keeps copies on volumes.
+pub(crate) fn pool_of_copies(loaded: &Loaded) -> Option<PoolReport> {
+    let storage = &loaded.config.storage;
+    let has_copies = !storage.engines.are_distributed() && loaded.data_layout().parity == 0;
+    has_copies.then(|| PoolReport::of_copies(&volumes::sizes(&storage.volumes), storage.copies()))
 }
 
 /// Warnings of the settings have the problem before the first semicolon, and the solution after it.

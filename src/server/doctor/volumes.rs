@@ -6,11 +6,15 @@ use std::sync::Arc;
 
 use super::Diagnosis;
 use crate::config::Config;
+use crate::config::DataLayout;
+use crate::config::MINIO_PARITY;
+use crate::server::layout::MORE_VOLUMES;
 use crate::server::observe::absolute_path;
 use crate::server::observe::observe_all;
 use crate::server::plan;
 use crate::server::plan::Plan;
 use crate::server::remembered;
+use crate::store::capacity;
 use crate::sys::disk::Disk;
 use crate::sys::disk::FileSystem;
 use crate::sys::disk::RealDisk;
@@ -18,17 +22,18 @@ use crate::sys::disk::Space;
 use crate::sys::disk::check_writable;
 use crate::sys::disk::danger_inside;
 use crate::sys::disk::minio_data_around;
+use crate::sys::machine::file_system_of;
 use crate::volume::has_free_space;
 
 /// A disk with less than this part of its space or inodes free is nearly full: one tenth.
 const ROOM_DIVISOR: u64 = 10;
 
 /// `is_running`: the server uses the volumes, and reports their state itself.
-pub(super) fn examine(config: &Config, is_running: bool) -> Vec<Diagnosis> {
+pub(super) fn examine(config: &Config, layout: &DataLayout, is_running: bool) -> Vec<Diagnosis> {
     let paths: Vec<PathBuf> = config.storage.volumes.iter().map(|path| absolute_path(path)).collect();
     let mut found = Vec::new();
     if !is_running {
-        found.extend(examine_start(config, &paths));
+        found.extend(examine_start(config, layout, &paths));
     }
     found.extend(paths.iter().filter_map(|path| examine_place(path)));
     let systems: Vec<(&PathBuf, FileSystem)> =
@@ -45,7 +50,7 @@ pub(super) fn examine(config: &Config, is_running: bool) -> Vec<Diagnosis> {
 }
 
 /// Returns the reasons why a start would fail, or would miss volumes. It looks at the directories as the start does.
-fn examine_start(config: &Config, paths: &[PathBuf]) -> Vec<Diagnosis> {
+fn examine_start(config: &Config, layout: &DataLayout, paths: &[PathBuf]) -> Vec<Diagnosis> {
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
     let remembered = match config.storage.new_deployment {
         true => Vec::new(),
@@ -53,6 +58,10 @@ fn examine_start(config: &Config, paths: &[PathBuf]) -> Vec<Diagnosis> {
     };
     let mount = "mount the disk, or correct storage.volumes (docs/volumes.md)";
     let planned = observe_all(&disk, paths).and_then(|observed| Ok(plan::plan(&observed, &remembered)?));
+    let volumes = match &planned {
+        Ok(Plan::Open(open)) => open.roster.belonging().count(),
+        _ => paths.len(),
+    };
     let mut found = match planned {
         Err(error) => vec![Diagnosis::error("volumes", error.to_string(), mount)],
         Ok(Plan::Open(open)) => {
@@ -65,6 +74,7 @@ fn examine_start(config: &Config, paths: &[PathBuf]) -> Vec<Diagnosis> {
         }
         Ok(Plan::NewDeployment(_) | Plan::Adopt(_)) => Vec::new(),
     };
+    found.extend(examine_parity(layout, volumes));
     for path in paths {
         if let Err(error) = check_writable(path) {
             found.push(Diagnosis::error(
@@ -75,6 +85,34 @@ fn examine_start(config: &Config, paths: &[PathBuf]) -> Vec<Diagnosis> {
         }
     }
     found
+}
+
+fn examine_parity(layout: &DataLayout, volumes: usize) -> Option<Diagnosis> {
+    let shortage = layout.shortage(volumes)?;
+    Some(match layout.is_parity_optional {
+        true => Diagnosis::warning(
+            "volumes",
+            format!("{MINIO_PARITY} has no effect: {shortage}"),
+            "remove the variable, or add volumes",
+        ),
+        false => Diagnosis::error("volumes", shortage, MORE_VOLUMES),
+    })
+}
+
+/// Returns the bytes for part files on each volume. Volumes on one file system divide its size.
+pub(super) fn sizes(paths: &[PathBuf]) -> Vec<u64> {
+    // A directory that does not exist yet will be on the file system of its parent.
+    let disk = |path: &PathBuf| {
+        absolute_path(path)
+            .ancestors()
+            .find_map(|path| Some((file_system_of(path).ok()?, RealDisk.space(path).ok()?)))
+    };
+    let disks: Vec<(u64, Space)> = paths.iter().filter_map(disk).collect();
+    let share = |(device, space): &(u64, Space)| {
+        let volumes = disks.iter().filter(|(other, _)| other == device).count();
+        capacity::without_reserve(space.total_bytes) / volumes as u64
+    };
+    disks.iter().map(share).collect()
 }
 
 fn examine_place(path: &Path) -> Option<Diagnosis> {

@@ -1,6 +1,7 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 use super::*;
+use crate::server::doctor::Urgency;
 use crate::sys::machine::Machine;
 
 const SYSTEM: FileSystem = FileSystem {
@@ -68,4 +69,25 @@ fn volumes_on_one_disk_are_found_once() {
     let disks = ["sda", "sdb", "sda", "sda"].map(system);
     let found = shared_disks(&paths.iter().zip(disks).collect::<Vec<_>>());
     assert!(found.len() == 1 && found[0].problem.starts_with("/a, /c, /d are"), "{found:?}");
+}
+
+#[test]
+fn too_few_volumes_for_the_parity_are_found() {
+    let urgency = |is_parity_optional, volumes| {
+        let layout = DataLayout { parity: 2, is_parity_optional, ..DataLayout::default() };
+        examine_parity(&layout, volumes).map(|diagnosis| diagnosis.urgency)
+    };
+    assert_eq!(
+        [urgency(false, 2), urgency(true, 2), urgency(false, 3)],
+        [Some(Urgency::Error), Some(Urgency::Warning), None]
+    );
+}
+
+#[test]
+fn volumes_on_one_file_system_divide_its_size() {
+    let directory = tempfile::tempdir().unwrap();
+    let paths = ["1", "2"].map(|name| directory.path().join(name));
+    let whole = sizes(&paths[..1])[0];
+    assert!(whole > 0);
+    assert_eq!(sizes(&paths), [whole / 2; 2]);
 }

@@ -9,17 +9,17 @@ use crate::harness::raw::Reply;
 
 const DOCUMENT: &str = include_str!("../../../docs/openapi.json");
 
-struct Api {
+pub(super) struct Api {
     client: Client,
     description: Description,
 }
 
 impl Api {
-    fn new(process: &Process) -> Self {
+    pub(super) fn new(process: &Process) -> Self {
         Self { client: process.admin(), description: Description::parse(DOCUMENT) }
     }
 
-    fn request(&self, method: &str, target: &str, body: &str) -> (u16, Value) {
+    pub(super) fn request(&self, method: &str, target: &str, body: &str) -> (u16, Value) {
         let mut request = self.client.request(method, target);
         if !body.is_empty() {
             request = request.header("content-type", "application/json").body(body);
@@ -33,7 +33,7 @@ impl Api {
         (reply.status, serde_json::from_str(&text).unwrap_or(Value::Null))
     }
 
-    fn get(&self, target: &str) -> Value {
+    pub(super) fn get(&self, target: &str) -> Value {
         let (status, value) = self.request("GET", target, "");
         assert_eq!(status, 200, "{target}: {value}");
         value

@@ -4,6 +4,7 @@ mod api;
 mod command;
 mod doctor;
 mod event_targets;
+mod parity;
 #[path = "../../../src/api/admin/tests/schema.rs"]
 mod schema;
 mod settings;

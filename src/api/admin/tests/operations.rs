@@ -133,7 +133,7 @@ fn the_status_contains_everything() {
     assert_eq!(status["healthy"], false);
     assert_eq!(
         status["reasons"],
-        serde_json::json!(["2 blobs wait for repair: a copy is missing or corrupt"])
+        serde_json::json!(["2 blobs wait for repair: a copy or shard is missing or corrupt"])
     );
     assert_eq!(listener.get("/admin/v1/redundancy").json()["queued"], 2);
     assert_eq!(listener.send(&TestRequest::new("HEAD", "/admin/v1/status")).status, 200);

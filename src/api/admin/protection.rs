@@ -1,0 +1,207 @@
+//! The documents about the protection of the data and the usable space, as `docs/openapi.json` describes them.
+
+use serde::Deserialize;
+use serde::Serialize;
+
+use super::health::count;
+use crate::config::PARITY_MAX;
+use crate::store;
+use crate::store::DamagedPart;
+use crate::store::PoolStatus;
+use crate::store::Store;
+use crate::store::VolumeClass;
+use crate::store::VolumeLabel;
+use crate::store::VolumeRole;
+use crate::store::VolumeState;
+use crate::store::capacity;
+
+/// A parity is worth its advice if it adds more than this part to the usable space: one twentieth.
+const GAIN_DIVISOR: u64 = 20;
+
+/// Protection and space of a deployment on volumes.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ProtectionReport {
+    /// The smaller one of the two tolerances; null before the first census.
+    pub(crate) tolerance: Option<u64>,
+    /// Further volumes that may fail without loss of data; null before the first census.
+    pub(crate) data_tolerance: Option<u64>,
+    /// Further volumes that may fail while commits go on.
+    pub(crate) metadata_tolerance: u64,
+    /// Class of the volumes that a commit waits for; null if too few volumes have a class.
+    pub(crate) commits_wait_for: Option<String>,
+    pub(crate) pools: Vec<PoolReport>,
+    pub(crate) blobs_by_scheme: Vec<SchemeCount>,
+    /// Complete blobs with a lower parity than the settings ask for.
+    pub(crate) weaker_blobs: u64,
+    /// Blobs that wait for the job `recode`; 10,000 also if there are more.
+    pub(crate) recode_queued: u64,
+    /// The first objects that cannot be read now.
+    pub(crate) lost_objects: Vec<DamagedPart>,
+    /// Facts that an operator should know, and that endanger no data.
+    pub(crate) notices: Vec<String>,
+}
+
+/// Number of blobs that are stored in one way.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct SchemeCount {
+    /// `copies`, or the numbers of data and parity shards, such as `4+2`.
+    pub(crate) scheme: String,
+    pub(crate) blobs: u64,
+}
+
+/// Volumes over which the copies or shards of a blob are spread.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct PoolReport {
+    /// Null while all volumes form one pool.
+    pub(crate) class: Option<String>,
+    pub(crate) volumes: u64,
+    /// Data shards of a large blob; 1 for copies.
+    pub(crate) data_shards: u8,
+    /// Parity shards, or one less than the number of copies.
+    pub(crate) parity: u8,
+    /// Content that fits on the empty volumes.
+    pub(crate) usable_bytes: u64,
+    /// Content that still fits.
+    pub(crate) free_bytes: u64,
+    /// The result of shards in place of the copies; null if they gain nothing.
+    pub(crate) with_parity: Option<ParityGain>,
+}
+
+/// Shards that survive as many failures as the present copies.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ParityGain {
+    pub(crate) data_shards: u8,
+    pub(crate) usable_bytes: u64,
+}
+
+impl From<PoolStatus> for PoolReport {
+    fn from(pool: PoolStatus) -> Self {
+        let PoolStatus { class, volumes, data_shards, parity, usable_bytes, free_bytes, sizes } = pool;
+        Self {
+            class: class.map(|class| class.name().to_owned()),
+            volumes: volumes as u64,
+            data_shards,
+            parity,
+            usable_bytes,
+            free_bytes,
+            with_parity: gain(&sizes, parity).filter(|_| data_shards == 1),
+        }
+    }
+}
+
+impl PoolReport {
+    /// Describes empty volumes with copies. `sizes` are their bytes for part files.
+    pub(crate) fn of_copies(sizes: &[u64], copies: usize) -> Self {
+        let parity = u8::try_from(copies.min(sizes.len()).saturating_sub(1)).unwrap_or(u8::MAX);
+        let usable_bytes = capacity::usable_bytes(sizes, 1, parity);
+        Self {
+            class: None,
+            volumes: sizes.len() as u64,
+            data_shards: 1,
+            parity,
+            usable_bytes,
+            free_bytes: usable_bytes,
+            with_parity: gain(sizes, parity),
+        }
+    }
+
+    /// Returns the form of large blobs, such as `3 copies` or `4+2 shards`.
+    pub(crate) fn scheme(&self) -> String {
+        match self.data_shards {
+            0 | 1 => count(u64::from(self.parity) + 1, "copy", "copies"),
+            data_shards => format!("{data_shards}+{} shards", self.parity),
+        }
+    }
+
+    /// Describes the scheme and the space in one line. `size` formats a number of bytes.
+    pub(crate) fn summary(&self, size: fn(u64) -> String) -> String {
+        let class = self.class.as_ref().map(|class| format!("{class}: ")).unwrap_or_default();
+        let (usable, free) = (size(self.usable_bytes), size(self.free_bytes));
+        let volumes = count(self.volumes, "volume", "volumes");
+        format!("{class}{usable} usable, {free} free, with {} on {volumes}", self.scheme())
+    }
+
+    /// Says what a parity would gain, if it gains something.
+    pub(crate) fn advice(&self, size: fn(u64) -> String) -> Option<String> {
+        let (ParityGain { data_shards, usable_bytes }, parity) = (self.with_parity?, self.parity);
+        let class = self.class.as_ref().map(|class| format!("{class} ")).unwrap_or_default();
+        Some(format!(
+            "with --parity {parity} ({data_shards}+{parity} shards), the {class}volumes would hold {} instead of {}, and as many \
+             could fail (docs/erasure-coding.md)",
+            size(usable_bytes),
+            size(self.usable_bytes)
+        ))
+    }
+}
+
+/// Compares `parity + 1` copies with the best shards of this parity.
+fn gain(sizes: &[u64], parity: u8) -> Option<ParityGain> {
+    if !(1..=PARITY_MAX).contains(&parity) {
+        return None;
+    }
+    let data_shards = capacity::best_data_shards(sizes, parity);
+    let (copies, shards) =
+        (capacity::usable_bytes(sizes, 1, parity), capacity::usable_bytes(sizes, data_shards, parity));
+    (shards.saturating_sub(copies) > copies / GAIN_DIVISOR)
+        .then_some(ParityGain { data_shards, usable_bytes: shards })
+}
+
+impl ProtectionReport {
+    /// Collects the report of a store on volumes.
+    pub(super) async fn of(store: &Store, redundancy: &store::Redundancy) -> Result<Self, store::Error> {
+        let protection = store.maintenance().protection(redundancy).await?;
+        let (volumes, pools) = (store.volumes().list(), store.volumes().pools());
+        let label = |volume: &store::VolumeStatus| store.volumes().label(volume.id);
+        let voters =
+            volumes.iter().filter(|volume| volume.metadata.as_ref().is_some_and(|replica| replica.voter));
+        let voters: Vec<_> = voters.map(|volume| (label(volume).class, volume.health.is_usable())).collect();
+        let active = volumes.iter().filter(|volume| volume.state == VolumeState::Active);
+        let labels: Vec<VolumeLabel> = active.map(label).collect();
+        let notice = idle_classes(&labels, redundancy.replicas).filter(|_| pools.len() == 1);
+        let data_tolerance = protection.data_tolerance.map(|volumes| volumes as u64);
+        let metadata_tolerance = protection.metadata_tolerance as u64;
+        let schemes = protection.blobs_by_scheme.into_iter();
+        Ok(Self {
+            tolerance: data_tolerance.map(|data| data.min(metadata_tolerance)),
+            data_tolerance,
+            metadata_tolerance,
+            commits_wait_for: commit_class(&voters).map(|class| class.name().to_owned()),
+            pools: pools.into_iter().map(PoolReport::from).collect(),
+            blobs_by_scheme: schemes.map(|(scheme, blobs)| SchemeCount { scheme, blobs }).collect(),
+            weaker_blobs: protection.weaker_blobs,
+            recode_queued: protection.recode_queued,
+            lost_objects: protection.lost_objects,
+            notices: notice.into_iter().collect(),
+        })
+    }
+}
+
+/// Returns the class that decides how long a commit takes: it waits for the fastest majority of the voters. Each voter has its
+/// class, and `true` if it answers.
+fn commit_class(voters: &[(Option<VolumeClass>, bool)]) -> Option<VolumeClass> {
+    let majority = voters.len() / 2 + 1;
+    let answering = |class| voters.iter().filter(|voter| **voter == (class, true)).count();
+    let (ssd, hdd, unknown) =
+        (answering(Some(VolumeClass::Ssd)), answering(Some(VolumeClass::Hdd)), answering(None));
+    if ssd >= majority {
+        return Some(VolumeClass::Ssd);
+    }
+    (ssd + unknown < majority && hdd > 0).then_some(VolumeClass::Hdd)
+}
+
+/// Returns a notice if there are data volumes of both kinds, and one kind has too few for a pool of its own.
+fn idle_classes(labels: &[VolumeLabel], needed: usize) -> Option<String> {
+    let data = || labels.iter().filter(|label| label.role != VolumeRole::Metadata);
+    let hdd = data().filter(|label| label.class == Some(VolumeClass::Hdd)).count();
+    let others = data().count() - hdd;
+    (1..needed).contains(&hdd.min(others)).then(|| {
+        format!(
+            "the classes have no effect yet, and all volumes form one pool: they need {needed} data volumes of the class hdd and \
+             {needed} others, and there are {hdd} and {others}"
+        )
+    })
+}
+
+#[cfg(test)]
+#[path = "protection_tests.rs"]
+mod tests;

@@ -1,0 +1,124 @@
+//! Parity, roles and classes, as an operator sees them.
+
+use serde_json::json;
+
+use super::api::Api;
+use super::command::wait_for;
+use crate::harness::process::Process;
+use crate::harness::process::argument;
+
+/// Returns the line of `holdall status` with this title, without the title.
+fn fact(process: &Process, title: &str) -> String {
+    let out = process.run(&["status"]).out;
+    out.lines().find_map(|line| line.strip_prefix(title)).unwrap_or_default().trim().to_owned()
+}
+
+fn has_metric(process: &Process, line: &str) -> bool {
+    process.admin().get("/metrics").text().lines().any(|other| other.starts_with(line))
+}
+
+#[test]
+fn six_volumes_with_a_parity_of_two_show_their_shards_and_their_tolerance() {
+    let mut process = Process::start(6, &["--parity", "2"]);
+    assert_eq!(process.s3().put("/bucket", "").status, 200);
+    assert_eq!(process.s3().put("/bucket/key", vec![7; 2 << 20]).status, 200);
+    // Nobody has asked for the status yet.
+    wait_for("the gauges", || has_metric(&process, r#"holdall_volume_failures_tolerated{of="data"} 2"#));
+    assert!(has_metric(&process, r#"holdall_usable_bytes{pool="all"} "#));
+    assert!(process.log().contains("with 4+2 shards on 6 volumes"), "{}", process.log());
+
+    process.run_ok(&["job", "start", "rebalance"]);
+    wait_for("the census", || fact(&process, "stored as") == "4+2: 1 blob");
+    assert_eq!(fact(&process, "may fail"), "2 volumes (data: 2, metadata: 2)");
+    let status = Api::new(&process).get("/admin/v1/status");
+    let (pool, disk) =
+        (&status["protection"]["pools"][0], status["volumes"][0]["capacity_bytes"].as_u64().unwrap());
+    let usable = pool["usable_bytes"].as_u64().unwrap();
+    assert!((disk / 2..=disk * 2 / 3).contains(&usable), "all volumes share one disk: {status}");
+
+    process.kill();
+    let volumes = format!("{}/{{0...5}}", argument(process.volume(0).parent().unwrap()));
+    process.run_ok(&["check", "--parity", "2", &volumes]);
+    process.resume(6, &["--parity", "3"]).unwrap();
+    let remedy = "1 blob has a lower parity than the settings ask for: run `holdall job start recode`";
+    wait_for("the reason", || process.run(&["status"]).out.contains(remedy));
+    assert_eq!(Api::new(&process).get("/admin/v1/status")["reasons"], json!([remedy]));
+    process.run_ok(&["job", "start", "recode"]);
+    wait_for("the conversion", || {
+        process.run(&["status"]).code == 0 && fact(&process, "stored as") == "3+3: 1 blob"
+    });
+}
+
+#[test]
+fn too_few_volumes_refuse_our_parity_but_not_that_of_minio() {
+    let mut process = Process::start_with(2, &[], &[("MINIO_STORAGE_CLASS_STANDARD", "EC:2")]);
+    let shortage = "a parity of 2 needs 3 volumes for data, but the deployment has 2";
+    assert!(process.log().contains(&format!("has no effect: {shortage}")), "{}", process.log());
+    assert_eq!(Api::new(&process).get("/admin/v1/redundancy")["replicas"], 2);
+    process.kill();
+    assert!(process.resume(2, &["--parity", "2"]).unwrap_err().contains(shortage));
+
+    let new = [process.volume(8), process.volume(9)];
+    let listeners = ["--address", "127.0.0.1:0", "--admin-address", "127.0.0.1:0"];
+    let refused = process
+        .run(&[&["serve", "--parity", "2", argument(&new[0]), argument(&new[1])], &listeners[..]].concat());
+    assert!(refused.code == 1 && refused.err.contains(shortage) && !new[0].exists(), "{refused:?}");
+}
+
+#[test]
+fn roles_and_classes_are_set_listed_and_checked() {
+    let mut process = Process::start_with(3, &[], &[("MINIO_STORAGE_CLASS_STANDARD", "EC:3")]);
+    let paths = [0, 1, 2, 3].map(|number| process.volume(number));
+    let [first, second, third, fourth] = paths.each_ref().map(|path| argument(path));
+    process.run_ok(&["volume", "add", fourth, "--role", "metadata", "--class", "ssd", "--no-wait"]);
+    process.run_ok(&["volume", "set", first, second, "--class", "hdd"]);
+    let table = process.run_ok(&["volume", "set", first, "--role", "data"]);
+    let labels = table.lines().skip(1).map(|line| line.split_whitespace().rev().take(2).collect::<Vec<_>>());
+    assert_eq!(
+        labels.collect::<Vec<_>>(),
+        [["hdd", "data"], ["hdd", "both"], ["-", "both"], ["ssd", "metadata"]]
+    );
+    assert!(fact(&process, "note").ends_with("there are 2 and 1"));
+    wait_for("the move of a replica", || {
+        process.run(&["status"]).code == 0 && fact(&process, "metadata").starts_with("3 replicas")
+    });
+
+    let refused = process.run(&["volume", "set", first, second, third, "--role", "metadata"]);
+    assert_eq!(refused.code, 1, "{refused:?}");
+    let api = Api::new(&process);
+    let id = api.get("/admin/v1/volumes")["volumes"][0]["id"].clone();
+    for (status, body) in [
+        (400, json!({"volumes": [id]})),
+        (400, json!({"volumes": [], "class": "ssd"})),
+        (400, json!({"volumes": [id], "role": "fast"})),
+        (400, json!({"volumes": [id], "class": "tape"})),
+        (404, json!({"volumes": [id, "0".repeat(32)], "role": "both"})),
+        (200, json!({"volumes": [id], "class": "none"})),
+    ] {
+        assert_eq!(api.request("POST", "/admin/v1/volume-labels", &body.to_string()).0, status, "{body}");
+    }
+    let volume = api.get(&format!("/admin/v1/volumes/{}", id.as_str().unwrap()));
+    assert_eq!((&volume["role"], &volume["class"]), (&json!("data"), &json!(null)));
+
+    // There are four volumes, but only three for data.
+    process.kill();
+    let shortage = "a parity of 3 needs 4 volumes for data, but the deployment has 3";
+    assert!(process.resume(4, &["--parity", "3"]).unwrap_err().contains(shortage));
+    process.resume(4, &[]).unwrap();
+    assert!(process.log().contains(&format!("has no effect: {shortage}")), "{}", process.log());
+    assert_eq!(process.s3().put("/bucket", "").status, 200);
+}
+
+#[test]
+fn the_doctor_says_what_a_parity_would_gain() {
+    let mut process = Process::start(4, &[]);
+    let (address, volumes) = (process.address().to_string(), process.volume(0).with_file_name("{0...3}"));
+    let advice = |process: &Process, options: &[&str]| {
+        let out =
+            process.run(&[&["doctor", "--address", &address, argument(&volumes)], options].concat()).out;
+        out.contains("advice   with --parity 2 (2+2 shards)")
+    };
+    assert!(advice(&process, &[]));
+    process.kill();
+    assert!(advice(&process, &[]) && !advice(&process, &["--parity", "2"]));
+}
