@@ -1,15 +1,21 @@
-"""Census of all copies: reads every copy on every volume, and checks that each live object has R good copies.
+"""Census of all part files: reads every copy and shard on every volume, and checks that each live object has all of them.
 
 It reads the volumes and not the server. A GET only proves that one good copy exists; a census proves it for
-all copies.
+all copies. For shards, it also computes the parity again.
 """
 
 import collections
 import dataclasses
 import hashlib
+import os
 
 from parts import part_paths
+from parts import read_label
 from parts import read_part
+from parts import read_payload
+from stripes import data_shards_for
+from stripes import encode
+from stripes import parse_name
 
 
 @dataclasses.dataclass
@@ -18,23 +24,62 @@ class Census:
 
     files: dict  # volume -> number of part files
     octets: dict  # volume -> their bytes
-    copies: collections.Counter  # good copies -> live blobs that have so many
-    damaged: list  # copies of live blobs that are not whole
-    differing: list  # blobs whose copies are whole and unlike each other
+    copies: collections.Counter  # good copies -> live blobs that have so many, and no shards
+    stripes: collections.Counter  # (data shards, parity shards, good shards) -> live blobs
+    damaged: list  # files of live blobs that are not whole
+    differing: list  # blobs whose files are whole, but are unlike copies, or shards that do not fit together
+    untidy: list  # live blobs in two forms, with a shard that exists twice, or with two shards on one volume
     orphans: int  # blobs that no live object needs: deleted ones and what a crash left
     absent: list  # live objects whose bytes are nowhere
 
     def full(self, replicas):
-        """Returns whether each live blob has exactly the expected number of copies, all good and identical."""
-        return not (self.damaged or self.differing or self.absent) and set(self.copies) <= {replicas}
+        """Returns whether each live blob has exactly the expected copies, or all shards with the same protection."""
+        return (not (self.damaged or self.differing or self.untidy or self.absent) and set(self.copies) <= {replicas}
+                and all(parity == replicas - 1 and good == data + parity for data, parity, good in self.stripes))
 
     def short(self):
         """Returns a summary in one line."""
-        by_copies = ", ".join(f"{number} × {copies} copies" for copies, number in sorted(self.copies.items()))
+        forms = [f"{number} × {copies} copies" for copies, number in sorted(self.copies.items())]
+        forms += [f"{number} × {'' if good == data + parity else f'{good} of '}{data}+{parity}"
+                  for (data, parity, good), number in sorted(self.stripes.items())]
         bad = [f"{len(what)} {name}" for name, what in
-               [("damaged", self.damaged), ("differing", self.differing), ("absent", self.absent)] if what]
+               [("damaged", self.damaged), ("differing", self.differing), ("untidy", self.untidy), ("absent", self.absent)] if what]
         files = "/".join(str(number) for number in self.files.values())
-        return f"{by_copies or 'no blobs'}; files {files}{'; ' + ', '.join(bad) if bad else ''}"
+        return f"{', '.join(forms) or 'no blobs'}; files {files}{'; ' + ', '.join(bad) if bad else ''}"
+
+
+@dataclasses.dataclass(frozen=True)
+class File:
+    """A part file as its name describes it."""
+
+    volume: str
+    path: str
+    coding: object  # None for a copy
+    index: int
+
+
+def listing(volumes):
+    """Returns the files of each blob."""
+    by_blob = collections.defaultdict(list)
+    for volume in volumes:
+        for path in part_paths(volume):
+            blob, coding, index = parse_name(os.path.basename(path))
+            by_blob[blob].append(File(volume, path, coding, index))
+    return dict(by_blob)
+
+
+def protection(files):
+    """Returns the number of copies that protect a blob as well as these files do; 0 if they are too few to read it."""
+    by_coding = collections.defaultdict(set)
+    for file in files:
+        by_coding[file.coding].add(file.index if file.coding else file.volume)
+    return max([0, *(len(found) - (coding.data - 1 if coding else 0) for coding, found in by_coding.items())])
+
+
+def is_tidy(files):
+    """Returns whether the files of a blob have one form, are on different volumes, and have no shard twice."""
+    return (len({file.coding for file in files}) == 1 and len({file.volume for file in files}) == len(files)
+            and (not files[0].coding or len({file.index for file in files}) == len(files)))
 
 
 def take(volumes, objects, inline_limit=64 * 1024):
@@ -42,65 +87,99 @@ def take(volumes, objects, inline_limit=64 * 1024):
 
     All contents must be different, as in the drills: objects are matched with their blobs by MD5.
     """
-    by_blob = collections.defaultdict(list)
-    files, octets = {}, {}
-    for volume in volumes:
-        parts = [read_part(path) for path in part_paths(volume)]
-        files[volume], octets[volume] = len(parts), sum(part.size for part in parts)
-        for part in parts:
-            by_blob[part.blob].append(part)
-    needed, absent = _needed(by_blob, objects, inline_limit)
-    # A crash can leave torn files of blobs that no object refers to. A live blob without a good copy is
-    # reported as absent.
-    damaged = [part for blob in needed for part in by_blob[blob] if part.fault]
-    differing = [blob for blob, parts in by_blob.items()
-                 if len({part.digest for part in parts if not part.fault}) > 1]
-    copies = collections.Counter(sum(not part.fault for part in by_blob[blob]) for blob in needed)
-    return Census(files, octets, copies, damaged, differing, len(by_blob) - len(needed), absent)
+    by_blob = listing(volumes)
+    parts = {file: read_part(file.path) for files in by_blob.values() for file in files}
+    good = {blob: [file for file in files if not parts[file].fault] for blob, files in by_blob.items()}
+    blobs_of = _match({blob: parts[files[0]] for blob, files in good.items() if files}, good, objects)
+    needed = {blob for blobs in blobs_of.values() for blob in blobs}
+    copies, stripes = collections.Counter(), collections.Counter()
+    for blob in needed:
+        if coding := next((file.coding for file in good[blob] if file.coding), None):
+            stripes[coding.data, coding.parity, len({file.index for file in good[blob] if file.coding == coding})] += 1
+        else:
+            copies[len(good[blob])] += 1
+    return Census(
+        files={volume: sum(file.volume == volume for file in parts) for volume in volumes},
+        octets={volume: sum(part.size for file, part in parts.items() if file.volume == volume) for volume in volumes},
+        copies=copies, stripes=stripes,
+        # A crash can leave torn files of blobs that no object refers to. A live blob without a good file is
+        # reported as absent.
+        damaged=[parts[file] for blob in needed for file in by_blob[blob] if parts[file].fault],
+        differing=[blob for blob, files in good.items() if len({parts[file].digest for file in files if not file.coding}) > 1
+                   or (blob in needed and not _shards_fit(files, parts))],
+        untidy=[blob for blob in needed if not is_tidy(by_blob[blob])],
+        orphans=len(by_blob) - len(needed),
+        absent=[key for key, size, etag in objects if (key, etag) not in blobs_of and size > inline_limit])
 
 
-def _needed(by_blob, objects, inline_limit):
-    """Returns the blobs of the live objects, and the objects without a blob."""
-    pieces, uploads = {}, collections.defaultdict(dict)
-    for blob, parts in by_blob.items():
-        good = next((part for part in parts if not part.fault), None)
-        if good and good.upload:
-            # A part can have been sent twice; the last one found is used.
-            uploads[good.upload].setdefault(good.number, []).append((good.md5, blob))
-        elif good:
-            pieces.setdefault(good.md5, []).append(blob)
-    wholes = {}
+def _shards_fit(files, parts):
+    """Returns whether the shards of a blob describe the same blob, hold its payload, and have the right parity."""
+    for coding in {file.coding for file in files} - {None}:
+        shards = {file.index: parts[file] for file in files if file.coding == coding}
+        if len({(part.md5, part.length, part.table, part.bucket, part.key) for part in shards.values()}) > 1:
+            return False
+        if not set(range(coding.data)) <= set(shards):
+            continue  # the count of shards shows this
+        found = {index: read_payload(part.path) for index, part in shards.items()}
+        payload = coding.join([found[index] for index in range(coding.data)])
+        data = coding.split(payload)
+        expected = data + encode(data, coding.parity)
+        if not shards[0].describes(payload) or any(shard != expected[index] for index, shard in found.items()):
+            return False
+    return True
+
+
+def _match(labels, by_blob, objects):
+    """Returns the blobs of each (key, ETag) that has some. `labels` has a Part of each blob."""
+    pieces, uploads = collections.defaultdict(list), collections.defaultdict(dict)
+    # A part can have been sent twice. The attempt that failed has fewer files, so the last one counts.
+    for blob in sorted(labels, key=lambda blob: protection(by_blob[blob])):
+        label = labels[blob]
+        if label.upload:
+            uploads[label.upload][label.number] = (label.md5, blob)
+        else:
+            pieces[label.md5].append(blob)
     for numbers in uploads.values():
-        chosen = [numbers[number][-1] for number in sorted(numbers)]
+        chosen = [numbers[number] for number in sorted(numbers)]
         digest = hashlib.md5(b"".join(bytes.fromhex(md5) for md5, _ in chosen)).hexdigest()
-        wholes[f"{digest}-{len(chosen)}"] = [blob for _, blob in chosen]
-    needed, absent = set(), []
-    for key, size, etag in objects:
-        etag = etag.strip('"')
-        blobs = wholes.get(etag) if "-" in etag else pieces.get(etag)
-        if blobs:
-            needed.update(blobs)
-        elif size > inline_limit:
-            absent.append(key)
-    return needed, absent
+        pieces[f"{digest}-{len(chosen)}"] = [blob for _, blob in chosen]
+    return {(key, etag): blobs for key, _, etag in objects if (blobs := pieces.get(etag.strip('"')))}
+
+
+@dataclasses.dataclass(frozen=True)
+class Blob:
+    """A live blob as the names and the ends of its files describe it."""
+
+    keys: tuple
+    length: int
+    files: list
+
+    def is_whole(self, replicas):
+        """Returns whether it has exactly the expected copies, or all shards with the same protection."""
+        coding = self.files[0].coding
+        return is_tidy(self.files) and protection(self.files) == replicas and (not coding or coding.parity == replicas - 1)
+
+    def has_width(self, volumes, parity):
+        """Returns whether all its files have the form of a new blob on this number of equal volumes."""
+        wanted = data_shards_for(self.length, volumes, parity)
+        return all((file.coding.data, file.coding.parity) == (wanted, parity) if file.coding else wanted == 1 for file in self.files)
+
+
+def survey(volumes, objects):
+    """Returns the live blobs. It reads no payload, so it is fast enough to follow a repair."""
+    by_blob = listing(volumes)
+    labels = {blob: label for blob, files in by_blob.items()
+              if (label := next((part for file in files if not (part := read_label(file.path)).fault), None))}
+    keys = collections.defaultdict(list)
+    for (key, _), blobs in _match(labels, by_blob, objects).items():
+        for blob in blobs:
+            keys[blob].append(key)
+    return [Blob(tuple(owners), labels[blob].length, by_blob[blob]) for blob, owners in keys.items()]
 
 
 def shortage(volumes, objects, replicas):
-    """Returns the number of live blobs with too few or too many files. It only reads the files in question."""
-    places = collections.defaultdict(list)
-    for volume in volumes:
-        for path in part_paths(volume):
-            places[path.rsplit("/", 1)[-1]].append(path)
-    wanted = {etag.strip('"') for _, _, etag in objects}
-    whole = {etag for etag in wanted if "-" not in etag}
-    short = 0
-    for paths in places.values():
-        # A live blob has at least a quorum of files. Fewer are the remains of an unacknowledged write, or of a deletion that the
-        # fault has undone on one disk. The sweep deletes them after a day. If a live blob has lost so many, the server knows it.
-        if len(paths) == replicas or len(paths) <= replicas // 2:
-            continue
-        # If all files are torn, they are the remains of an unacknowledged write. For a live object, the
-        # census reports the missing bytes.
-        part = next((part for part in map(read_part, paths) if not part.fault), None)
-        short += part is not None and (bool(part.upload) or part.md5 in whole)
-    return short
+    """Returns the number of live blobs with too few or too many files."""
+    # A live blob has at least a quorum of copies. Fewer are the remains of an unacknowledged write, or of a deletion that the
+    # fault has undone on one disk. The sweep deletes them after a day. If a live blob has lost so many, the server knows it.
+    return sum(not blob.is_whole(replicas) and (len(blob.files) > replicas // 2 or bool(blob.files[0].coding))
+               for blob in survey(volumes, objects))

@@ -1,16 +1,24 @@
-"""Tests of the census: it must find each type of loss. The part files are the fixture of format 1."""
+"""Tests of the census: it must find each type of loss. The copies are the fixture of format 1, and the tests make the shards."""
 
+import hashlib
 import os
 import pathlib
+import random
 import shutil
+import struct
 import tempfile
 import unittest
+import zlib
 
 import census
+import stripes
+from parts import FOOTER
+from parts import block_table
 from parts import part_paths
 from parts import read_part
 
 FIXTURE = pathlib.Path(__file__).resolve().parents[2] / "tests/fixtures/format-v1/disk0"
+BLOB = "ab" * 16
 
 
 class Parts(unittest.TestCase):
@@ -100,6 +108,88 @@ class Counting(unittest.TestCase):
         self.victim(0)
         self.assertTrue(self.take().full(3))
         self.assertGreaterEqual(self.take().orphans, 1)
+
+
+class Shards(unittest.TestCase):
+    """A blob of 4+2 shards with an incomplete last stripe, on six of seven volumes."""
+
+    coding = stripes.Coding(4, 2, 2)
+    payload = random.Random(1).randbytes(1_200_000)
+
+    def setUp(self):
+        work = self.enterContext(tempfile.TemporaryDirectory())
+        self.volumes = [os.path.join(work, str(number)) for number in range(7)]
+        self.objects = [("key", len(self.payload), hashlib.md5(self.payload).hexdigest())]
+        data = self.coding.split(self.payload)
+        self.shards = data + stripes.encode(data, 2)
+        self.paths = [self.write(index, index, shard) for index, shard in enumerate(self.shards)]
+
+    def tail(self, payload, kind, owner):
+        table = block_table(payload)
+        footer = FOOTER.pack(b"HOLDPART", *kind, 65536, bytes.fromhex(BLOB), len(payload), len(owner), zlib.crc32(table + owner),
+                             hashlib.md5(self.payload).digest(), 0, 0, 0)[:-4]
+        return table + owner + footer + struct.pack("<I", zlib.crc32(footer))
+
+    def write(self, volume, index, payload):
+        """Writes a shard with right checksums, or a copy if the index is None."""
+        tail = self.tail(self.payload, (1, 0, 0), b"\1\1\1b\3key\0")
+        path = pathlib.Path(self.volumes[volume], "blobs/ab", BLOB if index is None else f"{BLOB}.4-2-2.{index}")
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_bytes(payload + (tail if index is None else self.tail(payload, (2, 1, index), bytes([4, 2, 2]) + tail)))
+        return path
+
+    def expect(self, summary, shortage):
+        taken = census.take(self.volumes, self.objects)
+        self.assertRegex(taken.short(), summary)
+        self.assertFalse(taken.full(3))
+        self.assertEqual(census.shortage(self.volumes, self.objects, 3), shortage)
+
+    def test_the_parity_is_that_of_isa_l(self):
+        lines = [line.split() for line in (FIXTURE.parents[1] / "erasure/isa-l.txt").read_text().splitlines() if line[0] != "#"]
+        self.assertEqual(len(lines), 28)
+        for data, parity, *texts in lines:
+            shards = [bytes.fromhex(text) for text in texts]
+            self.assertEqual(stripes.encode(shards[:int(data)], int(parity)), shards[int(data):])
+
+    def test_all_shards(self):
+        taken = census.take(self.volumes, self.objects)
+        self.assertTrue(taken.full(3), taken.short())
+        self.assertFalse(taken.full(2))
+        (blob,) = census.survey(self.volumes, self.objects)
+        self.assertTrue(blob.is_whole(3) and blob.has_width(6, 2))
+        self.assertFalse(blob.has_width(5, 2) or blob.has_width(6, 0))
+
+    def test_missing_shards(self):
+        for left, path in zip((5, 4, 3), reversed(self.paths)):
+            path.unlink()
+            self.expect(f"1 × {left} of 4.2", 1)
+        self.assertEqual(census.protection(census.listing(self.volumes)[BLOB]), 0)
+
+    def test_damaged_shard(self):
+        self.paths[4].write_bytes(b"x" + self.paths[4].read_bytes()[1:])
+        self.expect("1 damaged", 0)
+
+    def test_wrong_bytes_with_right_checksums(self):
+        for index in (1, 5):
+            for wrong in (bytes([self.shards[index][0] ^ 1]) + self.shards[index][1:], self.shards[index] + b"\0"):
+                self.write(index, index, wrong)
+                self.expect("1 differing", 0)
+            self.write(index, index, self.shards[index])
+
+    def test_shard_under_another_index(self):
+        self.paths[5].write_bytes(self.paths[4].read_bytes())
+        self.expect("1 damaged", 0)
+
+    def test_two_shards_on_one_volume(self):
+        self.paths[5].unlink()
+        self.write(0, 5, self.shards[5])
+        self.expect("1 untidy", 1)
+
+    def test_remains_of_a_move_or_of_a_recoding(self):
+        for index, payload in ((2, self.shards[2]), (None, self.payload)):
+            path = self.write(6, index, payload)
+            self.expect("1 untidy", 1)
+            path.unlink()
 
 
 if __name__ == "__main__":

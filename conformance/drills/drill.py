@@ -6,13 +6,18 @@ import random
 import statistics
 import time
 
+from census import listing
 from workload import BUCKET
 from workload import Inspection
 from workload import Workload
 from workload import wait_for_load
+from workload import wait_for_writes
 
 import server as holdall
 from s3 import Client
+
+# So many acknowledged writes certainly include a body that is large enough for shards.
+WRITES_WITH_SHARDS = 200
 
 
 def options(description, cycles, short, parents=()):
@@ -22,6 +27,9 @@ def options(description, cycles, short, parents=()):
     parser.add_argument("--short", action="store_const", dest="cycles", const=short, help=f"{short} cycles")
     parser.add_argument("--writers", type=int, default=16, help="number of parallel writers (default 16)")
     parser.add_argument("--volumes", type=int, default=1, help="volumes of the server (default 1)")
+    parser.add_argument("--parity", type=int, default=0, help="parity shards of the server (default 0: copies)")
+    parser.add_argument("--writes", type=int, metavar="N",
+                        help="crash after 1 to N acknowledged writes (default: after 0.3 to 2.5 s)")
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(10**9))
     parser.add_argument("--megabytes", type=int, default=100, help="megabytes of large writes in each cycle (default 100)")
     parser.add_argument("--ready-within", type=float, default=2.0, metavar="SECONDS",
@@ -37,6 +45,10 @@ class Drill:
         self.server = server
         self.random = random.Random(arguments.seed)
         self.workload = Workload(self.connect, arguments.seed, arguments.writers, arguments.megabytes * 1024 * 1024)
+        self.workload.sharded = bool(arguments.parity)
+        if arguments.parity:
+            server.settings["HOLDALL_PARITY"] = str(arguments.parity)
+        self.has_seen_shards = False
         self.ready_times = []
         self.faulty = set()
         self.checked = 0
@@ -55,7 +67,10 @@ class Drill:
             before = self.workload.ledger.acknowledged
             before_faults = sum(self.workload.faults.values())
             self.workload.begin(cycle)
-            wait_for_load(self.workload, self.random)
+            if self.arguments.writes:
+                wait_for_writes(self.workload, self.random, self.arguments.writes)
+            else:
+                wait_for_load(self.workload, self.random)
             if not self.server.running():
                 self.workload.fault("crash", self.server.last_words())
             strike()
@@ -64,6 +79,8 @@ class Drill:
             started = time.monotonic()
             keys = Inspection(self.workload).run()
             self.checked += keys
+            if self.arguments.parity and not self.has_seen_shards:
+                self.has_seen_shards = self._has_shards()
             print(f"cycle {cycle}: {self.workload.ledger.acknowledged - before} writes acknowledged, ready after "
                   f"{self.ready_times[-1] * 1000:.0f} ms, {keys} keys read in {time.monotonic() - started:.1f} s, "
                   f"{sum(self.workload.faults.values())} faults", flush=True)
@@ -72,6 +89,11 @@ class Drill:
             if sum(self.workload.faults.values()) > 100:
                 break
         self.server.kill()
+        if self.arguments.parity and self.workload.ledger.acknowledged >= WRITES_WITH_SHARDS and not self.has_seen_shards:
+            self.workload.fault("drill", "the server wrote no shards")
+
+    def _has_shards(self):
+        return any(file.coding for files in listing(self.server.volumes).values() for file in files)
 
     def summary(self):
         """Prints the results and returns the exit code."""

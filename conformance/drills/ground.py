@@ -104,6 +104,15 @@ class FileSystem:
         finally:
             os.close(directory)
 
+    def plug_in(self):
+        """Mounts the disk again after `cut_power` and a lazy unmount. It gets a new device, as a real disk does, because
+        the old file system exists until its last file is closed.
+        """
+        old, self.image = self.image, f"{self.image}+"
+        call("cp", "--sparse=always", old, self.image)
+        os.unlink(old)
+        self.mount()
+
     def unmount(self, lazy=False):
         """Unmounts the file system. The directory below remains."""
         if lazy:

@@ -28,6 +28,10 @@ BLOCK = random.Random(11).randbytes(8 * 1024 * 1024)
 PART_BYTES = 5 * 1024 * 1024
 # Approximate delay of an SDK before its first retry.
 RETRY_AFTER = 0.25
+# With parity, bodies of these sizes become shards: from two data shards up to more than one stripe of four.
+SHARDED_BYTES = (512 * 1024, 2_600_000)
+# Objects with a smaller average size are there to fill the metadata.
+METADATA_BYTES = 50_000
 
 
 @dataclasses.dataclass
@@ -40,6 +44,7 @@ class Shape:
     pause: float = 0.0  # between two moves of a writer
     multipart: bool = True
     timeout: float = 30.0
+    sharded: bool = False  # two of three large writes, and one of three base objects, are large enough for shards
     moves: tuple = (("put_small", 22), ("put_large", 16), ("get", 36), ("get_base", 10), ("delete", 8), ("copy", 4),
                     ("multipart", 1), ("listing", 3))
 
@@ -77,7 +82,10 @@ class Load:
         def lay(mine, at):
             writer = Writer(self, 1000 + at)
             for key in mine:
-                writer.put(key, max(1, int(size * writer.random.uniform(0.5, 1.5))))
+                chosen = max(1, int(size * writer.random.uniform(0.5, 1.5)))
+                if self.shape.sharded and size >= METADATA_BYTES and int(key[-6:]) % 3 == 0:
+                    chosen = max(chosen, writer.random.randrange(*SHARDED_BYTES))
+                writer.put(key, chosen)
         threads = [threading.Thread(target=lay, args=(keys[at::parallel], at), daemon=True) for at in range(parallel)]
         for thread in threads:
             thread.start()
@@ -181,7 +189,8 @@ class Writer:
         self.put(self.random.choice(self.keys), int(10 ** self.random.uniform(1, 4.4)))
 
     def put_large(self):
-        self.put(self.random.choice(self.keys), self.random.randrange(40_000, self.load.shape.large))
+        sizes = SHARDED_BYTES if self.load.shape.sharded and self.random.randrange(3) else (40_000, self.load.shape.large)
+        self.put(self.random.choice(self.keys), self.random.randrange(*sizes))
 
     def put(self, key, size):
         """Writes a new content. Returns whether it was acknowledged."""

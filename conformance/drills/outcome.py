@@ -2,6 +2,7 @@
 
 import collections
 import dataclasses
+import json
 import pathlib
 import textwrap
 
@@ -16,6 +17,11 @@ class Outcome:
     did: str
     seed: int
     not_run: str = ""  # why not
+    parity: int = 0  # at the start of the test
+    kills: int = 0  # of the tests that do nothing else
+    power_cuts: int = 0
+    run: str = ""  # how and where it was measured
+    earlier_failures: int = 0  # of the same test in the journal
     acknowledged: int = 0
     errors_first: int = 0  # of first attempts
     errors_second: int = 0  # after one retry: what a client with one retry sees
@@ -87,12 +93,16 @@ class Outcome:
     def verdict(self):
         return "**failed**" if self.faults else "skipped" if self.not_run else "passed"
 
+    @property
+    def title(self):
+        return f"{self.name}, parity {self.parity}" if self.parity else self.name
+
     def line(self):
         """Formats the result as one line for the terminal."""
         if self.not_run and not self.faults:
-            return f"skipped {self.name}\n        | {self.not_run}"
+            return f"skipped {self.title}\n        | {self.not_run}"
         repaired = f", repaired in {self.repaired_seconds:.1f} s" if self.repaired_seconds is not None else ""
-        return (f"{'ok' if self.passed else 'FAILED'}  {self.name}: {self.acknowledged} acknowledged, errors "
+        return (f"{'ok' if self.passed else 'FAILED'}  {self.title}: {self.acknowledged} acknowledged, errors "
                 f"{self.errors_first}/{self.errors_second}, lost/torn/resurrected "
                 f"{self.lost}/{self.torn}/{self.resurrected}, wrong bytes {self.wrong_bytes}{repaired}, "
                 f"{self.seconds:.1f} s; {'; '.join(self.figures)}")
@@ -115,13 +125,17 @@ def cell(text):
     return " ".join(str(text).replace("|", "/").split()) or "–"
 
 
-def row(outcome):
-    """Returns a row of the table."""
+def row(outcome, runs):
+    """Returns a row of the table. It names its run if there are several."""
     if outcome.not_run and not outcome.faults:
         return f"| {outcome.name} | {cell(outcome.did)} | | | | | | | skipped: {cell(outcome.not_run)} |"
     repaired = "–" if outcome.repaired_seconds is None else f"{outcome.repaired_seconds:.1f} s"
     copies = outcome.census_after.partition(";")[0]
-    verdict = outcome.verdict + (f": {cell('; '.join(outcome.faults[:3]))[:400]}" if outcome.faults else "")
+    verdict = outcome.verdict + (f" in run {runs.index(outcome.run) + 1}" if len(runs) > 1 else "")
+    if outcome.earlier_failures:
+        verdict += f", after {outcome.earlier_failures} failed attempt(s)"
+    if outcome.faults:
+        verdict += f": {cell('; '.join(outcome.faults[:3]))[:400]}"
     return (f"| {outcome.name} | {cell(outcome.did)} | {outcome.acknowledged} | "
             f"{outcome.errors_first} / {outcome.errors_second} | {outcome.lost} / {outcome.torn} / {outcome.resurrected} | "
             f"{outcome.wrong_bytes} | {cell(copies)} | {repaired} | {verdict} |")
@@ -129,31 +143,64 @@ def row(outcome):
 
 METHOD = """
 Each test breaks a running server while clients write, read and delete. A ledger has every request and its answer. Afterwards every
-object is read and compared with the ledger. Tests with a figure under "copies" also read and count every copy on every volume, and
-run `holdall check --deep` on the stopped deployment. The tests `killed` and `power lost` check only what clients read.
+object is read and compared with the ledger. Tests with a figure under "blobs" also read and count every copy and shard on every
+volume, compute the parity again with code of their own, and run `holdall check --deep` on the stopped deployment. The tests
+`killed` and `power lost` check only what clients read.
 
     make test-all ARGS=drill                   # the short form of all tests, on a debug build
     make drill                                 # the full form, on a release build; writes this page
+    make drill ARGS="--short --all-rounds"     # the short form with all kills, power cuts and pairs of disks; writes this page
     make drill ARGS="--only frozen --seed 7"   # some tests
 
-The short form causes each fault a few times on little data. The full form repeats many faults 20 to 50 times, and also has bounds
+The short form causes each fault a few times on little data. The full form repeats many faults 20 times or more, and also has bounds
 for latencies and the rate of a refill. Most tests need root, for loop devices and mounts.
 
 - **Requests that failed**: at the first attempt / also after one retry. A client with one retry sees only the second number.
 - **Lost / torn / resurrected**: acknowledged writes that are missing, objects that are only partly there, and deleted objects that are back.
 - **Wrong bytes**: responses with other data than was written, at any time.
-- **Copies**: blobs (parts of objects) after the test, and the number of good copies of each.
-- **Repaired in**: time from the end of the fault until every blob has all its copies.
+- **Blobs**: blobs (parts of objects) after the test, by the number of their good copies, or of their data and parity shards.
+- **Repaired in**: time from the end of the fault until every blob has all its copies or shards.
 """
 
-TITLES = ["test", "fault", "acknowledged writes", "requests that failed", "lost / torn / resurrected", "wrong bytes", "copies",
+TITLES = ["test", "fault", "acknowledged writes", "requests that failed", "lost / torn / resurrected", "wrong bytes", "blobs",
           "repaired in", "result"]
 
 
-def write_report(path: str, outcomes: list[Outcome], run: str) -> None:
-    """Writes docs/durability.md. `run` is a sentence that says how and where all the outcomes were measured."""
+def crashes(outcomes: list[Outcome]) -> str:
+    """Returns a sentence with the numbers of kills and power cuts."""
+    coded = [outcome for outcome in outcomes if outcome.parity]
+    return (f"The tests `killed` and `power lost` had {sum(o.kills for o in outcomes):,} kills and "
+            f"{sum(o.power_cuts for o in outcomes):,} power cuts, of which {sum(o.kills for o in coded):,} and "
+            f"{sum(o.power_cuts for o in coded):,} were with parity.")
+
+
+def write_report(path: str, outcomes: list[Outcome]) -> None:
+    """Writes docs/durability.md, with a table for each parity."""
+    runs = list(dict.fromkeys(outcome.run for outcome in outcomes))
+    origins = [f"All results are from one run: {runs[0]}"] if len(runs) == 1 else [
+        f"- Run {number}: {run}" for number, run in enumerate(runs, start=1)]
     lines = [
         "# Durability tests", "", "<!-- Written by conformance/drills/torture.py. Change conformance/drills/outcome.py instead. -->", "",
-        f"{counts(outcomes)}.", textwrap.fill(run, 130), METHOD,
-        f"| {' | '.join(TITLES)} |", "|---|---|---:|---:|---:|---:|---|---:|---|", *map(row, outcomes)]
+        f"{counts(outcomes)}.", textwrap.fill(crashes(outcomes), 130), "", *(textwrap.fill(text, 130) for text in origins),
+        METHOD.rstrip()]
+    for parity in sorted({outcome.parity for outcome in outcomes}):
+        lines += ["", f"## With parity {parity}" if parity else "## With copies", "", f"| {' | '.join(TITLES)} |",
+                  "|---|---|---:|---:|---:|---:|---|---:|---|", *(row(one, runs) for one in outcomes if one.parity == parity)]
     pathlib.Path(path).write_text("\n".join(lines) + "\n", encoding="utf-8")
+
+
+def append_to_journal(path: str, outcome: Outcome) -> None:
+    """Adds a result to a file, from which a later run can take it."""
+    with open(path, "a", encoding="utf-8") as journal:
+        journal.write(json.dumps(dataclasses.asdict(outcome)) + "\n")
+
+
+def read_journal(path: str) -> dict[tuple[str, int], Outcome]:
+    """Returns the last result of each test by its name and parity, with the number of its earlier failures."""
+    last: dict[tuple[str, int], Outcome] = {}
+    for line in pathlib.Path(path).read_text(encoding="utf-8").splitlines() if pathlib.Path(path).exists() else []:
+        outcome = Outcome(**json.loads(line))
+        if earlier := last.get((outcome.name, outcome.parity)):
+            outcome.earlier_failures = earlier.earlier_failures + bool(earlier.faults)
+        last[outcome.name, outcome.parity] = outcome
+    return last

@@ -7,70 +7,126 @@ import pathlib
 import struct
 import zlib
 
+from stripes import BLOCK_BYTES
+from stripes import parse_name
+
 FOOTER = struct.Struct("<8sHBBI16sQII16sQII")
-BLOCK_BYTES = 64 * 1024
+# Format and scheme in the footer. The drills write no compressed files.
+COPY, SHARD = (1, 0), (2, 1)
+
+
+class Unsound(Exception):
+    """A file is no good copy or shard."""
 
 
 @dataclasses.dataclass(frozen=True)
 class Part:
-    """One copy of a blob on a volume."""
+    """One copy or shard of a blob on a volume. The fields from `md5` on describe the whole blob."""
 
     blob: str
     path: str
     size: int
-    fault: str | None  # why it is no good copy
+    fault: str | None  # why it is no good copy or shard
     digest: str = ""  # SHA-256 over the whole file
     md5: str = ""  # of the payload, in hexadecimal
     bucket: str = ""
     key: str = ""
     upload: str = ""  # of which multipart upload it is a part
     number: int = 0
+    length: int = 0
+    table: bytes = b""
+
+    def describes(self, payload):
+        """Returns whether this is the payload of the blob."""
+        return (len(payload), hashlib.md5(payload).hexdigest(), block_table(payload)) == (self.length, self.md5, self.table)
+
+
+@dataclasses.dataclass(frozen=True)
+class Tail:
+    """Everything after a payload."""
+
+    length: int
+    md5: bytes
+    table: bytes
+    owner: bytes
 
 
 def read_part(path):
-    """Reads and verifies every byte of a copy."""
-    blob = os.path.basename(path)
+    """Reads and verifies every byte of a file."""
+    return _read(path, with_payload=True)
+
+
+def read_label(path):
+    """Reads and verifies only the bytes after the payload."""
+    return _read(path, with_payload=False)
+
+
+def read_payload(path):
+    """Returns the payload of a good file."""
+    data = pathlib.Path(path).read_bytes()
+    return data[:FOOTER.unpack(data[-FOOTER.size:])[6]]
+
+
+def block_table(payload):
+    """Returns the checksums of all blocks."""
+    view = memoryview(payload)
+    return b"".join(struct.pack("<I", zlib.crc32(view[at:at + BLOCK_BYTES])) for at in range(0, len(view), BLOCK_BYTES))
+
+
+def _read(path, with_payload):
+    blob, coding, index = parse_name(os.path.basename(path))
+    size, digest = 0, ""
     try:
         with open(path, "rb") as file:
-            data = file.read()
+            size = os.fstat(file.fileno()).st_size
+            if size < FOOTER.size:
+                raise Unsound("too short")
+            length = FOOTER.unpack(os.pread(file.fileno(), FOOTER.size, size - FOOTER.size).ljust(FOOTER.size))[6]
+            file.seek(min(length, size - FOOTER.size))
+            own = _tail(file.read(), blob, (*SHARD, index) if coding else (*COPY, 0))
+            whole = _tail_of_blob(own, blob, coding) if coding else own
+            if with_payload:
+                file.seek(0)
+                data = file.read()
+                digest, payload = hashlib.sha256(data).hexdigest(), memoryview(data)[:length]
+                # A shard has the MD5 of the whole blob, which the census checks.
+                if block_table(payload) != own.table or (not coding and hashlib.md5(payload).digest() != own.md5):
+                    raise Unsound("payload damaged")
     except OSError as reason:
         return Part(blob, path, 0, f"unreadable: {reason.strerror}")
-    fault, footer = _footer(blob, data)
-    digest = hashlib.sha256(data).hexdigest()
-    if fault:
-        return Part(blob, path, len(data), fault, digest)
-    length, owner_length, table_crc, md5 = footer
-    table_length = (length + BLOCK_BYTES - 1) // BLOCK_BYTES * 4
-    view = memoryview(data)
-    table = view[length:length + table_length]
-    owner = bytes(view[length + table_length:length + table_length + owner_length])
-    if zlib.crc32(owner, zlib.crc32(table)) != table_crc:
-        return Part(blob, path, len(data), "block table or owner damaged", digest)
-    if hashlib.md5(view[:length]).digest() != md5:
-        return Part(blob, path, len(data), "payload damaged", digest)
-    for number, (expected,) in enumerate(struct.iter_unpack("<I", table)):
-        block = view[number * BLOCK_BYTES:min((number + 1) * BLOCK_BYTES, length)]
-        if zlib.crc32(block) != expected:
-            return Part(blob, path, len(data), "block table does not fit the payload", digest)
-    bucket, key, upload, part = read_owner(owner)
-    return Part(blob, path, len(data), None, digest, md5.hex(), bucket, key, upload, part)
+    except Unsound as reason:
+        return Part(blob, path, size, str(reason), digest)
+    return Part(blob, path, size, None, digest, whole.md5.hex(), *read_owner(whole.owner), whole.length, whole.table)
 
 
-def _footer(blob, data):
+def _tail(data, blob, kind):
+    """Checks block table, owner section and footer. `kind` has the format, the scheme and the shard that the name demands."""
     if len(data) < FOOTER.size:
-        return "too short", None
-    (magic, layout, scheme, _, block_bytes, identity, length, owner_length, table_crc, md5, _, _,
+        raise Unsound("too short")
+    (magic, layout, scheme, shard, block_bytes, identity, length, owner_length, table_crc, md5, _, _,
      crc) = FOOTER.unpack(data[-FOOTER.size:])
     if magic != b"HOLDPART" or crc != zlib.crc32(data[-FOOTER.size:-4]):
-        return "footer damaged", None
-    if layout != 1 or scheme != 0 or block_bytes != BLOCK_BYTES:
-        return f"unknown format {layout}, scheme {scheme}", None
+        raise Unsound("footer damaged")
     if identity.hex() != blob:
-        return f"misplaced: is {identity.hex()}", None
+        raise Unsound(f"misplaced: is {identity.hex()}")
+    if (layout, scheme, shard) != kind or block_bytes != BLOCK_BYTES:
+        raise Unsound(f"unexpected format {layout}, scheme {scheme}, shard {shard}")
     table_length = (length + BLOCK_BYTES - 1) // BLOCK_BYTES * 4
-    if len(data) != length + table_length + owner_length + FOOTER.size:
-        return "wrong length", None
-    return None, (length, owner_length, table_crc, md5)
+    if len(data) != table_length + owner_length + FOOTER.size:
+        raise Unsound("wrong length")
+    if zlib.crc32(data[:-FOOTER.size]) != table_crc:
+        raise Unsound("block table or owner damaged")
+    return Tail(length, md5, data[:table_length], data[table_length:-FOOTER.size])
+
+
+def _tail_of_blob(shard, blob, coding):
+    """Returns the tail of the whole blob, which follows the coding in the owner section of a shard."""
+    if shard.owner[:3] != bytes([coding.data, coding.parity, coding.cell_blocks]):
+        raise Unsound("the name has another coding than the file")
+    whole = _tail(shard.owner[3:], blob, (*COPY, 0))
+    if whole.md5 != shard.md5:
+        raise Unsound("the two footers differ")
+    return whole
 
 
 def read_owner(data):

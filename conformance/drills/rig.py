@@ -1,6 +1,7 @@
 """A trial: volumes, a server, load, and a final check of all data."""
 
 import contextlib
+import dataclasses
 import json
 import os
 import random
@@ -21,12 +22,34 @@ from s3 import Interrupted
 # In the log of the server: a metadata replica counts as damaged, or is replaced for another reason.
 DAMAGE_DECLARED = ("replica is damaged", "metadata is damaged", "replica is being rebuilt")
 
+# From this number of volumes on, the metadata has as many replicas. Fewer volumes have up to three.
+METADATA_REPLICAS_MAX = 5
+
+
+def width_for(parity):
+    """Returns the number of volumes of most tests: three for copies, and enough for four data shards with parity."""
+    return 4 + parity if parity else 3
+
+
+def metadata_replicas(volumes):
+    """Returns the number of metadata replicas on this number of volumes."""
+    return METADATA_REPLICAS_MAX if volumes >= METADATA_REPLICAS_MAX else min(3, volumes)
+
 
 class Trial:
     """One run of a recipe. It is a context manager, which removes the server and all disks at its end."""
 
-    def __init__(self, name, did, program, seed, short):
-        self.outcome = Outcome(name, did, seed)
+    # Both are None until `serve`.
+    server: holdall.Server
+    load: Load
+
+    def __init__(self, name, did, program, seed, short, parity=0):
+        self.outcome = Outcome(name, did, seed, parity=parity)
+        self.parity = parity
+        self.width = width_for(parity)
+        # For tests that also try a single volume, which cannot have parity.
+        self.widths = (self.width,) if parity else (1, self.width)
+        self.has_all_rounds = not short  # as many crashes and pulled disks as in the full form
         self.program = program
         self.seed = seed
         self.short = short
@@ -52,20 +75,36 @@ class Trial:
         finally:
             self.ground.__exit__()
 
-    def serve(self, volumes, *, shape=None, settings=None, replicas=None):
+    def serve(self, volumes, *, shape=None, settings=None):
         """Starts the server with these volumes and creates the bucket."""
         self.volumes = list(volumes)
-        self.replicas = replicas or min(3, len(self.volumes))
         self.server = holdall.Server(self.program, self.volumes, os.path.join(self.ground.path, "server.log"))
         # With a small budget, the write buffers and the log of RocksDB fit on small disks. The server then has no read cache
         # unless its size is set.
         self.server.settings = {"HOLDALL_MEMORY_BUDGET": "128MiB", "HOLDALL_READ_CACHE": "32MiB", **(settings or {})}
+        self.set_parity(self.parity)
         self.server.start()
-        self.load = Load(self.connect, self.seed, shape or Shape())
+        self.load = Load(self.connect, self.seed, dataclasses.replace(shape or Shape(), sharded=bool(self.outcome.parity)))
         self.timeout = self.load.shape.timeout
         status, _, body = self.connect().request("PUT", f"/{BUCKET}")
         if status != 200:
             raise AssertionError(f"CreateBucket: {status} {body[:300]!r}")
+
+    def set_parity(self, parity):
+        """Sets the parity for the next start of the server, and for the checks."""
+        self.parity = parity
+        self.replicas = parity + 1 if parity else min(3, len(self.volumes))
+        self.server.settings.pop("HOLDALL_PARITY", None)
+        if parity:
+            self.server.settings["HOLDALL_PARITY"] = str(parity)
+
+    def directories(self, number=None):
+        """Returns new directories for the usual number of volumes, or for this number."""
+        return [self.ground.directory(f"volume{index}") for index in range(number or self.width)]
+
+    def loops(self, size):
+        """Returns new ext4 file systems for the usual number of volumes."""
+        return [self.ground.loop(f"disk{index}", size) for index in range(self.width)]
 
     def connect(self):
         """Returns a client of the running server."""
@@ -121,9 +160,13 @@ class Trial:
                  for volume in self.admin("GET", "volumes")["volumes"] if volume.get("metadata")}
         return {path: found.get(os.path.realpath(path), "none") for path in self.volumes}
 
+    def with_role(self, *roles):
+        """Returns the paths of the volumes whose metadata replica has one of these roles."""
+        return [path for path, role in self.roles().items() if role in roles]
+
     def until_replicated(self, patience=60):
         """Waits until the metadata has a leader and enough followers. Returns the seconds."""
-        begun, wanted = time.monotonic(), ["follower"] * (min(3, len(self.volumes)) - 1) + ["leader"]
+        begun, wanted = time.monotonic(), ["follower"] * (metadata_replicas(len(self.volumes)) - 1) + ["leader"]
         try:
             self.until("healthy metadata replicas", patience,
                        lambda: sorted(role for role in self.roles().values() if role != "none") == wanted)
@@ -170,8 +213,14 @@ class Trial:
         """Reads every byte of all volumes."""
         return census.take(volumes or self.volumes, self.objects())
 
+    def survey(self):
+        """Returns the live blobs with their files."""
+        return census.survey(self.volumes, self.objects())
+
     def before(self):
         """Takes the census before the fault, which must be complete."""
+        if self.parity:  # the last shard of a write may come after the reply
+            self.until("the last shards", 30, lambda: all(blob.is_whole(self.replicas) for blob in self.survey()))
         taken = self.census()
         self.outcome.census_before = taken.short()
         if not taken.full(self.replicas):
@@ -190,6 +239,8 @@ class Trial:
         try:
             self.until("full redundancy on the volumes", patience, whole, every=0.2)
             self.until("an empty repair queue", 30, lambda: self.admin("GET", "redundancy")["queued"] == 0)
+            if self.parity:
+                self.until_widened(patience, places)
             self.until_replicated(60)
         except AssertionError as reason:
             taken = census.take(places, objects)
@@ -197,6 +248,12 @@ class Trial:
             self.outcome.fail(f"{reason}; {taken.short()}; {damaged}")
         self.outcome.repaired_seconds = time.monotonic() - begun
         return self.outcome.repaired_seconds
+
+    def until_widened(self, patience, volumes):
+        """Waits until each live blob has the width that equal volumes allow. A write during a fault may have fewer shards."""
+        objects = self.objects()
+        self.until("blobs with their full width", patience, every=0.3, probe=lambda: all(
+            blob.has_width(len(volumes), self.parity) and blob.is_whole(self.replicas) for blob in census.survey(volumes, objects)))
 
     def expect_sound(self):
         """Checks that the server has not taken a sound metadata replica for a damaged one."""
@@ -226,12 +283,15 @@ class Trial:
         outcome.census_after = taken.short()
         if full and not taken.full(self.replicas):
             outcome.fail(f"census after: {taken.short()}; {[part.fault for part in taken.damaged][:5]}")
+        if self.parity and taken.copies and not taken.stripes:
+            outcome.fail("no blob has shards, so the test says nothing about parity")
 
     def check(self, volumes):
         """Runs `holdall check --deep` on the volumes of the stopped server."""
+        redundancy = {"HOLDALL_PARITY": str(self.parity)} if self.parity else {"HOLDALL_REPLICAS": str(self.replicas)}
         done = subprocess.run(
-            [self.program, "check", "--deep", "--json", *volumes, "--replicas", str(self.replicas)],
-            env={**holdall.environment(), **self.server.settings}, capture_output=True, check=False, timeout=600)
+            [self.program, "check", "--deep", "--json", *volumes],
+            env={**holdall.environment(), **self.server.settings, **redundancy}, capture_output=True, check=False, timeout=600)
         if done.returncode not in (0, 1):
             return {"bad": f"exit code {done.returncode}: {done.stderr.decode()[-400:]}"}
         report = json.loads(done.stdout)

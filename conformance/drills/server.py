@@ -62,6 +62,8 @@ def environment():
 class Server:
     """A process of `holdall serve` with the given volumes."""
 
+    process: subprocess.Popen  # None until the first start
+
     def __init__(self, program, volumes, log):
         self.program = program
         self.volumes = volumes

@@ -53,6 +53,7 @@ class Workload:
         self.reports = []
         self.counts = collections.Counter()
         self.tolerate_errors = False  # a dying disk may answer 5xx; a living server may not
+        self.sharded = False  # most large writes are large enough for shards
         self.stop = threading.Event()
         self.budget = 0
         self.cycle = 0
@@ -159,7 +160,8 @@ class Writer:
 
     def put_large(self):
         key = self.random.choice(self.keys)
-        identity, body = self._body(key, int(10 ** self.random.uniform(4.6, 6.4)))
+        exponents = (5.4, 6.6) if self.workload.sharded else (4.6, 6.4)
+        identity, body = self._body(key, int(10 ** self.random.uniform(*exponents)))
         self._send(key, identity, "PUT", (200,), body=body)
 
     def put_shared(self):
@@ -372,4 +374,13 @@ def wait_for_load(workload, random_source, shortest=0.3, longest=2.5):
     end = time.monotonic() + random_source.uniform(shortest, longest)
     while time.monotonic() < end and any(thread.is_alive() for thread in workload.threads):
         time.sleep(0.005)
+
+
+def wait_for_writes(workload, random_source, most):
+    """Lets the writers run until a random number of writes is acknowledged, so that a busy machine does not change the work."""
+    wanted = workload.ledger.acknowledged + random_source.randint(1, most)
+    while workload.ledger.acknowledged < wanted and any(thread.is_alive() for thread in workload.threads):
+        time.sleep(0.002)
+    # Otherwise the crash would always come just after a commit.
+    time.sleep(random_source.uniform(0, 0.03))
 

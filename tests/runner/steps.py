@@ -82,9 +82,9 @@ STEPS = [
          load=1.5, needs=("server",), limit=BUILD_LIMIT),
     Step("cargo", WITH_POSTGRES + RUST, TEST, load=2, needs=("build",), limit=3600),
     Step("s3-tests", "s3-tests/run.sh", TEST, needs=("server",), packages=("git:git",)),
-    # The drills drop the page cache of the whole machine, which some Rust tests observe.
+    # Each test runs with copies and with parity. The drills drop the page cache of the whole machine, which some Rust tests observe.
     Step("drill", 'conformance/drills/torture.py --short --report "$TEST_LOGS/durability.md"', EXTRA, load=2.5, needs=("server",),
-         after=("build", "cargo"), packages=DISK_TOOLS, cleanup="conformance/drills/torture.py --clean"),
+         after=("build", "cargo"), packages=DISK_TOOLS, cleanup="conformance/drills/torture.py --clean", limit=3600),
     clients("features", TEST),
     clients("boto3", TEST),
     clients("identity", TEST, load=0.5),

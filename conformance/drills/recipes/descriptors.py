@@ -21,7 +21,7 @@ def a_quarter(trial):
     idle connections that use them up, and ends with `kill -9` under load and a read of all objects.
     """
     objects, idle, cycles = (600, 300, 1) if trial.short else (10_000, 600, 20)
-    volumes = [trial.ground.directory(f"volume{number}") for number in range(3)]
+    volumes = trial.directories()
     # With a small budget, the metadata has many files.
     trial.serve(volumes, shape=Shape(writers=4, keys=40), settings={"HOLDALL_MEMORY_BUDGET": "64MiB"})
     trial.load.lay_base(objects, BODY_BYTES)

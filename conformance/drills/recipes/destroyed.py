@@ -14,9 +14,9 @@ MIB = 1024 * 1024
 
 
 def destroy_each(trial):
-    """Deletes the directory of each of three volumes under load, and replaces the volume."""
+    """Deletes the directory of three volumes in turn under load, and replaces the volume."""
     count, size = (60, 200_000) if trial.short else (1000, 1_400_000)
-    volumes = [trial.ground.directory(f"volume{number}") for number in range(3)]
+    volumes = trial.directories()
     trial.serve(volumes, shape=Shape(writers=4 if trial.short else 8))
     trial.load.lay_base(count, size)
     trial.before()
@@ -53,7 +53,11 @@ def _destroy(trial, turn, loaded):
     ratio = plain / seconds
     rate = octets / MIB / seconds
     where = "under load" if loaded else "idle"
-    trial.outcome.at_least(f"refill {where} {rate:.0f} MiB/s, compared with a plain copy", ratio, 0.4 if loaded else 0.8)
+    what = f"refill {where} {rate:.0f} MiB/s, compared with a plain copy"
+    if trial.parity:  # each shard is computed from several others, so a plain copy is no bound
+        trial.outcome.figure(f"{what} {ratio:.2f}")
+    else:
+        trial.outcome.at_least(what, ratio, 0.4 if loaded else 0.8)
 
 
 def _until_refilled(trial, fresh, octets, begun):
@@ -63,6 +67,9 @@ def _until_refilled(trial, fresh, octets, begun):
     root = os.path.join(fresh, "blobs")
 
     def full():
+        if trial.parity:  # the repair of a narrow blob may choose another volume
+            return _queue(trial) == 0 and all(blob.is_whole(trial.replicas) for blob in trial.survey()
+                                              if blob.keys[0].startswith("base/"))
         done = subprocess.run(["du", "-sb", root], capture_output=True, check=False).stdout.split()
         return done and int(done[0]) >= octets * 0.97 and _queue(trial) == 0
     trial.until("the refill of the replaced volume", 300, full, every=0.1)
@@ -87,6 +94,6 @@ def _plain_copy(trial, source, octets):
     return seconds * octets / max(copied, 1)
 
 
-RECIPES = [Recipe("volume destroyed", "each of 3 volumes in turn: directory deleted under mixed load (R = 3), then "
+RECIPES = [Recipe("volume destroyed", "3 of {volumes} volumes in turn: directory deleted under mixed load, then "
                   "`holdall volume replace`; refill compared with cp and sync of the same bytes", destroy_each,
-                  "the directory of one of 3 volumes deleted under mixed load (R = 3), then `holdall volume replace`")]
+                  "the directory of one of {volumes} volumes deleted under mixed load, then `holdall volume replace`")]

@@ -1,12 +1,12 @@
-"""Flips thousands of bits in part files and metadata on all volumes. One good copy of each blob always remains."""
+"""Flips thousands of bits in part files and metadata on all volumes. Each blob always remains readable."""
 
 import collections
-import os
 
+from census import listing
+from census import protection
 from ledger import read_content
 from load import BUCKET
 from load import Shape
-from parts import part_paths
 
 from recipes.metadata import files_of
 from recipes.metadata import flip
@@ -21,7 +21,7 @@ def flip_thousands(trial):
     and the census must be complete.
     """
     runs, in_parts, in_metadata = (2, 40, 5) if trial.short else (40, 230, 20)
-    volumes = [trial.ground.directory(f"volume{number}") for number in range(3)]
+    volumes = trial.directories()
     trial.serve(volumes, shape=Shape(writers=2, keys=20), settings={"HOLDALL_MEMORY_BUDGET": "64MiB"})
     trial.load.lay_base(60 if trial.short else 200, 150_000)
     with trial.load:
@@ -56,26 +56,23 @@ def flip_thousands(trial):
 
 
 class _Atlas:
-    """Selects the copies that may be damaged: never the last good copy of a blob, and metadata on only one volume."""
+    """Selects the files that may be damaged: no more of a blob than it can lose, and metadata on only one volume."""
 
     def __init__(self, trial):
         self.trial = trial
         self.random = trial.random
-        self.copies = collections.defaultdict(list)
-        for volume in trial.volumes:
-            for path in part_paths(volume):
-                self.copies[os.path.basename(path)].append(path)
+        self.files = listing(trial.volumes)
         self.damaged = collections.defaultdict(set)
 
     def flip_parts(self, number):
         """Flips this number of bits in part files, and returns the damaged paths."""
-        blobs = sorted(self.copies)
+        blobs = sorted(self.files)
         done = 0
         while done < number:
             blob = self.random.choice(blobs)
-            path = self.random.choice(self.copies[blob])
+            path = self.random.choice(self.files[blob]).path
             damaged = self.damaged[blob]
-            if path not in damaged and len(damaged) + 1 >= len(self.copies[blob]):
+            if path not in damaged and len(damaged) + 1 >= protection(self.files[blob]):
                 continue
             try:
                 flip(path, self.random)
@@ -87,7 +84,7 @@ class _Atlas:
 
     def flip_metadata(self, number):
         """Flips this number of bits in the files of one metadata replica, and returns the number of flips."""
-        victim = self.random.choice(sorted(self.trial.roles()))
+        victim = self.random.choice(self.trial.with_role("leader", "follower"))
         done = 0
         for _ in range(number):
             files = [path for pattern in CLASSES for path in files_of(victim, pattern)]
@@ -117,5 +114,5 @@ def _read(trial, client, key):
         trial.load.fault("wrong bytes", f"{key}: read {content}")
 
 
-RECIPES = [Recipe("bit flips", "random single bits in part files and in one metadata replica, on all volumes, never the "
-                  "last good copy; then reads, a scrub under load, repair and census; several runs", flip_thousands)]
+RECIPES = [Recipe("bit flips", "random single bits in part files and in one metadata replica, on all volumes, never more "
+                  "than a blob can lose; then reads, a scrub under load, repair and census; several runs", flip_thousands)]

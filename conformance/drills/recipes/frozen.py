@@ -14,14 +14,14 @@ MOVES = (("put_small", 20), ("put_large", 20), ("get", 40), ("get_base", 20))
 def freeze_each(trial):
     """Freezes three volumes under load: one without metadata, one with a follower, and one with the leader."""
     short = trial.short
-    volumes = [trial.ground.loop(f"disk{number}", 2048 * MIB) for number in range(4)]
+    volumes = [trial.ground.loop(f"disk{number}", 2048 * MIB) for number in range(max(4, trial.width))]
     trial.serve([system.path for system in volumes],
                 shape=Shape(writers=4, keys=20, large=300_000, multipart=False, moves=MOVES, pause=0.005))
     trial.load.lay_base(60 if short else 300, 100_000)
     trial.before()
     trial.until_replicated()
     for kind in ["leader"] if short else ["none", "follower", "leader"]:
-        path = next(path for path, role in trial.roles().items() if role == kind)
+        path = trial.with_role(kind)[0]
         system = next(system for system in volumes if system.path == path)
         _freeze(trial, system, f"frozen {'data only' if kind == 'none' else kind}")
     trial.conclude()
@@ -64,9 +64,9 @@ def _ms(seconds):
 
 
 def throttle(trial):
-    """Limits one of three volumes to 1 MiB/s and 50 I/Os per second with the block I/O controller."""
+    """Limits one volume to 1 MiB/s and 50 I/Os per second with the block I/O controller."""
     group = trial.ground.group("blkio", "slow")
-    volumes = [trial.ground.loop(f"disk{number}", 2048 * MIB) for number in range(3)]
+    volumes = trial.loops(2048 * MIB)
     trial.serve([system.path for system in volumes],
                 shape=Shape(writers=4, keys=20, large=300_000, multipart=False, moves=MOVES, pause=0.005))
     trial.load.lay_base(60 if trial.short else 300, 100_000)
@@ -102,8 +102,8 @@ def _set(path, text):
 
 
 RECIPES = [
-    Recipe("frozen volume", "fsfreeze of one of 4 volumes under load (R = 3): one without metadata, one with a "
+    Recipe("frozen volume", "fsfreeze of one of {four_or_more} volumes under load: one without metadata, one with a "
            "follower, the one with the leader; p99 after 10 s, then thawed", freeze_each,
-           "fsfreeze of the volume with the metadata leader, one of 4, under load (R = 3); then thawed"),
-    Recipe("slow volume", "one of 3 volumes throttled to 1 MiB/s and 50 I/Os per second (blkio control group)", throttle),
+           "fsfreeze of the volume with the metadata leader, one of {four_or_more}, under load; then thawed"),
+    Recipe("slow volume", "one of {volumes} volumes throttled to 1 MiB/s and 50 I/Os per second (blkio control group)", throttle),
 ]

@@ -32,7 +32,7 @@ def fill_inodes(trial):
 
 def _fill_delete_resume(trial, make):
     turns = 2 if trial.short else 20
-    systems = [make(f"disk{number}") for number in range(3)]
+    systems = [make(f"disk{number}") for number in range(trial.width)]
     trial.serve([system.path for system in systems], shape=Shape(writers=4), settings={"HOLDALL_MEMORY_BUDGET": "64MiB"})
     trial.load.lay_base(20, 100_000)
     trial.before()
@@ -70,10 +70,10 @@ def killed_without_inodes(trial):
 
 def _killed_when_full(trial, make, use_up):
     """Kills the server while its disks are full. It must start, read and delete, and write again when there is space.
-    With one volume and with three.
+    With one volume and with several.
     """
     cycles = 1 if trial.short else 20
-    for volumes in (1, 3):
+    for volumes in trial.widths:
         systems = [make(f"{volumes}-{number}") for number in range(volumes)]
         trial.serve([system.path for system in systems], shape=Shape(writers=4), settings={"HOLDALL_MEMORY_BUDGET": "64MiB"})
         trial.load.lay_base(20, 100_000)
@@ -149,11 +149,13 @@ def _fill(trial, systems, turn, foreign):
     """
     writer = Writer(trial.load, 100 + turn)
     refused, written = 0, 0
+    # With parity, the second size needs all volumes.
+    sizes = (9_000, 700_000, 1_100_000 if trial.parity else 700_000, 700_000)
     while refused < 3:
         written += 1
         if written > 4000:
             raise AssertionError("the store does not become full")
-        refused = 0 if writer.put(f"fill/{turn}/{written}", 700_000 if written % 4 else 9_000) else refused + 1
+        refused = 0 if writer.put(f"fill/{turn}/{written}", sizes[written % 4]) else refused + 1
     ballast = [path for system in systems for path in _use_up_space(system)] if foreign else []
     if foreign:  # nothing can be written now, inline or not; nothing may be acknowledged and lost
         for number in range(5):
@@ -197,14 +199,14 @@ def _resume(trial):
     return seconds
 
 
-RECIPES = [Recipe("full store", "3 small tmpfs volumes filled until 507, everything deleted and written again; every "
+RECIPES = [Recipe("full store", "{volumes} small tmpfs volumes filled until 507, everything deleted and written again; every "
                   "second time, other files use the rest of each disk", fill_delete_resume),
-           Recipe("killed on a full disk", "`kill -9` while other files use all space, with 1 and with 3 volumes on ext4",
+           Recipe("killed on a full disk", "`kill -9` while other files use all space, with {widths} volumes on ext4",
                   killed_when_full),
-           Recipe("full quota", "3 btrfs subvolumes filled up to their quota, everything deleted and written again", fill_quota),
-           Recipe("no inodes", "3 ext4 volumes filled until they have no inodes, everything deleted and written again",
+           Recipe("full quota", "{volumes} btrfs subvolumes filled up to their quota, everything deleted and written again", fill_quota),
+           Recipe("no inodes", "{volumes} ext4 volumes filled until they have no inodes, everything deleted and written again",
                   fill_inodes),
-           Recipe("killed at a quota", "`kill -9` while other files use up the quota of a btrfs subvolume, with 1 and with 3 "
+           Recipe("killed at a quota", "`kill -9` while other files use up the quota of a btrfs subvolume, with {widths} "
                   "volumes", killed_at_quota),
-           Recipe("killed without inodes", "`kill -9` while other files use all inodes, with 1 and with 3 volumes on ext4",
+           Recipe("killed without inodes", "`kill -9` while other files use all inodes, with {widths} volumes on ext4",
                   killed_without_inodes)]

@@ -25,7 +25,7 @@ def memory(trial):
     """Sends 2,000 PUTs of 1 MiB at once, with a budget of 128 MiB and a control group with a limit of 640 MiB."""
     number, limit = (60, 512 * MIB) if trial.short else (2000, 640 * MIB)
     group = trial.ground.group("memory", "limit")
-    volumes = [trial.ground.directory(f"volume{index}") for index in range(3)]
+    volumes = trial.directories()
     trial.serve(volumes, shape=Shape(writers=2), settings={"HOLDALL_MEMORY_BUDGET": "128MiB"})
     trial.load.lay_base(10, 100_000)
     trial.before()
@@ -52,7 +52,7 @@ def out_of_memory(trial):
     cycles = 1 if trial.short else 20
     group = trial.ground.group("memory", "short")
     (group / "memory.limit_in_bytes").write_text(str(16 * MIB), encoding="ascii")
-    volumes = [trial.ground.directory(f"volume{index}") for index in range(3)]
+    volumes = trial.directories()
     trial.serve(volumes, shape=Shape(writers=8))
     trial.load.lay_base(20, 100_000)
     trial.before()
@@ -137,7 +137,7 @@ def clock(trial):
     if not libraries:
         raise Unavailable("needs libfaketime")
     needs("sh", root=False)
-    volumes = [trial.ground.directory(f"volume{number}") for number in range(3)]
+    volumes = trial.directories()
     trial.serve(volumes, shape=Shape(writers=3))
     trial.load.lay_base(10, 60_000)
     trial.before()

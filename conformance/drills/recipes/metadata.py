@@ -41,20 +41,19 @@ def flip(path, random):
 
 
 def _begin(trial, count=None):
-    volumes = [trial.ground.directory(f"volume{number}") for number in range(3)]
+    volumes = trial.directories()
     # With a small budget, rows are written to files early, so there is something to damage.
     trial.serve(volumes, shape=Shape(writers=4, keys=40, moves=MOVES), settings={"HOLDALL_MEMORY_BUDGET": "64MiB"})
     trial.load.lay_base(count or (300 if trial.short else 3000), 9_000)
     trial.before()
     trial.until_replicated()
-    return volumes
 
 
 def destroy(trial):
     """Deletes the directory meta/ of a follower and then of the leader, under load."""
-    volumes = _begin(trial)
+    _begin(trial)
     for role in ("follower", "leader"):
-        victim = next(path for path, found in trial.roles().items() if found == role)
+        victim = trial.with_role(role)[0]
         with trial.load:
             trial.load.running(1 if trial.short else 5)
             shutil.rmtree(os.path.join(victim, "meta"), ignore_errors=True)
@@ -64,8 +63,9 @@ def destroy(trial):
             seconds = trial.until_replicated()
             trial.outcome.figure(f"{role} removed: rebuilt {seconds:.1f} s after the scrub")
             trial.load.running(1)
+    victim = trial.with_role("leader", "follower")[0]
     trial.server.stop()
-    shutil.rmtree(os.path.join(volumes[0], "meta"))
+    shutil.rmtree(os.path.join(victim, "meta"))
     trial.server.start()
     with trial.load:
         trial.outcome.figure(f"removed while stopped: rebuilt {trial.until_replicated():.1f} s after the start")
@@ -83,7 +83,7 @@ def flip_each_class(trial):
     for number, name in enumerate(names):
         for stopped in ([number % 2 == 1] if trial.short else [False, True]):
             role = "leader" if (number + stopped) % 2 else "follower"
-            victim = next(path for path, found in trial.roles().items() if found == role)
+            victim = trial.with_role(role)[0]
             if not _flip_one(trial, victim, name, stopped):
                 missing.append(name)
     if missing:
@@ -120,13 +120,13 @@ def _flip_one(trial, victim, name, stopped):
 def rebuild_a_million(trial):
     """Rebuilds the metadata of a million objects under light load, after one replica was deleted."""
     count = 5_000 if trial.short else 1_000_000
-    volumes = [trial.ground.directory(f"volume{number}") for number in range(3)]
+    volumes = trial.directories()
     trial.serve(volumes, shape=Shape(writers=1, pause=0.05, moves=MOVES))
     trial.load.lay_base(50, 9_000)
     laid = _lay(trial, count)
     trial.before()
     trial.until_replicated()
-    victim = next(path for path, found in trial.roles().items() if found == "follower")
+    victim = trial.with_role("follower")[0]
     size = sum(path.stat().st_size for path in files_of(victim, "*"))
     with trial.load:
         trial.load.running(1)
@@ -168,6 +168,6 @@ RECIPES = [
     Recipe("metadata bit flips by class", "one bit in one file of one replica: SST, blob file, log, MANIFEST, CURRENT, "
            "OPTIONS, IDENTITY; while running and while stopped, of leader and follower", flip_each_class,
            "one bit in one file of one replica: an SST and the MANIFEST while running, the log while stopped"),
-    Recipe("metadata of many objects", "one of three replicas with a million objects deleted, and rebuilt under light load",
-           rebuild_a_million, "one of three replicas with 5,000 objects deleted, and rebuilt under light load"),
+    Recipe("metadata of many objects", "one of {replicas} replicas with a million objects deleted, and rebuilt under light load",
+           rebuild_a_million, "one of {replicas} replicas with 5,000 objects deleted, and rebuilt under light load"),
 ]

@@ -19,7 +19,7 @@ def sweep(trial, action, calls):
     strace, and reads all data.
     """
     needs("strace", root=False)
-    volumes = [trial.ground.directory(f"volume{number}") for number in range(3)]
+    volumes = trial.directories()
     trial.serve(volumes, shape=Shape(writers=0, keys=8, timeout=10))
     trial.load.lay_base(5, 60_000)
     trial.before()

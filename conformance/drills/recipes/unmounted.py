@@ -9,16 +9,16 @@ from recipes.recipe import Recipe
 MIB = 1024 * 1024
 
 
-def one_of_three(trial):
-    """Starts the server without one of three volumes. It returns while the server runs, or before the next start."""
+def one_of_several(trial):
+    """Starts the server without one of its volumes. It returns while the server runs, or before the next start."""
     cycles = 2 if trial.short else 20
-    systems = [trial.ground.loop(f"disk{number}", 512 * MIB) for number in range(3)]
+    systems = trial.loops(512 * MIB)
     trial.serve([system.path for system in systems], shape=Shape(writers=4, large=600_000))
     trial.load.lay_base(40, 100_000)
     trial.before()
     slowest = 0.0
     for cycle in range(cycles):
-        victim = systems[cycle % 3]
+        victim = systems[cycle % len(systems)]
         _end(trial, cycle)
         victim.unmount()
         trial.server.start()
@@ -91,8 +91,8 @@ def _expect_nothing_below(trial, system):
 
 
 RECIPES = [
-    Recipe("one disk not mounted", "starts without one of 3 volumes, which returns while the server runs or before the next "
-           "start", one_of_three),
+    Recipe("one disk not mounted", "starts without one of {volumes} volumes, which returns while the server runs or before the next "
+           "start", one_of_several),
     Recipe("the only disk not mounted", "starts without the only volume, at a mount point and below one; then it is mounted",
-           the_only_one),
+           the_only_one, with_parity=False),
 ]

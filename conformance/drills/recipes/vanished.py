@@ -16,8 +16,8 @@ MIB = 1024 * 1024
 SHAPE = Shape(writers=4, large=600_000)
 
 
-def _three(trial, size=2048 * MIB, **options):
-    systems = [trial.ground.loop(f"disk{number}", size, **options) for number in range(3)]
+def _begin(trial):
+    systems = trial.loops(2048 * MIB)
     trial.serve([system.path for system in systems], shape=SHAPE)
     trial.load.lay_base(40 if trial.short else 300, 150_000)
     trial.before()
@@ -26,7 +26,7 @@ def _three(trial, size=2048 * MIB, **options):
 
 def lazy_unmount(trial):
     """Unmounts a volume with umount -l under load. Open files remain usable, but paths lead to an empty directory."""
-    systems = _three(trial)
+    systems = _begin(trial)
     victim = systems[1]
     trial.load.begin()
     trial.load.running(2)
@@ -54,7 +54,7 @@ def _mount_again(trial, system):
 
 def empty_directory(trial):
     """Starts the server with an empty directory instead of a volume, and mounts the disk later."""
-    systems = _three(trial)
+    systems = _begin(trial)
     victim = systems[2]
     trial.server.stop()
     victim.unmount()
@@ -76,7 +76,7 @@ def foreign_disk(trial):
     """Exchanges the mount points of two disks between two starts, and then replaces a third disk with that of
     another deployment.
     """
-    systems = _three(trial)
+    systems = _begin(trial)
     with trial.load:
         trial.load.running(2)
     trial.server.stop()
@@ -91,11 +91,14 @@ def foreign_disk(trial):
     trial.server.stop()
     other = trial.ground.loop("other", 256 * MIB)
     server, volumes = trial.server, trial.server.volumes
+    parity = trial.parity
     server.volumes = [other.path]
+    trial.set_parity(0)
     server.start()
     server.stop()
+    trial.set_parity(parity)
     before = sorted(os.listdir(other.path))
-    server.volumes = [volumes[0], volumes[1], other.path]
+    server.volumes = [*volumes[:2], other.path, *volumes[3:]]
     try:
         server.start()
         server.stop()
@@ -115,7 +118,7 @@ def foreign_disk(trial):
 
 def read_only(trial):
     """Makes ext4 read-only after an error, and restarts the server before the file system is repaired."""
-    systems = _three(trial)
+    systems = _begin(trial)
     victim = systems[1]
     trial.load.begin()
     trial.load.running(2)
@@ -193,8 +196,8 @@ def _repair_file_system(system):
 def sync_fails(trial):
     """Stores the image of one volume on a tmpfs that is too small: write() succeeds, but fsync fails."""
     small = trial.ground.tmpfs("below", "40m" if trial.short else "160m")
-    systems = [trial.ground.loop(f"disk{number}", 2048 * MIB) for number in range(2)]
-    systems.append(trial.ground.loop("disk2", 2048 * MIB, image_at=small.path))
+    systems = [trial.ground.loop(f"disk{number}", 2048 * MIB) for number in range(trial.width - 1)]
+    systems.insert(2, trial.ground.loop("small", 2048 * MIB, image_at=small.path))
     trial.serve([system.path for system in systems], shape=SHAPE)
     trial.load.lay_base(20 if trial.short else 100, 150_000)
     trial.before()
@@ -238,7 +241,7 @@ def _scrubbed(trial):
 
 def truncated_disk(trial):
     """Truncates the image of one volume, so that reads return EIO, and replaces the volume."""
-    systems = _three(trial)
+    systems = _begin(trial)
     victim = systems[0]
     identity = trial.volume_id(victim.path)
     trial.load.begin()
@@ -267,17 +270,18 @@ def _give_up(trial, identity):
 
 
 RECIPES = [
-    Recipe("volume unmounted", "umount -l of one of 3 volumes under load, then mounted again", lazy_unmount),
-    Recipe("empty mount point", "start with an empty directory instead of one of 3 volumes, which is mounted "
+    Recipe("volume unmounted", "umount -l of one of {volumes} volumes under load, then mounted again", lazy_unmount),
+    Recipe("empty mount point", "start with an empty directory instead of one of {volumes} volumes, which is mounted "
            "while the server runs", empty_directory),
     Recipe("swapped and foreign disks", "two volumes swap mount points between starts; a disk of another deployment "
            "replaces the third", foreign_disk),
-    Recipe("volume read-only", "ext4 remounts one of 3 volumes read-only after an error, under load; the "
+    Recipe("volume read-only", "ext4 remounts one of {volumes} volumes read-only after an error, under load; the "
            "server restarts before the repair", read_only),
-    Recipe("only volume read-only", "ext4 remounts the only volume read-only after an error, under load; with restarts", only_one_read_only),
-    Recipe("sync fails", "the image of one of 3 volumes is on a tmpfs that becomes full: writes succeed, fsync fails",
+    Recipe("only volume read-only", "ext4 remounts the only volume read-only after an error, under load; with restarts",
+           only_one_read_only, with_parity=False),
+    Recipe("sync fails", "the image of one of {volumes} volumes is on a tmpfs that becomes full: writes succeed, fsync fails",
            sync_fails),
     Recipe("disk cut in half",
-           "the image of one of 3 volumes is truncated under load: reads get EIO; then it is replaced",
+           "the image of one of {volumes} volumes is truncated under load: reads get EIO; then it is replaced",
            truncated_disk),
 ]
