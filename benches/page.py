@@ -4,7 +4,8 @@
     page.py RESULTS
 
 For each table NAME, the folder RESULTS has NAME.json from `holdall bench compare`, and NAME.machine with the date and the
-machine. uploads.disk has rates of the disk itself in MiB/s, one in each line. A table without results is left out.
+machine. uploads.disk has rates of the disk itself in MiB/s, one in each line. shards.json is from shards.py. A table without
+results is left out.
 """
 
 import dataclasses
@@ -25,6 +26,10 @@ UPLOAD_CPU_TARGET = 1 / 3
 SLOW_DISK_TARGET = 1.0
 SMALL_READ_TARGET = 0.7
 READ_TARGET = 0.95
+PARITY_RATE_TARGET = 1.5
+PARITY_CPU_TARGET = 0.5
+# Target for the rate of reads without two volumes, as a ratio to that with all.
+DEGRADED_TARGET = 0.7
 
 METHOD = f"""\
 ## Method
@@ -180,6 +185,8 @@ def cells(name: str, row: Row) -> dict[str, str]:
             return absolute(row) | relative(row) | {"fastest other": fastest.server if fastest else "–"}
         case "uploads":
             return absolute(row) | relative(row) | {"target": verdict(row, UPLOAD_RATE_TARGET, UPLOAD_CPU_TARGET)}
+        case "parity" | "parity-uncached":
+            return absolute(row) | relative(row) | {"target": verdict(row, PARITY_RATE_TARGET, PARITY_CPU_TARGET)}
         case "syncing":
             return absolute(row) | relative(row) | {"target": verdict(row, SLOW_DISK_TARGET)}
         case "reading" | "uncached":
@@ -197,6 +204,11 @@ def table(name: str, rows: list[Row]) -> str:
         load = row.foreign_load()
         lines.append({"workload": row.workload + errors, "connections": str(row.connections)} | cells(name, row)
                      | {"foreign load": "–" if load is None else f"{load:.1f} %" + " †" * row.is_disturbed()})
+    return markdown(lines)
+
+
+def markdown(lines: list[dict[str, str]]) -> str:
+    """Formats cells by heading as a table."""
     text = ["| " + " | ".join(lines[0]) + " |", "|---|" + "---:|" * (len(lines[0]) - 1)]
     return "\n".join(text + ["| " + " | ".join(line.values()) + " |" for line in lines])
 
@@ -237,7 +249,54 @@ QUESTIONS = {
     "uncached": ("And without the read cache?",
                  "Every request reads its content from the page cache and verifies it. The ratios are to nginx, with the same "
                  "target."),
+    "parity": ("How fast is it with parity?",
+               "Six volumes with two parity shards, beside MinIO with six drives and `EC:2`. All of them are on the same disk. The "
+               f"target is {PARITY_RATE_TARGET:g}x its rate with half of its CPU time."),
+    "parity-uncached": ("And with parity, but without the read cache?",
+                        "The same servers and the same target. Every request reads its shards and verifies them."),
 }
+
+
+def met(is_met: bool) -> str:
+    """Says whether a target is met."""
+    return "met" if is_met else "**not met**"
+
+
+def degraded_cells(read: dict[str, Any]) -> dict[str, str]:
+    """Returns the cells for reads without two volumes."""
+    healthy, degraded = read["healthy"], read["degraded"]
+    share = degraded["rate"] / healthy["rate"]
+    return {"workload": f"get {read['size'] >> 20}MiB, {'cold' if read['is_cold'] else 'warm'}", "connections": str(read["connections"]),
+            "per second with all volumes": number(healthy["rate"]), "rate ratio": ratio(share),
+            "CPU ratio": ratio(degraded["cpu_us"] / healthy["cpu_us"]), "from the disk": f"{degraded['from_disk']:.0%}",
+            "decoded": f"{degraded['decoded']:.0%}", "target": met(share >= DEGRADED_TARGET and degraded["decoded"] > 0)}
+
+
+def shard_sections(folder: pathlib.Path) -> list[str]:
+    """Returns the sections with the results of shards.py, if there are some."""
+    if not (folder / "shards.json").exists():
+        return []
+    document = json.loads((folder / "shards.json").read_text(encoding="utf-8"))
+    machine = (folder / "shards.machine").read_text(encoding="utf-8").strip()
+    ranges, memory = document["ranges_by_volumes"], document["memory"]
+    touched = ", ".join(f"{count} read {volumes} volume{'s' * (volumes != '1')}" for volumes, count in ranges.items())
+    growth = memory["peak_mib"] - memory["idle_mib"]
+    return [
+        "## What do two lost disks cost?",
+        paragraph("Six volumes with two parity shards and no read cache. The ratios compare reads without two volumes with reads of the "
+                  f"same objects from all six. The target is {DEGRADED_TARGET}x. Before each cold pass, the part files are removed from "
+                  "the page cache. The bytes from the disk and the decoded bytes are shares of the content. Medians of "
+                  f"{document['rounds']} rounds of {document['seconds']:.0f} s, {machine}. Foreign load was not measured."),
+        markdown([degraded_cells(read) for read in document["reads"]]),
+        "## What do ranges and many uploads need with parity?",
+        paragraph(f"The same run. Of {sum(ranges.values())} aligned ranges of 4 KiB, {touched}, as inotify reports it. "
+                  f"The target is one volume: {met(list(ranges) == ['1'])}."),
+        paragraph(f"With {memory['uploads']} uploads of {memory['size'] >> 20} MiB at once, the memory of the process grew from "
+                  f"{memory['idle_mib']:.0f} MiB to a peak of {memory['peak_mib']:.0f} MiB. {memory['completed']:,} uploads were "
+                  f"completed, and {sum(memory['errors'].values()):,} failed. The target is a growth within the "
+                  f"[budget](hardware.md#memory) of {memory['budget_mib']} MiB: "
+                  f"{met(growth <= memory['budget_mib'] and memory['completed'] > 0)}."),
+    ]
 
 
 def peers(runs: Iterable[Run]) -> str:
@@ -271,7 +330,8 @@ def page(folder: pathlib.Path) -> str:
     if disturbed:
         opening += f" **The machine was not quiet:** {disturbed} of the {len(shown)} rows"
         opening += " have too much [foreign load](#method) (†)."
-    return "\n\n".join(["# Performance", paragraph(opening), *sections, METHOD, peers(runs.values())]).rstrip() + "\n"
+    return "\n\n".join(["# Performance", paragraph(opening), *sections, *shard_sections(folder), METHOD,
+                        peers(runs.values())]).rstrip() + "\n"
 
 
 if __name__ == "__main__":

@@ -50,6 +50,22 @@ class Page(unittest.TestCase):
             self.write("uploads", [ours, measured("minio", 100)])
             self.assertIn(f"**not met: {expected}**", self.rows()[0])
 
+    def test_parity_has_its_own_target(self):
+        for rate, expected in [(210, "| met |"), (160, "**not met: CPU**"), (140, "**not met: rate, CPU**")]:
+            self.write("parity", [measured("holdall", rate), measured("minio-parity", 100)])
+            self.assertIn(expected, self.rows()[0])
+
+    def test_each_target_of_the_shards_can_be_missed(self):
+        for rate, ranges, peak, missed in [(70, {"1": 9}, 300, 0), (69, {"1": 8, "2": 1}, 320, 3)]:
+            healthy = {"rate": 100, "cpu_us": 5, "from_disk": 1, "decoded": 0}
+            read = {"size": 1 << 20, "connections": 16, "is_cold": True, "healthy": healthy,
+                    "degraded": healthy | {"rate": rate, "decoded": 0.3}}
+            memory = {"uploads": 500, "size": 4 << 20, "budget_mib": 256, "idle_mib": 50, "peak_mib": peak, "completed": 7, "errors": {}}
+            document = {"rounds": 1, "seconds": 2, "reads": [read], "ranges_by_volumes": ranges, "memory": memory}
+            (self.folder / "shards.json").write_text(json.dumps(document))
+            (self.folder / "shards.machine").write_text("a machine")
+            self.assertEqual(" ".join(page.page(self.folder).split()).count("**not met**"), missed)
+
     def test_foreign_load_and_errors_of_any_server_are_marked(self):
         self.write("servers", [measured("holdall", 400), measured("minio", 100, others_percent=12.0, errors={"503": 7})])
         self.assertIn("12.0 % †", self.rows()[0])

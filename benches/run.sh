@@ -4,8 +4,9 @@
 #   HOLDALL_BIN=target/release/holdall benches/run.sh [--quick] [--peers LIST] [--workloads LIST]
 #                                                     [--only TABLES] [--rounds N] [--duration SPAN] [--settle SPAN]
 #
-# --only measures some of the tables servers, uploads, volumes, syncing, reading and uncached. The page then has the
-# other tables from the results in benches/results, each with its date and machine.
+# --only measures some of the tables servers, uploads, volumes, syncing, reading, uncached, parity,
+# parity-uncached and shards. The page then has the other tables from the results in benches/results, each with its
+# date and machine.
 #
 # `make bench` builds a release and runs this script. --quick only tests the script: its results have no
 # meaning. The other servers come from public registries and are installed in
@@ -23,7 +24,10 @@ workloads_volumes=put:4KiB,get:4KiB,put:16MiB:4,get:16MiB:4:16
 workloads_syncing=put:4KiB,put:1MiB:16,put:16MiB:4,multipart:64MiB:2
 workloads_reading=head:4KiB,get:4KiB,get:64KiB:16:2000,get:1MiB:16:256,get:16MiB:4:16
 workloads_uncached=get:64KiB:16:2000,get:1MiB:16:256,get:16MiB:4:16
-all_tables=servers,uploads,volumes,syncing,reading,uncached
+workloads_parity_reads=get:1MiB:16:256,get:16MiB:4:16
+workloads_parity=put:1MiB:16,put:16MiB:4,$workloads_parity_reads
+shards_options=()
+all_tables=servers,uploads,volumes,syncing,reading,uncached,parity,parity-uncached,shards
 only=$all_tables
 rounds=5
 duration=10s
@@ -39,6 +43,7 @@ while [ $# -gt 0 ]; do
             workloads=put:4KiB:16,get:4KiB:16:500,head:4KiB:16:500,list:128:1:2000,delete:4KiB:16:1000
             workloads_volumes=put:4KiB:16 workloads_reading=get:4KiB:16:500 workloads_syncing=put:4KiB:16
             workloads_uploads=put:1MiB:16 workloads_uncached=get:4KiB:16:500
+            workloads_parity=put:1MiB:4 workloads_parity_reads=get:1MiB:4:16 shards_options=(--quick)
             rounds=1 duration=1s slow_duration=1s
             output=$cache/quick/performance.md results=$cache/quick
             shift
@@ -225,6 +230,27 @@ if wanted uncached && selected nginx && install_nginx; then
     HOLDALL_READ_CACHE=0 start_holdall holdall 1 18900
     start_nginx
     compare uncached "$workloads_uncached"
+    stop_servers
+fi
+
+if wanted parity && selected minio && install_minio; then
+    start_holdall holdall 6 18900 2
+    start_minio_with_parity 6 2
+    compare parity "$workloads_parity"
+    stop_servers
+fi
+
+if wanted parity-uncached && selected minio && install_minio; then
+    HOLDALL_READ_CACHE=0 start_holdall holdall 6 18900 2
+    start_minio_with_parity 6 2
+    compare parity-uncached "$workloads_parity_reads"
+    stop_servers
+fi
+
+if wanted shards; then
+    "$repository/benches/shards.py" "$holdall" "$data/shards" --rounds "$rounds" "${shards_options[@]}" >"$scratch/shards.json"
+    cp "$scratch/shards.json" "$results"
+    describe_machine >"$results/shards.machine"
     stop_servers
 fi
 
