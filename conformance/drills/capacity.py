@@ -81,9 +81,9 @@ def optimum(sizes: Sequence[int], data_shards: int) -> int:
     return data_shards * low
 
 
-def allocated(directory: str) -> int:
-    """Returns the bytes that a directory and everything in it take on the disk."""
-    return sum(path.lstat().st_blocks * 512 for path in pathlib.Path(directory).rglob("*"))
+def allocated(directory: str, pattern: str = "**/*") -> int:
+    """Returns the bytes that the contents of a directory take on the disk."""
+    return sum(path.lstat().st_blocks * 512 for path in pathlib.Path(directory).glob(pattern))
 
 
 def space_for_parts(volume: str) -> int:
@@ -204,12 +204,17 @@ def store_logs(client: Client, bodies: list[bytes]) -> None:
             raise AssertionError(f"{key} has other bytes than were written")
 
 
+def allocated_by_logs(volumes: list[str]) -> int:
+    """Returns the bytes of RocksDB's messages and old logs. They have an upper limit, so they are no cost of the content."""
+    return sum(allocated(volume, pattern) for volume in volumes for pattern in ("meta/LOG*", "meta/archive/*"))
+
+
 def allocated_at_rest(trial: Trial) -> int:
-    """Returns the bytes of all volumes after a restart, which moves the rows in the log of the metadata to their files."""
+    """Returns the bytes of all volumes without these logs. A restart first moves all rows of the metadata to their files."""
     trial.server.stop()
     trial.server.start()
     trial.server.stop()
-    total = sum(map(allocated, trial.volumes))
+    total = sum(map(allocated, trial.volumes)) - allocated_by_logs(trial.volumes)
     trial.server.start()
     return total
 
@@ -230,12 +235,12 @@ def logs_beside_minio(trial: Trial) -> None:
             outcome.figure(f"{count} × {size // KIB} KiB{' in parts' * (size == LOGS[-1][1])}: a byte takes "
                            f"{(ours[-1] - ours[-2]) / count / size:.3f} bytes, on MinIO {(theirs[-1] - theirs[-2]) / count / size:.3f}")
     content = sum(count * size for count, size in LOGS)
-    outcome.figure(f"Holdall's figures are the growth of whole volumes, which had {ours[0] // MIB} MiB without objects. "
-                   "MinIO's are the directories of its bucket.")
+    outcome.figure(f"Holdall's figures are the growth of whole volumes, which had {ours[0] // MIB} MiB without objects; "
+                   f"{allocated_by_logs(trial.volumes) // MIB} MiB of RocksDB's limited logs are not counted")
+    outcome.figure("MinIO's figures are the directories of its bucket; the bound applies only to all objects together")
     if theirs[-1] >= content:
         outcome.fail("MinIO has not compressed the logs")
-    outcome.at_most(f"all {content // MIB} MiB: the bound is MinIO's figure; a byte takes", (ours[-1] - ours[0]) / content,
-                    theirs[-1] / content)
+    outcome.at_most(f"all {content // MIB} MiB, with MinIO's figure as the bound:", (ours[-1] - ours[0]) / MIB, theirs[-1] / MIB, " MiB")
 
 
 def attempt(name: str, parity: int, test: Callable[[Trial], None]) -> Outcome:
