@@ -268,7 +268,8 @@ def degraded_cells(read: dict[str, Any]) -> dict[str, str]:
     share = degraded["rate"] / healthy["rate"]
     return {"workload": f"get {read['size'] >> 20}MiB, {'cold' if read['is_cold'] else 'warm'}", "connections": str(read["connections"]),
             "per second with all volumes": number(healthy["rate"]), "rate ratio": ratio(share),
-            "CPU ratio": ratio(degraded["cpu_us"] / healthy["cpu_us"]), "from the disk": f"{degraded['from_disk']:.0%}",
+            "CPU ratio": ratio(degraded["cpu_us"] / healthy["cpu_us"]),
+            "from the disk": f"{healthy['from_disk']:.0%} / {degraded['from_disk']:.0%}",
             "decoded": f"{degraded['decoded']:.0%}", "target": met(share >= DEGRADED_TARGET and degraded["decoded"] > 0)}
 
 
@@ -285,8 +286,8 @@ def shard_sections(folder: pathlib.Path) -> list[str]:
         "## What do two lost disks cost?",
         paragraph("Six volumes with two parity shards and no read cache. The ratios compare reads without two volumes with reads of the "
                   f"same objects from all six. The target is {DEGRADED_TARGET}x. Before each cold pass, the part files are removed from "
-                  "the page cache. The bytes from the disk and the decoded bytes are shares of the content. Medians of "
-                  f"{document['rounds']} rounds of {document['seconds']:.0f} s, {machine}. Foreign load was not measured."),
+                  "the page cache. The bytes from the disk (with six / four volumes) and the decoded bytes are shares of the content. "
+                  f"Medians of {document['rounds']} rounds of {document['seconds']:.0f} s, {machine}. Foreign load was not measured."),
         markdown([degraded_cells(read) for read in document["reads"]]),
         "## What do ranges and many uploads need with parity?",
         paragraph(f"The same run. Of {sum(ranges.values())} aligned ranges of 4 KiB, {touched}, as inotify reports it. "

@@ -71,6 +71,10 @@ class Deployment:
         """Returns a new client."""
         return Client(self.server.port, holdall.ACCESS_KEY, holdall.SECRET_KEY)
 
+    def connect_admin(self) -> Client:
+        """Returns a new client of the admin listener."""
+        return Client(self.server.admin_port, holdall.ACCESS_KEY, holdall.SECRET_KEY)
+
     def body(self, size: int, number: int) -> bytes:
         """Returns the content of an object."""
         return self.block[number:number + size]
@@ -91,7 +95,7 @@ class Deployment:
         process = pathlib.Path(f"/proc/{self.server.process.pid}")
         fields = (process / "stat").read_text(encoding="ascii").rpartition(")")[2].split()
         read = re.findall(r"^read_bytes: (\d+)", (process / "io").read_text(encoding="ascii"), re.MULTILINE)
-        metrics = Client(self.server.admin_port, holdall.ACCESS_KEY, holdall.SECRET_KEY).request("GET", "/metrics")[2]
+        metrics = request(self.connect_admin(), "GET", "/metrics")
         decoded = re.findall(r"^holdall_decoded_bytes_total\S* (\S+)", metrics.decode(), re.MULTILINE)
         return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK"), int(read[0]), sum(map(float, decoded))
 
@@ -104,7 +108,7 @@ class Deployment:
 def request(client: Client, method: str, path: str, body: bytes = b"", headers: dict[str, str] | None = None) -> bytes:
     """Sends a request that must succeed, and returns the body of the reply."""
     status, _, reply = client.request(method, path, body=body, headers=headers)
-    if status not in (200, 206):
+    if status >= 300:
         raise AssertionError(f"{method} {path}: {status} {reply[:300]!r}")
     return bytes(reply)
 
@@ -215,11 +219,13 @@ def measure_memory(deployment: Deployment, seconds: float) -> dict[str, Any]:
     subprocess.run(
         [deployment.server.program, "bench", "put", "--endpoint", f"http://127.0.0.1:{deployment.server.port}", "--size",
          str(UPLOAD_BYTES), "--concurrency", str(UPLOADS), "--duration", f"{seconds:.0f}s", "--warm-up", "0s", "--keep", "--quiet",
-         "--json", str(report)], stdout=subprocess.DEVNULL, check=False,
+         "--bucket", "uploads", "--json", str(report)], stdout=subprocess.DEVNULL, check=False,
         env={**holdall.environment(), "AWS_ACCESS_KEY_ID": holdall.ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": holdall.SECRET_KEY})
     run = json.loads(report.read_text(encoding="utf-8"))
+    # The report lacks the uploads that ended after its window.
+    completed = len(deployment.connect().list("uploads"))
     return {"uploads": UPLOADS, "size": UPLOAD_BYTES, "budget_mib": BUDGET_MIB, "idle_mib": idle,
-            "peak_mib": deployment.memory_mib("VmHWM"), "completed": run["operations"], "errors": run["errors"]}
+            "peak_mib": deployment.memory_mib("VmHWM"), "completed": completed, "errors": run["errors"]}
 
 
 def main() -> None:
@@ -235,6 +241,8 @@ def main() -> None:
     deployment = Deployment(arguments.program, arguments.directory)
     try:
         deployment.restart([])
+        # The scrub would read the same files.
+        request(deployment.connect_admin(), "POST", "/admin/v1/jobs/scrub/pause")
         client = deployment.connect()
         request(client, "PUT", f"/{BUCKET}")
         for size, count in counts.items():
@@ -244,7 +252,7 @@ def main() -> None:
                    "reads": compare_reads(deployment, counts, arguments.rounds, arguments.seconds)}
         touched = count_volumes_of_ranges(deployment, counts[READS[-1][0]])
         results["ranges_by_volumes"] = {number: touched.count(number) for number in sorted(set(touched))}
-        results["memory"] = measure_memory(deployment, 2 if arguments.quick else 6)
+        results["memory"] = measure_memory(deployment, 2 if arguments.quick else 10)
     finally:
         deployment.server.kill()
     print(json.dumps(results, indent=1))
