@@ -155,6 +155,7 @@ impl RepairJob {
         }
         let begun = Instant::now();
         let queue = self.store.maintenance().redundancy().await?;
+        self.store.maintenance().update_protection_metrics(&queue).await?;
         let next = Instant::now() + COUNT_INTERVAL.max(begun.elapsed() * COUNT_COST_MAX);
         let worst = queue.queue_by_missing.len().saturating_sub(1);
         // Blobs with more missing copies were added. They are repaired first.

@@ -56,7 +56,7 @@ impl Store {
     }
 
     /// Describes a new blob that is not compressed.
-    pub(super) fn new_blob(&self, content_length: Option<u64>, storage_class: &str) -> NewBlob {
+    pub(crate) fn new_blob(&self, content_length: Option<u64>, storage_class: &str) -> NewBlob {
         NewBlob { content_length, stored: StoredLength::Same, class: Some(self.volume_class(storage_class)) }
     }
 }

@@ -6,6 +6,7 @@ use crate::meta::Role;
 use crate::store::BlobMaintenance;
 use crate::store::Error;
 use crate::store::Redundancy;
+use crate::store::VolumeClass;
 
 /// Maximum number of lost objects that are named.
 pub(super) const LOST_SHOWN: usize = 100;
@@ -31,6 +32,17 @@ pub(crate) struct Protection {
 }
 
 impl BlobMaintenance<'_> {
+    /// Writes the protection and the usable space to the metrics. `redundancy` must be recent.
+    pub(crate) async fn update_protection_metrics(self, redundancy: &Redundancy) -> Result<(), Error> {
+        let (protection, gauges) = (self.protection(redundancy).await?, &self.store.metrics.protection);
+        gauges.tolerances(protection.data_tolerance, protection.metadata_tolerance);
+        gauges.recodes(protection.weaker_blobs, protection.recode_queued);
+        let pools = self.store.volumes().pools().into_iter();
+        let pools = pools.map(|pool| (pool.class.map_or("all", VolumeClass::name), pool.usable_bytes, pool.free_bytes));
+        gauges.pools(&pools.collect::<Vec<_>>());
+        Ok(())
+    }
+
     /// Returns the protection of the data. `redundancy` must be recent.
     pub(crate) async fn protection(self, redundancy: &Redundancy) -> Result<Protection, Error> {
         let census = self.census();

@@ -16,6 +16,7 @@ use crate::store::Error;
 use crate::store::Volumes;
 use crate::store::volumes::local::PlacementRules;
 use crate::store::volumes::local::VolumePool;
+use crate::store::volumes::local::VolumeSlot;
 use crate::volume::RosterMember;
 use crate::volume::capacity;
 
@@ -126,13 +127,20 @@ impl Volumes<'_> {
     /// Returns the pools, that of SSDs first. This waits for no disk.
     pub(crate) fn pools(self) -> Vec<PoolStatus> {
         let members = self.store.local_volumes.members();
+        // Volumes on one file system divide its space.
+        let device = |slot: &VolumeSlot| self.device(slot.id());
+        let devices: Vec<String> = members.pools().iter().flat_map(|pool| &pool.members).filter_map(|(slot, _)| device(slot)).collect();
+        let share = |slot: &VolumeSlot, bytes: u64| {
+            let sharing = device(slot).map_or(1, |own| devices.iter().filter(|other| **other == own).count());
+            bytes / sharing.max(1) as u64
+        };
         let status = |pool: &VolumePool| {
             let copies = u8::try_from(members.replicas() - 1).unwrap_or(u8::MAX);
             let (data_shards, parity) =
                 (pool.data_shards, if pool.data_shards > 1 { pool.parity } else { copies });
-            let sizes: Vec<u64> = pool.members.iter().map(|(_, size)| *size).collect();
+            let sizes: Vec<u64> = pool.members.iter().map(|(slot, size)| share(slot, *size)).collect();
             let present = pool.slots.iter().filter(|slot| slot.volume().is_some());
-            let free: Vec<u64> = present.map(|slot| slot.free_bytes()).collect();
+            let free: Vec<u64> = present.map(|slot| share(slot, slot.free_bytes())).collect();
             // A write uses fewer data shards if too few volumes have room, and needs only a quorum of copies.
             let narrower = (1..=data_shards).map(|data| capacity::usable_bytes(&free, data, parity));
             let fewer_copies =
