@@ -63,6 +63,7 @@ use crate::sys::metrics::Metrics;
 use blobs::active_reads::ActiveReads;
 use blobs::blob_locks::BlobLocks;
 use blobs::downloads::Downloads;
+use blobs::frame_encoder::CompressorPool;
 use blobs::hashers::Hashers;
 use blobs::read_cache::ReadCache;
 use blobs::redundancy::BlobCounters;
@@ -240,6 +241,7 @@ pub struct Store {
     /// `None` on one machine.
     shared_mode: Option<SharedMode>,
     hashers: Hashers,
+    compressors: CompressorPool,
     buckets: BucketCache,
     uncommitted_blobs: Arc<UncommittedBlobs>,
     active_reads: Arc<ActiveReads>,
@@ -423,6 +425,7 @@ impl Store {
             membership_service,
             shared_mode,
             hashers: Hashers::new((settings.threads / 8).max(1)),
+            compressors: CompressorPool::new((settings.threads / 4).max(1)),
             buckets: BucketCache::default(),
             uncommitted_blobs: Arc::default(),
             active_reads: Arc::default(),

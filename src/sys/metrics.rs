@@ -42,6 +42,9 @@ pub struct Metrics {
     pub hot_blocks_read: IntCounter,
     /// Cached blocks that were evicted.
     pub hot_blocks_evicted: IntCounter,
+    /// Bytes of the bodies that were written with compression on, before and after it.
+    pub(crate) compression_content_bytes: IntCounter,
+    pub(crate) compression_stored_bytes: IntCounter,
     /// Reads from the cache for content that is read often.
     pub read_cache_hits: IntCounter,
     /// Blobs that got a new copy.
@@ -317,6 +320,11 @@ impl Metrics {
                 "holdall_hot_blocks_evicted_total",
                 "Cached blocks that were evicted",
             )?,
+            compression_content_bytes: counter(
+                "holdall_compression_content_bytes_total",
+                "Bytes before zstd",
+            )?,
+            compression_stored_bytes: counter("holdall_compression_stored_bytes_total", "Bytes after zstd")?,
             read_cache_hits: counter(
                 "holdall_read_cache_hits_total",
                 "Reads from the cache for content that is read often",

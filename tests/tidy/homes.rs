@@ -51,6 +51,7 @@ pub const HOMES: &[(&str, &[&str])] = &[
         ],
     ),
     ("bzip2", &["select/"]),
+    ("zstd_safe", &["store/blobs/frame_encoder", "store/blobs/frame_decoder.rs"]),
     ("toml", &["config/"]),
     ("prometheus", &["sys/metrics.rs"]),
     ("hdfs_native", &["store/remote/hdfs.rs"]),

@@ -119,6 +119,16 @@ impl Configuration for BucketKeyExpirations {
     const SUB_RESOURCE: &'static str = "key-expirations";
 }
 
+/// `true` if new bodies are compressed with zstd, and `false` if they are not. Without it, the server's setting applies.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct BucketCompression(pub(crate) bool);
+
+impl Record for BucketCompression {}
+
+impl Configuration for BucketCompression {
+    const SUB_RESOURCE: &'static str = "compression";
+}
+
 /// Lifecycle rules.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BucketLifecycle(pub LifecycleConfiguration);

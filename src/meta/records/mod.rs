@@ -31,6 +31,7 @@ mod usage_history;
 pub use bucket::Bucket;
 pub use configuration::BucketAcceleration;
 pub use configuration::BucketAcl;
+pub(crate) use configuration::BucketCompression;
 pub use configuration::BucketConfigurations;
 pub use configuration::BucketCors;
 pub use configuration::BucketEncryption;

@@ -24,6 +24,7 @@ use crate::store::tests::Fixture;
 use crate::store::tests::LARGE;
 use crate::store::tests::always;
 use crate::store::tests::body;
+use crate::store::tests::compression::mixed;
 use crate::store::tests::name;
 
 /// Archive in memory.
@@ -136,6 +137,25 @@ async fn an_archived_object_is_read_from_the_archive_and_deleted_there() {
     assert!(fixture.delete(&bucket, "key").await);
     settle(&fixture).await;
     assert_eq!(remote.names(), Vec::<String>::new());
+}
+
+#[tokio::test]
+async fn a_compressed_object_moves_to_the_archive_and_back() {
+    let remote = Arc::new(Memory::default());
+    let fixture = Fixture::new(1, 1).with_archive(remote.clone()).with_compression();
+    let (bucket, content) = (fixture.bucket("bucket").await, mixed(1));
+    put(&fixture, &bucket, "key", &content).await;
+    let stored = fixture.stored_bytes();
+    settle(&fixture).await;
+    assert_eq!(fixture.stored_bytes(), 0);
+    assert_eq!(remote.objects.lock().values().map(Bytes::len).sum::<usize>(), stored);
+    fixture.assert_ranges(&bucket, "key", &content).await;
+
+    ask_for_restoration(&fixture, &bucket, "key", 1).await;
+    settle(&fixture).await;
+    assert!(fixture.stored_bytes() == stored && stored < content.len());
+    remote.objects.lock().clear();
+    fixture.assert_ranges(&bucket, "key", &content).await;
 }
 
 #[tokio::test]

@@ -3,9 +3,11 @@
 use std::borrow::Cow;
 use std::task::Context;
 use std::task::Poll;
+use std::task::ready;
 
 use bytes::Bytes;
 
+use super::upload_buffers::Buffer;
 use crate::base::Md5Digest;
 use crate::base::Sha256Digest;
 use crate::s3::checksum::Checksum;
@@ -71,4 +73,36 @@ impl BodyError {
 /// Waits for the next bytes of `source`.
 pub(in crate::store) async fn next_chunk(source: &mut dyn ByteSource) -> Option<Result<Bytes, BodyError>> {
     std::future::poll_fn(|cx| source.poll_chunk(cx)).await
+}
+
+/// Next bytes of a body.
+pub(super) enum Received {
+    /// The source has put so many bytes into the buffer.
+    InBuffer(usize),
+    Chunk(Bytes),
+}
+
+impl Received {
+    pub(super) fn len(&self) -> usize {
+        match self {
+            Self::InBuffer(length) => *length,
+            Self::Chunk(chunk) => chunk.len(),
+        }
+    }
+}
+
+/// Waits for the next bytes of `source`. They go straight into the buffer if there is one, and if the source can do that.
+pub(super) async fn receive(
+    source: &mut dyn ByteSource,
+    mut buffer: Option<&mut Buffer>,
+) -> Option<Result<Received, BodyError>> {
+    std::future::poll_fn(|cx| {
+        if let Some(buffer) = &mut buffer
+            && let Some(read) = ready!(buffer.fill_with(|out| source.poll_read(cx, out)))
+        {
+            return Poll::Ready(Some(read.map(Received::InBuffer)));
+        }
+        source.poll_chunk(cx).map(|chunk| Some(chunk?.map(Received::Chunk)))
+    })
+    .await
 }

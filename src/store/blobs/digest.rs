@@ -61,6 +61,11 @@ impl BodyHasher {
         }
     }
 
+    /// Returns the block checksums of the bytes so far. Those of [`Self::finish`] are then of no use.
+    pub(super) fn take_blocks(&mut self) -> BlockSums {
+        std::mem::take(&mut self.blocks)
+    }
+
     /// Returns the digests of the body and the block checksums of its part file.
     pub(in crate::store) fn finish(self) -> (Digests, BlockSums) {
         let md5 = self.md5.finish();

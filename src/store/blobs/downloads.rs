@@ -12,6 +12,7 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering;
 
+use super::frame_decoder::RecentFrames;
 use crate::volume::BLOCK_BYTES;
 
 /// Maximum chunk size: eight blocks. Larger chunks need fewer checks and system calls.
@@ -31,12 +32,14 @@ pub(in crate::store) struct Downloads {
     budget_bytes: u64,
     /// Sum of all loans.
     lent_bytes: AtomicU64,
+    recent_frames: RecentFrames,
 }
 
 impl Downloads {
     /// Creates an empty set of downloads with this budget.
     pub(in crate::store) const fn new(budget_bytes: u64) -> Self {
-        Self { running: AtomicUsize::new(0), budget_bytes, lent_bytes: AtomicU64::new(0) }
+        let recent_frames = RecentFrames::new();
+        Self { running: AtomicUsize::new(0), budget_bytes, lent_bytes: AtomicU64::new(0), recent_frames }
     }
 
     /// Registers a download until the returned guard is dropped.
@@ -55,6 +58,11 @@ impl Download {
         let running = self.0.running.load(Ordering::Relaxed).max(1) as u64;
         let share = (self.0.budget_bytes / (running * CHUNKS_PER_DOWNLOAD)).max(1);
         (1 << share.ilog2()).clamp(CHUNK_MIN_BYTES, CHUNK_MAX_BYTES)
+    }
+
+    /// Returns the decoded frames that downloads with small chunks share.
+    pub(in crate::store) fn recent_frames(&self) -> &RecentFrames {
+        &self.0.recent_frames
     }
 
     /// Returns whether chunks of this size are read ahead. Small chunks are not: they mean that there are many downloads,
@@ -92,6 +100,11 @@ impl BorrowingDownload {
     /// Returns the size of the next chunk: [`Download::chunk_bytes`].
     pub(in crate::store) fn chunk_bytes(&self) -> u64 {
         self.download.chunk_bytes()
+    }
+
+    /// Returns [`Download::recent_frames`].
+    pub(in crate::store) fn recent_frames(&self) -> &RecentFrames {
+        self.download.recent_frames()
     }
 
     /// Borrows memory, if it is free now. Only the first loan may exceed the equal share of a download. A download that

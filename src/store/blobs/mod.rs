@@ -6,13 +6,17 @@ pub(super) mod active_reads;
 pub(super) mod blob_locks;
 pub(super) mod byte_source;
 pub(super) mod census;
+mod compressed_read;
 mod damage_report;
 pub(super) mod damaged;
 pub(super) mod digest;
 pub(super) mod downloads;
 pub(super) mod encryption;
+pub(super) mod frame_decoder;
+pub(super) mod frame_encoder;
 mod hash_backlog;
 pub(super) mod hashers;
+mod inline_read;
 pub(super) mod md5;
 pub(super) mod part_scrub;
 pub(super) mod part_sweep;
@@ -28,6 +32,7 @@ pub(super) mod stage;
 pub(super) mod suspect_blobs;
 pub(super) mod uncommitted_blobs;
 pub(super) mod upload_buffers;
+mod upload_compression;
 
 use crate::store::Store;
 

@@ -18,9 +18,9 @@ use futures_util::Stream;
 use futures_util::StreamExt as _;
 
 use super::active_reads::ReadGuard;
+use super::compressed_read::CompressedRead;
 use super::damage_report::DamageReport;
 use super::downloads::Download;
-use super::encryption;
 use super::encryption::Decryption;
 use super::encryption::EncryptedRange;
 use super::read_cache;
@@ -142,7 +142,7 @@ struct ReadPlan {
 }
 
 pub(in crate::store) enum SegmentBody {
-    /// Id of a part file, and the length of its payload.
+    /// Id of a part file, and the length of its payload before compression.
     Blob(BlobId, u64),
     /// Bytes of a part that is stored with its metadata. They are read when the object is opened, because the reclaimer
     /// waits only for reads of part files. In an object with appends, any part can be so small.
@@ -263,6 +263,7 @@ impl<'a> BlobStore<'a> {
             report: self.damage_report(),
             segments,
             part: None,
+            compressed: None,
             range_ahead: None,
             needs_disk: false,
             read_cache: Arc::clone(&self.store.read_cache),
@@ -308,39 +309,6 @@ impl<'a> BlobStore<'a> {
             part_start += part.size;
         }
         Ok(plan)
-    }
-
-    /// Returns a complete inline body, as it is stored.
-    async fn inline_body(self, id: BlobId) -> Result<Bytes, OpenError> {
-        let cache = &self.store.read_cache;
-        if let Some(bytes) = cache.get(id, &(0..PIECE_BYTES), PIECE_BYTES) {
-            return Ok(bytes);
-        }
-        let bytes = self.store.metadata.inline(id).await?.ok_or(OpenError::Changed)?;
-        if cache.record(id, 0) {
-            cache.insert(id, 0, &bytes);
-        }
-        Ok(bytes)
-    }
-
-    /// Reads a range of an inline body. `size` is the length of the complete body before encryption.
-    async fn read_inline(
-        self,
-        id: BlobId,
-        size: u64,
-        range: &Range<u64>,
-        data_key: Option<&DataKey>,
-    ) -> Result<Bytes, OpenError> {
-        let bytes = self.inline_body(id).await?;
-        if let Some(data_key) = data_key {
-            return Ok(encryption::decrypt_inline((id, &bytes), data_key, size, range.clone())?);
-        }
-        let (start, end) = (range.start as usize, range.end as usize);
-        if end > bytes.len() {
-            let reason = "an inline body is shorter than its row says".to_owned();
-            return Err(OpenError::Store(Error::Damaged { blob: id, reason }));
-        }
-        Ok(bytes.slice(start..end))
     }
 }
 
@@ -407,6 +375,8 @@ struct SegmentStream {
     segments: VecDeque<Segment>,
     /// Open part of the first segment.
     part: Option<(BlobId, OpenPart)>,
+    /// State of the read if the open part is compressed.
+    compressed: Option<Box<CompressedRead>>,
     /// Range that is being read ahead. It is requested exactly like this next.
     range_ahead: Option<Range<u64>>,
     /// `true` after bytes of the open part were not in the page cache.
@@ -447,6 +417,9 @@ impl SegmentStream {
             return Ok(bytes);
         }
         self.open(id).await?;
+        if self.compressed.is_some() {
+            return Box::pin(self.read_compressed(id)).await;
+        }
         if let Some(bytes) = self.read_from_page_cache(chunk_bytes) {
             return Ok(bytes);
         }
@@ -520,6 +493,23 @@ impl SegmentStream {
         chunk
     }
 
+    /// Reads the next chunk from a compressed part.
+    async fn read_compressed(&mut self, id: BlobId) -> Result<Bytes, Error> {
+        let (Some((_, part)), Some(compressed), Some(Segment { body: SegmentBody::Blob(_, length), range })) =
+            (&mut self.part, &mut self.compressed, self.segments.front_mut())
+        else {
+            return Err(Error::internal("read", "no part is open"));
+        };
+        let chunk =
+            compressed.read((&self.parts, part), (range, *length), &self.download, &self.read_cache).await;
+        range.start += chunk.as_ref().map_or(0, |chunk| chunk.len() as u64);
+        let bad_copies = part.take_bad();
+        if bad_copies > 0 {
+            self.report.enqueue_repair(id, bad_copies).await;
+        }
+        chunk
+    }
+
     /// Opens a part, unless it is already open.
     async fn open(&mut self, id: BlobId) -> Result<(), Error> {
         if self.part.as_ref().is_some_and(|(open, _)| *open == id) {
@@ -532,7 +522,12 @@ impl SegmentStream {
             let copies = self.parts.replicas();
             self.report.enqueue_repair(id, copies).await;
         }
-        self.part.insert((id, part?)).1.cache_slow_reads(&self.read_cache);
+        let (_, part) = self.part.insert((id, part?));
+        self.compressed = part.compressed_tail().map(CompressedRead::new);
+        // The cache is for content, and the blocks of a compressed part are not.
+        if self.compressed.is_none() {
+            part.cache_slow_reads(&self.read_cache);
+        }
         self.needs_disk = false;
         Ok(())
     }
@@ -546,7 +541,9 @@ impl SegmentStream {
             self.segments.pop_front();
             // The next segment may be in the same part, which then stays open.
             let next = self.segments.front().and_then(Segment::blob);
-            self.part.take_if(|(open, _)| Some(*open) != next);
+            if self.part.take_if(|(open, _)| Some(*open) != next).is_some() {
+                self.compressed = None;
+            }
             return;
         }
         let chunk_bytes = self.download.chunk_bytes();

@@ -40,7 +40,7 @@ const ENTRY_BYTES: u64 = 192;
 
 /// A download that may hold less than this gets a copy of some bytes instead of a reference to an entry. So
 /// slow clients cannot keep many evicted entries in memory.
-const REFERENCE_FROM_BYTES: u64 = PIECE_BYTES / 4;
+pub(super) const REFERENCE_FROM_BYTES: u64 = PIECE_BYTES / 4;
 
 /// Number of hits after which a piece moves to immutable pages. New pages cost as much as several copies to a
 /// socket, which a piece that is soon evicted would not save.

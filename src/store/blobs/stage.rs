@@ -9,7 +9,8 @@
 //! ```
 //!
 //! If the object is encrypted, each buffer is encrypted in place between these two steps. So digests cover the bytes that
-//! the client sent, and block checksums cover the bytes that are written.
+//! the client sent, and block checksums cover the bytes that are written. Other bodies can be compressed
+//! instead ([`super::upload_compression`]).
 //!
 //! An upload needs three buffers: one is filled while the others are hashed and written. While buffers are plentiful, a few
 //! more can wait for their digests ([`super::hash_backlog`]). So a slow disk or a busy core slows the client down, and no data
@@ -17,8 +18,6 @@
 //! the upload writes what it has and releases the buffer.
 
 use std::borrow::Cow;
-use std::task::Poll;
-use std::task::ready;
 use std::time::Duration;
 use std::time::Instant;
 
@@ -26,16 +25,20 @@ use bytes::Bytes;
 use bytes::BytesMut;
 use tokio::time::timeout;
 
+use super::byte_source::Received;
 use super::byte_source::next_chunk;
+use super::byte_source::receive;
 use super::digest::BodyHasher;
 use super::encryption::Cipher;
 use super::encryption::UploadEncryption;
+use super::frame_encoder::PIECE_UNIT_BYTES;
 use super::hashers::PendingDigests;
 use super::hashers::UploadGuard;
 use super::uncommitted_blobs::BlobGuard;
 use super::upload_buffers::Buffer;
 use super::upload_buffers::BufferReservation;
 use super::upload_buffers::SharedBuffer;
+use super::upload_compression::UploadCompression;
 use crate::base::BlobId;
 use crate::base::Md5Digest;
 use crate::crypto::Sealing;
@@ -159,8 +162,13 @@ impl<'a> BlobStore<'a> {
                 let reservation = self.store.upload_buffers.wait()?;
                 // The blob is registered before its first byte is written, so that the sweep never treats it as an orphan.
                 let guard = self.register_new().await?;
-                let sink = self.store.parts.create(guard.id(), source.length()).await?;
-                let upload = Upload::new(self.store, (guard, sink), reservation, hasher);
+                let compression = UploadCompression::for_body(self.store, &options, source.length()).await?;
+                let new = self.store.new_blob(source.length(), &options.owner.storage_class);
+                let sink = match compression.is_some() {
+                    true => None,
+                    false => Some(self.store.parts.create_with(guard.id(), new).await?),
+                };
+                let upload = Upload::new(self.store, (guard, sink), compression, reservation, hasher);
                 upload.run(chunks, source, options).await
             }
         }
@@ -239,64 +247,34 @@ fn concat(mut chunks: Vec<Bytes>, length: usize) -> Bytes {
     body.freeze()
 }
 
-/// Next bytes of a body.
-enum Received {
-    /// The source has put so many bytes into the buffer.
-    InBuffer(usize),
-    Chunk(Bytes),
-}
-
-impl Received {
-    fn len(&self) -> usize {
-        match self {
-            Self::InBuffer(length) => *length,
-            Self::Chunk(chunk) => chunk.len(),
-        }
-    }
-}
-
-/// Waits for the next bytes of `source`. They go straight into the buffer if there is one, and if the source can do that.
-async fn receive(
-    source: &mut dyn ByteSource,
-    mut buffer: Option<&mut Buffer>,
-) -> Option<Result<Received, BodyError>> {
-    std::future::poll_fn(|cx| {
-        if let Some(buffer) = &mut buffer
-            && let Some(read) = ready!(buffer.fill_with(|out| source.poll_read(cx, out)))
-        {
-            return Poll::Ready(Some(read.map(Received::InBuffer)));
-        }
-        source.poll_chunk(cx).map(|chunk| Some(chunk?.map(Received::Chunk)))
-    })
-    .await
-}
-
 /// Upload of a body to the volumes.
-struct Upload<'a> {
-    store: &'a Store,
-    guard: BlobGuard,
+pub(super) struct Upload<'a> {
+    pub(super) store: &'a Store,
+    pub(super) guard: BlobGuard,
     /// Writes of the previous buffer. They must be dropped before the sink, which closes the files.
     writes: Option<Writes>,
-    sink: Sink,
-    hasher: HasherState,
+    /// `None` until an upload with compression has its first stored bytes.
+    pub(super) sink: Option<Sink>,
+    pub(super) hasher: HasherState,
     _hashing: UploadGuard,
     /// Encryption of the body, if it is encrypted. It is in a box because its keys are large and most bodies have none.
     encryption: Option<Box<UploadEncryption>>,
+    pub(super) compression: Option<Box<UploadCompression>>,
     /// Place in the queue for the first buffer; `None` after the upload got one.
     reservation: Option<BufferReservation>,
     /// Buffer that is being filled.
-    buffer: Option<Buffer>,
+    pub(super) buffer: Option<Buffer>,
     /// Time when the upload got its latest buffer.
     buffer_since: Instant,
-    /// Last bytes of a released buffer. They were not written because they do not fill an aligned block or an encrypted
-    /// segment.
-    unwritten_rest: Vec<u8>,
+    /// Last bytes of a released buffer. They were not written because they do not fill an aligned block, an encrypted
+    /// segment or a piece of a frame.
+    unwritten_rest: Box<[u8]>,
     /// Number of payload bytes that were passed to the volumes.
     offset: u64,
 }
 
 /// State of the digests of an upload. Buffers are added in order, so only one task can have the digests.
-enum HasherState {
+pub(super) enum HasherState {
     Idle(Box<BodyHasher>),
     Busy(PendingDigests),
     /// A task failed and did not return the digests.
@@ -306,7 +284,8 @@ enum HasherState {
 impl<'a> Upload<'a> {
     fn new(
         store: &'a Store,
-        (guard, sink): (BlobGuard, Sink),
+        (guard, sink): (BlobGuard, Option<Sink>),
+        compression: Option<Box<UploadCompression>>,
         reservation: BufferReservation,
         hasher: BodyHasher,
     ) -> Self {
@@ -318,10 +297,11 @@ impl<'a> Upload<'a> {
             hasher: HasherState::Idle(Box::new(hasher)),
             _hashing: store.hashers.enter(),
             encryption: None,
+            compression,
             reservation: Some(reservation),
             buffer: None,
             buffer_since: Instant::now(),
-            unwritten_rest: Vec::new(),
+            unwritten_rest: Box::default(),
             offset: 0,
         }
     }
@@ -366,7 +346,7 @@ impl<'a> Upload<'a> {
         source: &mut dyn ByteSource,
     ) -> Result<Option<Result<Received, BodyError>>, Error> {
         loop {
-            if self.buffer.is_none() && self.writes.is_none() {
+            if self.buffer.is_none() && self.writes.is_none() && !self.has_output() {
                 return Ok(receive(source, None).await);
             }
             if self.buffer_since.elapsed() >= FILL_MAX && self.store.upload_buffers.are_scarce() {
@@ -379,25 +359,41 @@ impl<'a> Upload<'a> {
         }
     }
 
+    /// Returns whether the upload holds a buffer with compressed bytes.
+    fn has_output(&self) -> bool {
+        self.compression.as_ref().is_some_and(|compression| compression.has_output())
+    }
+
     /// Writes the content of the current buffer, and waits until the upload uses no buffer any more.
     async fn release_buffers(&mut self) -> Result<(), Error> {
         if let Some(mut buffer) = self.buffer.take() {
-            let unit = if self.encryption.is_some() { Sealing::SEGMENT_BYTES } else { ALIGNMENT };
-            self.unwritten_rest = buffer.split_rest(unit);
+            let unit = match (&self.encryption, &self.compression) {
+                (Some(_), _) => Sealing::SEGMENT_BYTES,
+                (None, Some(_)) => PIECE_UNIT_BYTES,
+                (None, None) => ALIGNMENT,
+            };
+            self.unwritten_rest = buffer.split_rest(unit).into();
             if !buffer.bytes().is_empty() {
                 self.write_buffer(buffer).await?;
             }
         }
+        if self.has_output() {
+            self.write_output().await?;
+        }
         self.hasher = HasherState::Idle(self.idle_hasher().await?);
         self.finish_writes().await?;
-        self.sink.release().await
+        let Some(sink) = &mut self.sink else { return Ok(()) };
+        sink.release().await
     }
 
     /// Gets a buffer if there is none. It begins with the rest of the buffer that was released before.
     async fn ensure_buffer(&mut self) -> Result<(), Error> {
         if self.buffer.is_none() {
             if self.store.upload_buffers.are_scarce() {
-                self.sink.send_held();
+                if self.has_output() {
+                    self.write_output().await?;
+                }
+                self.sink.iter_mut().for_each(Sink::send_held);
                 self.store.hashers.flush()?;
                 // The previous buffer counts as used until then, and could be the one that this upload waits for.
                 self.finish_writes().await?;
@@ -430,7 +426,7 @@ impl<'a> Upload<'a> {
     }
 
     /// Starts to hash a buffer, after the previous ones.
-    async fn hash_buffer(&mut self, buffer: &SharedBuffer) -> Result<(), Error> {
+    pub(super) async fn hash_buffer(&mut self, buffer: &SharedBuffer) -> Result<(), Error> {
         if let HasherState::Busy(digests) = &self.hasher
             && self.store.upload_buffers.are_plentiful()
             && digests.append(buffer.to_bytes()).await?
@@ -439,25 +435,33 @@ impl<'a> Upload<'a> {
         }
         let hasher = self.idle_hasher().await?;
         self.hasher = HasherState::Busy(self.store.hashers.start(hasher, buffer.to_bytes())?);
+        if self.store.upload_buffers.are_scarce() {
+            self.store.hashers.flush()?;
+        }
         Ok(())
     }
 
     /// Starts to hash a buffer, and to write it when the previous buffer is written.
     async fn write_buffer(&mut self, buffer: Buffer) -> Result<(), Error> {
-        let mut buffer = buffer.share();
-        let length = buffer.len() as u64;
-        self.hash_buffer(&buffer).await?;
-        if self.store.upload_buffers.are_scarce() {
-            self.store.hashers.flush()?;
+        if self.compression.is_some() {
+            return self.compress_buffer(buffer).await;
         }
+        let mut buffer = buffer.share();
+        self.hash_buffer(&buffer).await?;
         if self.encryption.is_some() {
             // The digests cover the bytes before encryption, so they must be complete before the buffer is changed.
             self.hasher = HasherState::Idle(self.idle_hasher().await?);
             self.encrypt(&mut buffer)?;
         }
+        self.write_stored(buffer).await
+    }
+
+    /// Starts to write the next bytes of the payload when the previous ones are written.
+    pub(super) async fn write_stored(&mut self, buffer: SharedBuffer) -> Result<(), Error> {
         self.finish_writes().await?;
         self.store.keep_reserved(&mut self.guard).await?;
-        self.writes = Some(self.sink.write(buffer, self.offset));
+        let length = buffer.len() as u64;
+        self.writes = Some(self.sink.as_mut().ok_or_else(no_sink)?.write(buffer, self.offset));
         self.offset += length;
         Ok(())
     }
@@ -471,7 +475,7 @@ impl<'a> Upload<'a> {
     }
 
     /// Waits until the previous buffers are hashed, and takes the digests.
-    async fn idle_hasher(&mut self) -> Result<Box<BodyHasher>, Error> {
+    pub(super) async fn idle_hasher(&mut self) -> Result<Box<BodyHasher>, Error> {
         match std::mem::replace(&mut self.hasher, HasherState::Lost) {
             HasherState::Idle(hasher) => Ok(hasher),
             HasherState::Busy(digests) => digests.finish().await,
@@ -482,7 +486,7 @@ impl<'a> Upload<'a> {
     /// Waits until the previous buffer is written.
     async fn finish_writes(&mut self) -> Result<(), Error> {
         match self.writes.take() {
-            Some(writes) => self.sink.settle(writes).await,
+            Some(writes) => self.sink.as_mut().ok_or_else(no_sink)?.settle(writes).await,
             None => Ok(()),
         }
     }
@@ -497,7 +501,10 @@ impl<'a> Upload<'a> {
         if !self.unwritten_rest.is_empty() {
             self.ensure_buffer().await?;
         }
-        let mut last_buffer = self.buffer.take().map(Buffer::share);
+        let mut last_buffer = match self.compression.is_some() {
+            true => self.compress_end().await?,
+            false => self.buffer.take().map(Buffer::share),
+        };
         let (mut digests, blocks) = self.finish_digests(last_buffer.as_ref()).await?;
         digests.verify(expected_digests)?;
         if let Some(cipher) = &cipher {
@@ -508,7 +515,7 @@ impl<'a> Upload<'a> {
         }
         owner.checksum = Some(digests.checksum.clone());
         let tail = self.tail(last_buffer.as_ref(), (size, blocks), digests.md5, &owner);
-        let blob = self.store.blobs().finish(self.guard, self.sink, tail).await?;
+        let blob = self.store.blobs().finish(self.guard, self.sink.ok_or_else(no_sink)?, tail).await?;
         failpoint!("store::stage::landed");
         Ok(Staged { size, digests, body: StagedBody::Blob(blob) })
     }
@@ -519,7 +526,8 @@ impl<'a> Upload<'a> {
         &mut self,
         last_buffer: Option<&SharedBuffer>,
     ) -> Result<(Digests, BlockSums), Error> {
-        if let Some(buffer) = last_buffer {
+        // With compression, the last buffer has stored bytes, whose content is already being hashed.
+        if let (Some(buffer), None) = (last_buffer, &self.compression) {
             self.hash_buffer(buffer).await?;
         }
         // As long as the upload waits for the disk, its buffers can wait for those of others.
@@ -536,6 +544,9 @@ impl<'a> Upload<'a> {
         md5: Md5Digest,
         owner: &BlobOwner,
     ) -> Tail {
+        if let Some(compression) = self.compression.take() {
+            return compression.tail(self, (last_buffer, blocks), md5, owner);
+        }
         let mut rest = Cow::Borrowed(last_buffer.map_or(&[][..], SharedBuffer::bytes));
         let mut length = size;
         if let Some(encryption) = self.encryption.take() {
@@ -544,7 +555,11 @@ impl<'a> Upload<'a> {
             rest.to_mut().extend_from_slice(&tags);
             blocks = encrypted_blocks;
         }
-        let blob = (self.sink.id(), self.store.clock.now());
+        let blob = (self.guard.id(), self.store.clock.now());
         Tail::new(blob, length, &rest, blocks, md5, &owner.encode())
     }
+}
+
+fn no_sink() -> Error {
+    Error::internal("write", "the part file was not created")
 }

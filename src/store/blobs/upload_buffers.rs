@@ -72,6 +72,12 @@ impl UploadBuffers {
         Ok(Buffer { memory: self.pool.take(), permit })
     }
 
+    /// Returns a buffer for an upload if one is free now.
+    pub(super) fn try_take(&self) -> Option<Buffer> {
+        let permit = Arc::clone(&self.permits).try_acquire_owned().ok()?;
+        Some(Buffer { memory: self.pool.take(), permit })
+    }
+
     /// Returns a buffer for a repair. It does not wait, and is not part of the budget of uploads.
     pub(in crate::store) fn take_for_repair(&self) -> volume::AlignedBuffer {
         self.pool.take()
@@ -166,6 +172,13 @@ impl SharedBuffer {
     /// Returns the bytes for a change in place, or `None` while another thread uses them.
     pub(in crate::store) fn bytes_mut(&mut self) -> Option<&mut [u8]> {
         Arc::get_mut(&mut self.memory).map(volume::AlignedBuffer::bytes_mut)
+    }
+
+    /// Empties the buffer so that it can be filled again. Returns `None` while another thread uses it.
+    pub(super) fn into_empty(self) -> Option<Buffer> {
+        let (mut memory, permit) = (Arc::into_inner(self.memory)?, Arc::into_inner(self.permit)?);
+        memory.truncate(0);
+        Some(Buffer { memory, permit })
     }
 
     /// Returns the memory and its part of the budget, for a write that may hang longer than the upload waits.

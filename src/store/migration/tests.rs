@@ -32,6 +32,8 @@ use crate::store::tests::Fixture;
 use crate::store::tests::LARGE;
 use crate::store::tests::always;
 use crate::store::tests::body;
+use crate::store::tests::compression::mixed;
+use crate::store::tests::compression::text;
 use crate::store::tests::drain;
 use crate::store::tests::name;
 use crate::store::tests::settings;
@@ -214,6 +216,39 @@ fn keys_of_changed_rows_need_limited_memory_and_a_comparison_finds_the_rows() {
         assert!(rows.len() > UNSENT_MAX);
         finish(&mut migration, &old, async |migration| assert_eq!(migration.unexplained, 0)).await;
         assert!(engines.database.connect().rows(family, None, None, usize::MAX).await.unwrap() == rows);
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
+fn compressed_parts_move_to_a_part_store_and_back() {
+    let engines = Engines::create("migration_compressed");
+    engines.database.run(async {
+        let old = Fixture::new(1, 1).with_compression();
+        let bucket = old.bucket("bucket").await;
+        let mut contents = Contents::from([("old".to_owned(), mixed(1))]);
+        old.put(&bucket, "old", &contents["old"]).await;
+        old.store.migrate(engines.target()).await.unwrap();
+        finish(&mut Migration::default(), &old, async |_| {}).await;
+
+        let mut shared = Fixture::new(1, 1);
+        shared.store = Arc::new(engines.open().with_compression(true));
+        shared.store.check_shared_engines().await.unwrap();
+        contents.insert("new".to_owned(), [text(1, 3 << 20), mixed(2), mixed(3)].concat());
+        shared.put(&bucket, "new", &contents["new"]).await;
+        for (key, content) in &contents {
+            shared.assert_ranges(&bucket, key, content).await;
+        }
+        for blob in shared.store.maintenance().referenced_blob_page(None, 10).await.unwrap() {
+            let verdict = shared.store.maintenance().read_part(blob, &Unthrottled).await.unwrap();
+            assert!(matches!(verdict, crate::store::PartVerdict::Sound(_)), "{verdict:?}");
+        }
+
+        let back = Fixture::new(1, 1);
+        let MigrationTarget { metadata, parts, .. } = engines.target();
+        back.store.copy_from_shared(metadata, parts).await.unwrap();
+        assert!(read_all(&back.store).await == contents);
+        assert!(back.stored_bytes() < contents.values().map(Vec::len).sum::<usize>() * 3 / 4);
     });
 }
 

@@ -5,9 +5,11 @@
 //! ```
 //!
 //! A span that gets a loan from the memory budget arrives at the speed of the network. The others arrive as the client takes
-//! them, still with one request each.
+//! them, still with one request each. The spans of a compressed part are those of the frames that the segments need. Their
+//! bytes arrive only once, so a download keeps the stored bytes of one frame until it has sent its content.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -30,6 +32,9 @@ use crate::base::BlobId;
 use crate::store::Error;
 use crate::store::blobs::downloads::BorrowingDownload;
 use crate::store::blobs::downloads::Download;
+use crate::store::blobs::frame_decoder::FrameChunk;
+use crate::store::blobs::frame_decoder::PayloadWindow;
+use crate::store::blobs::frame_decoder::payload_range;
 use crate::store::blobs::read::Segment;
 use crate::store::blobs::read::SegmentBody;
 use crate::store::blobs::read::chunk_end;
@@ -57,6 +62,16 @@ pub(in crate::store) struct RemoteDownload {
     cache: Option<Arc<ReadCache>>,
     /// `true` after the first bytes were returned.
     has_begun: bool,
+    /// State of the first segment if its part is compressed, from its first bytes on.
+    compressed: Option<Box<CompressedSegment>>,
+}
+
+/// Segment of a compressed part that is being sent.
+struct CompressedSegment {
+    map: Arc<PartMap>,
+    /// Blocks of the segment that are still in its spans.
+    unread: Range<u64>,
+    window: PayloadWindow,
 }
 
 enum DownloadStep {
@@ -102,6 +117,7 @@ impl RemoteDownload {
             memory,
             cache,
             has_begun: false,
+            compressed: None,
         }
     }
 
@@ -118,6 +134,7 @@ impl RemoteDownload {
                 segment.range.start += bytes.len() as u64;
                 if segment.range.is_empty() {
                     self.segments.pop_front();
+                    self.compressed = None;
                     self.planned = self.planned.saturating_sub(1);
                 }
             }
@@ -161,10 +178,58 @@ impl RemoteDownload {
         if !self.has_begun {
             self.wait_for_answers().await?;
         }
-        let map = Arc::clone(&self.first_span(blob).await?.map);
         let range = self.segments.front().map_or(0..0, |segment| segment.range.clone());
-        let blocks = map.tail().blocks_of(&range);
-        let blocks = blocks.start..chunk_end(&blocks, self.chunk_bytes());
+        if let Some(segment) = self.compressed.take() {
+            return Box::pin(self.read_frame(blob, segment, range)).await;
+        }
+        let map = Arc::clone(&self.first_span(blob).await?.map);
+        let blocks = map.tail().blocks_of(&stored_range(&map, &range).map_err(|failure| (blob, failure))?);
+        if map.tail().frames().is_some() {
+            let segment = CompressedSegment { map, unread: blocks, window: PayloadWindow::default() };
+            return Box::pin(self.read_frame(blob, Box::new(segment), range)).await;
+        }
+        let bytes = self.read_verified(blob, &map, &blocks).await?;
+        let blocks = blocks.start..blocks.start + bytes.len() as u64;
+        if let Some(cache) = &self.cache {
+            cache.record_chunk(blob, blocks.clone(), &bytes, map.tail().footer().length);
+        }
+        Ok(bytes.slice(
+            (range.start - blocks.start) as usize..(range.end.min(blocks.end) - blocks.start) as usize,
+        ))
+    }
+
+    /// Returns the first bytes of a range of a compressed part. After a failure, the segment begins again with new spans.
+    async fn read_frame(
+        &mut self,
+        blob: BlobId,
+        mut segment: Box<CompressedSegment>,
+        range: Range<u64>,
+    ) -> Result<Bytes, PartFailure> {
+        let damaged = |reason: String| (blob, ReadFailure::Damaged(reason));
+        let CompressedSegment { map, unread, window } = &mut *segment;
+        let frames = map.tail().frames().ok_or_else(|| damaged("the part has no frames".to_owned()))?;
+        let chunk =
+            FrameChunk::first_of((blob, frames), &range, self.memory.chunk_bytes()).map_err(damaged)?;
+        while let Some(start) = window.first_missing(&chunk) {
+            let bytes = self.read_verified(blob, map, unread).await?;
+            // The first block can begin before the first frame.
+            window.append(bytes.slice((start - unread.start) as usize..));
+            unread.start += bytes.len() as u64;
+        }
+        let content = window.content(&chunk, self.memory.recent_frames(), self.cache.as_deref());
+        let content = content.map_err(damaged)?;
+        self.compressed = Some(segment);
+        Ok(content)
+    }
+
+    /// Reads and verifies the first chunk of these blocks, with which the spans continue.
+    async fn read_verified(
+        &mut self,
+        blob: BlobId,
+        map: &PartMap,
+        blocks: &Range<u64>,
+    ) -> Result<Bytes, PartFailure> {
+        let blocks = blocks.start..chunk_end(blocks, self.chunk_bytes());
         let length = blocks.end - blocks.start;
         let mut bytes = self.read_span(blob, length).await?;
         if (bytes.len() as u64) < length {
@@ -178,12 +243,7 @@ impl RemoteDownload {
         if !map.tail().is_sound(&bytes, blocks.start) {
             return Err((blob, ReadFailure::Damaged("the checksum of a block is wrong".to_owned())));
         }
-        if let Some(cache) = &self.cache {
-            cache.record_chunk(blob, blocks.clone(), &bytes, map.tail().footer().length);
-        }
-        Ok(bytes.slice(
-            (range.start - blocks.start) as usize..(range.end.min(blocks.end) - blocks.start) as usize,
-        ))
+        Ok(bytes)
     }
 
     /// Returns the number of bytes that are verified and sent at once: at least a block, and at most a piece of the cache.
@@ -319,15 +379,21 @@ impl RemoteDownload {
     }
 }
 
+/// Returns the range of the payload that a download needs for a range of a segment.
+fn stored_range(map: &PartMap, range: &Range<u64>) -> Result<Range<u64>, ReadFailure> {
+    let stored = match map.tail().frames() {
+        Some(frames) => payload_range(frames, range),
+        None => Some(range.clone()).filter(|range| range.end <= map.tail().footer().length),
+    };
+    stored.ok_or_else(|| ReadFailure::Damaged("the part is shorter than its object".to_owned()))
+}
+
 /// Returns the spans of an open part. `transfer` is that of its last object, after the head.
 fn spans(
     wanted: &WantedPart,
     part: &SharedPart,
     transfer: Option<Transfer>,
 ) -> Result<Vec<ObjectSpan>, ReadFailure> {
-    if wanted.ranges.iter().any(|range| range.end > part.map.tail().footer().length) {
-        return Err(ReadFailure::Damaged("the part is shorter than its object".to_owned()));
-    }
     let last = last_name(wanted.blob);
     let is_before = |object: &ObjectRange, end: u64| object.name == last && object.range.end <= end;
     let span = |unread: ObjectRange| {
@@ -335,7 +401,10 @@ fn spans(
         let source = rest.map_or(SpanSource::NotRequested, SpanSource::Memory);
         ObjectSpan { map: Arc::clone(&part.map), unread, source }
     };
-    let mut spans: Vec<_> = wanted.ranges.iter().flat_map(|range| part.map.locate(range)).map(span).collect();
+    let mut spans = Vec::new();
+    for range in &wanted.ranges {
+        spans.extend(part.map.locate(&stored_range(&part.map, range)?).into_iter().map(&span));
+    }
     if let (Some(transfer), Some(span)) = (transfer, spans.last_mut())
         && is_before(&span.unread, transfer.unread.range.end)
     {

@@ -17,12 +17,18 @@ use crate::store::blobs::downloads::Downloads;
 use crate::store::blobs::read::Segment;
 use crate::store::blobs::read::SegmentBody;
 use crate::store::blobs::read_cache::ReadCache;
+use crate::store::tests::Fixture;
 use crate::store::tests::body;
+use crate::store::tests::compression::mixed;
+use crate::store::tests::compression::ranges;
+use crate::store::tests::compression::text;
 use crate::store::tests::settings;
 use crate::sys::metrics::Metrics;
 use crate::volume::BUFFER_BYTES;
 use crate::volume::BlockSums;
+use crate::volume::FRAME_BYTES;
 use crate::volume::Tail;
+use crate::volume::frames_section;
 
 const MIB: u64 = 1 << 20;
 
@@ -117,6 +123,28 @@ impl StoredObject {
             sink.finish(Tail::new(id, part.len() as u64, rest, sums, [0; 16], owner)).await.unwrap();
         }
         Self { storage, files, downloads: Arc::new(Downloads::new(budget)), cache: None, parts }
+    }
+
+    /// Stores the part files that compressing uploads write for these parts.
+    async fn compressed(parts: Vec<Vec<u8>>) -> Self {
+        let mut object = Self::new(512 * MIB, &[]).await;
+        for (number, part) in parts.iter().enumerate() {
+            let (payload, lengths) = compress(part).await;
+            object.store_frames(number, &payload, (part.len(), &lengths)).await;
+        }
+        object.parts = parts;
+        object
+    }
+
+    async fn store_frames(&self, number: usize, payload: &[u8], (content_length, lengths): (usize, &[u32])) {
+        let (mut sink, mut sums) = (self.files.create(blob(number), None), BlockSums::new());
+        for (index, buffer) in payload.chunks(BUFFER_BYTES).enumerate() {
+            sink.write(Bytes::copy_from_slice(buffer), (index * BUFFER_BYTES) as u64);
+        }
+        sums.update(payload);
+        let owner = frames_section(content_length as u64, lengths, b"owner");
+        let id = (blob(number), Timestamp::from_secs(1));
+        sink.finish(Tail::new(id, payload.len() as u64, &[], sums, [0; 16], &owner)).await.unwrap();
     }
 
     /// Returns all parts with their complete ranges.
@@ -287,5 +315,64 @@ async fn content_that_is_read_often_needs_no_request() {
     for expected in [3, 3, 0] {
         object.read(&object.all()).await.unwrap();
         assert_eq!(object.take_sent().0, expected);
+    }
+}
+
+/// Returns the payload that an upload stores for this content, and the stored lengths of its frames.
+async fn compress(content: &[u8]) -> (Vec<u8>, Vec<u32>) {
+    let fixture = Fixture::new(1, 1).with_compression();
+    let _staged = fixture.stage(content).await;
+    let path = fixture.files().remove(0).1;
+    let id = path.file_name().unwrap().to_str().unwrap().parse().unwrap();
+    let tail = fixture.store.parts.open(id).await.unwrap().unwrap().compressed_tail().unwrap();
+    let frames =
+        (0..content.len() as u64).step_by(FRAME_BYTES).map(|at| tail.frames().unwrap().frame_at(at).unwrap());
+    let lengths = frames.map(|frame| (frame.stored.end - frame.stored.start) as u32).collect();
+    (std::fs::read(path).unwrap()[..tail.footer().length as usize].to_vec(), lengths)
+}
+
+#[tokio::test]
+async fn compressed_parts_are_read_with_any_memory_and_each_piece_once() {
+    let parts = vec![[mixed(1), mixed(2), mixed(3)].concat(), text(1, 40_000), vec![0; 3 << 20], mixed(4)];
+    let mut object = StoredObject::compressed(parts).await;
+    for budget in [0, MIB / 2, 512 * MIB] {
+        object.downloads = Arc::new(Downloads::new(budget));
+        object.take_sent();
+        object.read(&object.all()).await.unwrap();
+        assert_eq!(object.take_sent().0, object.pieces(), "{budget}");
+        object.read(&[(0, 5_000_000..9_000_003), (1, 0..40_000), (1, 7..9), (2, 0..300_000)]).await.unwrap();
+        for range in ranges(object.parts[3].len()) {
+            object.read(&[(3, range)]).await.unwrap();
+        }
+    }
+    let metrics = Arc::new(Metrics::new().unwrap());
+    object.cache = Some(Arc::new(ReadCache::new(64 * MIB, 0, Arc::clone(&metrics))));
+    for _ in 0..3 {
+        object.read(&object.all()).await.unwrap();
+    }
+    assert!(metrics.read_cache_hits.get() > 0);
+}
+
+#[tokio::test]
+async fn a_range_of_a_compressed_part_requests_only_its_frame() {
+    let object = StoredObject::compressed(vec![text(1, 8 << 20)]).await;
+    object.read(&[(0, 5 * MIB + 1000..5 * MIB + 5096)]).await.unwrap();
+    let (requests, bytes) = object.take_sent();
+    assert!(requests == 2 && bytes < 140 << 10, "the head and at most two blocks: {requests} {bytes}");
+}
+
+#[tokio::test]
+async fn a_frame_that_does_not_decode_to_its_length_is_an_error() {
+    let (payload, lengths) = compress(&text(1, 100_000)).await;
+    let garbage = vec![7; payload.len()];
+    for (payload, length) in [(&payload, 99_999), (&payload, 100_001), (&garbage, 100_000)] {
+        let mut object = StoredObject::new(512 * MIB, &[]).await;
+        object.parts = vec![text(1, length)];
+        object.store_frames(0, payload, (length, &lengths)).await;
+        let error = object.read(&[(0, 0..10)]).await.unwrap_err();
+        assert!(
+            matches!(&error, Error::Damaged { reason, .. } if reason.contains("compressed frame")),
+            "{error}"
+        );
     }
 }

@@ -51,7 +51,7 @@ pub(in crate::store) enum PartLocation {
 pub(super) struct WantedPart {
     pub(super) location: PartLocation,
     pub(super) blob: BlobId,
-    /// Length of the payload according to the metadata.
+    /// Length of the payload before compression, according to the metadata. The ranges are in these bytes.
     pub(super) length: u64,
     pub(super) ranges: Vec<Range<u64>>,
 }

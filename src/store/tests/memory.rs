@@ -8,7 +8,7 @@ use tokio::time::Sleep;
 use super::*;
 
 /// Request body that arrives in pieces, with a pause after each.
-struct Drip {
+pub(super) struct Drip {
     rest: Bytes,
     piece: usize,
     every: Duration,
@@ -16,7 +16,7 @@ struct Drip {
 }
 
 impl Drip {
-    fn new(body: Vec<u8>, piece: usize, every: Duration) -> Self {
+    pub(super) fn new(body: Vec<u8>, piece: usize, every: Duration) -> Self {
         Self { rest: body.into(), piece, every, next: Box::pin(tokio::time::sleep(Duration::ZERO)) }
     }
 }

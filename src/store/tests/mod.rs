@@ -3,6 +3,7 @@
 
 mod binding;
 mod buckets;
+pub(crate) mod compression;
 mod events;
 mod faults;
 mod listing;

@@ -80,6 +80,12 @@ fn actions_that_delete_keys_and_the_source_of_an_import() {
 }
 
 #[test]
+fn compression() {
+    assert_document(&BucketCompression(true), "compression", 1, "01");
+    assert_document(&BucketCompression(false), "compression", 1, "00");
+}
+
+#[test]
 fn variants_of_lifecycle_rules() {
     let date = Timestamp::from_millis(9);
     assert_variants(&[(MinimumSize::Always, "00"), (MinimumSize::ByStorageClass, "01")]);
