@@ -28,7 +28,7 @@ ADMIN = """
     Live Ready ReadyForReads ReadyForWrites Metrics Document GetStatus GetRedundancy ListServers
     ListVolumes AddVolume GetVolume RemoveVolume DrainVolume UndrainVolume ReplaceVolume
     ListJobs GetJob StartJob PauseJob ResumeJob SetJobRate
-    ListBuckets GetBucket SetQuota PreviewLifecycle GetUsage GetBucketUsage
+    ListBuckets GetBucket SetQuota GetCompression SetCompression PreviewLifecycle GetUsage GetBucketUsage
     ListAccounts CreateAccount GetAccount RenameAccount DeleteAccount ListUsers CreateUser DeleteUser
     ListKeys CreateKey SetKeyState DeleteKey ApplySetup ListIdentities ImportIdentity Migrate
     ListEventTargets PutEventTarget DeleteEventTarget TestEventTarget ListRefusedEvents RetryRefusedEvents DropRefusedEvents

@@ -1,10 +1,11 @@
-//! `holdall bucket`: shows the usage of buckets, sets quotas, and previews lifecycle rules.
+//! `holdall bucket`: shows the usage of buckets, sets quotas and compression, and previews lifecycle rules.
 
 use std::io::IsTerminal as _;
 use std::path::PathBuf;
 
 use clap::Args;
 use clap::Subcommand;
+use clap::ValueEnum;
 
 use super::bench::units::parse_size;
 use super::human;
@@ -14,6 +15,9 @@ use super::remote::RemoteArgs;
 use super::terminal;
 use super::terminal::Lines;
 use super::terminal::say;
+use crate::api::admin::compression::CompressionChange;
+use crate::api::admin::compression::CompressionChoice;
+use crate::api::admin::compression::CompressionStatus;
 use crate::api::admin::wire::Bucket;
 use crate::api::admin::wire::Buckets;
 use crate::api::admin::wire::LifecyclePreview;
@@ -51,6 +55,21 @@ Examples:
         #[command(flatten)]
         limits: QuotaArgs,
     },
+    /// Show or set whether a bucket compresses new objects
+    #[command(after_help = "\
+Stored objects stay as they are. Encrypted objects are never compressed. Clients see no
+difference in sizes, ETags or checksums.
+
+Examples:
+  holdall bucket compression logs              # show the setting
+  holdall bucket compression logs zstd
+  holdall bucket compression logs default      # follow storage.compression")]
+    Compression {
+        /// Name of the bucket
+        bucket: String,
+        /// New setting
+        setting: Option<CompressionArgument>,
+    },
     /// Preview the actions of lifecycle rules without running them
     #[command(after_help = "\
 Examples:
@@ -67,6 +86,16 @@ Examples:
         #[arg(long, value_name = "FILE")]
         rules: Option<PathBuf>,
     },
+}
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+enum CompressionArgument {
+    /// Compress new objects
+    Zstd,
+    /// Do not compress them
+    Off,
+    /// Follow the setting of the server
+    Default,
 }
 
 /// Quota options. An option that is not set leaves its limit unchanged.
@@ -111,12 +140,40 @@ pub(super) fn run(args: &BucketArgs) -> anyhow::Result<()> {
             let bucket: Bucket = remote.change("PUT", &format!("{}/quota", path(bucket)), Some(&quota))?;
             args.remote.print(&bucket, table(std::slice::from_ref(&bucket)))
         }
+        Command::Compression { bucket, setting } => {
+            let status = compression(&mut remote, &format!("{}/compression", path(bucket)), *setting)?;
+            args.remote.print(&status, compression_table(bucket, status))
+        }
         Command::Lifecycle { bucket, days, rules } => {
             let configuration = rules.as_deref().map(read_file).transpose()?;
             let options = LifecyclePreviewRequest { configuration, days: *days, after: None };
             preview(&mut remote, &format!("{}/lifecycle", path(bucket)), options, args.remote.json)
         }
     }
+}
+
+/// Returns the compression of a bucket, after it has changed it to `setting`.
+fn compression(
+    remote: &mut AdminClient,
+    path: &str,
+    setting: Option<CompressionArgument>,
+) -> anyhow::Result<CompressionStatus> {
+    let compression = match setting {
+        None => return remote.get(path),
+        Some(CompressionArgument::Zstd) => CompressionChoice::Zstd,
+        Some(CompressionArgument::Off) => CompressionChoice::Off,
+        Some(CompressionArgument::Default) => CompressionChoice::Default,
+    };
+    remote.change("PUT", path, Some(&CompressionChange { compression }))
+}
+
+fn compression_table(bucket: &str, status: CompressionStatus) -> Lines {
+    let effect = if status.enabled { "zstd" } else { "off" };
+    let setting = match status.compression {
+        CompressionChoice::Default => format!("default ({effect})"),
+        CompressionChoice::Zstd | CompressionChoice::Off => effect.to_owned(),
+    };
+    human::table(&["NAME", "COMPRESSION"], &[vec![bucket.to_owned(), setting]])
 }
 
 fn all(remote: &mut AdminClient) -> anyhow::Result<Vec<Bucket>> {

@@ -75,7 +75,7 @@ enum Command {
     Volume(volume::VolumeArgs),
     /// Show and control the background jobs of a running server
     Job(job::JobArgs),
-    /// List buckets, set quotas, and preview lifecycle rules
+    /// List buckets, set quotas and compression, and preview lifecycle rules
     Bucket(bucket::BucketArgs),
     /// Manage accounts: tenants with their own users and buckets
     Account(account::AccountArgs),

@@ -16,6 +16,7 @@ mod acl;
 pub mod administration;
 pub mod authorization;
 pub mod bucket;
+mod compression;
 pub mod encryption;
 mod error;
 pub mod event_target;

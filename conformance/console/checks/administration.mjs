@@ -45,6 +45,7 @@ async function bucketSettings(visitor) {
     await isSaved(visitor);
   };
   await save("Quota", (region) => region.getByLabel("Largest total size").fill("1.5 GiB"));
+  await save("Compression", (region) => region.getByLabel("Store new files").selectOption("zstd"));
   await save("Versions", (region) => region.getByLabel("When a file is replaced").selectOption("Enabled"));
   await save("Delete automatically", async (region) => {
     await region.getByLabel("Delete files after").fill("30");
@@ -54,6 +55,7 @@ async function bucketSettings(visitor) {
   await save("Tags", (region) => region.getByLabel("One tag on each line").fill("team = blue/green\nwhy=a=b"));
   await page.reload();
   assert.equal(await page.getByLabel("Largest total size").inputValue(), "1.5 GiB");
+  assert.equal(await page.getByLabel("Store new files").inputValue(), "zstd");
   assert.equal(await page.getByLabel("Delete files after").inputValue(), "30");
   assert.equal(await page.getByLabel("One tag on each line").inputValue(), "team = blue/green\nwhy = a=b");
   const rules = await read(server, "settings", "lifecycle");

@@ -82,7 +82,7 @@ async fn check(
         Operation::ListBuckets => return Ok(()),
         // The usage is that of the caller's account. For the main account, it covers all accounts.
         Operation::GetUsage => identity.canonical_id.to_string(),
-        Operation::GetBucket | Operation::GetBucketUsage => {
+        Operation::GetBucket | Operation::GetBucketUsage | Operation::GetCompression => {
             let owner = owner_of_bucket(service, &percent_decode(request.parameter)?).await?;
             owner_for(caller, &owner).to_owned()
         }
@@ -149,6 +149,8 @@ async fn resource(request: &AdminRequest<'_>) -> Result<Resource<'static>, Admin
         Operation::GetBucket
         | Operation::GetBucketUsage
         | Operation::SetQuota
+        | Operation::GetCompression
+        | Operation::SetCompression
         | Operation::GetImportSource
         | Operation::SetImportSource
         | Operation::PreviewLifecycle => bucket_arn(&name),
@@ -217,6 +219,7 @@ const fn is_recorded(operation: Operation) -> bool {
             | Operation::ResumeJob
             | Operation::SetJobRate
             | Operation::SetQuota
+            | Operation::SetCompression
             | Operation::SetImportSource
             | Operation::Migrate
             | Operation::RetryRefusedEvents

@@ -29,6 +29,8 @@ pub(super) enum Operation {
     ListBuckets,
     GetBucket,
     SetQuota,
+    GetCompression,
+    SetCompression,
     PreviewLifecycle,
     GetUsage,
     GetBucketUsage,
@@ -91,6 +93,7 @@ impl Operation {
                 | Self::ReplaceVolume
                 | Self::SetJobRate
                 | Self::SetQuota
+                | Self::SetCompression
                 | Self::PreviewLifecycle
                 | Self::SetImportSource
                 | Self::CreateAccount
@@ -146,6 +149,8 @@ pub(super) const ENDPOINTS: &[Endpoint] = &[
     endpoint("GET", "/admin/v1/buckets", Operation::ListBuckets),
     endpoint("GET", "/admin/v1/buckets/{name}", Operation::GetBucket),
     endpoint("PUT", "/admin/v1/buckets/{name}/quota", Operation::SetQuota),
+    endpoint("GET", "/admin/v1/buckets/{name}/compression", Operation::GetCompression),
+    endpoint("PUT", "/admin/v1/buckets/{name}/compression", Operation::SetCompression),
     endpoint("POST", "/admin/v1/buckets/{name}/lifecycle", Operation::PreviewLifecycle),
     endpoint("GET", "/admin/v1/usage", Operation::GetUsage),
     endpoint("GET", "/admin/v1/buckets/{name}/usage", Operation::GetBucketUsage),

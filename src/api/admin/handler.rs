@@ -15,6 +15,7 @@ use super::AdminState;
 use super::authorization;
 use super::body;
 use super::buckets;
+use super::compression;
 use super::control::MembershipChange;
 use super::endpoints::Operation;
 use super::error::AdminError;
@@ -152,6 +153,7 @@ impl<'a> AdminRequest<'a> {
             | Operation::PreviewLifecycle
             | Operation::GetUsage
             | Operation::GetBucketUsage => buckets::handle(self).await,
+            Operation::GetCompression | Operation::SetCompression => compression::handle(self).await,
             Operation::GetSpace | Operation::GetImportSource | Operation::SetImportSource => {
                 import::handle(self).await
             }

@@ -15,6 +15,7 @@ mod authenticator;
 mod authorization;
 mod body;
 mod buckets;
+pub(crate) mod compression;
 mod control;
 mod endpoints;
 pub(crate) mod engines;

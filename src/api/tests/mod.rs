@@ -7,6 +7,7 @@ mod actors;
 mod buckets;
 mod budgets;
 mod checksums;
+mod compression;
 mod configurations;
 mod console;
 mod cors;

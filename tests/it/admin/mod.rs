@@ -2,6 +2,7 @@
 
 mod api;
 mod command;
+mod compression;
 mod doctor;
 mod event_targets;
 #[path = "../../../src/api/admin/tests/schema.rs"]

@@ -171,6 +171,10 @@ fn accounts_see_their_own_buckets() {
     let quota = "/admin/v1/buckets/tenants-data/quota";
     assert_eq!(listener.status_by("tenant", "PUT", quota, "{}"), 403);
     assert_eq!(listener.status_by("operator", "PUT", quota, r#"{"objects":5}"#), 200);
+    let (compression, zstd) = ("/admin/v1/buckets/tenants-data/compression", r#"{"compression":"zstd"}"#);
+    assert_eq!(listener.status_by("tenant", "PUT", compression, zstd), 403);
+    assert_eq!(listener.status_by("operator", "PUT", compression, zstd), 200);
+    assert_eq!(listener.status_by("tenant", "GET", compression, ""), 200);
     // A preview shows the names of objects.
     let preview = "/admin/v1/buckets/tenants-data/lifecycle";
     assert_eq!(listener.status_by("tenant", "POST", preview, "{}"), 200);

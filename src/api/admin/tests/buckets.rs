@@ -31,6 +31,25 @@ fn a_bucket_shows_its_usage_and_accepts_a_quota() {
 }
 
 #[test]
+fn the_compression_of_a_bucket_can_be_set() {
+    let (listener, fixture) = TestListener::with_identities();
+    tokio::runtime::Runtime::new().unwrap().block_on(fixture.bucket("logs"));
+    let path = "/admin/v1/buckets/logs/compression";
+    assert_eq!(listener.get(path).json(), json!({"compression": "default", "enabled": false}));
+    for (choice, enabled) in [("zstd", true), ("off", false), ("default", false)] {
+        let expected = json!({"compression": choice, "enabled": enabled});
+        assert_eq!(listener.send_json("PUT", path, &json!({"compression": choice})).json(), expected);
+        assert_eq!(listener.get(path).json(), expected);
+    }
+    for invalid in [json!({"compression": "gzip"}), json!({}), json!({"compression": "zstd", "level": 3})] {
+        assert_eq!(listener.send_json("PUT", path, &invalid).status, 400);
+    }
+    let missing = "/admin/v1/buckets/none/compression";
+    assert_eq!(listener.get(missing).status, 404);
+    assert_eq!(listener.send_json("PUT", missing, &json!({"compression": "zstd"})).status, 404);
+}
+
+#[test]
 fn lifecycle_rules_can_be_previewed() {
     let (listener, _fixture) = TestListener::with_identities();
     let preview = |bucket: &str, options: &serde_json::Value| {

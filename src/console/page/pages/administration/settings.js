@@ -1,9 +1,9 @@
-/** Forms for the settings of a bucket that people change often. Each reads and writes a part of a document of S3. */
+/** Forms for the settings of a bucket that people change often. Most read and write a part of a document of S3. */
 import { html } from '../../vendor/preact.js';
 import { elements, value } from '../../client.js';
 import { Area, Check, Choice, Field } from '../../ui.js';
 import { deleteDocument, escape, parse, readDocument, valueIn, writeDocument } from './documents.js';
-import { words } from './api.js';
+import { admin, words } from './api.js';
 
 /**
  * @typedef {object} Setting
@@ -52,6 +52,14 @@ const BLOCKS = ['BlockPublicAcls', 'IgnorePublicAcls', 'BlockPublicPolicy', 'Res
 
 /** @type {Setting[]} */
 export const SETTINGS = [
+  {
+    name: 'compression',
+    load: (bucket, signal) => admin('GET', `buckets/${bucket}/compression`, undefined, { signal }),
+    fields: ({ compression, enabled }) => html`<${Choice} label=${words('newFiles')} name="compression" value=${compression}
+        options=${[['default', words('compressionDefault')], ['zstd', words('compressionZstd')], ['off', words('compressionOff')]]} />
+      <small>${words(enabled ? 'isCompressing' : 'isNotCompressing')}</small>`,
+    save: (bucket, { compression }) => admin('PUT', `buckets/${bucket}/compression`, { compression }),
+  },
   {
     name: 'versioning',
     load: async (bucket, signal) => ({ status: valueIn(await readDocument(bucket, 'versioning', signal), 'Status') }),
