@@ -60,7 +60,7 @@ impl Service {
     /// Returns the pool that takes objects of the storage class STANDARD.
     pub(crate) fn standard_pool(&self) -> Option<PoolStatus> {
         let is_hdd = |class| class == Some(VolumeClass::Hdd);
-        let wanted = is_hdd(self.store.new_blob(None, "STANDARD").class);
+        let wanted = self.store.volume_class("STANDARD") == VolumeClass::Hdd;
         self.pools().into_iter().find(|pool| pool.class.is_none() || is_hdd(pool.class) == wanted)
     }
 

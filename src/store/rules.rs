@@ -43,7 +43,7 @@ impl Store {
     }
 
     /// Returns the class of the volumes for a storage class, which is empty for `STANDARD`.
-    pub(super) fn volume_class(&self, storage_class: &str) -> VolumeClass {
+    pub(crate) fn volume_class(&self, storage_class: &str) -> VolumeClass {
         let name = if storage_class.is_empty() { "STANDARD" } else { storage_class };
         if self.hdd_classes.iter().any(|class| class == name) { VolumeClass::Hdd } else { VolumeClass::Ssd }
     }
@@ -56,7 +56,7 @@ impl Store {
     }
 
     /// Describes a new blob that is not compressed.
-    pub(crate) fn new_blob(&self, content_length: Option<u64>, storage_class: &str) -> NewBlob {
+    pub(super) fn new_blob(&self, content_length: Option<u64>, storage_class: &str) -> NewBlob {
         NewBlob { content_length, stored: StoredLength::Same, class: Some(self.volume_class(storage_class)) }
     }
 }

@@ -23,14 +23,15 @@ fn config(volumes: &[&Path]) -> Config {
 fn a_new_directory_has_no_problems() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("data");
-    assert_eq!(examine_start(&config(&[&path]), std::slice::from_ref(&path)), []);
+    assert_eq!(examine_start(&config(&[&path]), &DataLayout::default(), std::slice::from_ref(&path)), []);
 }
 
 #[test]
 fn a_directory_of_another_program_is_an_error() {
     let directory = tempfile::tempdir().unwrap();
     std::fs::File::create(directory.path().join("photo.jpg")).unwrap();
-    let found = examine_start(&config(&[directory.path()]), &[directory.path().to_owned()]);
+    let found =
+        examine_start(&config(&[directory.path()]), &DataLayout::default(), &[directory.path().to_owned()]);
     assert!(found.len() == 1 && found[0].problem.contains("photo.jpg"), "{found:?}");
 }
 

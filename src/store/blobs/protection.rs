@@ -38,7 +38,8 @@ impl BlobMaintenance<'_> {
         gauges.tolerances(protection.data_tolerance, protection.metadata_tolerance);
         gauges.recodes(protection.weaker_blobs, protection.recode_queued);
         let pools = self.store.volumes().pools().into_iter();
-        let pools = pools.map(|pool| (pool.class.map_or("all", VolumeClass::name), pool.usable_bytes, pool.free_bytes));
+        let pools = pools
+            .map(|pool| (pool.class.map_or("all", VolumeClass::name), pool.usable_bytes, pool.free_bytes));
         gauges.pools(&pools.collect::<Vec<_>>());
         Ok(())
     }

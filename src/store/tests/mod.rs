@@ -16,6 +16,7 @@ mod part_scrub;
 mod races;
 mod repair;
 pub(crate) mod replication;
+mod shards;
 pub(crate) mod shared_mode;
 mod space;
 mod versions;

@@ -129,7 +129,12 @@ impl Volumes<'_> {
         let members = self.store.local_volumes.members();
         // Volumes on one file system divide its space.
         let device = |slot: &VolumeSlot| self.device(slot.id());
-        let devices: Vec<String> = members.pools().iter().flat_map(|pool| &pool.members).filter_map(|(slot, _)| device(slot)).collect();
+        let devices: Vec<String> = members
+            .pools()
+            .iter()
+            .flat_map(|pool| &pool.members)
+            .filter_map(|(slot, _)| device(slot))
+            .collect();
         let share = |slot: &VolumeSlot, bytes: u64| {
             let sharing = device(slot).map_or(1, |own| devices.iter().filter(|other| **other == own).count());
             bytes / sharing.max(1) as u64

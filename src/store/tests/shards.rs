@@ -1,0 +1,326 @@
+//! Erasure coding: reads, repairs and recodings of blobs with shards.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use super::*;
+use crate::jobs::JobControl;
+use crate::jobs::RebalanceJob;
+use crate::jobs::RecodeJob;
+use crate::jobs::RepairJob;
+use crate::jobs::worker::Job;
+use crate::jobs::worker::Step;
+use crate::sys::disk::Lasts;
+use crate::sys::disk::SimDisk;
+use crate::volume::BLOCK_BYTES;
+use crate::volume::BlockSums;
+use crate::volume::PartName;
+use crate::volume::Tail;
+
+/// Length with two stripes of 4+2, of which the second ends inside a block.
+const LONG: usize = (2 << 20) + 300_007;
+
+impl Fixture {
+    fn coded(self, parity: u8) -> Self {
+        let store = Arc::into_inner(self.store).unwrap().with_parity(parity);
+        Self { store: Arc::new(store.with_hdd_classes(vec!["STANDARD_IA".to_owned()])), ..self }
+    }
+
+    /// Returns the volume, the name and the path of every part file, in the order of the names.
+    fn part_files(&self) -> Vec<(usize, PartName, PathBuf)> {
+        let mut files = Vec::new();
+        for (number, volume) in self.volumes.iter().enumerate() {
+            let names = (0..=u8::MAX).flat_map(|first| volume.list_files(first).unwrap_or_default());
+            files.extend(names.map(|name| (number, name, volume.path(name))));
+        }
+        files.sort_by_key(|(_, name, _)| *name);
+        files
+    }
+
+    /// Returns the number of files for each number of data shards; copies have 1.
+    fn widths(&self) -> Vec<(u8, usize)> {
+        let mut widths = BTreeMap::new();
+        for (_, name, _) in self.part_files() {
+            *widths.entry(name.code().map_or(1, |code| code.data)).or_default() += 1;
+        }
+        widths.into_iter().collect()
+    }
+
+    /// Runs census, repair and the recode queue until nothing changes.
+    async fn run_jobs(&self) {
+        for _ in 0..2 {
+            let store = || Arc::clone(&self.store);
+            let jobs: [Box<dyn Job>; 3] = [
+                Box::new(RebalanceJob::new(store(), Arc::new(SystemClock))),
+                Box::new(RepairJob::new(store())),
+                Box::new(RecodeJob::new(store())),
+            ];
+            for mut job in jobs {
+                let control = JobControl::new(job.name(), 0, Arc::default(), Arc::new(SystemClock));
+                while job.step(&control).await.unwrap() == Step::Busy {}
+            }
+        }
+    }
+
+    async fn repair_as_suspect(&self, blob: BlobId) -> RepairOutcome {
+        self.store.suspect_blobs.insert(blob);
+        self.store.maintenance().repair_blob(blob, &Unthrottled).await.unwrap().outcome
+    }
+}
+
+#[expect(clippy::disallowed_methods, reason = "damage from outside")]
+fn replace(path: &Path, bytes: Option<&[u8]>) {
+    bytes.map_or_else(|| std::fs::remove_file(path), |bytes| std::fs::write(path, bytes)).unwrap();
+}
+
+#[expect(clippy::disallowed_methods, reason = "an operator moves disks about")]
+fn rename(from: &Path, to: &Path) {
+    std::fs::rename(from, to).unwrap();
+}
+
+async fn with_one_blob(volumes: u8) -> (Fixture, Arc<Bucket>) {
+    let fixture = Fixture::new(volumes, 3).coded(2);
+    let bucket = fixture.bucket("bucket").await;
+    fixture.put(&bucket, "key", &body(1, LONG)).await;
+    (fixture, bucket)
+}
+
+#[tokio::test]
+async fn the_number_of_data_shards_follows_the_length() {
+    let fixture = Fixture::new(6, 3).coded(2);
+    let bucket = fixture.bucket("bucket").await;
+    for (length, width) in
+        [(524_287, (1, 3)), (524_288, (2, 4)), (900_000, (3, 5)), (1 << 20, (4, 6)), (LONG, (4, 6))]
+    {
+        let content = body(7, length);
+        fixture.put(&bucket, "key", &content).await;
+        assert_eq!(fixture.widths(), [width], "{length}");
+        let object = fixture.object(&bucket, "key").await.unwrap();
+        for range in [0..length, 1..2, 262_100..262_200, 65_535..length - 1, length - 1..length] {
+            let read = fixture.read(&object, range.start as u64..range.end as u64).await.unwrap();
+            assert!(read == content[range.clone()], "{range:?} of {length}");
+        }
+        fixture.delete(&bucket, "key").await;
+        fixture.reclaim_all().await;
+        assert_eq!(fixture.widths(), []);
+    }
+    assert!(fixture.meta.scan::<records::Empty>(&meta::keys::locations(), None, 9).unwrap().is_empty());
+}
+
+#[tokio::test]
+async fn any_two_lost_shards_are_decoded_and_repaired_and_any_three_are_an_error() {
+    let (fixture, bucket) = with_one_blob(6).await;
+    let (files, content) = (fixture.part_files(), body(1, LONG));
+    let originals: Vec<_> = files.iter().map(|(.., path)| std::fs::read(path).unwrap()).collect();
+    let object = fixture.object(&bucket, "key").await.unwrap();
+    for pattern in (1..64_u32).filter(|pattern| pattern.count_ones() <= 3) {
+        let lost: Vec<usize> = (0..6).filter(|index| pattern >> index & 1 == 1).collect();
+        lost.iter().for_each(|index| replace(&files[*index].2, None));
+        let read = fixture.read(&object, 0..LONG as u64).await.ok();
+        assert!(read.as_ref() == (lost.len() <= 2).then_some(&content), "{lost:?}");
+        let outcome = fixture.repair_as_suspect(files[0].1.blob).await;
+        assert_eq!(outcome, if lost.len() <= 2 { RepairOutcome::Healthy } else { RepairOutcome::Lost });
+        if lost.len() == 3 {
+            assert_eq!(fixture.part_files().len(), 3, "the other shards stay");
+            lost.iter().for_each(|index| replace(&files[*index].2, Some(&originals[*index])));
+        }
+        assert!(
+            files.iter().zip(&originals).all(|((.., path), bytes)| std::fs::read(path).unwrap() == *bytes)
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_short_range_needs_only_its_shard() {
+    let (fixture, bucket) = with_one_blob(6).await;
+    let files = fixture.part_files();
+    let start = files[0].1.code().unwrap().cell_bytes() * 2 + 5000;
+    files.iter().enumerate().filter(|(index, _)| *index != 2).for_each(|(_, (.., path))| replace(path, None));
+    let object = fixture.object(&bucket, "key").await.unwrap();
+    assert!(
+        fixture.read(&object, start..start + 4096).await.unwrap() == body(1, LONG)[start as usize..][..4096]
+    );
+    assert!(fixture.repairs().is_empty(), "no other shard was missed");
+}
+
+#[tokio::test]
+async fn a_blob_survives_damage_in_every_shard_at_different_blocks() {
+    let (fixture, bucket) = with_one_blob(6).await;
+    let files = fixture.part_files();
+    let originals: Vec<_> = files.iter().map(|(.., path)| std::fs::read(path).unwrap()).collect();
+    for (index, (.., path)) in files.iter().enumerate() {
+        let mut bytes = originals[index].clone();
+        bytes[index / 2 * BLOCK_BYTES + 9] ^= 1;
+        replace(path, Some(&bytes));
+    }
+    assert!(fixture.get(&bucket, "key").await.unwrap() == body(1, LONG));
+    assert_eq!(fixture.repairs().len(), 1);
+    assert_eq!(fixture.repair_as_suspect(files[0].1.blob).await, RepairOutcome::Healthy);
+    assert!(files.iter().zip(&originals).all(|((.., path), bytes)| std::fs::read(path).unwrap() == *bytes));
+}
+
+#[tokio::test]
+async fn wrong_parity_with_right_checksums_is_never_sent_and_the_scrub_finds_it() {
+    let (fixture, bucket) = with_one_blob(6).await;
+    let files = fixture.part_files();
+    let (number, name, path) = &files[4];
+    let (volume, original) = (&fixture.volumes[*number], std::fs::read(path).unwrap());
+    let reader = volume.open_file(*name).unwrap();
+    let (wrong, mut sums) = (body(9, reader.footer().length as usize), BlockSums::new());
+    sums.update(&wrong);
+    let tail = Tail::of_shard(name.shard.unwrap(), &reader.blob_tail().unwrap(), &[&wrong], Some(sums));
+    replace(path, None);
+    volume.create_file(*name, None).unwrap().finish(&tail).unwrap();
+    let scrubbed = fixture.store.maintenance().verify_copy(volume.id(), name.blob, &Unthrottled).await;
+    assert_eq!(scrubbed.unwrap().0, ScrubResult::Bad);
+    replace(&files[1].2, None);
+    assert!(fixture.get(&bucket, "key").await.unwrap() == body(1, LONG));
+    assert_eq!(fixture.repair_as_suspect(name.blob).await, RepairOutcome::Healthy);
+    assert!(std::fs::read(path).unwrap() == original);
+}
+
+#[tokio::test]
+async fn shards_are_found_without_their_location() {
+    let (fixture, bucket) = with_one_blob(7).await;
+    let (files, mut transaction) = (fixture.part_files(), Transaction::new());
+    transaction.delete(meta::keys::location(files[0].1.blob));
+    fixture.meta.commit(transaction).unwrap();
+    assert!(fixture.get(&bucket, "key").await.unwrap() == body(1, LONG));
+    fixture.run_jobs().await;
+    assert!(fixture.store.local_volumes.location(files[0].1.blob).await.unwrap().is_some());
+    assert_eq!(fixture.part_files(), files);
+}
+
+#[tokio::test]
+async fn a_blob_that_was_written_without_two_volumes_is_widened_when_they_return() {
+    let fixture = Fixture::new(6, 3).coded(2);
+    let bucket = fixture.bucket("bucket").await;
+    let paths = [4, 5].map(|number| fixture.volumes[number].root().to_owned());
+    paths.iter().for_each(|path| rename(path, &path.with_extension("away")));
+    fixture.put(&bucket, "key", &body(1, LONG)).await;
+    assert_eq!((fixture.widths(), fixture.repairs().len()), (vec![(2, 4)], 0));
+    fixture.store.volumes().check_now().await.unwrap();
+    paths.iter().for_each(|path| rename(&path.with_extension("away"), path));
+    fixture.store.volumes().check_now().await.unwrap();
+    fixture.run_jobs().await;
+    assert_eq!(fixture.widths(), [(4, 6)]);
+    assert!(fixture.get(&bucket, "key").await.unwrap() == body(1, LONG));
+}
+
+#[tokio::test]
+async fn a_drain_moves_shards_or_makes_their_blob_narrower() {
+    for (volumes, widths) in [(6, (3, 5)), (7, (4, 6))] {
+        let fixture = Fixture::new(volumes, 3).coded(2);
+        let bucket = fixture.bucket("bucket").await;
+        fixture.put(&bucket, "key", &body(1, 1 << 20)).await;
+        let drained = fixture.part_files().into_iter().map(|(number, ..)| number).max().unwrap();
+        fixture.store.volumes().drain(fixture.volumes[drained].id(), false).await.unwrap();
+        fixture.run_jobs().await;
+        assert_eq!(fixture.widths(), [widths]);
+        fixture.store.volumes().remove(fixture.volumes[drained].id(), false).await.unwrap();
+        assert!(fixture.get(&bucket, "key").await.unwrap() == body(1, 1 << 20));
+    }
+}
+
+#[tokio::test]
+async fn a_new_volume_gets_its_share_of_the_shards() {
+    let fixture = Fixture::new(4, 3).coded(2);
+    let bucket = fixture.bucket("bucket").await;
+    let content = body(1, 512 << 10);
+    for number in 0..20 {
+        fixture.put(&bucket, &format!("k{number}"), &content).await;
+    }
+    let fixture = fixture.reopen_with(5).coded(2);
+    fixture.run_jobs().await;
+    let files = fixture.part_files();
+    assert_eq!((files.len(), files.iter().filter(|(number, ..)| *number == 4).count()), (80, 16));
+    assert!(fixture.get(&bucket, "k7").await.unwrap() == content);
+}
+
+#[tokio::test]
+async fn a_running_read_follows_a_recoding() {
+    let (fixture, bucket) = with_one_blob(6).await;
+    let fixture = fixture.reopen();
+    let object = fixture.object(&bucket, "key").await.unwrap();
+    let mut reader = fixture.store.blobs().open(&object, 0..LONG as u64).await.ok().unwrap();
+    let mut read = std::future::poll_fn(|cx| reader.poll_next(cx)).await.unwrap().unwrap().to_vec();
+    assert!(
+        fixture.store.maintenance().recode_blob(fixture.part_files()[0].1.blob, &Unthrottled).await.unwrap()
+    );
+    assert_eq!(fixture.widths(), [(1, 3)]);
+    read.extend(drain(&mut reader).await.unwrap());
+    assert!(read == body(1, LONG) && fixture.repairs().is_empty());
+}
+
+#[tokio::test]
+async fn a_transition_moves_shards_to_the_other_class() {
+    let fixture = Fixture::new(8, 3).coded(2);
+    let hdd = VolumeLabel { role: VolumeRole::Data, class: Some(VolumeClass::Hdd) };
+    let labels = fixture.volumes[4..].iter().map(|volume| (volume.id(), hdd)).collect();
+    fixture.store.volumes().set_labels(labels).await.unwrap();
+    let bucket = fixture.bucket("bucket").await;
+    fixture.put(&bucket, "long", &body(1, LONG)).await;
+    fixture.put(&bucket, "short", &body(2, 99_000)).await;
+    let on_hdd = || fixture.part_files().iter().map(|(number, ..)| *number >= 4).collect::<Vec<_>>();
+    assert_eq!(on_hdd(), [false; 7]);
+    for key in ["long", "short"] {
+        let mut object = fixture.object(&bucket, key).await.unwrap();
+        object.record.head.storage_class = "STANDARD_IA".to_owned();
+        assert!(
+            fixture
+                .store
+                .objects()
+                .update(&bucket, &name(key), &object, &ChangeOrigin::Server)
+                .await
+                .unwrap()
+        );
+    }
+    fixture.run_jobs().await;
+    assert_eq!(on_hdd(), [true; 7]);
+    assert!(fixture.get(&bucket, "long").await.unwrap() == body(1, LONG));
+}
+
+/// Cuts the power at each disk operation of a recoding, from copies to shards, to another parity, and back. After each
+/// cut the blob must be readable, and the repair must leave exactly one complete set of files.
+#[tokio::test]
+async fn a_power_cut_at_each_step_of_a_recoding_loses_nothing() {
+    const EIO: i32 = 5;
+    let (directory, mut disk, content) = (tempfile::tempdir().unwrap(), SimDisk::default(), body(3, 800_000));
+    std::fs::create_dir(directory.path().join("disk0")).unwrap();
+    let open = |directory, disk: &SimDisk, parity: u8| {
+        let replicas = if parity == 0 { 3 } else { usize::from(parity) + 1 };
+        Fixture::open_on(directory, Arc::new(disk.clone()), 4, settings(replicas)).coded(parity)
+    };
+    let mut fixture = open(directory, &disk, 0);
+    let bucket = fixture.bucket("bucket").await;
+    fixture.put(&bucket, "key", &content).await;
+    let blob = fixture.part_files()[0].1.blob;
+    let mut restart = |fixture: Fixture, parity| {
+        let Fixture { store, volumes, meta, directory, .. } = fixture;
+        drop((store, volumes));
+        disk.repair();
+        disk = disk.reboot(&mut |_| 0);
+        while Arc::strong_count(&meta) > 1 {
+            std::thread::yield_now();
+        }
+        drop(meta);
+        (open(directory, &disk, parity), disk.clone())
+    };
+    for (parity, widths) in [(2, (2, 4)), (1, (3, 4)), (0, (1, 3))] {
+        let mut simulated;
+        (fixture, simulated) = restart(fixture, parity);
+        for at in 1.. {
+            simulated.inject(at, EIO, Lasts::Everywhere);
+            let recoded = fixture.store.maintenance().recode_blob(blob, &Unthrottled).await;
+            (fixture, simulated) = restart(fixture, parity);
+            assert!(fixture.get(&bucket, "key").await.unwrap() == content, "cut at {at}");
+            assert_eq!(fixture.repair_as_suspect(blob).await, RepairOutcome::Healthy, "cut at {at}");
+            assert_eq!(fixture.widths().len(), 1, "cut at {at}");
+            if recoded.is_ok() {
+                assert!(at > 10, "the cuts have hit the recoding");
+                break;
+            }
+        }
+        assert_eq!(fixture.widths(), [widths]);
+    }
+}
