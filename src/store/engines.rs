@@ -388,14 +388,6 @@ impl PartEngine {
 }
 
 impl Sink {
-    /// Returns the id of the blob.
-    pub(super) fn id(&self) -> BlobId {
-        match self {
-            Self::Local(local) => local.id(),
-            Self::Remote(remote) => remote.id(),
-        }
-    }
-
     /// Returns the code of the shards, or `None` if the blob has none.
     pub(super) fn code(&self) -> Option<ErasureCode> {
         match self {

@@ -451,6 +451,12 @@ fn a_killed_server_of_format_6() {
 }
 
 #[test]
+fn a_killed_server_of_format_9() {
+    answers_stay("format-9", "killed");
+    work_goes_on("format-9", "killed");
+}
+
+#[test]
 fn a_killed_server_of_format_8() {
     answers_stay("format-8", "killed");
     work_goes_on("format-8", "killed");

@@ -6,8 +6,8 @@ use std::time::Instant;
 use bytes::Bytes;
 use futures_util::future::join_all;
 
-use super::shards::ShardFile;
 use super::shards::ShardRepair;
+use super::shards::StoredShard;
 use super::temporary_id;
 use crate::store::Error;
 use crate::store::Throttle;
@@ -44,7 +44,7 @@ impl<P: Throttle> ShardRepair<'_, P> {
             targets.iter().map(|(index, slot)| self.create(*index, slot, source.shard_length(*index)));
         let mut new_shards = join_all(create).await;
         let written = self.write_payloads(&mut source, &mut new_shards).await;
-        let is_bad = |file: &&mut ShardFile| {
+        let is_bad = |file: &&mut StoredShard| {
             let used = &source.sources.shards[file.index];
             used.is_bad && used.slot.as_ref().is_none_or(|slot| slot.id() == file.slot.id())
         };
@@ -58,7 +58,7 @@ impl<P: Throttle> ShardRepair<'_, P> {
             match self.finish(new_shard, &source).await {
                 Ok(()) => {
                     self.files.retain(|file| (file.index, file.slot.id()) != (index, slot.id()));
-                    self.files.push(ShardFile {
+                    self.files.push(StoredShard {
                         slot,
                         index,
                         reader: None,

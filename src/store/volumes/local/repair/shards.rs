@@ -29,7 +29,7 @@ use crate::volume::PartName;
 use crate::volume::PartReader;
 
 /// File of a shard on one volume.
-pub(super) struct ShardFile {
+pub(super) struct StoredShard {
     pub(super) slot: Arc<VolumeSlot>,
     pub(super) index: usize,
     /// `None` if no block of the file can be used, or if this repair has written it.
@@ -48,7 +48,7 @@ pub(super) struct ShardRepair<'a, P> {
     pub(super) throttle: &'a P,
     members: Arc<VolumeMap>,
     wanted: &'a BlobLocation,
-    pub(super) files: Vec<ShardFile>,
+    pub(super) files: Vec<StoredShard>,
     /// Volumes that do not answer. They may have a shard.
     unreachable: Vec<VolumeId>,
     /// Volumes on which a new shard has failed.
@@ -78,7 +78,7 @@ impl<'a, P: Throttle> ShardRepair<'a, P> {
                     CopyState::Unreachable(_) => return None,
                 };
                 let (slot, index, is_good) = (Arc::clone(slot), name.shard?.index.into(), reader.is_some());
-                files.push(ShardFile { slot, index, reader, is_good, is_verified: false });
+                files.push(StoredShard { slot, index, reader, is_good, is_verified: false });
             }
             Some(files)
         };
@@ -95,7 +95,7 @@ impl<'a, P: Throttle> ShardRepair<'a, P> {
 
     /// Marks shards as bad that describe another blob than most shards.
     fn mark_differing_shards(&mut self) {
-        let footer = |file: &ShardFile| Some(file.reader.as_ref()?.blob_tail().ok()?.footer().clone());
+        let footer = |file: &StoredShard| Some(file.reader.as_ref()?.blob_tail().ok()?.footer().clone());
         let footers: Vec<_> = self.files.iter().map(footer).collect();
         let count = |footer| footers.iter().flatten().filter(|other| *other == footer).count();
         let most_frequent = footers.iter().flatten().max_by_key(|footer| count(*footer));
@@ -139,7 +139,7 @@ impl<'a, P: Throttle> ShardRepair<'a, P> {
         Ok(self.result(&homes))
     }
 
-    fn good_file(&self, index: usize, volume: VolumeId) -> Option<&ShardFile> {
+    fn good_file(&self, index: usize, volume: VolumeId) -> Option<&StoredShard> {
         self.files.iter().find(|file| file.index == index && file.slot.id() == volume && file.is_good)
     }
 
@@ -148,7 +148,7 @@ impl<'a, P: Throttle> ShardRepair<'a, P> {
     }
 
     /// Returns the strength of some of the good files.
-    pub(super) fn strength(&self, counts: impl Fn(&ShardFile) -> bool) -> usize {
+    pub(super) fn strength(&self, counts: impl Fn(&StoredShard) -> bool) -> usize {
         let good = self.files.iter().filter(|file| file.is_good && counts(file));
         BlobFiles(good.map(|file| (file.slot.id(), self.name(file.index))).collect())
             .strength(Some(self.code))
@@ -238,7 +238,7 @@ impl<'a, P: Throttle> ShardRepair<'a, P> {
         }
     }
 
-    async fn verify(&self, file: &ShardFile) -> FileVerdict {
+    async fn verify(&self, file: &StoredShard) -> FileVerdict {
         match file.reader.as_ref().filter(|_| !file.is_verified) {
             Some(reader) => file.slot.verify_all(reader, self.throttle).await.0,
             None if file.is_good => FileVerdict::Good,
