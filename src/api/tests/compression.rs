@@ -39,7 +39,8 @@ async fn sizes_etags_checksums_and_quotas_count_the_bytes_of_the_client() {
     }
     assert_eq!(seen[0], seen[1]);
     assert!(server.fixture.stored_bytes() < SIZE * 4 / 3);
-    assert_eq!(server.send("GET", "/bkt?list-type=2", &[], b"").await.element("Size"), SIZE.to_string());
+    let listing = server.send("GET", "/bkt?list-type=2", &[], b"").await;
+    assert!(String::from_utf8_lossy(&listing.body).contains(&format!("<Size>{SIZE}</Size>")));
     let quota = Quota { objects: None, bytes: Some(2 * SIZE as u64 - 1) };
     assert_eq!(server.service.set_quota("bkt", quota).await.unwrap().bytes, SIZE as u64);
     assert_eq!(server.send("PUT", "/bkt/second", &[], &content).await.error().1, "QuotaExceeded");

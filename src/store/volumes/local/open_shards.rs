@@ -58,6 +58,7 @@ impl LocalPartFiles {
         shards.resize_with(code.width(), ShardSource::default);
         let mut sources =
             ShardSources::new((blob, code), shards, Arc::clone(&self.metrics), Arc::clone(&self.hedges));
+        sources.check_enough()?;
         // The inspection of a repair has read the tails already.
         let known = sources.shards.iter().find_map(|shard| shard.reader.as_ref()?.blob_tail().ok());
         sources.tail = known.map(Arc::new);

@@ -132,6 +132,17 @@ impl ShardSources {
         }
     }
 
+    /// Fails if it is known that too few volumes answer. A client then gets an error, and not a body that breaks off.
+    pub(super) fn check_enough(&mut self) -> Result<(), Error> {
+        let slots = || self.shards.iter().filter_map(|shard| shard.slot.as_ref());
+        if slots().filter(|slot| slot.may_read()).count() >= self.code.needed() {
+            return Ok(());
+        }
+        self.has_unreachable_volume = slots().any(|slot| !slot.may_read());
+        self.last_error = Some("their volumes are absent, have failed, or were removed".to_owned());
+        Err(self.error())
+    }
+
     /// Starts to read a range of a shard, as far as the shard is long. Returns `None` if its volume cannot be read.
     pub(super) fn start(&mut self, index: usize, range: &Range<u64>) -> Option<StartedCall<ShardBytes>> {
         let (slot, reader) = (self.shards[index].slot.as_ref()?, self.shards[index].reader.clone());
