@@ -179,7 +179,7 @@ impl RecodePass {
                 Ok(RecodeOutcome::Locked) => (self.left, self.locked) = (self.left + 1, self.locked + 1),
                 Ok(RecodeOutcome::LacksVolumes) if !needs_volumes => self.left += 1,
                 Ok(RecodeOutcome::LacksVolumes) => self.leave(blob, "too few volumes can be written"),
-                Err(Error::NoSpace) => self.leave(blob, "the volumes would have less than 5 % of free space"),
+                Err(Error::NoSpace) => self.leave(blob, "the volumes would have less than 2 % of free space"),
                 Err(Error::Unavailable { reason }) => self.leave(blob, &reason),
                 Err(error) => self.leave(blob, &error.to_string()),
             }

@@ -287,24 +287,27 @@ async fn a_power_cut_at_each_step_of_a_recoding_loses_nothing() {
     const EIO: i32 = 5;
     let (directory, mut disk, content) = (tempfile::tempdir().unwrap(), SimDisk::default(), body(3, 800_000));
     std::fs::create_dir(directory.path().join("disk0")).unwrap();
-    let open = |directory, disk: &SimDisk, parity: u8| {
-        let replicas = if parity == 0 { 3 } else { usize::from(parity) + 1 };
-        Fixture::open_on(directory, Arc::new(disk.clone()), 4, settings(replicas)).coded(parity)
-    };
-    let mut fixture = open(directory, &disk, 0);
+    let mut fixture = Fixture::open_on(directory, Arc::new(disk.clone()), 4, settings(3));
     let bucket = fixture.bucket("bucket").await;
     fixture.put(&bucket, "key", &content).await;
     let blob = fixture.part_files()[0].1.blob;
-    let mut restart = |fixture: Fixture, parity| {
+    let mut restart = |fixture: Fixture, parity: u8| {
         let Fixture { store, volumes, meta, directory, .. } = fixture;
-        drop((store, volumes));
+        let machine = Machine {
+            clock: Arc::clone(&store.clock),
+            entropy: Arc::clone(&store.entropy),
+            metrics: store.metrics(),
+        };
+        drop(store);
         disk.repair();
         disk = disk.reboot(&mut |_| 0);
-        while Arc::strong_count(&meta) > 1 {
-            std::thread::yield_now();
-        }
-        drop(meta);
-        (open(directory, &disk, parity), disk.clone())
+        let reopen =
+            |volume: &Arc<Volume>| Arc::new(Volume::open(Arc::new(disk.clone()), volume.root()).unwrap());
+        let volumes: Vec<_> = volumes.iter().map(reopen).collect();
+        let replicas = if parity == 0 { 3 } else { usize::from(parity) + 1 };
+        let store =
+            Arc::new(Store::new(Arc::clone(&meta), volumes.clone(), machine, settings(replicas)).unwrap());
+        (Fixture { store, volumes, meta, directory, replicas }.coded(parity), disk.clone())
     };
     for (parity, widths) in [(2, (2, 4)), (1, (3, 4)), (0, (1, 3))] {
         let mut simulated;
@@ -312,6 +315,7 @@ async fn a_power_cut_at_each_step_of_a_recoding_loses_nothing() {
         for at in 1.. {
             simulated.inject(at, EIO, Lasts::Everywhere);
             let recoded = fixture.store.maintenance().recode_blob(blob, &Unthrottled).await;
+            assert!(recoded.is_ok() || simulated.has_failed(), "{recoded:?} without a cut");
             (fixture, simulated) = restart(fixture, parity);
             assert!(fixture.get(&bucket, "key").await.unwrap() == content, "cut at {at}");
             assert_eq!(fixture.repair_as_suspect(blob).await, RepairOutcome::Healthy, "cut at {at}");

@@ -39,8 +39,8 @@ use crate::volume::CELL_BLOCKS_MAX;
 use crate::volume::PartTail;
 use crate::volume::Tail;
 
-/// Part of a pool that a recoding leaves free for clients if it needs more space than before: one twentieth.
-const FREE_DIVISOR: u64 = 20;
+/// Part of a pool that a recoding leaves free for clients if it needs more space than before: one fiftieth.
+const FREE_DIVISOR: u64 = 50;
 
 /// Result of recoding a blob.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
