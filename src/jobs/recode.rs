@@ -1,7 +1,8 @@
 //! Recode: converts stored blobs to the parity, the width and the class that the settings ask for.
 //!
 //! The job always works on the recode queue. It reads all blobs only when an operator starts it, so that a start with a
-//! forgotten setting rewrites nothing. Such a pass continues after a restart, and is repeated until no blob is left.
+//! forgotten setting rewrites nothing. Such a pass continues after a restart. It passes locked and damaged blobs to the
+//! queue, and is repeated if blobs are left for lack of room or volumes.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -89,7 +90,7 @@ impl RecodeJob {
         }
         match self.all.iter().chain([&self.queue]).find_map(|pass| pass.failure.clone()) {
             Some(reason) => Err(Error::Unavailable { reason }),
-            None if self.all.is_some() => {
+            None if self.all.is_some() || self.queue.locked > 0 => {
                 tokio::time::sleep(LOCKED_RETRY_AFTER).await;
                 Ok(Step::Busy)
             }
@@ -133,7 +134,8 @@ impl RecodeJob {
         let (is_done, continues) = (pass.left == 0, pass.end());
         self.all.take_if(|_| is_done);
         self.is_begun &= !continues;
-        Ok(continues)
+        self.queue.rests_until = None;
+        Ok(true)
     }
 
     async fn begin(&mut self, control: &JobControl) -> Result<(), Error> {
@@ -155,18 +157,26 @@ impl RecodePass {
         self.rests_until.is_some_and(|until| until > Instant::now())
     }
 
-    /// Converts blobs. With `needs_volumes`, a lack of volumes is a failure; otherwise the blob just waits for them.
+    /// Converts blobs. In a pass over all blobs, a lack of volumes is a failure; a blob of the queue just waits for them.
     async fn convert(
         &mut self,
         store: &Store,
         blobs: &[BlobId],
         (control, shows_progress): (&JobControl, bool),
-        needs_volumes: bool,
+        is_over_all: bool,
     ) {
         if self.after.is_none() {
             *self = Self::default();
         }
-        let recode = |blob: BlobId| async move { (blob, store.maintenance().recode(blob, control).await) };
+        let recode = |blob: BlobId| async move {
+            let result = match store.maintenance().recode(blob, control).await {
+                Ok(RecodeOutcome::Locked) | Err(Error::Damaged { .. }) if is_over_all => {
+                    store.maintenance().enqueue_recode(blob).await.map(|()| RecodeOutcome::Unchanged)
+                }
+                result => result,
+            };
+            (blob, result)
+        };
         let mut results = stream::iter(blobs.iter().copied().map(recode)).buffer_unordered(PARALLEL);
         while let Some((blob, result)) = results.next().await {
             let bytes = if let Ok(RecodeOutcome::Converted(bytes)) = result { bytes } else { 0 };
@@ -177,7 +187,7 @@ impl RecodePass {
                 Ok(RecodeOutcome::Converted(_)) => self.converted += 1,
                 Ok(RecodeOutcome::Unchanged) => {}
                 Ok(RecodeOutcome::Locked) => (self.left, self.locked) = (self.left + 1, self.locked + 1),
-                Ok(RecodeOutcome::LacksVolumes) if !needs_volumes => self.left += 1,
+                Ok(RecodeOutcome::LacksVolumes) if !is_over_all => self.left += 1,
                 Ok(RecodeOutcome::LacksVolumes) => self.leave(blob, "too few volumes can be written"),
                 Err(Error::NoSpace) => self.leave(blob, "the volumes would have less than 2 % of free space"),
                 Err(Error::Unavailable { reason }) => self.leave(blob, &reason),

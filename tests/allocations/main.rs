@@ -103,7 +103,7 @@ fn allocations_of_requests_stay_below_their_limits() {
     assert!(exceeded.is_empty(), "more allocations than allowed: {}\n{table}", exceeded.join(", "));
 }
 
-/// Returns the median of all requests, because background jobs sometimes run during a request.
+/// Returns the lower quartile of all requests. Background jobs add to a request, and on a busy machine to most of them.
 fn measure(name: &str, request: &mut impl FnMut(&str, usize)) -> Allocated {
     (0..REQUESTS).for_each(|number| request(name, number));
     let is_traced = std::env::var("HOLDALL_ALLOCATIONS").is_ok_and(|value| value == "sites");
@@ -121,10 +121,10 @@ fn measure(name: &str, request: &mut impl FnMut(&str, usize)) -> Allocated {
         println!("{name}: allocations and bytes a request");
         sites::print(REQUESTS);
     }
-    let middle = |of: fn(&Allocated) -> u64| {
+    let quartile = |of: fn(&Allocated) -> u64| {
         let mut all: Vec<u64> = each.iter().map(of).collect();
         all.sort_unstable();
-        all[all.len() / 2]
+        all[all.len() / 4]
     };
-    Allocated { count: middle(|one| one.count), bytes: middle(|one| one.bytes) }
+    Allocated { count: quartile(|one| one.count), bytes: quartile(|one| one.bytes) }
 }

@@ -80,6 +80,8 @@ pub struct Census {
     blobs_by_holders: HashMap<Holders, u64>,
     /// Number of blobs for each number of data and parity shards; `None` for copies.
     blobs_by_scheme: BTreeMap<Option<(u8, u8)>, u64>,
+    /// Number of blobs whose copies or parity shards are fewer than the settings ask for, until they are recoded.
+    pub(super) weaker: u64,
     /// The first blobs that could not be read, because volumes did not respond.
     unreadable: Vec<BlobId>,
     /// Moves that this census may choose.
@@ -200,7 +202,7 @@ impl Census {
     }
 
     /// Returns the number of blobs for each number of data and parity shards; `None` for copies.
-    pub(super) fn by_scheme(&self) -> impl Iterator<Item = (Option<(u8, u8)>, u64)> + Clone {
+    pub(super) fn by_scheme(&self) -> impl Iterator<Item = (Option<(u8, u8)>, u64)> {
         self.blobs_by_scheme.iter().map(|(scheme, blobs)| (*scheme, *blobs))
     }
 
@@ -241,8 +243,9 @@ impl Census {
         // Files of another code count only if they can be read.
         let code = codes.first().copied().filter(|code| files.strength(*code) > 0).unwrap_or(recorded);
         let is_confused = codes.iter().any(|other| *other != recorded);
-        let (width, holders) = (code.map_or(members.replicas(), ErasureCode::width), files.holders(code));
-        let found = (code != recorded).then(|| files.location(code, None));
+        let (holders, found) = (files.holders(code), (code != recorded).then(|| files.location(code, None)));
+        let copies = members.stored_copies(found.as_ref().or(location), holders.len());
+        let width = code.map_or(copies, ErasureCode::width);
         let homes = members.homes(blob, found.as_ref().or(location), &holders);
         let home = |index: u16| HomeVolume { index, is_listed: self.volumes[usize::from(index)].is_listed };
         let homes: Vec<_> =
@@ -269,6 +272,8 @@ impl Census {
             self.volumes[usize::from(index)].copies += 1;
             self.volumes[usize::from(index)].located += u64::from(location.is_some());
         }
+        self.weaker +=
+            u64::from(code.map_or(copies, |code| usize::from(code.parity) + 1) < members.replicas());
         *self.blobs_by_scheme.entry(code.map(|code| (code.data, code.parity))).or_default() += 1;
         match queued.is_some() || matches!(placement, BlobPlacement::Degraded { .. }) {
             true => self.queued += 1,
@@ -344,6 +349,7 @@ impl<'a> BlobMaintenance<'a> {
             began: self.store.clock.now(),
             blobs_by_holders: HashMap::new(),
             blobs_by_scheme: BTreeMap::new(),
+            weaker: 0,
             unreadable: Vec::new(),
             balance: Balance::default(),
             moves: Vec::new(),

@@ -23,7 +23,7 @@ pub(crate) struct Protection {
     pub(crate) metadata_tolerance: usize,
     /// Number of blobs with `copies`, and with each code such as `4+2`, at the last census.
     pub(crate) blobs_by_scheme: Vec<(String, u64)>,
-    /// Number of blobs with fewer parity shards than the settings ask for.
+    /// Number of blobs with fewer copies or parity shards than the settings ask for.
     pub(crate) weaker_blobs: u64,
     /// Length of the recode queue, up to [`ROWS_MAX`].
     pub(crate) recode_queued: u64,
@@ -51,9 +51,6 @@ impl BlobMaintenance<'_> {
         let name = |scheme: Option<(u8, u8)>| {
             scheme.map_or("copies".to_owned(), |(data, parity)| format!("{data}+{parity}"))
         };
-        let is_weak = |scheme: Option<(u8, u8)>| {
-            scheme.is_some_and(|(_, it)| usize::from(it) + 1 < redundancy.replicas)
-        };
         let data_tolerance =
             census.as_ref().zip(redundancy.blobs_by_copies.as_ref()).map(|(census, counts)| {
                 let weakest = counts.iter().position(|blobs| *blobs > 0).unwrap_or(usize::MAX);
@@ -65,8 +62,8 @@ impl BlobMaintenance<'_> {
         Ok(Protection {
             data_tolerance,
             metadata_tolerance: self.metadata_tolerance(),
-            blobs_by_scheme: schemes.clone().map(|(scheme, blobs)| (name(scheme), blobs)).collect(),
-            weaker_blobs: schemes.filter(|(scheme, _)| is_weak(*scheme)).map(|(_, blobs)| blobs).sum(),
+            blobs_by_scheme: schemes.map(|(scheme, blobs)| (name(scheme), blobs)).collect(),
+            weaker_blobs: census.as_ref().map_or(0, |census| census.weaker),
             recode_queued: self.recodes(None, ROWS_MAX).await?.len() as u64,
             lost_objects,
         })

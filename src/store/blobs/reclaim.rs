@@ -146,17 +146,27 @@ impl<'a> BlobMaintenance<'a> {
         before: Timestamp,
     ) -> Result<(Option<BlobId>, usize), Error> {
         let listed = self.store.local_volumes.list(volume, after, limit).await?;
-        let mut deleted = 0;
-        for blob in &listed {
-            if self.is_in_use(*blob).await? || self.awaits_reclaim(*blob).await? {
-                continue;
-            }
-            if self.store.local_volumes.written(volume, *blob).await?.is_some_and(|written| written < before)
-            {
-                failpoint!("store::sweep::before_unlink");
-                match self.store.local_volumes.remove_orphan(*blob).await {
-                    Ok(()) => deleted += 1,
-                    Err(error) => tracing::debug!(%blob, %error, "an orphan is left to the next pass"),
+        let (volumes, mut deleted) = (&self.store.local_volumes, 0);
+        for of_directory in listed.chunk_by(|a, b| a.as_bytes()[0] == b.as_bytes()[0]) {
+            // The names of shards are only known from their directory. It is read once, and only if it has an orphan.
+            let mut names = None;
+            for blob in of_directory {
+                if self.is_in_use(*blob).await? || self.awaits_reclaim(*blob).await? {
+                    continue;
+                }
+                let names = match &mut names {
+                    Some(names) => names,
+                    None => names.insert(volumes.list_directory(volume, blob.as_bytes()[0]).await?),
+                };
+                let names = &names[names.partition_point(|name| name.blob < *blob)..];
+                let files = &names[..names.partition_point(|name| name.blob == *blob)];
+                let Some(file) = files.first() else { continue };
+                if volumes.written(volume, *file).await?.is_some_and(|written| written < before) {
+                    failpoint!("store::sweep::before_unlink");
+                    match volumes.remove_orphan(*blob, files).await {
+                        Ok(()) => deleted += 1,
+                        Err(error) => tracing::debug!(%blob, %error, "an orphan is left to the next pass"),
+                    }
                 }
             }
         }

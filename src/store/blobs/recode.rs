@@ -51,7 +51,8 @@ impl BlobMaintenance<'_> {
         self.store.metadata.scan(keys::recodes(), after, limit).await
     }
 
-    pub(super) async fn enqueue_recode(self, blob: BlobId) -> Result<(), Error> {
+    /// Adds a blob to the recode queue.
+    pub(crate) async fn enqueue_recode(self, blob: BlobId) -> Result<(), Error> {
         match self.store.metadata.get::<Empty>(&keys::recode(blob)).await? {
             Some(_) => Ok(()),
             None => self.store.put_row(keys::recode(blob), &Empty).await,

@@ -274,7 +274,8 @@ fn clients_that_write_faster_than_the_copy_are_slowed_down() {
         let writing = async {
             for number in 0_u64.. {
                 let (key, body) = (format!("key{number}"), body(number, LARGE));
-                let staged = old.stage(&body).await;
+                // After the switch to the new engines, the old store refuses even the body.
+                let Ok(staged) = old.try_stage(&body).await else { break };
                 let (key_name, object) = (name(&key), NewObject::default());
                 match old.store.objects().put(&bucket, &key_name, object, staged, always).await {
                     Ok(_) => drop(contents.insert(key, body)),
@@ -282,6 +283,7 @@ fn clients_that_write_faster_than_the_copy_are_slowed_down() {
                 }
                 tokio::time::sleep(Duration::from_millis(5)).await;
             }
+            std::future::pending::<()>().await;
         };
         tokio::select! {
             () = moving => {}

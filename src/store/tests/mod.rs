@@ -180,7 +180,11 @@ impl Fixture {
     }
 
     pub(crate) async fn stage(&self, body: &[u8]) -> Staged {
-        self.store.blobs().stage(&mut Body::new(body), plan(ExpectedDigests::default())).await.unwrap()
+        self.try_stage(body).await.unwrap()
+    }
+
+    pub(crate) async fn try_stage(&self, body: &[u8]) -> Result<Staged, StageError> {
+        self.store.blobs().stage(&mut Body::new(body), plan(ExpectedDigests::default())).await
     }
 
     /// Puts an object.

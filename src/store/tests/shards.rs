@@ -238,6 +238,74 @@ async fn a_new_volume_gets_its_share_of_the_shards() {
 }
 
 #[tokio::test]
+async fn a_parity_changes_the_number_of_stored_copies_only_by_a_recoding() {
+    for (parity, copies) in [(1, 2), (4, 5)] {
+        let fixture = Fixture::new(6, 3);
+        let bucket = fixture.bucket("bucket").await;
+        fixture.put(&bucket, "old", &body(1, 99_000)).await;
+        let (files, fixture) =
+            (fixture.part_files(), Fixture { replicas: copies, ..fixture }.reopen().coded(parity));
+        fixture.run_jobs().await;
+        assert_eq!(fixture.repair_as_suspect(files[0].1.blob).await, RepairOutcome::Healthy);
+        assert_eq!(fixture.part_files(), files, "parity {parity}");
+        let maintenance = fixture.store.maintenance();
+        let protection = maintenance.protection(&maintenance.redundancy().await.unwrap()).await.unwrap();
+        assert_eq!(protection.weaker_blobs, u64::from(copies > 3));
+
+        assert!(maintenance.recode_blob(files[0].1.blob, &Unthrottled).await.unwrap());
+        assert!(!maintenance.recode_blob(files[0].1.blob, &Unthrottled).await.unwrap());
+        fixture.put(&bucket, "new", &body(2, 99_000)).await;
+        assert_eq!(fixture.widths(), [(1, 2 * copies)]);
+        fixture.part_files().iter().step_by(copies).for_each(|(.., path)| replace(path, None));
+        fixture.run_jobs().await;
+        assert_eq!(fixture.widths(), [(1, 2 * copies)], "lost copies are made again");
+        assert!(fixture.get(&bucket, "old").await.unwrap() == body(1, 99_000));
+    }
+}
+
+#[tokio::test]
+async fn a_census_enqueues_a_blob_again_only_if_it_has_lost_more_shards() {
+    let (fixture, _) = with_one_blob(6).await;
+    let (files, maintenance) = (fixture.part_files(), fixture.store.maintenance());
+    for (lost, enqueued) in [(Some(0), 1), (None, 0), (Some(1), 1), (None, 0)] {
+        lost.into_iter().for_each(|index: usize| replace(&files[index].2, None));
+        let mut census = maintenance.begin_census();
+        maintenance.census_shard(&mut census, files[0].1.blob.as_bytes()[0]).await.unwrap();
+        assert_eq!(census.enqueued(), enqueued, "{lost:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_recoding_of_all_blobs_passes_a_locked_one_to_the_queue() {
+    let (fixture, _) = with_one_blob(6).await;
+    let (blob, fixture) = (fixture.part_files()[0].1.blob, fixture.reopen());
+    let mut job = RecodeJob::new(Arc::clone(&fixture.store));
+    let control = JobControl::new(job.name(), 0, Arc::default(), Arc::new(SystemClock));
+    job.resume(&[1]);
+    let lock = fixture.store.blob_locks.try_lock(blob).unwrap();
+    while !job.cursor().is_empty() {
+        job.step(&control).await.unwrap();
+    }
+    assert_eq!(fixture.store.maintenance().recodes(None, 9).await.unwrap().len(), 1);
+    drop(lock);
+    while job.step(&control).await.unwrap() == Step::Busy {}
+    assert_eq!(fixture.widths(), [(1, 3)]);
+}
+
+#[tokio::test]
+async fn the_sweep_deletes_all_shards_of_an_orphan() {
+    let (fixture, bucket) = with_one_blob(6).await;
+    let files = fixture.part_files();
+    let saved: Vec<_> = files.iter().map(|(.., path)| std::fs::read(path).unwrap()).collect();
+    fixture.put(&bucket, "key", &body(2, 600_000)).await;
+    fixture.reclaim_all().await;
+    files.iter().zip(&saved).for_each(|((.., path), bytes)| replace(path, Some(bytes)));
+    let (volume, never) = (fixture.volumes[0].id(), Timestamp::from_secs(1 << 40));
+    assert_eq!(fixture.store.maintenance().sweep_volume(volume, None, 9, never).await.unwrap().1, 1);
+    assert_eq!(fixture.widths(), [(2, 4)]);
+}
+
+#[tokio::test]
 async fn a_running_read_follows_a_recoding() {
     let (fixture, bucket) = with_one_blob(6).await;
     let fixture = fixture.reopen();

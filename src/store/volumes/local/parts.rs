@@ -1,5 +1,6 @@
 //! Part files on local volumes, and the memory for reading and writing them.
 
+use std::collections::BTreeSet;
 use std::collections::HashSet;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -145,19 +146,26 @@ impl LocalPartFiles {
         slot.call(move |volume| volume.list(after, limit)).await.map_err(unavailable)
     }
 
-    /// Returns the modification time of a file of a blob on a volume, or `None` if there is none.
+    /// Lists the part files of a volume whose ids begin with this byte, in order.
+    pub(in crate::store) async fn list_directory(
+        &self,
+        volume: VolumeId,
+        first: u8,
+    ) -> Result<Vec<PartName>, Error> {
+        let members = self.members();
+        let Some(slot) = members.slot(volume) else { return Ok(Vec::new()) };
+        slot.list_files(first).await.map_err(unavailable)
+    }
+
+    /// Returns the modification time of a file on a volume, or `None` if it is not there.
     pub(in crate::store) async fn written(
         &self,
         volume: VolumeId,
-        blob: BlobId,
+        name: PartName,
     ) -> Result<Option<Timestamp>, Error> {
         let members = self.members();
         let Some(slot) = members.slot(volume) else { return Ok(None) };
-        let stat = slot.call(move |volume| match volume.stat(blob)? {
-            None => volume.files_of(blob)?.first().map_or(Ok(None), |name| volume.stat_file(*name)),
-            of_copy => Ok(of_copy),
-        });
-        let stat = stat.await.map_err(unavailable)?;
+        let stat = slot.call(move |volume| volume.stat_file(name)).await.map_err(unavailable)?;
         Ok(stat.map(|stat| stat.modified))
     }
 
@@ -211,8 +219,8 @@ impl LocalPartFiles {
         is_narrow: bool,
     ) -> Result<Sink, Error> {
         let (pool, replicas) = (members.pool(new.class), members.replicas());
-        let uses_ring =
-            !is_narrow && pool.class.is_none() && (pool.slots.len() <= replicas || pool.is_evenly_free());
+        let needs_location = is_narrow || pool.class.is_some() || members.records_all_copies();
+        let uses_ring = !needs_location && (pool.slots.len() <= replicas || pool.is_evenly_free());
         let order = match uses_ring {
             true => members.order(blob).collect(),
             false => by_free_space(blob, pool.slots.iter(), replicas),
@@ -236,10 +244,16 @@ impl LocalPartFiles {
         members.remove_files(BlobFiles(files)).await
     }
 
-    /// Deletes all files that have the id of a blob, whatever their code.
-    pub(in crate::store) async fn remove_orphan(&self, blob: BlobId) -> Result<(), Error> {
+    /// Deletes the files of a blob on all volumes, as far as they have one of these codes.
+    pub(in crate::store) async fn remove_orphan(
+        &self,
+        blob: BlobId,
+        found: &[PartName],
+    ) -> Result<(), Error> {
+        let codes: BTreeSet<_> = found.iter().map(|name| name.code()).collect();
+        let names: Vec<_> = codes.into_iter().flat_map(|code| names_of(blob, code)).collect();
         let members = self.members();
-        members.remove_files(members.list_blob(blob).await).await
+        members.remove_files(members.find(&names).await).await
     }
 
     /// Deletes every copy, or every shard of a code, in the background. The sweep deletes the files for which this fails.

@@ -22,6 +22,7 @@ use super::locations::BlobFiles;
 use super::open_blob::OpenBlob;
 use super::parts::names_of;
 use super::pool::VolumePool;
+use super::pool::by_free_space;
 use super::scrub::FileVerdict;
 use crate::base::BlobId;
 use crate::base::ErasureCode;
@@ -77,22 +78,31 @@ impl LocalPartFiles {
         let (old_code, code) = (source.shards().map(|shards| shards.sources.code), pool.full_code_for(&new));
         let shape = |code: Option<ErasureCode>| code.map(|code| (code.data, code.parity));
         let is_in_place = pool.class.is_none() || row.as_ref().is_some_and(|row| row.class == pool.class);
-        if shape(old_code) == shape(code) && is_in_place {
+        let old_names = names_of(blob, old_code);
+        let old_width = match old_code {
+            Some(code) => code.width(),
+            None => members.stored_copies(row.as_ref(), members.find(&old_names).await.0.len()),
+        };
+        let width = code.map_or(members.replicas(), ErasureCode::width);
+        if shape(old_code) == shape(code) && old_width == width && is_in_place {
             return Ok(RecodeOutcome::Unchanged);
         }
-        let width = |code: Option<ErasureCode>| code.map_or(members.replicas(), ErasureCode::width);
-        if pool.slots.iter().filter(|slot| slot.may_write()).count() < width(code) {
+        if pool.slots.iter().filter(|slot| slot.may_write()).count() < width {
             return Ok(RecodeOutcome::LacksVolumes);
         }
         let needed = |code: Option<ErasureCode>| code.map_or(1, ErasureCode::needed);
-        let grows = !is_in_place || width(code) * needed(old_code) > width(old_code) * needed(code);
+        let grows = !is_in_place || width * needed(old_code) > old_width * needed(code);
         if grows && !has_room_to_grow(pool) {
             return Err(Error::NoSpace);
         }
-        let old_names = names_of(blob, old_code);
         if shape(old_code) == shape(code) {
-            self.move_to(blob, &members.find(&old_names).await.location(old_code, pool.class), throttle)
-                .await?;
+            let mut target = members.find(&old_names).await.location(old_code, pool.class);
+            if code.is_none() {
+                let holders = target.volumes.iter().filter_map(|volume| pool.slot((*volume)?));
+                target.volumes = by_free_space(blob, holders, width).iter().map(|it| Some(it.id())).collect();
+                target.volumes.resize(width, None);
+            }
+            self.move_to(blob, &target, throttle).await?;
             return Ok(RecodeOutcome::Converted(length));
         }
         self.remove_leftovers(&members, blob, code, throttle).await?;
@@ -107,7 +117,7 @@ impl LocalPartFiles {
         Ok(RecodeOutcome::Converted(length))
     }
 
-    /// Moves the files of a blob to the volumes of another class.
+    /// Moves the files of a blob to the volumes of another class, or changes the number of its copies.
     async fn move_to<P: Throttle>(
         &self,
         blob: BlobId,
@@ -118,7 +128,7 @@ impl LocalPartFiles {
         match self.repair(request, throttle).await?.summary.outcome {
             RepairOutcome::Healthy => Ok(()),
             RepairOutcome::Lost => Err(Error::Damaged { blob, reason: "it cannot be moved".to_owned() }),
-            _ => Err(Error::unavailable("the volumes of its class are full or have failed")),
+            _ => Err(Error::unavailable("the volumes that must take it are full or have failed")),
         }
     }
 

@@ -331,7 +331,8 @@ impl Sink {
             }
         };
         self.settle(writes).await?;
-        let volumes = || self.copies.iter().map(|copy| Some(copy.volume())).collect();
+        let volume = |index: usize| self.copies.get(index).map(CopyWrite::volume);
+        let volumes = || (0..self.replicas).map(volume).collect();
         let placed = self.placed.as_deref();
         let location =
             placed.map(|placed| Box::new(BlobLocation { code, class: placed.class, volumes: volumes() }));

@@ -23,6 +23,9 @@ use crate::volume::VolumeState;
 use crate::volume::Weight;
 use crate::volume::capacity;
 
+/// Number of copies of a deployment without settings.
+const USUAL_COPIES: usize = 3;
+
 /// Choices of the operator that placement follows.
 #[derive(Clone, Default)]
 pub(in crate::store) struct PlacementRules {
@@ -151,6 +154,22 @@ impl VolumeMap {
         self.replicas
     }
 
+    /// Returns the number of copies that a stored blob keeps, which has `holders` now. A parity changes the copies of new
+    /// blobs, but a blob from before it keeps the usual number until it is recoded.
+    pub(in crate::store) fn stored_copies(&self, location: Option<&BlobLocation>, holders: usize) -> usize {
+        if self.rules.parity == 0 {
+            return self.replicas;
+        }
+        let usual = USUAL_COPIES.min(self.pool(location.and_then(|it| it.class)).slots.len());
+        let (least, most) = (self.replicas.min(USUAL_COPIES), self.replicas.max(usual));
+        holders.max(location.map_or(0, |it| it.volumes.len())).clamp(least, most)
+    }
+
+    /// Returns whether new copies need a location, because nothing else tells them from the fewer copies of older blobs.
+    pub(super) fn records_all_copies(&self) -> bool {
+        self.rules.parity > 0 && self.replicas > USUAL_COPIES
+    }
+
     /// Returns the number of copies that must be durable before a write is acknowledged.
     pub(in crate::store) const fn quorum(&self) -> usize {
         self.replicas / 2 + 1
@@ -176,7 +195,8 @@ impl VolumeMap {
                 homes.push(slot);
             }
         }
-        let lacking = location.code.map_or(self.replicas, ErasureCode::width).saturating_sub(homes.len());
+        let copies = self.stored_copies(Some(location), holders.len());
+        let lacking = location.code.map_or(copies, ErasureCode::width).saturating_sub(homes.len());
         let others = pool.slots.iter().filter(|slot| !homes.iter().any(|home| home.id() == slot.id()));
         let others = if lacking == 0 { others.collect() } else { by_free_space(blob, others, lacking) };
         homes.extend(others);

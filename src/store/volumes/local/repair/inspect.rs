@@ -66,6 +66,8 @@ pub(super) struct CopyRepair<'a, P> {
     pub(super) blob: BlobId,
     pub(super) throttle: &'a P,
     pub(super) members: Arc<VolumeMap>,
+    /// Number of home volumes.
+    replicas: usize,
     /// All volumes: the home volumes, then the other volumes of the pool, then the rest.
     pub(super) copies: Vec<VolumeCopy>,
     /// Work that is done so far. Its outcome is set at the end.
@@ -73,23 +75,25 @@ pub(super) struct CopyRepair<'a, P> {
 }
 
 impl<'a, P: Throttle> CopyRepair<'a, P> {
-    /// Inspects the copy on every volume.
+    /// Inspects the copy on every volume. A `target` replaces the location, and sets the number of copies.
     pub(super) async fn inspect(
         parts: &'a LocalPartFiles,
         blob: BlobId,
-        location: Option<&'a BlobLocation>,
+        (target, location): (Option<&'a BlobLocation>, Option<&'a BlobLocation>),
         throttle: &'a P,
     ) -> Self {
         let members = parts.members();
         let states = join_all(members.slots().iter().map(|slot| slot.look(blob.into()))).await;
         let found: Vec<_> = members.slots().iter().zip(states).collect();
         let valid = found.iter().filter(|(_, state)| matches!(state, CopyState::Valid(_)));
-        let homes = members.homes(blob, location, &valid.map(|(slot, _)| slot.id()).collect::<Vec<_>>());
+        let (location, holders) = (target.or(location), valid.map(|(slot, _)| slot.id()).collect::<Vec<_>>());
+        let homes = members.homes(blob, location, &holders);
+        let replicas = members.stored_copies(location, if target.is_some() { 0 } else { holders.len() });
         let rank =
             |slot: &VolumeSlot| homes.iter().position(|home| home.id() == slot.id()).unwrap_or(usize::MAX);
         let copies = found.into_iter().map(|(slot, state)| VolumeCopy {
             slot: Arc::clone(slot),
-            is_home: rank(slot) < members.replicas(),
+            is_home: rank(slot) < replicas,
             is_in_pool: rank(slot) < homes.len(),
             state,
             damage: None,
@@ -100,7 +104,7 @@ impl<'a, P: Throttle> CopyRepair<'a, P> {
         let mut copies: Vec<VolumeCopy> = copies.collect();
         copies.sort_by_key(|copy| rank(&copy.slot));
         let progress = RepairSummary::unchanged(RepairOutcome::Healthy);
-        let mut repair = Self { parts, location, blob, throttle, members, copies, progress };
+        let mut repair = Self { parts, location, blob, throttle, members, replicas, copies, progress };
         repair.mark_differing_copies();
         repair.log_bad_copies();
         repair
@@ -175,8 +179,8 @@ impl<'a, P: Throttle> CopyRepair<'a, P> {
         }
     }
 
-    pub(super) fn replicas(&self) -> usize {
-        self.members.replicas()
+    pub(super) const fn replicas(&self) -> usize {
+        self.replicas
     }
 
     /// Returns the number of home volumes without a copy that looks good. Damaged blocks are visible only after a read.
@@ -226,8 +230,8 @@ impl<'a, P: Throttle> CopyRepair<'a, P> {
         match homes.clone().all(VolumeCopy::is_good) && homes.count() == self.replicas() {
             true => RepairOutcome::Healthy,
             false if good == 0 => RepairOutcome::Lost,
-            false if good >= self.replicas() => RepairOutcome::Misplaced,
-            false => RepairOutcome::Degraded(self.replicas() - good),
+            false if good >= self.replicas.min(self.members.replicas()) => RepairOutcome::Misplaced,
+            false => RepairOutcome::Degraded(self.members.replicas() - good),
         }
     }
 

@@ -114,7 +114,7 @@ impl LocalPartFiles {
             }
             None => {
                 let repair =
-                    CopyRepair::inspect(self, request.blob, request.target.or(location), throttle).await;
+                    CopyRepair::inspect(self, request.blob, (request.target, location), throttle).await;
                 repair.run(request, row).await
             }
         }
