@@ -155,6 +155,7 @@ impl Database {
             let options = family_options(*family, &setup.cache, write_buffer_bytes);
             ColumnFamilyDescriptor::new(family.name(), options)
         });
+        let families = families.chain([unused_family()]);
         let mut options = database_options(setup);
         let rows_in_memory = (!has_room).then(|| setup.write_buffers.raise());
         if !has_room {
@@ -450,6 +451,14 @@ fn family_options(family: ColumnFamily, cache: &Cache, write_buffer_bytes: usize
         bodies_apart(&mut options, cache);
     }
     options
+}
+
+/// Returns the column family that RocksDB always has. It has no rows, but the first log after a start is preallocated with
+/// the size of the largest memtable, which is 64 MiB by default.
+fn unused_family() -> ColumnFamilyDescriptor {
+    let mut options = rocksdb::Options::default();
+    options.set_write_buffer_size(1 << 20);
+    ColumnFamilyDescriptor::new(rocksdb::DEFAULT_COLUMN_FAMILY_NAME, options)
 }
 
 /// Returns the size at which the memtable of a column family is flushed. Each flush of bodies starts a blob file, so

@@ -363,7 +363,8 @@ impl Volume {
         Ok(space::has_free_space(self.space()?, bytes))
     }
 
-    fn check_free_space(&self, path: &Path, bytes: u64) -> Result<(), Error> {
+    /// Fails if less than the reserve would stay free with a file of this length.
+    pub(crate) fn check_free_space(&self, path: &Path, bytes: u64) -> Result<(), Error> {
         match self.has_free_space(bytes)? {
             true => Ok(()),
             false => Err(Error::new("create", path, VolumeErrorKind::NoSpace)),

@@ -1,5 +1,7 @@
 use super::*;
 use crate::base::AccountId;
+use crate::store::engines::NewBlob;
+use crate::store::engines::StoredLength;
 
 #[tokio::test]
 async fn another_volume_takes_the_copy_of_a_full_one() {
@@ -11,6 +13,41 @@ async fn another_volume_takes_the_copy_of_a_full_one() {
     assert!(ward.missing().is_empty());
     assert!(ward.fixture.files_of(1).is_empty());
     assert_eq!(ward.health(1), VolumeHealth::Healthy, "it is full, not sick");
+}
+
+impl Ward {
+    fn with_two_parity_shards(self) -> Self {
+        let store = Arc::new(Arc::into_inner(self.fixture.store).unwrap().with_parity(2));
+        Self { fixture: Fixture { store, ..self.fixture }, ..self }
+    }
+}
+
+#[tokio::test]
+async fn with_a_parity_full_volumes_never_lower_the_protection() {
+    let ward = Ward::new(6, 3).await.with_two_parity_shards();
+    for number in 3..6 {
+        ward.break_volume(number, On::Everything, Fault::Room(0));
+    }
+    ward.put("copies", &body(1, 1 << 20)).await;
+    assert!(ward.missing().is_empty());
+    ward.break_volume(2, On::Everything, Fault::Room(0));
+    for length in [100_000, 1 << 20] {
+        assert!(matches!(ward.stage(&body(2, length)).await, Err(StageError::Store(Error::NoSpace))));
+    }
+}
+
+#[tokio::test]
+async fn a_volume_without_room_for_an_estimated_length_gets_no_shard() {
+    let ward = Ward::new(6, 3).await.with_two_parity_shards();
+    let reserve = crate::volume::reserve_bytes(ward.fixture.volumes[5].space().unwrap().total_bytes);
+    ward.break_volume(5, On::Everything, Fault::Room(reserve + (8 << 20)));
+    for (number, estimate, data) in [(1, 16 << 20, 4), (2, 64 << 20, 3)] {
+        let new =
+            NewBlob { content_length: Some(1 << 30), stored: StoredLength::About(estimate), class: None };
+        let sink =
+            ward.fixture.store.local_volumes.create(BlobId::from_bytes([number; 16]), new).await.unwrap();
+        assert_eq!(sink.code().unwrap().data, data);
+    }
 }
 
 /// The free space was sufficient when the part file was created.

@@ -29,8 +29,9 @@ impl Ward {
 
     /// Runs steps until one fails because too few volumes accept the roster.
     async fn tend_in_vain(&self) -> (usize, usize) {
-        self.break_volume(1, On::Changes, Fault::Errno(EIO));
-        self.break_volume(2, On::Changes, Fault::Errno(EIO));
+        for number in 1..=self.fixture.volumes.len() / 2 + 1 {
+            self.break_volume(number, On::Changes, Fault::Errno(EIO));
+        }
         let begun = Instant::now();
         while self.fixture.store.volumes().adjust_metadata_replicas().await.is_ok() {
             assert!(begun.elapsed() < Duration::from_secs(20), "{:?}", self.votes());
@@ -58,6 +59,17 @@ async fn adding_voters_changes_roster_and_commits_in_a_safe_order() {
     ward.tend(3).await;
     ward.put("a", &body_of("a")).await;
     ward.get("a").await;
+}
+
+/// Two of four voters are enough for a start, so a commit must need three of them before a roster names four.
+#[tokio::test]
+async fn the_way_from_three_to_five_voters_has_a_safe_order() {
+    let ward = Ward::new(5, 3).await;
+    ward.tend(3).await;
+    assert_eq!(ward.tend_in_vain().await, (3, 4));
+    ward.tend(4).await;
+    assert_eq!(ward.tend_in_vain().await, (4, 4));
+    ward.tend(5).await;
 }
 
 #[tokio::test]

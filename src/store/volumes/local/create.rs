@@ -18,11 +18,28 @@ use super::slot::VolumeSlot;
 use super::volume_map::VolumeMap;
 use crate::base::BlobId;
 use crate::store::Error;
+use crate::store::engines::NewBlob;
+use crate::store::engines::StoredLength;
 use crate::volume::DiskOperation;
 use crate::volume::PartName;
 
 /// Volume with its answer to the request for a new copy.
 type VolumeAnswer = (Arc<VolumeSlot>, Result<CopyWrite, VolumeFailure>);
+
+/// Length of the payload of a new file.
+#[derive(Clone, Copy)]
+pub(super) struct FileLength {
+    /// The length or an estimate of it; `None` if it is unknown.
+    pub(super) expected: Option<u64>,
+    pub(super) is_exact: bool,
+}
+
+impl FileLength {
+    /// Returns the length of a copy of a blob.
+    pub(super) fn of_copy(new: &NewBlob) -> Self {
+        Self { expected: new.expected_length(), is_exact: new.stored == StoredLength::Same }
+    }
+}
 
 /// Result of waiting for the next volume.
 enum CreateAnswer {
@@ -47,7 +64,7 @@ enum Phase {
 /// Requests for the copies of one blob.
 struct CopyRequests {
     blob: BlobId,
-    length: Option<u64>,
+    length: FileLength,
     running: FuturesUnordered<BoxFuture<'static, VolumeAnswer>>,
     /// Volumes that have not answered yet, with the times of their requests.
     unanswered: Vec<(Arc<VolumeSlot>, Instant)>,
@@ -84,12 +101,13 @@ impl<'a, Order: Iterator<Item = &'a Arc<VolumeSlot>>> Candidates<'a, Order> {
 
 /// Creates the copies of a blob on the first volumes of `order` that accept one. If a volume does not
 /// answer within [`LAG_MAX`], or within its time after the quorum, the next volume gets a request as well. If
-/// there is no other volume, the blob has fewer copies, but at least a quorum.
+/// there is no other volume, the blob has fewer copies, but at least a quorum. With a parity, full volumes are no reason for
+/// fewer copies, because no repair could add the others.
 pub(super) async fn create(
     members: &VolumeMap,
     order: impl Iterator<Item = &Arc<VolumeSlot>>,
     blob: BlobId,
-    length: Option<u64>,
+    length: FileLength,
 ) -> Result<Vec<CopyWrite>, Error> {
     let (replicas, quorum) = (members.replicas(), members.quorum());
     let order = order.filter(|slot| slot.may_write());
@@ -123,7 +141,9 @@ pub(super) async fn create(
             requests.timer.record_quorum(Instant::now());
         }
     }
+    let lacks_room = members.rules().parity > 0 && requests.full > 0 && requests.unanswered.is_empty();
     match copies.len() >= quorum {
+        true if lacks_room && copies.len() < replicas => Err(Error::NoSpace),
         true => {
             requests.abandon();
             Ok(copies)
@@ -133,7 +153,7 @@ pub(super) async fn create(
 }
 
 impl CopyRequests {
-    fn new(blob: BlobId, length: Option<u64>) -> Self {
+    fn new(blob: BlobId, length: FileLength) -> Self {
         Self {
             blob,
             length,
@@ -210,11 +230,15 @@ impl CopyRequests {
 pub(super) fn start_file(
     slot: &Arc<VolumeSlot>,
     name: PartName,
-    length: Option<u64>,
+    FileLength { expected, is_exact }: FileLength,
 ) -> Result<StartedCall<CopyWrite>, VolumeFailure> {
     let volume = slot.volume().ok_or(VolumeFailure::Absent)?;
     let copy_slot = Arc::clone(slot);
     slot.start_call(DiskOperation::Write, move || {
-        Ok(CopyWrite::new(copy_slot, volume.create_file(name, length)?))
+        // Nothing is preallocated for an estimate, so a nearly full volume would fail only during the upload.
+        if let Some(estimate) = expected.filter(|_| !is_exact) {
+            volume.check_free_space(&volume.path(name), estimate)?;
+        }
+        Ok(CopyWrite::new(copy_slot, volume.create_file(name, expected.filter(|_| is_exact))?))
     })
 }

@@ -7,6 +7,7 @@ use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use tokio::time::timeout_at;
 
+use super::create::FileLength;
 use super::create::start_file;
 use super::pool::VolumePool;
 use super::pool::by_free_space;
@@ -16,7 +17,6 @@ use super::slot::VolumeSlot;
 use crate::base::BlobId;
 use crate::base::ErasureCode;
 use crate::store::engines::NewBlob;
-use crate::store::engines::StoredLength;
 use crate::volume::DiskOperation;
 use crate::volume::PartName;
 
@@ -64,10 +64,10 @@ async fn create_files(
     let since = Instant::now();
     let create = |(index, slot): &(usize, &Arc<VolumeSlot>)| {
         let (index, slot) = (*index, Arc::clone(slot));
-        let length = |blob_length| code.shard_length(index, blob_length);
-        slot.free_space().reserve(new.expected_length().map_or(0, length));
-        let exact = new.content_length.filter(|_| new.stored == StoredLength::Same);
-        let started = start_file(&slot, PartName::of_shard(blob, code, index), exact.map(length));
+        let mut length = FileLength::of_copy(new);
+        length.expected = length.expected.map(|blob_length| code.shard_length(index, blob_length));
+        slot.free_space().reserve(length.expected.unwrap_or(0));
+        let started = start_file(&slot, PartName::of_shard(blob, code, index), length);
         async move { (index, async { slot.finish_call(started?).await }.await) }
     };
     let mut running: FuturesUnordered<_> = wanted.iter().map(create).collect();

@@ -9,6 +9,7 @@ use futures_util::future::join_all;
 use parking_lot::RwLock;
 use tokio::sync::OwnedSemaphorePermit;
 
+use super::create::FileLength;
 use super::create::create;
 use super::create_shards::create_shards;
 use super::locations::BlobFiles;
@@ -36,7 +37,6 @@ use crate::store::Error;
 use crate::store::Settings;
 use crate::store::blobs::upload_buffers::UploadBuffers;
 use crate::store::engines::NewBlob;
-use crate::store::engines::StoredLength;
 use crate::store::volumes::membership::DiscoveredVolumes;
 use crate::sys::metrics::Metrics;
 use crate::volume::BufferPool;
@@ -228,8 +228,7 @@ impl LocalPartFiles {
         for slot in order.iter().take(if uses_ring { 0 } else { replicas }) {
             slot.free_space().reserve(new.expected_length().unwrap_or(0));
         }
-        let length = new.content_length.filter(|_| new.stored == StoredLength::Same);
-        let copies = create(members, order.into_iter(), blob, length).await?;
+        let copies = create(members, order.into_iter(), blob, FileLength::of_copy(new)).await?;
         let placed = PlacedFiles { class: pool.class, code: None, encoder: None, _loan: None, is_narrow };
         Ok(Sink::new(blob, (copies, replicas), (!uses_ring).then_some(placed), Arc::clone(&self.metrics)))
     }
