@@ -389,21 +389,28 @@ impl<'a> Upload<'a> {
     /// Gets a buffer if there is none. It begins with the rest of the buffer that was released before.
     async fn ensure_buffer(&mut self) -> Result<(), Error> {
         if self.buffer.is_none() {
-            if self.store.upload_buffers.are_scarce() {
-                if self.has_output() {
-                    self.write_output().await?;
-                }
-                self.sink.iter_mut().for_each(Sink::send_held);
-                self.store.hashers.flush()?;
-                // The previous buffer counts as used until then, and could be the one that this upload waits for.
-                self.finish_writes().await?;
-            }
-            let mut buffer = self.store.upload_buffers.take().await?;
+            let mut buffer = match self.store.upload_buffers.try_take() {
+                Some(free) => free,
+                None => Box::pin(self.wait_for_buffer()).await?,
+            };
             self.reservation = None;
             buffer.fill_from(&std::mem::take(&mut self.unwritten_rest));
             (self.buffer, self.buffer_since) = (Some(buffer), Instant::now());
         }
         Ok(())
+    }
+
+    /// Gives up every buffer that the upload holds, and then waits for a free one. Uploads that kept a buffer while they wait
+    /// could wait for each other.
+    async fn wait_for_buffer(&mut self) -> Result<Buffer, Error> {
+        if self.has_output() {
+            self.write_output().await?;
+        }
+        self.sink.iter_mut().for_each(Sink::send_held);
+        self.store.hashers.flush()?;
+        // The previous buffer counts as used until then, and could be the one that this upload waits for.
+        self.finish_writes().await?;
+        self.store.upload_buffers.take().await
     }
 
     /// Copies a chunk into buffers, and writes each buffer that is full.

@@ -83,7 +83,8 @@ impl UploadBuffers {
         Ok(BufferReservation { _permit: permit })
     }
 
-    /// Returns a buffer for an upload. If all are in use, this waits up to [`BUFFER_WAIT_MAX`].
+    /// Returns a buffer for an upload. If all are in use, this waits up to [`BUFFER_WAIT_MAX`]. The caller must hold no
+    /// other buffer, even if one was free a moment ago.
     pub(in crate::store) async fn take(&self) -> Result<Buffer, Error> {
         let permit = timeout(BUFFER_WAIT_MAX, Arc::clone(&self.permits).acquire_owned()).await;
         let permit = permit.map_err(|_| Error::Overloaded)?;

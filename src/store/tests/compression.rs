@@ -2,15 +2,19 @@
 
 #![allow(clippy::disallowed_methods, reason = "the tests damage files")]
 
+use std::cell::Cell;
 use std::io::Write as _;
 use std::ops::Range;
+use std::pin::pin;
 
 use futures_util::future::join_all;
+use tokio::task::coop::consume_budget;
 
 use super::memory::Drip;
 use super::*;
 use crate::meta::records::BucketCompression;
 use crate::volume::BLOCK_BYTES;
+use crate::volume::BUFFER_BYTES;
 use crate::volume::FRAME_BYTES;
 
 const FRAME: u64 = FRAME_BYTES as u64;
@@ -106,6 +110,20 @@ fn flip(path: &std::path::Path, offset: usize) {
     let mut bytes = std::fs::read(path).unwrap();
     bytes[offset] ^= 1;
     std::fs::write(path, bytes).unwrap();
+}
+
+/// Runs `work` while the clock of all timers stands still, so that a busy machine exceeds no time limit. If it hangs, the
+/// limits apply again after five minutes.
+async fn without_time_limits<T>(work: impl Future<Output = T>) -> T {
+    let (is_running, ended) = std::sync::mpsc::channel::<()>();
+    tokio::time::pause();
+    // A paused clock jumps to the next timer only while no blocking task runs.
+    let watch = tokio::task::spawn_blocking(move || ended.recv_timeout(Duration::from_secs(300)));
+    let result = work.await;
+    tokio::time::resume();
+    drop(is_running);
+    watch.await.unwrap().unwrap_err();
+    result
 }
 
 async fn assert_round_trips(fixture: &Fixture) {
@@ -220,13 +238,65 @@ async fn many_uploads_share_few_buffers() {
     let bucket = fixture.bucket("bucket").await;
     let _held = fixture.store.upload_buffers.hold_all_but(4);
     let content = [text(1, 700_000), noise(1, 600_000)].concat();
-    // With more uploads, a busy machine lets the last one wait longer than an upload may.
-    let keys: Vec<_> = (0..8).map(|number| number.to_string()).collect();
-    join_all(keys.iter().map(|key| fixture.put(&bucket, key, &content))).await;
+    let keys: Vec<_> = (0..24).map(|number| number.to_string()).collect();
+    without_time_limits(join_all(keys.iter().map(|key| fixture.put(&bucket, key, &content)))).await;
     for key in &keys {
         assert!(fixture.get(&bucket, key).await.unwrap() == content);
     }
     assert_eq!(fixture.store.upload_buffers.free(), 4);
+}
+
+/// Body of unknown length. When its upload holds nothing but compressed bytes, it makes the task yield at the next wait.
+struct YieldingBody<'a> {
+    chunks: Vec<Bytes>,
+    holds_only_output: &'a dyn Fn() -> bool,
+    has_yielded: &'a Cell<bool>,
+}
+
+impl ByteSource for YieldingBody<'_> {
+    fn poll_chunk(&mut self, cx: &mut Context<'_>) -> Poll<Option<Result<Bytes, BodyError>>> {
+        if self.chunks.len() == 1 {
+            if !(self.holds_only_output)() {
+                cx.waker().wake_by_ref();
+                return Poll::Pending;
+            }
+            // A task of tokio must yield when it has used up its budget of operations.
+            let is_used_up = (0..1000).any(|_| pin!(consume_budget()).poll(cx).is_pending());
+            self.has_yielded.set(is_used_up);
+        }
+        Poll::Ready(self.chunks.pop().map(Ok))
+    }
+
+    fn length(&self) -> Option<u64> {
+        None
+    }
+
+    fn expected_digests(&self) -> ExpectedDigests {
+        ExpectedDigests::default()
+    }
+}
+
+/// Other uploads take all free buffers in the moment in which this one needs its next buffer.
+#[tokio::test]
+async fn an_upload_never_waits_for_a_buffer_while_it_holds_one() {
+    let fixture = Fixture::new(1, 1).with_compression();
+    let buffers = &fixture.store.upload_buffers;
+    let (all, has_yielded, mut taken) = (buffers.free(), Cell::new(false), None);
+    let mut source = YieldingBody {
+        chunks: vec![text(1, BUFFER_BYTES).into(); 2],
+        holds_only_output: &|| buffers.free() == all - 1,
+        has_yielded: &has_yielded,
+    };
+    let mut upload = pin!(fixture.store.blobs().stage(&mut source, plan(ExpectedDigests::default())));
+    let with_others = std::future::poll_fn(|cx| {
+        let polled = upload.as_mut().poll(cx);
+        if has_yielded.take() {
+            taken = buffers.hold_all_but(0);
+        }
+        polled
+    });
+    assert_eq!(without_time_limits(with_others).await.unwrap().size, 2 * BUFFER_BYTES as u64);
+    assert!(taken.is_some());
 }
 
 /// The upload releases its buffer in the middle of frames.
@@ -249,7 +319,7 @@ async fn a_stalled_upload_returns_its_output_buffer() {
     let buffers = &fixture.store.upload_buffers;
     let all = buffers.free();
     // The body stalls exactly after one buffer, so the upload holds only compressed bytes.
-    let mut source = Drip::new(text(1, LARGE), crate::volume::BUFFER_BYTES, Duration::from_secs(600));
+    let mut source = Drip::new(text(1, LARGE), BUFFER_BYTES, Duration::from_secs(600));
     let watch = async {
         tokio::time::sleep(Duration::from_millis(300)).await;
         while buffers.free() != all - 1 {
