@@ -41,18 +41,23 @@ pub(crate) fn frames_section(content_length: u64, stored_lengths: &[u32], owner:
 }
 
 impl Frames {
-    /// Decodes an owner section. Returns `None` unless its frames are exactly the payload.
+    /// Decodes an owner section. Returns `None` unless its frames are exactly the payload, and each has at least one byte and
+    /// no more than its content.
     pub(super) fn decode(section: &[u8], payload_length: u64) -> Option<Self> {
         let (length, rest) = section.strip_prefix(&[FRAMES_MARK])?.split_first_chunk()?;
         let content_length = u64::from_le_bytes(*length);
         let count = usize::try_from(content_length.div_ceil(FRAME_BYTES as u64)).ok()?;
-        let mut end = 0;
-        let ends = rest.as_chunks().0.get(..count)?.iter().map(|length| {
-            end += u64::from(u32::from_le_bytes(*length));
-            end
-        });
-        let frames = Self { content_length, ends: ends.collect() };
-        (frames.ends.last().copied().unwrap_or(0) == payload_length).then_some(frames)
+        let lengths = rest.as_chunks().0.get(..count)?;
+        let (mut ends, mut end) = (Vec::with_capacity(count), 0);
+        for (start, length) in (0..content_length).step_by(FRAME_BYTES).zip(lengths) {
+            let stored = u64::from(u32::from_le_bytes(*length));
+            if stored == 0 || stored > (content_length - start).min(FRAME_BYTES as u64) {
+                return None;
+            }
+            end += stored;
+            ends.push(end);
+        }
+        (end == payload_length).then_some(Self { content_length, ends })
     }
 
     /// Returns the length of the table in the owner section.
@@ -81,3 +86,7 @@ impl Frames {
         Some(self.frame_at(content.start)?.stored.start..self.frame_at(last)?.stored.end)
     }
 }
+
+#[cfg(test)]
+#[path = "frames_tests.rs"]
+mod tests;
