@@ -92,6 +92,12 @@ pub(super) enum StoredLength {
 }
 
 impl NewBlob {
+    /// Describes a copy of the blob with this tail.
+    pub(super) fn copy_of(tail: &PartTail, class: VolumeClass) -> Self {
+        let stored = tail.frames().map_or(StoredLength::Same, |_| StoredLength::About(tail.footer().length));
+        Self { content_length: Some(tail.content_length()), stored, class: Some(class) }
+    }
+
     /// Returns the probable length of the payload.
     pub(super) const fn expected_length(&self) -> Option<u64> {
         match self.stored {
@@ -297,13 +303,6 @@ impl MetadataEngine {
 }
 
 impl PartEngine {
-    /// Creates a blob of about `length` bytes, on the fastest volumes.
-    pub(super) async fn create(&self, blob: BlobId, length: Option<u64>) -> Result<Sink, Error> {
-        let new =
-            NewBlob { content_length: length, stored: StoredLength::Same, class: Some(VolumeClass::Ssd) };
-        self.create_with(blob, new).await
-    }
-
     /// Creates a blob.
     pub(super) async fn create_with(&self, blob: BlobId, new: NewBlob) -> Result<Sink, Error> {
         match self {

@@ -8,6 +8,7 @@ use super::remote::SLICE_BYTES;
 use super::remote::read_range;
 use super::remote::read_tail;
 use crate::base::BlobId;
+use crate::base::VolumeClass;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records;
@@ -20,6 +21,7 @@ use crate::store::Error;
 use crate::store::Throttle;
 use crate::store::blobs::uncommitted_blobs::BlobGuard;
 use crate::store::commit::StagedBlobs;
+use crate::store::engines::NewBlob;
 use crate::store::jobs::events::ObjectChange;
 use crate::sys::failpoint::failpoint;
 use crate::volume::BUFFER_BYTES;
@@ -36,16 +38,18 @@ impl<'a> ArchiveQueue<'a> {
         throttle: &P,
     ) -> Result<u64, Error> {
         let (object, owner) = (&version.object.record, version.owner());
-        self.check_free_space(object.head.size)?;
+        self.store.check_room()?;
         let Some(archived) = &object.body.archived else { return Ok(0) };
         let Some(blobs) = self.blobs_of(object).await? else { return Ok(0) };
+        let class = self.store.volume_class(&object.head.storage_class);
+        self.check_free_space((archived.id, &blobs), object.head.size, class).await?;
         let (mut locks, mut guards, mut bytes) = (Vec::new(), Vec::new(), 0);
         for blob in &blobs {
             // While the blob is locked it is not unlinked, so a new reference can join an existing one.
             locks.push(self.store.blob_locks.try_lock(*blob).ok_or_else(|| busy(*blob))?);
             if !self.store.maintenance().is_referenced(*blob).await? {
                 self.check_unused(*blob).await?;
-                let (guard, length) = self.fetch(archived.id, *blob, throttle).await?;
+                let (guard, length) = self.fetch((archived.id, *blob), class, throttle).await?;
                 guards.push(guard);
                 bytes += length;
             }
@@ -88,14 +92,28 @@ impl<'a> ArchiveQueue<'a> {
         self.commit_change(version, StagedBlobs::default(), change).await.map(|_| 0)
     }
 
-    /// Returns [`Error::NoSpace`] if the restored object does not fit on the volumes, before any byte is
-    /// read.
-    fn check_free_space(self, size: u64) -> Result<(), Error> {
-        self.store.check_room()?;
-        match self.store.volumes().pools().first().is_some_and(|pool| size < pool.free_bytes) {
-            true => Ok(()),
-            false => Err(Error::NoSpace),
+    /// Returns [`Error::NoSpace`] if the blobs of an archived object do not fit on the volumes of a class, before any payload
+    /// is read. If the `size` of the content does not fit, their tails tell whether they are shorter.
+    async fn check_free_space(
+        self,
+        (id, blobs): (BlobId, &[BlobId]),
+        size: u64,
+        class: VolumeClass,
+    ) -> Result<(), Error> {
+        let pools = self.store.volumes().pools();
+        let pool = pools.iter().find(|pool| pool.class.is_none_or(|own| own == class));
+        let mut free_bytes = pool.map_or(0, |pool| pool.free_bytes);
+        if size < free_bytes {
+            return Ok(());
         }
+        let remote = self.store.archive()?.remote.as_ref();
+        for blob in blobs {
+            if !self.store.maintenance().is_referenced(*blob).await? {
+                let length = read_tail(remote, (id, *blob)).await?.footer().length;
+                free_bytes = free_bytes.checked_sub(length).ok_or(Error::NoSpace)?;
+            }
+        }
+        Ok(())
     }
 
     /// Returns an error if copies from before the object was archived still exist and may be in use.
@@ -110,12 +128,12 @@ impl<'a> ArchiveQueue<'a> {
         }
     }
 
-    /// Copies a part file from the archive to its volumes, byte for byte. Returns its guard and the length of
+    /// Copies a part file from the archive to the volumes of a class, byte for byte. Returns its guard and the length of
     /// its payload.
     async fn fetch<P: Throttle>(
         self,
-        id: BlobId,
-        blob: BlobId,
+        (id, blob): (BlobId, BlobId),
+        class: VolumeClass,
         throttle: &P,
     ) -> Result<(BlobGuard, u64), Error> {
         let remote = self.store.archive()?.remote.as_ref();
@@ -126,7 +144,7 @@ impl<'a> ArchiveQueue<'a> {
             tracing::debug!(%blob, %error, "cannot remove an old copy of a blob to restore");
         }
         let guard = self.store.blobs().register(blob);
-        let mut sink = self.store.parts.create(blob, Some(length)).await?;
+        let mut sink = self.store.parts.create_with(blob, NewBlob::copy_of(&old, class)).await?;
         let (mut sums, mut rest, mut from) = (BlockSums::new(), Vec::new(), 0);
         while from < length {
             let (begun, end) = (Instant::now(), length.min(from + SLICE_BYTES));

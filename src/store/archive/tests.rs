@@ -25,6 +25,7 @@ use crate::store::tests::LARGE;
 use crate::store::tests::always;
 use crate::store::tests::body;
 use crate::store::tests::compression::mixed;
+use crate::store::tests::compression::noise;
 use crate::store::tests::name;
 
 /// Archive in memory.
@@ -156,6 +157,49 @@ async fn a_compressed_object_moves_to_the_archive_and_back() {
     assert!(fixture.stored_bytes() == stored && stored < content.len());
     remote.objects.lock().clear();
     fixture.assert_ranges(&bucket, "key", &content).await;
+}
+
+/// Moves a new object to the archive, and asks for its restore.
+async fn archive_and_ask(fixture: &Fixture, bucket: &Bucket, key: &str, content: &[u8]) {
+    put(fixture, bucket, key, content).await;
+    settle(fixture).await;
+    ask_for_restoration(fixture, bucket, key, 1).await;
+}
+
+#[tokio::test]
+async fn a_restored_compressed_object_gets_the_shards_of_its_content() {
+    let fixture = Fixture::new(5, 2)
+        .with_archive(Arc::new(Memory::default()))
+        .with_compression()
+        .with_one_parity_shard();
+    // The payload alone is too short for shards.
+    let (bucket, content) = (fixture.bucket("bucket").await, [noise(1, 400_000), vec![0; 2 << 20]].concat());
+    archive_and_ask(&fixture, &bucket, "key", &content).await;
+    settle(&fixture).await;
+    assert!((400_000..700_000).contains(&fixture.stored_bytes()), "{}", fixture.stored_bytes());
+    fixture.assert_ranges(&bucket, "key", &content).await;
+}
+
+#[tokio::test]
+async fn a_restore_goes_to_the_volumes_of_its_storage_class() {
+    let fixture = Fixture::of_ssd_and_hard_disk().await.with_archive(Arc::new(Memory::default()));
+    let bucket = fixture.bucket("bucket").await;
+    archive_and_ask(&fixture, &bucket, "key", &body(1, LARGE)).await;
+    assert!(fixture.files().is_empty());
+    settle(&fixture).await;
+    assert_eq!(fixture.files().iter().map(|(volume, _)| *volume).collect::<Vec<_>>(), [1]);
+}
+
+#[tokio::test]
+async fn a_restore_needs_room_for_the_stored_bytes() {
+    let fixture =
+        Fixture::of_free_bytes(1 << 20).with_archive(Arc::new(Memory::default())).with_compression();
+    let (bucket, queue) = (fixture.bucket("bucket").await, fixture.store.archive_queue());
+    for (key, noise_bytes, fits) in [("short", 0, true), ("long", 3 << 19, false)] {
+        archive_and_ask(&fixture, &bucket, key, &[vec![0; 2 << 20], noise(1, noise_bytes)].concat()).await;
+        let restored = queue.settle_move(&queue.moves(1).await.unwrap()[0], &Unthrottled).await;
+        assert!(matches!((fits, &restored), (true, Ok(1..)) | (false, Err(Error::NoSpace))), "{restored:?}");
+    }
 }
 
 #[tokio::test]

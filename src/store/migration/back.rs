@@ -39,6 +39,7 @@ use crate::meta::Transaction;
 use crate::meta::UsageDelta;
 use crate::meta::deployment_of;
 use crate::meta::keys;
+use crate::meta::records::BlobOwner;
 use crate::meta::records::Bucket;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
@@ -49,6 +50,7 @@ use crate::store::RemoteStorage;
 use crate::store::Store;
 use crate::store::blobs::uncommitted_blobs::BlobGuard;
 use crate::store::commit::StagedBlobs;
+use crate::store::engines::NewBlob;
 use crate::store::engines::TransactionOutcome;
 use crate::store::jobs::events::EVENTS_OF_COMMIT;
 use crate::store::jobs::events::SEQUENCER_BASE;
@@ -298,6 +300,10 @@ impl Source<'_> {
             match fetched {
                 Fetched::Part(guard, length) => {
                     guard.add_rows(self.store, &mut transaction);
+                    // The part went to the storage class of its upload, and its objects may have another one now.
+                    if self.store.has_classes() {
+                        transaction.put_empty(keys::recode(blob));
+                    }
                     self.copied.bytes += length;
                     guards.push(guard);
                 }
@@ -342,7 +348,9 @@ impl Source<'_> {
             tracing::debug!(%blob, %error, "cannot remove an old copy");
         }
         let guard = self.store.blobs().register(blob);
-        let mut sink = self.store.parts.create(blob, Some(length)).await?;
+        let owner = BlobOwner::decode(part.tail().blob_owner());
+        let class = self.store.volume_class(&owner.map(|owner| owner.storage_class).unwrap_or_default());
+        let mut sink = self.store.parts.create_with(blob, NewBlob::copy_of(part.tail(), class)).await?;
         let (mut sums, mut rest, mut from) = (BlockSums::new(), Vec::new(), 0);
         while from < length {
             let end = length.min(from + BUFFER_BYTES as u64);

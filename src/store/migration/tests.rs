@@ -252,6 +252,30 @@ fn compressed_parts_move_to_a_part_store_and_back() {
     });
 }
 
+#[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
+fn parts_come_back_to_the_volumes_of_their_storage_class() {
+    let engines = Engines::create("migration_classes");
+    engines.database.run(async {
+        let old = Fixture::new(1, 1);
+        let bucket = old.bucket("bucket").await;
+        let cold = NewObject { storage_class: "GLACIER".to_owned(), ..NewObject::default() };
+        let staged = old.stage(&body(1, LARGE)).await;
+        old.store.objects().put(&bucket, &name("key"), cold, staged, always).await.unwrap();
+        old.store.migrate(engines.target()).await.unwrap();
+        finish(&mut Migration::default(), &old, async |_| {}).await;
+
+        let back = Fixture::of_ssd_and_hard_disk().await;
+        let MigrationTarget { metadata, parts, .. } = engines.target();
+        back.store.copy_from_shared(metadata, parts).await.unwrap();
+        let maintenance = back.store.maintenance();
+        assert_eq!(maintenance.recodes(None, 10).await.unwrap().len(), 1);
+        let blob = maintenance.referenced_blob_page(None, 10).await.unwrap()[0];
+        maintenance.recode_blob(blob, &Unthrottled).await.unwrap();
+        assert_eq!(back.files().iter().map(|(volume, _)| *volume).collect::<Vec<_>>(), [1]);
+    });
+}
+
 /// Limits the copy, and so lets clients be faster.
 struct Slow;
 

@@ -1,6 +1,9 @@
 //! Compressed parts on volumes.
 
-#![allow(clippy::disallowed_methods, reason = "the tests damage files")]
+#![allow(
+    clippy::disallowed_methods,
+    reason = "the tests damage files, and stop the clock with a blocking task"
+)]
 
 use std::cell::Cell;
 use std::io::Write as _;
@@ -12,7 +15,9 @@ use tokio::task::coop::consume_budget;
 
 use super::memory::Drip;
 use super::*;
+use crate::base::VolumeClass;
 use crate::meta::records::BucketCompression;
+use crate::sys::disk::SimDisk;
 use crate::volume::BLOCK_BYTES;
 use crate::volume::BUFFER_BYTES;
 use crate::volume::FRAME_BYTES;
@@ -75,6 +80,29 @@ impl Fixture {
     pub(crate) fn with_compression(self) -> Self {
         let store = Arc::into_inner(self.store).unwrap().with_compression(true);
         Self { store: Arc::new(store), ..self }
+    }
+
+    /// Gives long blobs one parity shard. The store must keep two copies.
+    pub(crate) fn with_one_parity_shard(self) -> Self {
+        let store = Arc::into_inner(self.store).unwrap().with_parity(1);
+        Self { store: Arc::new(store), ..self }
+    }
+
+    /// Creates a store with two volumes, of which the second is a hard disk for the storage class `GLACIER`.
+    pub(crate) async fn of_ssd_and_hard_disk() -> Self {
+        let fixture = Self::new(2, 1);
+        let store = Arc::into_inner(fixture.store).unwrap().with_hdd_classes(vec!["GLACIER".to_owned()]);
+        let label = VolumeLabel { role: VolumeRole::Both, class: Some(VolumeClass::Hdd) };
+        store.volumes().set_labels(vec![(fixture.volumes[1].id(), label)]).await.unwrap();
+        Self { store: Arc::new(store), ..fixture }
+    }
+
+    /// Creates a store on a simulated disk that always has this much room for part files.
+    pub(crate) fn of_free_bytes(bytes: u64) -> Self {
+        let (directory, disk) = (tempfile::tempdir().unwrap(), SimDisk::default());
+        std::fs::create_dir(directory.path().join("disk0")).unwrap();
+        disk.set_available(crate::volume::reserve_bytes(u64::MAX) + bytes);
+        Self::open_on(directory, Arc::new(disk), 1, settings(1))
     }
 
     /// Returns the length of all files of blobs.
@@ -147,9 +175,7 @@ async fn every_range_of_copies_has_the_bytes_that_were_sent() {
 
 #[tokio::test]
 async fn every_range_of_shards_has_the_bytes_that_were_sent() {
-    let fixture = Fixture::new(5, 2).with_compression();
-    let store = Arc::into_inner(fixture.store).unwrap().with_parity(1);
-    let fixture = Fixture { store: Arc::new(store), ..fixture };
+    let fixture = Fixture::new(5, 2).with_compression().with_one_parity_shard();
     assert_round_trips(&fixture).await;
     let stored = fixture.store.metrics.compression_stored_bytes.get() as usize;
     assert!(fixture.stored_bytes() < stored * 8 / 5, "copies would need twice {stored} bytes");
