@@ -171,7 +171,15 @@ impl Transaction {
 
     /// Puts an inline body.
     pub fn put_inline(&mut self, blob: BlobId, body: &Bytes) {
-        let value = inline::encode(body);
+        self.put_inline_value(blob, inline::encode(body));
+    }
+
+    /// Puts an inline body, which is compressed if it shrinks.
+    pub(crate) fn put_compressed_inline(&mut self, blob: BlobId, body: &Bytes) {
+        self.put_inline_value(blob, inline::encode_compressed(body).unwrap_or_else(|| inline::encode(body)));
+    }
+
+    fn put_inline_value(&mut self, blob: BlobId, value: Vec<u8>) {
         self.bytes += value.len();
         self.writes.push(Write::Inline(keys::inline(blob), value));
     }

@@ -1,10 +1,12 @@
 //! Settings that decide how new blobs are stored: parity, compression, and the class of their volumes.
 
+use super::Error;
 use super::Store;
 use super::engines::NewBlob;
 use super::engines::StoredLength;
 use crate::base::VolumeClass;
 use crate::meta::records;
+use crate::meta::records::BucketCompression;
 use crate::volume::PARITY_SHARDS_MAX;
 
 impl Store {
@@ -35,6 +37,13 @@ impl Store {
     /// Returns whether buckets without a setting of their own compress new bodies.
     pub(crate) const fn compresses_by_default(&self) -> bool {
         self.compresses_by_default
+    }
+
+    /// Returns whether a bucket compresses new bodies.
+    pub(super) fn compresses(&self, bucket: &records::Bucket) -> Result<bool, Error> {
+        Ok(bucket
+            .configuration::<BucketCompression>()?
+            .map_or(self.compresses_by_default, |setting| setting.0))
     }
 
     /// Returns whether classes of volumes are in effect.

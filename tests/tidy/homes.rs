@@ -52,7 +52,7 @@ pub const HOMES: &[(&str, &[&str])] = &[
         ],
     ),
     ("bzip2", &["select/"]),
-    ("zstd_safe", &["store/blobs/frame_encoder", "store/blobs/frame_decoder.rs"]),
+    ("zstd_safe", &["store/blobs/frame_encoder", "store/blobs/frame_decoder.rs", "meta/inline"]),
     ("toml", &["config/"]),
     ("prometheus", &["sys/metrics.rs", "sys/metrics_protection.rs"]),
     ("hdfs_native", &["store/remote/hdfs.rs"]),

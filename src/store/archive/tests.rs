@@ -193,9 +193,9 @@ async fn a_restore_goes_to_the_volumes_of_its_storage_class() {
 #[tokio::test]
 async fn a_restore_needs_room_for_the_stored_bytes() {
     let fixture =
-        Fixture::of_free_bytes(1 << 20).with_archive(Arc::new(Memory::default())).with_compression();
+        Fixture::of_free_bytes(1_300_000).with_archive(Arc::new(Memory::default())).with_compression();
     let (bucket, queue) = (fixture.bucket("bucket").await, fixture.store.archive_queue());
-    for (key, noise_bytes, fits) in [("short", 0, true), ("long", 3 << 19, false)] {
+    for (key, noise_bytes, fits) in [("short", 0, true), ("long", 1_600_000, false)] {
         archive_and_ask(&fixture, &bucket, key, &[vec![0; 2 << 20], noise(1, noise_bytes)].concat()).await;
         let restored = queue.settle_move(&queue.moves(1).await.unwrap()[0], &Unthrottled).await;
         assert!(matches!((fits, &restored), (true, Ok(1..)) | (false, Err(Error::NoSpace))), "{restored:?}");

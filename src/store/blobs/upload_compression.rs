@@ -18,7 +18,6 @@ use super::upload_buffers::Buffer;
 use super::upload_buffers::SharedBuffer;
 use crate::base::Md5Digest;
 use crate::meta::records::BlobOwner;
-use crate::meta::records::BucketCompression;
 use crate::store::Error;
 use crate::store::StageOptions;
 use crate::store::Store;
@@ -54,11 +53,10 @@ impl UploadCompression {
         if cipher.is_some() {
             return Ok(None);
         }
-        let setting = match store.buckets().get_by_name(&owner.bucket_name).await? {
-            Some(bucket) => bucket.record.configuration::<BucketCompression>()?,
-            None => None,
+        let is_enabled = match store.buckets().get_by_name(&owner.bucket_name).await? {
+            Some(bucket) => store.compresses(&bucket.record)?,
+            None => store.compresses_by_default(),
         };
-        let is_enabled = setting.map_or(store.compresses_by_default(), |setting| setting.0);
         Ok(is_enabled.then(|| {
             Box::new(Self {
                 encoder: FrameEncoder::default(),

@@ -387,7 +387,10 @@ impl<'a> ObjectIndex<'a> {
             }
         }
         for (id, bytes) in &pending.inline {
-            transaction.put_inline(*id, bytes);
+            match pending.object.body.encryption.is_none() && self.store.compresses(versioned_key.bucket())? {
+                true => transaction.put_compressed_inline(*id, bytes),
+                false => transaction.put_inline(*id, bytes),
+            }
         }
         self.store.outbox().schedule_move(transaction, versioned_key, &pending.object);
         transaction.put(row, &pending.object);

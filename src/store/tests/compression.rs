@@ -232,6 +232,24 @@ async fn the_setting_of_a_bucket_comes_before_that_of_the_server() {
 }
 
 #[tokio::test]
+async fn inline_bodies_follow_the_setting_too() {
+    for (by_default, setting, expected) in
+        [(false, None, false), (false, Some(true), true), (true, None, true), (true, Some(false), false)]
+    {
+        let fixture = if by_default { Fixture::new(1, 1).with_compression() } else { Fixture::new(1, 1) };
+        let (bucket, content) = (fixture.bucket("bucket").await, text(1, 16 << 10));
+        if let Some(setting) = setting {
+            fixture.configure(&bucket, |row| row.configure(&BucketCompression(setting))).await;
+        }
+        fixture.put(&bucket, "key", &content).await;
+        let all = (usize::MAX, usize::MAX);
+        let rows = fixture.meta.reader().unwrap().rows(meta::ColumnFamily::Inline, None, all).unwrap().rows;
+        assert_eq!(rows[0].length() < content.len() / 3, expected, "{by_default} {setting:?}");
+        fixture.reopen().assert_ranges(&bucket, "key", &content).await;
+    }
+}
+
+#[tokio::test]
 async fn an_object_can_have_compressed_raw_and_inline_parts() {
     let fixture = Fixture::new(1, 1).with_compression();
     let bucket = fixture.bucket("bucket").await;
