@@ -1,16 +1,25 @@
 //! Compressed parts on volumes.
 
-#![allow(clippy::disallowed_methods, reason = "the tests damage files")]
+#![allow(
+    clippy::disallowed_methods,
+    reason = "the tests damage files, and stop the clock with a blocking task"
+)]
 
+use std::cell::Cell;
 use std::io::Write as _;
 use std::ops::Range;
+use std::pin::pin;
 
 use futures_util::future::join_all;
+use tokio::task::coop::consume_budget;
 
 use super::memory::Drip;
 use super::*;
+use crate::base::VolumeClass;
 use crate::meta::records::BucketCompression;
+use crate::sys::disk::SimDisk;
 use crate::volume::BLOCK_BYTES;
+use crate::volume::BUFFER_BYTES;
 use crate::volume::FRAME_BYTES;
 
 const FRAME: u64 = FRAME_BYTES as u64;
@@ -73,6 +82,29 @@ impl Fixture {
         Self { store: Arc::new(store), ..self }
     }
 
+    /// Gives long blobs one parity shard. The store must keep two copies.
+    pub(crate) fn with_one_parity_shard(self) -> Self {
+        let store = Arc::into_inner(self.store).unwrap().with_parity(1);
+        Self { store: Arc::new(store), ..self }
+    }
+
+    /// Creates a store with two volumes, of which the second is a hard disk for the storage class `GLACIER`.
+    pub(crate) async fn of_ssd_and_hard_disk() -> Self {
+        let fixture = Self::new(2, 1);
+        let store = Arc::into_inner(fixture.store).unwrap().with_hdd_classes(vec!["GLACIER".to_owned()]);
+        let label = VolumeLabel { role: VolumeRole::Both, class: Some(VolumeClass::Hdd) };
+        store.volumes().set_labels(vec![(fixture.volumes[1].id(), label)]).await.unwrap();
+        Self { store: Arc::new(store), ..fixture }
+    }
+
+    /// Creates a store on a simulated disk that always has this much room for part files.
+    pub(crate) fn of_free_bytes(bytes: u64) -> Self {
+        let (directory, disk) = (tempfile::tempdir().unwrap(), SimDisk::default());
+        std::fs::create_dir(directory.path().join("disk0")).unwrap();
+        disk.set_available(crate::volume::reserve_bytes(u64::MAX) + bytes);
+        Self::open_on(directory, Arc::new(disk), 1, settings(1))
+    }
+
     /// Returns the length of all files of blobs.
     pub(crate) fn stored_bytes(&self) -> usize {
         let list = |path: PathBuf| std::fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path());
@@ -108,6 +140,20 @@ fn flip(path: &std::path::Path, offset: usize) {
     std::fs::write(path, bytes).unwrap();
 }
 
+/// Runs `work` while the clock of all timers stands still, so that a busy machine exceeds no time limit. If it hangs, the
+/// limits apply again after five minutes.
+async fn without_time_limits<T>(work: impl Future<Output = T>) -> T {
+    let (is_running, ended) = std::sync::mpsc::channel::<()>();
+    tokio::time::pause();
+    // A paused clock jumps to the next timer only while no blocking task runs.
+    let watch = tokio::task::spawn_blocking(move || ended.recv_timeout(Duration::from_secs(300)));
+    let result = work.await;
+    tokio::time::resume();
+    drop(is_running);
+    watch.await.unwrap().unwrap_err();
+    result
+}
+
 async fn assert_round_trips(fixture: &Fixture) {
     let bucket = fixture.bucket("bucket").await;
     let bodies =
@@ -129,9 +175,7 @@ async fn every_range_of_copies_has_the_bytes_that_were_sent() {
 
 #[tokio::test]
 async fn every_range_of_shards_has_the_bytes_that_were_sent() {
-    let fixture = Fixture::new(5, 2).with_compression();
-    let store = Arc::into_inner(fixture.store).unwrap().with_parity(1);
-    let fixture = Fixture { store: Arc::new(store), ..fixture };
+    let fixture = Fixture::new(5, 2).with_compression().with_one_parity_shard();
     assert_round_trips(&fixture).await;
     let stored = fixture.store.metrics.compression_stored_bytes.get() as usize;
     assert!(fixture.stored_bytes() < stored * 8 / 5, "copies would need twice {stored} bytes");
@@ -188,6 +232,24 @@ async fn the_setting_of_a_bucket_comes_before_that_of_the_server() {
 }
 
 #[tokio::test]
+async fn inline_bodies_follow_the_setting_too() {
+    for (by_default, setting, expected) in
+        [(false, None, false), (false, Some(true), true), (true, None, true), (true, Some(false), false)]
+    {
+        let fixture = if by_default { Fixture::new(1, 1).with_compression() } else { Fixture::new(1, 1) };
+        let (bucket, content) = (fixture.bucket("bucket").await, text(1, 16 << 10));
+        if let Some(setting) = setting {
+            fixture.configure(&bucket, |row| row.configure(&BucketCompression(setting))).await;
+        }
+        fixture.put(&bucket, "key", &content).await;
+        let all = (usize::MAX, usize::MAX);
+        let rows = fixture.meta.reader().unwrap().rows(meta::ColumnFamily::Inline, None, all).unwrap().rows;
+        assert_eq!(rows[0].length() < content.len() / 3, expected, "{by_default} {setting:?}");
+        fixture.reopen().assert_ranges(&bucket, "key", &content).await;
+    }
+}
+
+#[tokio::test]
 async fn an_object_can_have_compressed_raw_and_inline_parts() {
     let fixture = Fixture::new(1, 1).with_compression();
     let bucket = fixture.bucket("bucket").await;
@@ -220,13 +282,65 @@ async fn many_uploads_share_few_buffers() {
     let bucket = fixture.bucket("bucket").await;
     let _held = fixture.store.upload_buffers.hold_all_but(4);
     let content = [text(1, 700_000), noise(1, 600_000)].concat();
-    // With more uploads, a busy machine lets the last one wait longer than an upload may.
-    let keys: Vec<_> = (0..8).map(|number| number.to_string()).collect();
-    join_all(keys.iter().map(|key| fixture.put(&bucket, key, &content))).await;
+    let keys: Vec<_> = (0..24).map(|number| number.to_string()).collect();
+    without_time_limits(join_all(keys.iter().map(|key| fixture.put(&bucket, key, &content)))).await;
     for key in &keys {
         assert!(fixture.get(&bucket, key).await.unwrap() == content);
     }
     assert_eq!(fixture.store.upload_buffers.free(), 4);
+}
+
+/// Body of unknown length. When its upload holds nothing but compressed bytes, it makes the task yield at the next wait.
+struct YieldingBody<'a> {
+    chunks: Vec<Bytes>,
+    holds_only_output: &'a dyn Fn() -> bool,
+    has_yielded: &'a Cell<bool>,
+}
+
+impl ByteSource for YieldingBody<'_> {
+    fn poll_chunk(&mut self, cx: &mut Context<'_>) -> Poll<Option<Result<Bytes, BodyError>>> {
+        if self.chunks.len() == 1 {
+            if !(self.holds_only_output)() {
+                cx.waker().wake_by_ref();
+                return Poll::Pending;
+            }
+            // A task of tokio must yield when it has used up its budget of operations.
+            let is_used_up = (0..1000).any(|_| pin!(consume_budget()).poll(cx).is_pending());
+            self.has_yielded.set(is_used_up);
+        }
+        Poll::Ready(self.chunks.pop().map(Ok))
+    }
+
+    fn length(&self) -> Option<u64> {
+        None
+    }
+
+    fn expected_digests(&self) -> ExpectedDigests {
+        ExpectedDigests::default()
+    }
+}
+
+/// Other uploads take all free buffers in the moment in which this one needs its next buffer.
+#[tokio::test]
+async fn an_upload_never_waits_for_a_buffer_while_it_holds_one() {
+    let fixture = Fixture::new(1, 1).with_compression();
+    let buffers = &fixture.store.upload_buffers;
+    let (all, has_yielded, mut taken) = (buffers.free(), Cell::new(false), None);
+    let mut source = YieldingBody {
+        chunks: vec![text(1, BUFFER_BYTES).into(); 2],
+        holds_only_output: &|| buffers.free() == all - 1,
+        has_yielded: &has_yielded,
+    };
+    let mut upload = pin!(fixture.store.blobs().stage(&mut source, plan(ExpectedDigests::default())));
+    let with_others = std::future::poll_fn(|cx| {
+        let polled = upload.as_mut().poll(cx);
+        if has_yielded.take() {
+            taken = buffers.hold_all_but(0);
+        }
+        polled
+    });
+    assert_eq!(without_time_limits(with_others).await.unwrap().size, 2 * BUFFER_BYTES as u64);
+    assert!(taken.is_some());
 }
 
 /// The upload releases its buffer in the middle of frames.
@@ -249,7 +363,7 @@ async fn a_stalled_upload_returns_its_output_buffer() {
     let buffers = &fixture.store.upload_buffers;
     let all = buffers.free();
     // The body stalls exactly after one buffer, so the upload holds only compressed bytes.
-    let mut source = Drip::new(text(1, LARGE), crate::volume::BUFFER_BYTES, Duration::from_secs(600));
+    let mut source = Drip::new(text(1, LARGE), BUFFER_BYTES, Duration::from_secs(600));
     let watch = async {
         tokio::time::sleep(Duration::from_millis(300)).await;
         while buffers.free() != all - 1 {
