@@ -29,11 +29,11 @@ const BATCH: usize = 32;
 /// Blobs converted in parallel. Each needs room for its old and its new files.
 const PARALLEL: usize = 4;
 
-/// Time until blobs that are left are tried again, unless the volumes change.
-const RETRY_AFTER: Duration = Duration::from_secs(600);
+/// Time until blobs that are left are tried again, unless the volumes change. It doubles with each pass that leaves some.
+const RETRY_AFTER: Duration = Duration::from_secs(2);
 
-/// The same if they were only locked by another job.
-const LOCKED_RETRY_AFTER: Duration = Duration::from_secs(2);
+/// Limit of that time.
+const RETRY_AFTER_MAX: Duration = Duration::from_secs(600);
 
 /// First byte of the cursor while a pass over all blobs is running. The last blob follows, if there is one.
 const ALL_BLOBS: u8 = 1;
@@ -62,6 +62,8 @@ struct RecodePass {
     failure: Option<String>,
     /// Time until which the pass rests after its end, because blobs were left.
     rests_until: Option<Instant>,
+    /// Length of the last rest; zero if the last pass has left no blob.
+    rest: Duration,
 }
 
 impl RecodeJob {
@@ -91,7 +93,7 @@ impl RecodeJob {
         match self.all.iter().chain([&self.queue]).find_map(|pass| pass.failure.clone()) {
             Some(reason) => Err(Error::Unavailable { reason }),
             None if self.all.is_some() || self.queue.locked > 0 => {
-                tokio::time::sleep(LOCKED_RETRY_AFTER).await;
+                tokio::time::sleep(RETRY_AFTER).await;
                 Ok(Step::Busy)
             }
             None => Ok(Step::Idle),
@@ -166,7 +168,7 @@ impl RecodePass {
         is_over_all: bool,
     ) {
         if self.after.is_none() {
-            *self = Self::default();
+            *self = Self { rest: self.rest, ..Self::default() };
         }
         let recode = |blob: BlobId| async move {
             let result = match store.maintenance().recode(blob, control).await {
@@ -209,8 +211,9 @@ impl RecodePass {
             *self = Self::default();
         }
         let continues = self.left > 0 && self.converted > 0;
-        let rest = if self.locked > 0 { LOCKED_RETRY_AFTER } else { RETRY_AFTER };
-        self.rests_until = (self.left > 0 && !continues).then(|| Instant::now() + rest);
+        let rests = self.left > 0 && !continues;
+        self.rest = if rests { (self.rest * 2).clamp(RETRY_AFTER, RETRY_AFTER_MAX) } else { Duration::ZERO };
+        self.rests_until = rests.then(|| Instant::now() + self.rest);
         continues
     }
 }

@@ -20,17 +20,14 @@ use crate::store::engines::NewBlob;
 use crate::volume::DiskOperation;
 use crate::volume::PartName;
 
-/// Creates all shards of a blob, each on another volume. Returns `None` if there are too few volumes for `data_min`
+/// Creates all shards of a blob, each on another of the `usable` volumes. Returns `None` if there are too few volumes for `data_min`
 /// data shards.
 pub(super) async fn create_shards(
-    pool: &VolumePool,
+    (pool, mut usable): (&VolumePool, Vec<&Arc<VolumeSlot>>),
     blob: BlobId,
     new: &NewBlob,
     (cell_blocks_max, data_min): (u8, u8),
 ) -> Option<(ErasureCode, Vec<CopyWrite>)> {
-    let now = Instant::now();
-    let mut usable: Vec<_> =
-        pool.slots.iter().filter(|slot| slot.may_write() && slot.lag().admit_write(now)).collect();
     let (mut last_code, mut files) = (None, Vec::new());
     loop {
         let code = pool.code_for(new, usable.len(), cell_blocks_max).filter(|code| code.data >= data_min)?;

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::collections::HashSet;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::time::Instant;
 
 use futures_util::future::join_all;
 use parking_lot::RwLock;
@@ -193,7 +194,10 @@ impl LocalPartFiles {
         let short_cell = CELL_BLOCKS_MAX / full.data;
         let loan = (full.cell_blocks > short_cell).then(|| self.buffers.borrow(full.parity.into())).flatten();
         let cell_blocks_max = if loan.is_some() { CELL_BLOCKS_MAX } else { short_cell };
-        let (code, files) = create_shards(pool, blob, new, (cell_blocks_max, 2)).await?;
+        let now = Instant::now();
+        let usable =
+            pool.slots.iter().filter(|slot| slot.may_write() && slot.lag().admit_write(now)).collect();
+        let (code, files) = create_shards((pool, usable), blob, new, (cell_blocks_max, 2)).await?;
         Some(self.sink_of_shards(blob, (code, files), (pool.class, code.data < full.data), loan))
     }
 

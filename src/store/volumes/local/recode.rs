@@ -160,9 +160,11 @@ impl LocalPartFiles {
         code: Option<ErasureCode>,
     ) -> Result<Sink, Error> {
         let pool = members.pool(new.class);
+        // Only writes of clients end the suspension of a slow volume, so a recoding must not wait for that.
+        let usable = pool.slots.iter().filter(|slot| slot.may_write()).collect();
         let sink = match code {
             None => Some(self.create_copies(members, blob, new, false).await?),
-            Some(code) => create_shards(pool, blob, new, (CELL_BLOCKS_MAX, code.data))
+            Some(code) => create_shards((pool, usable), blob, new, (CELL_BLOCKS_MAX, code.data))
                 .await
                 .map(|created| self.sink_of_shards(blob, created, (pool.class, false), None)),
         };
