@@ -4,8 +4,8 @@
     page.py RESULTS
 
 For each table NAME, the folder RESULTS has NAME.json from `holdall bench compare`, and NAME.machine with the date and the
-machine. uploads.disk has rates of the disk itself in MiB/s, one in each line. shards.json is from shards.py. A table without
-results is left out.
+machine. uploads.disk has rates of the disk itself in MiB/s, one in each line. shards.json is from shards.py, and
+capacity.json from conformance/drills/capacity.py. A table without results is left out.
 """
 
 import dataclasses
@@ -300,6 +300,53 @@ def shard_sections(folder: pathlib.Path) -> list[str]:
     ]
 
 
+def size_text(size: float) -> str:
+    """Formats a number of bytes from 1 KiB on."""
+    unit, name = next((unit, name) for unit, name in ((1 << 30, "GiB"), (1 << 20, "MiB"), (1 << 10, "KiB")) if size >= unit)
+    return f"{size / unit:.3g} {name}" if size < 1000 * unit else f"{size / unit:.0f} {name}"
+
+
+def capacity_cells(test: dict[str, Any]) -> dict[str, str]:
+    """Returns the cells for a set of disks that was filled."""
+    sizes = test["sizes"]
+    disks = (f"{len(sizes)} × {size_text(test['bytes'] / len(sizes))}" if len(set(sizes)) == 1
+             else f"{':'.join(map(str, sizes))}, {size_text(test['bytes'])} in all")
+    return ({"disks": disks + ", extrapolated" * test["is_extrapolated"], "stored as": test["form"]}
+            | {f"of the {name}": f"{share:.1f} %" for name, share in test["shares"].items()}
+            | {"target": f"{test['bound']} % of the {test['basis']}: {met(test['is_met'])}"})
+
+
+def log_cells(name: str, groups: list[dict[str, int]]) -> dict[str, str]:
+    """Returns the cells with the bytes that a byte of these logs takes."""
+    content = sum(group["count"] * group["size"] for group in groups)
+    return {"objects": name} | {server: f"{sum(group[field] for group in groups) / content:.3f}"
+                                for server, field in (("Holdall", "ours"), ("MinIO", "theirs"))}
+
+
+def capacity_sections(folder: pathlib.Path) -> list[str]:
+    """Returns the sections with the results of capacity.py, if there are some."""
+    path, sections = folder / "capacity.json", []
+    tests = list(json.loads(path.read_text(encoding="utf-8")).values()) if path.exists() else []
+    if filled := [test for test in tests if "shares" in test]:
+        sections += [
+            "## How much fits on the disks?",
+            paragraph("Clients write parts of 8 MiB until they get 507, with two parity shards or three copies. The table has the content "
+                      "as a share of the size of the file systems, of their space without the [reserve](limits.md) and the metadata, and "
+                      "of the best possible use of that space. On small disks, the reserve is a tenth of the size. In the extrapolated rows, "
+                      "an unwritten file takes most of each disk, and counts as content at the cost that was measured for the rest. "
+                      f"`conformance/drills/capacity.py` measured this on {', '.join(sorted({test['date'] for test in filled}))}."),
+            markdown([capacity_cells(test) for test in filled])]
+    for test in (test for test in tests if "logs" in test):
+        rows = [log_cells(f"{group['count']} × {size_text(group['size'])}", [group]) for group in test["logs"]]
+        sections += [
+            "## How much space do JSON logs take?",
+            paragraph("Bytes on six volumes for each byte of generated logs. Both servers compress, and have two parity shards. Holdall's "
+                      "figures include its metadata, but not the limited logs of RocksDB. The target is less than MinIO for all objects "
+                      f"together: {met(test['is_met'])}. `conformance/drills/capacity.py` measured this on {test['date']}."),
+            markdown([*rows, log_cells("all", test["logs"])])]
+    return sections
+
+
 def peers(runs: Iterable[Run]) -> str:
     """Returns a table of the other servers, or nothing if there were none."""
     described = {server: text for run in runs for server, text in run.descriptions.items()}
@@ -331,7 +378,7 @@ def page(folder: pathlib.Path) -> str:
     if disturbed:
         opening += f" **The machine was not quiet:** {disturbed} of the {len(shown)} rows"
         opening += " have too much [foreign load](#method) (†)."
-    return "\n\n".join(["# Performance", paragraph(opening), *sections, *shard_sections(folder), METHOD,
+    return "\n\n".join(["# Performance", paragraph(opening), *sections, *shard_sections(folder), *capacity_sections(folder), METHOD,
                         peers(runs.values())]).rstrip() + "\n"
 
 

@@ -66,6 +66,15 @@ class Page(unittest.TestCase):
             (self.folder / "shards.machine").write_text("a machine")
             self.assertEqual(" ".join(page.page(self.folder).split()).count("**not met**"), missed)
 
+    def test_capacity_shows_the_share_of_the_size_and_what_the_target_applies_to(self):
+        filled = {"sizes": [1, 1, 1], "bytes": 3 << 30, "form": "4+2", "shares": {"size": 58, "space": 66, "optimum": 99},
+                  "basis": "space", "bound": 65, "is_extrapolated": False, "is_met": True, "date": "2026-01-01"}
+        logs = {"logs": [{"count": 2, "size": 1024, "ours": 1024, "theirs": 512}], "is_met": False, "date": "2026-01-01"}
+        (self.folder / "capacity.json").write_text(json.dumps({"disks": filled, "logs": logs}))
+        self.assertEqual(self.rows("3 ×"), ["| 3 × 1 GiB | 4+2 | 58.0 % | 66.0 % | 99.0 % | 65 % of the space: met |"])
+        self.assertEqual(self.rows("all"), ["| all | 0.500 | 0.250 |"])
+        self.assertIn("**not met**", " ".join(page.page(self.folder).split()))
+
     def test_foreign_load_and_errors_of_any_server_are_marked(self):
         self.write("servers", [measured("holdall", 400), measured("minio", 100, others_percent=12.0, errors={"503": 7})])
         self.assertIn("12.0 % †", self.rows()[0])

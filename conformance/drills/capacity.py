@@ -3,9 +3,12 @@
 
     conformance/drills/capacity.py                  all tests
     conformance/drills/capacity.py --only unequal   those whose name contains the word
+    conformance/drills/capacity.py --record         also writes the results to benches/results and docs/performance.md
 
-The disks are tmpfs, so the tests need root and 6 GB of free memory. The server keeps a tenth of a small disk free, and its metadata
-takes some room. On real disks both are negligible, so the bounds apply to the space that is left for part files.
+The tests need root and 7 GB of free memory. The server keeps a tenth of each disk free, but at most 1 GiB. So equal disks can reach
+their bound as a share of their size only from about 45 GiB on. The small disks are tmpfs, and their bounds apply to the space that
+the reserve and the metadata leave for part files. The large disks are ext4 on sparse images of 64 GiB, and their bounds apply to
+their size. An unwritten file takes most of each, and counts as content at the cost that the test measures for the rest.
 """
 
 import argparse
@@ -14,6 +17,7 @@ import concurrent.futures
 import contextlib
 import dataclasses
 import functools
+import json
 import os
 import pathlib
 import random
@@ -46,21 +50,30 @@ PARTS_PER_OBJECT = 4
 WRITERS = 3
 # Three copies have the same protection.
 PARITY = 2
+LARGE_DISK_BYTES = 64 * GIB
+# The file that takes most of a large disk, beside the volume.
+BALLAST = "ballast"
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+
+# The figures of a test, as benches/page.py reads them.
+Figures = dict[str, object]
 
 # Number and size of the objects with logs. The last size is sent in parts.
 LOGS = ((200, 16 * KIB), (64, 256 * KIB), (16, 2 * MIB), (2, 16 * MIB), (1, 40 * MIB))
 LOG_HEADERS = {"content-type": "application/json"}
+UNSIGNED = {"x-amz-content-sha256": "UNSIGNED-PAYLOAD"}
 
 
 @dataclasses.dataclass(frozen=True)
 class Disks:
-    """Relative sizes of disks, and the share that content must reach: of their space, or of the optimum."""
+    """Relative sizes of disks, and the share that content must reach: of their size, of their space, or of the optimum."""
 
     name: str
     sizes: tuple[int, ...]
     parity: int
     bound: float
     is_of_optimum: bool = False
+    is_large: bool = False
 
 
 DISKS = (
@@ -68,6 +81,8 @@ DISKS = (
     Disks("twelve equal disks", (1,) * 12, PARITY, 78),
     Disks("unequal disks with shards", (4, 4, 8, 8, 12, 16), PARITY, 95, is_of_optimum=True),
     Disks("unequal disks with copies", (4, 4, 8, 8, 12, 16), 0, 95, is_of_optimum=True),
+    Disks("six large disks", (1,) * 6, PARITY, 65, is_large=True),
+    Disks("twelve large disks", (1,) * 12, PARITY, 78, is_large=True),
 )
 
 
@@ -86,11 +101,14 @@ def allocated(directory: str, pattern: str = "**/*") -> int:
     return sum(path.lstat().st_blocks * 512 for path in pathlib.Path(directory).glob(pattern))
 
 
+def size_of(volume: str) -> int:
+    """Returns the size of a disk, as `df` shows it."""
+    return shutil.disk_usage(volume).total
+
+
 def space_for_parts(volume: str) -> int:
     """Returns the size of a disk without the reserve of the server, and without everything that is no part file."""
-    space = os.statvfs(volume)
-    total = space.f_blocks * space.f_frsize
-    return space.f_bavail * space.f_frsize + allocated(os.path.join(volume, "blobs")) - min(GIB, total // 10)
+    return shutil.disk_usage(volume).free + allocated(os.path.join(volume, "blobs")) - min(GIB, size_of(volume) // 10)
 
 
 def send(client: Client, method: str, key: str, query: dict[str, str], body: bytes = b"") -> bytes:
@@ -106,7 +124,7 @@ def upload(client: Client, key: str, parts: Sequence[bytes]) -> int:
     at = {"uploadId": without_namespace(send(client, "POST", key, {"uploads": ""})).findtext("UploadId")}
     listed = []
     for number, part in enumerate(parts, start=1):
-        status, headers, reply = client.request("PUT", f"/{BUCKET}/{key}", {**at, "partNumber": str(number)}, part)
+        status, headers, reply = client.request("PUT", f"/{BUCKET}/{key}", {**at, "partNumber": str(number)}, part, UNSIGNED)
         if status == 507:
             break
         if status != 200:
@@ -137,32 +155,50 @@ def expect_protection(trial: Trial) -> None:
         trial.outcome.fail(f"{reason}; blobs with {dict(collections.Counter(incomplete()))}")
 
 
-def fill(disks: Disks, megabytes: int, trial: Trial) -> None:
-    """Fills the disks, and compares the content with their space."""
-    sizes = [megabytes * size // sum(disks.sizes) * MIB for size in disks.sizes]
-    trial.serve([trial.ground.tmpfs(f"disk{number}", size).path for number, size in enumerate(sizes)],
-                settings={"HOLDALL_MEMORY_BUDGET": "64MiB"})
+def create_large(trial: Trial, name: str, room: int) -> str:
+    """Returns a volume on a large disk that has only this room beyond the reserve."""
+    disk = pathlib.Path(trial.ground.loop(name, LARGE_DISK_BYTES).path)
+    with (disk / BALLAST).open("wb") as file:
+        os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(disk).free - GIB - room)
+    (disk / "volume").mkdir()
+    return str(disk / "volume")
+
+
+def create(disks: Disks, megabytes: int, trial: Trial) -> list[str]:
+    """Returns the paths of new volumes."""
+    sizes = {f"disk{number}": megabytes * size // sum(disks.sizes) * MIB for number, size in enumerate(disks.sizes)}
+    return [create_large(trial, name, size) if disks.is_large else trial.ground.tmpfs(name, size).path for name, size in sizes.items()]
+
+
+def fill(disks: Disks, megabytes: int, trial: Trial) -> Figures:
+    """Fills the disks, and compares the content with their size and their space."""
+    trial.serve(create(disks, megabytes, trial), settings={"HOLDALL_MEMORY_BUDGET": "64MiB"})
     with concurrent.futures.ThreadPoolExecutor(WRITERS) as pool:
         list(pool.map(functools.partial(write_until_full, trial), range(WRITERS)))
     # A part may have been refused only because others were being written.
     write_until_full(trial, WRITERS)
     expect_protection(trial)
-    content = sum(size for _, size, _ in trial.objects())
-    if sum(blob.length for blob in trial.survey()) != content:
-        trial.outcome.fail("the part files do not have all content")
-    spaces = [space_for_parts(volume) for volume in trial.volumes]
+    outcome, blobs, content = trial.outcome, trial.survey(), sum(size for _, size, _ in trial.objects())
+    if sum(blob.length for blob in blobs) != content:
+        outcome.fail("the part files do not have all content")
+    size, spaces = sum(map(size_of, trial.volumes)), [space_for_parts(volume) for volume in trial.volumes]
     width = max(range(1, DATA_SHARDS_MAX + 1 if disks.parity else 2), key=lambda shards: optimum(spaces, shards))
-    forms = [str(blob.files[0].coding or "copies") for blob in trial.survey()]
-    outcome = trial.outcome
-    outcome.figure(f"{content // MIB} MiB of content: " + ", ".join(f"{forms.count(form)} × {form}" for form in sorted(set(forms))))
-    outcome.figure(f"{content / sum(sizes):.1%} of the raw size of {sum(sizes) // MIB} MiB; no bound applies to this share")
-    outcome.figure(f"part files may use {sum(spaces) // MIB} MiB, without reserve and metadata; the bound applies to this space")
-    if disks.is_of_optimum:
-        outcome.figure(f"{content / sum(spaces):.1%} of this space")
-        outcome.at_least(f"share of the optimum for this space, which has {width} data shard(s):",
-                         100 * content / optimum(spaces, width), disks.bound, " %")
-    else:
-        outcome.at_least("share of this space:", 100 * content / sum(spaces), disks.bound, " %")
+    forms = collections.Counter(str(blob.files[0].coding or "copies") for blob in blobs)
+    outcome.figure(f"{content // MIB} MiB of content: " + ", ".join(f"{number} × {form}" for form, number in forms.most_common()))
+    if disks.is_large:
+        ballast = [allocated(os.path.dirname(volume), BALLAST) for volume in trial.volumes]
+        # Without the directories: their first blocks would be counted hundreds of times.
+        cost = sum(allocated(volume, "blobs/*/*") for volume in trial.volumes) / content
+        outcome.figure(f"a byte of content takes {cost:.4f} bytes; {sum(ballast) // MIB} MiB of unwritten files count at this cost")
+        content, spaces = content + int(sum(ballast) / cost), [space + more for space, more in zip(spaces, ballast)]
+    outcome.figure(f"the disks have a size of {size // MIB} MiB, and {sum(spaces) // MIB} MiB of space without reserve and metadata; "
+                   f"the optimum for this space has {width} data shard(s)")
+    shares = {"size": 100 * content / size, "space": 100 * content / sum(spaces), "optimum": 100 * content / optimum(spaces, width)}
+    basis = "optimum" if disks.is_of_optimum else "size" if disks.is_large else "space"
+    outcome.figure(", ".join(f"{share:.2f} % of the {name}" for name, share in shares.items()))
+    outcome.at_least(f"share of the {basis}", shares[basis], disks.bound, " %")
+    return {"sizes": disks.sizes, "bytes": size, "form": forms.most_common(1)[0][0], "shares": shares, "basis": basis,
+            "bound": disks.bound, "is_extrapolated": disks.is_large}
 
 
 def minio_program() -> str:
@@ -219,7 +255,7 @@ def allocated_at_rest(trial: Trial) -> int:
     return total
 
 
-def logs_beside_minio(trial: Trial) -> None:
+def logs_beside_minio(trial: Trial) -> Figures:
     """Stores the same logs on six volumes of both servers, and compares the bytes that they allocate for them."""
     text, outcome = json_logs(LOGS[-1][1]), trial.outcome
     drives = [trial.ground.directory(f"minio{number}") for number in range(trial.width)]
@@ -240,16 +276,30 @@ def logs_beside_minio(trial: Trial) -> None:
     outcome.figure("MinIO's figures are the directories of its bucket; the bound applies only to all objects together")
     if theirs[-1] >= content:
         outcome.fail("MinIO has not compressed the logs")
-    outcome.at_most(f"all {content // MIB} MiB, with MinIO's figure as the bound:", (ours[-1] - ours[0]) / MIB, theirs[-1] / MIB, " MiB")
+    outcome.at_most(f"all {content // MIB} MiB, with MinIO's figure as the bound", (ours[-1] - ours[0]) / MIB, theirs[-1] / MIB, " MiB")
+    return {"logs": [{"count": count, "size": size, "ours": ours[at + 1] - ours[at], "theirs": theirs[at + 1] - theirs[at]}
+                     for at, (count, size) in enumerate(LOGS)]}
 
 
-def attempt(name: str, parity: int, test: Callable[[Trial], None]) -> Outcome:
+def record(name: str, figures: Figures) -> None:
+    """Replaces the recorded results of a test, and writes the page again."""
+    results = ROOT / "benches/results"
+    path = results / "capacity.json"
+    known = json.loads(path.read_text(encoding="utf-8")) if path.exists() else {}
+    path.write_text(json.dumps(known | {name: figures}, indent=1) + "\n", encoding="utf-8")
+    page = subprocess.run([sys.executable, ROOT / "benches/page.py", results], stdout=subprocess.PIPE, check=True).stdout
+    (ROOT / "docs/performance.md").write_bytes(page)
+
+
+def attempt(name: str, parity: int, test: Callable[[Trial], Figures], is_recorded: bool) -> Outcome:
     """Runs a test and prints its result."""
     begun = time.monotonic()
     with Trial(name, "", holdall.binary(), 0, False, parity) as trial:
         outcome: Outcome = trial.outcome
         try:
-            test(trial)
+            figures = test(trial)
+            if is_recorded:
+                record(name, figures | {"is_met": not outcome.faults, "date": time.strftime("%Y-%m-%d", time.gmtime())})
         except Unavailable as reason:
             outcome.not_run = str(reason)
         except (AssertionError, Interrupted) as reason:
@@ -264,14 +314,15 @@ def main() -> int:
     """Runs the chosen tests, and returns the exit code."""
     parser = argparse.ArgumentParser(description=__doc__.split("\n", maxsplit=1)[0])
     parser.add_argument("--only", action="append", default=[], metavar="WORD", help="tests whose name contains it")
-    parser.add_argument("--megabytes", type=int, default=5600, help="MiB of all disks of a test (default 5600); on smaller disks, "
+    parser.add_argument("--megabytes", type=int, default=5600, help="MiB that a test fills on all its disks (default 5600); with less, "
                         "the last part that does not fit counts for more")
+    parser.add_argument("--record", action="store_true", help="write the results to benches/results and docs/performance.md")
     arguments = parser.parse_args()
-    tests: list[tuple[str, int, Callable[[Trial], None]]] = [
+    tests: list[tuple[str, int, Callable[[Trial], Figures]]] = [
         (disks.name, disks.parity, functools.partial(fill, disks, arguments.megabytes)) for disks in DISKS]
     tests.append(("JSON logs beside MinIO", PARITY, logs_beside_minio))
     janitor()
-    outcomes = [attempt(*test) for test in tests if not arguments.only or any(word in test[0] for word in arguments.only)]
+    outcomes = [attempt(*test, arguments.record) for test in tests if not arguments.only or any(word in test[0] for word in arguments.only)]
     print(counts(outcomes))
     return 1 if not outcomes or any(outcome.faults for outcome in outcomes) else 0
 

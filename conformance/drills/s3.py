@@ -70,7 +70,7 @@ class Client:
     def _signed(self, method, path, query, body, headers):
         now = datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=self.skew())
         stamp, day = now.strftime("%Y%m%dT%H%M%SZ"), now.strftime("%Y%m%d")
-        digest = hashlib.sha256(body).hexdigest()
+        digest = headers.get("x-amz-content-sha256") or hashlib.sha256(body).hexdigest()
         headers = {**headers, "host": self.host, "x-amz-date": stamp, "x-amz-content-sha256": digest}
         names = sorted(name.lower() for name in headers)
         lower = {name.lower(): value for name, value in headers.items()}
