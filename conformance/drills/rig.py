@@ -252,8 +252,14 @@ class Trial:
     def until_widened(self, patience, volumes):
         """Waits until each live blob has the width that equal volumes allow. A write during a fault may have fewer shards."""
         objects = self.objects()
-        self.until("blobs with their full width", patience, every=0.3, probe=lambda: all(
-            blob.has_width(len(volumes), self.parity) and blob.is_whole(self.replicas) for blob in census.survey(volumes, objects)))
+        try:
+            self.until("blobs with their full width", patience, every=0.3, probe=lambda: all(
+                blob.has_width(len(volumes), self.parity) and blob.is_whole(self.replicas) for blob in census.survey(volumes, objects)))
+        except AssertionError as reason:
+            if not self.server.running():
+                raise
+            job, health = self.admin("GET", "jobs/recode"), [volume["health"] for volume in self.admin("GET", "volumes")["volumes"]]
+            raise AssertionError(f"{reason}; the job recode is {job['state']} ({job['last_error']}); volumes: {health}") from reason
 
     def expect_sound(self):
         """Checks that the server has not taken a sound metadata replica for a damaged one."""
