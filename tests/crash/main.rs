@@ -8,6 +8,8 @@
 //! - interrupted operations have happened completely or not at all;
 //! - listings, counters and part files match, and after a sweep there are no orphans.
 //!
+//! With a parity, each blob must also have exactly one complete set of files after the background jobs.
+//!
 //! The directory is reused for several crashes, so each start also begins with the result of the previous
 //! crash.
 
@@ -25,7 +27,9 @@ use std::time::Duration;
 use std::time::Instant;
 
 use holdall::meta::Durability;
+use rig::Outcome;
 use rig::Rig;
+use rig::Storage;
 use workload::Value;
 
 /// All failpoints of a write, and the maximum number of operations before the crash.
@@ -66,6 +70,65 @@ fn is_rebuild(failpoint: &str) -> bool {
     REBUILD.iter().any(|rebuild| failpoint.starts_with(rebuild))
 }
 
+/// Failpoints that are tried with shards, and the maximum number of operations before the crash. The commit of the metadata
+/// is the same as with copies.
+const WITH_PARITY: [(&str, u64); 18] = [
+    ("volume::part::before_write=kill", 10),
+    ("volume::part::before_tail=kill", 10),
+    ("volume::part::before_sync=kill", 10),
+    ("volume::part::before_dir_sync=kill", 10),
+    ("volume::part::after_dir_sync=kill", 10),
+    ("store::stage::landed=kill", 10),
+    ("store::commit::before_submit=kill", 20),
+    ("store::commit::before_reply=kill", 20),
+    ("store::reclaim::before_unlink=kill", 5),
+    ("store::reclaim::after_unlink=kill", 5),
+    ("store::sweep::before_unlink=kill", 0),
+    ("store::repair::before_copy=kill", 5),
+    ("store::repair::before_finish=kill", 5),
+    ("store::repair::after_finish=kill", 5),
+    ("store::repair::before_quarantine=kill", 5),
+    ("store::repair::before_adopt=kill", 5),
+    ("store::repair::before_location=kill", 5),
+    ("store::repair::before_row=kill", 5),
+];
+
+/// Failpoints of a recoding. The parity changes before each crash.
+const RECODING: [&str; 3] =
+    ["store::recode::before_verify", "store::recode::before_commit", "store::recode::before_unlink"];
+
+fn is_recoding(failpoint: &str) -> bool {
+    RECODING.iter().any(|recoding| failpoint.starts_with(recoding))
+}
+
+/// Number of volumes with a parity.
+const CODED_VOLUMES: u8 = 4;
+
+/// Number of volumes, and the parity. Without a parity, up to three volumes have a copy.
+#[derive(Clone, Copy)]
+struct Deployment {
+    volumes: u8,
+    parity: u8,
+}
+
+impl Deployment {
+    const fn is_coded(self) -> bool {
+        self.volumes == CODED_VOLUMES
+    }
+
+    fn storage(self) -> Storage {
+        match self.parity {
+            0 => Storage::copies(self.volumes.min(3).into()),
+            parity => Storage::parity(parity),
+        }
+    }
+
+    async fn open(self, directory: &Path) -> Rig {
+        let machine = rig::machine().unwrap();
+        Rig::open_with(directory, (self.volumes, self.storage()), Durability::Strict, machine).await.unwrap()
+    }
+}
+
 /// Number of crashes at each failpoint, in the same directory.
 const CRASHES: u64 = 3;
 
@@ -75,13 +138,13 @@ const READY_MAX: Duration = Duration::from_secs(30);
 fn main() {
     if let Ok(child) = std::env::var("HOLDALL_CRASH_CHILD") {
         let fields: Vec<&str> = child.split('|').collect();
-        let [directory, failpoint, passes, seed, volumes] = fields[..] else { panic!("{child}") };
+        let [directory, failpoint, passes, seed, volumes, parity] = fields[..] else { panic!("{child}") };
         workload::run(
             Path::new(directory),
             failpoint,
             passes.parse().unwrap(),
             seed.parse().unwrap(),
-            volumes.parse().unwrap(),
+            Deployment { volumes: volumes.parse().unwrap(), parity: parity.parse().unwrap() },
         );
         return;
     }
@@ -100,13 +163,21 @@ fn main() {
             // With one volume, there are no repairs.
             let is_reached = volumes > 1 || !failpoint.starts_with("store::repair::");
             if is_reached && (mode == "kill" || fallible.contains(failpoint)) {
-                scenario(&format!("{failpoint}={mode}"), *passes_max, volumes);
+                scenario(&format!("{failpoint}={mode}"), *passes_max, Deployment { volumes, parity: 0 });
                 scenarios += 1;
             }
         }
     }
     for failpoint in REBUILD.iter().filter(|failpoint| failpoint.contains(&filter)) {
-        scenario(&format!("{failpoint}=kill"), 0, 3);
+        scenario(&format!("{failpoint}=kill"), 0, Deployment { volumes: 3, parity: 0 });
+        scenarios += 1;
+    }
+    for (failpoint, passes_max) in WITH_PARITY.iter().filter(|(failpoint, _)| failpoint.contains(&filter)) {
+        scenario(failpoint, *passes_max, Deployment { volumes: CODED_VOLUMES, parity: 2 });
+        scenarios += 1;
+    }
+    for failpoint in RECODING.iter().filter(|failpoint| failpoint.contains(&filter)) {
+        scenario(&format!("{failpoint}=kill"), 0, Deployment { volumes: CODED_VOLUMES, parity: 0 });
         scenarios += 1;
     }
     // The output has the format of the standard test harness.
@@ -116,17 +187,26 @@ fn main() {
 /// Possible values of each key: the last acknowledged value, and those of later unacknowledged operations.
 type Known = BTreeMap<String, Vec<Option<Value>>>;
 
-fn scenario(failpoint: &str, passes_max: u64, volumes: u8) {
+fn scenario(failpoint: &str, passes_max: u64, mut deployment: Deployment) {
+    let volumes = deployment.volumes;
     let directory = tempfile::tempdir().unwrap();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let mut known = Known::new();
     let (mut acknowledged, mut slowest) = (0, Duration::ZERO);
     if is_rebuild(failpoint) {
         // Only replicas with data are rebuilt, so the store is created first.
-        let rig = Rig::open(directory.path(), volumes, usize::from(volumes), Durability::Strict);
-        drop(runtime.block_on(rig).unwrap());
+        drop(runtime.block_on(deployment.open(directory.path())));
+    }
+    if deployment.is_coded() {
+        // The child never changes this object, so there is always a blob to repair or to recode.
+        let rig = runtime.block_on(deployment.open(directory.path()));
+        runtime.block_on(rig.put("kept", &Value::LONG.bytes())).unwrap();
+        known.insert("kept".to_owned(), vec![Some(Value::LONG)]);
     }
     for crash in 0..CRASHES {
+        if is_recoding(failpoint) {
+            deployment.parity = [2, 1, 0][crash as usize % 3];
+        }
         // The sweep only finds orphans if a previous crash has left some.
         let crashes = match failpoint.contains("sweep") {
             true => vec![("store::stage::landed=kill", false), (failpoint, true)],
@@ -135,9 +215,9 @@ fn scenario(failpoint: &str, passes_max: u64, volumes: u8) {
         for (failpoint, runs_jobs) in crashes {
             let seed = crash * 7919 + passes_max + u64::from(volumes);
             let passes = rig::Random(seed << 3 | 1).below(passes_max + 1);
-            let child = Child { directory: directory.path(), failpoint, passes, seed, volumes };
+            let child = Child { directory: directory.path(), failpoint, passes, seed, deployment };
             acknowledged += child.run_until_crash(&mut known);
-            let examined = examine(directory.path(), volumes, &mut known, (failpoint, runs_jobs));
+            let examined = examine(directory.path(), deployment, &mut known, (failpoint, runs_jobs));
             slowest = slowest.max(runtime.block_on(examined));
         }
     }
@@ -149,13 +229,13 @@ struct Child<'a> {
     failpoint: &'a str,
     passes: u64,
     seed: u64,
-    volumes: u8,
+    deployment: Deployment,
 }
 
 impl Child<'_> {
     /// Runs the child until it dies, and records its output. Returns the number of acknowledged operations.
     fn run_until_crash(&self, known: &mut Known) -> usize {
-        let Self { directory, failpoint, passes, seed, volumes } = self;
+        let Self { directory, failpoint, passes, seed, deployment: Deployment { volumes, parity } } = self;
         let rebuilds = is_rebuild(failpoint);
         if rebuilds {
             // The replica may be incomplete or already repaired after the last crash.
@@ -166,7 +246,7 @@ impl Child<'_> {
             .env("HOLDALL_FAILPOINTS", if rebuilds { failpoint } else { "" })
             .env(
                 "HOLDALL_CRASH_CHILD",
-                format!("{}|{failpoint}|{passes}|{seed}|{volumes}", directory.display()),
+                format!("{}|{failpoint}|{passes}|{seed}|{volumes}|{parity}", directory.display()),
             )
             .stdout(Stdio::piped())
             .spawn()
@@ -203,13 +283,13 @@ impl Child<'_> {
 /// Opens the remaining data and checks it. Afterwards `known` contains exactly the values found.
 async fn examine(
     directory: &Path,
-    volumes: u8,
+    deployment: Deployment,
     known: &mut Known,
     (failpoint, runs_jobs): (&str, bool),
 ) -> Duration {
     let begun = Instant::now();
-    let replicas = usize::from(volumes);
-    let rig = Rig::open(directory, volumes, replicas, Durability::Strict).await.unwrap();
+    let (volumes, replicas) = (deployment.volumes, deployment.storage().replicas);
+    let rig = deployment.open(directory).await;
     let ready = begun.elapsed();
     assert!(ready < READY_MAX, "opening the store took {ready:?}");
     let context = |key: &str| format!("{key} after {failpoint} on {volumes} volumes");
@@ -236,7 +316,36 @@ async fn examine(
             rig.check_books(copies)
                 .await
                 .unwrap_or_else(|error| panic!("{}: {error}", context("the final check")));
+            if deployment.is_coded() {
+                check_coding(&rig, deployment, failpoint)
+                    .await
+                    .unwrap_or_else(|error| panic!("{}: {error}", context("the files")));
+            }
         }
     }
     ready
+}
+
+/// Checks that each blob has exactly one complete set of files, and that a recoding brings it to the parity of the deployment.
+async fn check_coding(rig: &Rig, deployment: Deployment, failpoint: &str) -> Outcome<()> {
+    let (named, replicas) = (rig.named().await?, deployment.storage().replicas);
+    if is_recoding(failpoint) {
+        rig.take_census().await?;
+        for blob in &named {
+            rig.restore(*blob).await?;
+        }
+    } else {
+        for blob in &named {
+            rig.inspect(*blob)?.complete_scheme(replicas)?;
+        }
+    }
+    // A write on a busy machine may have made copies instead of shards.
+    rig.recode().await?;
+    for blob in named {
+        let parity = rig.inspect(blob)?.complete_scheme(replicas)?.map_or(0, |(_, parity)| parity);
+        if parity != usize::from(deployment.parity) {
+            return Err(format!("{blob} has a parity of {parity}").into());
+        }
+    }
+    Ok(())
 }

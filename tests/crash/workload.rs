@@ -5,18 +5,22 @@ use std::path::Path;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering;
 
-use holdall::meta::Durability;
 use holdall::sys::failpoint;
 use holdall::sys::failpoint::Action;
 
+use crate::Deployment;
+use crate::is_recoding;
 use crate::rig::Outcome;
 use crate::rig::Random;
 use crate::rig::Rig;
+use crate::rig::SHARDS_FROM;
 use crate::rig::body;
 
 const TASKS: u64 = 4;
 const KEYS: u64 = 4;
 const LENGTHS: [usize; 5] = [0, 300, 4096, 50_000, 700_000];
+/// With these lengths every blob has shards, so that no copy reaches a failpoint first.
+const CODED_LENGTHS: [usize; 5] = [0, 300, 4096, SHARDS_FROM, 600_000];
 
 /// Number of operations of each task, if nothing kills the process earlier.
 const STEPS: u64 = 60;
@@ -31,6 +35,9 @@ pub struct Value {
 }
 
 impl Value {
+    /// A value that is long enough for shards.
+    pub const LONG: Self = Self { seed: 5, length: 800_000, second: 0 };
+
     pub fn bytes(&self) -> Vec<u8> {
         [body(self.seed, self.length), body(self.seed + 2, self.second)].concat()
     }
@@ -61,12 +68,13 @@ fn report(kind: char, text: &str) {
 static PASSES: AtomicU64 = AtomicU64::new(0);
 
 /// Opens the store and runs operations. The failpoint is set after `passes` operations.
-pub fn run(directory: &Path, failpoint: &str, passes: u64, seed: u64, volumes: u8) {
+pub fn run(directory: &Path, failpoint: &str, passes: u64, seed: u64, deployment: Deployment) {
     let (name, action) = failpoint.split_once('=').unwrap();
     let action = if action == "kill" { Action::Kill } else { Action::Error };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    let replicas = usize::from(volumes);
-    let rig = runtime.block_on(Rig::open(directory, volumes, replicas, Durability::Strict)).unwrap();
+    let rig = runtime.block_on(deployment.open(directory));
+    let (volumes, lengths) =
+        (deployment.volumes, if deployment.is_coded() { CODED_LENGTHS } else { LENGTHS });
     PASSES.store(passes, Ordering::Relaxed);
     let count_operation = || {
         if PASSES
@@ -80,13 +88,13 @@ pub fn run(directory: &Path, failpoint: &str, passes: u64, seed: u64, volumes: u
         }
     };
     runtime.block_on(async {
-        let tasks =
-            (0..TASKS).map(|task| work(&rig, task, Random((seed * TASKS + task) << 8 | 1), &count_operation));
+        let tasks = (0..TASKS)
+            .map(|task| work(&rig, task, Random((seed * TASKS + task) << 8 | 1), &lengths, &count_operation));
         let jobs = async {
             let mut random = Random(seed << 1 | 1);
             for _ in 0..STEPS {
                 if volumes > 1 {
-                    let _ = rig.damage(&mut random).await;
+                    let _ = provoke(&rig, name, &mut random).await;
                 }
                 // Errors are ignored, because they come from the failpoint.
                 let _ = rig.tidy_up().await;
@@ -101,17 +109,26 @@ pub fn run(directory: &Path, failpoint: &str, passes: u64, seed: u64, volumes: u
             // The damage above may have ended before the failpoint was set, or may not have led to it.
             let mut random = Random(seed << 2 | 1);
             for _ in 0..STEPS {
-                let _ = rig.damage(&mut random).await;
+                let _ = provoke(&rig, name, &mut random).await;
                 let _ = rig.tidy_up().await;
             }
         }
     });
 }
 
-async fn work(rig: &Rig, task: u64, mut random: Random, count_operation: &impl Fn()) {
+/// Does what leads a background job to the failpoint.
+async fn provoke(rig: &Rig, failpoint: &str, random: &mut Random) -> Outcome<()> {
+    match failpoint {
+        "store::repair::before_location" => rig.exchange_shards(random).await,
+        _ if is_recoding(failpoint) => rig.recode().await.map(drop),
+        _ => rig.damage(random).await,
+    }
+}
+
+async fn work(rig: &Rig, task: u64, mut random: Random, lengths: &[usize], count_operation: &impl Fn()) {
     for _ in 0..STEPS {
         let key = format!("task{task}/key{}", random.below(KEYS));
-        let value = Value { seed: random.next() >> 1, length: random.one_of(&LENGTHS), second: 0 };
+        let value = Value { seed: random.next() >> 1, length: random.one_of(lengths), second: 0 };
         count_operation();
         let outcome = match random.below(8) {
             0..=3 => {
@@ -136,7 +153,7 @@ async fn work(rig: &Rig, task: u64, mut random: Random, count_operation: &impl F
                 continue;
             }
             6 => {
-                let value = Value { second: random.one_of(&LENGTHS), ..value };
+                let value = Value { second: random.one_of(lengths), ..value };
                 report('B', &format!("{key} {}", Value::write(Some(value))));
                 multipart(rig, &key, value, random.below(4) == 0).await
             }

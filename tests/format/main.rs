@@ -33,9 +33,13 @@ use holdall::store::CompleteOutcome;
 use holdall::store::Machine;
 use holdall::store::NewObject;
 use holdall::sys::clock::ManualClock;
+use holdall::sys::disk::Disk;
+use holdall::sys::disk::RealDisk;
 use holdall::sys::entropy::SeededEntropy;
 use holdall::sys::metrics::Metrics;
 use rig::Rig;
+use rig::SHARDS_FROM;
+use rig::Storage;
 use rig::body;
 use rig::name;
 
@@ -181,10 +185,7 @@ async fn object(rig: &Rig, key: &str) -> holdall::store::Object {
     rig.object(key).await.unwrap().unwrap_or_else(|| panic!("{key:?} is not there"))
 }
 
-#[tokio::test]
-async fn every_object_of_format_1_is_read() {
-    let directory = copied();
-    let rig = open(directory.path(), 3).await;
+async fn read_every_object(rig: &Rig) {
     for (seed, (key, length)) in (1..).zip(PLAIN) {
         let expected = (key != "one").then(|| body(seed, length));
         assert!(rig.get(key, 0..u64::MAX).await.unwrap() == expected, "{key:?}");
@@ -192,6 +193,13 @@ async fn every_object_of_format_1_is_read() {
     assert!(rig.get("copy", 0..u64::MAX).await.unwrap().unwrap() == body(4, 70_000));
     assert!(rig.get("few", 0..u64::MAX).await.unwrap().unwrap() == few().flatten().collect::<Vec<_>>());
     assert!(rig.get("many", 0..u64::MAX).await.unwrap().unwrap() == many().flatten().collect::<Vec<_>>());
+}
+
+#[tokio::test]
+async fn every_object_of_format_1_is_read() {
+    let directory = copied();
+    let rig = open(directory.path(), 3).await;
+    read_every_object(&rig).await;
     let listed = rig.all().await.unwrap();
     assert_eq!(listed.len(), PLAIN.len() - 1 + 4);
     assert_eq!(rig.uploads().await.unwrap().len(), 1);
@@ -199,6 +207,27 @@ async fn every_object_of_format_1_is_read() {
     rig.tidy_up().await.unwrap();
     rig.check_books(1).await.unwrap();
     rig.put("written now", b"x").await.unwrap();
+}
+
+/// No blob of the fixture is long enough for shards, so the test adds one before it sets the parity.
+#[tokio::test]
+async fn a_store_of_format_1_gets_more_volumes_and_a_parity() {
+    let (directory, long) = (copied(), body(70, SHARDS_FROM));
+    open(directory.path(), 3).await.put("long", &long).await.unwrap();
+    let (disk, machine): (Arc<dyn Disk>, _) = (Arc::new(RealDisk), rig::machine().unwrap());
+    let volumes = rig::open_volumes(&disk, directory.path(), 4).unwrap();
+    let meta = rig::open_meta(&[directory.path().join("disk0/meta")], Durability::Strict, &machine).unwrap();
+    let rig = Rig::over(meta, volumes, Storage::parity(2), machine).await.unwrap();
+    assert_eq!(rig.recode().await.unwrap(), 1);
+    let mut schemes = Vec::new();
+    for blob in rig.named().await.unwrap() {
+        rig.restore(blob).await.unwrap();
+        schemes.push(rig.inspect(blob).unwrap().complete_scheme(3).unwrap());
+    }
+    schemes.sort_unstable();
+    assert_eq!(schemes, [None, None, None, None, Some((2, 2))]);
+    read_every_object(&rig).await;
+    assert!(rig.get("long", 0..u64::MAX).await.unwrap().unwrap() == long);
 }
 
 #[tokio::test]

@@ -6,6 +6,8 @@
 //! requests). The seed determines the complete run. If a run fails, its trace is shortened to the necessary
 //! steps, and printed with the seed.
 //!
+//! One test keeps copies. The other has shards or compression, longer bodies, recodings and changes of the parity.
+//!
 //! `cargo test --test model` does a few runs. The long form is `make model`, or
 //! `HOLDALL_MODEL_OPERATIONS=1000000 [HOLDALL_MODEL_SEED=7] cargo test --release --test model --
 //! --nocapture`. With a seed and few operations, it repeats a single run.
@@ -24,12 +26,10 @@ use std::time::Instant;
 
 use futures_util::FutureExt as _;
 use parking_lot::Mutex;
+use rig::Storage;
 use rig::world::Shape;
 use rig::world::Step;
 use rig::world::World;
-
-/// Number of steps in a run: enough for combinations of faults, and few enough to shorten the trace.
-const STEPS: usize = 4000;
 
 /// Maximum time of the short form.
 const SHORT_TIME: Duration = Duration::from_secs(12);
@@ -37,14 +37,43 @@ const SHORT_TIME: Duration = Duration::from_secs(12);
 /// Number of parallel runs. Most steps wait for threads of the store.
 const PARALLEL_RUNS: usize = 4;
 
-const SHAPES: [Shape; 6] = [
-    Shape { volumes: 3, replicas: 3, metadata_replicas: 1 },
-    Shape { volumes: 1, replicas: 1, metadata_replicas: 1 },
-    Shape { volumes: 3, replicas: 2, metadata_replicas: 1 },
-    Shape { volumes: 5, replicas: 3, metadata_replicas: 1 },
-    Shape { volumes: 2, replicas: 2, metadata_replicas: 1 },
-    Shape { volumes: 3, replicas: 3, metadata_replicas: 3 },
-];
+/// Runs of one test.
+struct Series {
+    /// The seed of a run selects one of them.
+    shapes: &'static [Shape],
+    /// Number of steps in a run: enough for combinations of faults, and few enough to shorten the trace.
+    steps: usize,
+    /// Number of steps in the short form, and its maximum time.
+    short_form: (usize, Duration),
+}
+
+const COPIES: Series = Series {
+    shapes: &[
+        Shape::new(3, Storage::copies(3)),
+        Shape::new(1, Storage::copies(1)),
+        Shape::new(3, Storage::copies(2)),
+        Shape::new(5, Storage::copies(3)),
+        Shape::new(2, Storage::copies(2)),
+        Shape { metadata_replicas: 3, ..Shape::new(3, Storage::copies(3)) },
+    ],
+    steps: 4000,
+    short_form: (100_000, SHORT_TIME),
+};
+
+/// The short form has no time limit, because it must reach every shape.
+const CODED: Series = Series {
+    shapes: &[
+        Shape::new(3, Storage::copies(3).compressed()),
+        Shape::new(6, Storage::parity(2)),
+        Shape::new(4, Storage::parity(1)),
+        Shape::new(6, Storage::parity(2).compressed()),
+        Shape { metadata_replicas: 3, ..Shape::new(4, Storage::parity(2)) },
+        Shape::new(7, Storage::parity(3)),
+        Shape::new(5, Storage::parity(1).compressed()),
+    ],
+    steps: 1000,
+    short_form: (7000, Duration::MAX),
+};
 
 /// Parameters of a run.
 struct TestRun {
@@ -63,10 +92,6 @@ struct RunFailure {
 type Tally = BTreeMap<&'static str, usize>;
 
 impl TestRun {
-    fn of(seed: u64) -> Self {
-        Self { seed, shape: SHAPES[seed as usize % SHAPES.len()] }
-    }
-
     /// Runs the steps on a new store.
     fn run(&self, steps: &[Step]) -> Result<Tally, RunFailure> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
@@ -83,8 +108,8 @@ impl TestRun {
 }
 
 /// Does one run. If it fails, panics with the information to repeat it.
-fn run_seed(seed: u64, steps: usize) -> Tally {
-    let run = TestRun::of(seed);
+fn run_seed(series: &Series, seed: u64, steps: usize) -> Tally {
+    let run = TestRun { seed, shape: series.shapes[seed as usize % series.shapes.len()] };
     let steps = trace::steps(seed, steps, run.shape);
     run.run(&steps).unwrap_or_else(|failure| {
         let (trace, message) = shrink::shrink(&run, &steps, &failure);
@@ -105,15 +130,21 @@ fn setting(name: &str) -> Option<u64> {
 }
 
 /// Does runs with consecutive seeds until the number of operations or the time is reached.
-fn run_seeds(seed: u64, operations: usize, time: Duration) {
+fn run_seeds(series: &Series) -> Tally {
+    let seed = setting("HOLDALL_MODEL_SEED").unwrap_or(1);
+    let long_form =
+        setting("HOLDALL_MODEL_OPERATIONS").map(|operations| (operations as usize, Duration::MAX));
+    let (operations, time) = long_form.unwrap_or(series.short_form);
     let tally = Mutex::new(Tally::new());
-    let (next, done, begun) = (AtomicU64::new(seed), AtomicU64::new(0), Instant::now());
+    let (runs, done, begun) = (AtomicU64::new(0), AtomicU64::new(0), Instant::now());
     let worker = || {
-        while (done.load(Ordering::Relaxed) as usize) < operations && begun.elapsed() < time {
-            let seed = next.fetch_add(1, Ordering::Relaxed);
-            let remaining = operations - done.load(Ordering::Relaxed) as usize;
-            let steps = STEPS.min(remaining) as u64;
-            for (event, count) in run_seed(seed, steps as usize) {
+        while begun.elapsed() < time {
+            let run = runs.fetch_add(1, Ordering::Relaxed);
+            let steps = series.steps.min(operations.saturating_sub(run as usize * series.steps)) as u64;
+            if steps == 0 {
+                break;
+            }
+            for (event, count) in run_seed(series, seed + run, steps as usize) {
                 *tally.lock().entry(event).or_default() += count;
             }
             let so_far = done.fetch_add(steps, Ordering::Relaxed) + steps;
@@ -131,17 +162,37 @@ fn run_seeds(seed: u64, operations: usize, time: Duration) {
     let (done, duration) = (done.into_inner(), begun.elapsed());
     println!(
         "{done} operations in {} runs from seed {seed}, 0 differences, {duration:.0?}, {:.0} operations/s",
-        next.into_inner() - seed,
+        done.div_ceil(series.steps as u64),
         done as f64 / duration.as_secs_f64()
     );
-    println!("events: {:?}", tally.into_inner());
+    let tally = tally.into_inner();
+    println!("events: {tally:?}");
+    tally
 }
 
 #[test]
 fn the_store_and_the_model_give_the_same_results() {
-    let seed = setting("HOLDALL_MODEL_SEED").unwrap_or(1);
-    match setting("HOLDALL_MODEL_OPERATIONS") {
-        Some(operations) => run_seeds(seed, operations as usize, Duration::MAX),
-        None => run_seeds(seed, 100_000, SHORT_TIME),
+    run_seeds(&COPIES);
+}
+
+#[test]
+fn the_results_are_the_same_with_shards_and_compression() {
+    let tally = run_seeds(&CODED);
+    // A single repeated run cannot have every event.
+    if setting("HOLDALL_MODEL_SEED").is_some() {
+        return;
+    }
+    for event in [
+        "blobs verified as shards",
+        "blobs verified as compressed shards",
+        "blobs verified as compressed copies",
+        "blobs recoded",
+        "shards damaged",
+        "volumes broken",
+        "volumes hung",
+        "volumes lost",
+        "requests interrupted",
+    ] {
+        assert!(tally.get(event).is_some_and(|count| *count > 0), "no {event}");
     }
 }

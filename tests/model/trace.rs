@@ -1,6 +1,8 @@
 //! Generates the steps of a run from its seed.
 
 use crate::rig::Random;
+use crate::rig::SHARDS_FROM;
+use crate::rig::Storage;
 use crate::rig::client::BUCKETS;
 use crate::rig::client::Content;
 use crate::rig::client::KEYS;
@@ -15,6 +17,8 @@ const SMALL: [usize; 6] = [0, 1, 100, 700, 1500, 4096];
 /// Lengths just above the inline limit, around one block, and of several buffers.
 const LARGE: [usize; 8] = [4097, 5000, 6000, 9000, 20_000, 65_536, 65_537, 131_073];
 const HUGE: [usize; 2] = [524_288, 600_000];
+/// Lengths around the limit for shards, and for three and four data shards.
+const CODED: [usize; 6] = [SHARDS_FROM - 1, SHARDS_FROM, SHARDS_FROM + 1, 600_000, 800_000, 1_100_000];
 
 /// Returns the steps of a run. Three of four runs with several volumes have faults. In the others, all copies
 /// must exist at any time.
@@ -22,6 +26,9 @@ pub fn steps(seed: u64, count: usize, shape: Shape) -> Vec<Step> {
     let mut random = Random(seed.wrapping_mul(0x9E37_79B9_7F4A_7C15) | 1);
     let faults = shape.volumes > 1 && random.below(4) > 0;
     let mut steps: Vec<Step> = (1..count).map(|_| step(&mut random, faults)).collect();
+    if shape.storage.parity > 0 || shape.storage.compresses {
+        steps.iter_mut().for_each(|step| adapt(step, &mut random, shape.storage, faults));
+    }
     // Waiting for a hung volume takes seconds. Therefore only one run in eight has a hung volume, and only
     // once.
     if shape.volumes > 1 && seed % 8 == 7 && !steps.is_empty() {
@@ -30,6 +37,42 @@ pub fn steps(seed: u64, count: usize, shape: Shape) -> Vec<Step> {
     }
     steps.push(Step::Settle);
     steps
+}
+
+/// Adapts a step to shards and compression: they need longer bodies, and they add recodings.
+fn adapt(step: &mut Step, random: &mut Random, storage: Storage, faults: bool) {
+    match step {
+        Step::Request(Request::List(..)) => match random.below(32) {
+            0..2 => *step = Step::Recode,
+            2 => *step = Step::Settle,
+            // Three copies and a parity of 2 need the same number of copies for short blobs.
+            3 if storage.parity == 2 => {
+                *step = Step::Configure(Storage { parity: random.one_of(&[0, 2, 2]), ..storage });
+            }
+            // A run is shorter, and each blob can lose more files.
+            4..8 if faults => *step = Step::Rot(random.next()),
+            8 if faults => *step = Step::Lose(random.below(16) as usize),
+            _ => {}
+        },
+        Step::Request(request) => lengthen(request, random),
+        Step::CutWithin(at, request, _) => {
+            *at += random.below(15) as usize;
+            lengthen(request, random);
+        }
+        _ => {}
+    }
+}
+
+fn lengthen(request: &mut Request, random: &mut Random) {
+    match request {
+        Request::Put(_, (_, length), _) | Request::Part(_, _, (_, length))
+            if *length >= LARGE[0] && random.below(3) > 0 =>
+        {
+            *length = random.one_of(&CODED);
+        }
+        Request::Get(_, from, _) => *from *= 7,
+        _ => {}
+    }
 }
 
 fn step(random: &mut Random, faults: bool) -> Step {

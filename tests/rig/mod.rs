@@ -4,11 +4,12 @@
 
 pub mod client;
 pub mod failure;
+mod maintenance;
 pub mod model;
+pub mod part_files;
 pub mod world;
 
 use std::collections::BTreeMap;
-use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::path::Path;
 use std::path::PathBuf;
@@ -17,7 +18,6 @@ use std::task::Context;
 use std::task::Poll;
 
 use bytes::Bytes;
-use holdall::base::BlobId;
 use holdall::base::DeploymentId;
 use holdall::base::Timestamp;
 use holdall::base::UploadId;
@@ -29,12 +29,9 @@ use holdall::meta::ListQuery;
 use holdall::meta::MetadataStore;
 use holdall::meta::UploadQuery;
 use holdall::meta::records;
-use holdall::meta::records::Layout;
-use holdall::meta::records::PartBody;
 use holdall::s3::etag::ETag;
 use holdall::s3::name::BucketName;
 use holdall::s3::name::ObjectKey;
-use holdall::store;
 use holdall::store::BodyError;
 use holdall::store::Bucket;
 use holdall::store::ByteSource;
@@ -51,7 +48,6 @@ use holdall::store::Settings;
 use holdall::store::StageOptions;
 use holdall::store::Staged;
 use holdall::store::Store;
-use holdall::store::Unthrottled;
 use holdall::sys::clock::SystemClock;
 use holdall::sys::disk::Disk;
 use holdall::sys::disk::RealDisk;
@@ -72,6 +68,33 @@ pub struct Rig {
     pub volumes: Vec<Arc<Volume>>,
     pub bucket: Arc<Bucket>,
 }
+
+/// The settings that decide how a store keeps new blobs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Storage {
+    /// Number of copies of a blob without shards.
+    pub replicas: usize,
+    /// Number of parity shards; 0 without erasure coding.
+    pub parity: u8,
+    pub compresses: bool,
+}
+
+impl Storage {
+    pub const fn copies(replicas: usize) -> Self {
+        Self { replicas, parity: 0, compresses: false }
+    }
+
+    pub const fn parity(parity: u8) -> Self {
+        Self { replicas: parity as usize + 1, parity, compresses: false }
+    }
+
+    pub const fn compressed(self) -> Self {
+        Self { compresses: true, ..self }
+    }
+}
+
+/// Length from which a blob gets shards.
+pub const SHARDS_FROM: usize = 512 << 10;
 
 /// Result of a store operation.
 pub type Outcome<T> = Result<T, Failure>;
@@ -104,30 +127,41 @@ impl Rig {
         durability: Durability,
         machine: Machine,
     ) -> Outcome<Self> {
+        Self::open_with(directory, (volumes, Storage::copies(replicas)), durability, machine).await
+    }
+
+    /// The same with any settings for new blobs.
+    pub async fn open_with(
+        directory: &Path,
+        (volumes, storage): (u8, Storage),
+        durability: Durability,
+        machine: Machine,
+    ) -> Outcome<Self> {
         let disk: Arc<dyn Disk> = Arc::new(RealDisk);
         let volumes = open_volumes(&disk, directory, volumes)?;
         let path = |number: usize| directory.join(format!("disk{number}/meta"));
         let paths: Vec<_> = (0..volumes.len().min(3)).map(path).collect();
         let meta = open_meta(&paths, durability, &machine)?;
-        Self::over(meta, volumes, replicas, machine).await
+        Self::over(meta, volumes, storage, machine).await
     }
 
     /// Opens a store with open metadata and volumes.
     pub async fn over(
         meta: Arc<MetadataStore>,
         volumes: Vec<Arc<Volume>>,
-        replicas: usize,
+        storage: Storage,
         machine: Machine,
     ) -> Outcome<Self> {
         let settings = Settings {
-            replicas,
+            replicas: storage.replicas,
             inline_limit: 4 << 10,
             upload_memory_bytes: 32 << 20,
             calendar: holdall::s3::lifecycle::Calendar::default(),
             hot_memory_bytes: 8 << 20,
             threads: 2,
         };
-        let store = Arc::new(Store::new(meta.clone(), volumes.clone(), machine, settings).map_err(text)?);
+        let store = Store::new(meta.clone(), volumes.clone(), machine, settings).map_err(text)?;
+        let store = Arc::new(store.with_parity(storage.parity).with_compression(storage.compresses));
         let name = BucketName::new(BUCKET).map_err(text)?;
         if store.buckets().get(&name).await.map_err(text)?.is_none() {
             create_bucket(&store, BUCKET).await?;
@@ -269,217 +303,6 @@ impl Rig {
         let query = UploadQuery { limit: usize::MAX, ..UploadQuery::default() };
         let page = self.store.uploads().list(self.bucket.record.id, query).await.map_err(text)?;
         Ok(page.uploads.into_iter().map(|upload| (upload.key, upload.id)).collect())
-    }
-
-    /// Runs all background work: deletes finished uploads and orphans of any age, reclaims and repairs blobs.
-    pub async fn tidy_up(&self) -> Outcome<()> {
-        self.forget_ended().await?;
-        self.reclaim().await?;
-        self.repair().await?;
-        self.sweep().await
-    }
-
-    /// Processes all reclaim rows, and returns the first error.
-    pub async fn reclaim(&self) -> Outcome<()> {
-        let mut failed = Ok(());
-        for (key, row) in self.store.maintenance().reclaim_queue(None, usize::MAX).await.map_err(text)? {
-            match self.store.maintenance().reclaim(&key, &row).await.map_err(text) {
-                Ok(true) => {}
-                Ok(false) => return Err("a blob is kept for a read, but no read is running".into()),
-                Err(failure) => failed = failed.and(Err(failure)),
-            }
-        }
-        failed
-    }
-
-    /// Repairs all blobs in the repair queue, and returns the outcomes.
-    pub async fn repair(&self) -> Outcome<Vec<(BlobId, store::RepairOutcome)>> {
-        let mut ended = Vec::new();
-        for (_, row) in self.store.maintenance().repairs(None, usize::MAX).await.map_err(text)? {
-            ended.push((row.record.blob, self.restore(row.record.blob).await?));
-        }
-        Ok(ended)
-    }
-
-    /// Counts all copies, and adds blobs with missing copies to the repair queue.
-    pub async fn take_census(&self) -> Outcome<()> {
-        let mut census = self.store.maintenance().begin_census();
-        for shard in 0..=u8::MAX {
-            self.store.maintenance().census_shard(&mut census, shard).await.map_err(text)?;
-        }
-        self.store.maintenance().publish_census(census);
-        Ok(())
-    }
-
-    /// Verifies all copies, and adds blobs with damaged copies to the repair queue. Fails if a volume is
-    /// unavailable.
-    pub async fn scrub(&self) -> Outcome<()> {
-        for volume in &self.volumes {
-            for blob in volume.list(None, usize::MAX).map_err(text)? {
-                match self
-                    .store
-                    .maintenance()
-                    .verify_copy(volume.id(), blob, &Unthrottled)
-                    .await
-                    .map_err(text)?
-                {
-                    (store::ScrubResult::Unread, _) => return Err(format!("{blob} was not read").into()),
-                    (store::ScrubResult::Good | store::ScrubResult::Bad | store::ScrubResult::Skipped, _) => {
-                    }
-                }
-            }
-        }
-        Ok(())
-    }
-
-    /// Repairs a single blob.
-    pub async fn restore(&self, blob: BlobId) -> Outcome<store::RepairOutcome> {
-        self.store
-            .maintenance()
-            .repair_blob(blob, &Unthrottled)
-            .await
-            .map(|restored| restored.outcome)
-            .map_err(text)
-    }
-
-    /// Adds a blob to the repair queue.
-    pub fn file_repair(&self, blob: BlobId, missing: usize) -> Outcome<()> {
-        let mut transaction = meta::Transaction::new();
-        let row = records::RepairTask { blob, missing: missing as u8, at: Timestamp::from_secs(8) };
-        transaction.put(meta::keys::repair(blob), &row);
-        self.meta.commit(transaction).map(drop).map_err(text)
-    }
-
-    /// Deletes the rows of finished uploads, and of uploads in deleted buckets.
-    pub async fn forget_ended(&self) -> Outcome<()> {
-        self.store.uploads().sweep(None, usize::MAX).await.map_err(text)?;
-        for (key, row) in self.store.uploads().ended(None, usize::MAX).await.map_err(text)? {
-            self.store.uploads().forget(&key, row.record.id, row.revision).await.map_err(text)?;
-        }
-        Ok(())
-    }
-
-    /// Deletes orphans of any age.
-    pub async fn sweep(&self) -> Outcome<()> {
-        let future = Timestamp::from_secs(u64::MAX / 2000);
-        for volume in self.store.volumes().ids() {
-            let mut after = None;
-            loop {
-                let (last, _) =
-                    self.store.maintenance().sweep_volume(volume, after, 50, future).await.map_err(text)?;
-                let Some(last) = last else { break };
-                after = Some(last);
-            }
-        }
-        Ok(())
-    }
-
-    /// Damages or deletes the copy of a random blob on volume 1, and adds the blob to the repair queue, as a
-    /// failed read would.
-    #[expect(clippy::disallowed_methods, reason = "damage from outside")]
-    pub async fn damage(&self, random: &mut Random) -> Outcome<()> {
-        let keys: Vec<String> = self.all().await?.into_keys().collect();
-        if keys.is_empty() {
-            return Ok(());
-        }
-        let key = &keys[random.below(keys.len() as u64) as usize];
-        let Some(object) = self.object(key).await? else { return Ok(()) };
-        let Layout::Blob(blob) = object.record.body.layout else { return Ok(()) };
-        let shard = format!("blobs/{:02x}", blob.as_bytes()[0]);
-        let path = self.volumes[1].root().join(shard).join(blob.to_string());
-        let Ok(mut bytes) = std::fs::read(&path) else { return Ok(()) };
-        if bytes.is_empty() {
-            // An empty file is still being written.
-            return Ok(());
-        }
-        // The repair row comes first. If the process dies in between, there is no damage without a repair
-        // row.
-        self.file_repair(blob, 1)?;
-        match random.below(3) {
-            0 => std::fs::remove_file(&path).map_err(text)?,
-            _ => {
-                let at = random.below(bytes.len() as u64) as usize;
-                bytes[at] ^= 1;
-                std::fs::write(&path, bytes).map_err(text)?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Checks an idle store after [`Rig::tidy_up`]: the counters are correct, and the volumes contain exactly
-    /// the blobs of objects and open uploads.
-    pub async fn check_books(&self, copies: usize) -> Outcome<()> {
-        self.audit(copies, true).await
-    }
-
-    /// Checks an idle store before a sweep, when there can still be orphans.
-    pub async fn check_books_before_sweep(&self) -> Outcome<()> {
-        self.audit(1, false).await
-    }
-
-    async fn audit(&self, copies: usize, swept: bool) -> Outcome<()> {
-        self.check_usage().await?;
-        self.check_files(&self.named().await?, copies, swept)
-    }
-
-    /// Checks the usage counters of the bucket.
-    pub async fn check_usage(&self) -> Outcome<()> {
-        let objects = self.all().await?;
-        let usage = self.store.buckets().usage(self.bucket.record.id).await.map_err(text)?;
-        let (count, bytes) = (objects.len() as i64, objects.values().sum::<u64>() as i64);
-        if (usage.objects, usage.bytes) != (count, bytes) {
-            let message =
-                format!("the counters are {usage:?}, but the listing has {count} objects with {bytes} bytes");
-            return Err(message.into());
-        }
-        Ok(())
-    }
-
-    /// Returns all blobs that objects and open uploads of the bucket refer to.
-    pub async fn named(&self) -> Outcome<BTreeSet<BlobId>> {
-        let mut named = BTreeSet::new();
-        for key in self.all().await?.keys() {
-            let object = self.object(key).await?;
-            let object = object.ok_or_else(|| format!("{key:?} is listed, but does not exist"))?;
-            named.extend(self.blobs_of(&object).await?);
-        }
-        for (_, id) in self.uploads().await? {
-            let (parts, _) = self.store.uploads().parts(&id, 0, 10_000).await.map_err(text)?;
-            named.extend(parts.iter().filter_map(|part| blob(part.body)));
-        }
-        Ok(named)
-    }
-
-    /// Returns the blobs of an object.
-    pub async fn blobs_of(&self, object: &Object) -> Outcome<Vec<BlobId>> {
-        if let Layout::Blob(id) = object.record.body.layout {
-            return Ok(vec![id]);
-        }
-        let parts = self.store.blobs().parts_of(&object.record).await.map_err(text)?;
-        Ok(parts.iter().filter_map(|part| blob(part.body)).collect())
-    }
-
-    /// Checks that each blob in `named` has enough copies. After a sweep, there must be no other files.
-    pub fn check_files(&self, named: &BTreeSet<BlobId>, copies: usize, swept: bool) -> Outcome<()> {
-        let mut copies_of: BTreeMap<BlobId, usize> = BTreeMap::new();
-        for volume in &self.volumes {
-            let listed = volume.list(None, usize::MAX).map_err(text)?;
-            listed.into_iter().for_each(|id| *copies_of.entry(id).or_default() += 1);
-        }
-        if swept && let Some(orphan) = copies_of.keys().find(|id| !named.contains(id)) {
-            return Err(format!("no row refers to {orphan}").into());
-        }
-        match named.iter().find(|id| copies_of.get(id).is_none_or(|count| *count < copies)) {
-            Some(short) => Err(format!("{short} has {:?} of {copies} copies", copies_of.get(short)).into()),
-            None => Ok(()),
-        }
-    }
-}
-
-fn blob(body: PartBody) -> Option<BlobId> {
-    match body {
-        PartBody::Blob(id) => Some(id),
-        PartBody::Empty | PartBody::Inline(_) => None,
     }
 }
 

@@ -4,8 +4,10 @@
 //! simulated disk and never fails here. Therefore a failed request must not have changed anything, and the
 //! comparison checks this.
 //!
-//! Faults never destroy the last good copy of a blob. So every wrong or missing reply is an error of the
+//! Faults never destroy a file that a blob needs. So every wrong or missing reply is an error of the
 //! store.
+
+mod blobs;
 
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
@@ -14,7 +16,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use holdall::base::BlobId;
 use holdall::base::UploadId;
 use holdall::meta::Durability;
 use holdall::meta::MetadataStore;
@@ -22,23 +23,19 @@ use holdall::meta::ReplicaStatus;
 use holdall::meta::Role;
 use holdall::store::Machine;
 use holdall::store::RepairOutcome as Restored;
-use holdall::store::VolumeHealth;
-use holdall::store::VolumeStatus;
 use holdall::sys::clock::SystemClock;
 use holdall::sys::disk::Disk;
 use holdall::sys::disk::Lasts;
-use holdall::sys::disk::NewFile;
 use holdall::sys::disk::SimDisk;
 use holdall::sys::entropy::SeededEntropy;
 use holdall::sys::metrics::Metrics;
-use holdall::volume::Volume;
 
 use super::Outcome;
 use super::Random;
 use super::Rig;
+use super::Storage;
 use super::client::BUCKETS;
 use super::client::Client;
-use super::client::KEYS;
 use super::client::ObjectIndex;
 use super::client::Reply;
 use super::client::Request;
@@ -50,12 +47,19 @@ use super::open_volumes;
 
 const EIO: i32 = 5;
 
-/// Number of volumes, copies of each blob, and metadata replicas.
+/// Number of volumes and of metadata replicas, and the settings for blobs.
 #[derive(Debug, Clone, Copy)]
 pub struct Shape {
     pub volumes: u8,
-    pub replicas: usize,
+    pub storage: Storage,
     pub metadata_replicas: usize,
+}
+
+impl Shape {
+    /// Returns a shape with one metadata replica.
+    pub const fn new(volumes: u8, storage: Storage) -> Self {
+        Self { volumes, storage, metadata_replicas: 1 }
+    }
 }
 
 /// A step of a trace.
@@ -68,6 +72,10 @@ pub enum Step {
     Sweep,
     /// Repairs the blobs in the repair queue, as far as possible.
     Repair,
+    /// Converts all blobs to the form that the settings ask for.
+    Recode,
+    /// Stops the store and starts it with other settings.
+    Configure(Storage),
     /// Stops and starts the store; with `true`, the metadata is also opened again.
     Restart(bool),
     /// Power cut between two requests. The seed decides which unsynced data remains.
@@ -78,15 +86,17 @@ pub enum Step {
     Break(usize),
     /// Makes a volume hang.
     Hang(usize),
-    /// Deletes all files on a volume, unless it has the last good copy of a blob. The next start formats the
+    /// Deletes all files on a volume, unless a blob needs one of them. The next start formats the
     /// volume.
     Lose(usize),
     /// Stops the store and starts it without one of three metadata replicas, if the others are up to date.
     LoseMeta(usize),
-    /// Damages a random copy without an error, if its blob has another good copy.
+    /// Damages a random copy or shard without an error, if its blob does not need it.
     Rot(u64),
-    /// Damages a copy of this object and adds its blobs to the repair queue.
+    /// Damages a copy or shard of this object and adds its blobs to the repair queue.
     Damage(ObjectIndex),
+    /// The same, but deletes the file.
+    Remove(ObjectIndex),
     /// Makes all volumes available again.
     Mend,
     /// Removes all faults, runs all background work, and checks all data.
@@ -118,8 +128,6 @@ pub struct World {
     pub tally: BTreeMap<&'static str, usize>,
     /// Finds damage directly and not with census and scrub, which are too slow for tests that settle often.
     pub finds_damage_directly: bool,
-    /// A separate volume that verifies part files like a normal read.
-    verifier: (SimDisk, Volume),
     directory: tempfile::TempDir,
 }
 
@@ -154,7 +162,6 @@ impl World {
             degraded: false,
             tally: BTreeMap::new(),
             finds_damage_directly: false,
-            verifier: verifier(),
             directory,
         };
         world.start(true, &mut |_| 1).await.unwrap();
@@ -172,11 +179,17 @@ impl World {
     pub async fn run(&mut self, step: &Step) -> Comparison {
         match step {
             // Background jobs wait for a hung volume without a time limit, so they are skipped.
-            Step::Reclaim | Step::Sweep | Step::Repair if self.is_hung => Ok(()),
-            Step::Request(_) | Step::Reclaim | Step::Sweep | Step::Repair => match self.attempt(step).await {
-                Ok(comparison) => comparison,
-                Err(failure) => self.check_reason(step, &failure).await,
-            },
+            Step::Reclaim | Step::Sweep | Step::Repair | Step::Recode if self.is_hung => Ok(()),
+            Step::Request(_) | Step::Reclaim | Step::Sweep | Step::Repair | Step::Recode => {
+                match self.attempt(step).await {
+                    Ok(comparison) => comparison,
+                    Err(failure) => self.check_reason(step, &failure).await,
+                }
+            }
+            Step::Configure(storage) => {
+                self.shape.storage = *storage;
+                self.restart(false, &mut |_| 1).await
+            }
             Step::Restart(reopens_metadata) => self.restart(*reopens_metadata, &mut |_| 1).await,
             Step::Cut(seed) => self.cut(*seed).await,
             Step::CutWithin(at, request, seed) => {
@@ -208,7 +221,8 @@ impl World {
             Step::Lose(volume) => self.lose(volume % self.count()).await,
             Step::LoseMeta(number) => self.lose_meta(*number).await,
             Step::Rot(seed) => self.rot(*seed).await,
-            Step::Damage(object_index) => self.damage(*object_index).await.map_err(|failure| failure.text),
+            Step::Damage(object_index) => Ok(self.damage(*object_index, Self::corrupt).await?),
+            Step::Remove(object_index) => Ok(self.damage(*object_index, Self::remove).await?),
             Step::Mend => {
                 self.disk.repair();
                 self.is_hung = false;
@@ -225,6 +239,7 @@ impl World {
             Step::Request(request) => self.try_request(request).await,
             Step::Reclaim => self.rig().reclaim().await.map(Ok),
             Step::Repair => self.repair().await,
+            Step::Recode => self.recode().await.map(Ok),
             Step::Sweep => {
                 self.rig().sweep().await?;
                 self.rig().forget_ended().await?;
@@ -284,10 +299,14 @@ impl World {
                     && !self.is_readable(*object_index).await
             }
             Step::Request(Request::Put(..) | Request::Part(..)) => {
-                let spare = self.shape.replicas - (self.shape.replicas / 2 + 1);
+                // Shards can spare at least as many volumes as the copies with the same protection.
+                let spare = (self.shape.storage.replicas - 1) / 2;
                 failure.kind == Kind::Unavailable && self.had_faults.len() > spare
             }
             Step::Reclaim | Step::Sweep => failure.kind == Kind::Unavailable && !self.had_faults.is_empty(),
+            Step::Recode => {
+                matches!(failure.kind, Kind::Unavailable | Kind::Damaged) && !self.had_faults.is_empty()
+            }
             _ => false,
         };
         if has_reason {
@@ -295,21 +314,6 @@ impl World {
             return Ok(());
         }
         Err(format!("failed without a fault that explains it: {failure}"))
-    }
-
-    /// Returns whether each blob of an object has a good copy on an available volume. After many failures,
-    /// the store uses a volume again only after a successful probe, which can take some seconds.
-    async fn is_readable(&self, (bucket, key): ObjectIndex) -> bool {
-        let rig = self.at(bucket).await.unwrap().unwrap();
-        let Some(object) = rig.object(KEYS[key]).await.unwrap() else { return true };
-        let blobs = rig.blobs_of(&object).await.unwrap();
-        let is_avoided =
-            |volume: &VolumeStatus| matches!(volume.health, VolumeHealth::Failed | VolumeHealth::Probing);
-        let avoided: Vec<_> =
-            rig.store.volumes().list().into_iter().filter(is_avoided).map(|volume| volume.id).collect();
-        let answering =
-            |volume: &usize| !self.faulty.contains(volume) && !avoided.contains(&rig.volumes[*volume].id());
-        blobs.iter().all(|blob| self.good_copies(*blob).iter().any(answering))
     }
 
     /// Simulates a power cut.
@@ -392,7 +396,7 @@ impl World {
         self.meta = Some(Arc::clone(&meta));
         let disk: Arc<dyn Disk> = Arc::new(self.disk.clone());
         let volumes = open_volumes(&disk, Path::new("/"), self.shape.volumes)?;
-        Rig::over(meta, volumes, self.shape.replicas, self.machine.clone()).await
+        Rig::over(meta, volumes, self.shape.storage, self.machine.clone()).await
     }
 
     /// Compares all objects, uploads and counters.
@@ -440,6 +444,15 @@ impl World {
         Ok(Ok(()))
     }
 
+    async fn recode(&mut self) -> Outcome<()> {
+        for bucket in 0..BUCKETS.len() {
+            let Some(rig) = self.at(bucket).await? else { continue };
+            let converted = rig.recode().await?;
+            *self.tally.entry("blobs recoded").or_default() += converted;
+        }
+        Ok(())
+    }
+
     async fn settle(&mut self) -> Comparison {
         if !self.had_faults.is_empty() {
             self.restart(false, &mut |_| 1).await?;
@@ -449,133 +462,6 @@ impl World {
         self.model.forget_ended();
         self.restore_all().await.map_err(|failure| failure.text)
     }
-
-    /// Runs census, scrub and repair. Afterwards each blob must have exactly its copies, and there must be no
-    /// other files.
-    async fn restore_all(&mut self) -> Outcome<()> {
-        let (named, replicas) = (self.named().await?, self.shape.replicas);
-        if self.degraded {
-            match self.finds_damage_directly {
-                true => self.find_damage(&named)?,
-                false => {
-                    self.rig().take_census().await?;
-                    self.rig().scrub().await?;
-                }
-            }
-            self.repair().await??;
-            for blob in &named {
-                // Misplaced copies are not in the repair queue.
-                self.rig().restore(*blob).await?;
-            }
-            self.degraded = false;
-        }
-        self.rig().check_files(&named, replicas, true)?;
-        match named.iter().find(|blob| self.good_copies(**blob).len() != replicas) {
-            Some(blob) => {
-                Err(format!("the good copies of {blob} are on the volumes {:?}", self.good_copies(*blob))
-                    .into())
-            }
-            None => Ok(()),
-        }
-    }
-
-    /// Finds damaged and missing copies like census and scrub, but without listing all directories.
-    fn find_damage(&self, named: &BTreeSet<BlobId>) -> Outcome<()> {
-        for blob in named {
-            let good = self.good_copies(*blob).len();
-            if good < self.shape.replicas {
-                self.rig().file_repair(*blob, self.shape.replicas - good)?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Returns all blobs that any bucket refers to.
-    pub async fn named(&self) -> Outcome<BTreeSet<BlobId>> {
-        let mut named = BTreeSet::new();
-        for bucket in 0..BUCKETS.len() {
-            if let Some(rig) = self.at(bucket).await? {
-                named.extend(rig.named().await?);
-            }
-        }
-        Ok(named)
-    }
-
-    async fn lose(&mut self, volume: usize) -> Comparison {
-        let named = self.named().await.map_err(|failure| failure.text)?;
-        let elsewhere = |blob: &BlobId| self.good_copies(*blob).iter().any(|other| *other != volume);
-        if named.iter().all(elsewhere) {
-            self.tally("volumes lost");
-            self.note_fault(volume);
-            self.lost.insert(volume);
-            self.disk.lose_root(&root(volume));
-        }
-        Ok(())
-    }
-
-    async fn rot(&mut self, seed: u64) -> Comparison {
-        let mut random = Random(seed | 1);
-        let named: Vec<BlobId> = self.named().await.map_err(|failure| failure.text)?.into_iter().collect();
-        if !named.is_empty() {
-            self.damage_copy(random.one_of(&named), &mut random);
-        }
-        Ok(())
-    }
-
-    async fn damage(&mut self, (bucket, key): ObjectIndex) -> Outcome<()> {
-        let rig = self.at(bucket).await?.ok_or("no bucket")?;
-        let object = rig.object(KEYS[key]).await?.ok_or("no object")?;
-        for blob in rig.blobs_of(&object).await? {
-            self.damage_copy(blob, &mut Random(9));
-            rig.file_repair(blob, 1)?;
-        }
-        Ok(())
-    }
-
-    fn damage_copy(&mut self, blob: BlobId, random: &mut Random) {
-        let good = self.good_copies(blob);
-        if good.len() > 1 {
-            self.degraded = true;
-            self.tally("copies damaged");
-            let path = part_path(random.one_of(&good), blob);
-            self.disk.corrupt(&path, |bytes| match random.below(4) {
-                0 => bytes.truncate(random.below(bytes.len() as u64) as usize),
-                1 => bytes.extend_from_slice(&[0; 80]),
-                _ => {
-                    let at = random.below(bytes.len() as u64) as usize;
-                    bytes[at] ^= 1 << random.below(8);
-                }
-            });
-        }
-    }
-
-    /// Returns the volumes with a complete and undamaged copy of a blob, even if they are unavailable.
-    pub fn good_copies(&self, blob: BlobId) -> Vec<usize> {
-        let good = |volume: &usize| {
-            let bytes = self.disk.bytes(&part_path(*volume, blob));
-            bytes.is_some_and(|bytes| self.is_undamaged(blob, &bytes))
-        };
-        (0..self.count()).filter(good).collect()
-    }
-
-    fn is_undamaged(&self, blob: BlobId, bytes: &[u8]) -> bool {
-        let (disk, volume) = &self.verifier;
-        let path = part_path(0, blob);
-        disk.create(&path, NewFile::default()).unwrap().write_at(bytes, 0).unwrap();
-        let read = volume.open_part(blob).and_then(|reader| {
-            let whole = 0..reader.footer().length;
-            reader.read_verified(whole, &mut Vec::new())
-        });
-        disk.remove(&path).unwrap();
-        read.is_ok()
-    }
-}
-
-fn verifier() -> (SimDisk, Volume) {
-    let disk = SimDisk::default();
-    let volumes = open_volumes(&(Arc::new(disk.clone()) as Arc<dyn Disk>), Path::new("/"), 1).unwrap();
-    let volume = Arc::into_inner(volumes.into_iter().next().unwrap()).unwrap();
-    (disk, volume)
 }
 
 type Contents = (BTreeMap<String, Vec<u8>>, Vec<(String, UploadId)>);
@@ -590,8 +476,4 @@ fn differences(bucket: &str, found: &Option<Contents>, expected: &Option<Content
     let differ: Vec<_> = differ.map(|key| (key, length(found, key), length(expected, key))).collect();
     let (open, known) = (&found.1, &expected.1);
     format!("{bucket}: key, found bytes, expected bytes {differ:?}; uploads {open:?}, expected {known:?}")
-}
-
-fn part_path(volume: usize, blob: BlobId) -> PathBuf {
-    root(volume).join("blobs").join(format!("{:02x}", blob.as_bytes()[0])).join(blob.to_string())
 }

@@ -8,6 +8,7 @@ use crate::block_on;
 use crate::for_each;
 use crate::is_long;
 use crate::rig::Random;
+use crate::rig::Storage;
 use crate::rig::client::Request;
 use crate::rig::model::Condition;
 use crate::rig::world::Shape;
@@ -91,7 +92,7 @@ async fn run_with_power_cut(world: &mut World, trace: &[usize], at: usize, seed:
 /// Runs a trace with a power cut at each disk operation. Returns the number of tested states.
 fn cut_at_each_operation(trace: &[usize], keeps: u64) -> usize {
     block_on(async {
-        let mut world = World::new(Shape { volumes: 3, replicas: 3, metadata_replicas: 1 }, 1).await;
+        let mut world = World::new(Shape::new(3, Storage::copies(3)), 1).await;
         world.finds_damage_directly = true;
         let mut states = 0;
         for keep in 0..keeps {
@@ -132,7 +133,7 @@ fn a_failed_commit_leaves_no_changes() {
     let chosen: Vec<Vec<usize>> = [traces(1), if is_long() { traces(2) } else { Vec::new() }].concat();
     for trace in &chosen {
         block_on(async {
-            let mut world = World::new(Shape { volumes: 3, replicas: 3, metadata_replicas: 1 }, 1).await;
+            let mut world = World::new(Shape::new(3, Storage::copies(3)), 1).await;
             world.finds_damage_directly = true;
             for step in initial_steps() {
                 world.run(&step).await.unwrap();

@@ -12,6 +12,7 @@ use crate::FAILPOINTS_IN_USE;
 use crate::block_on;
 use crate::for_each;
 use crate::is_long;
+use crate::rig::Storage;
 use crate::rig::client::Request;
 use crate::rig::failure::Kind;
 use crate::rig::model::Condition;
@@ -104,8 +105,7 @@ fn interrupted_put() -> Request {
 
 /// Runs a workload with a fault at each disk operation. Returns the number of operations.
 async fn fail_at_each_operation(workload: &Workload, errno: i32, lasts: Lasts) -> usize {
-    let shape =
-        Shape { volumes: workload.volumes, replicas: usize::from(workload.volumes), metadata_replicas: 1 };
+    let shape = Shape::new(workload.volumes, Storage::copies(workload.volumes.into()));
     let mut world = World::new(shape, 1).await;
     world.finds_damage_directly = true;
     let mut number = 0;

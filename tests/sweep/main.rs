@@ -1,6 +1,6 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "tests")]
 //! Interrupts short workloads at each disk operation: with a power cut ([`crash_states`]) or with an error
-//! ([`faults`]).
+//! ([`faults`]). [`shards`] has the power cuts with erasure coding.
 //!
 //! RocksDB does its own file access, which is not included. The drills in `conformance/` let its system calls
 //! fail one by one, with a server in a child process.
@@ -11,6 +11,7 @@ mod crash_states;
 mod faults;
 #[path = "../rig/mod.rs"]
 mod rig;
+mod shards;
 
 /// Failpoints apply to the complete process. A test that sets one needs the write lock, and all other tests
 /// need the read lock.

@@ -21,7 +21,7 @@ use crate::volume::Tail;
 const LONG: usize = (2 << 20) + 300_007;
 
 impl Fixture {
-    fn coded(self, parity: u8) -> Self {
+    pub(super) fn coded(self, parity: u8) -> Self {
         let store = Arc::into_inner(self.store).unwrap().with_parity(parity);
         Self { store: Arc::new(store.with_hdd_classes(vec!["STANDARD_IA".to_owned()])), ..self }
     }

@@ -1,5 +1,8 @@
 //! A test deployment with all types of objects, which tests can damage.
 
+use std::ffi::OsString;
+use std::fs::File;
+use std::io::Write as _;
 use std::path::Path;
 use std::path::PathBuf;
 use std::sync::OnceLock;
@@ -50,14 +53,15 @@ impl TestDeployment {
     /// Returns a new copy of a deployment with small, large and empty objects, multipart objects with few and
     /// many parts, copied, overwritten and deleted objects, and an open upload.
     pub fn new() -> Self {
-        static TEMPLATE: OnceLock<TempDir> = OnceLock::new();
+        // A static is never dropped, so a directory in it would stay on the disk.
+        static TEMPLATE: OnceLock<Tree> = OnceLock::new();
         let template = TEMPLATE.get_or_init(|| {
             let directory = tempfile::tempdir().unwrap();
             block_on(fill(directory.path())).unwrap();
-            directory
+            Tree::read(directory.path())
         });
         let directory = tempfile::tempdir().unwrap();
-        copy_tree(template.path(), directory.path());
+        template.write(directory.path());
         Self { directory }
     }
 
@@ -182,6 +186,32 @@ async fn fill(directory: &Path) -> Outcome<()> {
     rig.part("aborted", &aborted, 1, &body(10, 9_000)).await?;
     rig.abort("aborted", &aborted).await?;
     Ok(())
+}
+
+/// A file or a directory in memory.
+enum Tree {
+    File(Vec<u8>),
+    Directory(Vec<(OsString, Tree)>),
+}
+
+impl Tree {
+    fn read(path: &Path) -> Self {
+        if !path.is_dir() {
+            return Self::File(std::fs::read(path).unwrap());
+        }
+        let entries = std::fs::read_dir(path).unwrap().map(Result::unwrap);
+        Self::Directory(entries.map(|entry| (entry.file_name(), Self::read(&entry.path()))).collect())
+    }
+
+    fn write(&self, path: &Path) {
+        match self {
+            Self::File(bytes) => File::create(path).unwrap().write_all(bytes).unwrap(),
+            Self::Directory(entries) => {
+                std::fs::create_dir_all(path).unwrap();
+                entries.iter().for_each(|(name, entry)| entry.write(&path.join(name)));
+            }
+        }
+    }
 }
 
 pub fn copy_tree(from: &Path, to: &Path) {

@@ -141,6 +141,15 @@ impl Deployment {
         self.answers.settings.insert(name.to_owned(), value.to_owned());
     }
 
+    /// Adds a volume to the running server.
+    pub fn add_volume(&mut self) {
+        let body = serde_json::json!({ "path": self.volume(self.answers.volumes) }).to_string();
+        let reply = self.client("root", "admin").request("POST", "/admin/v1/volumes").body(body).send();
+        assert!(reply.status < 300, "{}", reply.text());
+        self.answers.volumes += 1;
+        self.answers.requests.retain(|recorded| recorded.target != "/admin/v1/volumes");
+    }
+
     /// Starts the server, and its archive.
     pub fn start(&mut self) {
         let endpoint = self.archive.as_mut().map(|archive| {
@@ -191,7 +200,7 @@ impl Deployment {
     }
 
     /// Sends every recorded request and compares the answers.
-    fn compare(&self, when: &str) {
+    pub fn compare(&self, when: &str) {
         let mut differences = Vec::new();
         for recorded in &self.answers.requests {
             let reply = self.send(recorded);

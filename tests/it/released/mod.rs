@@ -12,6 +12,7 @@ mod library;
 mod people;
 mod program;
 mod queues;
+mod recoding;
 mod rows;
 mod surface;
 mod tokens;

@@ -6,6 +6,7 @@ mod fsync_error;
 mod full;
 mod hang;
 mod hot;
+mod hung_shards;
 mod read_error;
 mod read_only;
 mod slow;
