@@ -40,12 +40,15 @@ export class Server {
   process;
   /** @type {Record<string, string>} */
   settings = {};
+  /** Directories of the volumes. */
+  volumes = [join(this.folder, "volume")];
 
   /** Starts the server under test. @param {Record<string, string>} settings variables besides those of all servers */
-  static async start(settings = {}) {
+  static async start(settings = {}, volumes = 1) {
     const server = new Server();
     if (running) return server;
     server.settings = settings;
+    for (let number = 2; number <= volumes; number++) server.volumes.push(join(server.folder, `volume${number}`));
     server.port = await freePort();
     server.ports = [await freePort(), await freePort()];
     await server.run();
@@ -60,7 +63,7 @@ export class Server {
     await new Promise((resolve) => log.on("open", resolve));
     this.process = spawn(
       process.env.HOLDALL_BIN ?? "holdall",
-      ["serve", "--address", `127.0.0.1:${s3}`, "--admin-address", `127.0.0.1:${admin}`, "--region", REGION, join(this.folder, "volume")],
+      ["serve", "--address", `127.0.0.1:${s3}`, "--admin-address", `127.0.0.1:${admin}`, "--region", REGION, ...this.volumes],
       {
         env: { ...settings, ...this.settings, HOLDALL_ACCESS_KEY: ROOT.id, HOLDALL_SECRET_KEY: ROOT.secret, HOLDALL_CONSOLE_ADDRESS: `127.0.0.1:${this.port}` },
         stdio: ["ignore", log, log],

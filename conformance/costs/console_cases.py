@@ -25,7 +25,7 @@ from wire import Listener
 from wire import Request
 
 ADMIN = """
-    Live Ready ReadyForReads ReadyForWrites Metrics Document GetStatus GetRedundancy ListServers
+    Live Ready ReadyForReads ReadyForWrites Metrics Document GetStatus GetRedundancy ListServers GetSpace
     ListVolumes AddVolume GetVolume RemoveVolume DrainVolume UndrainVolume ReplaceVolume SetVolumeLabels
     ListJobs GetJob StartJob PauseJob ResumeJob SetJobRate
     ListBuckets GetBucket SetQuota GetCompression SetCompression PreviewLifecycle GetUsage GetBucketUsage
@@ -33,7 +33,7 @@ ADMIN = """
     ListKeys CreateKey SetKeyState DeleteKey ApplySetup ListIdentities ImportIdentity Migrate
     ListEventTargets PutEventTarget DeleteEventTarget TestEventTarget ListRefusedEvents RetryRefusedEvents DropRefusedEvents
     ListReplicationTargets AddReplicationTarget RemoveReplicationTarget CheckReplicationTarget BeginReplicationPass
-    ListReplicationFailures DropReplicationFailures Trace
+    ListReplicationFailures DropReplicationFailures Trace GetImportSource SetImportSource
 """
 
 MINIO = {
@@ -98,6 +98,8 @@ def console_calls() -> Cases:
         "POST invitations": lambda _: {"home": True, "groups": ["g"] * 16_000},
         "DELETE invitations": lambda _: {"id": "i" * 60_000},
         "POST invitation": lambda _: {"code": "c" * 60_000},
+        "POST provider": lambda _: {"client_id": "c" * 60_000},
+        "POST provider-code": lambda _: dict.fromkeys(("client_id", "code", "verifier", "redirect_uri"), "c" * 15_000),
         "GET login": lambda _: None,
         "PUT login": lambda _: {"user": USER, "disabled": False},
         "PUT home": lambda _: {"user": USER, "quota": None},

@@ -65,8 +65,7 @@ fn show(args: &StatusArgs) -> anyhow::Result<ExitCode> {
 fn screen(status: &Status, protection: Option<&ProtectionReport>, now: Timestamp) -> Lines {
     let redundancy = &status.redundancy;
     let mut facts = protection.map(protection_facts).unwrap_or_default();
-    let has_shards =
-        protection.is_some_and(|report| report.blobs_by_scheme.iter().any(|group| group.scheme != "copies"));
+    let has_shards = protection.is_some_and(|report| report.blobs_with_shards() > 0);
     facts.push(("copies", copies(redundancy, now)));
     facts.extend(
         has_shards.then(|| ("", "shards count as the number of copies with the same protection".to_owned())),

@@ -12,13 +12,20 @@ use super::credentials::LoadedCredentials;
 use super::plan::Absent;
 use super::storage::OpenedStorage;
 use super::volumes::OpenedDeployment;
+use crate::api::admin::protection::PARITY_REMEDY;
 use crate::api::admin::protection::PoolReport;
 use crate::config::Config;
 use crate::config::DataLayout;
+use crate::meta::keys;
+use crate::meta::records::BlobLocation;
 use crate::store::Store;
 use crate::sys::disk::Space;
 use crate::sys::machine;
 use crate::volume::VolumeState;
+
+/// Number of locations that a start reads to find out whether shards are stored. Blobs have random ids, so the first
+/// locations are a fair sample. The status has the exact number after the first census.
+const LOCATIONS_SAMPLED: usize = 1000;
 
 /// Addresses of the S3, admin, website and console listeners.
 type Addresses = (SocketAddr, SocketAddr, Option<SocketAddr>, Option<SocketAddr>);
@@ -28,6 +35,9 @@ pub struct StartupBanner {
     /// Database and part store, if several servers share them.
     engines: Option<(String, String)>,
     volumes: Vec<(PathBuf, Option<Space>)>,
+    /// Paths of the absent volumes, each with the reason.
+    absent: Vec<(PathBuf, String)>,
+    stores_shards: bool,
     warnings: Vec<String>,
     copies: usize,
     active: usize,
@@ -57,6 +67,8 @@ impl StartupBanner {
         let mut banner = Self {
             engines: None,
             volumes: Vec::new(),
+            absent: Vec::new(),
+            stores_shards: false,
             warnings: Vec::new(),
             copies: 1,
             active: 0,
@@ -86,15 +98,27 @@ impl StartupBanner {
     }
 
     /// Adds the form in which the store keeps new data, and its usable space.
-    pub(super) fn with_layout(self, layout: DataLayout, store: &Store) -> Self {
+    pub(super) fn with_layout(mut self, layout: DataLayout, store: &Store) -> Self {
         let pools: Vec<PoolReport> = store.volumes().pools().into_iter().map(PoolReport::from).collect();
         let copies = pools.first().map_or(self.copies, |pool| usize::from(pool.parity) + 1);
+        if self.stores_shards && layout.parity == 0 {
+            self.warnings.push(format!(
+                "shards are stored, but the server has no parity, so new data gets copies: {PARITY_REMEDY}"
+            ));
+        }
         Self { copies, layout, pools, ..self }
     }
 
     fn write_layout(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let copies = if self.copies == 1 { "1 copy" } else { &format!("{} copies", self.copies) };
         match self.layout.parity {
+            0 if self.stores_shards => {
+                writeln!(
+                    f,
+                    "  {:<12} {copies} of each new part. SHARDS ARE STORED: IS --parity MISSING?",
+                    "copies"
+                )?;
+            }
             0 => writeln!(f, "  {:<12} {copies} of each part", "copies")?,
             parity if self.has_shards() => {
                 writeln!(
@@ -128,6 +152,11 @@ impl StartupBanner {
             format!("the volume {volume} is absent: {}: {reason}", path.display())
         });
         self.warnings = absent.chain(shared_file_systems(&opened.roots())).collect();
+        self.absent = opened.absent.iter().map(|it| (it.path.clone(), it.reason.clone())).collect();
+        // The census reports rows that cannot be read.
+        let locations = opened.meta.scan::<BlobLocation>(&keys::locations(), None, LOCATIONS_SAMPLED);
+        self.stores_shards =
+            locations.is_ok_and(|rows| rows.iter().any(|(_, row)| row.record.code.is_some()));
         self.active = opened.roster.belonging().filter(|member| member.state == VolumeState::Active).count();
         self.copies = config.storage.copies().min(self.active);
         self.is_new = opened.is_new;
@@ -206,6 +235,9 @@ impl fmt::Display for StartupBanner {
                 )?,
                 None => writeln!(f, "  {title:<12} {}", path.display())?,
             }
+        }
+        for (path, reason) in &self.absent {
+            writeln!(f, "  {:<12} {}  ({reason})", "ABSENT", path.display())?;
         }
         if let Some((database, parts)) = &self.engines {
             writeln!(f, "  {:<12} {database}", "metadata")?;

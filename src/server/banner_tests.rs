@@ -7,6 +7,8 @@ fn banner(origin: CredentialOrigin, secret_key: Option<&str>) -> StartupBanner {
     StartupBanner {
         engines: None,
         volumes: vec![("/d1".into(), Some(space)), ("/d2".into(), None)],
+        absent: Vec::new(),
+        stores_shards: false,
         warnings: Vec::new(),
         copies: 2,
         active: 2,

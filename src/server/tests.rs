@@ -119,6 +119,8 @@ fn a_missing_volume_is_absent_and_its_place_left_alone() {
         let (running, banner) = start(&config).unwrap_or_else(|error| panic!("{error}"));
         let warning = banner.warnings().join("\n");
         assert!(warning.contains("/4: ") && warning.contains("absent"), "{warning}");
+        let line = format!("ABSENT       {}  (the directory ", path.join("4").display());
+        assert!(banner.to_string().contains(&line), "{banner}");
         assert!(get(running.admin_address, "/health/ready").starts_with("HTTP/1.1 200"));
         stop(running);
         assert_eq!(path.join("4").exists(), is_empty);

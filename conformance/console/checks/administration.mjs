@@ -1,5 +1,7 @@
 // Pages for administrators: settings of buckets, disks, jobs, targets and accounts.
 import assert from "node:assert/strict";
+import { rmSync } from "node:fs";
+import { Server } from "../server.mjs";
 
 /** @typedef {import("../visitor.mjs").Visitor} Visitor */
 
@@ -154,9 +156,9 @@ async function disks(visitor) {
   await visitor.sees("SSD · has a copy of the metadata");
 }
 
-/** @param {Visitor} visitor */
-async function policyDecides(visitor) {
-  const { page, server } = visitor;
+/** Signs in as a new user who may only see the status and the jobs. @param {Visitor} visitor @param {Server} server */
+async function becomeWatcher(visitor, server) {
+  const { page } = visitor;
   const statement = { Effect: "Allow", Action: ["holdall:GetStatus", "holdall:ListJobs"], Resource: "*" };
   const setup = {
     policy: [{ name: "watch-jobs", document: JSON.stringify({ Version: "2012-10-17", Statement: statement }) }],
@@ -167,6 +169,37 @@ async function policyDecides(visitor) {
   await page.evaluate(() => sessionStorage.clear());
   await page.reload();
   await visitor.signIn({ id: "watcher-key", secret: "watcher-secret" });
+}
+
+/** @param {Visitor} visitor */
+async function lostDisks(visitor) {
+  const { page } = visitor;
+  const server = await Server.start({ HOLDALL_PARITY: "2" }, 6);
+  try {
+    const key = "long".repeat(20);
+    await server.bucket("coded", { [key]: Buffer.alloc(2 << 20) });
+    await server.stop(true);
+    for (const volume of server.volumes.slice(3)) rmSync(volume, { recursive: true });
+    await server.run();
+    await page.goto(server.url);
+    await visitor.signIn();
+    await visitor.go("volumes");
+    await visitor.until(() => visitor.sees(`coded/${key}`), 30);
+    await visitor.sees("Parts with 4+2 shards");
+    await visitor.isAccessible();
+    await becomeWatcher(visitor, server);
+    await visitor.go("volumes");
+    await visitor.sees("Some files cannot be read.");
+    assert.equal(await page.getByText(key).count(), 0, "the watcher may not list the bucket");
+  } finally {
+    await page.goto("about:blank");
+    await server.stop();
+  }
+}
+
+/** @param {Visitor} visitor */
+async function policyDecides(visitor) {
+  await becomeWatcher(visitor, visitor.server);
   await visitor.go("jobs");
   await visitor.click("Start now: scrub");
   await visitor.sees("You do not have the permission for this.");
@@ -175,6 +208,9 @@ async function policyDecides(visitor) {
   await visitor.sees("You do not have the permission for this.");
 }
 
+/** A running console has its own disks. */
+const WITH_OWN_SERVER = process.env.HOLDALL_CONSOLE ? [] : [["the page of disks names unreadable files, but only to the root user", lostDisks]];
+
 export const checks = [
   ["all pages are accessible", allPages],
   ["forms change the settings of a bucket, and keep the rest", bucketSettings],
@@ -182,5 +218,6 @@ export const checks = [
   ["a bucket is deleted with its content after its name was typed", deletesFullBucket],
   ["jobs and event targets can be changed", jobsAndTargets],
   ["the page of disks shows the usable room, and sets the kind of a disk", disks],
+  ...WITH_OWN_SERVER,
   ["policies decide what an administrator may do", policyDecides],
 ];

@@ -2,7 +2,7 @@
 //!
 //! Each operation has an action, `holdall:` with the name of the operation. The policies of the caller decide, with three limits:
 //!
-//! - Volumes, jobs, targets and quotas belong to the main account. No policy of another account reaches them.
+//! - Volumes, jobs, targets, quotas and compression belong to the main account. No policy of another account reaches them.
 //! - Operations that could give the caller more permissions than IAM does are for the root user alone: accounts, their users and
 //!   keys, setups, and the migration to another database.
 //! - A replication target receives the content of a bucket, so the caller also needs the permission of S3 to replicate it.
@@ -15,8 +15,10 @@ use super::error::AdminErrorKind;
 use super::handler::AdminRequest;
 use super::handler::Sender;
 use super::identity::percent_decode;
+use super::labels::LabelChange;
 use super::wire;
 use crate::base::MAIN_CANONICAL_ID;
+use crate::base::VolumeId;
 use crate::config::names_credential_source;
 use crate::ops::RequestContext;
 use crate::ops::Service;
@@ -91,6 +93,15 @@ async fn check(
         _ => MAIN_CANONICAL_ID.to_owned(),
     };
     service.authorize_administration(&context, &required, &owner)?;
+    if request.operation == Operation::SetVolumeLabels {
+        // A role can empty a volume like a drain, so a denial for one volume counts.
+        let LabelChange { volumes, .. } = body::parse(&request.body)?;
+        for id in volumes.iter().filter_map(|text| text.parse::<VolumeId>().ok()) {
+            let resource = Resource::Arn(volume_arn(&id.to_string()));
+            let permission = RequiredPermission { action: &permission.action, resource, version: None };
+            service.require_not_denied(&context, &permission)?;
+        }
+    }
     if request.operation == Operation::AddReplicationTarget {
         let new: wire::NewReplicationTarget = body::parse(&request.body)?;
         if new.secret_key.is_empty() && names_credential_source(&new.access_key) && !identity.is_operator() {
@@ -128,6 +139,10 @@ async fn owner_of_bucket(service: &Service, bucket: &str) -> Result<String, Admi
     }
 }
 
+fn volume_arn(id: &str) -> String {
+    format!("arn:aws:holdall:::volume/{id}")
+}
+
 fn bucket_arn(name: &str) -> String {
     format!("arn:aws:s3:::{name}")
 }
@@ -140,7 +155,7 @@ async fn resource(request: &AdminRequest<'_>) -> Result<Resource<'static>, Admin
         | Operation::RemoveVolume
         | Operation::DrainVolume
         | Operation::UndrainVolume
-        | Operation::ReplaceVolume => format!("arn:aws:holdall:::volume/{name}"),
+        | Operation::ReplaceVolume => volume_arn(&name),
         Operation::GetJob
         | Operation::StartJob
         | Operation::PauseJob

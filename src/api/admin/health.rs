@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use super::protection::PARITY_REMEDY;
 use super::wire::EventTarget;
 use super::wire::Job;
 use super::wire::Progress;
@@ -27,7 +28,7 @@ pub(super) fn reasons(redundancy: &Redundancy, weaker: u64, volumes: &[Volume], 
         let repairable = count(repairable, "blob waits", "blobs wait");
         reasons.push(format!("{repairable} for repair: a copy or shard is missing or corrupt"));
     }
-    let short = blobs_short_of_copies(redundancy).saturating_sub(weaker);
+    let short = blobs_short_of_copies(redundancy).saturating_sub(weaker + redundancy.lost);
     if redundancy.queued == 0 && short > 0 {
         let short = count(short, "blob has", "blobs have");
         reasons.push(format!(
@@ -37,8 +38,7 @@ pub(super) fn reasons(redundancy: &Redundancy, weaker: u64, volumes: &[Volume], 
     }
     if weaker > 0 {
         let weaker = count(weaker, "blob has", "blobs have");
-        let is_recoding = jobs.iter().any(|job| job.name == "recode" && job.state == "running");
-        let remedy = if is_recoding { "if the running job recode leaves some, run" } else { "run" };
+        let remedy = if is_recoding(jobs) { "if the running job recode leaves some, run" } else { "run" };
         reasons.push(format!(
             "{weaker} a lower parity than the settings ask for: {remedy} `holdall job start recode`"
         ));
@@ -69,6 +69,23 @@ pub(super) fn reasons(redundancy: &Redundancy, weaker: u64, volumes: &[Volume], 
     }
     reasons.extend(failed_jobs(jobs));
     reasons
+}
+
+/// Returns the reason of a server without a parity, if `coded` blobs have shards. A forgotten option would fill the disks.
+pub(super) fn missing_parity(coded: u64, jobs: &[Job]) -> Option<String> {
+    let effect = match is_recoding(jobs) {
+        true => {
+            "the job recode turns them into copies: if you do not want this, restart the server with --parity"
+                .to_owned()
+        }
+        false => format!("new data gets copies: {PARITY_REMEDY}"),
+    };
+    let blobs = count(coded, "blob has", "blobs have");
+    (coded > 0).then(|| format!("{blobs} shards, but the server has no parity, so {effect}"))
+}
+
+fn is_recoding(jobs: &[Job]) -> bool {
+    jobs.iter().any(|job| job.name == "recode" && job.state == "running")
 }
 
 /// Returns the same reasons in shared mode. The repair queue has all damage that the scrub has found and that is still there.

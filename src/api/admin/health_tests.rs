@@ -70,6 +70,21 @@ fn blobs_with_a_lower_parity_are_a_reason_of_their_own() {
 }
 
 #[test]
+fn unreadable_blobs_are_counted_in_one_reason() {
+    let both = reasons_of(|it, _, _| (it.lost, it.blobs_by_copies) = (6, Some(vec![6, 1, 1, 9])));
+    assert!(both.len() == 2 && both[1].starts_with("2 blobs have fewer than 3 copies"), "{both:?}");
+}
+
+#[test]
+fn shards_without_a_parity_are_a_reason() {
+    assert_eq!(missing_parity(0, &[]), None);
+    let idle = missing_parity(2, &[job("recode")]).unwrap();
+    assert!(idle.starts_with("2 blobs have shards") && idle.ends_with(PARITY_REMEDY), "{idle}");
+    let running = missing_parity(2, &[ran("recode", "running", "2026-01-02", "2026-01-01")]).unwrap();
+    assert!(running.contains("the job recode turns them into copies"), "{running}");
+}
+
+#[test]
 fn missing_metadata_replicas_are_a_reason() {
     let with = |role: Option<&str>, state: &str| {
         let mut volume = volume(1, "/mnt/a");

@@ -18,6 +18,10 @@ use crate::store::capacity;
 /// A parity is worth its advice if it adds more than this part to the usable space: one twentieth.
 const GAIN_DIVISOR: u64 = 20;
 
+/// Advice for an operator whose server stores shards, and was started without a parity.
+pub(crate) const PARITY_REMEDY: &str =
+    "restart the server with --parity; to go back to copies instead, run `holdall job start recode`";
+
 /// Protection and space of a deployment on volumes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct ProtectionReport {
@@ -35,7 +39,7 @@ pub(crate) struct ProtectionReport {
     pub(crate) weaker_blobs: u64,
     /// Blobs that wait for the job `recode`; 10,000 also if there are more.
     pub(crate) recode_queued: u64,
-    /// The first objects that cannot be read now.
+    /// The first objects that cannot be read now. Only the root user gets them.
     pub(crate) lost_objects: Vec<DamagedPart>,
     /// Facts that an operator should know, and that endanger no data.
     pub(crate) notices: Vec<String>,
@@ -170,10 +174,23 @@ impl ProtectionReport {
             blobs_by_scheme: schemes.map(|(scheme, blobs)| SchemeCount { scheme, blobs }).collect(),
             weaker_blobs: protection.weaker_blobs,
             recode_queued: protection.recode_queued,
-            lost_objects: protection.lost_objects,
+            lost_objects: once_by_name(protection.lost_objects),
             notices: notice.into_iter().collect(),
         })
     }
+
+    /// Returns the number of blobs with shards at the last census.
+    pub(crate) fn blobs_with_shards(&self) -> u64 {
+        self.blobs_by_scheme.iter().filter(|group| group.scheme != "copies").map(|group| group.blobs).sum()
+    }
+}
+
+/// Sorts objects by their names. An object with several lost parts stays once.
+fn once_by_name(mut objects: Vec<DamagedPart>) -> Vec<DamagedPart> {
+    let name = |it: &DamagedPart| (it.bucket.clone(), it.key.clone(), it.version.clone(), it.upload.clone());
+    objects.sort_by_cached_key(name);
+    objects.dedup_by_key(|object| name(object));
+    objects
 }
 
 /// Returns the class that decides how long a commit takes: it waits for the fastest majority of the voters. Each voter has its

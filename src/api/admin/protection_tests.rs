@@ -61,3 +61,16 @@ fn classes_without_an_effect_are_noticed() {
     assert_eq!(idle_classes(&[ssd, ssd, hdd, hdd], 2), None);
     assert_eq!(idle_classes(&[label(VolumeRole::Metadata, VolumeClass::Ssd), hdd, hdd, hdd], 3), None);
 }
+
+#[test]
+fn lost_objects_are_sorted_and_named_once() {
+    let lost = |(part, key): (&str, &str)| DamagedPart {
+        part: part.to_owned(),
+        bucket: "bucket".to_owned(),
+        key: key.to_owned(),
+        version: None,
+        upload: None,
+    };
+    let objects = once_by_name([("1", "b"), ("2", "a"), ("3", "b")].map(lost).to_vec());
+    assert_eq!(objects, [("2", "a"), ("1", "b")].map(lost));
+}

@@ -6,6 +6,7 @@ use super::ReplicationCommand;
 use super::engines::FullStatus;
 use super::engines::ServerList;
 use super::handler::AdminRequest;
+use super::handler::Sender;
 use super::health;
 use super::protection::ProtectionReport;
 use super::replication_report::report;
@@ -56,7 +57,15 @@ async fn add_rows(
     status.redundancy = match request.state.store.upgrade().filter(|_| !is_shared) {
         Some(store) => {
             let redundancy = store.maintenance().redundancy().await?;
-            protection = Some(ProtectionReport::of(&store, &redundancy).await?);
+            let mut report = ProtectionReport::of(&store, &redundancy).await?;
+            if !is_root(request.sender) {
+                // The permission for the status does not include the listing of buckets.
+                report.lost_objects.clear();
+            }
+            if store.volumes().parity() == 0 {
+                status.reasons.extend(health::missing_parity(report.blobs_with_shards(), &status.jobs));
+            }
+            protection = Some(report);
             redundancy_document(redundancy)
         }
         None => backend.redundancy().await?,
@@ -81,6 +90,16 @@ async fn add_rows(
     let targets = report(request, backend.replication(ReplicationCommand::List).await?).await?.targets;
     reasons.extend(targets.into_iter().flat_map(|target| target.problems));
     Ok(protection)
+}
+
+/// Returns whether the sender is the root user of the deployment.
+fn is_root(sender: Sender<'_>) -> bool {
+    match sender {
+        Sender::Operator(_) => true,
+        Sender::Administrator(context) => {
+            context.identity.caller().is_some_and(|caller| caller.is_operator())
+        }
+    }
 }
 
 /// Returns a reason for each target that has lost events in the last day.

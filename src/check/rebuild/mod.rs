@@ -3,7 +3,7 @@
 //!
 //! The rebuild restores every object in its own part file, with bucket, key, length, ETag, headers, user
 //! metadata, storage class, owner, date and checksum. It also restores every part of a multipart upload, as a
-//! part of an open upload. [`MISSING`] lists everything that part files do not contain.
+//! part of an open upload. [`MISSING`] and `MISSING_SETTINGS` list what part files do not contain.
 //!
 //! Invariants:
 //! - No part file is changed, and no metadata is deleted. Old metadata is moved to `meta.lost-<n>` after the new rows are complete and durable. If the rebuild is interrupted before that, nothing has changed and it can run again.
@@ -44,6 +44,14 @@ pub const MISSING: [&str; 7] = [
     "deletions: an object that was deleted or overwritten recently may come back, if its part file still exists",
     "settings, cursors and queues of jobs",
     "checksums of objects that the first release wrote",
+];
+
+/// Settings that a rebuild cannot restore either. They are apart, because the length of [`MISSING`] is public.
+pub(crate) const MISSING_SETTINGS: [&str; 3] = [
+    "users, groups, roles, policies and access keys",
+    "the compression setting of each bucket: set it again with `holdall bucket compression`; compressed objects stay readable",
+    "roles and classes of volumes: set them again with `holdall volume set` right after the start, because part files \
+     begin to move to volumes that had only metadata",
 ];
 
 /// Options of a rebuild.

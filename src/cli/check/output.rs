@@ -3,6 +3,7 @@
 use crate::check::Report;
 use crate::check::engines::SharedReport;
 use crate::check::rebuild::MISSING;
+use crate::check::rebuild::MISSING_SETTINGS;
 use crate::check::rebuild::Plan;
 use crate::check::rebuild::Rebuilt;
 use crate::check::vote::SoleVoter;
@@ -15,7 +16,7 @@ use crate::cli::terminal::Lines;
 pub(super) fn report(report: &Report) -> Lines {
     let mut text = Lines::default();
     let copies = human::count(report.copies as u64, "copy", "copies");
-    text.push(format_args!("deployment {}, {copies} of each blob", report.deployment));
+    text.push(format_args!("deployment {}, {copies} of each blob, or all of its shards", report.deployment));
     text.gap();
     for volume in &report.volumes {
         let (path, bytes) = (volume.path.display(), size(volume.bytes));
@@ -45,7 +46,10 @@ pub(super) fn report(report: &Report) -> Lines {
     let by_copies =
         counts.blobs_by_copies.iter().rev().map(|(copies, blobs)| format!("{blobs} with {copies}"));
     let by_copies: Vec<String> = by_copies.collect();
-    let by_copies = if by_copies.is_empty() { String::new() } else { format!(": {}", by_copies.join(", ")) };
+    let by_copies = match by_copies.is_empty() {
+        true => String::new(),
+        false => format!(": {} (copies, or shards with the same protection)", by_copies.join(", ")),
+    };
     text.push(format_args!(
         "  blobs      {}{by_copies}; {} more wait for deletion",
         counts.blobs, counts.awaiting_reclaim
@@ -119,7 +123,7 @@ pub(super) fn plan(plan: &Plan) -> Lines {
 fn missing(text: &mut Lines) {
     text.push("Lost, because the part files do not contain it:");
     text.gap();
-    for what in MISSING {
+    for what in MISSING.into_iter().chain(MISSING_SETTINGS) {
         text.push(format_args!("  - {what}"));
     }
     text.gap();

@@ -1,6 +1,7 @@
 //! `holdall volume`: shows the volumes of a running server, and adds, labels, drains, replaces and removes them.
 
 mod list;
+mod obstacle;
 mod wait;
 
 use std::path::Path;
@@ -23,6 +24,9 @@ use crate::api::admin::wire::Place;
 use crate::api::admin::wire::Volume;
 use crate::api::admin::wire::Volumes;
 use crate::cli::terminal::say;
+use crate::cli::terminal::say_aside;
+
+use obstacle::RepairObstacle;
 
 /// Manage the volumes of a running server
 #[derive(Debug, Args)]
@@ -116,6 +120,7 @@ Examples:
     #[command(after_help = "\
 The directory must be empty or new. It can be the path of the failed volume, with a new disk
 mounted there. The server creates its copies and shards again from the other volumes.
+If the repair waits for other failed volumes, the command names them and ends.
 
 Examples:
   holdall volume replace /mnt/disk2 /mnt/disk2
@@ -181,7 +186,7 @@ pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
                 class: label.class.clone(),
             };
             let volume = remote.change("POST", "/admin/v1/volumes", Some(&place))?;
-            let volume = finish(&mut remote, volume, *waiting, is_json)?;
+            let (volume, _) = finish(&mut remote, volume, *waiting, is_json)?;
             done(&volume, "was added to the deployment")
         }
         Command::Drain { selector, force, waiting } => {
@@ -191,7 +196,7 @@ pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
                 &format!("/admin/v1/volumes/{id}/drain?{}", force_query(*force)),
                 NOTHING,
             )?;
-            let labelled = finish(&mut remote, volume, *waiting, is_json)?;
+            let (labelled, _) = finish(&mut remote, volume, *waiting, is_json)?;
             let is_done = labelled.volume.progress.as_ref().is_some_and(|progress| progress.done);
             done(&labelled, drained(&labelled.volume.health, is_done))
         }
@@ -210,7 +215,7 @@ pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
             let place = Place { path: absolute(path)? };
             let old = find(&mut remote, &selector.volume)?.id;
             let new = remote.change("POST", &format!("/admin/v1/volumes/{old}/replace"), Some(&place))?;
-            let new = finish(&mut remote, new, *waiting, is_json)?;
+            let (new, obstacle) = finish(&mut remote, new, *waiting, is_json)?;
             done(&new, "has replaced the old volume")?;
             let Volumes { volumes } = remote.get("/admin/v1/volumes")?;
             if let Some(old) = volumes.iter().find(|volume| volume.id == old).filter(|_| !is_json) {
@@ -220,9 +225,18 @@ pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
                      shows the progress. Then remove it with `holdall volume remove {id}`."
                 );
             }
-            Ok(())
+            obstacle.as_ref().map_or(Ok(()), report_obstacle)
         }
     }
+}
+
+/// Says what is left to do after a replacement. Unreadable data is an error, so that a script gives up no further volume.
+fn report_obstacle(obstacle: &RepairObstacle) -> anyhow::Result<()> {
+    if matches!(obstacle, RepairObstacle::Unreadable(_)) {
+        bail!("the repair is not complete: {obstacle}");
+    }
+    say_aside!("The repair is not complete: {obstacle}.");
+    Ok(())
 }
 
 /// Changes the labels of the volumes with these paths or ids, and returns all volumes.
@@ -259,8 +273,8 @@ fn finish(
     volume: LabelledVolume,
     waiting: WaitArgs,
     is_json: bool,
-) -> anyhow::Result<LabelledVolume> {
-    if waiting.no_wait { Ok(volume) } else { wait::until_done(remote, volume, is_json) }
+) -> anyhow::Result<(LabelledVolume, Option<RepairObstacle>)> {
+    if waiting.no_wait { Ok((volume, None)) } else { wait::until_done(remote, volume, is_json) }
 }
 
 fn find(remote: &mut AdminClient, text: &str) -> anyhow::Result<Volume> {

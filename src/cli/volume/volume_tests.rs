@@ -3,7 +3,7 @@
 use super::*;
 use crate::api::admin::wire::Replica;
 
-fn volume(id: &str, path: &str) -> Volume {
+pub(super) fn volume(id: &str, path: &str) -> Volume {
     Volume {
         id: format!("{id:0<32}"),
         path: path.to_owned(),

@@ -7,8 +7,11 @@ use std::time::Instant;
 use indicatif::ProgressBar;
 use indicatif::ProgressStyle;
 
+use super::obstacle::RepairObstacle;
+use super::obstacle::RepairWatch;
 use crate::api::admin::labels::LabelledVolume;
 use crate::api::admin::wire::Progress;
+use crate::api::admin::wire::Status;
 use crate::base::printable;
 use crate::cli::human;
 use crate::cli::remote::AdminClient;
@@ -20,28 +23,44 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Time between two lines of text without a terminal.
 const LINE_INTERVAL: Duration = Duration::from_secs(10);
 
+/// Note for a job that has work left, and is between two passes.
+const IDLE: &str = "waits for its next pass; `holdall status` shows what is left";
+
 /// Shows progress until the server has moved all copies, and returns the volume after that. Ending the
 /// command does not stop the server's work.
+///
+/// The wait for a new volume also ends when the repair has done what it can, and then returns the obstacle. The wait for a
+/// drain only names the obstacle, because its end means that the volume may be removed.
 pub(super) fn until_done(
     remote: &mut AdminClient,
     mut labelled: LabelledVolume,
     is_quiet: bool,
-) -> anyhow::Result<LabelledVolume> {
-    let mut display = ProgressDisplay::new(is_quiet);
+) -> anyhow::Result<(LabelledVolume, Option<RepairObstacle>)> {
+    let (mut display, mut watch) = (ProgressDisplay::new(is_quiet), RepairWatch::default());
     let path = format!("/admin/v1/volumes/{}", labelled.volume.id);
     while let Some(progress) = labelled.volume.progress.as_ref().filter(|progress| !progress.done) {
-        display.show(progress);
+        let mut obstacle = None;
+        if progress.job == "repair" {
+            let status: Status = remote.get("/admin/v1/status")?;
+            obstacle = RepairObstacle::of(&status.volumes, &status.redundancy);
+            if watch.has_tried_all(&status.jobs) && obstacle.is_some() && labelled.volume.state == "active" {
+                display.end();
+                return Ok((labelled, obstacle));
+            }
+        }
+        display.show(progress, obstacle.as_ref());
         std::thread::sleep(POLL_INTERVAL);
         labelled = remote.get(&path)?;
     }
     display.end();
-    Ok(labelled)
+    Ok((labelled, None))
 }
 
 struct ProgressDisplay {
     bar: Option<ProgressBar>,
     is_quiet: bool,
     line: Option<Instant>,
+    has_named_obstacle: bool,
 }
 
 impl ProgressDisplay {
@@ -54,10 +73,18 @@ impl ProgressDisplay {
             }
             bar
         });
-        Self { bar, is_quiet, line: None }
+        Self { bar, is_quiet, line: None, has_named_obstacle: false }
     }
 
-    fn show(&mut self, progress: &Progress) {
+    fn show(&mut self, progress: &Progress, obstacle: Option<&RepairObstacle>) {
+        if let Some(obstacle) = obstacle.filter(|_| !self.is_quiet && !self.has_named_obstacle) {
+            let say = || say_aside!("The repair may not finish: {obstacle}.");
+            match &self.bar {
+                Some(bar) => bar.suspend(say),
+                None => say(),
+            }
+            self.has_named_obstacle = true;
+        }
         match &self.bar {
             Some(bar) => {
                 bar.set_prefix(printable(&progress.job));
@@ -85,6 +112,7 @@ fn note(progress: &Progress) -> String {
     match progress.state.as_str() {
         "paused" => return format!("paused; `holdall job resume {}` continues it", progress.job),
         "failed" => return "a step failed and will be tried again".to_owned(),
+        "idle" => return IDLE.to_owned(),
         _ => {}
     }
     let duration = progress.eta_seconds.map(|seconds| human::duration(Duration::from_secs(seconds)));
@@ -93,6 +121,10 @@ fn note(progress: &Progress) -> String {
 
 /// Formats the progress as one line.
 fn line_of(progress: &Progress) -> String {
+    // The numbers are those of the last pass.
+    if progress.state == "idle" {
+        return format!("{}: {IDLE}", progress.job);
+    }
     let mut text = format!("{}: {} done", progress.job, human::size(progress.done_bytes));
     if let Some(left) = progress.left_bytes {
         text.push_str(&format!(", {} left", human::size(left)));

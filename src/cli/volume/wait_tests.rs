@@ -17,4 +17,6 @@ fn a_progress_line_omits_unknown_values() {
     assert_eq!(line_of(&progress), "rebalance: 3.0 MiB done, 1.0 GiB left, about 2m 5s left");
     "paused".clone_into(&mut progress.state);
     assert!(line_of(&progress).ends_with("paused; `holdall job resume rebalance` continues it"));
+    "idle".clone_into(&mut progress.state);
+    assert_eq!(line_of(&progress), format!("rebalance: {IDLE}"));
 }

@@ -8,11 +8,13 @@ use super::Diagnosis;
 use crate::config::Config;
 use crate::config::DataLayout;
 use crate::config::MINIO_PARITY;
+use crate::server::Error;
 use crate::server::layout::MORE_VOLUMES;
 use crate::server::observe::absolute_path;
 use crate::server::observe::observe_all;
 use crate::server::plan;
 use crate::server::plan::Plan;
+use crate::server::plan::PlanError;
 use crate::server::remembered;
 use crate::store::capacity;
 use crate::sys::disk::Disk;
@@ -63,6 +65,9 @@ fn examine_start(config: &Config, layout: &DataLayout, paths: &[PathBuf]) -> Vec
         _ => paths.len(),
     };
     let mut found = match planned {
+        Err(error @ Error::Volumes(PlanError::NoQuorum { .. })) => {
+            vec![Diagnosis::error("volumes", error.to_string(), "bring the metadata back (docs/recovery.md)")]
+        }
         Err(error) => vec![Diagnosis::error("volumes", error.to_string(), mount)],
         Ok(Plan::Open(open)) => {
             let absent = open.absent.iter().map(|absent| {

@@ -38,7 +38,17 @@ fn six_volumes_with_a_parity_of_two_show_their_shards_and_their_tolerance() {
 
     process.kill();
     let volumes = format!("{}/{{0...5}}", argument(process.volume(0).parent().unwrap()));
-    process.run_ok(&["check", "--parity", "2", &volumes]);
+    let checked = process.run_ok(&["check", "--parity", "2", &volumes]);
+    assert!(checked.contains("3 copies of each blob, or all of its shards"), "{checked}");
+
+    let forgotten = "shards are stored, but the server has no parity";
+    assert!(!process.log().contains(forgotten));
+    process.resume(6, &[]).unwrap();
+    assert!(process.log().contains(forgotten), "{}", process.log());
+    wait_for("the warning", || {
+        process.run(&["status"]).out.contains("1 blob has shards, but the server has no parity")
+    });
+    process.kill();
     process.resume(6, &["--parity", "3"]).unwrap();
     let remedy = "1 blob has a lower parity than the settings ask for: run `holdall job start recode`";
     wait_for("the reason", || process.run(&["status"]).out.contains(remedy));
@@ -47,6 +57,31 @@ fn six_volumes_with_a_parity_of_two_show_their_shards_and_their_tolerance() {
     wait_for("the conversion", || {
         process.run(&["status"]).code == 0 && fact(&process, "stored as") == "3+3: 1 blob"
     });
+}
+
+#[test]
+fn two_lost_volumes_are_replaced_one_after_the_other() {
+    let mut process = Process::start(6, &["--parity", "2"]);
+    assert_eq!(process.s3().put("/bucket", "").status, 200);
+    assert_eq!(process.s3().put("/bucket/key", vec![7; 2 << 20]).status, 200);
+    let usable = |process: &Process| {
+        Api::new(process).get("/admin/v1/status")["protection"]["pools"][0]["usable_bytes"].as_u64().unwrap()
+    };
+    let (before, lost) = (usable(&process), [process.volume(4), process.volume(5)]);
+    process.kill();
+    lost.iter().for_each(|path| std::fs::remove_dir_all(path).unwrap());
+    process.resume(6, &["--parity", "2"]).unwrap();
+    assert_eq!(usable(&process), before, "all volumes share one disk");
+
+    let [first, second] = lost.each_ref().map(|path| argument(path));
+    let ended = process.run(&["volume", "replace", first, first]);
+    let rest =
+        format!("The repair is not complete: copies or shards are still missing while {second} cannot");
+    assert!(ended.code == 0 && ended.err.contains(&rest), "{ended:?}");
+    assert!(fact(&process, "may fail").contains("(data: 1,"), "the new volume has its shard");
+    let ended = process.run(&["volume", "replace", second, second]);
+    assert!(ended.code == 0 && !ended.err.contains("not complete"), "{ended:?}");
+    assert_eq!(fact(&process, "repair queue"), "empty");
 }
 
 #[test]

@@ -204,3 +204,23 @@ fn the_documentation_lists_all_actions() {
         assert!(text.contains(&action), "docs/admin.md does not list {action}");
     }
 }
+
+#[test]
+fn a_denial_for_one_volume_protects_its_label() {
+    let (listener, _fixture) = TestListener::with_administrators();
+    let resource = format!("arn:aws:holdall:::volume/{}", id(1));
+    let statement = json!({"Effect": "Deny", "Action": "holdall:*", "Resource": resource});
+    let document = json!({"Version": "2012-10-17", "Statement": statement}).to_string();
+    let setup = json!({
+        "policy": [{"name": "hands-off", "document": document}],
+        "user": [{"name": "careful", "policies": ["AdministratorAccess", "hands-off"]}],
+        "key": [{"user": "careful", "access_key": "careful", "secret_key": "a-secret-key"}],
+    });
+    assert_eq!(listener.send_json("POST", "/admin/v1/setup", &setup).status, 200);
+    let is_refused = |volumes: &[u8]| {
+        let volumes: Vec<String> = volumes.iter().map(|number| id(*number).to_string()).collect();
+        let body = json!({"volumes": volumes, "role": "metadata"}).to_string();
+        listener.status_by("careful", "POST", "/admin/v1/volume-labels", &body) == 403
+    };
+    assert_eq!([is_refused(&[2, 1]), is_refused(&[2])], [true, false]);
+}

@@ -48,6 +48,32 @@ pub(crate) struct PoolStatus {
     pub(crate) sizes: Vec<u64>,
 }
 
+/// The file system of a volume.
+struct VolumeDisk {
+    volume: VolumeId,
+    /// Bytes for part files on the whole file system.
+    size: u64,
+    /// `None` while the volume is absent.
+    device: Option<String>,
+}
+
+/// Returns the number of volumes on the file system of a volume, with itself.
+fn sharing(disks: &[VolumeDisk], volume: VolumeId) -> u64 {
+    let own = disks.iter().find(|disk| disk.volume == volume).and_then(|disk| disk.device.as_ref());
+    own.map_or(1, |own| disks.iter().filter(|disk| disk.device.as_ref() == Some(own)).count() as u64)
+}
+
+/// Estimates the devices of absent volumes. If several present volumes share a file system of the same size, an absent
+/// one most likely was there too. Otherwise it counts as a disk of its own.
+fn with_devices_of_absent(disks: &[VolumeDisk]) -> Vec<VolumeDisk> {
+    let shared = |size: u64| disks.iter().find(|disk| disk.size == size && sharing(disks, disk.volume) > 1);
+    let estimated = |disk: &VolumeDisk| VolumeDisk {
+        device: disk.device.clone().or_else(|| shared(disk.size)?.device.clone()),
+        ..*disk
+    };
+    disks.iter().map(estimated).collect()
+}
+
 impl Membership {
     fn set_labels(&self, labels: &[(VolumeId, VolumeLabel)]) -> Result<(), LabelError> {
         let _one_at_a_time = self.last_revision.lock();
@@ -118,6 +144,11 @@ impl Volumes<'_> {
         self.store.local_volumes.members().rules().labels.get(id)
     }
 
+    /// Returns the number of parity shards of new blobs; 0 without erasure coding.
+    pub(crate) fn parity(self) -> u8 {
+        self.store.local_volumes.members().rules().parity
+    }
+
     /// Changes the labels of some volumes together. Jobs then move part files and metadata replicas.
     pub(crate) async fn set_labels(self, labels: Vec<(VolumeId, VolumeLabel)>) -> Result<(), LabelError> {
         let change = self.service()?.run(move |membership| Ok(membership.set_labels(&labels)))?;
@@ -127,25 +158,23 @@ impl Volumes<'_> {
     /// Returns the pools, that of SSDs first. This waits for no disk.
     pub(crate) fn pools(self) -> Vec<PoolStatus> {
         let members = self.store.local_volumes.members();
-        // Volumes on one file system divide its space.
-        let device = |slot: &VolumeSlot| self.device(slot.id());
-        let devices: Vec<String> = members
-            .pools()
-            .iter()
-            .flat_map(|pool| &pool.members)
-            .filter_map(|(slot, _)| device(slot))
-            .collect();
-        let share = |slot: &VolumeSlot, bytes: u64| {
-            let sharing = device(slot).map_or(1, |own| devices.iter().filter(|other| **other == own).count());
-            bytes / sharing.max(1) as u64
+        let disk = |(slot, size): &(Arc<VolumeSlot>, u64)| VolumeDisk {
+            volume: slot.id(),
+            size: *size,
+            device: self.device(slot.id()),
         };
+        let disks: Vec<VolumeDisk> =
+            members.pools().iter().flat_map(|pool| &pool.members).map(disk).collect();
+        // Volumes on one file system divide its size. Only the present ones divide its free space.
+        let all = with_devices_of_absent(&disks);
         let status = |pool: &VolumePool| {
             let copies = u8::try_from(members.replicas() - 1).unwrap_or(u8::MAX);
             let (data_shards, parity) =
                 (pool.data_shards, if pool.data_shards > 1 { pool.parity } else { copies });
-            let sizes: Vec<u64> = pool.members.iter().map(|(slot, size)| share(slot, *size)).collect();
+            let sizes: Vec<u64> =
+                pool.members.iter().map(|(slot, size)| size / sharing(&all, slot.id())).collect();
             let present = pool.slots.iter().filter(|slot| slot.volume().is_some());
-            let free: Vec<u64> = present.map(|slot| share(slot, slot.free_bytes())).collect();
+            let free: Vec<u64> = present.map(|slot| slot.free_bytes() / sharing(&disks, slot.id())).collect();
             // A write uses fewer data shards if too few volumes have room, and needs only a quorum of copies.
             let narrower = (1..=data_shards).map(|data| capacity::usable_bytes(&free, data, parity));
             let fewer_copies =
@@ -164,3 +193,7 @@ impl Volumes<'_> {
         members.pools().iter().filter(|pool| !pool.members.is_empty()).map(status).collect()
     }
 }
+
+#[cfg(test)]
+#[path = "labels_tests.rs"]
+mod tests;

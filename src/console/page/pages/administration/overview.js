@@ -5,11 +5,10 @@ import { Page, useLoad } from '../../ui.js';
 import { admin, Bar, each, Refusal, useRefresh, words } from './api.js';
 import { UsageChart } from './chart.js';
 
-/** Used and total room of the disks. @param {any[]} volumes */
-function room(volumes) {
-  const known = volumes.filter(volume => volume.available_bytes !== null);
-  const total = known.reduce((sum, volume) => sum + volume.capacity_bytes, 0);
-  return { total, used: total - known.reduce((sum, volume) => sum + volume.available_bytes, 0) };
+/** Used and total room for files, without the room for copies and parity. @param {any[]} pools */
+function room(pools) {
+  const total = pools.reduce((sum, pool) => sum + pool.usable_bytes, 0);
+  return { total, used: Math.max(total - pools.reduce((sum, pool) => sum + pool.free_bytes, 0), 0) };
 }
 
 /** Things that do not go on by themselves: page, name and error. @param {any} status @param {any[]} targets @returns {string[][]} */
@@ -27,7 +26,7 @@ function problems(status, targets) {
 
 /** @param {{ status: any, targets: any[] }} properties */
 function Health({ status, targets }) {
-  const { total, used } = room(status.volumes);
+  const { total, used } = room(status.protection?.pools ?? []);
   const failed = problems(status, targets);
   return html`<section class="card">
       <h2>${status.healthy ? words('healthy') : words('unhealthy')}</h2>
@@ -35,7 +34,7 @@ function Health({ status, targets }) {
       <small>Holdall ${status.version}</small>
     </section>
     ${total > 0 && html`<section class="card">
-      <h2>${words('room')}</h2>
+      <h2>${words('usableRoom')}</h2>
       <${Bar} label=${words('roomUsed', { used: size(used), total: size(total) })} value=${used} max=${total} />
       <p class="muted">${words('roomFree', { free: size(total - used), volumes: count(status.volumes.length) })}</p>
     </section>`}

@@ -41,11 +41,12 @@ const choosePath = ({ title, hint, path, reload, hasLabel }) =>
 
 /** @param {any} progress */
 function Move({ progress }) {
-  const { done, done_bytes, left_bytes, eta_seconds } = progress;
+  const { done, state, done_bytes, left_bytes, eta_seconds } = progress;
   if (done) return html`<p>${words('moved')}</p>`;
+  if (state === 'idle') return html`<p>${words('moveWaits')}</p>`;
   const left = eta_seconds === null ? '' : ` · ${words('left', { time: duration(eta_seconds) })}`;
-  const label = left_bytes === null ? words('done', { done: size(done_bytes) }) : words('doneOf', { done: size(done_bytes), total: size(done_bytes + left_bytes) }) + left;
-  return html`<${Bar} label=${label} value=${left_bytes === null ? null : done_bytes} max=${done_bytes + (left_bytes ?? 0)} />`;
+  const label = left_bytes === null ? words('done', { done: size(done_bytes) }) : words('doneOf', { done: size(done_bytes), total: size(done_bytes + left_bytes) });
+  return html`<${Bar} label=${label + left} value=${left_bytes === null ? null : done_bytes} max=${done_bytes + (left_bytes ?? 0)} />`;
 }
 
 /** @param {{ volume: any, reload: () => void, run: (change: () => Promise<any>) => void }} properties */
@@ -74,7 +75,7 @@ function Volume({ volume, reload, run }) {
     <div class="grow">
       <b>${path}</b> <${State} state=${volume.health} isGood=${volume.health === 'healthy'} />
       ${volume.state === 'draining' && html` <${State} state="draining" />`}
-      ${volume.reason && html`<p class="problem">${volume.reason}</p>`}
+      ${volume.reason && html`<p class="problem sentence">${volume.reason}</p>`}
       ${free !== null && total > 0 && html`<${Bar} label=${words('roomUsed', { used: size(total - free), total: size(total) })} value=${total - free} max=${total} />`}
       ${volume.progress && html`<${Move} progress=${volume.progress} />`}
       <small>${notes.filter(Boolean).join(' · ')}</small>
@@ -98,19 +99,22 @@ function Pool({ pool }) {
 /** @param {{ objects: any[] }} properties */
 const LostObjects = ({ objects }) => html`<section class="card wide">
   <h2>${words('lostFiles')}</h2>
-  <ul class="plainly">${each(objects, object => html`<li>${object.bucket}/${object.key}</li>`)}</ul>
+  <ul>${each(objects, object => html`<li>${object.bucket}/${object.key}</li>`)}</ul>
 </section>`;
 
 /** @param {{ state: any, protection: any }} properties */
 function Redundancy({ state, protection }) {
   const { tolerance = null, data_tolerance: data, metadata_tolerance: metadata, commits_wait_for: commits } = protection ?? {};
-  const schemes = each(protection?.blobs_by_scheme, ({ scheme, blobs }) => `${scheme === 'copies' ? words('copies') : scheme}: ${count(blobs)}`);
+  const schemes = each(protection?.blobs_by_scheme, ({ scheme, blobs }) => [scheme === 'copies' ? words('partsWithCopies') : words('partsWithShards', { scheme }), count(blobs)]);
   return html`<section class="card">
     <h2>${words('dataProtection')}</h2>
+    ${protection && state.lost > 0 && html`<p class="problem">${words('lostHint')}</p>`}
     <${Facts} lines=${[
-      [words('mayFail'), tolerance === null ? null : words('mayFailBy', { tolerance, data, metadata })],
+      [words('mayFail'), tolerance === null ? null : html`<span class=${`badge ${tolerance > 0 ? '' : 'warning'}`}>${tolerance}</span>`],
+      [words('mayFailData'), data === metadata ? null : data],
+      [words('mayFailMetadata'), data === metadata ? null : metadata],
       [words('copiesEach'), protection ? null : count(state.replicas)],
-      [words('storedAs'), schemes?.join(' · ')],
+      ...(schemes ?? []),
       [words('commitsWaitFor'), commits && words(`diskClass_${commits}`)],
       [words('weakerParts'), protection?.weaker_blobs ? count(protection.weaker_blobs) : null],
       [words('waitingRecodes'), protection?.recode_queued ? count(protection.recode_queued) : null],
@@ -120,7 +124,7 @@ function Redundancy({ state, protection }) {
       [words('lastCensus'), state.last_census && dateTime(state.last_census)],
       [words('lastScrub'), state.last_scrub && words('scrubResult', { time: dateTime(state.last_scrub.ended), bad: state.last_scrub.bad, size: size(state.last_scrub.bytes) })],
     ]} />
-    ${each(protection?.notices, notice => html`<p class="muted">${notice}</p>`)}
+    ${each(protection?.notices, notice => html`<p class="muted sentence">${notice}</p>`)}
   </section>`;
 }
 
@@ -130,6 +134,7 @@ export default function Volumes() {
   // Without this permission, the other parts are still of use.
   const status = useLoad(signal => admin('GET', 'status', undefined, { signal }).catch(() => ({})), []);
   const protection = status.data?.protection;
+  const redundancy = status.data?.redundancy ?? copies.data;
   const change = useChange(reload);
   useRefresh(reload);
   useRefresh(status.reload);
@@ -139,8 +144,7 @@ export default function Volumes() {
     ${data?.volumes.length === 0 && html`<p>${words('noVolumes')}</p>`}
     ${data?.volumes.length > 0 && html`<ul class="list">${each(data.volumes, volume => html`<${Volume} key=${volume.id} volume=${volume} reload=${reload} run=${change.run} />`)}</ul>`}
     <div class="cards">
-      <${Refusal} error=${copies.error} />
-      ${copies.data && html`<${Redundancy} state=${status.data?.redundancy ?? copies.data} protection=${protection} />`}
+      ${redundancy ? html`<${Redundancy} state=${redundancy} protection=${protection} />` : status.data && html`<${Refusal} error=${copies.error} />`}
       ${each(protection?.pools, pool => html`<${Pool} pool=${pool} />`)}
       ${protection?.lost_objects.length > 0 && html`<${LostObjects} objects=${protection.lost_objects} />`}
     </div>`;

@@ -1,0 +1,71 @@
+//! Finds out why the repair cannot finish, and whether it has done what it can. Pure.
+
+use std::fmt;
+
+use crate::api::admin::wire::Job;
+use crate::api::admin::wire::Redundancy;
+use crate::api::admin::wire::Volume;
+use crate::cli::human::count;
+
+/// Reason why blobs stay in the repair queue.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum RepairObstacle {
+    /// This number of blobs cannot be read.
+    Unreadable(u64),
+    /// Files belong on the volumes with these paths, which cannot be written.
+    Unavailable(Vec<String>),
+}
+
+impl RepairObstacle {
+    /// Returns the obstacle of a server, if it has one.
+    pub(super) fn of(volumes: &[Volume], redundancy: &Redundancy) -> Option<Self> {
+        if redundancy.lost > 0 {
+            return Some(Self::Unreadable(redundancy.lost));
+        }
+        let is_unavailable =
+            |volume: &&Volume| volume.state == "active" && !matches!(&*volume.health, "healthy" | "suspect");
+        let paths: Vec<String> = volumes.iter().filter(is_unavailable).map(|it| it.path.clone()).collect();
+        (redundancy.queued > 0 && !paths.is_empty()).then_some(Self::Unavailable(paths))
+    }
+}
+
+impl fmt::Display for RepairObstacle {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Unreadable(blobs) => write!(
+                f,
+                "{} cannot be read. Bring absent volumes back before you replace more of them; `holdall status` lists the objects",
+                count(*blobs, "blob", "blobs")
+            ),
+            Self::Unavailable(paths) => write!(
+                f,
+                "copies or shards are still missing while {} cannot be used. Mount each of these disks, or run `holdall volume \
+                 replace` for it",
+                paths.join(", ")
+            ),
+        }
+    }
+}
+
+/// Watches the job `repair` after the census that has filled its queue.
+#[derive(Default)]
+pub(super) struct RepairWatch {
+    /// Start of the first pass that is known to have begun after the census.
+    pass_started: Option<String>,
+}
+
+impl RepairWatch {
+    /// Returns whether such a pass has ended. All dates have the same format, so they can be compared as text.
+    pub(super) fn has_tried_all(&mut self, jobs: &[Job]) -> bool {
+        let find = |name: &str| jobs.iter().find(|job| job.name == name);
+        let (Some(census), Some(repair)) = (find("rebalance"), find("repair")) else { return false };
+        if self.pass_started.is_none() && census.state == "idle" && repair.started >= census.last_finished {
+            self.pass_started.clone_from(&repair.started);
+        }
+        self.pass_started.is_some() && repair.last_finished >= self.pass_started
+    }
+}
+
+#[cfg(test)]
+#[path = "obstacle_tests.rs"]
+mod tests;
