@@ -448,6 +448,11 @@ impl OpenPart {
         }
     }
 
+    /// Returns whether a range needs a shard that is not open, so that it cannot be read from the page cache yet.
+    pub(super) fn lacks_shard(&self, range: &Range<u64>) -> bool {
+        matches!(self, Self::Local(local) if local.lacks_shard(range))
+    }
+
     /// Starts to read a range that is needed next. Returns whether it did.
     pub(super) fn read_ahead(&mut self, range: Range<u64>) -> bool {
         match self {

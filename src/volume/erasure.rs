@@ -39,6 +39,13 @@ pub(crate) struct CellPiece {
     pub(crate) range: Range<u64>,
 }
 
+impl CellPiece {
+    /// Returns the range of the bytes in their shard.
+    pub(crate) const fn in_shard(&self) -> Range<u64> {
+        self.offset..self.offset + (self.range.end - self.range.start)
+    }
+}
+
 impl ErasureCode {
     /// Returns whether this release can use the code.
     pub(crate) const fn is_valid(self) -> bool {
@@ -98,19 +105,15 @@ impl ErasureCode {
         self.coder()?.update(index, bytes, parity).ok()
     }
 
-    /// Calculates the same range of the shards `targets` from `sources`, which has an entry for each shard. The entries
-    /// must have `length` bytes. Returns `None` if there are too few.
+    /// Calculates the same range of the shards `targets` from `sources`, which has an entry for each shard, and overwrites
+    /// `out` with it. All slices must have the same length. Returns `None` if there are too few sources.
     pub(crate) fn rebuild(
         self,
         sources: &[Option<&[u8]>],
         targets: &[usize],
-        length: usize,
-    ) -> Option<Vec<Vec<u8>>> {
-        let mut rebuilt = vec![Vec::new(); targets.len()];
-        rebuilt.fill_with(|| vec![0; length]);
-        let mut out: Vec<&mut [u8]> = rebuilt.iter_mut().map(Vec::as_mut_slice).collect();
-        self.coder()?.recover(sources, targets, &mut out).ok()?;
-        Some(rebuilt)
+        out: &mut [&mut [u8]],
+    ) -> Option<()> {
+        self.coder()?.recover(sources, targets, out).ok()
     }
 
     /// Returns the multiplication tables of the code. They are calculated once.

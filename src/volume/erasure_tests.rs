@@ -24,8 +24,15 @@ fn the_parity_equals_that_of_isa_l_and_any_enough_shards_give_the_others() {
         for lost in 1..1_u32 << code.width() {
             let targets: Vec<usize> = (0..code.width()).filter(|index| lost >> index & 1 == 1).collect();
             let source = |index| (!targets.contains(&index)).then(|| &shards[index][..]);
-            let rebuilt = code.rebuild(&(0..code.width()).map(source).collect::<Vec<_>>(), &targets, length);
-            let expected = targets.iter().map(|index| shards[*index].clone()).collect();
+            let (sources, mut out) = ((0..code.width()).map(source).collect::<Vec<_>>(), Vec::new());
+            out.resize(targets.len(), vec![0xA5; length]);
+            let rebuilt = code.rebuild(
+                &sources,
+                &targets,
+                &mut out.iter_mut().map(Vec::as_mut_slice).collect::<Vec<_>>(),
+            );
+            let rebuilt = rebuilt.map(|()| out);
+            let expected: Vec<_> = targets.iter().map(|index| shards[*index].clone()).collect();
             assert_eq!(
                 rebuilt,
                 (targets.len() <= usize::from(code.parity)).then_some(expected),

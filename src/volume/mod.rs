@@ -60,6 +60,7 @@ pub use buffer::BufferPool;
 pub(crate) use encoder::ShardEncoder;
 pub(crate) use encoder::ShardWrite;
 pub(crate) use erasure::CELL_BLOCKS_MAX;
+pub(crate) use erasure::CellPiece;
 pub(crate) use erasure::PARITY_SHARDS_MAX;
 pub use error::Error;
 pub use error::VolumeErrorKind;

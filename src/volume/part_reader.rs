@@ -100,15 +100,10 @@ impl PartReader {
 
     /// Appends exactly `range` of the payload to `out`, verified. After an error, `out` is unchanged.
     pub fn read_verified(&self, range: Range<u64>, out: &mut Vec<u8>) -> Result<(), Error> {
-        let outside =
-            || Error::new("read", &self.path, VolumeErrorKind::Corrupt("the range is outside the payload"));
-        let blocks = self.blocks_of(&range).ok_or_else(outside)?;
+        let blocks = self.blocks_inside(&range)?;
         let from = out.len();
         out.resize(from + (blocks.end - blocks.start) as usize, 0);
-        let read = self.file.read_at(&mut out[from..], blocks.start);
-        let checked = read
-            .map_err(|error| Error::io("read", &self.path, error))
-            .and_then(|()| self.check(&out[from..], blocks.start / BLOCK_BYTES as u64));
+        let checked = self.read_blocks(&mut out[from..], blocks.start);
         if checked.is_err() {
             out.truncate(from);
             return checked;
@@ -118,8 +113,34 @@ impl PartReader {
         Ok(())
     }
 
-    /// Reads the blocks that contain `range` into the empty `buffer`, verified, if they are in the page
-    /// cache. Returns the position of `range` in `buffer`. Returns `None` if this needs the disk, if the
+    /// Returns exactly `range` of the payload, verified. `allocate` must return an empty buffer for that many bytes.
+    pub(crate) fn read_range(
+        &self,
+        range: &Range<u64>,
+        allocate: impl FnOnce(usize) -> AlignedBuffer,
+    ) -> Result<Bytes, Error> {
+        let blocks = self.blocks_inside(range)?;
+        let length = (blocks.end - blocks.start) as usize;
+        let mut buffer = allocate(length);
+        self.read_blocks(buffer.extend(length), blocks.start)?;
+        Ok(Bytes::from_owner(buffer)
+            .slice((range.start - blocks.start) as usize..(range.end - blocks.start) as usize))
+    }
+
+    /// Fills `out` with the complete blocks from `offset` on, and verifies them.
+    fn read_blocks(&self, out: &mut [u8], offset: u64) -> Result<(), Error> {
+        self.file.read_at(out, offset).map_err(|error| Error::io("read", &self.path, error))?;
+        self.check(out, offset / BLOCK_BYTES as u64)
+    }
+
+    /// Like [`Self::blocks_of`], with an error for a range outside the payload.
+    fn blocks_inside(&self, range: &Range<u64>) -> Result<Range<u64>, Error> {
+        let outside = VolumeErrorKind::Corrupt("the range is outside the payload");
+        self.blocks_of(range).ok_or_else(|| Error::new("read", &self.path, outside))
+    }
+
+    /// Appends the blocks that contain `range` to `buffer`, verified, if they are in the page
+    /// cache. Returns the position of `range` in these blocks. Returns `None` if this needs the disk, if the
     /// buffer is too small, or after any error.
     pub fn read_at_once(&self, range: &Range<u64>, buffer: &mut AlignedBuffer) -> Option<Range<usize>> {
         let blocks = self.blocks_of(range)?;

@@ -423,6 +423,8 @@ impl SegmentStream {
         if let Some(bytes) = self.read_from_page_cache(chunk_bytes) {
             return Ok(bytes);
         }
+        // A short read opens or decodes the shard that was lacking. The next bytes may be in the page cache again.
+        let chunk_bytes = if self.needs_disk { chunk_bytes } else { chunk_bytes.min(AT_ONCE_BYTES as u64) };
         self.read_chunk(id, chunk_bytes).await
     }
 
@@ -454,7 +456,7 @@ impl SegmentStream {
                     self.read_cache.record(*id, range.start);
                 }
             }
-            false => self.needs_disk = true,
+            false => self.needs_disk = !part.lacks_shard(&range),
         }
         bytes
     }

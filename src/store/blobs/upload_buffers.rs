@@ -60,9 +60,9 @@ impl UploadBuffers {
         self.permits.available_permits() > self.count.load(Ordering::Relaxed) / 2
     }
 
-    /// Leaves a third of the memory to parity that is being written. It exists only for a moment, and is not counted.
+    /// Leaves half of the memory to the parity of short cells, which is not counted. An upload holds it until its stripe is written.
     pub(in crate::store) fn leave_room_for_parity(&self) {
-        let left = self.permits.forget_permits(self.count.load(Ordering::Relaxed) / 3);
+        let left = self.permits.forget_permits(self.count.load(Ordering::Relaxed) / 2);
         self.count.fetch_sub(left, Ordering::Relaxed);
     }
 

@@ -10,6 +10,7 @@ use crate::jobs::RecodeJob;
 use crate::jobs::RepairJob;
 use crate::jobs::worker::Job;
 use crate::jobs::worker::Step;
+use crate::store::volumes::local::AT_ONCE_BYTES;
 use crate::sys::disk::Lasts;
 use crate::sys::disk::SimDisk;
 use crate::volume::BLOCK_BYTES;
@@ -141,6 +142,30 @@ async fn a_short_range_needs_only_its_shard() {
         fixture.read(&object, start..start + 4096).await.unwrap() == body(1, LONG)[start as usize..][..4096]
     );
     assert!(fixture.repairs().is_empty(), "no other shard was missed");
+}
+
+/// A simulated disk has everything in its page cache. Reads from a disk would have longer chunks.
+#[tokio::test]
+async fn a_download_returns_to_the_page_cache_after_it_has_opened_or_decoded_a_shard() {
+    let (directory, disk) = (tempfile::tempdir().unwrap(), Arc::new(SimDisk::default()));
+    std::fs::create_dir(directory.path().join("disk0")).unwrap();
+    let fixture = Fixture::open_on(directory, disk, 6, settings(3)).coded(2);
+    let (bucket, content) = (fixture.bucket("bucket").await, body(1, 3 * LONG));
+    fixture.put(&bucket, "key", &content).await;
+    let (object, files) = (fixture.object(&bucket, "key").await.unwrap(), fixture.part_files());
+    for lost in [None, Some(1), Some(3)] {
+        if let Some((volume, name, _)) = lost.map(|index: usize| &files[index]) {
+            fixture.volumes[*volume].remove_file(*name).unwrap();
+        }
+        let mut reader = fixture.store.blobs().open(&object, 7..content.len() as u64).await.unwrap();
+        let mut read = content[..7].to_vec();
+        while let Some(chunk) = std::future::poll_fn(|cx| reader.poll_next(cx)).await {
+            let chunk = chunk.unwrap();
+            assert!(chunk.len() <= AT_ONCE_BYTES, "at {} without {lost:?}", read.len());
+            read.extend_from_slice(&chunk);
+        }
+        assert!(read == content, "without {lost:?}");
+    }
 }
 
 #[tokio::test]

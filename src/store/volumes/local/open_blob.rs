@@ -188,6 +188,11 @@ impl OpenBlob {
         }
     }
 
+    /// Returns whether a range needs a shard that is not open, so that it cannot be read from the page cache yet.
+    pub(in crate::store) fn lacks_shard(&self, range: &Range<u64>) -> bool {
+        matches!(&self.files, OpenFiles::Shards(shards) if shards.lacks_shard(range))
+    }
+
     pub(in crate::store) fn read_ahead(&mut self, range: Range<u64>) -> bool {
         match &mut self.files {
             OpenFiles::Copies(copies) => copies.read_ahead(range),

@@ -12,6 +12,7 @@ use bytes::BytesMut;
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::LocalPartFiles;
+use super::shard_reads::ShardBuffers;
 use super::shard_reads::ShardBytes;
 use super::shard_reads::ShardQuery;
 use super::shard_reads::ShardSource;
@@ -23,6 +24,8 @@ use crate::store::Error;
 use crate::store::blobs::upload_buffers::UploadBuffers;
 use crate::volume::AlignedBuffer;
 use crate::volume::BLOCK_BYTES;
+use crate::volume::CellPiece;
+use crate::volume::PartReader;
 use crate::volume::PartTail;
 
 const BLOCK: u64 = BLOCK_BYTES as u64;
@@ -56,8 +59,14 @@ impl LocalPartFiles {
         offset: u64,
     ) -> Result<OpenShards, Error> {
         shards.resize_with(code.width(), ShardSource::default);
-        let mut sources =
-            ShardSources::new((blob, code), shards, Arc::clone(&self.metrics), Arc::clone(&self.hedges));
+        let pools = ShardBuffers { short: Arc::clone(&self.page_cache_buffers), long: self.buffers.pool() };
+        let mut sources = ShardSources::new(
+            (blob, code),
+            shards,
+            Arc::clone(&self.metrics),
+            pools,
+            Arc::clone(&self.hedges),
+        );
         sources.check_enough()?;
         // The inspection of a repair has read the tails already.
         let known = sources.shards.iter().find_map(|shard| shard.reader.as_ref()?.blob_tail().ok());
@@ -110,18 +119,39 @@ impl OpenShards {
         if pieces.len() <= 1 {
             return Ok(pieces.pop().unwrap_or_default());
         }
-        let mut joined = BytesMut::with_capacity((range.end - range.start) as usize);
-        pieces.iter().for_each(|piece| joined.extend_from_slice(piece));
-        Ok(joined.freeze())
+        let mut joined = self.sources.buffers.take((range.end - range.start) as usize);
+        for piece in &pieces {
+            joined.fill_from(piece);
+        }
+        Ok(Bytes::from_owner(joined))
     }
 
-    /// Reads a range inside one cell from the page cache, if its shard is open.
+    /// Reads a range from the page cache, if its shards are open.
     pub(super) fn read_at_once(&self, range: &Range<u64>, mut buffer: AlignedBuffer) -> Option<Bytes> {
-        let piece = self.code().pieces(range.clone()).next().filter(|piece| piece.range == *range)?;
-        let source = Some(&self.sources.shards[piece.index]).filter(|source| source.is_fast())?;
-        let in_shard = piece.offset..piece.offset + (range.end - range.start);
-        let within = source.reader.as_ref()?.read_at_once(&in_shard, &mut buffer)?;
-        Some(Bytes::from_owner(buffer).slice(within))
+        let mut start = None;
+        for piece in self.code().pieces(range.clone()) {
+            // Cells end with a block, so the blocks of the next piece follow without a gap.
+            let within = self.reader_for(&piece)?.read_at_once(&piece.in_shard(), &mut buffer)?;
+            start.get_or_insert(within.start);
+        }
+        start.map(|start| Bytes::from_owner(buffer).slice(start..start + (range.end - range.start) as usize))
+    }
+
+    /// Returns whether [`Self::read_at_once`] fails for another reason than the page cache: a shard must be opened or decoded
+    /// first. Lost shards with cells shorter than the range do not count, because long reads decode them faster.
+    pub(super) fn lacks_shard(&self, range: &Range<u64>) -> bool {
+        let lacks = |piece: CellPiece| {
+            self.reader_for(&piece).is_none()
+                && (piece.range == *range || self.sources.shards[piece.index].is_fast())
+        };
+        self.code().pieces(range.clone()).any(lacks)
+    }
+
+    /// Returns the file with a piece if it is open and expected to answer soon, unless the last decoding has read the piece.
+    fn reader_for(&self, piece: &CellPiece) -> Option<&PartReader> {
+        let source = &self.sources.shards[piece.index];
+        let is_read = self.in_memory(piece.index, &piece.in_shard()).is_some();
+        source.reader.as_deref().filter(|_| source.is_fast() && !is_read)
     }
 
     /// Starts to read a range that is needed next.
@@ -266,10 +296,12 @@ impl OpenShards {
         };
         let targets: Vec<usize> =
             (0..code.width()).filter(is_target).filter(|shard| found[*shard].is_none()).collect();
-        let rebuilt =
-            code.rebuild(&padded.iter().map(Option::as_deref).collect::<Vec<_>>(), &targets, length)?;
-        for (shard, mut bytes) in targets.into_iter().zip(rebuilt) {
-            bytes.truncate(length_of(shard));
+        let mut rebuilt: Vec<AlignedBuffer> =
+            targets.iter().map(|_| self.sources.buffers.take(length)).collect();
+        let mut out: Vec<&mut [u8]> = rebuilt.iter_mut().map(|buffer| buffer.extend(length)).collect();
+        code.rebuild(&padded.iter().map(Option::as_deref).collect::<Vec<_>>(), &targets, &mut out)?;
+        for (shard, buffer) in targets.into_iter().zip(rebuilt) {
+            let bytes = Bytes::from_owner(buffer).slice(..length_of(shard));
             let mut blocks = bytes.chunks(BLOCK_BYTES).zip((range.start..).step_by(BLOCK_BYTES));
             let is_sound = |(block, at)| self.tail.is_sound(block, code.payload_offset(shard, at));
             if shard < code.needed() && !blocks.all(is_sound) {
@@ -280,7 +312,7 @@ impl OpenShards {
             } else {
                 0
             });
-            found[shard] = Some(bytes.into());
+            found[shard] = Some(bytes);
         }
         Some(())
     }

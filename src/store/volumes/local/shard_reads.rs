@@ -24,6 +24,8 @@ use crate::base::BlobId;
 use crate::base::ErasureCode;
 use crate::store::Error;
 use crate::sys::metrics::Metrics;
+use crate::volume::AlignedBuffer;
+use crate::volume::BufferPool;
 use crate::volume::DiskOperation;
 use crate::volume::PartName;
 use crate::volume::PartReader;
@@ -50,6 +52,20 @@ impl HedgeBudget {
 
     fn count_hedge(&self) {
         self.0.fetch_add(if self.allows_hedge() { READS_PER_HEDGE } else { 0 }, Ordering::Relaxed);
+    }
+}
+
+/// Pools for the bytes of shards. A new buffer must be filled with zeros first, which costs as much as a read from the page cache.
+#[derive(Clone)]
+pub(super) struct ShardBuffers {
+    pub(super) short: Arc<BufferPool>,
+    pub(super) long: Arc<BufferPool>,
+}
+
+impl ShardBuffers {
+    /// Returns an empty buffer for `length` bytes.
+    pub(super) fn take(&self, length: usize) -> AlignedBuffer {
+        if self.short.suits(length) { self.short.take() } else { self.long.take_for(length) }
     }
 }
 
@@ -94,6 +110,7 @@ pub(super) struct ShardSources {
     /// Number of bad shards that are not reported yet.
     pub(super) bad: usize,
     pub(super) metrics: Arc<Metrics>,
+    pub(super) buffers: ShardBuffers,
     hedges: Arc<HedgeBudget>,
     last_error: Option<String>,
     has_unreachable_volume: bool,
@@ -117,6 +134,7 @@ impl ShardSources {
         (blob, code): (BlobId, ErasureCode),
         shards: Vec<ShardSource>,
         metrics: Arc<Metrics>,
+        buffers: ShardBuffers,
         hedges: Arc<HedgeBudget>,
     ) -> Self {
         Self {
@@ -126,6 +144,7 @@ impl ShardSources {
             tail: None,
             bad: 0,
             metrics,
+            buffers,
             hedges,
             last_error: None,
             has_unreachable_volume: false,
@@ -148,17 +167,19 @@ impl ShardSources {
         let (slot, reader) = (self.shards[index].slot.as_ref()?, self.shards[index].reader.clone());
         let (name, range) = (PartName::of_shard(self.blob, self.code, index), range.clone());
         let operation = if range.is_empty() { DiskOperation::Look } else { DiskOperation::Read };
+        let buffers = self.buffers.clone();
         self.hedges.count_read();
         let started = slot.volume().ok_or(VolumeFailure::Absent).and_then(|volume| {
             slot.start_call(operation, move || {
                 let is_open = reader.is_some();
                 let reader = reader.map_or_else(|| volume.open_file(name).map(Arc::new), Ok)?;
                 let tail = (!is_open).then(|| reader.blob_tail()).transpose()?;
-                let (length, mut bytes) = (reader.footer().length, Vec::new());
-                if range.start < range.end.min(length) {
-                    reader.read_verified(range.start..range.end.min(length), &mut bytes)?;
-                }
-                Ok((reader, tail, Bytes::from(bytes)))
+                let range = range.start..range.end.min(reader.footer().length);
+                let bytes = match range.is_empty() {
+                    true => Bytes::new(),
+                    false => reader.read_range(&range, |length| buffers.take(length))?,
+                };
+                Ok((reader, tail, bytes))
             })
         });
         started.inspect_err(|failure| self.record_failure(index, failure)).ok()
