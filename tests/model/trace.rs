@@ -29,11 +29,12 @@ pub fn steps(seed: u64, count: usize, shape: Shape) -> Vec<Step> {
     if shape.storage.parity > 0 || shape.storage.compresses {
         steps.iter_mut().for_each(|step| adapt(step, &mut random, shape.storage, faults));
     }
-    // Waiting for a hung volume takes seconds. Therefore only one run in eight has a hung volume, and only
-    // once.
-    if shape.volumes > 1 && seed % 8 == 7 && !steps.is_empty() {
+    // Waiting for a hung volume takes seconds. Therefore few runs have a hung volume, and only once.
+    let hangs = if shape.storage.parity > 0 { seed % 4 == 1 } else { seed % 8 == 7 };
+    if shape.volumes > 1 && hangs && !steps.is_empty() {
         let at = random.below(steps.len() as u64) as usize;
-        steps[at] = Step::Hang(random.below(16) as usize);
+        // A volume hangs only while no other one has a fault.
+        steps.splice(at..=at, [Step::Settle, Step::Hang(random.below(16) as usize)]);
     }
     steps.push(Step::Settle);
     steps
