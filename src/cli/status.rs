@@ -88,7 +88,8 @@ fn screen(status: &Status, protection: Option<&ProtectionReport>, now: Timestamp
             tables.append(&lost_objects(&report.lost_objects));
         }
     }
-    layout(status, facts, &tables, now)
+    let is_counting = protection.is_some_and(|report| report.data_tolerance.is_none());
+    layout((status, is_counting), facts, &tables, now)
 }
 
 /// Returns the lines about tolerance, space and schemes.
@@ -149,13 +150,21 @@ fn shared_screen(status: &Status, shared: &EngineStatus, now: Timestamp) -> Line
         if shared.servers.is_empty() { Lines::default() } else { engines::table(&shared.servers, now) };
     // Without the database, every job fails for the same reason.
     let jobs = if shared.database_reads { status.jobs.clone() } else { Vec::new() };
-    layout(&Status { jobs, ..status.clone() }, facts, &servers, now)
+    layout((&Status { jobs, ..status.clone() }, false), facts, &servers, now)
 }
 
 /// Puts the reasons, some facts, a table, the event targets and the jobs on one screen.
-fn layout(status: &Status, facts: Vec<(&str, String)>, table: &Lines, now: Timestamp) -> Lines {
+fn layout(
+    (status, is_counting): (&Status, bool),
+    facts: Vec<(&str, String)>,
+    table: &Lines,
+    now: Timestamp,
+) -> Lines {
     let mut text = Lines::default();
     match status.healthy {
+        true if is_counting => {
+            text.push("Healthy. No problem is known yet, but the first count of the blobs has not ended.")
+        }
         true => text.push("Healthy. There are no known problems."),
         false => {
             text.push("DEGRADED");

@@ -66,6 +66,12 @@ fn unknown_values_are_shown_as_unknown() {
 }
 
 #[test]
+fn the_first_line_says_that_the_first_count_has_not_ended() {
+    let text = screen(&status(), Some(&ProtectionReport::default()), Timestamp::from_secs(0)).to_owned();
+    assert!(text.starts_with("Healthy. No problem is known yet, but the first count"), "{text}");
+}
+
+#[test]
 fn the_protection_shows_the_weaker_tolerance_and_the_lost_objects() {
     let document = serde_json::json!({
         "tolerance": 1, "data_tolerance": 2, "metadata_tolerance": 1, "commits_wait_for": "hdd",

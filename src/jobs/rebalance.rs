@@ -140,6 +140,7 @@ impl RebalanceJob {
         if shard < SHARDS {
             // If this fails, the phase is `Resting` and the census starts again.
             self.store.maintenance().census_shard(&mut census, shard as u8).await?;
+            self.store.maintenance().report_first_counts(&census);
             control.advance(0, 1);
             // There is no rate limit here: missing copies must be found soon, and the step only lists one
             // directory of each volume.

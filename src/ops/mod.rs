@@ -225,6 +225,11 @@ impl Service {
         Ok(self.store.check_ready()?)
     }
 
+    /// Returns whether so few volumes have failed that every blob can still be read.
+    pub(crate) fn has_read_quorum(&self) -> bool {
+        self.store.has_read_quorum()
+    }
+
     /// Returns whether the metadata can be read, and whether a load balancer should send requests here.
     pub(crate) fn reads_and_serves(&self) -> (bool, bool) {
         (self.store.check_readable().is_ok(), self.store.check_serving().is_ok())

@@ -97,6 +97,11 @@ impl Store {
         }
     }
 
+    /// Returns whether so few volumes have failed that every blob can still be read. Shared engines have no volumes.
+    pub(crate) fn has_read_quorum(&self) -> bool {
+        self.local_volumes.members().has_read_quorum()
+    }
+
     /// Checks whether a load balancer should send requests here. Commits to a shared database wait on all servers at once, so a
     /// server stays in service for its reads.
     pub(crate) fn check_serving(&self) -> Result<(), Error> {

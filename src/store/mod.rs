@@ -66,6 +66,7 @@ use blobs::blob_locks::BlobLocks;
 use blobs::downloads::Downloads;
 use blobs::frame_encoder::CompressorPool;
 use blobs::hashers::Hashers;
+use blobs::protection::BlobCounts;
 use blobs::read_cache::ReadCache;
 use blobs::redundancy::BlobCounters;
 use blobs::suspect_blobs::SuspectBlobs;
@@ -282,6 +283,8 @@ pub struct Store {
     hdd_classes: Vec<String>,
     /// `true` if a job has changed so many files that the census must count them again.
     needs_census: AtomicBool,
+    /// Blobs that the first census has found so far.
+    first_counts: RwLock<BlobCounts>,
     archive: Option<ArchiveTier>,
     /// Connection for downloads from the archive, from the first one on.
     archive_opener: Mutex<Option<Arc<remote::PartOpener>>>,
@@ -466,6 +469,7 @@ impl Store {
             compresses_by_default: false,
             hdd_classes: Vec::new(),
             needs_census: AtomicBool::new(false),
+            first_counts: RwLock::default(),
             archive: None,
             archive_opener: Mutex::default(),
             broken_reads: Arc::default(),

@@ -84,6 +84,16 @@ pub(super) fn missing_parity(coded: u64, jobs: &[Job]) -> Option<String> {
     (coded > 0).then(|| format!("{blobs} shards, but the server has no parity, so {effect}"))
 }
 
+/// Returns a remark on the reasons about parity, if the job `recode` has ended since their blobs were counted.
+pub(super) fn outdated_count(redundancy: &Redundancy, jobs: &[Job]) -> Option<String> {
+    // All dates have the same format, so they can be compared as text.
+    let is_newer =
+        |job: &Job| job.name == "recode" && job.state == "idle" && job.last_finished > redundancy.last_census;
+    let remark =
+        "the job recode has ended since the blobs were counted: wait for the new count before you act";
+    (redundancy.last_census.is_some() && jobs.iter().any(is_newer)).then(|| remark.to_owned())
+}
+
 fn is_recoding(jobs: &[Job]) -> bool {
     jobs.iter().any(|job| job.name == "recode" && job.state == "running")
 }

@@ -76,6 +76,14 @@ fn unreadable_blobs_are_counted_in_one_reason() {
 }
 
 #[test]
+fn a_count_from_before_the_end_of_a_recoding_is_outdated() {
+    let counted = Redundancy { last_census: Some("2026-01-02".to_owned()), ..redundancy() };
+    let is_outdated =
+        |finished| outdated_count(&counted, &[ran("recode", "idle", "2026-01-01", finished)]).is_some();
+    assert_eq!(["2026-01-01", "2026-01-03"].map(is_outdated), [false, true]);
+}
+
+#[test]
 fn shards_without_a_parity_are_a_reason() {
     assert_eq!(missing_parity(0, &[]), None);
     let idle = missing_parity(2, &[job("recode")]).unwrap();

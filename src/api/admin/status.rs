@@ -53,7 +53,7 @@ async fn add_rows(
     is_shared: bool,
 ) -> Result<Option<ProtectionReport>, AdminError> {
     let backend = &request.state.backend;
-    let mut protection = None;
+    let (mut protection, mut unexpected_shards) = (None, 0);
     status.redundancy = match request.state.store.upgrade().filter(|_| !is_shared) {
         Some(store) => {
             let redundancy = store.maintenance().redundancy().await?;
@@ -63,7 +63,7 @@ async fn add_rows(
                 report.lost_objects.clear();
             }
             if store.volumes().parity() == 0 {
-                status.reasons.extend(health::missing_parity(report.blobs_with_shards(), &status.jobs));
+                unexpected_shards = report.blobs_with_shards();
             }
             protection = Some(report);
             redundancy_document(redundancy)
@@ -78,6 +78,8 @@ async fn add_rows(
         true => health::reasons_of_part_store(redundancy, jobs),
         false => health::reasons(redundancy, weaker_blobs, volumes, jobs),
     });
+    reasons.extend(health::missing_parity(unexpected_shards, jobs));
+    reasons.extend(health::outdated_count(redundancy, jobs).filter(|_| weaker_blobs + unexpected_shards > 0));
     reasons.extend(health::missing_metadata_replicas(volumes, backend.metadata_replicas_max()));
     reasons.extend(health::failing_event_targets(event_targets));
     let stalled = || health::stalled_event_targets(event_targets, SystemClock.now());

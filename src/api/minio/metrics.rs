@@ -112,7 +112,7 @@ fn of_server(service: &Service, info: &ServerInfo) -> Vec<MinioMetric> {
         (
             "cluster_health_status",
             "cluster_erasure_set_overall_health",
-            u64::from(service.check_ready().is_ok()),
+            u64::from(service.check_ready().is_ok() && service.has_read_quorum()),
         ),
         ("cluster_bucket_total", "cluster_usage_objects_buckets_count", info.buckets),
         ("cluster_usage_total_bytes", "cluster_usage_objects_total_bytes", info.bytes),

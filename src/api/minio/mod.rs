@@ -80,9 +80,9 @@ pub fn answer(request: &Request<'_>, domains: &[String], service: &Service) -> O
 fn health(request: &Request<'_>, call: &str, service: &Service) -> Option<StatusCode> {
     let is_ready = match call {
         "health/live" => true,
-        "health/cluster/read" => service.reads_and_serves().0,
+        "health/cluster/read" => service.reads_and_serves().0 && service.has_read_quorum(),
         "health/ready" => service.reads_and_serves().1,
-        "health/cluster" => service.check_ready().is_ok(),
+        "health/cluster" => service.check_ready().is_ok() && service.has_read_quorum(),
         _ => return None,
     };
     // With `maintenance=true`, the client asks whether other servers can serve the data without this one.

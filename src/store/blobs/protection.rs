@@ -4,6 +4,7 @@ use super::damaged::DamagedPart;
 use crate::base::BlobId;
 use crate::meta::Role;
 use crate::store::BlobMaintenance;
+use crate::store::Census;
 use crate::store::Error;
 use crate::store::Redundancy;
 use crate::store::VolumeClass;
@@ -21,7 +22,7 @@ pub(crate) struct Protection {
     pub(crate) data_tolerance: Option<usize>,
     /// Number of further volumes that may fail while commits go on.
     pub(crate) metadata_tolerance: usize,
-    /// Number of blobs with `copies`, and with each code such as `4+2`, at the last census.
+    /// Number of blobs with `copies`, and with each code such as `4+2`, at the last census, or so far in the first one.
     pub(crate) blobs_by_scheme: Vec<(String, u64)>,
     /// Number of blobs with fewer copies or parity shards than the settings ask for.
     pub(crate) weaker_blobs: u64,
@@ -31,7 +32,34 @@ pub(crate) struct Protection {
     pub(crate) lost_objects: Vec<DamagedPart>,
 }
 
+/// Numbers of blobs by their form.
+#[derive(Clone, Default)]
+pub(in crate::store) struct BlobCounts {
+    by_scheme: Vec<(String, u64)>,
+    weaker: u64,
+}
+
+impl BlobCounts {
+    fn of(census: &Census) -> Self {
+        let name = |scheme: Option<(u8, u8)>| {
+            scheme.map_or("copies".to_owned(), |(data, parity)| format!("{data}+{parity}"))
+        };
+        Self {
+            by_scheme: census.by_scheme().map(|(scheme, blobs)| (name(scheme), blobs)).collect(),
+            weaker: census.weaker,
+        }
+    }
+}
+
 impl BlobMaintenance<'_> {
+    /// Reports what a running census has found, until the first one is complete. It can take long, and a start with a wrong
+    /// parity must not look healthy meanwhile.
+    pub(crate) fn report_first_counts(self, running: &Census) {
+        if self.census().is_none() {
+            *self.store.first_counts.write() = BlobCounts::of(running);
+        }
+    }
+
     /// Writes the protection and the usable space to the metrics. `redundancy` must be recent.
     pub(crate) async fn update_protection_metrics(self, redundancy: &Redundancy) -> Result<(), Error> {
         let (protection, gauges) = (self.protection(redundancy).await?, &self.store.metrics.protection);
@@ -47,10 +75,7 @@ impl BlobMaintenance<'_> {
     /// Returns the protection of the data. `redundancy` must be recent.
     pub(crate) async fn protection(self, redundancy: &Redundancy) -> Result<Protection, Error> {
         let census = self.census();
-        let schemes = census.iter().flat_map(|census| census.by_scheme());
-        let name = |scheme: Option<(u8, u8)>| {
-            scheme.map_or("copies".to_owned(), |(data, parity)| format!("{data}+{parity}"))
-        };
+        let counts = census.as_deref().map_or_else(|| self.store.first_counts.read().clone(), BlobCounts::of);
         let data_tolerance =
             census.as_ref().zip(redundancy.blobs_by_copies.as_ref()).map(|(census, counts)| {
                 let weakest = counts.iter().position(|blobs| *blobs > 0).unwrap_or(usize::MAX);
@@ -62,8 +87,8 @@ impl BlobMaintenance<'_> {
         Ok(Protection {
             data_tolerance,
             metadata_tolerance: self.metadata_tolerance(),
-            blobs_by_scheme: schemes.map(|(scheme, blobs)| (name(scheme), blobs)).collect(),
-            weaker_blobs: census.as_ref().map_or(0, |census| census.weaker),
+            blobs_by_scheme: counts.by_scheme,
+            weaker_blobs: counts.weaker,
             recode_queued: self.recodes(None, ROWS_MAX).await?.len() as u64,
             lost_objects,
         })

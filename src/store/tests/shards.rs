@@ -289,6 +289,22 @@ async fn a_parity_changes_the_number_of_stored_copies_only_by_a_recoding() {
 }
 
 #[tokio::test]
+async fn blobs_with_a_lower_parity_are_reported_before_the_first_census_ends() {
+    let (fixture, _) = with_one_blob(6).await;
+    let (blob, fixture) =
+        (fixture.part_files()[0].1.blob, Fixture { replicas: 4, ..fixture }.reopen().coded(3));
+    let mut job = RebalanceJob::new(Arc::clone(&fixture.store), Arc::new(SystemClock));
+    let control = JobControl::new(job.name(), 0, Arc::default(), Arc::new(SystemClock));
+    for _ in 0..=blob.as_bytes()[0] {
+        job.step(&control).await.unwrap();
+    }
+    let maintenance = fixture.store.maintenance();
+    let protection = maintenance.protection(&maintenance.redundancy().await.unwrap()).await.unwrap();
+    assert_eq!((protection.data_tolerance, protection.weaker_blobs), (None, 1));
+    assert_eq!(protection.blobs_by_scheme, [("4+2".to_owned(), 1)]);
+}
+
+#[tokio::test]
 async fn a_census_enqueues_a_blob_again_only_if_it_has_lost_more_shards() {
     let (fixture, _) = with_one_blob(6).await;
     let (files, maintenance) = (fixture.part_files(), fixture.store.maintenance());

@@ -60,6 +60,20 @@ fn six_volumes_with_a_parity_of_two_show_their_shards_and_their_tolerance() {
 }
 
 #[test]
+fn the_cluster_checks_of_minio_fail_when_more_volumes_are_lost_than_the_parity() {
+    let mut process = Process::start(7, &["--parity", "2"]);
+    for (lost, status) in [([5, 6].as_slice(), 200), (&[4], 503)] {
+        process.kill();
+        lost.iter().for_each(|number| std::fs::remove_dir_all(process.volume(*number)).unwrap());
+        process.resume(7, &["--parity", "2"]).unwrap();
+        let probe = |name: &str| {
+            process.s3().request("GET", &format!("/minio/health/{name}")).anonymous().send().status
+        };
+        assert_eq!(["cluster", "cluster/read", "live"].map(probe), [status, status, 200]);
+    }
+}
+
+#[test]
 fn two_lost_volumes_are_replaced_one_after_the_other() {
     let mut process = Process::start(6, &["--parity", "2"]);
     assert_eq!(process.s3().put("/bucket", "").status, 200);

@@ -144,7 +144,12 @@ impl Deployment {
     /// Adds a volume to the running server.
     pub fn add_volume(&mut self) {
         let body = serde_json::json!({ "path": self.volume(self.answers.volumes) }).to_string();
-        let reply = self.client("root", "admin").request("POST", "/admin/v1/volumes").body(body).send();
+        let client = self.client("root", "admin");
+        let reply = client
+            .request("POST", "/admin/v1/volumes")
+            .header("content-type", "application/json")
+            .body(body)
+            .send();
         assert!(reply.status < 300, "{}", reply.text());
         self.answers.volumes += 1;
         self.answers.requests.retain(|recorded| recorded.target != "/admin/v1/volumes");

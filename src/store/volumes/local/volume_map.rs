@@ -165,6 +165,12 @@ impl VolumeMap {
         holders.max(location.map_or(0, |it| it.volumes.len())).clamp(least, most)
     }
 
+    /// Returns whether each pool has fewer unreadable volumes than a blob has copies, so that every complete blob can be read.
+    pub(in crate::store) fn has_read_quorum(&self) -> bool {
+        let lost = |pool: &VolumePool| pool.members.iter().filter(|(slot, _)| !slot.may_read()).count();
+        self.pools().iter().all(|pool| lost(pool) < self.replicas.max(1))
+    }
+
     /// Returns whether new copies need a location, because nothing else tells them from the fewer copies of older blobs.
     pub(super) fn records_all_copies(&self) -> bool {
         self.rules.parity > 0 && self.replicas > USUAL_COPIES
