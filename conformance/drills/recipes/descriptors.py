@@ -98,7 +98,7 @@ def _killed_under_load(trial):
 
 def _files(volumes):
     """Returns the number of tables and blob files of all metadata replicas."""
-    return sum(path.suffix in (".sst", ".blob") for volume in volumes for path in (pathlib.Path(volume) / "meta").iterdir())
+    return sum(path.suffix in (".sst", ".blob") for volume in volumes for path in pathlib.Path(volume).glob("meta/*"))
 
 
 def _crowd(port, number):
