@@ -150,11 +150,14 @@ async fn a_download_returns_to_the_page_cache_after_it_has_opened_or_decoded_a_s
     let (directory, disk) = (tempfile::tempdir().unwrap(), Arc::new(SimDisk::default()));
     std::fs::create_dir(directory.path().join("disk0")).unwrap();
     let fixture = Fixture::open_on(directory, disk, 6, settings(3)).coded(2);
-    let (bucket, content) = (fixture.bucket("bucket").await, body(1, 3 * LONG));
-    fixture.put(&bucket, "key", &content).await;
-    let (object, files) = (fixture.object(&bucket, "key").await.unwrap(), fixture.part_files());
-    for lost in [None, Some(1), Some(3)] {
-        if let Some((volume, name, _)) = lost.map(|index: usize| &files[index]) {
+    let bucket = fixture.bucket("bucket").await;
+    // The first length has cells that end inside a chunk.
+    for (length, lost) in [(3 * LONG, [].as_slice()), (4 << 20, &[1]), (4 << 20, &[0, 3])] {
+        let content = body(1, length);
+        fixture.put(&bucket, "key", &content).await;
+        fixture.reclaim_all().await;
+        let (object, files) = (fixture.object(&bucket, "key").await.unwrap(), fixture.part_files());
+        for (volume, name, _) in lost.iter().map(|index: &usize| &files[*index]) {
             fixture.volumes[*volume].remove_file(*name).unwrap();
         }
         let mut reader = fixture.store.blobs().open(&object, 7..content.len() as u64).await.unwrap();
