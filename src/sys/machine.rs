@@ -99,10 +99,15 @@ impl Usage {
             cpu: cpu_time(&stat).unwrap_or_default(),
             // Reading the directory opens one file descriptor itself.
             open_files: open_files.saturating_sub(1),
-            open_files_max: getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX),
+            open_files_max: open_files_max(),
             threads: field(&status, "Threads:"),
         }
     }
+}
+
+/// Returns the number of files that this process may have open.
+pub(crate) fn open_files_max() -> u64 {
+    getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX)
 }
 
 /// Returns the number after a name in `/proc/self/status`.

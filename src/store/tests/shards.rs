@@ -171,6 +171,25 @@ async fn a_download_returns_to_the_page_cache_after_it_has_opened_or_decoded_a_s
     }
 }
 
+/// An open file can be read after its deletion, and a closed one is missed and queued for repair.
+#[tokio::test]
+async fn a_download_keeps_its_shards_open_only_if_file_descriptors_are_spare() {
+    for spare in [3, 2] {
+        let fixture = Fixture::new(6, 3).coded(2);
+        let (bucket, content) = (fixture.bucket("bucket").await, body(1, 4 << 20));
+        fixture.put(&bucket, "key", &content).await;
+        let (object, volumes) = (fixture.object(&bucket, "key").await.unwrap(), &fixture.store.local_volumes);
+        volumes.spare_files.forget_permits(usize::MAX);
+        volumes.spare_files.add_permits(spare);
+        let mut reader = fixture.store.blobs().open(&object, 0..content.len() as u64).await.unwrap();
+        let mut read = std::future::poll_fn(|cx| reader.poll_next(cx)).await.unwrap().unwrap().to_vec();
+        replace(&fixture.part_files()[0].2, None);
+        read.extend(drain(&mut reader).await.unwrap());
+        assert!(read == content);
+        assert_eq!(fixture.repairs().len(), usize::from(spare < 3), "{spare} spare files");
+    }
+}
+
 #[tokio::test]
 async fn a_blob_survives_damage_in_every_shard_at_different_blocks() {
     let (fixture, bucket) = with_one_blob(6).await;

@@ -48,6 +48,8 @@ pub(in crate::store) struct OpenShards {
     pub(super) rebuilt_together: Vec<usize>,
     read_ahead: Option<(Range<u64>, StartedReads)>,
     buffers: Arc<UploadBuffers>,
+    /// File descriptors for all shards but one.
+    _files: Option<OwnedSemaphorePermit>,
 }
 
 impl LocalPartFiles {
@@ -71,6 +73,9 @@ impl LocalPartFiles {
         // The inspection of a repair has read the tails already.
         let known = sources.shards.iter().find_map(|shard| shard.reader.as_ref()?.blob_tail().ok());
         sources.tail = known.map(Arc::new);
+        let files = Arc::clone(&self.spare_files).try_acquire_many_owned(u32::from(code.data) - 1).ok();
+        // A repair keeps its files, because it may rename them while it reads.
+        sources.closes_files = files.is_none() && sources.shards.iter().all(|shard| shard.reader.is_none());
         if sources.tail.is_none() {
             let wanted = code.pieces(offset..offset + 1).next().map(|piece| piece.index);
             let query = ShardQuery { range: 0..0, wanted, started: None, needed: 1, skipped: None };
@@ -78,7 +83,16 @@ impl LocalPartFiles {
         }
         let tail = sources.tail.clone().ok_or_else(|| sources.error())?;
         let (kept, rebuilt_together, buffers) = (Vec::new(), Vec::new(), Arc::clone(&self.buffers));
-        Ok(OpenShards { sources, tail, kept, loan: None, rebuilt_together, read_ahead: None, buffers })
+        Ok(OpenShards {
+            sources,
+            tail,
+            kept,
+            loan: None,
+            rebuilt_together,
+            read_ahead: None,
+            buffers,
+            _files: files,
+        })
     }
 }
 
@@ -138,7 +152,7 @@ impl OpenShards {
     }
 
     /// Returns whether [`Self::read_at_once`] fails for another reason than the page cache: a shard must be opened or decoded
-    /// first. Lost shards with cells shorter than the range do not count, because long reads decode them faster.
+    /// first. A lost shard with only a part of the range does not count, because long reads decode such cells faster.
     pub(super) fn lacks_shard(&self, range: &Range<u64>) -> bool {
         let lacks = |piece: CellPiece| {
             self.reader_for(&piece).is_none()

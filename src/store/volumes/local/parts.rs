@@ -9,6 +9,7 @@ use std::time::Instant;
 use futures_util::future::join_all;
 use parking_lot::RwLock;
 use tokio::sync::OwnedSemaphorePermit;
+use tokio::sync::Semaphore;
 
 use super::create::FileLength;
 use super::create::create;
@@ -39,6 +40,7 @@ use crate::store::Settings;
 use crate::store::blobs::upload_buffers::UploadBuffers;
 use crate::store::engines::NewBlob;
 use crate::store::volumes::membership::DiscoveredVolumes;
+use crate::sys::machine;
 use crate::sys::metrics::Metrics;
 use crate::volume::BufferPool;
 use crate::volume::CELL_BLOCKS_MAX;
@@ -53,6 +55,9 @@ pub(in crate::store) const AT_ONCE_BYTES: usize = 256 << 10;
 /// it takes the next one, so a few are enough.
 const PAGE_CACHE_BUFFERS: usize = 16;
 
+/// Number of file descriptors below which no read keeps several shards open. Above it, they can use a quarter.
+const SPARE_FILES_FROM: u64 = 512;
+
 /// Part files on the volumes of this machine.
 pub(in crate::store) struct LocalPartFiles {
     members: RwLock<Arc<VolumeMap>>,
@@ -65,6 +70,8 @@ pub(in crate::store) struct LocalPartFiles {
     /// `true` if there may be a location row. Until then, reads and deletions do not look for one.
     pub(super) has_locations: AtomicBool,
     pub(super) hedges: Arc<HedgeBudget>,
+    /// One permit for each file descriptor that reads can use to keep more than one shard open.
+    pub(in crate::store) spare_files: Arc<Semaphore>,
     pub(super) metrics: Arc<Metrics>,
 }
 
@@ -107,6 +114,7 @@ impl LocalPartFiles {
             has_locations = !rows.scan::<Empty>(&keys::locations(), None, 1)?.is_empty();
         }
         let members = VolumeMap::new(slots, roster, Arc::new(rules), &HashSet::new());
+        let spare_files = machine::open_files_max().saturating_sub(SPARE_FILES_FROM) / 4;
         Ok(Self {
             members: RwLock::new(Arc::new(members)),
             buffers,
@@ -114,6 +122,7 @@ impl LocalPartFiles {
             metadata,
             has_locations: has_locations.into(),
             hedges: Arc::default(),
+            spare_files: Arc::new(Semaphore::new(spare_files.min(1 << 20) as usize)),
             metrics,
         })
     }

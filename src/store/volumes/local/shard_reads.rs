@@ -111,6 +111,8 @@ pub(super) struct ShardSources {
     pub(super) bad: usize,
     pub(super) metrics: Arc<Metrics>,
     pub(super) buffers: ShardBuffers,
+    /// `true` if only the shard that was read last stays open, because the process has few file descriptors.
+    pub(super) closes_files: bool,
     hedges: Arc<HedgeBudget>,
     last_error: Option<String>,
     has_unreachable_volume: bool,
@@ -145,6 +147,7 @@ impl ShardSources {
             bad: 0,
             metrics,
             buffers,
+            closes_files: false,
             hedges,
             last_error: None,
             has_unreachable_volume: false,
@@ -257,6 +260,9 @@ impl ShardSources {
             }
             (None, tail) => self.tail = tail.map(Arc::new),
             _ => {}
+        }
+        if self.closes_files {
+            self.shards.iter_mut().for_each(|shard| shard.reader = None);
         }
         self.shards[index].reader = Some(reader);
         Some(bytes)
