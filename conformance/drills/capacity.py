@@ -145,14 +145,19 @@ def write_until_full(trial: Trial, writer: int) -> None:
             return
 
 
-def expect_protection(trial: Trial) -> None:
-    """Checks that no blob has less protection than the settings ask, which would make the figures too good."""
-    def incomplete() -> list[str]:
-        return [f"{len(blob.files)} files of {blob.files[0].coding or 'copies'}" for blob in trial.survey() if not blob.is_whole(PARITY + 1)]
-    try:
+def incomplete_bytes(trial: Trial, has_parity: bool) -> int:
+    """Returns the content of blobs with less protection than the settings ask for, which would make the figures too good.
+
+    With a parity there must be none. With copies, the server accepts a majority of them when the other disks are full.
+    """
+    def incomplete() -> list[int]:
+        return [blob.length for blob in trial.survey() if not blob.is_whole(PARITY + 1)]
+    with contextlib.suppress(AssertionError):
         trial.until("all copies and shards", 15, lambda: not incomplete(), every=1)
-    except AssertionError as reason:
-        trial.outcome.fail(f"{reason}; blobs with {dict(collections.Counter(incomplete()))}")
+    lengths = incomplete()
+    if lengths:
+        (trial.outcome.fail if has_parity else trial.outcome.figure)(f"{len(lengths)} blob(s) lack a copy or shard, and do not count")
+    return sum(lengths)
 
 
 def create_large(trial: Trial, name: str, room: int) -> str:
@@ -177,10 +182,11 @@ def fill(disks: Disks, megabytes: int, trial: Trial) -> Figures:
         list(pool.map(functools.partial(write_until_full, trial), range(WRITERS)))
     # A part may have been refused only because others were being written.
     write_until_full(trial, WRITERS)
-    expect_protection(trial)
+    incomplete = incomplete_bytes(trial, disks.parity > 0)
     outcome, blobs, content = trial.outcome, trial.survey(), sum(size for _, size, _ in trial.objects())
     if sum(blob.length for blob in blobs) != content:
         outcome.fail("the part files do not have all content")
+    content -= incomplete
     size, spaces = sum(map(size_of, trial.volumes)), [space_for_parts(volume) for volume in trial.volumes]
     width = max(range(1, DATA_SHARDS_MAX + 1 if disks.parity else 2), key=lambda shards: optimum(spaces, shards))
     forms = collections.Counter(str(blob.files[0].coding or "copies") for blob in blobs)
