@@ -20,7 +20,8 @@ def a_quarter(trial):
     """Measures the file descriptors that a store needs, and serves it with a quarter of them. Each cycle begins with
     idle connections that use them up, and ends with `kill -9` under load and a read of all objects.
     """
-    objects, idle, cycles = (600, 300, 1) if trial.short else (10_000, 600, 20)
+    # With only 300 connections, a quarter is less than five metadata replicas need for their start.
+    objects, idle, cycles = (600, 600 if trial.parity else 300, 1) if trial.short else (10_000, 600, 20)
     volumes = trial.directories()
     # With a small budget, the metadata has many files.
     trial.serve(volumes, shape=Shape(writers=4, keys=40), settings={"HOLDALL_MEMORY_BUDGET": "64MiB"})
