@@ -155,8 +155,11 @@ def incomplete_bytes(trial: Trial, has_parity: bool) -> int:
     with contextlib.suppress(AssertionError):
         trial.until("all copies and shards", 15, lambda: not incomplete(), every=1)
     lengths = incomplete()
-    if lengths:
-        (trial.outcome.fail if has_parity else trial.outcome.figure)(f"{len(lengths)} blob(s) lack a copy or shard, and do not count")
+    text = f"{len(lengths)} blob(s) lack a copy or shard, and do not count"
+    if lengths and has_parity:
+        trial.outcome.fail(text)
+    elif lengths:
+        trial.outcome.figure(text)
     return sum(lengths)
 
 

@@ -171,6 +171,9 @@ fn layout(
             for reason in &status.reasons {
                 text.push(format_args!("  - {reason}"));
             }
+            if is_counting {
+                text.push("The first count of the blobs has not ended, so their numbers can still rise.");
+            }
         }
     }
     text.gap();

@@ -150,7 +150,7 @@ impl ReportWriter {
             encryption: new.encryption.clone(),
         };
         let options = StageOptions { max_bytes: u64::MAX, algorithm: None, owner, cipher };
-        let staged = match self.store.blobs().stage(&mut BytesSource(Some(report.body)), options).await {
+        let staged = match self.store.blobs().stage(&mut BytesSource::new(report.body), options).await {
             Ok(staged) => staged,
             Err(StageError::Store(error)) => return Err(error),
             // The body has no expected digests and no length limit, so other errors do not occur.
@@ -245,15 +245,24 @@ fn acls_enabled(row: &records::Bucket) -> Result<bool, Error> {
 }
 
 /// A request body that is already in memory.
-struct BytesSource(Option<Bytes>);
+struct BytesSource {
+    unread: Option<Bytes>,
+    length: u64,
+}
+
+impl BytesSource {
+    const fn new(body: Bytes) -> Self {
+        Self { length: body.len() as u64, unread: Some(body) }
+    }
+}
 
 impl ByteSource for BytesSource {
     fn poll_chunk(&mut self, _: &mut Context<'_>) -> Poll<Option<Result<Bytes, BodyError>>> {
-        Poll::Ready(self.0.take().map(Ok))
+        Poll::Ready(self.unread.take().map(Ok))
     }
 
     fn length(&self) -> Option<u64> {
-        self.0.as_ref().map(|bytes| bytes.len() as u64)
+        Some(self.length)
     }
 
     fn expected_digests(&self) -> ExpectedDigests {

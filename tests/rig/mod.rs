@@ -197,7 +197,11 @@ impl Rig {
             encryption: None,
         };
         let plan = StageOptions { max_bytes: 1 << 30, algorithm: None, owner, cipher: None };
-        self.store.blobs().stage(&mut Body(Bytes::copy_from_slice(bytes)), plan).await.map_err(text)
+        self.store
+            .blobs()
+            .stage(&mut Body(Bytes::copy_from_slice(bytes), bytes.len()), plan)
+            .await
+            .map_err(text)
     }
 
     /// Stages the body of an object and drops it without a commit.
@@ -382,7 +386,8 @@ pub fn body(seed: u64, length: usize) -> Vec<u8> {
     bytes
 }
 
-struct Body(Bytes);
+/// The unread bytes of a body, and its whole length.
+struct Body(Bytes, usize);
 
 impl ByteSource for Body {
     fn poll_chunk(&mut self, _: &mut Context<'_>) -> Poll<Option<Result<Bytes, BodyError>>> {
@@ -394,7 +399,7 @@ impl ByteSource for Body {
     }
 
     fn length(&self) -> Option<u64> {
-        Some(self.0.len() as u64)
+        Some(self.1 as u64)
     }
 
     fn expected_digests(&self) -> ExpectedDigests {

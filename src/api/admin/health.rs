@@ -84,7 +84,7 @@ pub(super) fn missing_parity(coded: u64, jobs: &[Job]) -> Option<String> {
     (coded > 0).then(|| format!("{blobs} shards, but the server has no parity, so {effect}"))
 }
 
-/// Returns a remark on the reasons about parity, if the job `recode` has ended since their blobs were counted.
+/// Returns a remark on the numbers of blobs, if the job `recode` has ended since they were counted.
 pub(super) fn outdated_count(redundancy: &Redundancy, jobs: &[Job]) -> Option<String> {
     // All dates have the same format, so they can be compared as text.
     let is_newer =

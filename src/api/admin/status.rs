@@ -74,12 +74,16 @@ async fn add_rows(
     let weaker_blobs = protection.as_ref().map_or(0, |protection| protection.weaker_blobs);
     status.event_targets = backend.event_targets().await?;
     let wire::Status { reasons, redundancy, volumes, jobs, event_targets, .. } = status;
+    // This comes first, because the advice of the other reasons assumes that the settings are as intended.
+    reasons.extend(health::missing_parity(unexpected_shards, jobs));
     reasons.extend(match is_shared {
         true => health::reasons_of_part_store(redundancy, jobs),
         false => health::reasons(redundancy, weaker_blobs, volumes, jobs),
     });
-    reasons.extend(health::missing_parity(unexpected_shards, jobs));
-    reasons.extend(health::outdated_count(redundancy, jobs).filter(|_| weaker_blobs + unexpected_shards > 0));
+    if let Some(report) = &mut protection {
+        let remarks = if weaker_blobs + unexpected_shards > 0 { &mut *reasons } else { &mut report.notices };
+        remarks.extend(health::outdated_count(redundancy, jobs));
+    }
     reasons.extend(health::missing_metadata_replicas(volumes, backend.metadata_replicas_max()));
     reasons.extend(health::failing_event_targets(event_targets));
     let stalled = || health::stalled_event_targets(event_targets, SystemClock.now());

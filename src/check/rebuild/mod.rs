@@ -46,8 +46,9 @@ pub const MISSING: [&str; 7] = [
     "checksums of objects that the first release wrote",
 ];
 
-/// Settings that a rebuild cannot restore either. They are apart, because the length of [`MISSING`] is public.
-pub(crate) const MISSING_SETTINGS: [&str; 3] = [
+/// Versions and settings that a rebuild cannot restore either. They are apart, because the length of [`MISSING`] is public.
+pub(crate) const MISSING_SETTINGS: [&str; 4] = [
+    "versions: each key gets only its newest part file, without a version id, even if a delete marker of any age hid it",
     "users, groups, roles, policies and access keys",
     "the compression setting of each bucket: set it again with `holdall bucket compression`; compressed objects stay readable",
     "roles and classes of volumes: set them again with `holdall volume set` right after the start, because part files \

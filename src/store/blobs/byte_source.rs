@@ -30,7 +30,7 @@ pub trait ByteSource {
         Poll::Ready(None)
     }
 
-    /// Returns the length of the body in bytes, if the client has sent it.
+    /// Returns the length of the whole body in bytes, also after some of it was read, if the client has sent it.
     fn length(&self) -> Option<u64>;
 
     /// Returns the digests that the client sent. They are complete only after `poll_chunk` has returned `None`, because

@@ -1,8 +1,12 @@
 //! The number of volumes that may fail, and the blobs that are protected less than the settings ask for.
 
+use std::collections::BTreeMap;
+
 use super::damaged::DamagedPart;
 use crate::base::BlobId;
 use crate::meta::Role;
+use crate::meta::keys;
+use crate::meta::records::BlobLocation;
 use crate::store::BlobMaintenance;
 use crate::store::Census;
 use crate::store::Error;
@@ -14,6 +18,9 @@ pub(super) const LOST_SHOWN: usize = 100;
 
 /// Rows of the recode queue that are counted, and rows of the repair queue that are read at once.
 const ROWS_MAX: usize = 10_000;
+
+/// Number of locations that are read for an answer before the first census has ended.
+const LOCATIONS_SAMPLED: usize = 1000;
 
 /// Protection of the data on the volumes.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -35,19 +42,14 @@ pub(crate) struct Protection {
 /// Numbers of blobs by their form.
 #[derive(Clone, Default)]
 pub(in crate::store) struct BlobCounts {
-    by_scheme: Vec<(String, u64)>,
+    /// Number of blobs for each number of data and parity shards; `None` for copies.
+    by_scheme: BTreeMap<Option<(u8, u8)>, u64>,
     weaker: u64,
 }
 
 impl BlobCounts {
     fn of(census: &Census) -> Self {
-        let name = |scheme: Option<(u8, u8)>| {
-            scheme.map_or("copies".to_owned(), |(data, parity)| format!("{data}+{parity}"))
-        };
-        Self {
-            by_scheme: census.by_scheme().map(|(scheme, blobs)| (name(scheme), blobs)).collect(),
-            weaker: census.weaker,
-        }
+        Self { by_scheme: census.by_scheme().collect(), weaker: census.weaker }
     }
 }
 
@@ -58,6 +60,26 @@ impl BlobMaintenance<'_> {
         if self.census().is_none() {
             *self.store.first_counts.write() = BlobCounts::of(running);
         }
+    }
+
+    /// Returns the counts of the last census. Before the first one has ended, they are lower bounds: the larger of what that
+    /// census has found, and of the shards in the first locations.
+    async fn counts(self, census: Option<&Census>) -> Result<BlobCounts, Error> {
+        if let Some(census) = census {
+            return Ok(BlobCounts::of(census));
+        }
+        let rows =
+            self.store.metadata.scan::<BlobLocation>(keys::locations(), None, LOCATIONS_SAMPLED).await?;
+        let (mut counts, mut sample) = (self.store.first_counts.read().clone(), BlobCounts::default());
+        for code in rows.iter().filter_map(|(_, row)| row.record.code) {
+            *sample.by_scheme.entry(Some((code.data, code.parity))).or_default() += 1;
+            sample.weaker += u64::from(usize::from(code.parity) + 1 < self.store.replicas());
+        }
+        for (scheme, blobs) in sample.by_scheme {
+            let counted = counts.by_scheme.entry(scheme).or_default();
+            *counted = blobs.max(*counted);
+        }
+        Ok(BlobCounts { weaker: counts.weaker.max(sample.weaker), ..counts })
     }
 
     /// Writes the protection and the usable space to the metrics. `redundancy` must be recent.
@@ -75,7 +97,10 @@ impl BlobMaintenance<'_> {
     /// Returns the protection of the data. `redundancy` must be recent.
     pub(crate) async fn protection(self, redundancy: &Redundancy) -> Result<Protection, Error> {
         let census = self.census();
-        let counts = census.as_deref().map_or_else(|| self.store.first_counts.read().clone(), BlobCounts::of);
+        let counts = self.counts(census.as_deref()).await?;
+        let name = |scheme: Option<(u8, u8)>| {
+            scheme.map_or("copies".to_owned(), |(data, parity)| format!("{data}+{parity}"))
+        };
         let data_tolerance =
             census.as_ref().zip(redundancy.blobs_by_copies.as_ref()).map(|(census, counts)| {
                 let weakest = counts.iter().position(|blobs| *blobs > 0).unwrap_or(usize::MAX);
@@ -87,7 +112,7 @@ impl BlobMaintenance<'_> {
         Ok(Protection {
             data_tolerance,
             metadata_tolerance: self.metadata_tolerance(),
-            blobs_by_scheme: counts.by_scheme,
+            blobs_by_scheme: counts.by_scheme.iter().map(|(scheme, blobs)| (name(*scheme), *blobs)).collect(),
             weaker_blobs: counts.weaker,
             recode_queued: self.recodes(None, ROWS_MAX).await?.len() as u64,
             lost_objects,

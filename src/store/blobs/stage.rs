@@ -142,9 +142,9 @@ impl<'a> BlobStore<'a> {
         options: StageOptions,
         may_be_inline: bool,
     ) -> Result<Staged, StageError> {
-        // Some sources return only the length that is left, once they were read.
-        let length = source.length();
-        if length.is_some_and(|length| length > options.max_bytes) {
+        if let Some(length) = source.length()
+            && length > options.max_bytes
+        {
             return Err(StageError::TooLarge { max_bytes: options.max_bytes });
         }
         self.store.check_room()?;
@@ -162,8 +162,8 @@ impl<'a> BlobStore<'a> {
                 let reservation = self.store.upload_buffers.wait()?;
                 // The blob is registered before its first byte is written, so that the sweep never treats it as an orphan.
                 let guard = self.register_new().await?;
-                let compression = UploadCompression::for_body(self.store, &options, length).await?;
-                let new = self.store.new_blob(length, &options.owner.storage_class);
+                let compression = UploadCompression::for_body(self.store, &options, source.length()).await?;
+                let new = self.store.new_blob(source.length(), &options.owner.storage_class);
                 let sink = match compression.is_some() {
                     true => None,
                     false => Some(self.store.parts.create_with(guard.id(), new).await?),

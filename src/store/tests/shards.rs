@@ -312,18 +312,22 @@ async fn a_parity_changes_the_number_of_stored_copies_only_by_a_recoding() {
 
 #[tokio::test]
 async fn blobs_with_a_lower_parity_are_reported_before_the_first_census_ends() {
-    let (fixture, _) = with_one_blob(6).await;
-    let (blob, fixture) =
-        (fixture.part_files()[0].1.blob, Fixture { replicas: 4, ..fixture }.reopen().coded(3));
-    let mut job = RebalanceJob::new(Arc::clone(&fixture.store), Arc::new(SystemClock));
-    let control = JobControl::new(job.name(), 0, Arc::default(), Arc::new(SystemClock));
-    for _ in 0..=blob.as_bytes()[0] {
-        job.step(&control).await.unwrap();
+    // Shards are known from their locations at once. Copies on the ring are known when the census reaches them.
+    for (fixture, scheme) in [(Fixture::new(6, 3).coded(2), "4+2"), (Fixture::new(6, 3), "copies")] {
+        let bucket = fixture.bucket("bucket").await;
+        fixture.put(&bucket, "key", &body(1, LONG)).await;
+        let (blob, fixture) =
+            (fixture.part_files()[0].1.blob, Fixture { replicas: 4, ..fixture }.reopen().coded(3));
+        let mut job = RebalanceJob::new(Arc::clone(&fixture.store), Arc::new(SystemClock));
+        let control = JobControl::new(job.name(), 0, Arc::default(), Arc::new(SystemClock));
+        for _ in (0..=blob.as_bytes()[0]).filter(|_| scheme == "copies") {
+            job.step(&control).await.unwrap();
+        }
+        let maintenance = fixture.store.maintenance();
+        let protection = maintenance.protection(&maintenance.redundancy().await.unwrap()).await.unwrap();
+        assert_eq!((protection.data_tolerance, protection.weaker_blobs), (None, 1));
+        assert_eq!(protection.blobs_by_scheme, [(scheme.to_owned(), 1)]);
     }
-    let maintenance = fixture.store.maintenance();
-    let protection = maintenance.protection(&maintenance.redundancy().await.unwrap()).await.unwrap();
-    assert_eq!((protection.data_tolerance, protection.weaker_blobs), (None, 1));
-    assert_eq!(protection.blobs_by_scheme, [("4+2".to_owned(), 1)]);
 }
 
 #[tokio::test]
