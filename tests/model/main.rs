@@ -179,9 +179,7 @@ fn the_store_and_the_model_give_the_same_results() {
 fn the_results_are_the_same_with_shards_and_compression() {
     let tally = run_seeds(&CODED);
     // A single repeated run cannot have every event.
-    if setting("HOLDALL_MODEL_SEED").is_some() {
-        return;
-    }
+    let is_repeated = setting("HOLDALL_MODEL_SEED").is_some();
     for event in [
         "blobs verified as shards",
         "blobs verified as compressed shards",
@@ -193,6 +191,6 @@ fn the_results_are_the_same_with_shards_and_compression() {
         "volumes lost",
         "requests interrupted",
     ] {
-        assert!(tally.get(event).is_some_and(|count| *count > 0), "no {event}");
+        assert!(is_repeated || tally.get(event).is_some_and(|count| *count > 0), "no {event}");
     }
 }
