@@ -15,6 +15,7 @@ use actix_web::body::BoxBody;
 use actix_web::dev::AppConfig;
 use actix_web::dev::ServerHandle;
 use actix_web::dev::ServiceResponse;
+use futures_util::FutureExt as _;
 use tokio::sync::mpsc;
 use tokio::sync::oneshot;
 use tokio::sync::watch;
@@ -109,9 +110,7 @@ where
                     guard::connections(service, acceptor.clone(), limits.clone(), metrics, stopped.clone())
                 })?
                 .run();
-            // The send fails only if the caller no longer waits for the handle.
-            let _ = started.send(server.handle());
-            let result = server.await;
+            let result = run(server, started).await;
             // The workers have sent their last replies and are ending. Their parts of the application must be
             // dropped before this returns, because the store is closed next.
             let _ = tokio::time::timeout(WORKER_SHUTDOWN_TIMEOUT, guards_dropped.recv()).await;
@@ -126,6 +125,20 @@ where
             .unwrap_or_else(|| io::Error::other("the listener stopped right after its start")));
     };
     Ok(Server { address, handle, stop, thread })
+}
+
+/// Runs a server until it is stopped. `started` gets its handle when all workers exist, and is dropped if one cannot start.
+pub(crate) async fn run(
+    mut server: actix_web::dev::Server,
+    started: oneshot::Sender<ServerHandle>,
+) -> io::Result<()> {
+    // actix starts the workers in the first poll.
+    if let Some(result) = (&mut server).now_or_never() {
+        return result;
+    }
+    // The send fails only if the caller no longer waits for the handle.
+    let _ = started.send(server.handle());
+    server.await
 }
 
 impl Server {

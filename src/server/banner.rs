@@ -7,25 +7,21 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::path::PathBuf;
 
+use super::Error;
 use super::credentials::CredentialOrigin;
 use super::credentials::LoadedCredentials;
 use super::plan::Absent;
 use super::storage::OpenedStorage;
+use super::storage::runtime;
 use super::volumes::OpenedDeployment;
 use crate::api::admin::protection::PARITY_REMEDY;
 use crate::api::admin::protection::PoolReport;
 use crate::config::Config;
 use crate::config::DataLayout;
-use crate::meta::keys;
-use crate::meta::records::BlobLocation;
 use crate::store::Store;
 use crate::sys::disk::Space;
 use crate::sys::machine;
 use crate::volume::VolumeState;
-
-/// Number of locations that a start reads to find out whether shards are stored. Blobs have random ids, so the first
-/// locations are a fair sample. The status has the exact number after the first census.
-const LOCATIONS_SAMPLED: usize = 1000;
 
 /// Addresses of the S3, admin, website and console listeners.
 type Addresses = (SocketAddr, SocketAddr, Option<SocketAddr>, Option<SocketAddr>);
@@ -98,15 +94,20 @@ impl StartupBanner {
     }
 
     /// Adds the form in which the store keeps new data, and its usable space.
-    pub(super) fn with_layout(mut self, layout: DataLayout, store: &Store) -> Self {
+    pub(super) fn with_layout(mut self, layout: DataLayout, store: &Store) -> Result<Self, Error> {
         let pools: Vec<PoolReport> = store.volumes().pools().into_iter().map(PoolReport::from).collect();
         let copies = pools.first().map_or(self.copies, |pool| usize::from(pool.parity) + 1);
-        if self.stores_shards && layout.parity == 0 {
+        if layout.parity == 0 && self.engines.is_none() {
+            // The census reports rows that cannot be read.
+            let codes = runtime()?.block_on(store.maintenance().sample_codes());
+            self.stores_shards = codes.is_ok_and(|codes| !codes.is_empty());
+        }
+        if self.stores_shards {
             self.warnings.push(format!(
                 "shards are stored, but the server has no parity, so new data gets copies: {PARITY_REMEDY}"
             ));
         }
-        Self { copies, layout, pools, ..self }
+        Ok(Self { copies, layout, pools, ..self })
     }
 
     fn write_layout(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -153,10 +154,6 @@ impl StartupBanner {
         });
         self.warnings = absent.chain(shared_file_systems(&opened.roots())).collect();
         self.absent = opened.absent.iter().map(|it| (it.path.clone(), it.reason.clone())).collect();
-        // The census reports rows that cannot be read.
-        let locations = opened.meta.scan::<BlobLocation>(&keys::locations(), None, LOCATIONS_SAMPLED);
-        self.stores_shards =
-            locations.is_ok_and(|rows| rows.iter().any(|(_, row)| row.record.code.is_some()));
         self.active = opened.roster.belonging().filter(|member| member.state == VolumeState::Active).count();
         self.copies = config.storage.copies().min(self.active);
         self.is_new = opened.is_new;

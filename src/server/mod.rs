@@ -30,6 +30,7 @@ mod master_key;
 mod migration;
 mod new_deployment;
 pub(crate) mod observe;
+mod open_files;
 pub mod part_store;
 pub(crate) mod plan;
 mod reload;
@@ -119,15 +120,6 @@ pub use waiting::wait_for_migration;
 #[doc(hidden)]
 pub use crate::compat::server::*;
 
-/// File descriptors reserved for part files and RocksDB's tables and logs.
-const OTHER_FILES: u64 = 512;
-
-/// Files that a server with three volumes has open before the first request.
-const BASE_FILES: u64 = 96;
-
-/// Connections that even the lowest limit of open files allows.
-const CONNECTIONS_MIN: u64 = 8;
-
 /// Maximum time to write the last server access logs during a stop.
 const LAST_LOGS_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -198,7 +190,7 @@ fn start_with(
 ) -> Result<(RunningServer, StartupBanner), Error> {
     let archive_class = loaded.and_then(config::Loaded::remote_storage_class);
     let sources = sign_in::sources(loaded.map(|loaded| loaded.sign_in.clone()).unwrap_or_default())?;
-    let config = &limit_connections(config.clone(), machine::raise_open_files());
+    let config = &open_files::limit_connections(config.clone(), machine::raise_open_files());
     let tls = ListenerTls::load(&config.tls)?;
     let listeners = Listeners::bind(config)?;
     let machine = system_machine()?;
@@ -214,7 +206,7 @@ fn start_with(
     let website_address = website.as_ref().map(local_address).transpose()?;
     let console_address = console_listener.as_ref().map(local_address).transpose()?;
     let addresses = (address, admin_address, website_address, console_address);
-    let banner = StartupBanner::new(config, &opened, &root, addresses).with_layout(layout, &store);
+    let banner = StartupBanner::new(config, &opened, &root, addresses).with_layout(layout, &store)?;
     let is_stopping = Arc::new(AtomicBool::new(false));
     let authenticator = admin_authenticator(config, &root, &machine);
     let master_key = opened.master_key(&credential_files, config, &machine)?;
@@ -237,6 +229,10 @@ fn start_with(
     let pipeline = pipeline(config, (&store, &service, &replication), &live_settings, &machine);
     let pipeline = pipeline.allowing_origins(loaded.map(config::Loaded::cors_origins).unwrap_or_default());
     let pipeline = Arc::new(pipeline.tracing(traces.as_ref().map(|traces| traces.tracer("holdall"))));
+    open_files::check_room_for_listeners(
+        config,
+        1 + website_address.into_iter().chain(console_address).count() as u64,
+    )?;
     let http = start_http(config, &pipeline, &machine, (s3_listener, tls.clone()))?;
     let access_logs = jobs::access_logs(&live_settings, &service, &store, &machine);
     let (registry, connect) = (jobs.registry(), migration::connect);
@@ -522,37 +518,6 @@ fn readiness_check(
 
 fn local_address(listener: &TcpListener) -> Result<SocketAddr, Error> {
     listener.local_addr().map_err(|error| Error::Other(error.to_string()))
-}
-
-/// Returns how many tables and blob files the metadata may keep open: half of the file descriptors that are not
-/// for connections. The others are for part files and logs.
-fn metadata_files(config: &Config, open_files_max: u64) -> usize {
-    let open_files_max = usize::try_from(open_files_max).unwrap_or(usize::MAX);
-    // RocksDB takes the number as an `int`.
-    (open_files_max.saturating_sub(config.limits.connections_max) / 2).clamp(16, i32::MAX as usize)
-}
-
-/// Returns how many connections this number of open files allows: a low limit is shared with the part files and
-/// tables that remain after [`BASE_FILES`].
-fn limit_of_connections(open_files_max: u64) -> usize {
-    let shared = open_files_max.saturating_sub(BASE_FILES) / 2;
-    let spare = open_files_max.saturating_sub(OTHER_FILES).max(shared).max(CONNECTIONS_MIN);
-    usize::try_from(spare).unwrap_or(usize::MAX)
-}
-
-/// Limits the number of connections so that enough file descriptors remain for part files and metadata, and
-/// logs the reduction.
-fn limit_connections(mut config: Config, open_files_max: u64) -> Config {
-    let allowed = config.limits.connections_max.min(limit_of_connections(open_files_max));
-    if allowed < config.limits.connections_max {
-        tracing::warn!(
-            open_files_max,
-            connections_max = allowed,
-            "reduced the number of connections: raise the limit of open files (ulimit -n, LimitNOFILE) to allow the configured number"
-        );
-        config.limits.connections_max = allowed;
-    }
-    config
 }
 
 #[cfg(test)]

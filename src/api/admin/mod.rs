@@ -186,9 +186,7 @@ pub fn start(
                 .disable_signals()
                 .listen("admin", listener, service)?
                 .run();
-            // The receiver is gone if `start` has already returned an error.
-            let _ = started.send(server.handle());
-            server.await
+            crate::http::server::run(server, started).await
         })
     })?;
     match handle.blocking_recv() {

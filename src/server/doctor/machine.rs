@@ -2,7 +2,8 @@
 
 use super::Diagnosis;
 use crate::config::Config;
-use crate::server::limit_of_connections;
+use crate::server::open_files::OTHER_FILES;
+use crate::server::open_files::limit_of_connections;
 use crate::sys::machine;
 
 /// `is_synchronized`: as the kernel says, if it does.
@@ -24,7 +25,7 @@ pub(super) fn examine_open_files(config: &Config, of_server: Option<u64>) -> Opt
         let problem = format!(
             "the limit of {open_files_max} open files allows only {allowed} of {wanted} connections (limits.connections_max)"
         );
-        let needed = wanted as u64 + crate::server::OTHER_FILES;
+        let needed = wanted as u64 + OTHER_FILES;
         let change = format!("set LimitNOFILE={needed} in the unit of the service, or ulimit -n {needed}");
         Diagnosis::warning("limits", problem, change)
     })

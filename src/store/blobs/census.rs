@@ -30,6 +30,7 @@ use crate::store::Error;
 use crate::store::volumes::local::VolumeMap;
 use crate::store::volumes::local::VolumeSlot;
 use crate::volume::PartName;
+use crate::volume::VolumeState;
 
 /// Rows read at once.
 const BATCH: usize = 4096;
@@ -185,9 +186,17 @@ impl Census {
         counts
     }
 
-    /// Returns the number of volumes that were counted, and do not respond now.
+    /// Returns the number of volumes that were counted, and do not respond now. A drained volume is left out, because it has no
+    /// files and gets none.
     pub(super) fn failed_volumes(&self) -> usize {
-        self.volumes.iter().filter(|volume| volume.is_listed && !volume.slot.answers()).count()
+        let is_used = |volume: &&CountedVolume| {
+            volume.copies > 0 || self.placement.members.state(volume.id) == VolumeState::Active
+        };
+        self.volumes
+            .iter()
+            .filter(is_used)
+            .filter(|volume| volume.is_listed && !volume.slot.answers())
+            .count()
     }
 
     /// Returns the number of blobs outside the repair queue that cannot be read because volumes do not respond.

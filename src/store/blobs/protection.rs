@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::damaged::DamagedPart;
 use crate::base::BlobId;
+use crate::base::ErasureCode;
 use crate::meta::Role;
 use crate::meta::keys;
 use crate::meta::records::BlobLocation;
@@ -62,16 +63,30 @@ impl BlobMaintenance<'_> {
         }
     }
 
+    /// Returns the codes of the shards in the first locations. Blobs have random ids, so these are a fair sample. Blobs that wait
+    /// for their deletion are left out.
+    pub(crate) async fn sample_codes(self) -> Result<Vec<ErasureCode>, Error> {
+        let rows =
+            self.store.metadata.scan::<BlobLocation>(keys::locations(), None, LOCATIONS_SAMPLED).await?;
+        let mut codes = Vec::new();
+        for (key, row) in rows {
+            if let (Some(blob), Some(code)) = (keys::blob_of_system_row(&key), row.record.code)
+                && self.is_referenced(blob).await?
+            {
+                codes.push(code);
+            }
+        }
+        Ok(codes)
+    }
+
     /// Returns the counts of the last census. Before the first one has ended, they are lower bounds: the larger of what that
     /// census has found, and of the shards in the first locations.
     async fn counts(self, census: Option<&Census>) -> Result<BlobCounts, Error> {
         if let Some(census) = census {
             return Ok(BlobCounts::of(census));
         }
-        let rows =
-            self.store.metadata.scan::<BlobLocation>(keys::locations(), None, LOCATIONS_SAMPLED).await?;
         let (mut counts, mut sample) = (self.store.first_counts.read().clone(), BlobCounts::default());
-        for code in rows.iter().filter_map(|(_, row)| row.record.code) {
+        for code in self.sample_codes().await? {
             *sample.by_scheme.entry(Some((code.data, code.parity))).or_default() += 1;
             sample.weaker += u64::from(usize::from(code.parity) + 1 < self.store.replicas());
         }

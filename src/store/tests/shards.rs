@@ -265,6 +265,9 @@ async fn a_drain_moves_shards_or_makes_their_blob_narrower() {
         fixture.run_jobs().await;
         assert_eq!(fixture.widths(), [widths]);
         fixture.store.volumes().remove(fixture.volumes[drained].id(), false).await.unwrap();
+        let maintenance = fixture.store.maintenance();
+        let protection = maintenance.protection(&maintenance.redundancy().await.unwrap()).await.unwrap();
+        assert_eq!(protection.data_tolerance, Some(2), "a removed volume has not failed");
         assert!(fixture.get(&bucket, "key").await.unwrap() == body(1, 1 << 20));
     }
 }
@@ -328,6 +331,15 @@ async fn blobs_with_a_lower_parity_are_reported_before_the_first_census_ends() {
         assert_eq!((protection.data_tolerance, protection.weaker_blobs), (None, 1));
         assert_eq!(protection.blobs_by_scheme, [(scheme.to_owned(), 1)]);
     }
+}
+
+#[tokio::test]
+async fn shards_that_wait_for_their_deletion_are_not_reported() {
+    let (fixture, bucket) = with_one_blob(6).await;
+    assert_eq!(fixture.store.maintenance().sample_codes().await.unwrap().len(), 1);
+    fixture.put(&bucket, "key", b"short").await;
+    assert_eq!(fixture.widths(), [(4, 6)]);
+    assert_eq!(fixture.store.maintenance().sample_codes().await.unwrap(), []);
 }
 
 #[tokio::test]

@@ -1,11 +1,14 @@
 //! Parity, roles and classes, as an operator sees them.
 
+use std::process::Command;
+
 use serde_json::json;
 
 use super::api::Api;
 use super::command::wait_for;
 use crate::harness::process::Process;
 use crate::harness::process::argument;
+use crate::harness::process::output_of;
 
 /// Returns the line of `holdall status` with this title, without the title.
 fn fact(process: &Process, title: &str) -> String {
@@ -170,4 +173,29 @@ fn the_doctor_says_what_a_parity_would_gain() {
     assert!(advice(&process, &[]));
     process.kill();
     assert!(advice(&process, &[]) && !advice(&process, &["--parity", "2"]));
+}
+
+#[test]
+fn a_start_with_too_few_open_files_is_refused_with_the_numbers() {
+    let mut process = Process::start(6, &["--parity", "2"]);
+    process.kill();
+    let mut command = Command::new("sh");
+    command.args([
+        "-c",
+        r#"ulimit -n 256 && exec timeout 60 "$@""#,
+        "sh",
+        env!("CARGO_BIN_EXE_holdall"),
+        "serve",
+    ]);
+    command.args(["--address", "127.0.0.1:0", "--admin-address", "127.0.0.1:0", "--parity", "2"]);
+    command.args((0..6).map(|number| process.volume(number)));
+    command.envs([("HOLDALL_WORKERS", "64"), ("HOLDALL_CONSOLE_ADDRESS", "off")]);
+    let refused =
+        output_of(command.env("HOLDALL_STATE_DIRECTORY", process.volume(0).with_file_name("state")));
+    assert_eq!(refused.code, 1, "{refused:?}");
+    assert!(
+        refused.err.contains("the limit of open files is 256, and the server needs at least"),
+        "{refused:?}"
+    );
+    assert!(!refused.err.contains("panicked") && !refused.out.contains("S3"), "{refused:?}");
 }
