@@ -10,6 +10,7 @@ use std::path::PathBuf;
 use super::Error;
 use super::credentials::CredentialOrigin;
 use super::credentials::LoadedCredentials;
+use super::listeners::Addresses;
 use super::plan::Absent;
 use super::storage::OpenedStorage;
 use super::storage::runtime;
@@ -22,9 +23,6 @@ use crate::store::Store;
 use crate::sys::disk::Space;
 use crate::sys::machine;
 use crate::volume::VolumeState;
-
-/// Addresses of the S3, admin, website and console listeners.
-type Addresses = (SocketAddr, SocketAddr, Option<SocketAddr>, Option<SocketAddr>);
 
 /// Text for standard output. After the first start it contains the secret key, so it must never be logged.
 pub struct StartupBanner {

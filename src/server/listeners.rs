@@ -17,6 +17,9 @@ use crate::config::Config;
 use crate::http;
 use crate::sys::service_manager::ServiceManager;
 
+/// Addresses of the S3, admin, website and console listeners.
+pub(super) type Addresses = (SocketAddr, SocketAddr, Option<SocketAddr>, Option<SocketAddr>);
+
 /// Bound listeners, which accept no connections yet.
 pub(super) struct Listeners {
     pub(super) s3: TcpListener,
@@ -42,6 +45,21 @@ impl Listeners {
         binder.forget_others();
         Ok(listeners)
     }
+
+    /// Returns the addresses, with the ports that the kernel has chosen.
+    pub(super) fn addresses(&self) -> Result<Addresses, Error> {
+        let optional = |listener: &Option<TcpListener>| listener.as_ref().map(local_address).transpose();
+        Ok((
+            local_address(&self.s3)?,
+            local_address(&self.admin)?,
+            optional(&self.website)?,
+            optional(&self.console)?,
+        ))
+    }
+}
+
+pub(super) fn local_address(listener: &TcpListener) -> Result<SocketAddr, Error> {
+    listener.local_addr().map_err(|error| Error::Other(error.to_string()))
 }
 
 /// Listeners that the service manager has passed to this process, until the server uses them.

@@ -103,6 +103,7 @@ use crate::tls::ListenerTls;
 
 use credentials::LoadedCredentials;
 use listeners::Listeners;
+use listeners::local_address;
 use services::CertificateJob;
 use storage::EngineAccess;
 use storage::OpenedStorage;
@@ -201,11 +202,8 @@ fn start_with(
     let root =
         credentials::load_or_generate(&config.credentials, &credential_files, machine.entropy.as_ref())?;
     let store = open_store(config, &opened, &root, &machine, (&mut layout, archive_class))?;
+    let addresses @ (address, admin_address, website_address, console_address) = listeners.addresses()?;
     let Listeners { s3: s3_listener, admin: admin_listener, website, console: console_listener } = listeners;
-    let (address, admin_address) = (local_address(&s3_listener)?, local_address(&admin_listener)?);
-    let website_address = website.as_ref().map(local_address).transpose()?;
-    let console_address = console_listener.as_ref().map(local_address).transpose()?;
-    let addresses = (address, admin_address, website_address, console_address);
     let banner = StartupBanner::new(config, &opened, &root, addresses).with_layout(layout, &store)?;
     let is_stopping = Arc::new(AtomicBool::new(false));
     let authenticator = admin_authenticator(config, &root, &machine);
@@ -229,10 +227,7 @@ fn start_with(
     let pipeline = pipeline(config, (&store, &service, &replication), &live_settings, &machine);
     let pipeline = pipeline.allowing_origins(loaded.map(config::Loaded::cors_origins).unwrap_or_default());
     let pipeline = Arc::new(pipeline.tracing(traces.as_ref().map(|traces| traces.tracer("holdall"))));
-    open_files::check_room_for_listeners(
-        config,
-        1 + website_address.into_iter().chain(console_address).count() as u64,
-    )?;
+    open_files::check_room_for_listeners(config, addresses)?;
     let http = start_http(config, &pipeline, &machine, (s3_listener, tls.clone()))?;
     let access_logs = jobs::access_logs(&live_settings, &service, &store, &machine);
     let (registry, connect) = (jobs.registry(), migration::connect);
@@ -514,10 +509,6 @@ fn readiness_check(
         }
         _ => Err("the server is stopping".to_owned()),
     })
-}
-
-fn local_address(listener: &TcpListener) -> Result<SocketAddr, Error> {
-    listener.local_addr().map_err(|error| Error::Other(error.to_string()))
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! Divides the limit of open files between connections, part files and the metadata.
 
 use super::Error;
+use super::listeners::Addresses;
 use crate::config::Config;
 use crate::sys::machine::Usage;
 
@@ -50,9 +51,13 @@ pub(super) fn limit_connections(mut config: Config, open_files_max: u64) -> Conf
     config
 }
 
-/// Fails unless the admin listener and `public_listeners` others can start, and files remain for a few requests. The metadata and
+/// Fails unless the listeners can start, and files remain for a few requests. The metadata and
 /// the jobs must already run, because the number of their files depends on the volumes.
-pub(super) fn check_room_for_listeners(config: &Config, public_listeners: u64) -> Result<(), Error> {
+pub(super) fn check_room_for_listeners(
+    config: &Config,
+    (_, _, website, console): Addresses,
+) -> Result<(), Error> {
+    let public_listeners = 1 + website.into_iter().chain(console).count() as u64;
     let Usage { open_files, open_files_max, .. } = Usage::observe();
     let listener = |workers: usize| LISTENER_FILES + WORKER_FILES * workers as u64;
     let needed =
