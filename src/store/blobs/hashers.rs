@@ -51,6 +51,9 @@ struct Queue {
     is_thread_requested: bool,
     /// Number of uploads that use buffers.
     uploads: usize,
+    /// Number of uploads that buffers wait for. An upload that has ended counts until a buffer can no longer wait, because its
+    /// client often begins the next one.
+    expected_uploads: usize,
     /// `true` if the current buffers must not wait for others, because an upload needs their memory.
     is_flushing: bool,
 }
@@ -71,7 +74,7 @@ impl Queue {
     /// Returns whether these buffers should be processed now, and not wait for others.
     fn is_worthwhile<'a>(&self, mut tasks: impl ExactSizeIterator<Item = &'a HashTask>) -> bool {
         let count = tasks.len();
-        let is_enough = count >= self.uploads.min(ENOUGH_BUFFERS);
+        let is_enough = count >= self.expected_uploads.min(ENOUGH_BUFFERS);
         count > 0 && (is_enough || self.is_flushing || tasks.any(HashTask::is_needed))
     }
 }
@@ -132,7 +135,9 @@ impl Hashers {
 
     /// Counts an upload, whose buffers the others should wait for, until the result is dropped.
     pub(in crate::store) fn enter(&self) -> UploadGuard {
-        self.inner.queue.lock().uploads += 1;
+        let mut queue = self.inner.queue.lock();
+        queue.uploads += 1;
+        queue.expected_uploads = queue.expected_uploads.max(queue.uploads);
         UploadGuard(Arc::clone(&self.inner))
     }
 
@@ -276,6 +281,8 @@ impl<'a> Worker<'a> {
         let is_worthwhile = state.is_worthwhile(self.tasks.iter());
         if !is_worthwhile {
             state.waiting.extend(self.tasks.drain(..));
+        } else if self.tasks.len() < state.expected_uploads {
+            state.expected_uploads = state.uploads;
         }
         state.in_progress = state.in_progress + self.tasks.len() - self.counted;
         self.counted = self.tasks.len();

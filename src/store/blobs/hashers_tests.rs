@@ -84,6 +84,20 @@ async fn a_buffer_waits_for_those_of_other_uploads_unless_it_is_needed() {
     assert_eq!(hashers.inner.queue.lock().uploads, 1);
 }
 
+#[tokio::test]
+async fn buffers_wait_once_for_the_successor_of_an_upload_that_has_ended() {
+    let hashers = Hashers::new(1);
+    let start = || hashers.start(hasher(), Bytes::from_static(b"bytes")).unwrap();
+    let _upload = hashers.enter();
+    drop(hashers.enter());
+    let first = start();
+    assert_eq!(hashers.inner.queue.lock().waiting.len(), 1);
+    assert!(!hashers.inner.queue.lock().needs_thread());
+    first.finish().await.unwrap();
+    until_idle(&hashers).await;
+    result(&mut start()).await;
+}
+
 fn add_tasks(queue: &Mutex<Queue>, count: usize, bytes: &'static [u8]) {
     for _ in 0..count {
         let (done, _) = oneshot::channel();
