@@ -28,6 +28,7 @@ use crate::meta::Stored;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records::Cursor;
+use crate::store::PrivateFile;
 use crate::sys::disk::read_private_file;
 use crate::sys::disk::replace_private_file;
 use crate::sys::entropy::Entropy;
@@ -125,6 +126,12 @@ pub(super) fn load_or_generate(
     Ok(MasterKey::new(*bytes))
 }
 
+/// Returns the file for volumes that get a metadata replica while the server runs.
+pub(super) fn private_file(meta: &impl KeyRow) -> Result<Option<PrivateFile>, Error> {
+    let row = meta.read(&keys::system(NAME))?;
+    Ok(row.map(|row| PrivateFile { name: FILE, text: Zeroizing::new(hex::encode(&row.record.position)) }))
+}
+
 /// Checks that the operator's key opens the stored key, if there is one. Changes nothing.
 pub(super) fn check(meta: &impl KeyRow, credentials: &Credentials) -> Result<(), Error> {
     let Some(row) = meta.read(&keys::system(NAME))? else { return Ok(()) };
@@ -138,12 +145,17 @@ fn read_files(volumes: &[PathBuf]) -> Option<Vec<u8>> {
     volumes.iter().find_map(read)
 }
 
-/// Writes the file to each of the first volumes that lacks it or has older content.
+/// Writes the file to each of the first volumes that lacks it, and to every volume that has older content: that may be the key
+/// without encryption.
 fn copy_to_volumes(stored: &[u8], volumes: &[PathBuf]) {
     let text = Zeroizing::new(hex::encode(stored));
-    for path in volumes.iter().take(COPIES).map(|volume| volume.join(FILE)) {
-        let is_there = matches!(read_private_file(&path), Ok(Some(there)) if there == *text);
-        if !is_there && let Err(error) = replace_private_file(&path, text.as_bytes()) {
+    for (number, path) in volumes.iter().map(|volume| volume.join(FILE)).enumerate() {
+        let is_due = match read_private_file(&path) {
+            Ok(Some(there)) => there != *text,
+            Ok(None) => number < COPIES,
+            Err(_) => true,
+        };
+        if is_due && let Err(error) = replace_private_file(&path, text.as_bytes()) {
             tracing::warn!(path = %path.display(), %error, "the master key could not be copied to this volume");
         }
     }

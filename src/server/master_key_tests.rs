@@ -70,3 +70,19 @@ fn the_key_stays_whatever_it_is_sealed_under() {
         assert!(find(own, old).is_err(), "{own:?} {old:?}");
     }
 }
+
+#[test]
+#[expect(clippy::disallowed_methods, reason = "the test looks at the volumes")]
+fn no_volume_keeps_the_plain_key_after_it_is_sealed() {
+    let volumes = [(); 5].map(|()| TempDir::new().unwrap());
+    let meta = open(&volumes[0]);
+    let all = CredentialFiles {
+        roots: volumes.iter().rev().map(|volume| volume.path().to_owned()).collect(),
+        may_generate: true,
+    };
+    load_or_generate(&meta, &places(&volumes[0]), &keys(None, None), &SystemEntropy).unwrap();
+    load_or_generate(&meta, &all, &keys(Some(1), None), &SystemEntropy).unwrap();
+    let sealed = Some(private_file(&meta).unwrap().unwrap().text.to_string());
+    let found = volumes.each_ref().map(|volume| std::fs::read_to_string(volume.path().join(FILE)).ok());
+    assert_eq!(found, [sealed.clone(), None, sealed.clone(), sealed.clone(), sealed]);
+}

@@ -207,7 +207,7 @@ fn start_with(
     let banner = StartupBanner::new(config, &opened, &root, addresses).with_layout(layout, &store)?;
     let is_stopping = Arc::new(AtomicBool::new(false));
     let authenticator = admin_authenticator(config, &root, &machine);
-    let master_key = opened.master_key(&credential_files, config, &machine)?;
+    let master_key = opened.master_key(&credential_files, config, (&store, &machine))?;
     let root = RootCredentials { access_key: root.access_key, secret_key: root.secret_key, master_key };
     let heartbeat = engines::announce(config, &store, &root, (address, &machine))?;
     let service = service(config, (root, sources), &store, &machine);

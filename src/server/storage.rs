@@ -165,17 +165,21 @@ impl OpenedStorage {
         Ok(store)
     }
 
-    /// Returns the master key of the deployment.
+    /// Returns the master key of the deployment, and lets the store copy its file to new volumes.
     pub(super) fn master_key(
         &self,
         files: &CredentialFiles,
         config: &Config,
-        machine: &Machine,
+        (store, machine): (&Store, &Machine),
     ) -> Result<MasterKey, Error> {
         let (credentials, entropy) = (&config.credentials, machine.entropy.as_ref());
         match self {
             Self::Volumes(opened) => {
-                master_key::load_or_generate(opened.meta.as_ref(), files, credentials, entropy)
+                let key = master_key::load_or_generate(opened.meta.as_ref(), files, credentials, entropy)?;
+                if let Some(file) = master_key::private_file(opened.meta.as_ref())? {
+                    store.volumes().give_to_new_voters(file);
+                }
+                Ok(key)
             }
             Self::Shared(engines) => {
                 master_key::load_or_generate(&engines.metadata, files, credentials, entropy)

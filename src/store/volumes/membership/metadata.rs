@@ -14,6 +14,7 @@ use std::sync::Arc;
 use super::METADATA;
 use super::Membership;
 use super::MembershipError;
+use super::PrivateFile;
 use super::VolumeState;
 use super::change::WRITE_TIMEOUT;
 use crate::base::VolumeClass;
@@ -88,7 +89,8 @@ impl Membership {
             }
             Role::Lagging { .. } | Role::Rebuilding { .. } => return Ok(true),
         }
-        self.write_private_file(members, candidate)?;
+        let files = self.private_files.lock().clone();
+        files.into_iter().try_for_each(|file| write_private_file(members, candidate, file))?;
         let is_roster_first = members.roster().voters().count().is_multiple_of(2);
         if !replica.voter && !is_roster_first {
             self.meta.promote(&name)?;
@@ -103,23 +105,6 @@ impl Membership {
         }
         tracing::info!(volume = %candidate, "the volume votes on commits of metadata");
         Ok(true)
-    }
-
-    /// Writes the private file of the voting volumes to a volume that is about to vote.
-    fn write_private_file(&self, members: &VolumeMap, volume: VolumeId) -> Result<(), Error> {
-        let (Some(file), Some(slot)) = (&self.private_file, members.slot(volume)) else { return Ok(()) };
-        let (file, name, path) = (Arc::clone(file), file.name, slot.path().join(file.name));
-        let (done, written) = crossbeam_channel::bounded(1);
-        slot.pool.start(move || {
-            let _ = done.send(create_private_file(&path, file.text.as_bytes()));
-        })?;
-        match written.recv_timeout(WRITE_TIMEOUT) {
-            Ok(Err(error)) if error.kind() != std::io::ErrorKind::AlreadyExists => {
-                Err(Error::unavailable(format!("{volume} cannot keep {name}: {error}")))
-            }
-            Ok(_) => Ok(()),
-            Err(_) => Err(Error::unavailable(format!("{volume} does not answer"))),
-        }
     }
 
     /// Returns the volume that should vote next: one for metadata, one that already has a replica, an SSD, or the one
@@ -200,4 +185,21 @@ impl Membership {
 /// Returns the name and the path of a volume's metadata replica.
 pub(super) fn replica_place(slot: &VolumeSlot) -> ReplicaPlace {
     ReplicaPlace::new(slot.id().to_string(), slot.path().join(METADATA))
+}
+
+/// Writes a private file of the voting volumes to a volume that is about to vote.
+fn write_private_file(members: &VolumeMap, volume: VolumeId, file: Arc<PrivateFile>) -> Result<(), Error> {
+    let Some(slot) = members.slot(volume) else { return Ok(()) };
+    let (name, path) = (file.name, slot.path().join(file.name));
+    let (done, written) = crossbeam_channel::bounded(1);
+    slot.pool.start(move || {
+        let _ = done.send(create_private_file(&path, file.text.as_bytes()));
+    })?;
+    match written.recv_timeout(WRITE_TIMEOUT) {
+        Ok(Err(error)) if error.kind() != std::io::ErrorKind::AlreadyExists => {
+            Err(Error::unavailable(format!("{volume} cannot keep {name}: {error}")))
+        }
+        Ok(_) => Ok(()),
+        Err(_) => Err(Error::unavailable(format!("{volume} does not answer"))),
+    }
 }

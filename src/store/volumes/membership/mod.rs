@@ -123,7 +123,8 @@ pub(in crate::store) struct Membership {
     /// See [`DiscoveredVolumes::is_fixed`].
     is_fixed: bool,
     out_after: Duration,
-    private_file: Option<Arc<PrivateFile>>,
+    /// Files that each new voter gets.
+    private_files: Mutex<Vec<Arc<PrivateFile>>>,
     /// Highest revision that was ever written to a volume. A failed change uses up its revision, because some
     /// volume may have it. The lock is held during a change or check, so that there is only one at a time.
     last_revision: Mutex<u64>,
@@ -158,7 +159,7 @@ impl MembershipService {
             metrics,
             is_fixed: discovered.is_fixed,
             out_after: discovered.out_after,
-            private_file: discovered.private_file.map(Arc::new),
+            private_files: Mutex::new(discovered.private_file.into_iter().map(Arc::new).collect()),
             last_revision: Mutex::new(discovered.roster.revision),
             presence: Arc::new(Mutex::new(presence)),
             changes: channel::channel(discovered.roster.revision).0,
@@ -185,6 +186,13 @@ impl MembershipService {
 impl<'a> Volumes<'a> {
     fn service(self) -> Result<&'a MembershipService, MembershipError> {
         self.store.membership_service.as_ref().ok_or(MembershipError::NoVolumes)
+    }
+
+    /// Adds a file that each volume gets before it votes, like [`DiscoveredVolumes::private_file`].
+    pub(crate) fn give_to_new_voters(self, file: PrivateFile) {
+        if let Some(service) = &self.store.membership_service {
+            service.membership.private_files.lock().push(Arc::new(file));
+        }
     }
 
     /// Returns the status of every volume of the deployment. This does not wait for a disk.
