@@ -146,7 +146,7 @@ impl ReplicaSet {
     }
 
     pub(super) fn has_stopped(&self) -> bool {
-        self.stopped.load(Ordering::Acquire)
+        self.stopped.load(Ordering::Acquire) || self.closing.load(Ordering::Acquire)
     }
 
     pub(super) fn set_stopped(&self, stopped: bool) {
@@ -171,7 +171,6 @@ impl ReplicaSet {
 
     pub(super) fn close(&self) {
         self.closing.store(true, Ordering::Release);
-        self.set_stopped(true);
     }
 
     /// Sends an event to the sequencer. If the sequencer has stopped, the event is dropped.

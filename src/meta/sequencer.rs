@@ -214,6 +214,8 @@ impl Sequencer {
             }
         }
         self.check_deadlines();
+        // The majority can also be lost without an election: the leader stays, and the volumes of other replicas disappear.
+        self.set.set_stopped(self.refusal().is_some());
     }
 
     /// Checks and writes a group, and reports the results.

@@ -81,6 +81,16 @@ impl Store {
         }
     }
 
+    /// Returns why a server with volumes refuses all writes now, and what its operator can do.
+    pub(crate) fn write_refusal(&self) -> Option<String> {
+        match self.check_ready().and_then(|()| self.check_room()).err()? {
+            Error::NoSpace => Some("the disks are full; delete objects, or add a volume".to_owned()),
+            error => {
+                Some(format!("{}; bring the failed volumes back, or see docs/recovery.md", reason(error)))
+            }
+        }
+    }
+
     /// Returns whether the shared engines were opened read-only.
     pub(crate) fn is_trial(&self) -> bool {
         self.shared_engines().is_some_and(|(database, _)| database.is_read_only())

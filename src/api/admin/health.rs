@@ -29,7 +29,8 @@ pub(super) fn reasons(redundancy: &Redundancy, weaker: u64, volumes: &[Volume], 
         reasons.push(format!("{repairable} for repair: a copy or shard is missing or corrupt"));
     }
     let short = blobs_short_of_copies(redundancy).saturating_sub(weaker + redundancy.lost);
-    if redundancy.queued == 0 && short > 0 {
+    // The queue has only the blobs that a request or a census has noticed.
+    if short > repairable {
         let short = count(short, "blob has", "blobs have");
         reasons.push(format!(
             "{short} fewer than {} copies on reachable volumes, or too few shards for the same protection",

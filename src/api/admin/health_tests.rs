@@ -76,6 +76,14 @@ fn unreadable_blobs_are_counted_in_one_reason() {
 }
 
 #[test]
+fn a_short_repair_queue_does_not_hide_the_blobs_on_a_failed_volume() {
+    let with =
+        |queued| reasons_of(|it, _, _| (it.queued, it.blobs_by_copies) = (queued, Some(vec![0, 383, 0, 9])));
+    assert!(with(1)[1].starts_with("383 blobs have fewer than 3 copies"), "{:?}", with(1));
+    assert_eq!(with(383).len(), 1);
+}
+
+#[test]
 fn a_count_from_before_the_end_of_a_recoding_is_outdated() {
     let counted = Redundancy { last_census: Some("2026-01-02".to_owned()), ..redundancy() };
     let is_outdated =

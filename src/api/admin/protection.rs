@@ -164,6 +164,7 @@ impl ProtectionReport {
         let notice = idle_classes(&labels, redundancy.replicas).filter(|_| pools.len() == 1);
         let data_tolerance = protection.data_tolerance.map(|volumes| volumes as u64);
         let metadata_tolerance = protection.metadata_tolerance as u64;
+        let lowered = lowered_parity(&protection.blobs_by_scheme, store.volumes().parity());
         let schemes = protection.blobs_by_scheme.into_iter();
         Ok(Self {
             tolerance: data_tolerance.map(|data| data.min(metadata_tolerance)),
@@ -175,8 +176,18 @@ impl ProtectionReport {
             weaker_blobs: protection.weaker_blobs,
             recode_queued: protection.recode_queued,
             lost_objects: once_by_name(protection.lost_objects),
-            notices: notice.into_iter().collect(),
+            notices: notice.into_iter().chain(lowered).collect(),
         })
+    }
+
+    /// Returns a reason for the status if the data volumes of a pool have no room left.
+    pub(super) fn full_pool(&self) -> Option<String> {
+        let pool = self.pools.iter().find(|pool| pool.usable_bytes > 0 && pool.free_bytes == 0)?;
+        let class = pool.class.as_deref().unwrap_or("data");
+        Some(format!(
+            "the {class} volumes have no room for more {}; delete objects, or add a volume",
+            pool.scheme()
+        ))
     }
 
     /// Returns the number of blobs with shards at the last census.
@@ -204,6 +215,16 @@ fn commit_class(voters: &[(Option<VolumeClass>, bool)]) -> Option<VolumeClass> {
         return Some(VolumeClass::Ssd);
     }
     (ssd + unknown < majority && hdd > 0).then_some(VolumeClass::Hdd)
+}
+
+/// Returns a notice if stored shards have a higher parity than new ones get. A mistyped option would lower the protection unnoticed.
+fn lowered_parity(blobs_by_scheme: &[(String, u64)], parity: u8) -> Option<String> {
+    let parities =
+        blobs_by_scheme.iter().filter_map(|(scheme, _)| scheme.split_once('+')?.1.parse::<u8>().ok());
+    let stored = parities.max().filter(|stored| (1..*stored).contains(&parity))?;
+    Some(format!(
+        "stored shards have a parity of {stored}, but new data gets only {parity}: is --parity as you intend?"
+    ))
 }
 
 /// Returns a notice if there are data volumes of both kinds, and one kind has too few for a pool of its own.

@@ -74,3 +74,23 @@ fn lost_objects_are_sorted_and_named_once() {
     let objects = once_by_name([("1", "b"), ("2", "a"), ("3", "b")].map(lost).to_vec());
     assert_eq!(objects, [("2", "a"), ("1", "b")].map(lost));
 }
+
+#[test]
+fn a_parity_below_that_of_stored_shards_is_a_notice() {
+    let stored = [("copies".to_owned(), 1), ("4+2".to_owned(), 1)];
+    assert_eq!(
+        [0, 1, 2, 3].map(|parity| lowered_parity(&stored, parity).is_some()),
+        [false, true, false, false]
+    );
+}
+
+#[test]
+fn a_pool_without_free_space_is_a_reason() {
+    let report = |free_bytes| {
+        let pool =
+            PoolReport { free_bytes, class: Some("hdd".to_owned()), ..PoolReport::of_copies(&[TIB; 3], 3) };
+        ProtectionReport { pools: vec![pool], ..ProtectionReport::default() }
+    };
+    assert_eq!(report(1).full_pool(), None);
+    assert!(report(0).full_pool().unwrap().starts_with("the hdd volumes have no room for more 3 copies"));
+}

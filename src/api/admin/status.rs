@@ -58,6 +58,8 @@ async fn add_rows(
         Some(store) => {
             let redundancy = store.maintenance().redundancy().await?;
             let mut report = ProtectionReport::of(&store, &redundancy).await?;
+            let refusal = store.write_refusal().map(|why| format!("all writes fail: {why}"));
+            status.reasons.extend(refusal.or_else(|| report.full_pool()));
             if !is_root(request.sender) {
                 // The permission for the status does not include the listing of buckets.
                 report.lost_objects.clear();
@@ -74,7 +76,7 @@ async fn add_rows(
     let weaker_blobs = protection.as_ref().map_or(0, |protection| protection.weaker_blobs);
     status.event_targets = backend.event_targets().await?;
     let wire::Status { reasons, redundancy, volumes, jobs, event_targets, .. } = status;
-    // This comes first, because the advice of the other reasons assumes that the settings are as intended.
+    // This comes early, because the advice of the following reasons assumes that the settings are as intended.
     reasons.extend(health::missing_parity(unexpected_shards, jobs));
     reasons.extend(match is_shared {
         true => health::reasons_of_part_store(redundancy, jobs),

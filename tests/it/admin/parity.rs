@@ -99,6 +99,38 @@ fn two_lost_volumes_are_replaced_one_after_the_other() {
     let ended = process.run(&["volume", "replace", second, second]);
     assert!(ended.code == 0 && !ended.err.contains("not complete"), "{ended:?}");
     assert_eq!(fact(&process, "repair queue"), "empty");
+    let key = |number| std::fs::read(process.volume(number).join("master-key.hex")).ok();
+    wait_for("the master key on the new voter", || {
+        key(4).or(key(5)).is_some_and(|copy| Some(copy) == key(0))
+    });
+}
+
+#[test]
+fn a_server_that_loses_the_majority_of_its_replicas_says_that_writes_fail() {
+    let process = Process::start(5, &["--parity", "2"]);
+    assert_eq!(process.s3().put("/bucket", "").status, 200);
+    let probes =
+        || ["", "/write", "/read"].map(|kind| process.admin().get(&format!("/health/ready{kind}")).status);
+    let mut followers = Vec::new();
+    wait_for("all replicas", || {
+        let list = Api::new(&process).get("/admin/v1/volumes");
+        let volumes = list["volumes"].as_array().unwrap().iter();
+        let following = volumes.filter(|volume| volume["metadata"]["role"] == "follower");
+        followers = following.map(|volume| volume["path"].as_str().unwrap().to_owned()).collect();
+        followers.len() == 4
+    });
+    // The leader stays, so there is no election.
+    let lost = &followers[..3];
+    lost.iter().for_each(|path| std::fs::rename(path, format!("{path}.away")).unwrap());
+    wait_for("the health checks", || probes() == [503, 503, 200]);
+    assert!(process.run(&["status"]).out.contains("- all writes fail: metadata accepts no commits"));
+    wait_for("the refusal", || {
+        process.run(&["volume", "remove", "--force", &lost[0]]).err.contains("follow docs/recovery.md")
+    });
+
+    lost.iter().for_each(|path| std::fs::rename(format!("{path}.away"), path).unwrap());
+    wait_for("the majority", || probes() == [200; 3]);
+    assert_eq!(process.s3().put("/bucket/key", "text").status, 200);
 }
 
 #[test]

@@ -68,8 +68,9 @@ pub enum MembershipError {
     },
     /// Without the volume, metadata would be lost or could not be committed.
     #[error(
-        "{0} has the only replica of the metadata that is up to date; wait until `holdall volume list` shows another one, \
-         or add a volume"
+        "without {0}, too few replicas of the metadata would be up to date. If `holdall volume list` shows one that catches up, \
+         wait for it, or add a volume. If a majority of them has failed, bring a disk back, or stop the server and follow \
+         docs/recovery.md"
     )]
     Metadata(VolumeId),
     /// No majority of the volumes accepted the change. It is possible that a restart completes the change.
