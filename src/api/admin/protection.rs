@@ -18,9 +18,16 @@ use crate::store::capacity;
 /// A parity is worth its advice if it adds more than this part to the usable space: one twentieth.
 const GAIN_DIVISOR: u64 = 20;
 
+/// A pool with less room is full. Uploads fail before the last byte is used, and many clients send parts of this size.
+const FREE_BYTES_MIN: u64 = 8 << 20;
+
 /// Advice for an operator whose server stores shards, and was started without a parity.
 pub(crate) const PARITY_REMEDY: &str =
     "restart the server with --parity; to go back to copies instead, run `holdall job start recode`";
+
+/// Advice while a volume is absent or has failed.
+const VOLUME_REMEDY: &str =
+    "if a disk does not come back, run `holdall volume replace OLD NEW` (docs/volumes.md)";
 
 /// Protection and space of a deployment on volumes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -165,6 +172,8 @@ impl ProtectionReport {
         let data_tolerance = protection.data_tolerance.map(|volumes| volumes as u64);
         let metadata_tolerance = protection.metadata_tolerance as u64;
         let lowered = lowered_parity(&protection.blobs_by_scheme, store.volumes().parity());
+        let remedy =
+            volumes.iter().any(|volume| !volume.health.is_usable()).then(|| VOLUME_REMEDY.to_owned());
         let schemes = protection.blobs_by_scheme.into_iter();
         Ok(Self {
             tolerance: data_tolerance.map(|data| data.min(metadata_tolerance)),
@@ -176,17 +185,17 @@ impl ProtectionReport {
             weaker_blobs: protection.weaker_blobs,
             recode_queued: protection.recode_queued,
             lost_objects: once_by_name(protection.lost_objects),
-            notices: notice.into_iter().chain(lowered).collect(),
+            notices: notice.into_iter().chain(lowered).chain(remedy).collect(),
         })
     }
 
-    /// Returns a reason for the status if the data volumes of a pool have no room left.
+    /// Returns a reason for the status if the data volumes of a pool are full.
     pub(super) fn full_pool(&self) -> Option<String> {
-        let pool = self.pools.iter().find(|pool| pool.usable_bytes > 0 && pool.free_bytes == 0)?;
+        let pool =
+            self.pools.iter().find(|pool| pool.usable_bytes > 0 && pool.free_bytes < FREE_BYTES_MIN)?;
         let class = pool.class.as_deref().unwrap_or("data");
         Some(format!(
-            "the {class} volumes have no room for more {}; delete objects, or add a volume",
-            pool.scheme()
+            "the {class} volumes that answer are full, so uploads fail; delete objects, or add a volume"
         ))
     }
 

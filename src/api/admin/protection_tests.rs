@@ -91,6 +91,6 @@ fn a_pool_without_free_space_is_a_reason() {
             PoolReport { free_bytes, class: Some("hdd".to_owned()), ..PoolReport::of_copies(&[TIB; 3], 3) };
         ProtectionReport { pools: vec![pool], ..ProtectionReport::default() }
     };
-    assert_eq!(report(1).full_pool(), None);
-    assert!(report(0).full_pool().unwrap().starts_with("the hdd volumes have no room for more 3 copies"));
+    assert_eq!(report(8 << 20).full_pool(), None);
+    assert!(report(216 << 10).full_pool().unwrap().starts_with("the hdd volumes that answer are full"));
 }

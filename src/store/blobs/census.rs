@@ -15,6 +15,7 @@ use futures_util::future::join_all;
 
 use super::balance::Balance;
 use super::protection::LOST_SHOWN;
+use super::redundancy::BlobCounters;
 use crate::base::BlobId;
 use crate::base::ErasureCode;
 use crate::base::Timestamp;
@@ -23,6 +24,7 @@ use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records::BlobLocation;
 use crate::meta::records::Empty;
+use crate::meta::records::ReclaimTask;
 use crate::meta::records::RepairTask;
 use crate::store::BlobFiles;
 use crate::store::BlobMaintenance;
@@ -95,8 +97,10 @@ pub struct Census {
     misplaced: u64,
     misplaced_bytes: u64,
     enqueued: u64,
-    /// Numbers of blobs that this process had created and deleted when the census started.
-    counters_at_start: (u64, u64),
+    /// Number of blobs without a reference that waited for their deletion.
+    unreferenced: u64,
+    /// For each directory, its value in [`BlobCounters`] when it was read.
+    counters: Vec<i64>,
 }
 
 /// Volume in a census.
@@ -228,11 +232,10 @@ impl Census {
         std::mem::take(&mut self.moves)
     }
 
-    /// Returns the current number of blobs. `created` and `deleted` are the current counters of this process.
-    pub(in crate::store) fn blobs_now(&self, (created, deleted): (u64, u64)) -> u64 {
-        let counted = self.blobs_by_holders.values().sum::<u64>() + self.queued;
-        let (created_before, deleted_before) = self.counters_at_start;
-        (counted + (created - created_before)).saturating_sub(deleted - deleted_before)
+    /// Returns the current number of blobs, with those that wait for their deletion.
+    pub(super) fn blobs_now(&self, counters: &BlobCounters) -> u64 {
+        let counted = self.blobs_by_holders.values().sum::<u64>() + self.queued + self.unreferenced;
+        counted.saturating_add_signed(counters.read().iter().sum::<i64>() - self.counters.iter().sum::<i64>())
     }
 
     fn index_of(&self, id: VolumeId) -> Option<u16> {
@@ -366,7 +369,8 @@ impl<'a> BlobMaintenance<'a> {
             misplaced: 0,
             misplaced_bytes: 0,
             enqueued: 0,
-            counters_at_start: self.created_and_deleted(),
+            unreferenced: 0,
+            counters: self.store.blob_counters.read(),
         }
     }
 
@@ -421,7 +425,9 @@ impl<'a> BlobMaintenance<'a> {
 
     /// Reads the references, the repair rows, the locations and the directories, in this order.
     async fn read_directory(self, census: &mut Census, shard: u8) -> Result<CensusDirectory, Error> {
+        census.counters[usize::from(shard)] = self.store.blob_counters.read()[usize::from(shard)];
         let blobs = self.referenced_blobs(shard).await?;
+        census.unreferenced += self.count_unreferenced(shard, &blobs).await?;
         let queued_repairs = self.queued_repairs(shard).await?;
         let locations = self.locations(shard).await?;
         let list = |volume: &CountedVolume| {
@@ -452,6 +458,19 @@ impl<'a> BlobMaintenance<'a> {
         }
         blobs.dedup();
         Ok(blobs)
+    }
+
+    /// Returns the number of blobs of a shard that wait for their deletion. `referenced` must be in order.
+    async fn count_unreferenced(self, shard: u8, referenced: &[BlobId]) -> Result<u64, Error> {
+        let (prefix, mut count, mut after) = (keys::of_blobs(&keys::reclaims(), &[shard]), 0, None);
+        loop {
+            let rows = self.store.metadata.scan::<ReclaimTask>(prefix.clone(), after, BATCH).await?;
+            count +=
+                rows.iter().filter(|(_, row)| referenced.binary_search(&row.record.blob).is_err()).count()
+                    as u64;
+            let Some((last, _)) = rows.into_iter().last() else { return Ok(count) };
+            after = Some(last);
+        }
     }
 
     /// Returns the locations of the blobs in a directory.

@@ -27,7 +27,8 @@ use crate::sys::failpoint::failpoint;
 /// A reclaim row whose blob is deleted or still referenced, so that only the row is left to delete.
 struct ProcessedRow {
     transaction: Transaction,
-    is_deleted: bool,
+    /// The blob, if it was deleted.
+    deleted: Option<BlobId>,
     _lock: BlobLock,
 }
 
@@ -98,7 +99,7 @@ impl<'a> BlobMaintenance<'a> {
         }
         // A repair could write a copy after the others are deleted, and that copy would remain.
         let Some(_lock) = self.store.blob_locks.try_lock(blob) else { return Ok(None) };
-        let (mut transaction, mut is_deleted) = (Transaction::new(), false);
+        let (mut transaction, mut deleted) = (Transaction::new(), None);
         if !self.is_referenced(blob).await? {
             failpoint!("store::reclaim::before_unlink");
             self.store.parts.remove(blob).await?;
@@ -106,20 +107,22 @@ impl<'a> BlobMaintenance<'a> {
             // A deleted blob needs no repair.
             transaction.delete(keys::repair(blob));
             self.store.local_volumes.put_location(&mut transaction, blob, None);
-            is_deleted = true;
+            deleted = Some(blob);
         } else if self.store.has_classes() {
             // The remaining objects may ask for slower volumes.
             transaction.put_empty(keys::recode(blob));
         }
         transaction.expect(Expect::Revision(key.clone(), row.revision));
         transaction.delete(key.clone());
-        Ok(Some(ProcessedRow { transaction, is_deleted, _lock }))
+        Ok(Some(ProcessedRow { transaction, deleted, _lock }))
     }
 
     async fn commit_reclaim(self, processed: Option<ProcessedRow>) -> Result<bool, Error> {
-        let Some(ProcessedRow { transaction, is_deleted, _lock }) = processed else { return Ok(false) };
-        if self.store.try_commit(transaction).await? && is_deleted {
-            self.store.blob_counters.count_deleted();
+        let Some(ProcessedRow { transaction, deleted, _lock }) = processed else { return Ok(false) };
+        if self.store.try_commit(transaction).await?
+            && let Some(blob) = deleted
+        {
+            self.store.blob_counters.count_deleted(blob);
         }
         Ok(true)
     }

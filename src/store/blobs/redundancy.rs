@@ -1,11 +1,12 @@
 //! Redundancy of all blobs: the number of blobs for each number of copies that can be read now.
 
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::AtomicI64;
 use std::sync::atomic::Ordering;
 
 use futures_util::future::join_all;
 
 use super::census;
+use crate::base::BlobId;
 use crate::base::Timestamp;
 use crate::store::BlobMaintenance;
 use crate::store::Error;
@@ -57,22 +58,30 @@ pub struct ScrubSummary {
     pub unread: u64,
 }
 
-/// Numbers of blobs that were created and deleted since the server started.
-#[derive(Default)]
-pub(in crate::store) struct BlobCounters {
-    created: AtomicU64,
-    deleted: AtomicU64,
+/// For each directory, the number of blobs that were created since the server started, less those that were deleted. A census reads
+/// the directories at different times.
+pub(in crate::store) struct BlobCounters([AtomicI64; 256]);
+
+impl Default for BlobCounters {
+    fn default() -> Self {
+        Self([const { AtomicI64::new(0) }; 256])
+    }
 }
 
 impl BlobCounters {
     /// Counts a new blob that a committed row references.
-    pub(in crate::store) fn count_created(&self) {
-        self.created.fetch_add(1, Ordering::Relaxed);
+    pub(in crate::store) fn count_created(&self, blob: BlobId) {
+        self.0[usize::from(blob.as_bytes()[0])].fetch_add(1, Ordering::Relaxed);
     }
 
     /// Counts a blob that was deleted because no row referenced it any more.
-    pub(in crate::store) fn count_deleted(&self) {
-        self.deleted.fetch_add(1, Ordering::Relaxed);
+    pub(in crate::store) fn count_deleted(&self, blob: BlobId) {
+        self.0[usize::from(blob.as_bytes()[0])].fetch_sub(1, Ordering::Relaxed);
+    }
+
+    /// Returns the counter of each directory.
+    pub(super) fn read(&self) -> Vec<i64> {
+        self.0.iter().map(|counter| counter.load(Ordering::Relaxed)).collect()
     }
 }
 
@@ -100,7 +109,7 @@ impl<'a> BlobMaintenance<'a> {
             }
             // Blobs that were created since the census have all copies, or are in the queue.
             census::add_count(&mut counts, replicas, 0);
-            let total = census.blobs_now(self.created_and_deleted());
+            let total = census.blobs_now(&self.store.blob_counters);
             let others = counts.iter().sum::<u64>() - counts[replicas];
             counts[replicas] = total.saturating_sub(others);
             counts
@@ -160,12 +169,6 @@ impl<'a> BlobMaintenance<'a> {
             let age = self.store.clock.now().since(scrub.ended).as_secs();
             metrics.scrub(as_gauge(age), as_gauge(scrub.bytes), as_gauge(scrub.bad));
         }
-    }
-
-    /// Returns how many blobs were created and how many were deleted since the server started.
-    pub(in crate::store) fn created_and_deleted(self) -> (u64, u64) {
-        let counters = &self.store.blob_counters;
-        (counters.created.load(Ordering::Relaxed), counters.deleted.load(Ordering::Relaxed))
     }
 
     /// Counts a repair that has written copies.

@@ -102,7 +102,7 @@ impl BlobGuard {
 
     /// Keeps the blob, because a committed row references it.
     pub(in crate::store) fn keep(mut self) {
-        self.counters.count_created();
+        self.counters.count_created(self.id);
         self.drop_action = DropAction::Keep;
     }
 

@@ -343,6 +343,25 @@ async fn shards_that_wait_for_their_deletion_are_not_reported() {
 }
 
 #[tokio::test]
+async fn blobs_that_change_during_a_census_are_counted_once() {
+    let (fixture, bucket) = with_one_blob(6).await;
+    let maintenance = fixture.store.maintenance();
+    assert!(fixture.delete(&bucket, "key").await);
+    let mut census = maintenance.begin_census();
+    for key in ["first", "second"] {
+        fixture.put(&bucket, key, &body(2, 99_000)).await;
+    }
+    for directory in 0..=u8::MAX {
+        maintenance.census_shard(&mut census, directory).await.unwrap();
+    }
+    maintenance.publish_census(census);
+    let blobs = async || maintenance.redundancy().await.unwrap().blobs_by_copies.unwrap()[3];
+    assert_eq!(blobs().await, 3);
+    assert_eq!(fixture.reclaim_all().await, 1);
+    assert_eq!(blobs().await, 2);
+}
+
+#[tokio::test]
 async fn a_census_enqueues_a_blob_again_only_if_it_has_lost_more_shards() {
     let (fixture, _) = with_one_blob(6).await;
     let (files, maintenance) = (fixture.part_files(), fixture.store.maintenance());

@@ -89,6 +89,7 @@ fn two_lost_volumes_are_replaced_one_after_the_other() {
     lost.iter().for_each(|path| std::fs::remove_dir_all(path).unwrap());
     process.resume(6, &["--parity", "2"]).unwrap();
     assert_eq!(usable(&process), before, "all volumes share one disk");
+    assert!(fact(&process, "note").contains("holdall volume replace"));
 
     let [first, second] = lost.each_ref().map(|path| argument(path));
     let ended = process.run(&["volume", "replace", first, first]);
