@@ -72,7 +72,6 @@ fn the_key_stays_whatever_it_is_sealed_under() {
 }
 
 #[test]
-#[expect(clippy::disallowed_methods, reason = "the test looks at the volumes")]
 fn no_volume_keeps_the_plain_key_after_it_is_sealed() {
     let volumes = [(); 5].map(|()| TempDir::new().unwrap());
     let meta = open(&volumes[0]);

@@ -121,7 +121,9 @@ async fn many_concurrent_downloads_read_in_small_chunks() {
 /// wait.
 #[tokio::test]
 async fn uploads_are_refused_at_once_when_too_many_wait() {
-    let fixture = Fixture::new(1, 1);
+    // With more buffers, a busy machine cannot write all uploads in the time that they may wait.
+    let settings = Settings { upload_memory_bytes: 8 << 20, ..settings(1) };
+    let fixture = Fixture::open_on(tempfile::tempdir().unwrap(), Arc::new(RealDisk), 1, settings);
     let count = fixture.store.upload_buffers.free();
     let held = fixture.store.upload_buffers.hold_all_but(0);
     let sent = body(3, 100_000);

@@ -107,6 +107,7 @@ fn two_lost_volumes_are_replaced_one_after_the_other() {
 }
 
 #[test]
+#[expect(clippy::disallowed_methods, reason = "disks disappear and return")]
 fn a_server_that_loses_the_majority_of_its_replicas_says_that_writes_fail() {
     let process = Process::start(5, &["--parity", "2"]);
     assert_eq!(process.s3().put("/bucket", "").status, 200);
