@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use super::protection::PARITY_REMEDY;
+use super::protection::STALLED_DRAIN;
 use super::wire::EventTarget;
 use super::wire::Job;
 use super::wire::Progress;
@@ -93,6 +94,22 @@ pub(super) fn outdated_count(redundancy: &Redundancy, jobs: &[Job]) -> Option<St
     let remark =
         "the job recode has ended since the blobs were counted: wait for the new count before you act";
     (redundancy.last_census.is_some() && jobs.iter().any(is_newer)).then(|| remark.to_owned())
+}
+
+/// Returns a reason if files cannot leave a volume that is drained. `is_full` says that a pool has no room.
+pub(super) fn stalled_drain(
+    redundancy: &Redundancy,
+    volumes: &[Volume],
+    jobs: &[Job],
+    is_full: bool,
+) -> Option<String> {
+    let path = &volumes.iter().find(|volume| volume.state == "draining")?.path;
+    let cannot_recode = jobs.iter().any(|job| job.name == "recode" && job.state == "failed");
+    (redundancy.misplaced_copies > 0 && (is_full || cannot_recode)).then(|| {
+        format!(
+            "{STALLED_DRAIN} {path}: if the other volumes lack room, delete objects, add a volume, or run `holdall volume undrain {path}`"
+        )
+    })
 }
 
 fn is_recoding(jobs: &[Job]) -> bool {

@@ -84,6 +84,17 @@ fn a_short_repair_queue_does_not_hide_the_blobs_on_a_failed_volume() {
 }
 
 #[test]
+fn a_drain_without_room_is_a_reason() {
+    let draining = [Volume { state: "draining".to_owned(), ..volume(1, "/mnt/a") }];
+    let (left, failed) =
+        (Redundancy { misplaced_copies: 64, ..redundancy() }, [ran("recode", "failed", "1", "1")]);
+    assert!(stalled_drain(&left, &draining, &[], true).unwrap().contains("`holdall volume undrain /mnt/a`"));
+    assert!(stalled_drain(&left, &draining, &failed, false).is_some());
+    assert_eq!(stalled_drain(&left, &draining, &[job("recode")], false), None);
+    assert_eq!(stalled_drain(&Redundancy { misplaced_copies: 0, ..left }, &draining, &failed, true), None);
+}
+
+#[test]
 fn a_count_from_before_the_end_of_a_recoding_is_outdated() {
     let counted = Redundancy { last_census: Some("2026-01-02".to_owned()), ..redundancy() };
     let is_outdated =

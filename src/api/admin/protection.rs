@@ -25,6 +25,9 @@ const FREE_BYTES_MIN: u64 = 8 << 20;
 pub(crate) const PARITY_REMEDY: &str =
     "restart the server with --parity; to go back to copies instead, run `holdall job start recode`";
 
+/// First words of the reason for a drain that does not go on. The command that waits for the drain looks for them.
+pub(crate) const STALLED_DRAIN: &str = "files cannot be moved from the draining volume";
+
 /// Advice while a volume is absent or has failed.
 const VOLUME_REMEDY: &str =
     "if a disk does not come back, run `holdall volume replace OLD NEW` (docs/volumes.md)";
@@ -195,7 +198,7 @@ impl ProtectionReport {
             self.pools.iter().find(|pool| pool.usable_bytes > 0 && pool.free_bytes < FREE_BYTES_MIN)?;
         let class = pool.class.as_deref().unwrap_or("data");
         Some(format!(
-            "the {class} volumes that answer are full, so uploads fail; delete objects, or add a volume"
+            "the {class} volumes that answer are full, so large uploads fail; delete objects, or add a volume"
         ))
     }
 

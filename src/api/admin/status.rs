@@ -83,6 +83,7 @@ async fn add_rows(
         false => health::reasons(redundancy, weaker_blobs, volumes, jobs),
     });
     if let Some(report) = &mut protection {
+        reasons.extend(health::stalled_drain(redundancy, volumes, jobs, report.full_pool().is_some()));
         let remarks = if weaker_blobs + unexpected_shards > 0 { &mut *reasons } else { &mut report.notices };
         remarks.extend(health::outdated_count(redundancy, jobs));
     }

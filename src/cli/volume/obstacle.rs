@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use crate::api::admin::protection::STALLED_DRAIN;
 use crate::api::admin::wire::Job;
 use crate::api::admin::wire::Redundancy;
 use crate::api::admin::wire::Volume;
@@ -14,6 +15,8 @@ pub(super) enum RepairObstacle {
     Unreadable(u64),
     /// Files belong on the volumes with these paths, which cannot be written.
     Unavailable(Vec<String>),
+    /// A drain does not go on, for this reason of the status.
+    StalledDrain(String),
 }
 
 impl RepairObstacle {
@@ -27,11 +30,17 @@ impl RepairObstacle {
         let paths: Vec<String> = volumes.iter().filter(is_unavailable).map(|it| it.path.clone()).collect();
         (redundancy.queued > 0 && !paths.is_empty()).then_some(Self::Unavailable(paths))
     }
+
+    /// Returns the obstacle of a drain, if the reasons of the status have one.
+    pub(super) fn of_drain(reasons: Vec<String>) -> Option<Self> {
+        reasons.into_iter().find(|reason| reason.starts_with(STALLED_DRAIN)).map(Self::StalledDrain)
+    }
 }
 
 impl fmt::Display for RepairObstacle {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            Self::StalledDrain(reason) => f.write_str(reason),
             Self::Unreadable(blobs) => write!(
                 f,
                 "{} cannot be read. Bring absent volumes back before you replace more of them; `holdall status` lists the objects",

@@ -47,6 +47,8 @@ pub(super) fn until_done(
                 display.end();
                 return Ok((labelled, obstacle));
             }
+        } else if labelled.volume.state == "draining" {
+            obstacle = RepairObstacle::of_drain(remote.get::<Status>("/admin/v1/status")?.reasons);
         }
         display.show(progress, obstacle.as_ref());
         std::thread::sleep(POLL_INTERVAL);
@@ -78,7 +80,7 @@ impl ProgressDisplay {
 
     fn show(&mut self, progress: &Progress, obstacle: Option<&RepairObstacle>) {
         if let Some(obstacle) = obstacle.filter(|_| !self.is_quiet && !self.has_named_obstacle) {
-            let say = || say_aside!("The repair may not finish: {obstacle}.");
+            let say = || say_aside!("This may not finish: {obstacle}.");
             match &self.bar {
                 Some(bar) => bar.suspend(say),
                 None => say(),
