@@ -34,6 +34,9 @@ ADMIN = """
     ListEventTargets PutEventTarget DeleteEventTarget TestEventTarget ListRefusedEvents RetryRefusedEvents DropRefusedEvents
     ListReplicationTargets AddReplicationTarget RemoveReplicationTarget CheckReplicationTarget BeginReplicationPass
     ListReplicationFailures DropReplicationFailures Trace GetImportSource SetImportSource
+    ExportSetup ListTrash GetTrash SetTrash ListTrashEntries EmptyTrash RestoreTrashEntry PreviewRestore StartRestore
+    ListRestores GetRestore CancelRestore ListBackupPlans StartBackup DeleteBackupPlan RestoreFromBackup
+    GetSite AddStandby RemoveStandby PromoteSite SendSiteMessage
 """
 
 MINIO = {

@@ -145,6 +145,22 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} last verified all copies {{ $value | humanizeDuration }} ago"
           runbook: docs/alerts.md#holdallscrubtooold
+      - alert: HoldallBackupTooOld
+        expr: holdall_backup_age_seconds > 2 * holdall_backup_interval_seconds
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The last backup to {{ $labels.target }} is {{ $value | humanizeDuration }} old"
+          runbook: docs/alerts.md#holdallbackuptooold
+      - alert: HoldallSiteLags
+        expr: holdall_site_lag_seconds > 300
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The standby is {{ $value | humanizeDuration }} behind its primary"
+          runbook: docs/alerts.md#holdallsitelags
 
       # Do the shared engines work?
       - alert: HoldallEngineDown

@@ -477,6 +477,33 @@ tests:
               summary: Events wait for old since 2h 0m 0s
               runbook: docs/alerts.md#holdalleventswait
 
+  - name: a late backup and a standby that is away
+    interval: 1m
+    input_series:
+      - series: holdall_backup_age_seconds{job="holdall", instance="a:9001", target="/scheduled"}
+        values: 10800x20
+      - series: holdall_backup_interval_seconds{job="holdall", instance="a:9001", target="/scheduled"}
+        values: 3600x20
+      - series: holdall_backup_age_seconds{job="holdall", instance="a:9001", target="/once"}
+        values: 10800x20
+      - series: holdall_site_lag_seconds{job="holdall", instance="a:9001"}
+        values: 600x20
+    alert_rule_test:
+      - alertname: HoldallBackupTooOld
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: holdall, instance: "a:9001", target: /scheduled}
+            exp_annotations:
+              summary: The last backup to /scheduled is 3h 0m 0s old
+              runbook: docs/alerts.md#holdallbackuptooold
+      - alertname: HoldallSiteLags
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: holdall, instance: "a:9001"}
+            exp_annotations:
+              summary: The standby is 10m 0s behind its primary
+              runbook: docs/alerts.md#holdallsitelags
+
   - name: a replication target that is away
     interval: 1m
     input_series:

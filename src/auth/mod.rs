@@ -46,6 +46,7 @@ pub use oidc::IdToken;
 pub use oidc::IdTokenError;
 pub use oidc::KeySet;
 pub use password::hash_password;
+pub(crate) use password::key_of_passphrase;
 pub use password::verify_password;
 pub use password_cipher::DecryptError;
 pub use password_cipher::decrypt_document;

@@ -38,6 +38,18 @@ pub fn verify_password(password: &Secret, hash: Option<&str>) -> bool {
     Argon2::default().verify_password(password.expose().as_bytes(), hash).is_ok()
 }
 
+/// Memory and passes for the key of a backup. A backup can be attacked offline, and its key is derived seldom.
+const KEY_MEMORY_KIB: u32 = 64 << 10;
+const KEY_PASSES: u32 = 3;
+
+/// Derives a key from a passphrase. Returns `None` if the salt is too short.
+pub(crate) fn key_of_passphrase(passphrase: &Secret, salt: &[u8]) -> Option<zeroize::Zeroizing<[u8; 32]>> {
+    let params = Params::new(KEY_MEMORY_KIB, KEY_PASSES, 1, None).ok()?;
+    let mut key = zeroize::Zeroizing::new([0; 32]);
+    let argon2 = Argon2::new(Algorithm::Argon2id, Version::V0x13, params);
+    argon2.hash_password_into(passphrase.expose().as_bytes(), salt, &mut *key).ok().map(|()| key)
+}
+
 #[cfg(test)]
 #[path = "password_tests.rs"]
 mod tests;

@@ -95,6 +95,12 @@ impl RowReferences {
     /// Returns the references of any row, with the owner key that blob references use. Returns `None` for
     /// unreadable rows, which the row check reports.
     fn of_row(meta: &OfflineDatabase, row: &Row) -> Option<(RowKey, Self)> {
+        if keys::trash::is_entry(&row.key) {
+            return Some((
+                row.key.clone(),
+                Self::of_object(meta, &row.decode::<Object>().ok()?.record).ok()?.0,
+            ));
+        }
         match row.parse()? {
             ParsedKey::Current(bucket, key)
             | ParsedKey::DeleteMarker(bucket, key)
@@ -118,6 +124,10 @@ impl RowReferences {
                 return Ok(meta
                     .get::<Part>(owner)?
                     .map_or_else(Self::default, |row| Self::of_part(&row.record)));
+            }
+            _ if keys::trash::is_entry(owner) => {
+                let Some(entry) = meta.get::<Object>(owner)? else { return Ok(Self::default()) };
+                return Ok(Self::of_object(meta, &entry.record)?.0);
             }
             _ => return Ok(Self::default()),
         };

@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 use std::collections::HashMap;
+use std::collections::HashSet;
 
 use super::ProgressReporter;
 use super::findings::FindingKind;
@@ -28,6 +29,7 @@ use crate::meta::Row;
 use crate::meta::RowKey;
 use crate::meta::keys;
 use crate::meta::keys::identity;
+use crate::meta::keys::trash::TrashKey;
 use crate::meta::records::AccessKey;
 use crate::meta::records::AccessKeyUse;
 use crate::meta::records::Account;
@@ -56,6 +58,7 @@ use crate::meta::records::Record;
 use crate::meta::records::Role;
 use crate::meta::records::ShareLink;
 use crate::meta::records::ShareLinkUse;
+use crate::meta::records::TrashedBucket;
 use crate::meta::records::Upload;
 use crate::meta::records::Usage;
 use crate::meta::records::UsageHistory;
@@ -71,6 +74,10 @@ pub(super) struct RowCheck<'a> {
     pub(super) findings: Findings,
     pub(super) counts: Counts,
     pub(super) buckets: BTreeMap<BucketId, BucketTotals>,
+    /// Sums over the entries of the trash, by the id of their counters.
+    trash: HashMap<BucketId, Usage>,
+    /// Buckets whose rows are in the trash.
+    deleted_buckets: HashSet<BucketId>,
     /// Uploads, with true if they are open.
     uploads: HashMap<UploadId, bool>,
     /// References: those in rows against the column family that lists them by blob.
@@ -101,6 +108,8 @@ impl<'a> RowCheck<'a> {
             findings,
             counts: Counts::default(),
             buckets: BTreeMap::new(),
+            trash: HashMap::new(),
+            deleted_buckets: HashSet::new(),
             uploads: HashMap::new(),
             references: Tally::new(),
             contents: Tally::new(),
@@ -165,6 +174,9 @@ impl<'a> RowCheck<'a> {
     fn versions(&mut self) -> Result<(), Error> {
         let mut before = None;
         self.each(ColumnFamily::Version, |check, row, parsed| {
+            if let Some(name) = TrashKey::of_entry(&row.key) {
+                return check.trash_entry(row, &name);
+            }
             if let Some(ParsedKey::DeleteMarker(bucket, key) | ParsedKey::Version(bucket, key, _)) = &parsed
                 && before.as_ref() != Some(&(*bucket, key.clone()))
             {
@@ -209,22 +221,39 @@ impl<'a> RowCheck<'a> {
             }
             None => self.findings.add(FindingKind::ObjectStray, || row.key.describe()),
         }
-        match RowReferences::of_object(self.meta, &object) {
+        self.content(&owner, (bucket, &key), &object);
+        Ok(())
+    }
+
+    fn trash_entry(&mut self, row: &Row, name: &TrashKey) -> Result<(), Error> {
+        let Some(object) = self.decode::<Object>(row) else { return Ok(()) };
+        let counted = self.trash.entry(keys::trash::counters(name.bucket)).or_default();
+        (counted.objects, counted.bytes) = (counted.objects + 1, counted.bytes + object.head.size as i64);
+        if !self.meta.contains(&name.by_time())? {
+            self.findings
+                .add(FindingKind::RowDamaged, || format!("{}: it would never expire", row.key.describe()));
+        }
+        self.content(&row.key, (name.bucket, &name.key), &object);
+        Ok(())
+    }
+
+    /// Checks the layout of a version, and adds its references to the tallies.
+    fn content(&mut self, owner: &RowKey, (bucket, key): (BucketId, &str), object: &Object) {
+        match RowReferences::of_object(self.meta, object) {
             Ok((references, parts)) => {
-                self.add_references(&owner, &references);
-                if let Some(why) = parts.and_then(|parts| references::contradiction(&object, &parts)) {
-                    let name = self.object_name(bucket, &key);
+                self.add_references(owner, &references);
+                if let Some(why) = parts.and_then(|parts| references::contradiction(object, &parts)) {
+                    let name = self.object_name(bucket, key);
                     self.findings.add(FindingKind::ObjectWrong, || format!("{name}: {why}"));
                 }
             }
             Err(error) => {
-                let name = self.object_name(bucket, &key);
+                let name = self.object_name(bucket, key);
                 self.findings.add(FindingKind::ObjectWrong, || {
                     format!("{name}: its list of parts cannot be read: {error}")
                 });
             }
         }
-        Ok(())
     }
 
     fn upload(&mut self, row: &Row, parsed: Option<ParsedKey>) -> Result<(), Error> {
@@ -283,9 +312,28 @@ impl<'a> RowCheck<'a> {
                     )
                 });
             }
-            None => self.findings.add(FindingKind::UsageStray, || row.key.describe()),
+            None => self.trash_usage(row, bucket, usage),
         }
         Ok(())
+    }
+
+    /// Checks counters that belong to no bucket. They must be those of a trash, which may be empty.
+    fn trash_usage(&mut self, row: &Row, id: BucketId, usage: Usage) {
+        let (bucket, counted) = (keys::trash::counters(id), self.trash.get(&id).copied());
+        let is_trash =
+            counted.is_some() || self.buckets.contains_key(&bucket) || self.deleted_buckets.contains(&bucket);
+        let counted = counted.unwrap_or_default();
+        if !is_trash {
+            self.findings.add(FindingKind::UsageStray, || row.key.describe());
+        } else if (counted.objects, counted.bytes) != (usage.objects, usage.bytes) {
+            let name = self.object_name(bucket, "");
+            self.findings.add(FindingKind::UsageWrong, || {
+                format!(
+                    "the trash of {name}: the counters are {} entries, the rows have {}",
+                    usage.objects, counted.objects
+                )
+            });
+        }
     }
 
     fn due(&mut self, row: &Row, parsed: Option<ParsedKey>) -> Result<(), Error> {
@@ -331,6 +379,10 @@ impl<'a> RowCheck<'a> {
             Some("principals") => drop(self.decode::<PrincipalIds>(row)),
             Some("location") => drop(self.decode::<BlobLocation>(row)),
             Some("volume-labels") => drop(self.decode::<VolumeLabels>(row)),
+            Some("trash") if name.starts_with("trash/bucket/") => {
+                let trashed = self.decode::<TrashedBucket>(row);
+                self.deleted_buckets.extend(trashed.map(|trashed| trashed.bucket.id));
+            }
             Some("awaited") => drop(self.decode::<AwaitedId>(row)),
             Some("charge") => {
                 let bytes = self.decode::<QuotaCharge>(row).map_or(0, |charge| charge.bytes);
@@ -428,7 +480,10 @@ impl<'a> RowCheck<'a> {
                 format!("{}, version {id}", self.object_name(bucket, &key))
             }
             Some(ParsedKey::Part(upload, number)) => format!("part {number} of the upload {upload}"),
-            _ => key.describe(),
+            _ => TrashKey::of_entry(key).map_or_else(
+                || key.describe(),
+                |name| format!("{}, {} in the trash", self.object_name(name.bucket, &name.key), name.id),
+            ),
         }
     }
 

@@ -10,7 +10,7 @@ use super::remote::RemoteArgs;
 use super::terminal::say;
 use super::terminal::say_aside;
 use crate::api::admin::identity::wire::Applied;
-use crate::config::read_setup;
+use crate::config::setup_file::SetupFile;
 
 /// Create or update accounts, policies, groups, users, keys, buckets and event targets from a file
 #[derive(Debug, Args)]
@@ -34,17 +34,31 @@ pub(super) struct ApplyArgs {
 /// The file is not valid, the server cannot be reached, or it rejects a change. Changes that were already
 /// made stay.
 pub(super) fn run(args: &ApplyArgs) -> anyhow::Result<()> {
-    let setup = read_setup(&args.file)?;
+    let setup = SetupFile::read(&args.file)?;
     setup.warnings.iter().for_each(|warning| say_aside!("holdall: {warning}"));
     let mut remote = AdminClient::new(&args.remote)?;
-    let mut all = Vec::new();
+    let (mut all, mut failed) = (Vec::new(), 0);
     for piece in setup.pieces() {
-        let Applied { changes } = remote.change("POST", "/admin/v1/setup", Some(&piece))?;
+        let changes = match remote.change("POST", "/admin/v1/setup", Some(&piece)) {
+            Ok(Applied { changes }) => changes,
+            // Nothing needs the settings of a bucket, so the other buckets still get theirs.
+            Err(error) if piece.buckets.iter().any(|bucket| !bucket.settings.is_empty()) => {
+                say_aside!("holdall: {error:#}");
+                failed += 1;
+                continue;
+            }
+            Err(error) => return Err(error),
+        };
         if !args.remote.json {
             changes.iter().for_each(|change| say!("{change}"));
         }
         all.extend(changes);
     }
+    anyhow::ensure!(
+        failed == 0,
+        "settings of {} were refused; all else was applied",
+        human::count(failed, "bucket", "buckets")
+    );
     let summary = match all.len() {
         0 => "No changes: everything already matches the file".to_owned(),
         changes => human::count(changes as u64, "change", "changes"),

@@ -70,6 +70,16 @@ Examples:
         /// New setting
         setting: Option<CompressionArgument>,
     },
+    /// Show or set how long a bucket keeps what is deleted or overwritten
+    #[command(after_help = "\
+The trash is invisible to S3 and outside the quota, but its objects keep their space on the disks. No permission of S3 can empty it.
+A shorter time applies only to new entries. With --size, a client that can write can push old entries out.
+
+Examples:
+  holdall bucket trash photos                  # show the setting and the size
+  holdall bucket trash photos --keep 7d
+  holdall bucket trash photos --keep off")]
+    Trash(super::trash::TrashSettingArgs),
     /// Preview the actions of lifecycle rules without running them
     #[command(after_help = "\
 Examples:
@@ -144,6 +154,7 @@ pub(super) fn run(args: &BucketArgs) -> anyhow::Result<()> {
             let status = compression(&mut remote, &format!("{}/compression", path(bucket)), *setting)?;
             args.remote.print(&status, compression_table(bucket, status))
         }
+        Command::Trash(setting) => super::trash::setting(&mut remote, &args.remote, setting),
         Command::Lifecycle { bucket, days, rules } => {
             let configuration = rules.as_deref().map(read_file).transpose()?;
             let options = LifecyclePreviewRequest { configuration, days: *days, after: None };

@@ -7,14 +7,7 @@ use crate::base::Timestamp;
 use crate::base::printable;
 use crate::s3::date;
 
-/// Formats a size with one decimal digit, in the largest unit that gives at least 1.
-pub(super) fn size(bytes: u64) -> String {
-    let units = [("TiB", 40), ("GiB", 30), ("MiB", 20), ("KiB", 10)];
-    match units.into_iter().find(|(_, shift)| bytes >> shift > 0) {
-        Some((unit, shift)) => format!("{:.1} {unit}", bytes as f64 / (1_u64 << shift) as f64),
-        None => format!("{bytes} B"),
-    }
-}
+pub(super) use crate::config::about_size as size;
 
 /// Formats the rate limit of a job.
 pub(super) fn rate(bytes_per_second: u64) -> String {

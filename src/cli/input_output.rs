@@ -54,3 +54,19 @@ pub(super) fn is_confirmed(confirmation: &str) -> bool {
         std::io::stdin().read_line(&mut answer).is_ok() && answer.trim() == confirmation
     }
 }
+
+/// Shows a warning, if there is one, and fails unless the operator confirms or has given `--yes`.
+pub(super) fn confirm(yes: bool, confirmation: &str, warning: &str) -> anyhow::Result<()> {
+    if !yes && !warning.is_empty() {
+        terminal::print_aside(warning.to_owned());
+    }
+    anyhow::ensure!(yes || is_confirmed(confirmation), "nothing was changed; use --yes to confirm");
+    Ok(())
+}
+
+/// Replaces the line of progress on a terminal.
+pub(super) fn show_progress(line: &str) {
+    if std::io::stderr().is_terminal() {
+        terminal::print_progress(line);
+    }
+}

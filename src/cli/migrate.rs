@@ -12,10 +12,7 @@ use super::settings;
 use super::terminal::say;
 use crate::api::admin::wire::Engines;
 use crate::api::admin::wire::Job;
-use crate::config;
 use crate::server;
-use crate::sys::machine;
-use crate::sys::machine::Machine;
 
 /// Move the data of a running server to a database and a part store that several servers can share
 #[derive(Args)]
@@ -94,13 +91,7 @@ fn move_back(args: &MigrateArgs) -> anyhow::Result<()> {
         ("storage.engines.region", one(args.parts_region.as_ref())),
         ("storage.parity", one(args.parity.as_ref())),
     ];
-    let machine = Machine::observe();
-    let mut loaded = config::load(&settings::sources(None, flags), &machine)?;
-    let state_directories = config::default_state_directories(|name| std::env::var(name).ok());
-    loaded.config.storage.state_directories.extend(state_directories);
-    loaded.config.check(&machine)?;
-    settings::apply_outgoing(&loaded)?;
-    machine::keep_files_private();
+    let loaded = settings::for_storage(None, flags)?;
     say!("Copying all data. The servers can be used meanwhile.");
     let copied = server::migrate_with_layout(&loaded.config, loaded.data_layout(), args.to_volumes.clone());
     let copied = copied.context("the data could not be moved; run the command again to continue, after `holdall check` if a part is damaged")?;

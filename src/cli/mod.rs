@@ -12,6 +12,7 @@
 mod account;
 mod address_file;
 mod apply;
+mod backup;
 pub mod bench;
 mod bucket;
 mod check;
@@ -19,6 +20,7 @@ mod config_file;
 mod doctor;
 mod engines;
 mod event_target;
+mod export;
 mod human;
 mod import;
 mod input_output;
@@ -31,13 +33,16 @@ mod policy;
 mod refused_events;
 mod remote;
 mod replication;
+mod restore;
 #[cfg(feature = "select")]
 mod select_child;
 mod serve;
 mod settings;
+mod site;
 mod status;
 mod terminal;
 mod trace;
+mod trash;
 mod user;
 mod volume;
 
@@ -75,14 +80,24 @@ enum Command {
     Volume(volume::VolumeArgs),
     /// Show and control the background jobs of a running server
     Job(job::JobArgs),
-    /// List buckets, set quotas and compression, and preview lifecycle rules
+    /// List buckets, set quotas, compression and the trash, and preview lifecycle rules
     Bucket(bucket::BucketArgs),
+    /// List, restore or delete the objects and buckets in the trash
+    Trash(trash::TrashArgs),
+    /// Bring a bucket back to the state of a moment, from its trash and its versions
+    Restore(restore::RestoreArgs),
+    /// Save a running deployment to a folder or to a bucket of another server, and restore it
+    Backup(backup::BackupArgs),
+    /// Keep a second Holdall equal to this one, and let it take over
+    Site(site::SiteArgs),
     /// Manage accounts: tenants with their own users and buckets
     Account(account::AccountArgs),
     /// Manage users
     User(user::UserArgs),
     /// Create or update accounts, users, policies, keys, buckets and event targets from a file
     Apply(apply::ApplyArgs),
+    /// Write identities and bucket settings in the form that `holdall apply` reads
+    Export(export::ExportArgs),
     /// Manage access keys
     Key(key::KeyArgs),
     /// Manage the targets of event notifications
@@ -126,6 +141,11 @@ pub fn main() -> ExitCode {
         Command::Volume(args) => volume::run(&args),
         Command::Job(args) => job::run(&args),
         Command::Bucket(args) => bucket::run(&args),
+        Command::Trash(args) => trash::run(&args),
+        Command::Restore(args) => restore::run(&args),
+        Command::Backup(args) => backup::run(&args),
+        Command::Site(args) => site::run(&args),
+        Command::Export(args) => export::run(&args),
         Command::Account(args) => account::run(&args),
         Command::User(args) => user::run(&args),
         Command::Apply(args) => apply::run(&args),

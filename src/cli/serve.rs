@@ -1,6 +1,7 @@
 //! `holdall serve`: starts the server and runs it until a signal.
 
 use std::io::IsTerminal as _;
+use std::os::unix::process::CommandExt as _;
 use std::path::PathBuf;
 use std::time::Duration;
 use std::time::Instant;
@@ -186,11 +187,17 @@ pub(super) fn run_with(sources: Sources, warnings: &[String], is_trial: bool) ->
     machine::keep_files_private();
     #[cfg(feature = "select")]
     crate::select::child::enable(machine.memory_bytes);
-    serve((sources, machine, loaded), &log.filters, is_trial)
+    if serve((sources, machine, loaded), &log.filters, is_trial)? == Ending::Restart {
+        drop(log);
+        let program = std::env::current_exe().context("the server could not start again")?;
+        let error = std::process::Command::new(program).args(std::env::args_os().skip(1)).exec();
+        return Err(error).context("the server could not start again with the master key of its primary");
+    }
+    Ok(())
 }
 
 /// Runs the server. `settings` are the sources of the settings, the machine for which they were checked, and the settings.
-fn serve(settings: (Sources, Machine, Loaded), log: &LogFilters, is_trial: bool) -> anyhow::Result<()> {
+fn serve(settings: (Sources, Machine, Loaded), log: &LogFilters, is_trial: bool) -> anyhow::Result<Ending> {
     let config = &settings.2.config.clone();
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
     let runtime = runtime.context("the runtime cannot be started")?;
@@ -209,7 +216,7 @@ fn serve(settings: (Sources, Machine, Loaded), log: &LogFilters, is_trial: bool)
             _ = signals.stop() => None,
         }
     });
-    let Some(waited) = waited else { return Ok(()) };
+    let Some(waited) = waited else { return Ok(Ending::Stop) };
     waited.context("the server could not start")?;
     let started = if is_trial { server::start_trial(config) } else { server::start_loaded(&settings.2) };
     let (running, startup_message) = started.context("the server could not start")?;
@@ -226,10 +233,22 @@ fn serve(settings: (Sources, Machine, Loaded), log: &LogFilters, is_trial: bool)
     // Everything that SIGHUP reloads, in this order.
     let reloads: &mut [&mut dyn FnMut()] =
         &mut [&mut || settings.reload(), &mut || running.reload_certificates()];
-    let name = loop {
-        match runtime.block_on(signals.next()) {
-            Request::Reload => reloads.iter_mut().for_each(|reload| reload()),
-            Request::Stop(name) => break name,
+    let (name, ending) = loop {
+        let request = runtime.block_on(async {
+            tokio::select! {
+                request = signals.next() => Some(request),
+                () = running.restart_requested() => None,
+            }
+        });
+        match request {
+            Some(Request::Reload) => reloads.iter_mut().for_each(|reload| reload()),
+            Some(Request::Stop(name)) => break (name, Ending::Stop),
+            None => {
+                break (
+                    "none: this standby starts again with the master key of its primary",
+                    Ending::Restart,
+                );
+            }
         }
     };
     tracing::info!(signal = name, "stopping after running requests have finished");
@@ -244,7 +263,15 @@ fn serve(settings: (Sources, Machine, Loaded), log: &LogFilters, is_trial: bool)
     });
     runtime.block_on(running.stop());
     tracing::info!("stopped");
-    Ok(())
+    Ok(ending)
+}
+
+/// The step after the server has stopped.
+#[derive(PartialEq, Eq)]
+enum Ending {
+    Stop,
+    /// The process replaces itself, and keeps its id.
+    Restart,
 }
 
 /// Tells systemd that the server is ready, if the unit has `Type=notify`.

@@ -6,6 +6,8 @@ use crate::config::Loaded;
 use crate::config::MINIO_VARIABLES;
 use crate::config::Sources;
 use crate::config::unquoted;
+use crate::sys::machine;
+use crate::sys::machine::Machine;
 use crate::tls::Connector;
 
 /// Applies the settings of outgoing connections to this process.
@@ -36,4 +38,20 @@ fn file_of_environment() -> Option<PathBuf> {
     let path = PathBuf::from(std::env::var_os("HOLDALL_CONFIG")?);
     let meant = path.to_str().filter(|_| !path.exists()).map(|text| PathBuf::from(unquoted(text.trim())));
     Some(meant.unwrap_or(path)).filter(|path| !path.as_os_str().is_empty())
+}
+
+/// Returns the checked settings for a command that opens the storage as a server does, and prepares the process for it.
+pub(super) fn for_storage(
+    file: Option<&PathBuf>,
+    flags: Vec<(&'static str, Vec<String>)>,
+) -> anyhow::Result<Loaded> {
+    let machine = Machine::observe();
+    let mut loaded = crate::config::load(&sources(file, flags), &machine)?;
+    let state_directories = crate::config::default_state_directories(|name| std::env::var(name).ok());
+    loaded.config.storage.state_directories.extend(state_directories);
+    loaded.config.check(&machine)?;
+    apply_outgoing(&loaded)?;
+    machine::raise_open_files();
+    machine::keep_files_private();
+    Ok(loaded)
 }

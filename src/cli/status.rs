@@ -18,6 +18,7 @@ use super::volume::table_of;
 use crate::api::admin::engines::EngineStatus;
 use crate::api::admin::engines::FullStatus;
 use crate::api::admin::protection::ProtectionReport;
+use crate::api::admin::recovery::wire::RecoveryReport;
 use crate::api::admin::wire::Job;
 use crate::api::admin::wire::Redundancy;
 use crate::api::admin::wire::Status;
@@ -53,10 +54,11 @@ pub(super) fn run(args: &StatusArgs) -> ExitCode {
 fn show(args: &StatusArgs) -> anyhow::Result<ExitCode> {
     let full: FullStatus = AdminClient::new(&args.remote)?.get("/admin/v1/status")?;
     let (status, now) = (&full.status, SystemClock.now());
-    let text = full.engines.as_ref().map_or_else(
+    let mut text = full.engines.as_ref().map_or_else(
         || screen(status, full.protection.as_ref(), now),
         |engines| shared_screen(status, engines, now),
     );
+    full.recovery.iter().for_each(|report| add_recovery(&mut text, report));
     args.remote.print(&full, text)?;
     Ok(if status.healthy { ExitCode::SUCCESS } else { ExitCode::from(DEGRADED) })
 }
@@ -90,6 +92,26 @@ fn screen(status: &Status, protection: Option<&ProtectionReport>, now: Timestamp
     }
     let is_counting = protection.is_some_and(|report| report.data_tolerance.is_none());
     layout((status, is_counting), facts, &tables, now)
+}
+
+/// Adds the trash, the standby and the backups, as far as the server has any.
+fn add_recovery(text: &mut Lines, report: &RecoveryReport) {
+    if report.trash_entries > 0 || report.site.is_some() {
+        text.gap();
+    }
+    if report.trash_entries > 0 {
+        let (entries, size) =
+            (count(report.trash_entries, "entry", "entries"), human::size(report.trash_bytes));
+        text.push(format_args!("{:<14}{entries}, {size}", "trash"));
+    }
+    report
+        .site
+        .iter()
+        .for_each(|site| text.push(format_args!("{:<14}{}", "site", super::site::describe(site))));
+    if !report.backups.is_empty() {
+        text.gap();
+        text.append(&super::backup::plan_table(&report.backups));
+    }
 }
 
 /// Returns the lines about tolerance, space and schemes.

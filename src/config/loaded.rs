@@ -15,6 +15,7 @@ use super::layout;
 use super::listen;
 use super::origin::Origin;
 use super::outgoing::OUTGOING;
+use super::recovery;
 use super::sign_in;
 use super::sign_in::SignInSettings;
 use super::units::show_size;
@@ -22,13 +23,15 @@ use super::wire;
 use crate::sys::machine::Machine;
 
 /// Settings that neither have a field in [`Config`] nor change one.
-const ONLY_TEXTS: [&str; 6] = [
+const ONLY_TEXTS: [&str; 8] = [
     listen::ADDRESS_FILE,
     wire::CORS_ORIGINS,
     default_buckets::KEY,
     layout::PARITY,
     layout::COMPRESSION,
     layout::HDD_CLASSES,
+    recovery::TRASH,
+    recovery::AUDIT_DELETES,
 ];
 
 /// Settings from all sources.
@@ -82,6 +85,11 @@ impl Loaded {
             sign_in: SignInSettings::default(),
             values: BTreeMap::new(),
         }
+    }
+
+    /// Returns whether a source names volumes or engines, so that the storage is not the default.
+    pub(crate) fn names_storage(&self) -> bool {
+        self.origin("storage.volumes").is_some() || self.config.storage.engines.are_distributed()
     }
 
     /// Returns the source that has set a setting.

@@ -12,7 +12,8 @@ use zeroize::Zeroizing;
 
 use super::Error;
 use super::EventTarget;
-use super::typography;
+use super::setup_file::SetupFile;
+use super::setup_file::convert;
 use super::variable::secret_warning;
 use crate::sys::disk::read_text_file;
 
@@ -66,6 +67,11 @@ pub struct Policy {
     /// Name or id of its account.
     #[serde(default = "main_account")]
     pub account: String,
+    /// Path and description of a new policy.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) path: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) description: Option<String>,
     /// The policy document.
     #[serde(default)]
     pub document: String,
@@ -124,17 +130,27 @@ pub struct Key {
     #[serde(default)]
     pub user: Option<String>,
     /// The secret key. It is never in the setup file itself.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub secret_key: Zeroizing<String>,
     /// File with the secret key.
-    #[serde(default, skip_serializing)]
-    secret_key_file: Option<PathBuf>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) secret_key_file: Option<PathBuf>,
     /// Environment variable with the secret key.
     #[serde(default, skip_serializing)]
     secret_key_env: Option<String>,
     /// Policy of a service account. If set, each request must also be allowed by this policy.
     #[serde(default)]
     pub policy: Option<String>,
+    /// `false` deactivates the key, and `true` activates it again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) active: Option<bool>,
+    /// End, name and description of a new key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) expires: Option<String>,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub(crate) name: String,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub(crate) description: String,
 }
 
 /// A bucket.
@@ -155,17 +171,17 @@ pub struct AddedTarget {
     /// Id of the target.
     pub id: String,
     /// URL of the target. If it contains a password, it is not in the setup file itself.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub url: Zeroizing<String>,
     /// File with the URL.
-    #[serde(default, skip_serializing)]
-    url_file: Option<PathBuf>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) url_file: Option<PathBuf>,
     /// Environment variable with the URL.
     #[serde(default, skip_serializing)]
     url_env: Option<String>,
 }
 
-fn main_account() -> String {
+pub(super) fn main_account() -> String {
     "main".to_owned()
 }
 
@@ -175,52 +191,71 @@ fn main_account() -> String {
 /// # Errors
 /// Something cannot be read, is unknown, or is missing.
 pub fn read_setup(path: &Path) -> Result<Setup, Error> {
-    let invalid = |reason: String| Error::new(vec![format!("{}: {reason}", path.display())]);
-    let text = text_of(path).map_err(Error::one)?;
-    let mut setup: Setup = toml::from_str(&text).map_err(|error| {
-        let hint = error.span().map(|span| typography::hint(&text, span.start)).unwrap_or_default();
-        invalid(format!("{}{hint}", error.to_string().trim_end()))
-    })?;
-    let directory = path.parent().unwrap_or(Path::new(""));
-    for policy in &mut setup.policies {
-        if let Some(file) = policy.document_file.take() {
-            policy.document = text_of(&directory.join(file)).map_err(Error::one)?.to_string();
-        }
+    let file = SetupFile::read(path)?;
+    let unknown = |error| {
+        Error::one(format!("{}: only `holdall apply` and the server read this: {error}", path.display()))
+    };
+    Ok(Setup { warnings: file.warnings.clone(), ..convert(&file).map_err(unknown)? })
+}
+
+impl Policy {
+    pub(crate) fn exported(
+        (name, account): (String, String),
+        document: String,
+        path: Option<String>,
+        description: Option<String>,
+    ) -> Self {
+        Self { name, account, path, description, document, document_file: None }
     }
-    for key in &mut setup.keys {
-        if !key.secret_key.is_empty() {
-            let id = &key.access_key;
-            return Err(invalid(format!(
-                "the setup file must not contain the secret of {id}; use secret_key_file or secret_key_env"
-            )));
+
+    pub(super) fn read_document(&mut self, directory: &Path) -> Result<(), String> {
+        if let Some(file) = self.document_file.take() {
+            self.document = text_of(&directory.join(file))?.to_string();
         }
-        key.secret_key = key.read_secret(directory, &mut setup.warnings).map_err(invalid)?;
-        if key.secret_key.is_empty() {
-            return Err(invalid(format!("the secret of {} is empty", key.access_key)));
-        }
+        Ok(())
     }
-    for target in &mut setup.event_targets {
-        target.read_url(directory, &mut setup.warnings).map_err(invalid)?;
-    }
-    Ok(setup)
 }
 
 impl Key {
-    fn read_secret(
-        &mut self,
-        directory: &Path,
-        warnings: &mut Vec<String>,
-    ) -> Result<Zeroizing<String>, String> {
-        match (self.secret_key_file.take(), self.secret_key_env.take()) {
-            (Some(file), None) => secret_in_file(&directory.join(file)),
-            (None, Some(variable)) => secret_in_variable(&variable, warnings),
-            _ => Err(format!("{} needs either secret_key_file or secret_key_env", self.access_key)),
+    /// Returns a key of the root user of an account, without further fields.
+    pub(crate) fn exported((access_key, account): (String, String), secret_key: &str) -> Self {
+        Self {
+            access_key,
+            account,
+            user: None,
+            secret_key: Zeroizing::new(secret_key.to_owned()),
+            secret_key_file: None,
+            secret_key_env: None,
+            policy: None,
+            active: None,
+            expires: None,
+            name: String::new(),
+            description: String::new(),
         }
+    }
+
+    pub(super) fn read_secret(&mut self, directory: &Path, warnings: &mut Vec<String>) -> Result<(), String> {
+        let id = &self.access_key;
+        self.secret_key = match (self.secret_key_file.take(), self.secret_key_env.take()) {
+            _ if !self.secret_key.is_empty() => {
+                return Err(format!(
+                    "the setup file must not contain the secret of {id}; use secret_key_file or secret_key_env"
+                ));
+            }
+            (Some(file), None) => secret_in_file(&directory.join(file))?,
+            (None, Some(variable)) => secret_in_variable(&variable, warnings)?,
+            _ => return Err(format!("{id} needs either secret_key_file or secret_key_env")),
+        };
+        if self.secret_key.is_empty() { Err(format!("the secret of {id} is empty")) } else { Ok(()) }
     }
 }
 
 impl AddedTarget {
-    fn read_url(&mut self, directory: &Path, warnings: &mut Vec<String>) -> Result<(), String> {
+    pub(crate) const fn exported(id: String, url: Zeroizing<String>) -> Self {
+        Self { id, url, url_file: None, url_env: None }
+    }
+
+    pub(super) fn read_url(&mut self, directory: &Path, warnings: &mut Vec<String>) -> Result<(), String> {
         let id = &self.id;
         let is_here = !self.url.is_empty();
         match (is_here, self.url_file.take(), self.url_env.take()) {
@@ -239,7 +274,7 @@ impl AddedTarget {
     }
 }
 
-fn secret_in_file(path: &Path) -> Result<Zeroizing<String>, String> {
+pub(super) fn secret_in_file(path: &Path) -> Result<Zeroizing<String>, String> {
     Ok(Zeroizing::new(text_of(path)?.trim_end().to_owned()))
 }
 
@@ -250,7 +285,7 @@ fn secret_in_variable(variable: &str, warnings: &mut Vec<String>) -> Result<Zero
     Ok(Zeroizing::new(value.trim_end_matches(['\r', '\n']).to_owned()))
 }
 
-fn text_of(path: &Path) -> Result<Zeroizing<String>, String> {
+pub(super) fn text_of(path: &Path) -> Result<Zeroizing<String>, String> {
     let text = read_text_file(path).map_err(|error| format!("{} cannot be read: {error}", path.display()))?;
     Ok(Zeroizing::new(text))
 }

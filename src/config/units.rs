@@ -53,6 +53,14 @@ pub fn show_size(bytes: u64) -> String {
     }
 }
 
+/// Formats a size with one decimal digit, in the largest unit that gives at least 1.
+pub(crate) fn about_size(bytes: u64) -> String {
+    match SIZES.iter().take(4).find(|(_, factor)| bytes >= *factor) {
+        Some((unit, factor)) => format!("{:.1} {unit}", bytes as f64 / *factor as f64),
+        None => format!("{bytes} B"),
+    }
+}
+
 /// Parses a duration such as `30s`, `500ms`, `5m`, `6h` or `7d`. A number without a unit is not accepted,
 /// because it would be ambiguous.
 pub fn parse_duration(text: &str) -> Option<Duration> {

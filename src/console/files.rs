@@ -45,7 +45,7 @@ const FILES: &[File] = files![
     "pages/administration/accounts.js" "pages/administration/api.js" "pages/administration/bucket.js" "pages/administration/buckets.js"
     "pages/administration/chart.js" "pages/administration/delete-bucket.js" "pages/administration/documents.js"
     "pages/administration/editor.js" "pages/administration/events.js" "pages/administration/jobs.js" "pages/administration/overview.js"
-    "pages/administration/replication.js" "pages/administration/settings.js" "pages/administration/volumes.js"
+    "pages/administration/replication.js" "pages/administration/settings.js" "pages/administration/trash.js" "pages/administration/volumes.js"
     "pages/shares.js" "pages/visit.js"
     "pages/sharing/dialog.js" "pages/sharing/links.js" "pages/sharing/shared.js" "pages/sharing/upload.js"
 ];

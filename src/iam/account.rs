@@ -69,23 +69,44 @@ fn main_account() -> Account {
 
 /// Creates an account. It has no credentials until an access key is created for its root user.
 pub async fn create(call: &IamContext<'_>, names: &Names) -> Result<Account, Error> {
+    create_with_ids(call, names, (None, None)).await
+}
+
+/// Creates an account with the id and the canonical id that it had in another deployment. Those that are not given are random.
+pub(crate) async fn create_with_ids(
+    call: &IamContext<'_>,
+    names: &Names,
+    (given, canonical): (Option<AccountId>, Option<&str>),
+) -> Result<Account, Error> {
     names.check()?;
+    let is_canonical = |id: &str| {
+        id.len() == 64
+            && id.bytes().all(|digit| matches!(digit, b'0'..=b'9' | b'a'..=b'f'))
+            && id != MAIN_CANONICAL_ID
+    };
+    if given == Some(AccountId::MAIN) || !canonical.is_none_or(is_canonical) {
+        return Err(Error::with(ErrorCode::ValidationError, "The ids are not those of a further account."));
+    }
     call.change(async |transaction| {
         let mut bytes = [0; 40];
         call.service.entropy.fill(&mut bytes);
         let (number, canonical_id) = bytes.split_at(8);
         let number = number.iter().fold(0, |number, byte| number << 8 | u64::from(*byte));
         // The id 0 belongs to the main account.
-        let id = AccountId::new(1 + number % (AccountId::END - 1)).unwrap_or(AccountId::MAIN);
+        let id = given.or(AccountId::new(1 + number % (AccountId::END - 1))).unwrap_or(AccountId::MAIN);
         authorize(transaction, id)?;
         if transaction.read::<Account>(identity_keys::account(id)).await?.is_some() {
-            return Err(Error::new(ErrorCode::SlowDown));
+            return Err(Error::new(if given.is_some() {
+                ErrorCode::EntityAlreadyExists
+            } else {
+                ErrorCode::SlowDown
+            }));
         }
         let account = Account {
             id,
             name: names.name.clone(),
             email: names.email.clone(),
-            canonical_id: hex::encode(canonical_id),
+            canonical_id: canonical.map_or_else(|| hex::encode(canonical_id), str::to_owned),
             created: call.service.clock.now(),
         };
         add_names(transaction, &account).await?;

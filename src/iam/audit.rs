@@ -10,7 +10,7 @@ use crate::base::Caller;
 use crate::base::RequestId;
 
 /// Target of records about changes.
-pub const CHANGES: &str = "holdall::audit::changes";
+pub const CHANGES: &str = crate::store::audit::CHANGES;
 
 /// Target of records about denied requests.
 pub const REFUSALS: &str = "holdall::audit::refusals";

@@ -33,6 +33,7 @@ mod context;
 mod derived_key;
 mod document;
 pub mod entity;
+pub(crate) mod export;
 pub(crate) mod external;
 pub mod federation_token;
 pub mod group;

@@ -150,6 +150,6 @@ impl IamService {
     }
 }
 
-fn purpose(user_id: &str) -> String {
+pub(super) fn purpose(user_id: &str) -> String {
     format!("{PURPOSE}/{user_id}")
 }

@@ -26,9 +26,6 @@ use crate::store::Throttle;
 use crate::sys::clock::Clock;
 
 /// Sleep after a failed step: long enough to keep the log short, short enough to continue soon after the
-/// fault is gone.
-const PAUSE_AFTER_ERROR: Duration = Duration::from_secs(10);
-
 /// Unused part of the rate limit that a job can catch up on: a tenth of a second.
 const BURST: Duration = Duration::from_millis(100);
 
@@ -265,7 +262,7 @@ impl JobControl {
             Err(error) => {
                 shared.last_error = Some(error.to_string());
                 shared.state = State::Failed;
-                PAUSE_AFTER_ERROR
+                pause
             }
         }
     }

@@ -1,5 +1,5 @@
 //! Background jobs: they repair, verify and move copies of blobs, delete unreferenced files, apply lifecycle
-//! rules, and write access logs and inventories.
+//! rules, write access logs and inventories, expire the trash, restore, make backups, and keep a standby equal.
 //!
 //! Requests and jobs communicate only through rows in the metadata: a request writes an outbox row in its own
 //! commit and never calls a job. Every job implements [`worker::Job`]: short steps that can be repeated after
@@ -8,6 +8,7 @@
 
 mod access_logs;
 mod archive;
+pub(crate) mod backup;
 mod consumer;
 mod control;
 mod events;
@@ -25,8 +26,11 @@ mod registry;
 mod repair;
 mod replication;
 mod report_writer;
+pub(crate) mod restore;
 mod scrub;
+pub(crate) mod site;
 mod sweep;
+pub(crate) mod trash;
 mod usage_history;
 pub mod worker;
 

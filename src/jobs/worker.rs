@@ -27,6 +27,9 @@ use crate::store::LeaseOutcome;
 use crate::store::Store;
 use crate::sys::clock::Clock;
 
+/// fault is gone.
+const PAUSE_AFTER_ERROR: Duration = Duration::from_secs(10);
+
 /// Result of a step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Step {
@@ -58,6 +61,11 @@ pub trait Job {
 
     /// Returns how long the job sleeps when there is nothing to do.
     fn pause(&self) -> Duration;
+
+    /// Returns how long the job sleeps after an error.
+    fn pause_after_error(&self) -> Duration {
+        PAUSE_AFTER_ERROR
+    }
 
     /// Returns how the job yields to clients: while there are requests, it sleeps for this many times the
     /// duration of its work. 0 is for jobs with very little work.
@@ -187,7 +195,7 @@ async fn run(
         if let Err(error) = &outcome
             && control.status().last_error != Some(error.to_string())
         {
-            tracing::warn!(job = control.name(), %error, "a step of the job failed; it will retry in 10 seconds");
+            tracing::warn!(job = control.name(), %error, "a step of the job failed; it will retry in {} seconds", job.pause_after_error().as_secs());
         }
         let is_running = lease.as_ref().is_none_or(LeaseHolder::is_held);
         if was_requested && is_running {
@@ -195,7 +203,11 @@ async fn run(
             control.clear_request();
         }
         // Servers without the lease ask for it again when it can have ended.
-        let pause = if is_running { job.pause() } else { LEASE / 3 };
+        let pause = match outcome {
+            Err(_) => job.pause_after_error(),
+            Ok(_) if is_running => job.pause(),
+            Ok(_) => LEASE / 3,
+        };
         // While the database of a shared job is away, a request must wait as well.
         let must_rest = !is_running && outcome.is_err();
         let rest = control.finish_step(outcome, pause);

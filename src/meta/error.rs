@@ -14,7 +14,9 @@ impl std::fmt::Display for Error {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let Self { operation, what, kind } = self;
         match kind {
-            MetadataErrorKind::Refused(_) | MetadataErrorKind::Trial => kind.fmt(f),
+            MetadataErrorKind::Refused(_) | MetadataErrorKind::Trial | MetadataErrorKind::NotPrimary => {
+                kind.fmt(f)
+            }
             MetadataErrorKind::Database(_) => write!(f, "cannot {operation} {what}: {kind}"),
             _ if what.is_empty() => write!(f, "metadata {operation}: {kind}"),
             _ => write!(f, "metadata {operation} {what}: {kind}"),
@@ -72,6 +74,9 @@ pub(super) enum MetadataErrorKind {
     /// The shared database was opened read-only.
     #[error("this server is a read-only trial")]
     Trial,
+    /// This site is a standby, or its standby has taken over.
+    #[error("this site refuses changes, because another one is the primary")]
+    NotPrimary,
     /// The replicas are being opened.
     #[error("the replicas are being opened")]
     Opening,
@@ -162,6 +167,7 @@ impl Error {
             | MetadataErrorKind::Database(_)
             | MetadataErrorKind::Refused(_)
             | MetadataErrorKind::Trial
+            | MetadataErrorKind::NotPrimary
             | MetadataErrorKind::Opening
             | MetadataErrorKind::Silence => ReplicaFault::None,
         }
@@ -202,6 +208,15 @@ impl Error {
     /// Returns whether a change was refused because the server is a read-only trial.
     pub(crate) const fn is_trial(&self) -> bool {
         matches!(self.kind, MetadataErrorKind::Trial)
+    }
+
+    pub(crate) fn not_primary() -> Self {
+        Self::new("commit", "", MetadataErrorKind::NotPrimary)
+    }
+
+    /// Returns whether a change was refused because another site is the primary.
+    pub(crate) const fn is_not_primary(&self) -> bool {
+        matches!(self.kind, MetadataErrorKind::NotPrimary)
     }
 
     pub(super) fn opening() -> Self {

@@ -1,4 +1,4 @@
-//! Access for a migration of the metadata to another engine: rows byte for byte, a pause of all commits, and the end.
+//! Access for copies of the metadata: rows byte for byte, snapshots, and the pause and the end of a migration.
 
 use rocksdb::ReadOptions;
 
@@ -20,6 +20,50 @@ pub struct RowPage {
     pub rows: Vec<Row>,
     /// `true` if no row follows.
     pub is_last: bool,
+}
+
+/// The rows of a replica at one moment.
+pub(crate) struct ReplicaSnapshot<'a> {
+    reader: &'a ReplicaReader,
+    snapshot: rocksdb::Snapshot<'a>,
+}
+
+impl ReplicaSnapshot<'_> {
+    /// Returns the rows of a column family after `after`. The page ends when it has this many rows or bytes.
+    pub(crate) fn rows(
+        &self,
+        family: ColumnFamily,
+        after: Option<&RowKey>,
+        (rows_max, bytes_max): (usize, usize),
+    ) -> Result<RowPage, Error> {
+        let mut options = ReadOptions::default();
+        options.fill_cache(false);
+        let mut cursor = self.snapshot.raw_iterator_cf_opt(self.reader.database.family(family)?, options);
+        cursor.seek(after.map_or_else(Vec::new, |after| [after.bytes(), &[0]].concat()));
+        let (mut rows, mut bytes) = (Vec::new(), 0);
+        while rows.len() < rows_max
+            && bytes < bytes_max
+            && let Some((key, value)) = cursor.item()
+        {
+            bytes += key.len() + value.len();
+            rows.push(Row::new(RowKey::from_parts(family, key.to_vec()), value.to_vec()));
+            cursor.next();
+        }
+        let is_last = !cursor.valid();
+        cursor.status().map_err(|error| Error::rocksdb("scan", family.name(), &error))?;
+        Ok(RowPage { rows, is_last })
+    }
+
+    /// Returns those of the rows that exist.
+    pub(crate) fn existing_rows(&self, keys: &[RowKey]) -> Result<Vec<Row>, Error> {
+        let mut rows = Vec::with_capacity(keys.len());
+        for key in keys {
+            let value = self.snapshot.get_cf(self.reader.database.family(key.family())?, key.bytes());
+            let value = value.map_err(|error| Error::rocksdb("read", key.describe(), &error))?;
+            rows.extend(value.map(|value| Row::new(key.clone(), value)));
+        }
+        Ok(rows)
+    }
 }
 
 impl MetadataStore {
@@ -78,22 +122,12 @@ impl ReplicaReader {
         after: Option<&RowKey>,
         (rows_max, bytes_max): (usize, usize),
     ) -> Result<RowPage, Error> {
-        let mut options = ReadOptions::default();
-        options.fill_cache(false);
-        let mut cursor = self.database.db.raw_iterator_cf_opt(self.database.family(family)?, options);
-        cursor.seek(after.map_or_else(Vec::new, |after| [after.bytes(), &[0]].concat()));
-        let (mut rows, mut bytes) = (Vec::new(), 0);
-        while rows.len() < rows_max
-            && bytes < bytes_max
-            && let Some((key, value)) = cursor.item()
-        {
-            bytes += key.len() + value.len();
-            rows.push(Row::new(RowKey::from_parts(family, key.to_vec()), value.to_vec()));
-            cursor.next();
-        }
-        let is_last = !cursor.valid();
-        cursor.status().map_err(|error| Error::rocksdb("scan", family.name(), &error))?;
-        Ok(RowPage { rows, is_last })
+        self.rows_of_now().rows(family, after, (rows_max, bytes_max))
+    }
+
+    /// Returns the rows as they are now, whatever is committed later.
+    pub(crate) fn rows_of_now(&self) -> ReplicaSnapshot<'_> {
+        ReplicaSnapshot { reader: self, snapshot: self.snapshot() }
     }
 
     /// Returns those of the rows that exist.

@@ -158,6 +158,11 @@ impl Row {
         Self { key, bytes }
     }
 
+    /// Returns the encoded value.
+    pub(super) fn value(&self) -> &[u8] {
+        &self.bytes
+    }
+
     /// Returns the key and the encoded value.
     pub(super) fn into_parts(self) -> (RowKey, Vec<u8>) {
         (self.key, self.bytes)

@@ -61,6 +61,8 @@ pub(super) enum Write {
     Inline(RowKey, Vec<u8>),
     Delete(RowKey),
     AddUsage(BucketId, UsageDelta),
+    /// A change of counters that have no expectations and no settings, and that need not exist.
+    AddToCounters(BucketId, UsageDelta),
     Versioning(BucketId, Versioning),
     Quota(BucketId, Quota),
     DropUsage(BucketId),
@@ -74,6 +76,8 @@ pub struct Transaction {
     pub(super) bytes: usize,
     /// `true` if it is committed although a migration has paused all commits.
     pub(super) ends_migration: bool,
+    /// `true` if it makes a standby equal to its primary.
+    pub(crate) is_from_primary: bool,
 }
 
 impl Transaction {
@@ -128,6 +132,20 @@ impl Transaction {
             _ => None,
         });
         read.filter(|key| is_wanted(key) && is_written(key)).cloned().collect()
+    }
+
+    /// Returns the rows that the transaction writes or deletes. A new quota counts as a change of the bucket's row.
+    pub(crate) fn changed_rows(&self) -> impl Iterator<Item = &RowKey> {
+        let sets_quota = self.writes.iter().any(|write| matches!(write, Write::Quota(..)));
+        let buckets = self.expects.iter().filter_map(move |expect| match expect {
+            Expect::Revision(row, _) if sets_quota && row.family() == ColumnFamily::Bucket => Some(row),
+            _ => None,
+        });
+        let written = self.writes.iter().filter_map(|write| match write {
+            Write::Row(row, _) | Write::Delete(row) => Some(row),
+            _ => None,
+        });
+        written.chain(buckets)
     }
 
     /// Returns the number of expectations.
@@ -204,6 +222,11 @@ impl Transaction {
         self.writes.push(Write::AddUsage(bucket, delta));
     }
 
+    /// Changes the counters of a bucket's trash. This never causes a conflict.
+    pub(crate) fn count_trash(&mut self, bucket: BucketId, delta: UsageDelta) {
+        self.writes.push(Write::AddToCounters(keys::trash::counters(bucket), delta));
+    }
+
     /// Changes the versioning state of a bucket.
     pub fn set_versioning(&mut self, bucket: BucketId, versioning: Versioning) {
         self.writes.push(Write::Versioning(bucket, versioning));
@@ -230,6 +253,7 @@ impl Transaction {
             Write::Event(..) | Write::Inline(..) => true,
             Write::Delete(_)
             | Write::AddUsage(..)
+            | Write::AddToCounters(..)
             | Write::Versioning(..)
             | Write::Quota(..)
             | Write::DropUsage(_) => false,

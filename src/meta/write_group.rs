@@ -13,7 +13,6 @@ use super::event::ReplicaCommand;
 use super::event::ReplicaEvent;
 use super::event::RowRead;
 use super::keys;
-use super::keys::ColumnFamily;
 use super::keys::RowKey;
 use super::records::Record;
 use super::records::Usage;
@@ -46,7 +45,7 @@ pub(super) struct WriteGroup {
 impl WriteGroup {
     /// Records that cached data may depend on this row.
     fn note_cached(&mut self, key: &RowKey) {
-        self.touches_buckets |= key.family() == ColumnFamily::Bucket;
+        self.touches_buckets |= keys::recovery::is_cached_with_buckets(key);
         self.touches_identities |= keys::identity::decides(key);
     }
 
@@ -78,7 +77,10 @@ impl Sequencer {
             }
         }
         for write in &transaction.writes {
-            if let Write::AddUsage(bucket, _) | Write::Versioning(bucket, _) | Write::Quota(bucket, _) = write
+            if let Write::AddUsage(bucket, _)
+            | Write::AddToCounters(bucket, _)
+            | Write::Versioning(bucket, _)
+            | Write::Quota(bucket, _) = write
             {
                 self.usage(group, *bucket).map_err(CommitError::Unavailable)?;
             }
@@ -155,10 +157,12 @@ impl Sequencer {
                 group.note_cached(&key);
                 group.rows.insert(key, None);
             }
-            Write::AddUsage(bucket, delta) => self.change_usage(group, bucket, |usage| {
-                usage.objects += delta.objects;
-                usage.bytes += delta.bytes;
-            })?,
+            Write::AddUsage(bucket, delta) | Write::AddToCounters(bucket, delta) => {
+                self.change_usage(group, bucket, |usage| {
+                    usage.objects += delta.objects;
+                    usage.bytes += delta.bytes;
+                })?
+            }
             Write::Versioning(bucket, versioning) => {
                 self.change_usage(group, bucket, |usage| usage.versioning = versioning)?;
             }

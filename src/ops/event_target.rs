@@ -89,6 +89,24 @@ impl Service {
         Ok(rows.into_iter().map(open).collect())
     }
 
+    /// Returns the id and the URL of each target that an administrator has added. A URL that cannot be opened is `None`.
+    pub(crate) async fn event_target_urls(
+        &self,
+    ) -> Result<Vec<(String, Option<zeroize::Zeroizing<String>>)>, store::Error> {
+        let open = |id: &str, sealed: &[u8]| {
+            let url = self.iam.master_key().open(sealed, &purpose(id)).ok()?;
+            Some(zeroize::Zeroizing::new(String::from_utf8_lossy(&url).into_owned()))
+        };
+        Ok(self
+            .store
+            .event_targets()
+            .list()
+            .await?
+            .into_iter()
+            .map(|(id, row)| (id.clone(), open(&id, &row.record.url)))
+            .collect())
+    }
+
     /// Returns the ARNs of the event targets that the settings define.
     pub(super) fn event_target_arns(&self) -> Vec<String> {
         self.settings.event_targets.iter().flat_map(EventTarget::arns).collect()

@@ -10,6 +10,7 @@ use crate::s3::name::BucketName;
 use crate::store::Bucket;
 use crate::store::records;
 use crate::store::records::Quota;
+use crate::store::records::TrashSize;
 
 /// Maximum number of buckets in one page.
 pub const BUCKETS_MAX: usize = 1000;
@@ -69,8 +70,18 @@ impl Service {
     }
 
     /// Returns a `QuotaExceeded` error that names the limits of the bucket. It does not name the usage, which a caller who
-    /// may only write must not learn. Other errors stay as they are.
+    /// may only write must not learn. A full disk gets the size of the trash. Other errors stay as they are.
     pub(crate) async fn naming_quota(&self, error: Error, bucket: Option<&Arc<Bucket>>) -> Error {
+        if error.code == ErrorCode::InsufficientStorage
+            && let Ok(TrashSize { bytes: bytes @ 1.., .. }) = self.store.trash().total().await
+        {
+            let message = format!(
+                "The server does not have enough free disk space for this object. Its trash holds {}, and deletes free no space \
+                 until an administrator empties it.",
+                crate::config::about_size(bytes)
+            );
+            return Error::with(error.code, message);
+        }
         let Some(bucket) = bucket.filter(|_| error.code == ErrorCode::QuotaExceeded) else { return error };
         let Ok(usage) = self.store.buckets().usage(bucket.record.id).await else { return error };
         let limits = match (usage.quota.bytes, usage.quota.objects_max()) {

@@ -101,7 +101,7 @@ pub(super) fn find(configured: &Credentials, volumes: &[PathBuf]) -> Option<(Str
 }
 
 /// Writes the credentials file to each of the first volumes that lacks it.
-fn copy_to_volumes(root: &LoadedCredentials, volumes: &[PathBuf]) {
+pub(super) fn copy_to_volumes(root: &LoadedCredentials, volumes: &[PathBuf]) {
     let text = config::write_credentials_file(&root.access_key, root.secret_key.expose());
     for path in volumes.iter().take(COPIES).map(|volume| volume.join(NAME)) {
         if matches!(read_private_file(&path), Ok(None))

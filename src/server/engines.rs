@@ -26,7 +26,11 @@ pub(super) fn parts_url(config: &Config) -> &str {
 }
 
 /// Returns the settings that decide what a client gets, and therefore must be equal on all servers.
-fn shared_settings(config: &Config, root: &RootCredentials) -> BTreeMap<String, String> {
+fn shared_settings(
+    config: &Config,
+    root: &RootCredentials,
+    trash: Option<Duration>,
+) -> BTreeMap<String, String> {
     let Config { s3, encryption, console, events, import, .. } = config;
     let secret = |text: &str| format!("#{:08x}", root.master_key.fingerprint(text) as u32);
     let optional = |text: Option<&String>| text.map_or_else(|| "none".to_owned(), Clone::clone);
@@ -39,6 +43,7 @@ fn shared_settings(config: &Config, root: &RootCredentials) -> BTreeMap<String, 
         ("credentials.access_key", secret(&root.access_key)),
         ("credentials.secret_key", secret(root.secret_key.expose())),
         ("storage.engines.reclaim_delay", show_duration(config.storage.engines.reclaim_delay)),
+        ("storage.trash", trash.map_or_else(|| "off".to_owned(), show_duration)),
         ("s3.region", s3.region.clone()),
         ("s3.any_region", s3.any_region.to_string()),
         ("s3.domains", list(s3.domains.clone())),
@@ -84,7 +89,7 @@ pub(super) fn announce(
         started: machine.clock.now().as_millis(),
         reclaim_delay_seconds: config.storage.engines.reclaim_delay.as_secs(),
         parts: parts_url(config).to_owned(),
-        settings: shared_settings(config, root),
+        settings: shared_settings(config, root, store.trash().default_keep()),
     };
     let mut job = HeartbeatJob::new(Arc::clone(store), description);
     runtime()?.block_on(async {

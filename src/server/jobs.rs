@@ -28,6 +28,12 @@ use crate::jobs::RecodeJob;
 use crate::jobs::RepairJob;
 use crate::jobs::ScrubJob;
 use crate::jobs::UsageHistoryJob;
+use crate::jobs::backup::BackupJob;
+use crate::jobs::restore::RestoreJob;
+use crate::jobs::site::OnPrimary;
+use crate::jobs::site::RecoveryMetricsJob;
+use crate::jobs::site::SiteJob;
+use crate::jobs::trash::TrashJob;
 use crate::jobs::worker::Job;
 use crate::jobs::worker::JobRunner;
 use crate::ops::Service;
@@ -58,21 +64,30 @@ pub(super) fn start(
     let (replication, service) = (replication.clone(), Arc::clone(service));
     let make = move || -> Vec<Box<dyn Job>> {
         let check = |dependency| Box::new(DependencyJob(dependency, Arc::clone(&service))) as Box<dyn Job>;
+        let on_primary =
+            |job: Box<dyn Job>| Box::new(OnPrimary(Arc::clone(&store_for_jobs), job)) as Box<dyn Job>;
         let mut jobs: Vec<Box<dyn Job>> = vec![
             Box::new(ReclaimJob::new(Arc::clone(&store_for_jobs))),
-            Box::new(access_logs),
-            Box::new(inventories),
-            Box::new(LifecycleJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock))),
+            on_primary(Box::new(access_logs)),
+            on_primary(Box::new(inventories)),
+            on_primary(Box::new(LifecycleJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock)))),
             Box::new(UsageHistoryJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock))),
             check(Dependency::Vault),
             check(Dependency::IdentityProviders),
             Box::new(OrphanSweepJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock), sweep)),
         ];
         jobs.extend(service.has_old_server().then(|| check(Dependency::ImportSource)));
-        jobs.extend(DirectoryJob::new(&service).map(|job| Box::new(job) as Box<dyn Job>));
+        jobs.extend(DirectoryJob::new(&service).map(|job| on_primary(Box::new(job))));
         jobs.extend(events());
         jobs.extend(certificates.map(|job| Box::new(job) as Box<dyn Job>));
-        jobs.push(Box::new(replication.job(Arc::clone(&store_for_jobs), service)));
+        jobs.push(on_primary(Box::new(replication.job(Arc::clone(&store_for_jobs), service))));
+        jobs.extend([
+            Box::new(TrashJob::new(Arc::clone(&store_for_jobs))) as Box<dyn Job>,
+            on_primary(Box::new(RestoreJob::new(Arc::clone(&store_for_jobs)))),
+            Box::new(BackupJob::new(Arc::clone(&store_for_jobs))),
+            Box::new(SiteJob::new(Arc::clone(&store_for_jobs))),
+            Box::new(RecoveryMetricsJob(Arc::clone(&store_for_jobs))),
+        ]);
         match store_for_jobs.maintenance().read_protection_interval() {
             Some(interval) => jobs.extend([
                 Box::new(RecheckJob::new(Arc::clone(&store_for_jobs))) as Box<dyn Job>,
@@ -87,7 +102,7 @@ pub(super) fn start(
                 Box::new(ScrubJob::new(Arc::clone(&store_for_jobs), Arc::clone(&clock), scrub_interval)),
                 Box::new(RecodeJob::new(Arc::clone(&store_for_jobs))),
                 Box::new(MigrationJob::new(Arc::clone(&store_for_jobs))),
-                Box::new(ArchiveJob::new(store_for_jobs, clock)),
+                on_primary(Box::new(ArchiveJob::new(Arc::clone(&store_for_jobs), clock))),
             ]),
         }
         jobs.extend(heartbeat.map(|job| Box::new(job) as Box<dyn Job>));

@@ -106,10 +106,7 @@ pub(super) fn load_or_generate(
         }
     };
     if !is_current {
-        let position = match &operator_key {
-            Some(operator_key) => operator_key.seal(&*bytes, NAME, entropy),
-            None => bytes.to_vec(),
-        };
+        let position = sealed(&bytes, operator_key.as_ref(), entropy);
         let mut transaction = Transaction::new();
         transaction.expect(match &row {
             Some(row) => Expect::Revision(key.clone(), row.revision),
@@ -137,6 +134,46 @@ pub(super) fn check(meta: &impl KeyRow, credentials: &Credentials) -> Result<(),
     let Some(row) = meta.read(&keys::system(NAME))? else { return Ok(()) };
     let operator_key = credentials.master_key.as_deref().map(|key| MasterKey::new(*key));
     unseal(&row.record.position, operator_key.as_ref(), credentials).map(drop)
+}
+
+/// Opens a master key as another row or a backup has stored it.
+pub(super) fn open(stored: &[u8], credentials: &Credentials) -> Result<MasterKey, Error> {
+    let operator_key = credentials.master_key.as_deref().map(|key| MasterKey::new(*key));
+    unseal(stored, operator_key.as_ref(), credentials).map(|(bytes, _)| MasterKey::new(*bytes))
+}
+
+/// Returns whether the deployment has a master key that these credentials cannot open.
+pub(super) fn is_lost(
+    meta: &impl KeyRow,
+    files: &CredentialFiles,
+    credentials: &Credentials,
+) -> Result<bool, Error> {
+    let stored =
+        meta.read(&keys::system(NAME))?.map(|row| row.record.position).or_else(|| read_files(&files.roots));
+    Ok(stored.is_some_and(|stored| open(&stored, credentials).is_err()))
+}
+
+/// Replaces a lost master key by a new one.
+pub(super) fn replace(
+    meta: &impl KeyRow,
+    files: &CredentialFiles,
+    credentials: &Credentials,
+    entropy: &dyn Entropy,
+) -> Result<(), Error> {
+    let mut bytes = Bytes::default();
+    entropy.fill(&mut *bytes);
+    let position =
+        sealed(&bytes, credentials.master_key.as_deref().map(|key| MasterKey::new(*key)).as_ref(), entropy);
+    let mut transaction = Transaction::new();
+    transaction.put(keys::system(NAME), &Cursor { position: position.clone() });
+    meta.write(transaction)?;
+    copy_to_volumes(&position, &files.roots);
+    Ok(())
+}
+
+/// Returns the key as it is stored.
+fn sealed(bytes: &Bytes, operator_key: Option<&MasterKey>, entropy: &dyn Entropy) -> Vec<u8> {
+    operator_key.map_or_else(|| bytes.to_vec(), |operator_key| operator_key.seal(&**bytes, NAME, entropy))
 }
 
 /// Returns the content of the first readable file on the volumes.
@@ -171,14 +208,18 @@ fn unseal(
         return Ok((Zeroizing::new(plain), operator_key.is_none()));
     }
     let Some(operator_key) = operator_key else {
-        return Err(unusable("it is encrypted with the operator's key; set HOLDALL_MASTER_KEY"));
+        return Err(unusable(
+            "it is encrypted with the operator's key; set HOLDALL_MASTER_KEY. If it is lost, see docs/backup.md",
+        ));
     };
     let before = credentials.old_master_key.as_deref().map(|key| MasterKey::new(*key));
     let (opened, is_current) = match (operator_key.open(stored, NAME), before) {
         (Err(UnsealError::OtherKey), Some(before)) => (before.open(stored, NAME), false),
         (opened, _) => (opened, true),
     };
-    let opened = opened.map_err(|error| unusable(&format!("{error}; check HOLDALL_MASTER_KEY")))?;
+    let opened = opened.map_err(|error| {
+        unusable(&format!("{error}; check HOLDALL_MASTER_KEY. If it is lost, see docs/backup.md"))
+    })?;
     let bytes = <[u8; MasterKey::BYTES]>::try_from(opened.as_slice());
     bytes.map(|bytes| (Zeroizing::new(bytes), is_current)).map_err(|_| unusable("it is damaged"))
 }

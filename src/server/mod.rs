@@ -33,6 +33,7 @@ pub(crate) mod observe;
 mod open_files;
 pub mod part_store;
 pub(crate) mod plan;
+mod recovery;
 mod reload;
 mod remembered;
 mod reports;
@@ -114,6 +115,8 @@ pub use error::Error;
 use live_settings::LiveSettings;
 pub use migration::migrate_to_volumes;
 pub(crate) use migration::migrate_with_layout;
+pub(crate) use recovery::give_up_master_key;
+pub(crate) use recovery::restore_backup;
 pub use reload::SettingsReloader;
 pub(crate) use storage::runtime;
 pub use waiting::wait_for_migration;
@@ -179,7 +182,8 @@ pub(crate) fn start_trial(config: &Config) -> Result<(RunningServer, StartupBann
     start_with(config, EngineAccess::ReadOnly, None)
 }
 
-fn system_machine() -> Result<Machine, Error> {
+/// Returns the real clock and entropy, and new metrics.
+pub(crate) fn system_machine() -> Result<Machine, Error> {
     let metrics = Arc::new(Metrics::new().map_err(|error| Error::Other(error.to_string()))?);
     Ok(Machine { clock: Arc::new(SystemClock), entropy: Arc::new(SystemEntropy), metrics })
 }
@@ -189,7 +193,6 @@ fn start_with(
     access: EngineAccess,
     loaded: Option<&config::Loaded>,
 ) -> Result<(RunningServer, StartupBanner), Error> {
-    let archive_class = loaded.and_then(config::Loaded::remote_storage_class);
     let sources = sign_in::sources(loaded.map(|loaded| loaded.sign_in.clone()).unwrap_or_default())?;
     let config = &open_files::limit_connections(config.clone(), machine::raise_open_files());
     let tls = ListenerTls::load(&config.tls)?;
@@ -201,17 +204,16 @@ fn start_with(
     let credential_files = opened.credential_files();
     let root =
         credentials::load_or_generate(&config.credentials, &credential_files, machine.entropy.as_ref())?;
-    let store = open_store(config, &opened, &root, &machine, (&mut layout, archive_class))?;
+    let store = open_store(config, &opened, &root, &machine, (&mut layout, loaded))?;
     let addresses @ (address, admin_address, website_address, console_address) = listeners.addresses()?;
     let Listeners { s3: s3_listener, admin: admin_listener, website, console: console_listener } = listeners;
     let banner = StartupBanner::new(config, &opened, &root, addresses).with_layout(layout, &store)?;
     let is_stopping = Arc::new(AtomicBool::new(false));
     let authenticator = admin_authenticator(config, &root, &machine);
-    let master_key = opened.master_key(&credential_files, config, (&store, &machine))?;
-    let root = RootCredentials { access_key: root.access_key, secret_key: root.secret_key, master_key };
+    let root = recovery::load_keys(config, (&opened, &credential_files), root, (&store, &machine))?;
     let heartbeat = engines::announce(config, &store, &root, (address, &machine))?;
     let service = service(config, (root, sources), &store, &machine);
-    if !is_moving && !store.is_trial() {
+    if !is_moving && !store.is_trial() && prepare_store(&store)? {
         apply_setup(config, &service)?;
         loaded.map_or(Ok(()), |loaded| default_buckets::create(loaded, &service))?;
     }
@@ -260,6 +262,11 @@ fn start_with(
 }
 
 impl RunningServer {
+    /// Waits until the server must start again, because it has become a standby and got the master key of its primary.
+    pub(crate) async fn restart_requested(&self) {
+        self.store.restart_requested().await;
+    }
+
     /// Looks at the certificate files now, if the listeners use TLS.
     pub fn reload_certificates(&self) {
         // Without TLS, there is no such job.
@@ -312,6 +319,16 @@ impl RunningServer {
     }
 }
 
+/// Records the default of the trash. Returns whether this site accepts changes; a standby gets its setup from its primary.
+fn prepare_store(store: &Store) -> Result<bool, Error> {
+    let runtime = storage::runtime()?;
+    // A server whose metadata accepts no commits must start, so that it serves reads.
+    if let Err(error) = runtime.block_on(store.trash().note_default()) {
+        tracing::warn!(%error, "the default of the trash was not recorded; the next start tries again");
+    }
+    Ok(runtime.block_on(store.site_role())?.is_primary())
+}
+
 /// Upgrades data of earlier formats and applies the setup file, before the listeners start.
 fn apply_setup(config: &Config, service: &Service) -> Result<(), Error> {
     let runtime = storage::runtime()?;
@@ -321,10 +338,10 @@ fn apply_setup(config: &Config, service: &Service) -> Result<(), Error> {
     }
     let Some(path) = &config.setup_file else { return Ok(()) };
     let failed = |reason: String| Error::Other(format!("the setup file cannot be applied: {reason}"));
-    let setup = config::read_setup(path).map_err(|error| failed(error.to_string()))?;
+    let setup = config::setup_file::SetupFile::read(path).map_err(|error| failed(error.to_string()))?;
     setup.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
     let operator = service.operator("ApplySetup", None);
-    let applied = runtime.block_on(ops::setup::apply(service, &operator, &setup));
+    let applied = runtime.block_on(ops::setup::apply_file(service, &operator, &setup));
     for change in applied.map_err(|error| failed(error.to_string()))? {
         tracing::info!(change, "applied a change of the setup file");
     }
@@ -348,11 +365,14 @@ fn open_store(
     opened: &OpenedStorage,
     root: &LoadedCredentials,
     machine: &Machine,
-    (layout, archive_class): (&mut DataLayout, Option<&str>),
+    (layout, loaded): (&mut DataLayout, Option<&config::Loaded>),
 ) -> Result<Arc<Store>, Error> {
-    let archive = services::archive(&config.archive, archive_class, machine);
-    let store =
-        layout::open_store(config, layout, opened, root, machine)?.with_read_cache(config.read_cache_bytes());
+    let archive =
+        services::archive(&config.archive, loaded.and_then(config::Loaded::remote_storage_class), machine);
+    let store = layout::open_store(config, layout, opened, root, machine)?
+        .with_read_cache(config.read_cache_bytes())
+        .with_trash(loaded.and_then(config::Loaded::default_trash))
+        .with_audited_deletes(loaded.is_some_and(config::Loaded::audits_deletes));
     Ok(Arc::new(match archive {
         Some(archive) => store.with_archive(archive),
         None => store,
@@ -491,7 +511,7 @@ fn admin_state(
 ) -> admin::AdminState {
     let readiness = |check| readiness_check(store, is_stopping, check);
     admin::AdminState::new(store.metrics(), readiness(Store::check_serving), authenticator, backend)
-        .with_store(store, [readiness(Store::check_readable), readiness(Store::check_ready)])
+        .with_store(store, [readiness(Store::check_readable), readiness(Store::check_writable)])
 }
 
 /// Creates a readiness check of the admin listener.

@@ -7,7 +7,11 @@ use crate::auth::sign::Credentials;
 use crate::client::storage::azure::AzureClient;
 use crate::client::storage::s3::BucketClient;
 use crate::client::storage::s3::RemoteBucket;
-use crate::s3::name::BucketName;
+use crate::client::storage::url::GOOGLE;
+use crate::client::storage::url::endpoint;
+use crate::client::storage::url::google_bucket_name;
+use crate::client::storage::url::prefix_of;
+use crate::client::storage::url::remote_bucket;
 use crate::store::CephPool;
 use crate::store::CephStorage;
 use crate::store::RemoteStorage;
@@ -16,9 +20,6 @@ use crate::sys::clock::Clock;
 /// Forms of the URL, for messages.
 const FORMS: &str = "s3://bucket@endpoint/prefix, s3+http://bucket@endpoint/prefix, rados:/etc/ceph/ceph.conf#pool, \
                      hdfs://host:port/path, gs://bucket/prefix or az://account/container/prefix";
-
-/// Host of the S3 interface of Google Cloud Storage.
-const GOOGLE: &str = "storage.googleapis.com";
 
 /// Storage that a URL names.
 type Storage = Arc<dyn RemoteStorage>;
@@ -52,18 +53,7 @@ fn s3(
     credentials: Option<Credentials>,
     clock: Arc<dyn Clock>,
 ) -> Result<Storage, String> {
-    let (bucket, place) = rest
-        .split_once('@')
-        .ok_or("it has no @ between bucket and endpoint, as in s3://bucket@s3.example.com")?;
-    let (host, prefix) = place.split_once('/').unwrap_or((place, ""));
-    let credentials = credentials.ok_or("an access key and a secret key are needed for an S3 endpoint")?;
-    let bucket = RemoteBucket {
-        endpoint: format!("{scheme}://{}", endpoint(host)?),
-        bucket: if host == GOOGLE { google_bucket_name(bucket)? } else { bucket_name(bucket)? },
-        prefix: prefix_of(prefix)?,
-        credentials,
-    };
-    Ok(Arc::new(BucketClient::for_parts(bucket, clock)))
+    Ok(Arc::new(BucketClient::for_parts(remote_bucket(scheme, rest, credentials)?, clock)))
 }
 
 /// Opens a bucket of Google Cloud Storage, `bucket/prefix`, through its S3 interface.
@@ -156,54 +146,6 @@ fn split_user(text: &str) -> Result<(&str, Option<&str>), String> {
     match query.strip_prefix("user=") {
         Some(user) if !user.is_empty() => Ok((text, Some(user))),
         _ => Err(format!("{query:?} is unknown: only ?user=name can follow ?")),
-    }
-}
-
-fn bucket_name(text: &str) -> Result<String, String> {
-    match BucketName::new(text) {
-        Ok(_) => Ok(text.to_owned()),
-        Err(_) => Err(format!("{text:?} is no valid bucket name")),
-    }
-}
-
-/// Checks a name by Google's rules, which also allow underscores, and up to 222 characters in a name with dots.
-fn google_bucket_name(text: &str) -> Result<String, String> {
-    let is_plain = |char: char| char.is_ascii_lowercase() || char.is_ascii_digit();
-    let is_valid = (3..=222).contains(&text.len())
-        && text.starts_with(is_plain)
-        && text.ends_with(is_plain)
-        && text.chars().all(|char| is_plain(char) || "-_.".contains(char))
-        && text.split('.').all(|label| (1..=63).contains(&label.len()));
-    if is_valid { Ok(text.to_owned()) } else { Err(format!("{text:?} is no valid bucket name")) }
-}
-
-/// Checks a host name or address with an optional port.
-fn endpoint(text: &str) -> Result<&str, String> {
-    let is_port = |port: &str| port.parse::<u16>().is_ok();
-    let host = match text.rsplit_once(':') {
-        Some((host, port)) if !text.ends_with(']') => Some(host).filter(|_| is_port(port)),
-        _ => Some(text),
-    };
-    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b".-:[]".contains(&byte);
-    match host {
-        Some(host) if !host.is_empty() && host.bytes().all(is_allowed) => Ok(text),
-        _ => Err(format!(
-            "{text:?} is no valid endpoint: a host name or address is needed, and an optional port"
-        )),
-    }
-}
-
-/// Returns the prefix of all names. It is empty or ends with a slash.
-fn prefix_of(path: &str) -> Result<String, String> {
-    let path = path.trim_matches('/');
-    let is_plain = |segment: &str| {
-        !matches!(segment, "" | "." | "..")
-            && segment.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
-    };
-    match path {
-        "" => Ok(String::new()),
-        _ if path.split('/').all(is_plain) => Ok(format!("{path}/")),
-        _ => Err(format!("the prefix {path:?} can only have letters, digits and ._- between single slashes")),
     }
 }
 

@@ -187,6 +187,32 @@ impl OpenedStorage {
         }
     }
 
+    /// Returns whether the deployment has a master key that these credentials cannot open.
+    pub(super) fn is_master_key_lost(
+        &self,
+        files: &CredentialFiles,
+        credentials: &crate::config::Credentials,
+    ) -> Result<bool, Error> {
+        match self {
+            Self::Volumes(opened) => master_key::is_lost(opened.meta.as_ref(), files, credentials),
+            Self::Shared(engines) => master_key::is_lost(&engines.metadata, files, credentials),
+        }
+    }
+
+    /// Replaces a lost master key by a new one.
+    pub(super) fn replace_master_key(
+        &self,
+        files: &CredentialFiles,
+        config: &Config,
+        machine: &Machine,
+    ) -> Result<(), Error> {
+        let (credentials, entropy) = (&config.credentials, machine.entropy.as_ref());
+        match self {
+            Self::Volumes(opened) => master_key::replace(opened.meta.as_ref(), files, credentials, entropy),
+            Self::Shared(engines) => master_key::replace(&engines.metadata, files, credentials, entropy),
+        }
+    }
+
     /// Gives up the volumes, which the store owns from now on.
     pub(super) fn into_handles(self) -> Option<OpenHandles> {
         match self {

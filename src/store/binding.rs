@@ -149,7 +149,7 @@ impl Store {
         }
     }
 
-    async fn deployment_id(&self) -> Result<Option<Vec<u8>>, Error> {
+    pub(super) async fn deployment_id(&self) -> Result<Option<Vec<u8>>, Error> {
         let row = self.metadata.get::<Cursor>(&keys::system("deployment")).await?;
         Ok(row.map(|row| deployment_of(&row.record.position).to_vec()))
     }

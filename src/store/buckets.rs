@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::convert::Infallible;
 use std::sync::Arc;
+use std::time::Duration;
 
 use parking_lot::RwLock;
 
@@ -180,6 +181,7 @@ impl<'a> BucketCatalog<'a> {
                 transaction.set_versioning(row.record.id, versioning);
             }
             self.store.outbox().schedule_bucket_scan(&mut transaction, &before, &row.record);
+            self.store.trash().keep_settings(&mut transaction, &before, &row.record)?;
             if self.store.try_commit(transaction).await? {
                 return Ok(());
             }
@@ -219,15 +221,27 @@ impl<'a> BucketCatalog<'a> {
     /// Deletes a bucket that contains neither objects nor versions. As on AWS, uploads in progress are
     /// deleted with it: the sweep frees their parts.
     pub async fn delete(self, name: &BucketName) -> Result<DeleteBucketOutcome, Error> {
-        let key = keys::bucket(name.as_str());
+        self.delete_with(name.as_str(), Transaction::new, None).await
+    }
+
+    /// Deletes a bucket in transactions that `begin` creates. The trash keeps it for at least the time `least`.
+    pub(super) async fn delete_with(
+        self,
+        name: &str,
+        begin: fn() -> Transaction,
+        least: Option<Duration>,
+    ) -> Result<DeleteBucketOutcome, Error> {
+        let key = keys::bucket(name);
         loop {
             let Some(row) = self.store.metadata.get::<records::Bucket>(&key).await? else {
                 return Ok(DeleteBucketOutcome::NoSuchBucket);
             };
-            if self.usage(row.record.id).await?.objects != 0 {
+            let usage = self.usage(row.record.id).await?;
+            if usage.objects != 0 {
                 return Ok(DeleteBucketOutcome::NotEmpty);
             }
-            let mut transaction = Transaction::new();
+            let mut transaction = begin();
+            self.store.trash().keep_bucket(&mut transaction, (&row.record, usage.quota), least).await?;
             transaction.expect(Expect::Revision(key.clone(), row.revision));
             transaction.expect(Expect::NoObjects(row.record.id));
             transaction.delete(key.clone());

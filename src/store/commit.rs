@@ -22,7 +22,7 @@ use super::Error;
 use super::Store;
 use super::blobs::uncommitted_blobs::BlobGuard;
 use super::engines::TransactionOutcome;
-use super::objects::versions::VersionedKey;
+use super::objects::versioned_key::VersionedKey;
 use crate::base::BucketId;
 use crate::meta::Expect;
 use crate::meta::RowKey;
@@ -51,6 +51,11 @@ impl StagedBlobs {
             .filter_map(BlobGuard::reservation)
             .for_each(|reservation| reservation.redeem(transaction));
         first..transaction.expectations()
+    }
+
+    /// Returns the blobs that no commit has taken.
+    pub(super) fn into_guards(self) -> impl Iterator<Item = BlobGuard> {
+        self.blobs.into_iter()
     }
 
     fn ids(&self) -> Vec<crate::base::BlobId> {
@@ -201,6 +206,7 @@ impl Store {
     ) -> Result<CommitOutcome, Error> {
         let _activity = self.client_activity.enter();
         self.check_in_time(&mut transaction).await?;
+        self.apply_role(&mut transaction).await?;
         let quota = transaction.expected(|expect| matches!(expect, Expect::Quota(..)));
         staged_blobs.blobs.iter().for_each(|blob| blob.add_rows(self, &mut transaction));
         let reservations = staged_blobs.redeem(&mut transaction);
@@ -229,6 +235,7 @@ impl Store {
     /// Commits a transaction that references no new blob. Returns `false` after a conflict.
     pub(super) async fn try_commit(&self, mut transaction: Transaction) -> Result<bool, Error> {
         self.check_in_time(&mut transaction).await?;
+        self.apply_role(&mut transaction).await?;
         let outcome = self.metadata.commit(transaction, StagedBlobs::default()).await?;
         Ok(matches!(outcome, TransactionOutcome::Committed(_)))
     }

@@ -490,8 +490,7 @@ impl OpenPart {
     pub(super) fn tail(&self) -> Option<Vec<u8>> {
         match self {
             Self::Local(local) => local.tail(),
-            // Only the archive needs it, which is for volumes.
-            Self::Remote(_) => None,
+            Self::Remote(remote) => Some(remote.tail().bytes().to_vec()),
         }
     }
 }

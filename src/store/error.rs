@@ -57,6 +57,10 @@ impl From<Error> for s3::error::Error {
             Error::Metadata(error) if error.is_trial() => {
                 return Self::with(ErrorCode::AccessDenied, "This server is a read-only trial");
             }
+            Error::Metadata(error) if error.is_not_primary() => {
+                let message = "This site serves only reads, because another site is the primary";
+                return Self::with(ErrorCode::AccessDenied, message);
+            }
             Error::Unavailable { .. } => ErrorCode::ServiceUnavailable,
             Error::Metadata(error) if error.may_pass() => ErrorCode::ServiceUnavailable,
             Error::Overloaded => ErrorCode::SlowDown,

@@ -81,9 +81,15 @@ impl Store {
         }
     }
 
+    /// Checks whether clients can write now. A standby cannot, although its engines accept writes.
+    pub(crate) fn check_writable(&self) -> Result<(), Error> {
+        self.check_ready().and_then(|()| self.recovery.role.check_last_known())
+    }
+
     /// Returns why a server with volumes refuses all writes now, and what its operator can do.
     pub(crate) fn write_refusal(&self) -> Option<String> {
-        match self.check_ready().and_then(|()| self.check_room()).err()? {
+        let has_room = |()| if self.parts.has_room_for_rows() { Ok(()) } else { Err(Error::NoSpace) };
+        match self.check_ready().and_then(has_room).err()? {
             Error::NoSpace => Some("the disks are full; delete objects, or add a volume".to_owned()),
             error => {
                 Some(format!("{}; bring the failed volumes back, or see docs/recovery.md", reason(error)))

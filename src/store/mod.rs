@@ -17,6 +17,8 @@
 //! work on blocking threads. The types in [`engines`] hide where metadata and blobs are.
 
 mod archive;
+pub(crate) mod audit;
+pub(crate) mod backup;
 mod binding;
 mod blobs;
 mod blocking;
@@ -29,16 +31,24 @@ mod error;
 mod event_targets;
 mod health;
 mod identity;
+mod ids;
 mod jobs;
 mod late_write;
+pub(crate) mod lost_key;
 pub mod migration;
 mod objects;
+pub(crate) mod recovery;
 mod remote;
+pub(crate) mod restore;
 mod rules;
 mod servers;
 mod shared_commit;
 mod shared_mode;
 pub(crate) mod site;
+mod snapshot;
+pub(crate) mod standby;
+pub(crate) mod transfer;
+pub(crate) mod trash;
 mod uploads;
 mod usage_history;
 mod volumes;
@@ -51,9 +61,6 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use parking_lot::RwLock;
 
-use crate::base::BlobId;
-use crate::base::BucketId;
-use crate::base::UploadId;
 use crate::meta::MetadataStore;
 use crate::meta::SqlMetadataStore;
 use crate::s3::lifecycle::Calendar;
@@ -96,6 +103,8 @@ pub(crate) use crate::meta::UsageDelta;
 pub use crate::meta::VersionItem;
 pub use crate::meta::VersionPage;
 pub use crate::meta::keys::identity as identity_keys;
+pub(crate) use crate::meta::keys::trash::TrashKey;
+pub(crate) use crate::meta::keys::trash::TrashKind;
 pub use crate::meta::records;
 
 pub(crate) use crate::base::VolumeClass;
@@ -293,6 +302,7 @@ pub struct Store {
     migration_target: Mutex<Option<BoundTarget>>,
     /// `None` if there are no volumes.
     membership_service: Option<MembershipService>,
+    recovery: recovery::RecoveryState,
 }
 
 /// Engines of a store that is being opened.
@@ -474,6 +484,7 @@ impl Store {
             archive_opener: Mutex::default(),
             broken_reads: Arc::default(),
             migration_target: Mutex::default(),
+            recovery: recovery::RecoveryState::default(),
         }
     }
 
@@ -487,8 +498,10 @@ impl Store {
     }
 
     /// Returns [`Error::NoSpace`] if new rows would use the disk space that is reserved for metadata.
-    /// Deletes, and all other operations that free space, skip this check: the reserve exists for them.
+    /// Deletes, and all other operations that free space, skip this check: the reserve exists for them. A standby
+    /// refuses here too, before it reads a body.
     fn check_room(&self) -> Result<(), Error> {
+        self.recovery.role.check_current(self)?;
         match self.parts.has_room_for_rows() {
             true => Ok(()),
             false => Err(Error::NoSpace),
@@ -524,38 +537,6 @@ impl Store {
     /// Returns the server access log records that are not written yet.
     pub const fn access_logs(&self) -> &Arc<AccessLogs> {
         &self.access_logs
-    }
-
-    /// Returns a new, random bucket id.
-    pub fn new_bucket_id(&self) -> BucketId {
-        let mut bytes = [0; 8];
-        self.entropy.fill(&mut bytes);
-        BucketId(u64::from_be_bytes(bytes))
-    }
-
-    /// Returns a new, random upload id.
-    pub fn new_upload_id(&self) -> UploadId {
-        UploadId::from_bytes(self.random_bytes())
-    }
-
-    fn new_blob_id(&self) -> BlobId {
-        BlobId::from_bytes(self.random_bytes())
-    }
-
-    /// Returns a new id for a body or a manifest that is stored in the metadata: the time in milliseconds,
-    /// then 80 random bits. The ids are in order of time, so rows that are written together are stored
-    /// together: compactions merge new rows only, and rows that are deleted together leave complete files to
-    /// delete.
-    fn new_inline_id(&self) -> BlobId {
-        let mut bytes = self.random_bytes();
-        bytes[..6].copy_from_slice(&self.clock.now().as_millis().to_be_bytes()[2..]);
-        BlobId::from_bytes(bytes)
-    }
-
-    fn random_bytes(&self) -> [u8; 16] {
-        let mut bytes = [0; 16];
-        self.entropy.fill(&mut bytes);
-        bytes
     }
 }
 

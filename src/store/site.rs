@@ -93,6 +93,11 @@ impl Store {
         Ok(Some(SitePosition { epoch, first_commit, last_commit: self.metadata.newest_commit(), ..position }))
     }
 
+    /// Returns a number that changes whenever the metadata may have gone back in time.
+    pub(super) async fn run_id(&self) -> Result<u64, Error> {
+        Ok(self.site_identity().await?.run)
+    }
+
     async fn site_identity(&self) -> Result<&SiteIdentity, Error> {
         let read = || async {
             let row = self.metadata.get::<Cursor>(&keys::system("deployment")).await?;

@@ -401,6 +401,17 @@ impl<'a> UploadTable<'a> {
         // After a conflict, the next pass of the sweep finds the row again.
         self.store.try_commit(transaction).await.map(|_| ())
     }
+
+    /// Deletes the uploads of a deleted bucket that the sweep has not reached yet, so that they do not return with the bucket.
+    pub(super) async fn forget_all(self, bucket: BucketId) -> Result<(), Error> {
+        let prefix = keys::open_uploads_of(bucket);
+        while let Some((key, upload)) =
+            self.store.metadata.scan::<Upload>(prefix.clone(), None, 1).await?.pop()
+        {
+            self.forget(&key, upload.record.id, upload.revision).await?;
+        }
+        Ok(())
+    }
 }
 
 /// Returns the outcome that is stored, so that a repeated completion gets the same reply.

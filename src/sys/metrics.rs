@@ -1,4 +1,4 @@
-//! Prometheus metrics of the server. Only this module and `metrics_protection` use the `prometheus` crate.
+//! Prometheus metrics of the server. Only this module and the two `metrics_…` beside it use the `prometheus` crate.
 
 use prometheus::Encoder as _;
 use prometheus::GaugeVec;
@@ -15,6 +15,7 @@ use prometheus::TextEncoder;
 use prometheus::core::Collector;
 
 use super::metrics_protection::ProtectionGauges;
+use super::metrics_recovery::RecoveryGauges;
 
 /// All metrics of the server. `docs/monitoring.md` lists their names and labels.
 pub struct Metrics {
@@ -104,6 +105,7 @@ pub struct Metrics {
     engine_problems: IntGaugeVec,
     servers: IntGaugeVec,
     pub(crate) protection: ProtectionGauges,
+    pub(crate) recovery: RecoveryGauges,
 }
 
 /// Values shown for the engines of shared mode.
@@ -402,6 +404,7 @@ impl Metrics {
             // Without labels, a vector has no series until it is set, so a server with volumes does not show it.
             servers: gauges("holdall_servers", "Running servers that share the engines", &[])?,
             protection: ProtectionGauges::new(&registry)?,
+            recovery: RecoveryGauges::new(&registry)?,
             registry,
         };
         metrics.repair_queue(&[]);

@@ -15,6 +15,7 @@ pub mod failpoint;
 pub mod machine;
 pub mod metrics;
 mod metrics_protection;
+mod metrics_recovery;
 pub mod network;
 pub(crate) mod peer;
 pub mod rados;

@@ -6,7 +6,8 @@
 //! requests). The seed determines the complete run. If a run fails, its trace is shortened to the necessary
 //! steps, and printed with the seed.
 //!
-//! One test keeps copies. The other has shards or compression, longer bodies, recodings and changes of the parity.
+//! One test keeps copies. The second has shards or compression, longer bodies, recodings and changes of the parity.
+//! The third has a trash, and restores buckets to earlier moments.
 //!
 //! `cargo test --test model` does a few runs. The long form is `make model`, or
 //! `HOLDALL_MODEL_OPERATIONS=1000000 [HOLDALL_MODEL_SEED=7] cargo test --release --test model --
@@ -73,6 +74,12 @@ const CODED: Series = Series {
     ],
     steps: 1000,
     short_form: (7000, Duration::MAX),
+};
+
+const TRASH: Series = Series {
+    shapes: &[Shape::new(3, Storage::copies(3).with_trash()), Shape::new(1, Storage::copies(1).with_trash())],
+    steps: 1000,
+    short_form: (8000, Duration::MAX),
 };
 
 /// Parameters of a run.
@@ -191,6 +198,14 @@ fn the_results_are_the_same_with_shards_and_compression() {
         "volumes lost",
         "requests interrupted",
     ] {
+        assert!(is_repeated || tally.get(event).is_some_and(|count| *count > 0), "no {event}");
+    }
+}
+
+#[test]
+fn a_restored_bucket_has_the_objects_that_the_model_had() {
+    let (tally, is_repeated) = (run_seeds(&TRASH), setting("HOLDALL_MODEL_SEED").is_some());
+    for event in ["buckets restored", "deleted buckets restored", "restores interrupted", "trash emptied"] {
         assert!(is_repeated || tally.get(event).is_some_and(|count| *count > 0), "no {event}");
     }
 }

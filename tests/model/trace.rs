@@ -29,6 +29,9 @@ pub fn steps(seed: u64, count: usize, shape: Shape) -> Vec<Step> {
     if shape.storage.parity > 0 || shape.storage.compresses {
         steps.iter_mut().for_each(|step| adapt(step, &mut random, shape.storage, faults));
     }
+    if shape.storage.has_trash {
+        steps.iter_mut().for_each(|step| add_restores(step, &mut random));
+    }
     // Waiting for a hung volume takes seconds. Therefore few runs have a hung volume, and only once.
     let hangs = if shape.storage.parity > 0 { seed % 4 == 1 } else { seed % 8 == 7 };
     if shape.volumes > 1 && hangs && !steps.is_empty() {
@@ -62,6 +65,24 @@ fn adapt(step: &mut Step, random: &mut Random, storage: Storage, faults: bool) {
         }
         _ => {}
     }
+}
+
+/// Adapts a step to the trash. Faults that destroy files become restores, because they spare only the blobs of objects.
+fn add_restores(step: &mut Step, random: &mut Random) {
+    let is_free =
+        matches!(step, Step::Request(Request::List(..) | Request::Get(..)) | Step::Lose(_) | Step::Rot(_));
+    let bucket = random.below(2) as usize;
+    *step = match random.below(16) {
+        _ if !is_free => return,
+        0..3 => Step::Remember,
+        3..6 => {
+            let cut = (random.below(3) == 0).then(|| (random.below(40) as usize, random.next()));
+            Step::Restore(bucket, random.below(6) as usize, cut)
+        }
+        // The second bucket is often empty, so that it can be deleted.
+        6..14 => Step::Request(Request::Delete((1, random.below(KEYS.len() as u64) as usize))),
+        _ => Step::Request(Request::DeleteBucket(1)),
+    };
 }
 
 fn lengthen(request: &mut Request, random: &mut Random) {

@@ -77,19 +77,24 @@ pub struct Storage {
     /// Number of parity shards; 0 without erasure coding.
     pub parity: u8,
     pub compresses: bool,
+    pub has_trash: bool,
 }
 
 impl Storage {
     pub const fn copies(replicas: usize) -> Self {
-        Self { replicas, parity: 0, compresses: false }
+        Self { replicas, parity: 0, compresses: false, has_trash: false }
     }
 
     pub const fn parity(parity: u8) -> Self {
-        Self { replicas: parity as usize + 1, parity, compresses: false }
+        Self { replicas: parity as usize + 1, parity, compresses: false, has_trash: false }
     }
 
     pub const fn compressed(self) -> Self {
         Self { compresses: true, ..self }
+    }
+
+    pub const fn with_trash(self) -> Self {
+        Self { has_trash: true, ..self }
     }
 }
 
@@ -161,7 +166,11 @@ impl Rig {
             threads: 2,
         };
         let store = Store::new(meta.clone(), volumes.clone(), machine, settings).map_err(text)?;
-        let store = Arc::new(store.with_parity(storage.parity).with_compression(storage.compresses));
+        let mut store = store.with_parity(storage.parity).with_compression(storage.compresses);
+        if storage.has_trash {
+            store = store.start_trash(std::time::Duration::from_secs(86_400)).await.map_err(text)?;
+        }
+        let store = Arc::new(store);
         let name = BucketName::new(BUCKET).map_err(text)?;
         if store.buckets().get(&name).await.map_err(text)?.is_none() {
             create_bucket(&store, BUCKET).await?;
@@ -312,11 +321,16 @@ impl Rig {
 
 /// Creates a bucket. Returns `false` if it exists.
 pub async fn create_bucket(store: &Store, name: &str) -> Outcome<bool> {
+    create_bucket_of(store, name, "owner", Timestamp::from_secs(5)).await
+}
+
+/// The same with an owner and a date.
+pub async fn create_bucket_of(store: &Store, name: &str, owner: &str, created: Timestamp) -> Outcome<bool> {
     let record = records::Bucket {
         id: store.new_bucket_id(),
         name: name.to_owned(),
-        created: Timestamp::from_secs(5),
-        owner: "owner".to_owned(),
+        created,
+        owner: owner.to_owned(),
         region: "us-east-1".to_owned(),
         documents: records::Documents::default(),
     };

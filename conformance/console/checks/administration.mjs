@@ -5,7 +5,7 @@ import { Server } from "../server.mjs";
 
 /** @typedef {import("../visitor.mjs").Visitor} Visitor */
 
-const PAGES = ["overview", "buckets", "buckets/all-pages", "buckets/all-pages/policy", "volumes", "jobs", "events", "replication", "accounts"];
+const PAGES = ["overview", "buckets", "buckets/all-pages", "buckets/all-pages/policy", "trash", "trash/all-pages", "volumes", "jobs", "events", "replication", "accounts"];
 
 /** @param {Visitor} visitor */
 async function allPages(visitor) {
@@ -208,8 +208,44 @@ async function policyDecides(visitor) {
   await visitor.sees("You do not have the permission for this.");
 }
 
+/** @param {Visitor} visitor */
+async function trash(visitor) {
+  const { page } = visitor;
+  const server = await Server.start({ HOLDALL_TRASH: "7d" });
+  const confirm = () => page.getByRole("dialog").getByRole("button", { name: "Restore", exact: true }).click();
+  try {
+    await server.bucket("kept", { "a <b>.txt": "one", "other.txt": "two" });
+    await server.bucket("gone", { file: "three" });
+    // The form has whole seconds.
+    await page.waitForTimeout(1100);
+    const before = await page.evaluate(() => new Date().toLocaleString("sv").replace(" ", "T").replace(/:00$/, ""));
+    for (const [bucket, key] of [["kept", "a <b>.txt"], ["gone", "file"], ["gone", ""]]) await server.call("DELETE", bucket, key);
+    await page.goto(server.url);
+    await visitor.signIn();
+    await visitor.go("trash");
+    await visitor.click("Restore gone");
+    await visitor.isAccessible();
+    await page.getByLabel("As it was at").fill(before);
+    await confirm();
+    await visitor.until(async () => assert.deepEqual(await server.keys("gone"), ["file"]));
+    await visitor.sees("Last restores");
+    await visitor.isAccessible();
+    await visitor.click("kept");
+    await visitor.click("Restore a <b>.txt");
+    await confirm();
+    await visitor.until(async () => assert.deepEqual(await server.keys("kept"), ["a <b>.txt", "other.txt"]));
+    await visitor.isAccessible();
+  } finally {
+    await page.goto("about:blank");
+    await server.stop();
+  }
+}
+
 /** A running console has its own disks. */
-const WITH_OWN_SERVER = process.env.HOLDALL_CONSOLE ? [] : [["the page of disks names unreadable files, but only to the root user", lostDisks]];
+const WITH_OWN_SERVER = process.env.HOLDALL_CONSOLE ? [] : [
+  ["the page of disks names unreadable files, but only to the root user", lostDisks],
+  ["a deleted file and a deleted bucket come back from the trash", trash],
+];
 
 export const checks = [
   ["all pages are accessible", allPages],

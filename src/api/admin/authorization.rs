@@ -2,9 +2,9 @@
 //!
 //! Each operation has an action, `holdall:` with the name of the operation. The policies of the caller decide, with three limits:
 //!
-//! - Volumes, jobs, targets, quotas and compression belong to the main account. No policy of another account reaches them.
+//! - Volumes, jobs, targets, quotas, compression, the trash and restores belong to the main account. No policy of another account reaches them.
 //! - Operations that could give the caller more permissions than IAM does are for the root user alone: accounts, their users and
-//!   keys, setups, and the migration to another database.
+//!   keys, setups, backups, the standby, and the migration to another database.
 //! - A replication target receives the content of a bucket, so the caller also needs the permission of S3 to replicate it.
 
 use super::body;
@@ -16,6 +16,7 @@ use super::handler::AdminRequest;
 use super::handler::Sender;
 use super::identity::percent_decode;
 use super::labels::LabelChange;
+use super::recovery::owner_if_allowed;
 use super::wire;
 use crate::base::MAIN_CANONICAL_ID;
 use crate::base::VolumeId;
@@ -84,9 +85,17 @@ async fn check(
         Operation::ListBuckets => return Ok(()),
         // The usage is that of the caller's account. For the main account, it covers all accounts.
         Operation::GetUsage => identity.canonical_id.to_string(),
-        Operation::GetBucket | Operation::GetBucketUsage | Operation::GetCompression => {
+        Operation::GetBucket
+        | Operation::GetBucketUsage
+        | Operation::GetCompression
+        | Operation::GetTrash => {
             let owner = owner_of_bucket(service, &percent_decode(request.parameter)?).await?;
             owner_for(caller, &owner).to_owned()
+        }
+        Operation::EmptyTrash => {
+            let owner =
+                owner_if_allowed(service.store(), &percent_decode(request.parameter)?, request.query).await?;
+            owner_for(caller, owner.as_deref().unwrap_or(MAIN_CANONICAL_ID)).to_owned()
         }
         // The preview shows the names of objects.
         Operation::PreviewLifecycle => owner_of_bucket(service, &percent_decode(request.parameter)?).await?,
@@ -168,7 +177,14 @@ async fn resource(request: &AdminRequest<'_>) -> Result<Resource<'static>, Admin
         | Operation::SetCompression
         | Operation::GetImportSource
         | Operation::SetImportSource
-        | Operation::PreviewLifecycle => bucket_arn(&name),
+        | Operation::PreviewLifecycle
+        | Operation::GetTrash
+        | Operation::SetTrash
+        | Operation::ListTrashEntries
+        | Operation::EmptyTrash
+        | Operation::RestoreTrashEntry
+        | Operation::PreviewRestore
+        | Operation::StartRestore => bucket_arn(&name),
         Operation::PutEventTarget | Operation::DeleteEventTarget | Operation::TestEventTarget => {
             format!("arn:aws:holdall:::event-target/{name}")
         }
@@ -216,6 +232,14 @@ const fn is_reserved_for_root(operation: Operation) -> bool {
             | Operation::ImportIdentity
             | Operation::Migrate
             | Operation::Trace
+            | Operation::ExportSetup
+            | Operation::StartBackup
+            | Operation::DeleteBackupPlan
+            | Operation::RestoreFromBackup
+            | Operation::AddStandby
+            | Operation::RemoveStandby
+            | Operation::PromoteSite
+            | Operation::SendSiteMessage
     )
 }
 
@@ -244,5 +268,16 @@ const fn is_recorded(operation: Operation) -> bool {
             | Operation::RemoveReplicationTarget
             | Operation::BeginReplicationPass
             | Operation::DropReplicationFailures
+            | Operation::SetTrash
+            | Operation::EmptyTrash
+            | Operation::RestoreTrashEntry
+            | Operation::StartRestore
+            | Operation::CancelRestore
+            | Operation::StartBackup
+            | Operation::DeleteBackupPlan
+            | Operation::RestoreFromBackup
+            | Operation::AddStandby
+            | Operation::RemoveStandby
+            | Operation::PromoteSite
     )
 }

@@ -10,10 +10,12 @@ use serde::de::DeserializeOwned;
 use sha2::Digest as _;
 use sha2::Sha256;
 
+use super::endpoints::Operation;
 use super::error::AdminError;
 use super::error::AdminErrorKind;
 use crate::base::Sha256Digest;
 use crate::base::decode_text;
+use crate::store::standby::message::SITE_MESSAGE_BYTES_MAX;
 
 /// Maximum length of a body in bytes. The longest field is a path of at most 4095 bytes.
 pub(super) const BYTES_MAX: usize = 64 << 10;
@@ -26,17 +28,25 @@ pub(super) async fn read(
     request: &HttpRequest,
     payload: Payload,
     digest: &Sha256Digest,
+    operation: Operation,
 ) -> Result<Vec<u8>, AdminError> {
+    let (bytes_max, time_max) = match operation {
+        // A slice of a part, over a slow link between two sites.
+        Operation::SendSiteMessage => (SITE_MESSAGE_BYTES_MAX, 30 * TIME_MAX),
+        // A bucket with all its documents.
+        Operation::ApplySetup => (64 * BYTES_MAX, TIME_MAX),
+        _ => (BYTES_MAX, TIME_MAX),
+    };
     let too_large = || {
         AdminError::new(
             AdminErrorKind::TooLarge,
-            format!("the body must not be longer than {BYTES_MAX} bytes"),
+            format!("the body must not be longer than {bytes_max} bytes"),
         )
     };
     let content_length = request.headers().get(header::CONTENT_LENGTH).and_then(|value| value.to_str().ok());
     if content_length
         .and_then(|length| length.parse::<u64>().ok())
-        .is_some_and(|length| length > BYTES_MAX as u64)
+        .is_some_and(|length| length > bytes_max as u64)
     {
         return Err(too_large());
     }
@@ -46,16 +56,19 @@ pub(super) async fn read(
             let chunk = chunk.map_err(|error| {
                 AdminError::invalid(format!("the connection failed while the body was read: {error}"))
             })?;
-            if bytes.len() + chunk.len() > BYTES_MAX {
+            if bytes.len() + chunk.len() > bytes_max {
                 return Err(too_large());
             }
             bytes.extend_from_slice(&chunk);
         }
         Ok(bytes)
     };
-    let bytes = tokio::time::timeout(TIME_MAX, collect).await;
+    let bytes = tokio::time::timeout(time_max, collect).await;
     let bytes = bytes.unwrap_or_else(|_| {
-        Err(AdminError::new(AdminErrorKind::Timeout, "the body did not arrive within 10 seconds"))
+        Err(AdminError::new(
+            AdminErrorKind::Timeout,
+            format!("the body did not arrive within {} seconds", time_max.as_secs()),
+        ))
     })?;
     if Sha256Digest::from(Sha256::digest(&bytes)) != *digest {
         return Err(AdminError::invalid("the SHA-256 of the body differs from x-amz-content-sha256"));

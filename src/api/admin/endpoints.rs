@@ -69,6 +69,27 @@ pub(super) enum Operation {
     ListReplicationFailures,
     DropReplicationFailures,
     Trace,
+    ExportSetup,
+    ListTrash,
+    GetTrash,
+    SetTrash,
+    ListTrashEntries,
+    EmptyTrash,
+    RestoreTrashEntry,
+    PreviewRestore,
+    StartRestore,
+    ListRestores,
+    GetRestore,
+    CancelRestore,
+    ListBackupPlans,
+    StartBackup,
+    DeleteBackupPlan,
+    RestoreFromBackup,
+    GetSite,
+    AddStandby,
+    RemoveStandby,
+    PromoteSite,
+    SendSiteMessage,
 }
 
 impl Operation {
@@ -86,7 +107,7 @@ impl Operation {
         )
     }
 
-    /// Returns whether the operation requires a JSON document as its body.
+    /// Returns whether the operation requires a body. All but one have a JSON document.
     pub(super) const fn takes_body(self) -> bool {
         matches!(
             self,
@@ -109,6 +130,14 @@ impl Operation {
                 | Self::AddReplicationTarget
                 | Self::BeginReplicationPass
                 | Self::PutEventTarget
+                | Self::SetTrash
+                | Self::RestoreTrashEntry
+                | Self::PreviewRestore
+                | Self::StartRestore
+                | Self::StartBackup
+                | Self::RestoreFromBackup
+                | Self::AddStandby
+                | Self::SendSiteMessage
         )
     }
 }
@@ -191,6 +220,27 @@ pub(super) const ENDPOINTS: &[Endpoint] = &[
     endpoint("GET", "/admin/v1/replication-targets/{id}/failures", Operation::ListReplicationFailures),
     endpoint("DELETE", "/admin/v1/replication-targets/{id}/failures", Operation::DropReplicationFailures),
     endpoint("GET", "/admin/v1/trace", Operation::Trace),
+    endpoint("GET", "/admin/v1/setup", Operation::ExportSetup),
+    endpoint("GET", "/admin/v1/trash", Operation::ListTrash),
+    endpoint("GET", "/admin/v1/buckets/{name}/trash", Operation::GetTrash),
+    endpoint("PUT", "/admin/v1/buckets/{name}/trash", Operation::SetTrash),
+    endpoint("GET", "/admin/v1/buckets/{name}/trash/entries", Operation::ListTrashEntries),
+    endpoint("DELETE", "/admin/v1/buckets/{name}/trash/entries", Operation::EmptyTrash),
+    endpoint("POST", "/admin/v1/buckets/{name}/trash/restore", Operation::RestoreTrashEntry),
+    endpoint("POST", "/admin/v1/buckets/{name}/restore-preview", Operation::PreviewRestore),
+    endpoint("POST", "/admin/v1/buckets/{name}/restores", Operation::StartRestore),
+    endpoint("GET", "/admin/v1/restores", Operation::ListRestores),
+    endpoint("GET", "/admin/v1/restores/{id}", Operation::GetRestore),
+    endpoint("DELETE", "/admin/v1/restores/{id}", Operation::CancelRestore),
+    endpoint("GET", "/admin/v1/backups", Operation::ListBackupPlans),
+    endpoint("POST", "/admin/v1/backups", Operation::StartBackup),
+    endpoint("DELETE", "/admin/v1/backups/{id}", Operation::DeleteBackupPlan),
+    endpoint("POST", "/admin/v1/backup-restores", Operation::RestoreFromBackup),
+    endpoint("GET", "/admin/v1/site", Operation::GetSite),
+    endpoint("PUT", "/admin/v1/site/standby", Operation::AddStandby),
+    endpoint("DELETE", "/admin/v1/site/standby", Operation::RemoveStandby),
+    endpoint("POST", "/admin/v1/site/promote", Operation::PromoteSite),
+    endpoint("POST", "/admin/v1/site/messages", Operation::SendSiteMessage),
 ];
 
 /// Result of the lookup of a method and a path.

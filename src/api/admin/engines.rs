@@ -6,6 +6,7 @@ use serde::Deserialize;
 use serde::Serialize;
 
 use super::protection::ProtectionReport;
+use super::recovery::wire::RecoveryReport;
 use super::wire::Status;
 use crate::base::Timestamp;
 use crate::s3::date;
@@ -22,6 +23,8 @@ pub(crate) struct FullStatus {
     pub(crate) engines: Option<EngineStatus>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) protection: Option<ProtectionReport>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) recovery: Option<RecoveryReport>,
 }
 
 /// State of the database and the part store, as one server sees it.

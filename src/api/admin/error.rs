@@ -121,8 +121,11 @@ impl From<AuthError> for AdminError {
 impl From<store::Error> for AdminError {
     fn from(error: store::Error) -> Self {
         use store::Error as E;
-        let is_transient = matches!(error, E::Unavailable { .. } | E::Overloaded | E::NoSpace);
-        let kind = if is_transient { AdminErrorKind::Unavailable } else { AdminErrorKind::Internal };
+        let kind = match &error {
+            E::Unavailable { .. } | E::Overloaded | E::NoSpace => AdminErrorKind::Unavailable,
+            E::Metadata(error) if error.is_not_primary() => AdminErrorKind::Conflict,
+            _ => AdminErrorKind::Internal,
+        };
         Self::new(kind, error.to_string())
     }
 }

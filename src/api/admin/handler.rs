@@ -29,6 +29,7 @@ use super::import;
 use super::labels;
 use super::labels::LabelledVolume;
 use super::labels::VolumeAddition;
+use super::recovery;
 use super::refused_events;
 use super::replication;
 use super::status;
@@ -174,7 +175,28 @@ impl<'a> AdminRequest<'a> {
             | Operation::DeleteKey
             | Operation::ListIdentities
             | Operation::ImportIdentity
+            | Operation::ExportSetup
             | Operation::ApplySetup => identity::handle(self).await,
+            Operation::ListTrash
+            | Operation::GetTrash
+            | Operation::SetTrash
+            | Operation::ListTrashEntries
+            | Operation::EmptyTrash
+            | Operation::RestoreTrashEntry
+            | Operation::PreviewRestore
+            | Operation::StartRestore
+            | Operation::ListRestores
+            | Operation::GetRestore
+            | Operation::CancelRestore
+            | Operation::ListBackupPlans
+            | Operation::StartBackup
+            | Operation::DeleteBackupPlan
+            | Operation::RestoreFromBackup
+            | Operation::GetSite
+            | Operation::AddStandby
+            | Operation::RemoveStandby
+            | Operation::PromoteSite
+            | Operation::SendSiteMessage => recovery::handle(self).await,
         }
     }
 
@@ -207,6 +229,11 @@ impl<'a> AdminRequest<'a> {
                 | Operation::ListKeys
                 | Operation::CreateKey
                 | Operation::Trace
+                | Operation::ExportSetup
+                | Operation::ListTrash
+                | Operation::ListTrashEntries
+                | Operation::EmptyTrash
+                | Operation::PromoteSite
         );
         if !takes_query && !self.query.is_empty() {
             return Err(AdminError::invalid("this request has no query parameters"));

@@ -28,6 +28,7 @@ pub(crate) mod import;
 pub(crate) mod labels;
 mod process;
 pub(crate) mod protection;
+pub(crate) mod recovery;
 pub(crate) mod refused_events;
 mod remote_targets;
 mod replication;

@@ -102,10 +102,10 @@ async fn api(
     let digest = state
         .authenticator
         .authenticate(request, state.pipeline.upgrade().as_ref().map(|pipeline| &pipeline.gateway))?;
-    if operation.takes_body() {
+    if operation.takes_body() && operation != Operation::SendSiteMessage {
         body::check_type(request)?;
     }
-    let body = body::read(request, payload, &digest).await?;
+    let body = body::read(request, payload, &digest, operation).await?;
     let sender = Sender::Operator(request.peer_addr().map(|peer| peer.ip().to_canonical()));
     let query = request.uri().query().unwrap_or_default();
     AdminRequest::new(state, sender, operation, parameter, query, body).handle().await

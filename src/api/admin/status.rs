@@ -37,13 +37,16 @@ pub(super) async fn status(request: &AdminRequest<'_>) -> Result<FullStatus, Adm
         jobs: backend.jobs()?,
         event_targets: Vec::new(),
     };
-    let mut protection = None;
+    let (mut protection, mut recovery) = (None, None);
     // Everything else is in the database.
     if engines.as_ref().is_none_or(|engines| engines.database.failure.is_none()) {
         protection = add_rows(request, &mut status, engines.is_some()).await?;
+        if let Some(store) = request.state.store.upgrade() {
+            recovery = Some(super::recovery::report(&store, &mut status.reasons).await?);
+        }
     }
     status.healthy = status.reasons.is_empty();
-    Ok(FullStatus { status, engines: engines.map(Into::into), protection })
+    Ok(FullStatus { status, engines: engines.map(Into::into), protection, recovery })
 }
 
 /// Adds what the metadata says about redundancy, volumes and targets. Returns the protection, if there are volumes.

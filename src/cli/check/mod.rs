@@ -1,5 +1,6 @@
 //! `holdall check`: checks the data of a stopped server, and rebuilds lost metadata.
 
+mod lost_key;
 mod output;
 mod progress;
 
@@ -36,10 +37,10 @@ const CONFIRM_REBUILD: &str = "rebuild";
 const CONFIRM_KEEP_ONE: &str = "keep one";
 
 #[derive(Args)]
-#[command(group = ArgGroup::new("change").args(["rebuild_metadata", "metadata_from"]))]
+#[command(group = ArgGroup::new("change").args(["rebuild_metadata", "metadata_from", "give_up_master_key"]))]
 #[command(after_help = "\
 The server must be stopped, because the check locks its volumes. The check changes nothing, except
-with --rebuild-metadata and --metadata-from, which ask for confirmation.
+with --rebuild-metadata, --metadata-from and --give-up-master-key, which ask for confirmation.
 
 Volumes, copies and parity are configured like those of holdall serve: by file, environment or command
 line. Give all volumes of the deployment.
@@ -89,17 +90,27 @@ pub(super) struct CheckArgs {
     /// permanently lost; the server creates new replicas from it
     #[arg(long, value_name = "VOLUME", conflicts_with = "deep")]
     metadata_from: Option<String>,
+    /// If HOLDALL_MASTER_KEY is lost: list the secrets and the encrypted objects, delete them, and keep all else
+    #[arg(long, conflicts_with = "deep")]
+    give_up_master_key: bool,
     /// With --rebuild-metadata: rebuild even if a metadata replica can be opened, which contains more
     /// information
     #[arg(long, requires = "rebuild_metadata")]
     force: bool,
-    /// With --rebuild-metadata and --metadata-from: do not ask for confirmation
+    /// With --rebuild-metadata, --metadata-from and --give-up-master-key: do not ask for confirmation
     #[arg(long, requires = "change")]
     yes: bool,
 }
 
 /// Runs `holdall check`.
 pub(super) fn run(args: &CheckArgs) -> ExitCode {
+    if args.give_up_master_key {
+        let loaded = settings::for_storage(args.config.as_ref(), flags_of(args));
+        return match loaded.and_then(|loaded| lost_key::run(&loaded, args.json, args.yes)) {
+            Ok(is_done) => ExitCode::from(if is_done { 0 } else { UNCHECKED }),
+            Err(error) => fail(&error, UNCHECKED),
+        };
+    }
     let outcome = config_of(args).and_then(|config| match &args.metadata_from {
         _ if config.storage.engines.are_distributed() => check_shared(args, &config),
         Some(volume) => keep_replica(args, &config, volume),
@@ -110,13 +121,8 @@ pub(super) fn run(args: &CheckArgs) -> ExitCode {
 }
 
 fn config_of(args: &CheckArgs) -> anyhow::Result<Config> {
-    let flags = vec![
-        ("storage.volumes", args.volumes.clone()),
-        ("storage.replicas", args.replicas.iter().cloned().collect()),
-        ("storage.parity", args.parity.iter().cloned().collect()),
-    ];
     let machine = Machine::observe();
-    let loaded = config::load(&settings::sources(args.config.as_ref(), flags), &machine)?;
+    let loaded = config::load(&settings::sources(args.config.as_ref(), flags_of(args)), &machine)?;
     loaded.config.check(&machine)?;
     if let Some(problem) = loaded.parity_problem() {
         anyhow::bail!(problem);
@@ -130,6 +136,14 @@ fn config_of(args: &CheckArgs) -> anyhow::Result<Config> {
     let keeps_copies =
         layout.is_parity_optional && layout.shortage(loaded.config.storage.volumes.len()).is_some();
     Ok(if keeps_copies { loaded.config } else { layout.applied_to(&loaded.config) })
+}
+
+fn flags_of(args: &CheckArgs) -> Vec<(&'static str, Vec<String>)> {
+    vec![
+        ("storage.volumes", args.volumes.clone()),
+        ("storage.replicas", args.replicas.iter().cloned().collect()),
+        ("storage.parity", args.parity.iter().cloned().collect()),
+    ]
 }
 
 fn check(args: &CheckArgs, config: &Config) -> anyhow::Result<ExitCode> {

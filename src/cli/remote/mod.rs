@@ -100,6 +100,11 @@ impl RemoteArgs {
         }
     }
 
+    /// Returns the same options for the admin listener of another server.
+    pub(super) fn at(&self, address: &str) -> Self {
+        Self { admin_address: address.to_owned(), ..self.clone() }
+    }
+
     /// Returns the credentials of the root user.
     ///
     /// # Errors

@@ -5,6 +5,7 @@ mod http;
 mod range_body;
 mod refusal;
 pub(crate) mod s3;
+pub(crate) mod url;
 
 use std::ops::Range;
 use std::pin::Pin;

@@ -159,6 +159,19 @@ impl BucketClient {
         }
     }
 
+    /// Returns the names of all objects that begin with `folder`, without it.
+    pub(crate) fn list_folder<'a>(&'a self, folder: &'a str) -> RemoteFuture<'a, Vec<String>> {
+        http::described(self, async move {
+            let (mut all, mut token) = (Vec::new(), Some(String::new()));
+            while let Some(next) = token {
+                let names;
+                (names, token) = self.list_page(folder, &next).await?;
+                all.extend(names.iter().filter_map(|name| name.strip_prefix(folder)).map(str::to_owned));
+            }
+            Ok(all)
+        })
+    }
+
     /// Returns the names on a page, and the token of the next page.
     async fn list_page(&self, prefix: &str, token: &str) -> Result<http::NamePage, ClientError> {
         let prefix = format!("{}{prefix}", self.prefix);

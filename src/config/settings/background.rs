@@ -253,6 +253,15 @@ pub(super) const BACKGROUND: &[Setting] = &[
         ..PLAIN
     },
     Setting {
+        key: crate::config::recovery::AUDIT_DELETES,
+        variable: "HOLDALL_AUDIT_DELETES",
+        meaning: "Count each permanent delete of an object or a version as a change for the audit log",
+        default: "false",
+        allowed: "true or false",
+        apply: crate::config::recovery::check_audit_deletes,
+        ..PLAIN
+    },
+    Setting {
         key: "audit.file",
         variable: "HOLDALL_AUDIT_FILE",
         meaning: "File for audit records, one JSON object per line",

@@ -180,6 +180,15 @@ pub(super) const MACHINE: &[Setting] = &[
         ..PLAIN
     },
     Setting {
+        key: crate::config::recovery::TRASH,
+        variable: "HOLDALL_TRASH",
+        meaning: "Time for which buckets without a setting of their own keep deleted and overwritten objects",
+        default: "off",
+        allowed: "off, or 1s to 3650d",
+        apply: crate::config::recovery::check_trash,
+        ..PLAIN
+    },
+    Setting {
         key: crate::config::layout::HDD_CLASSES,
         variable: "HOLDALL_HDD_CLASSES",
         meaning: "Storage classes whose objects are stored on the volumes of the class hdd",

@@ -34,6 +34,7 @@ const PAGES = {
   register: { load: () => import('./pages/register.js'), isPublic: true },
   overview: { section: 'administration', order: 10, title: 'administration.overview', icon: 'chart', load: () => import('./pages/administration/overview.js') },
   buckets: { section: 'administration', order: 20, title: 'administration.buckets', icon: 'bucket', load: () => import('./pages/administration/buckets.js') },
+  trash: { section: 'administration', order: 25, title: 'administration.trash', icon: 'trash', load: () => import('./pages/administration/trash.js') },
   volumes: { section: 'administration', order: 30, title: 'administration.volumes', icon: 'disk', load: () => import('./pages/administration/volumes.js') },
   jobs: { section: 'administration', order: 40, title: 'administration.jobs', icon: 'history', load: () => import('./pages/administration/jobs.js') },
   events: { section: 'administration', order: 50, title: 'administration.events', icon: 'bell', load: () => import('./pages/administration/events.js') },

@@ -267,6 +267,22 @@ pub fn names(key: &RowKey) -> Vec<&str> {
     names.split(|byte| *byte == 0).map(|name| std::str::from_utf8(name).unwrap_or_default()).collect()
 }
 
+/// Returns the prefix of all rows of a kind, in all accounts.
+pub(crate) fn all_of(kind: Kind) -> RowKey {
+    key(kind, None, &[])
+}
+
+/// Returns the key of the login of the user with this row and this unique id.
+pub(crate) fn login_beside(user: &RowKey, user_id: &str) -> RowKey {
+    let number = user.bytes.get(1..).and_then(<[u8]>::first_chunk).copied().map(u64::from_be_bytes);
+    login(number.and_then(AccountId::new).unwrap_or(AccountId::MAIN), user_id)
+}
+
+/// Returns the id in the key of an access key or of a share link.
+pub(crate) fn id_in(key: &RowKey) -> String {
+    String::from_utf8_lossy(key.bytes.get(1..).unwrap_or_default()).into_owned()
+}
+
 /// Returns whether identities or permissions of callers depend on this row.
 pub(crate) fn decides(key: &RowKey) -> bool {
     key.family == ColumnFamily::Identity

@@ -17,6 +17,8 @@ use crate::base::VersionId;
 pub mod identity;
 mod location;
 mod parsed;
+pub(crate) mod recovery;
+pub(crate) mod trash;
 
 pub(crate) use location::blob_of_system_row;
 pub(crate) use location::location;
@@ -96,14 +98,24 @@ impl RowKey {
         format!("{}/{}", self.family.name(), self.bytes.escape_ascii())
     }
 
+    /// Returns the length in bytes.
+    pub(crate) const fn length(&self) -> usize {
+        self.bytes.len()
+    }
+
+    /// Returns the least key that is greater.
+    pub(crate) fn next(&self) -> Self {
+        Self::from_parts(self.family, [&self.bytes[..], &[0]].concat())
+    }
+
     /// Compares two keys of the same column family.
     pub fn order(&self, other: &RowKey) -> std::cmp::Ordering {
         self.bytes.cmp(&other.bytes)
     }
 
-    /// Parses the key. Returns `None` if this release writes no such key.
+    /// Parses the key. Returns `None` if this release writes no such key, and for the keys of the trash.
     pub fn parse(&self) -> Option<ParsedKey> {
-        parsed::parse(self.family, &self.bytes)
+        parsed::parse(self.family, &self.bytes).filter(|_| !trash::is_entry(self))
     }
 }
 
@@ -150,7 +162,7 @@ pub fn versions_of(bucket: BucketId, key: &str) -> RowKey {
 }
 
 /// Returns the prefix of all versions of all keys that begin with `prefix`, except the current objects.
-pub(super) fn versions_from(bucket: BucketId, prefix: &str) -> RowKey {
+pub(crate) fn versions_from(bucket: BucketId, prefix: &str) -> RowKey {
     let mut bytes = Vec::with_capacity(8 + prefix.len() + 18);
     bytes.extend_from_slice(&bucket.0.to_be_bytes());
     escape(prefix, &mut bytes);
@@ -192,6 +204,11 @@ pub(crate) fn ended_uploads_of(bucket: BucketId) -> RowKey {
     RowKey::from_parts(ColumnFamily::Upload, [&[ENDED][..], &bucket.0.to_be_bytes()].concat())
 }
 
+/// Returns the prefix of a bucket's open uploads.
+pub(crate) fn open_uploads_of(bucket: BucketId) -> RowKey {
+    RowKey::from_parts(ColumnFamily::Upload, [&[OPEN][..], &bucket.0.to_be_bytes()].concat())
+}
+
 /// Returns the prefix of the open uploads of all buckets.
 pub fn all_open_uploads() -> RowKey {
     RowKey::from_parts(ColumnFamily::Upload, vec![OPEN])
@@ -202,6 +219,16 @@ pub fn bucket_of_object(key: &RowKey) -> Option<BucketId> {
     let bytes = key.bytes.get(..8)?.try_into().ok()?;
     matches!(key.family, ColumnFamily::Current | ColumnFamily::Version)
         .then_some(BucketId(u64::from_be_bytes(bytes)))
+}
+
+/// Returns the object key in the key of a version of any kind.
+pub(crate) fn object_key(row: &RowKey) -> Option<String> {
+    match row.parse()? {
+        ParsedKey::Current(_, key) | ParsedKey::DeleteMarker(_, key) | ParsedKey::Version(_, key, _) => {
+            Some(key)
+        }
+        _ => None,
+    }
 }
 
 /// Returns the bucket of an upload's key.
@@ -482,6 +509,10 @@ pub fn is_portable(key: &RowKey) -> bool {
                 "event-lost/",
                 "external/",
                 "imported/",
+                "trash/",
+                "restore/",
+                "backup/plan/",
+                "site/",
             ];
             let is_data = kinds.iter().any(|kind| key.bytes.starts_with(kind.as_bytes()));
             is_job || is_target || is_history || is_data || key.bytes == b"master-key"

@@ -141,7 +141,7 @@ fn upload(bytes: &[u8]) -> Option<ParsedKey> {
 }
 
 /// Unescapes an object key that is terminated by `00 00`.
-fn unescaped(bytes: &[u8]) -> Option<Vec<u8>> {
+pub(super) fn unescaped(bytes: &[u8]) -> Option<Vec<u8>> {
     let escaped = bytes.strip_suffix(&[0, 0])?;
     let mut key = Vec::with_capacity(escaped.len());
     let mut rest = escaped.iter();

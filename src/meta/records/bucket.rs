@@ -82,6 +82,14 @@ impl Bucket {
         self.documents.put(C::SUB_RESOURCE, document);
     }
 
+    /// Makes the documents whose names `is_replaced` accepts equal to those in `other`.
+    pub(crate) fn replace_documents(&mut self, other: &Documents, is_replaced: impl Fn(&str) -> bool) {
+        let own = self.documents.iter().filter(|(name, _)| !is_replaced(name));
+        let others = other.iter().filter(|(name, _)| is_replaced(name));
+        self.documents =
+            Documents::of(own.chain(others).map(|(name, bytes)| (name.clone(), bytes.clone())).collect());
+    }
+
     /// Deletes a configuration document.
     pub fn forget<C: Configuration>(&mut self) {
         self.documents.remove(C::SUB_RESOURCE);

@@ -23,6 +23,10 @@ pub struct Documents {
 type Decoded = BTreeMap<&'static str, Arc<dyn Any + Send + Sync>>;
 
 impl Documents {
+    pub(super) fn of(encoded: BTreeMap<String, Vec<u8>>) -> Self {
+        Self { encoded, decoded: RwLock::default() }
+    }
+
     /// Returns a decoded document. `read` decodes it on first use.
     pub(super) fn read<C: Send + Sync + 'static, E>(
         &self,

@@ -12,6 +12,13 @@ pub struct Encryption {
     pub data_key: Vec<u8>,
 }
 
+impl Encryption {
+    /// Returns whether the master key seals the data key, and neither a customer nor Vault, which marks its ciphertexts.
+    pub(crate) fn needs_master_key(&self) -> bool {
+        self.holder != KeyHolder::Customer && !self.data_key.starts_with(b"vault:")
+    }
+}
+
 /// Holder of a key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "StoredKeyHolder", into = "StoredKeyHolder")]

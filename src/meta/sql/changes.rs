@@ -83,7 +83,7 @@ impl Changes {
         }
         let (mut touches_buckets, mut touches_identities) = (false, false);
         let mut write = |key: RowKey, value: Option<Vec<u8>>| {
-            touches_buckets |= key.family() == ColumnFamily::Bucket;
+            touches_buckets |= keys::recovery::is_cached_with_buckets(&key);
             touches_identities |= keys::identity::decides(&key);
             rows.entry(place(key)).or_default().write = Some(value);
         };

@@ -27,13 +27,7 @@ impl SqlMetadataStore {
         until: Option<&RowKey>,
         limit: usize,
     ) -> Result<Vec<Row>, Error> {
-        let behind = |key: &RowKey| [key.bytes(), &[0]].concat();
-        let from = Param::Bytes(after.map(behind).unwrap_or_default());
-        let limit = Param::Number(i64::try_from(limit).unwrap_or(i64::MAX));
-        let step = match until {
-            Some(until) => Step::new(Statement::Scan(family), [from, Param::Bytes(behind(until)), limit]),
-            None => Step::new(Statement::ScanToEnd(family), [from, limit]),
-        };
+        let step = page_step(family, after, until, limit);
         let rows = self.run(|engine| async move { engine.scan(&step).await }).await?;
         let row = |row: &SqlRow| Ok(Row::new(RowKey::from_parts(family, column(row, 0)?), column(row, 1)?));
         rows.iter().map(row).collect()
@@ -81,13 +75,7 @@ impl SqlMetadataStore {
 
     async fn summed_usage(&self, step: Step) -> Result<BTreeMap<u64, Usage>, Error> {
         let rows = self.run(|engine| async move { engine.scan(&step).await }).await?;
-        let counted = |row: &SqlRow| {
-            let bucket = column::<i64>(row, 0)? as u64;
-            let max = [column(row, 4)?, column(row, 5)?];
-            let state = i64::from(column::<i32>(row, 1)?);
-            Ok((bucket, usage::usage(state, column(row, 2)?, column(row, 3)?, max)))
-        };
-        rows.iter().map(counted).collect()
+        counters_in(&rows)
     }
 
     /// Replaces the counters of buckets. `None` deletes them.
@@ -107,4 +95,31 @@ impl SqlMetadataStore {
     async fn change(&self, step: Step) -> Result<(), Error> {
         self.run(|engine| async move { engine.scan(&step).await.map(drop) }).await
     }
+}
+
+/// Returns the statement for up to `limit` rows after `after`, up to and including `until`.
+pub(super) fn page_step(
+    family: ColumnFamily,
+    after: Option<&RowKey>,
+    until: Option<&RowKey>,
+    limit: usize,
+) -> Step {
+    let behind = |key: &RowKey| [key.bytes(), &[0]].concat();
+    let from = Param::Bytes(after.map(behind).unwrap_or_default());
+    let limit = Param::Number(i64::try_from(limit).unwrap_or(i64::MAX));
+    match until {
+        Some(until) => Step::new(Statement::Scan(family), [from, Param::Bytes(behind(until)), limit]),
+        None => Step::new(Statement::ScanToEnd(family), [from, limit]),
+    }
+}
+
+/// Reads the counters of buckets from the result of a statement that sums them.
+pub(super) fn counters_in(rows: &[SqlRow]) -> Result<BTreeMap<u64, Usage>, Error> {
+    let counted = |row: &SqlRow| {
+        let bucket = column::<i64>(row, 0)? as u64;
+        let max = [column(row, 4)?, column(row, 5)?];
+        let state = i64::from(column::<i32>(row, 1)?);
+        Ok((bucket, usage::usage(state, column(row, 2)?, column(row, 3)?, max)))
+    };
+    rows.iter().map(counted).collect()
 }

@@ -26,6 +26,7 @@ mod mark;
 mod prefetched;
 mod primary;
 mod schema;
+mod snapshot;
 mod statements;
 mod usage;
 
@@ -73,6 +74,7 @@ pub(crate) use bound::DatabaseState;
 pub(crate) use bound::Garbage;
 pub(crate) use mark::adoption_of;
 pub(crate) use mark::deployment_of;
+pub(crate) use snapshot::SqlSnapshot;
 
 /// The metadata of a deployment in shared mode.
 #[derive(Clone)]

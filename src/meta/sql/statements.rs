@@ -85,6 +85,8 @@ pub(super) enum Statement {
     Usages,
     /// Creates a slot for counters: `bucket, slot`.
     CreateSlot,
+    /// Changes the counters of a slot, or creates it: `bucket, slot, objects, bytes`.
+    AddToSlot,
     /// Changes the counters of a slot, and checks expectations of the bucket: `bucket, slot, objects, bytes,
     /// versioning, more objects, more bytes`. Also returns whether the bucket has a quota.
     Count,
@@ -187,6 +189,7 @@ impl Statement {
                 table(family)
             ),
             Self::CreateSlot
+            | Self::AddToSlot
             | Self::Usage
             | Self::Usages
             | Self::AllUsage
@@ -249,6 +252,7 @@ impl Statement {
         );
         match self {
             Self::Usage => USAGE.to_owned(),
+            Self::AddToSlot => add_to_slot(),
             Self::CreateSlot => "INSERT INTO holdall.usage (bucket, slot, versioning, objects, bytes) \
                  SELECT bucket, $2::int, versioning, 0, 0 FROM holdall.usage \
                  WHERE bucket = $1::bigint AND slot = 0 AND objects_max IS NULL AND bytes_max IS NULL \
@@ -315,6 +319,15 @@ fn with_body() -> String {
         "SELECT c.v, g.buckets, g.identities, {NOW}, i.k, i.v FROM holdall.generation AS g \
          LEFT JOIN holdall.current AS c ON c.k = $1::bytea \
          LEFT JOIN holdall.inline AS i ON i.k = substr(c.v, length(c.v) - 22, 16) WHERE g.id = 1"
+    )
+}
+
+/// Returns a statement that changes counters without settings. Its result has the columns of [`Statement::Count`].
+fn add_to_slot() -> String {
+    format!(
+        "INSERT INTO holdall.usage AS u (bucket, slot, versioning, objects, bytes) \
+         VALUES ($1::bigint, $2::int, 0, $3::bigint, $4::bigint) ON CONFLICT (bucket, slot) \
+         DO UPDATE SET objects = u.objects + excluded.objects, bytes = u.bytes + excluded.bytes RETURNING {NOW}, false"
     )
 }
 

@@ -43,6 +43,8 @@ struct BucketChange {
     is_dropped: bool,
     /// `true` if the counters exist afterwards, unless they are only dropped.
     is_written: bool,
+    /// `true` if the counters have no settings, so that any slot can be created.
+    is_plain: bool,
     delta: UsageDelta,
     versioning: Option<Versioning>,
     quota: Option<Quota>,
@@ -70,6 +72,10 @@ impl UsageChanges {
                 change.delta.objects += delta.objects;
                 change.delta.bytes += delta.bytes;
             }
+            Write::AddToCounters(bucket, delta) => {
+                self.written(bucket).is_plain = true;
+                return self.write(Write::AddUsage(bucket, delta));
+            }
             Write::Versioning(bucket, versioning) => self.written(bucket).versioning = Some(versioning),
             Write::Quota(bucket, quota) => self.written(bucket).quota = Some(quota),
             Write::DropUsage(bucket) => {
@@ -91,7 +97,17 @@ impl UsageChanges {
     /// Adds the statements for all buckets to `steps`, each with the bucket whose expectations it checks.
     pub(super) fn steps(&self, slots: &Slots, steps: &mut Vec<(Step, Option<Counted>)>) {
         for (id, change) in &self.0 {
-            if change.is_shared() {
+            if change.is_plain && change.expects.is_empty() && !change.is_dropped {
+                let slot = slots.take(BucketId(*id));
+                let UsageDelta { objects, bytes } = change.delta;
+                let place = [Param::Number(*id as i64), Param::Small(Some(slot.number as i32))];
+                let params: Vec<Param> =
+                    place.into_iter().chain([objects, bytes].map(Param::Number)).collect();
+                steps.push((
+                    Step::new(Statement::AddToSlot, params),
+                    Some(Counted { bucket: *id, slot: Some(slot) }),
+                ));
+            } else if change.is_shared() {
                 let slot = slots.take(BucketId(*id));
                 if slot.is_new {
                     let params = [Param::Number(*id as i64), Param::Small(Some(slot.number as i32))];

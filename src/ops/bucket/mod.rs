@@ -56,6 +56,6 @@ impl OperationContext<'_> {
 }
 
 /// Returns a configuration document of a bucket; `None` if it was never set.
-pub(super) fn configured<C: records::Configuration>(row: &records::Bucket) -> Result<Option<C>, Error> {
+pub(crate) fn configured<C: records::Configuration>(row: &records::Bucket) -> Result<Option<C>, Error> {
     Ok(row.configuration().map_err(crate::store::Error::from)?)
 }

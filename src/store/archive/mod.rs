@@ -32,8 +32,7 @@ use super::commit::CommitOutcome;
 use super::commit::StagedBlobs;
 use super::commit::bucket_transaction;
 use super::objects::object::Object;
-use super::objects::versions::VersionedKey;
-use crate::base::BlobId;
+use super::objects::versioned_key::VersionedKey;
 use crate::base::BucketId;
 use crate::base::Timestamp;
 use crate::base::VersionId;
@@ -45,8 +44,6 @@ use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records;
 use crate::meta::records::ArchiveTask;
-use crate::meta::records::Layout;
-use crate::meta::records::PartBody;
 use crate::meta::records::Restoration;
 use crate::s3::name::ObjectKey;
 use crate::store::Outbox;
@@ -277,21 +274,6 @@ impl<'a> ArchiveQueue<'a> {
         };
         let object = self.store.objects().version(id, &key, version).await?;
         Ok(object.map(|object| (bucket, object, key)))
-    }
-
-    /// Returns the blobs of an object without duplicates, or `None` if the object has changed.
-    async fn blobs_of(self, object: &records::Object) -> Result<Option<Vec<BlobId>>, Error> {
-        if let Layout::Blob(id) = object.body.layout {
-            return Ok(Some(vec![id]));
-        }
-        let Some(parts) = self.store.objects().part_entries(&object.body.layout).await? else {
-            return Ok(None);
-        };
-        let blob = |body: PartBody| if let PartBody::Blob(id) = body { Some(id) } else { None };
-        let mut blobs: Vec<BlobId> = parts.iter().filter_map(|part| blob(part.body)).collect();
-        blobs.sort_unstable();
-        blobs.dedup();
-        Ok(Some(blobs))
     }
 }
 

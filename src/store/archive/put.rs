@@ -36,7 +36,7 @@ impl<'a> ArchiveQueue<'a> {
         let mut reading = self.store.active_reads.enter(self.store.metadata.newest_commit());
         let blobs = match self.store.objects().has_changed(version.object).await? {
             true => None,
-            false => self.blobs_of(&version.object.record).await?,
+            false => self.store.objects().blobs_of(&version.object.record).await?,
         };
         let Some(blobs) = blobs else { return Ok(0) };
         reading.pin_blobs(blobs.clone());

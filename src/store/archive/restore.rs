@@ -40,7 +40,7 @@ impl<'a> ArchiveQueue<'a> {
         let (object, owner) = (&version.object.record, version.owner());
         self.store.check_room()?;
         let Some(archived) = &object.body.archived else { return Ok(0) };
-        let Some(blobs) = self.blobs_of(object).await? else { return Ok(0) };
+        let Some(blobs) = self.store.objects().blobs_of(object).await? else { return Ok(0) };
         let class = self.store.volume_class(&object.head.storage_class);
         self.check_free_space((archived.id, &blobs), object.head.size, class).await?;
         let (mut locks, mut guards, mut bytes) = (Vec::new(), Vec::new(), 0);
@@ -77,7 +77,7 @@ impl<'a> ArchiveQueue<'a> {
 
     /// Releases the copies of a version on the volumes.
     pub(super) async fn expire_restore(self, version: Version<'_>) -> Result<u64, Error> {
-        let Some(blobs) = self.blobs_of(&version.object.record).await? else { return Ok(0) };
+        let Some(blobs) = self.store.objects().blobs_of(&version.object.record).await? else { return Ok(0) };
         let owner = version.owner();
         let change = |transaction: &mut Transaction, record: &mut records::Object| {
             set_restoration(record, None);

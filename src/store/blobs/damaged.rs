@@ -17,6 +17,7 @@ use crate::meta::records;
 use crate::meta::records::Empty;
 use crate::store::BlobMaintenance;
 use crate::store::Error;
+use crate::store::TrashKey;
 
 /// Maximum number of objects that are named for one part. Copies of an object share its parts.
 const OWNERS_MAX: usize = 100;
@@ -91,6 +92,9 @@ impl BlobMaintenance<'_> {
             version,
             upload,
         };
+        if let Some(TrashKey { bucket, key, id }) = TrashKey::of_entry(owner) {
+            return Ok(Some((bucket, described(key, Some(format!("{id} in the trash")), None))));
+        }
         let (bucket, key, id) = match owner.parse() {
             Some(ParsedKey::Current(bucket, key)) => (bucket, key, VersionId::NULL),
             Some(ParsedKey::Version(bucket, key, id)) => (bucket, key, id),
@@ -117,6 +121,9 @@ impl BlobMaintenance<'_> {
         let (bucket, key, id) = match owner.parse() {
             Some(ParsedKey::Current(bucket, key)) => (bucket, key, VersionId::NULL),
             Some(ParsedKey::Version(bucket, key, id)) => (bucket, key, id),
+            _ if keys::trash::is_entry(owner) => {
+                return Ok(self.store.metadata.get(owner).await?.map(|entry| entry.record));
+            }
             _ => return Ok(None),
         };
         for row in [keys::current(bucket, &key), keys::version(bucket, &key, id)] {
@@ -143,7 +150,10 @@ impl BlobMaintenance<'_> {
     }
 
     /// Returns the names of some buckets by their ids.
-    async fn bucket_names(self, mut wanted: Vec<BucketId>) -> Result<HashMap<u64, String>, Error> {
+    pub(in crate::store) async fn bucket_names(
+        self,
+        mut wanted: Vec<BucketId>,
+    ) -> Result<HashMap<u64, String>, Error> {
         let (mut names, mut after, mut has_more) = (HashMap::new(), None::<String>, true);
         while has_more && !wanted.is_empty() {
             let buckets;

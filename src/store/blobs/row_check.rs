@@ -88,9 +88,12 @@ impl BlobMaintenance<'_> {
     }
 
     async fn lack_of_object(self, row: &RowKey, object: &records::Object) -> Lack {
-        let (Some(ParsedKey::Current(bucket, key)) | Some(ParsedKey::Version(bucket, key, _))) = row.parse()
-        else {
-            return Ok(None);
+        let owner = match row.parse() {
+            Some(ParsedKey::Current(bucket, key) | ParsedKey::Version(bucket, key, _)) => {
+                keys::owner(bucket, &key, object.head.version)
+            }
+            _ if keys::trash::is_entry(row) => row.clone(),
+            _ => return Ok(None),
         };
         let Some(parts) = self.store.objects().part_entries(&object.body.layout).await? else {
             return Ok(Some("its list of parts"));
@@ -100,7 +103,6 @@ impl BlobMaintenance<'_> {
             Layout::Inline(id) => PartBody::Inline(id),
             _ => PartBody::Empty,
         };
-        let owner = keys::owner(bucket, &key, object.head.version);
         for body in parts.iter().map(|part| part.body).chain([whole]) {
             if let Some(lack) = self.lack_of_body(body, &owner).await? {
                 return Ok(Some(lack));

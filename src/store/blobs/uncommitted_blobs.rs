@@ -71,6 +71,8 @@ enum DropAction {
     /// Keeps the copies until the next start, because a row may reference the blob. Until then, the sweep does not
     /// delete them either.
     LeaveToRestart,
+    /// Leaves the copies to the sweep. The id is not new, so a deletion in the background could hit the next attempt to write it.
+    LeaveToSweep,
 }
 
 impl BlobGuard {
@@ -108,7 +110,10 @@ impl BlobGuard {
 
     /// Keeps the blob until the next start, because the outcome of the commit that references it is unknown.
     pub(in crate::store) fn leave(mut self) {
-        self.drop_action = DropAction::LeaveToRestart;
+        // The next attempt to copy a blob begins after later commits, when the outcome is known.
+        if self.drop_action != DropAction::LeaveToSweep {
+            self.drop_action = DropAction::LeaveToRestart;
+        }
     }
 }
 
@@ -137,6 +142,13 @@ impl<'a> BlobStore<'a> {
             reservation: None,
             drop_action: DropAction::Delete,
         }
+    }
+
+    /// Registers a blob that exists in another store.
+    pub(in crate::store) fn register_copy(self, id: BlobId) -> BlobGuard {
+        let mut guard = self.register(id);
+        guard.drop_action = DropAction::LeaveToSweep;
+        guard
     }
 
     /// Registers a new blob with a random id.

@@ -38,7 +38,7 @@ use crate::store::JobState;
 use crate::store::Original;
 use crate::store::Outbox;
 use crate::store::Store;
-use crate::store::objects::versions::VersionedKey;
+use crate::store::objects::versioned_key::VersionedKey;
 
 /// Number of events that are written at once. Each commit numbers its events with a byte.
 pub(in crate::store) const EVENTS_OF_COMMIT: usize = 200;

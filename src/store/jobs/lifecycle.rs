@@ -23,7 +23,7 @@ use crate::store::Error;
 use crate::store::JobState;
 use crate::store::Outbox;
 use crate::store::Shard;
-use crate::store::objects::versions::VersionedKey;
+use crate::store::objects::versioned_key::VersionedKey;
 
 /// Delay between a change of the rules and the scan of all keys. Requests that still use the old rules are
 /// committed by then.

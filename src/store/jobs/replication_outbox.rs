@@ -26,7 +26,7 @@ use crate::store::ChangeOrigin;
 use crate::store::Error;
 use crate::store::Outbox;
 use crate::store::objects::replica::changed_at;
-use crate::store::objects::versions::VersionedKey;
+use crate::store::objects::versioned_key::VersionedKey;
 use crate::store::site::passed_sites;
 
 /// Reason why a version with SSE-C has no copy.

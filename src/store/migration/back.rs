@@ -18,7 +18,6 @@ use tokio::time::timeout;
 use super::INCOMING;
 use super::MigrationError;
 use super::RETIRED;
-use super::compare::Difference;
 use super::compare::differences;
 use super::end::all_usage;
 use super::is_incoming;
@@ -39,25 +38,24 @@ use crate::meta::Transaction;
 use crate::meta::UsageDelta;
 use crate::meta::deployment_of;
 use crate::meta::keys;
-use crate::meta::records::BlobOwner;
 use crate::meta::records::Bucket;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
 use crate::meta::records::Event;
+use crate::meta::transfer::Difference;
 use crate::s3::event::DetailedEvent;
 use crate::store::Error;
 use crate::store::RemoteStorage;
 use crate::store::Store;
 use crate::store::blobs::uncommitted_blobs::BlobGuard;
 use crate::store::commit::StagedBlobs;
-use crate::store::engines::NewBlob;
 use crate::store::engines::TransactionOutcome;
 use crate::store::jobs::events::EVENTS_OF_COMMIT;
 use crate::store::jobs::events::SEQUENCER_BASE;
 use crate::store::remote::RemotePartFiles;
+use crate::store::transfer::blob::BlobWriter;
 use crate::volume::BUFFER_BYTES;
-use crate::volume::BlockSums;
-use crate::volume::Tail;
+use crate::volume::PartTail;
 
 /// Number of rows of a page. Inline bodies are long.
 const PAGE_ROWS: usize = 2000;
@@ -299,11 +297,7 @@ impl Source<'_> {
         for (blob, fetched) in fetched {
             match fetched {
                 Fetched::Part(guard, length) => {
-                    guard.add_rows(self.store, &mut transaction);
-                    // The part went to the storage class of its upload, and its objects may have another one now.
-                    if self.store.has_classes() {
-                        transaction.put_empty(keys::recode(blob));
-                    }
+                    guard.add_rows_of_copy(self.store, &mut transaction);
                     self.copied.bytes += length;
                     guards.push(guard);
                 }
@@ -343,32 +337,13 @@ impl Source<'_> {
             return if references.is_empty() { Ok(Fetched::Gone) } else { Err(lost()) };
         };
         let length = part.length();
-        // An earlier run may have left copies, which nothing references yet.
-        if let Err(error) = self.store.parts.remove(blob).await {
-            tracing::debug!(%blob, %error, "cannot remove an old copy");
+        let tail = PartTail::decode(blob, part.tail().bytes());
+        let tail = tail.map_err(|reason| Error::Damaged { blob, reason: reason.to_owned() })?;
+        let mut writer = BlobWriter::create(self.store, blob, tail).await?;
+        for from in (0..length).step_by(BUFFER_BYTES) {
+            writer.write(self.store, &part.read(from..length.min(from + BUFFER_BYTES as u64)).await?).await?;
         }
-        let guard = self.store.blobs().register(blob);
-        let owner = BlobOwner::decode(part.tail().blob_owner());
-        let class = self.store.volume_class(&owner.map(|owner| owner.storage_class).unwrap_or_default());
-        let mut sink = self.store.parts.create_with(blob, NewBlob::copy_of(part.tail(), class)).await?;
-        let (mut sums, mut rest, mut from) = (BlockSums::new(), Vec::new(), 0);
-        while from < length {
-            let end = length.min(from + BUFFER_BYTES as u64);
-            let bytes = part.read(from..end).await?;
-            sums.update(&bytes);
-            if bytes.len() < BUFFER_BYTES {
-                rest = bytes.to_vec();
-            } else {
-                let mut buffer = self.store.upload_buffers.take().await?;
-                buffer.fill_from(&bytes);
-                let writes = sink.write(buffer.share(), from);
-                sink.settle(writes).await?;
-            }
-            from = end;
-        }
-        let (footer, owner) = (part.tail().footer(), part.tail().owner());
-        let tail = Tail::new((blob, footer.created), length, &rest, sums, footer.md5, owner);
-        Ok(Fetched::Part(self.store.blobs().finish(guard, sink, tail).await?, length))
+        Ok(Fetched::Part(writer.finish(self.store).await?, length))
     }
 
     /// Makes the counters of all buckets equal to those of the database. Returns the number of buckets that were different.

@@ -3,25 +3,7 @@
 use std::cmp::Ordering;
 
 use crate::meta::Row;
-use crate::meta::RowKey;
-
-/// Change that makes the new engines equal to the old ones.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) enum Difference {
-    /// The row is missing or different.
-    Write(Row),
-    /// The row no longer exists in the old metadata.
-    Delete(RowKey),
-}
-
-impl Difference {
-    pub(super) const fn key(&self) -> &RowKey {
-        match self {
-            Self::Write(row) => &row.key,
-            Self::Delete(key) => key,
-        }
-    }
-}
+use crate::meta::transfer::Difference;
 
 /// Returns the differences in the order of the keys. Both lists are from the same range of one column family.
 pub(super) fn differences(

@@ -9,7 +9,6 @@ use std::time::Instant;
 
 use super::BoundTarget;
 use super::Moved;
-use super::compare::Difference;
 use super::compare::differences;
 use super::moved;
 use super::slowdown::Slowdown;
@@ -20,6 +19,7 @@ use crate::meta::Row;
 use crate::meta::RowKey;
 use crate::meta::Transaction;
 use crate::meta::keys;
+use crate::meta::transfer::Difference;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::Throttle;

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use super::versions::VersionedKey;
+use super::versioned_key::VersionedKey;
 use crate::base::BlobId;
 use crate::meta::RowKey;
 use crate::meta::Transaction;
@@ -103,7 +103,34 @@ impl<'a> ObjectIndex<'a> {
         }
     }
 
-    /// Releases the content of an object: inline bodies are deleted at once, blobs are left to the reclaimer.
+    /// Returns the blobs of an object without duplicates, or `None` if the object has changed.
+    pub(in crate::store) async fn blobs_of(
+        self,
+        object: &records::Object,
+    ) -> Result<Option<Vec<BlobId>>, Error> {
+        if let Layout::Blob(id) = object.body.layout {
+            return Ok(Some(vec![id]));
+        }
+        let Some(parts) = self.part_entries(&object.body.layout).await? else { return Ok(None) };
+        let blob = |body: PartBody| if let PartBody::Blob(id) = body { Some(id) } else { None };
+        let mut blobs: Vec<BlobId> = parts.iter().filter_map(|part| blob(part.body)).collect();
+        blobs.sort_unstable();
+        blobs.dedup();
+        Ok(Some(blobs))
+    }
+
+    /// Returns the blobs that have a reference from an object. An object that is only in the archive has none.
+    pub(in crate::store) async fn referenced_blobs(
+        self,
+        object: &records::Object,
+    ) -> Result<Vec<BlobId>, Error> {
+        match object.body.is_on_volumes() {
+            true => Ok(self.blobs_of(object).await?.unwrap_or_default()),
+            false => Ok(Vec::new()),
+        }
+    }
+
+    /// Releases a version that a transaction removes from its bucket, or moves it to the trash.
     pub(in crate::store) async fn release(
         self,
         transaction: &mut Transaction,
@@ -112,6 +139,24 @@ impl<'a> ObjectIndex<'a> {
     ) -> Result<(), Error> {
         let owner = || versioned_key.owner(object.head.version);
         self.store.discharge_version(transaction, (versioned_key.bucket, owner), object).await?;
+        if let Some(keep) = self.store.trash().keep_of(versioned_key.bucket())? {
+            // Its future would enlarge that of every request.
+            return Box::pin(self.store.trash().keep_version(transaction, versioned_key, object, keep)).await;
+        }
+        if self.release_content(transaction, owner, object).await? {
+            self.release_archived(transaction, object);
+        }
+        Ok(())
+    }
+
+    /// Deletes the inline bodies of an object, and leaves its blobs to the reclaimer. `owner` returns the key in their references.
+    /// Returns whether the object has part files.
+    pub(in crate::store) async fn release_content(
+        self,
+        transaction: &mut Transaction,
+        owner: impl Fn() -> RowKey,
+        object: &records::Object,
+    ) -> Result<bool, Error> {
         let (is_on_volumes, mut has_files) = (object.body.is_on_volumes(), false);
         match &object.body.layout {
             Layout::Empty => {}
@@ -123,7 +168,7 @@ impl<'a> ObjectIndex<'a> {
                 }
             }
             layout @ (Layout::Parts(_) | Layout::Manifest { .. }) => {
-                let parts = self.part_entries(layout).await?.unwrap_or_default();
+                let parts = Box::pin(self.part_entries(layout)).await?.unwrap_or_default();
                 let owner = &owner();
                 for part in parts {
                     let is_file = matches!(part.body, PartBody::Blob(_));
@@ -137,13 +182,17 @@ impl<'a> ObjectIndex<'a> {
                 }
             }
         }
-        if let Some(archived) = object.body.archived.as_ref().filter(|_| has_files) {
+        Ok(has_files)
+    }
+
+    /// Leaves the part files of an object in the archive to the job that deletes them.
+    pub(in crate::store) fn release_archived(self, transaction: &mut Transaction, object: &records::Object) {
+        if let Some(archived) = &object.body.archived {
             transaction.put(
                 keys::archive_delete_task(archived.id),
                 &ArchiveDeleteTask { at: self.store.clock.now() },
             );
         }
-        Ok(())
     }
 
     pub(in crate::store) fn release_part(

@@ -32,7 +32,7 @@ use crate::store::ObjectIndex;
 use crate::store::blobs::recode::enqueue_recodes;
 
 use super::current_row::CurrentRow;
-use super::versions::VersionedKey;
+use super::versioned_key::VersionedKey;
 use crate::store::ChangeOrigin;
 use crate::store::Error;
 use crate::store::Staged;
@@ -198,38 +198,8 @@ impl<'a> ObjectIndex<'a> {
         self.store.check_room()?;
         let versioned_key = self.versioned_key(bucket, key).await?;
         let mut transaction = bucket_transaction(bucket.record.id);
-        transaction.expect(Expect::Revision(updated.row.clone(), updated.revision));
-        let Some(old) =
-            self.read_row(updated.row.clone()).await?.filter(|old| old.revision == updated.revision)
-        else {
+        if !self.replace_metadata(&mut transaction, &versioned_key, updated, cause).await? {
             return Ok(false);
-        };
-        let (id, owner) = (bucket.record.id, versioned_key.owner(updated.record.head.version));
-        self.store.discharge_version(&mut transaction, (id, || owner.clone()), &old.record).await?;
-        self.store.charge_version(&mut transaction, (id, owner), &updated.record).await?;
-        if old.record.body.tags != updated.record.body.tags || old.record.body.acl != updated.record.body.acl
-        {
-            transaction.expect_quota(id);
-        }
-        self.store.note_change(&mut transaction, &updated.row);
-        let change = (&old.record, &updated.record);
-        let replicated =
-            self.store.outbox().replicate_change(&mut transaction, &versioned_key, cause, change)?;
-        transaction.put(updated.row.clone(), replicated.as_ref().unwrap_or(&updated.record));
-        self.store.outbox().schedule_lifecycle_task(&mut transaction, &versioned_key)?;
-        self.store.outbox().schedule_move(&mut transaction, &versioned_key, &updated.record);
-        if self.store.changes_class(&old.record, &updated.record) {
-            let parts = Box::pin(self.part_entries(&old.record.body.layout)).await?.unwrap_or_default();
-            enqueue_recodes(&mut transaction, &updated.record, &parts);
-        }
-        // A copied change can bring only its time.
-        if old.record != updated.record {
-            self.store.outbox().record_event(
-                &mut transaction,
-                &versioned_key,
-                (ObjectChange::MetadataChanged, cause),
-                &updated.record,
-            )?;
         }
         match self.store.commit_with_blobs(transaction, &mut StagedBlobs::default()).await? {
             CommitOutcome::Committed => Ok(true),
@@ -237,6 +207,51 @@ impl<'a> ObjectIndex<'a> {
             CommitOutcome::OverQuota => Err(UpdateError::OverQuota),
             CommitOutcome::BucketChanged => Err(UpdateError::NoSuchBucket),
         }
+    }
+
+    /// Adds the new metadata of a version to a transaction. Returns `false` if the version has changed since it was read.
+    pub(in crate::store) async fn replace_metadata(
+        self,
+        transaction: &mut Transaction,
+        versioned_key: &VersionedKey<'_>,
+        updated: &Object,
+        cause: &ChangeOrigin,
+    ) -> Result<bool, Error> {
+        transaction.expect(Expect::Revision(updated.row.clone(), updated.revision));
+        let Some(old) =
+            self.read_row(updated.row.clone()).await?.filter(|old| old.revision == updated.revision)
+        else {
+            return Ok(false);
+        };
+        let (id, owner) = (versioned_key.bucket, versioned_key.owner(updated.record.head.version));
+        self.store.discharge_version(transaction, (id, || owner.clone()), &old.record).await?;
+        self.store.charge_version(transaction, (id, owner), &updated.record).await?;
+        let may_grow = old.record.body.tags != updated.record.body.tags
+            || old.record.body.acl != updated.record.body.acl;
+        if may_grow {
+            transaction.expect_quota(id);
+        }
+        self.store.note_change(transaction, &updated.row);
+        let change = (&old.record, &updated.record);
+        self.store.trash().keep_metadata(transaction, versioned_key, change, None)?;
+        let replicated = self.store.outbox().replicate_change(transaction, versioned_key, cause, change)?;
+        transaction.put(updated.row.clone(), replicated.as_ref().unwrap_or(&updated.record));
+        self.store.outbox().schedule_lifecycle_task(transaction, versioned_key)?;
+        self.store.outbox().schedule_move(transaction, versioned_key, &updated.record);
+        if self.store.changes_class(&old.record, &updated.record) {
+            let parts = Box::pin(self.part_entries(&old.record.body.layout)).await?.unwrap_or_default();
+            enqueue_recodes(transaction, &updated.record, &parts);
+        }
+        // A copied change can bring only its time.
+        if old.record != updated.record {
+            self.store.outbox().record_event(
+                transaction,
+                versioned_key,
+                (ObjectChange::MetadataChanged, cause),
+                &updated.record,
+            )?;
+        }
+        Ok(true)
     }
 
     /// Makes the content of `source` the current object of `key` as well. Blobs are shared and not copied, so
@@ -370,7 +385,7 @@ impl<'a> ObjectIndex<'a> {
     }
 
     /// Adds the row of a new version, and everything that it references.
-    pub(super) async fn write_pending(
+    pub(in crate::store) async fn write_pending(
         self,
         transaction: &mut Transaction,
         versioned_key: &VersionedKey<'_>,
@@ -378,10 +393,11 @@ impl<'a> ObjectIndex<'a> {
         row: RowKey,
     ) -> Result<(), Error> {
         let owner = versioned_key.owner(pending.object.head.version);
-        if let Layout::Blob(id) = pending.object.body.layout {
-            transaction.put_empty(keys::blobref(id, &owner));
+        let is_on_volumes = pending.object.body.is_on_volumes();
+        if let (Layout::Blob(id), true) = (&pending.object.body.layout, is_on_volumes) {
+            transaction.put_empty(keys::blobref(*id, &owner));
         }
-        for part in &pending.parts {
+        for part in pending.parts.iter().filter(|_| is_on_volumes) {
             if let PartBody::Blob(id) = part.body {
                 transaction.put_empty(keys::blobref(id, &owner));
             }

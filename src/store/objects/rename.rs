@@ -3,7 +3,8 @@
 use super::object::CommittedObject;
 use super::object::Object;
 use super::object::PendingObject;
-use super::versions::VersionedKey;
+use super::versioned_key::VersionedKey;
+use crate::meta::Expect;
 use crate::meta::Transaction;
 use crate::meta::records::ObjectHead;
 use crate::s3::name::ObjectKey;
@@ -98,7 +99,13 @@ impl<'a> ObjectIndex<'a> {
             // The previous version of the new key becomes noncurrent at this date.
             pending.object.head.modified = self.store.clock.now();
         }
-        self.put_latest(transaction, target, pending, check).await
+        self.put_latest(transaction, target, pending, check).await?;
+        let is_new_key =
+            transaction.expected(|expect| matches!(expect, Expect::Absent(row) if *row == target.current()));
+        if target.versioning == Versioning::Never && is_new_key.is_some() {
+            self.store.trash().note_arrival(transaction, target, pending.object.head.version)?;
+        }
+        Ok(())
     }
 
     /// Deletes the source, or makes a delete marker the latest version of the old key if the bucket has

@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use super::object::Object;
 use super::object::PendingObject;
+use super::versioned_key::VersionedKey;
 use super::versions::LatestChange;
-use super::versions::VersionedKey;
 use crate::base::ParseIdError;
 use crate::base::Timestamp;
 use crate::base::VersionId;
@@ -304,6 +304,18 @@ impl ObjectIndex<'_> {
         let (is_imported, is_replica) = (original.is_import, !original.is_import);
         object.body.replication =
             Some(Box::new(ObjectReplication { is_replica, is_imported, ..ObjectReplication::default() }));
+        Ok(self.place_version(transaction, (versioned_key, latest), &object.head, true).await?)
+    }
+
+    /// Makes room for a version that has its id and its date already. Returns its row.
+    pub(in crate::store) async fn place_version(
+        self,
+        transaction: &mut Transaction,
+        (versioned_key, latest): (&VersionedKey<'_>, Option<Object>),
+        head: &ObjectHead,
+        notes_arrival: bool,
+    ) -> Result<RowKey, Error> {
+        let version = head.version;
         let is_older = |latest: &Object| {
             let latest = latest.record.head.version;
             latest.position() < version.position() || latest.is_same(version)
@@ -312,18 +324,21 @@ impl ObjectIndex<'_> {
             Some(latest) if !is_older(&latest) => {
                 // The version stays noncurrent as long as the latest one is the same.
                 transaction.expect(Expect::Revision(latest.row, latest.revision));
-                self.place_noncurrent(transaction, versioned_key, &object.head).await?
+                self.place_noncurrent(transaction, versioned_key, head).await?
             }
             latest => {
-                let row = match object.head.is_delete_marker {
+                let row = match head.is_delete_marker {
                     true => versioned_key.delete_marker(),
                     false => versioned_key.current(),
                 };
-                let identity = (version, original.modified, object.head.size);
+                let identity = (version, head.modified, head.size);
                 (row, self.demote(transaction, versioned_key, latest, identity).await?)
             }
         };
         self.apply_latest_change(transaction, versioned_key, &change).await?;
+        if notes_arrival && !change.replaces() {
+            self.store.trash().note_arrival(transaction, versioned_key, version)?;
+        }
         Ok(row)
     }
 

@@ -13,11 +13,10 @@
 //! - The content and the references of a version never move: only its row moves.
 //! - Every commit requires that the versioning state of the bucket is the state that the transaction was built for.
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use super::current_row::CurrentRow;
 use super::object::Object;
+use super::versioned_key::VersionedKey;
 use crate::base::BucketId;
 use crate::base::Timestamp;
 use crate::base::VersionId;
@@ -60,66 +59,6 @@ pub struct DeleteOutcome {
     pub is_delete_marker: bool,
 }
 
-/// Key of an object with the cached row and the versioning state of its bucket. Builds the row keys of its
-/// versions.
-pub(in crate::store) struct VersionedKey<'a> {
-    pub(in crate::store) bucket: BucketId,
-    pub(in crate::store) key: &'a ObjectKey,
-    pub(in crate::store) versioning: Versioning,
-    row: Arc<Bucket>,
-    /// Current object of the key, if the request has read it before.
-    pub(super) known_current: CurrentRow,
-}
-
-impl VersionedKey<'_> {
-    /// Returns another key of the same bucket, with the same bucket row.
-    pub(in crate::store) fn with_key<'b>(&self, key: &'b ObjectKey) -> VersionedKey<'b> {
-        VersionedKey {
-            bucket: self.bucket,
-            key,
-            versioning: self.versioning,
-            row: Arc::clone(&self.row),
-            known_current: CurrentRow::default(),
-        }
-    }
-
-    /// Returns the value by which writers of this key find their common lock.
-    pub(in crate::store) const fn lock(&self) -> (BucketId, &ObjectKey) {
-        (self.bucket, self.key)
-    }
-
-    /// Returns the row of the bucket.
-    pub(in crate::store) fn bucket(&self) -> &records::Bucket {
-        &self.row.record
-    }
-
-    /// Returns the row key of an object that is the latest version.
-    pub(in crate::store) fn current(&self) -> RowKey {
-        keys::current(self.bucket, self.key.as_str())
-    }
-
-    /// Returns the row key of a delete marker that is the latest version.
-    pub(in crate::store) fn delete_marker(&self) -> RowKey {
-        keys::delete_marker(self.bucket, self.key.as_str())
-    }
-
-    /// Returns the row key of a version that is not the latest.
-    pub(super) fn noncurrent(&self, id: VersionId) -> RowKey {
-        keys::version(self.bucket, self.key.as_str(), id)
-    }
-
-    /// Returns the row key that references from blobs to a version contain. It stays the same when the
-    /// version becomes noncurrent.
-    pub(in crate::store) fn owner(&self, id: VersionId) -> RowKey {
-        keys::owner(self.bucket, self.key.as_str(), id)
-    }
-
-    /// Returns the version id of a new version for the reply. There is none unless versioning is enabled.
-    pub(in crate::store) fn public_version(&self, id: VersionId) -> Option<VersionId> {
-        (self.versioning == Versioning::Enabled).then_some(id)
-    }
-}
-
 /// Effect of a new latest version on its key and its bucket.
 pub(super) struct LatestChange {
     /// Id of the new version.
@@ -140,6 +79,11 @@ impl LatestChange {
             None => UsageDelta::new(1, size as i64),
         };
         Self { version: VersionId::NULL, modified: Timestamp::default(), removed, usage }
+    }
+
+    /// Returns whether the new version replaces one with the same id.
+    pub(super) const fn replaces(&self) -> bool {
+        self.removed.is_some()
     }
 
     /// Sets version id and date of the new version.
@@ -244,6 +188,29 @@ impl<'a> ObjectIndex<'a> {
         self.store.metadata.list_versions(bucket, query).await
     }
 
+    /// Returns all versions of a key, with the current object first.
+    pub(in crate::store) async fn all_versions(
+        self,
+        bucket: BucketId,
+        key: &str,
+    ) -> Result<Vec<Object>, Error> {
+        let mut versions = Vec::from_iter(self.read_row(keys::current(bucket, key)).await?);
+        let mut after = None;
+        loop {
+            let rows =
+                self.store.metadata.scan(keys::versions_of(bucket, key), after, VERSIONS_PER_PAGE).await?;
+            after = rows.get(VERSIONS_PER_PAGE - 1).map(|(row, _)| row.clone());
+            versions.extend(rows.into_iter().map(|(row, found)| Object {
+                row,
+                revision: found.revision,
+                record: found.record,
+            }));
+            if after.is_none() {
+                return Ok(versions);
+            }
+        }
+    }
+
     pub(in crate::store) async fn read_row(self, row: RowKey) -> Result<Option<Object>, Error> {
         let found = self.store.metadata.get::<records::Object>(&row).await?;
         Ok(found.map(|found| Object { row, revision: found.revision, record: found.record }))
@@ -277,9 +244,7 @@ impl<'a> ObjectIndex<'a> {
         let row = self.store.buckets().get_by_name(&bucket.record.name).await?;
         // A new bucket with the same name is not the bucket of the caller.
         let row = row.filter(|row| row.record.id == bucket.record.id).ok_or(UpdateError::NoSuchBucket)?;
-        let versioning = row.record.versioning().map_err(Error::from)?;
-        let known_current = CurrentRow::default();
-        Ok(VersionedKey { bucket: bucket.record.id, key, versioning, row, known_current })
+        Ok(VersionedKey::new(row, key)?)
     }
 
     /// Makes the latest version noncurrent because a new version with this `head` follows. If the new version
@@ -389,6 +354,7 @@ impl<'a> ObjectIndex<'a> {
             check(current.map(|current| &current.record.head)).map_err(UpdateError::Refused)?;
             let mut transaction = versioned_transaction(&versioned_key);
             let existed = current.is_some();
+            let mut removes_version = true;
             let deleted = match (versioned_key.versioning, latest) {
                 (Versioning::Never, None) => {
                     return Ok(DeleteOutcome { existed, version: None, is_delete_marker: false });
@@ -398,7 +364,8 @@ impl<'a> ObjectIndex<'a> {
                     DeleteOutcome { existed, version: None, is_delete_marker: false }
                 }
                 (Versioning::Enabled | Versioning::Suspended, latest) => {
-                    let marker = self
+                    let marker;
+                    (marker, removes_version) = self
                         .put_delete_marker(&mut transaction, &versioned_key, latest, (owner, cause))
                         .await?;
                     // A full bucket allows deletions, but no markers that delete nothing.
@@ -409,7 +376,12 @@ impl<'a> ObjectIndex<'a> {
                 }
             };
             match self.store.commit_with_blobs(transaction, &mut StagedBlobs::default()).await? {
-                CommitOutcome::Committed => return Ok(deleted),
+                CommitOutcome::Committed => {
+                    if removes_version {
+                        self.store.audit_delete(&versioned_key, VersionId::NULL, cause);
+                    }
+                    return Ok(deleted);
+                }
                 CommitOutcome::BucketChanged => versioned_key = self.versioned_key(bucket, key).await?,
                 CommitOutcome::Conflict => {}
                 CommitOutcome::OverQuota => return Err(UpdateError::OverQuota),
@@ -473,6 +445,7 @@ impl<'a> ObjectIndex<'a> {
             self.store.outbox().schedule_lifecycle_task(&mut transaction, &versioned_key)?;
             match self.store.commit_with_blobs(transaction, &mut StagedBlobs::default()).await? {
                 CommitOutcome::Committed => {
+                    self.store.audit_delete(&versioned_key, id, cause);
                     return Ok(DeleteOutcome { existed: true, version: Some(id), is_delete_marker });
                 }
                 CommitOutcome::BucketChanged => versioned_key = self.versioned_key(bucket, key).await?,
@@ -518,14 +491,14 @@ impl<'a> ObjectIndex<'a> {
         Ok(())
     }
 
-    /// Makes a new delete marker of `owner` the latest version. Returns its id.
+    /// Makes a new delete marker of `owner` the latest version. Returns its id, and whether it replaces the null version.
     pub(in crate::store) async fn put_delete_marker(
         self,
         transaction: &mut Transaction,
         versioned_key: &VersionedKey<'_>,
         latest: Option<Object>,
         (owner, cause): (&str, &ChangeOrigin),
-    ) -> Result<VersionId, Error> {
+    ) -> Result<(VersionId, bool), Error> {
         let mut marker = self.new_delete_marker(owner);
         let change = self.demote_latest(transaction, versioned_key, latest, &marker.head).await?;
         change.stamp(&mut marker.head);
@@ -543,11 +516,11 @@ impl<'a> ObjectIndex<'a> {
             (ObjectChange::DeleteMarkerCreated, cause),
             &marker,
         )?;
-        Ok(marker.head.version)
+        Ok((marker.head.version, change.replaces()))
     }
 
     /// Returns a delete marker without a version id.
-    pub(super) fn new_delete_marker(self, owner: &str) -> records::Object {
+    pub(in crate::store) fn new_delete_marker(self, owner: &str) -> records::Object {
         records::Object {
             head: ObjectHead {
                 size: 0,

@@ -32,6 +32,8 @@ use bytes::Bytes;
 use tempfile::TempDir;
 
 use super::*;
+use crate::base::BlobId;
+use crate::base::BucketId;
 use crate::base::DeploymentId;
 use crate::base::Timestamp;
 use crate::base::UploadId;

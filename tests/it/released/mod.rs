@@ -13,6 +13,7 @@ mod people;
 mod program;
 mod queues;
 mod recoding;
+mod recovery;
 mod rows;
 mod surface;
 mod tokens;

@@ -8,6 +8,7 @@
 //! store.
 
 mod blobs;
+mod trash;
 
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
@@ -16,6 +17,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use holdall::base::Timestamp;
 use holdall::base::UploadId;
 use holdall::meta::Durability;
 use holdall::meta::MetadataStore;
@@ -97,6 +99,11 @@ pub enum Step {
     Damage(ObjectIndex),
     /// The same, but deletes the file.
     Remove(ObjectIndex),
+    /// Notes the time and the objects of this moment, for a later restore.
+    Remember,
+    /// Restores a bucket to the moment with this number; the last one is 0. With a number of waits and a seed, the power is
+    /// cut after the restore has waited that often.
+    Restore(usize, usize, Option<(usize, u64)>),
     /// Makes all volumes available again.
     Mend,
     /// Removes all faults, runs all background work, and checks all data.
@@ -114,6 +121,8 @@ pub struct World {
     machine: Machine,
     shape: Shape,
     client: Client,
+    /// Earlier states, the last one first.
+    moments: Vec<(Timestamp, Model)>,
     /// Volumes that currently fail.
     faulty: BTreeSet<usize>,
     /// Failing volumes that must be formatted first.
@@ -155,6 +164,7 @@ impl World {
             machine,
             shape,
             client: Client::default(),
+            moments: Vec::new(),
             faulty: BTreeSet::new(),
             lost: BTreeSet::new(),
             had_faults: BTreeSet::new(),
@@ -223,6 +233,8 @@ impl World {
             Step::Rot(seed) => self.rot(*seed).await,
             Step::Damage(object_index) => Ok(self.damage(*object_index, Self::corrupt).await?),
             Step::Remove(object_index) => Ok(self.damage(*object_index, Self::remove).await?),
+            Step::Remember => self.remember().await,
+            Step::Restore(bucket, moment, cut) => self.restore(BUCKETS[*bucket], *moment, *cut).await,
             Step::Mend => {
                 self.disk.repair();
                 self.is_hung = false;
@@ -458,6 +470,9 @@ impl World {
             self.restart(false, &mut |_| 1).await?;
         }
         self.compare().await?;
+        if self.shape.storage.has_trash {
+            self.empty_trash().await?;
+        }
         self.rig().tidy_up().await.map_err(|failure| format!("background work failed: {failure}"))?;
         self.model.forget_ended();
         self.restore_all().await.map_err(|failure| failure.text)

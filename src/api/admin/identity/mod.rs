@@ -6,6 +6,7 @@
 
 mod access_key;
 mod account;
+mod export;
 mod import;
 mod setup;
 mod user;
@@ -45,6 +46,7 @@ pub(super) async fn handle(request: &AdminRequest<'_>) -> Result<HttpResponse, A
             request.access_key().await
         }
         Operation::ApplySetup => request.setup().await,
+        Operation::ExportSetup => request.export().await,
         Operation::ListIdentities => request.list_identities().await,
         Operation::ImportIdentity => request.import_identity().await,
         _ => request.account().await,
@@ -58,6 +60,7 @@ fn parse_query<'a>(request: &AdminRequest<'a>) -> Result<Vec<(&'a str, Cow<'a, s
         Operation::CreateUser | Operation::CreateKey => &["account"],
         Operation::DeleteUser => &["account", "force"],
         Operation::ListKeys => &["account", "user"],
+        Operation::ExportSetup => &["secrets"],
         _ => &[],
     };
     let pairs = request.query.split('&').filter(|pair| !pair.is_empty());

@@ -8,13 +8,13 @@ use super::wire;
 use crate::api::admin::body;
 use crate::api::admin::error::AdminError;
 use crate::api::admin::handler::json;
-use crate::config::setup::Setup;
+use crate::config::setup_file::SetupFile;
 use crate::ops::setup;
 
 impl IdentityRequest<'_> {
     pub(super) async fn setup(&self) -> Result<HttpResponse, AdminError> {
-        let wanted: Setup = body::parse(&self.request.body)?;
-        let changes = setup::apply(self.service, &self.operator, &wanted).await?;
+        let wanted: SetupFile = body::parse(&self.request.body)?;
+        let changes = setup::apply_file(self.service, &self.operator, &wanted).await?;
         Ok(json(StatusCode::OK, &wire::Applied { changes }))
     }
 }

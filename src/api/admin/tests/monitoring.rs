@@ -48,6 +48,10 @@ fn all_metrics() -> String {
     }]);
     metrics.refused_events(&[("target".to_owned(), 1)]);
     metrics.protection.tolerances(Some(1), 1);
+    let second = std::time::Duration::from_secs(1);
+    metrics.recovery.trash(1, 1);
+    metrics.recovery.backups([("/backup".to_owned(), second, Some(second))].into_iter());
+    metrics.recovery.site_lag(Some(second));
     metrics.protection.pools(&[("all", 2, 1)]);
     metrics.protection.recodes(1, 1);
     metrics.part_store_request("get", true, 0.1);

@@ -1,0 +1,168 @@
+//! Endpoints for the way back from a bad day: the trash, restores, backups and the standby.
+//!
+//! They check their input, and call the store. Long work is a row that a job finds. `wire` has the documents.
+
+mod backups;
+mod restores;
+mod site;
+mod trash;
+pub(crate) mod wire;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use actix_web::HttpResponse;
+
+use super::endpoints::Operation;
+use super::error::AdminError;
+use super::error::AdminErrorKind;
+use super::handler::AdminRequest;
+use super::identity::percent_decode;
+use crate::base::Timestamp;
+use crate::config::parse_duration;
+use crate::jobs::Command;
+use crate::s3::date;
+use crate::s3::name::BucketName;
+use crate::store::Store;
+use crate::store::records::SiteRole;
+use crate::store::restore::RecoveryError;
+
+pub(super) use trash::owner_if_allowed;
+
+/// Lag of a standby from which the status is degraded.
+const LAG_MAX: Duration = Duration::from_secs(60);
+
+/// A request to one of these endpoints.
+struct RecoveryRequest<'a> {
+    request: &'a AdminRequest<'a>,
+    store: Arc<Store>,
+}
+
+/// Handles a request to one of these endpoints.
+pub(super) async fn handle(request: &AdminRequest<'_>) -> Result<HttpResponse, AdminError> {
+    let request = RecoveryRequest { request, store: Arc::clone(request.state.backend.identities()?.store()) };
+    match request.request.operation {
+        Operation::ListTrash => request.list_trash().await,
+        Operation::GetTrash | Operation::SetTrash => request.trash_setting().await,
+        Operation::ListTrashEntries => request.list_entries().await,
+        Operation::EmptyTrash => request.empty_trash().await,
+        Operation::RestoreTrashEntry => request.restore_entry().await,
+        Operation::PreviewRestore => request.preview_restore().await,
+        Operation::StartRestore => request.start_restore().await,
+        Operation::ListRestores | Operation::GetRestore | Operation::CancelRestore => {
+            request.restores().await
+        }
+        Operation::ListBackupPlans | Operation::StartBackup | Operation::DeleteBackupPlan => {
+            request.backups().await
+        }
+        Operation::RestoreFromBackup => request.restore_from_backup().await,
+        Operation::SendSiteMessage => request.site_message().await,
+        _ => request.site().await,
+    }
+}
+
+/// Returns the state of the trash, the backups and the standby, and adds their problems to the reasons of a status.
+pub(super) async fn report(
+    store: &Store,
+    reasons: &mut Vec<String>,
+) -> Result<wire::RecoveryReport, AdminError> {
+    let (trash, plans) = (store.trash().total().await?, store.backups().plans().await?);
+    if trash.bytes > 0 {
+        let hint = format!(
+            "; the trash holds {}, which `holdall trash empty` frees",
+            crate::config::about_size(trash.bytes)
+        );
+        reasons
+            .iter_mut()
+            .filter(|reason| reason.contains(" full"))
+            .for_each(|reason| reason.push_str(&hint));
+    }
+    reasons.extend(plans.iter().filter_map(|plan| plan.problem(store.now())));
+    let site = store.site_status().await?;
+    reasons.extend(site.as_ref().and_then(|site| {
+        match (site.state.role, site.lag) {
+            (SiteRole::Retired, _) => Some(
+                "this site refuses writes, because its standby has taken over; run `holdall site add` there"
+                    .to_owned(),
+            ),
+            (_, Some(_)) if !site.is_complete => Some("the standby has not got all data yet".to_owned()),
+            (_, Some(lag)) if lag > LAG_MAX => {
+                Some(format!("the standby is {} seconds behind its primary", lag.as_secs()))
+            }
+            _ => None,
+        }
+    }));
+    let backups = plans.into_iter().map(Into::into).collect();
+    Ok(wire::RecoveryReport {
+        trash_entries: trash.entries,
+        trash_bytes: trash.bytes,
+        backups,
+        site: site.map(Into::into),
+    })
+}
+
+impl RecoveryRequest<'_> {
+    /// Returns the values of the query in the order of `names`. Other parameters are refused.
+    fn query<const N: usize>(&self, names: [&str; N]) -> Result<[Option<String>; N], AdminError> {
+        let mut values = [const { None }; N];
+        for pair in self.request.query.split('&').filter(|pair| !pair.is_empty()) {
+            let found = pair
+                .split_once('=')
+                .and_then(|(name, value)| Some((names.iter().position(|known| *known == name)?, value)));
+            let invalid = || {
+                AdminError::invalid(format!(
+                    "the parameters of this request are {}, each at most once",
+                    names.join(", ")
+                ))
+            };
+            let (index, value) = found.filter(|(index, _)| values[*index].is_none()).ok_or_else(invalid)?;
+            values[index] = Some(percent_decode(value)?.into_owned());
+        }
+        Ok(values)
+    }
+
+    /// Returns the bucket name in the path.
+    fn bucket_name(&self) -> Result<BucketName, AdminError> {
+        let name = percent_decode(self.request.parameter)?;
+        BucketName::new(&name).map_err(|_| AdminError::unknown(format!("there is no bucket {name:?}")))
+    }
+
+    /// Reads a date, or a duration before now.
+    fn time(&self, text: &str) -> Result<Timestamp, AdminError> {
+        let ago = |ago: Duration| {
+            Timestamp::from_millis(self.store.now().as_millis().saturating_sub(ago.as_millis() as u64))
+        };
+        let invalid = || {
+            AdminError::invalid(format!(
+                "{text:?} is neither a duration such as 90s, 2h or 3d, nor a date with its zone such as 2026-05-01T14:30:00Z"
+            ))
+        };
+        parse_duration(text).map(ago).or_else(|| date::parse_iso(text)).ok_or_else(invalid)
+    }
+
+    /// Lets a job look for new work now, unless an operator has paused it. A trial has no jobs.
+    fn wake(&self, name: &str) {
+        let backend = &self.request.state.backend;
+        if backend.jobs().is_ok_and(|jobs| jobs.iter().any(|job| job.name == name && job.state != "paused")) {
+            let _ = backend.command(name, Command::Start);
+        }
+    }
+}
+
+fn new_bucket_name(name: Option<&str>) -> Result<Option<BucketName>, AdminError> {
+    name.map(|name| {
+        BucketName::new(name)
+            .map_err(|_| AdminError::invalid(format!("{name:?} is no valid name of a bucket")))
+    })
+    .transpose()
+}
+
+impl From<RecoveryError> for AdminError {
+    fn from(error: RecoveryError) -> Self {
+        match error {
+            RecoveryError::Unknown(message) => Self::unknown(message),
+            RecoveryError::Store(error) => error.into(),
+            refused => Self::new(AdminErrorKind::Conflict, refused.to_string()),
+        }
+    }
+}

@@ -1,0 +1,54 @@
+//! Endpoints for the standby: the commands of operators, and the messages of a primary.
+
+use actix_web::HttpResponse;
+use actix_web::http::StatusCode;
+
+use super::RecoveryRequest;
+use super::wire;
+use crate::api::admin::body;
+use crate::api::admin::endpoints::Operation;
+use crate::api::admin::error::AdminError;
+use crate::api::admin::handler::json;
+use crate::store::records::SiteRole;
+use crate::store::standby::Promotion;
+
+impl RecoveryRequest<'_> {
+    pub(super) async fn site(&self) -> Result<HttpResponse, AdminError> {
+        self.store.refresh().await?;
+        match self.request.operation {
+            Operation::AddStandby => {
+                let wire::NewStandby { url, force } = body::parse(&self.request.body)?;
+                self.store.add_standby(&url, force).await?;
+                self.wake("site");
+            }
+            Operation::RemoveStandby => self.store.remove_standby().await?,
+            Operation::PromoteSite => {
+                let (promoted, missed) = match self.store.promote(self.request.force()?).await? {
+                    Promotion::Waiting => (false, None),
+                    Promotion::Done(missed) => (true, missed),
+                };
+                return Ok(json(
+                    StatusCode::OK,
+                    &wire::PromotionDocument {
+                        promoted,
+                        missed_seconds: missed.map(|missed| missed.as_secs_f64()),
+                    },
+                ));
+            }
+            _ => {}
+        }
+        let alone = wire::SiteDocument {
+            role: SiteRole::Primary,
+            term: 0,
+            standby: None,
+            complete: false,
+            lag_seconds: None,
+        };
+        Ok(json(StatusCode::OK, &self.store.site_status().await?.map_or(alone, Into::into)))
+    }
+
+    pub(super) async fn site_message(&self) -> Result<HttpResponse, AdminError> {
+        let answer = self.store.answer_primary(&self.request.body).await?;
+        Ok(HttpResponse::Ok().content_type("application/octet-stream").body(answer))
+    }
+}

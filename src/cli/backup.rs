@@ -1,0 +1,411 @@
+//! `holdall backup`: makes, lists, verifies and restores backups. A server makes them; the other commands need none.
+
+use std::path::PathBuf;
+
+use anyhow::Context as _;
+use anyhow::bail;
+use anyhow::ensure;
+use clap::Args;
+use clap::Subcommand;
+use zeroize::Zeroizing;
+
+use super::input_output::read_file;
+use super::input_output::show_progress;
+use super::remote::AdminClient;
+use super::remote::RemoteArgs;
+use super::restore::POLL;
+use super::restore::follow;
+use super::restore::report_obstacle;
+use super::terminal::Lines;
+use super::terminal::say_aside;
+use crate::api::admin::recovery::wire::BackupDocument;
+use crate::api::admin::recovery::wire::BackupPlanDocument;
+use crate::api::admin::recovery::wire::BackupPlanList;
+use crate::api::admin::recovery::wire::NewBackup;
+use crate::api::admin::recovery::wire::NewBucketRestore;
+use crate::cli::human;
+use crate::cli::settings;
+use crate::config;
+use crate::server;
+use crate::store::backup::repository::Repository;
+use crate::store::backup::target::BackupTarget;
+use crate::store::records::BackupPlan;
+use crate::store::restore::RecoveryError;
+use crate::sys::machine::Machine;
+
+/// Save a running deployment to a folder or to a bucket of another server, and restore it
+#[derive(Args)]
+#[command(after_help = "\
+TARGET is a folder, s3://BUCKET@HOST/PREFIX, or s3+http://BUCKET@HOST:PORT/PREFIX. The server writes to it, so a folder must
+be writable for the user of the server. A bucket needs HOLDALL_BACKUP_ACCESS_KEY and HOLDALL_BACKUP_SECRET_KEY.
+
+Examples:
+  holdall backup create /mnt/backup --every 6h --keep 28
+  holdall backup list /mnt/backup
+  holdall backup verify /mnt/backup
+  holdall backup restore /mnt/backup /mnt/disk{1...4}    # everything, onto new disks
+  holdall backup restore /mnt/backup --bucket photos     # one bucket, into the running server")]
+pub(super) struct BackupArgs {
+    #[command(flatten)]
+    remote: RemoteArgs,
+    /// File with the passphrase of encrypted backups. With it, a new target is encrypted
+    #[arg(long, value_name = "FILE", env = "HOLDALL_BACKUP_PASSPHRASE_FILE", global = true)]
+    passphrase_file: Option<PathBuf>,
+    /// Access key of a bucket
+    #[arg(
+        long,
+        value_name = "KEY",
+        env = "HOLDALL_BACKUP_ACCESS_KEY",
+        hide_env_values = true,
+        global = true
+    )]
+    access_key: Option<String>,
+    /// Secret key of a bucket
+    #[arg(
+        long,
+        value_name = "KEY",
+        env = "HOLDALL_BACKUP_SECRET_KEY",
+        hide_env_values = true,
+        global = true
+    )]
+    secret_key: Option<String>,
+    /// Region of a bucket [default: us-east-1]
+    #[arg(long, value_name = "NAME", env = "HOLDALL_BACKUP_REGION", global = true)]
+    target_region: Option<String>,
+    #[command(subcommand)]
+    command: BackupCommand,
+}
+
+#[derive(Subcommand)]
+enum BackupCommand {
+    /// Make a backup of the running server now, and wait for it. Only what has changed is transferred
+    #[command(
+        after_help = "Examples:\n  holdall backup create /mnt/backup\n  holdall backup create s3://backups@s3.example.com/holdall --every 1d --keep 30"
+    )]
+    Create {
+        /// Folder or URL
+        target: String,
+        /// Let the server repeat the backup at this interval, such as 6h
+        #[arg(long, value_name = "TIME")]
+        every: Option<String>,
+        /// Delete all but this many backups after each new one [default: keep all]
+        #[arg(long, value_name = "N")]
+        keep: Option<u32>,
+        /// Do not read each new file back to compare it
+        #[arg(long)]
+        no_read_back: bool,
+        /// Continue the backups of another deployment, which this one replaces
+        #[arg(long)]
+        take_over: bool,
+    },
+    /// List the backups in a target, or the targets of the running server
+    #[command(after_help = "Examples:\n  holdall backup list\n  holdall backup list /mnt/backup")]
+    List {
+        /// Folder or URL
+        target: Option<String>,
+    },
+    /// Read all files of a backup, and name those that are missing or damaged
+    #[command(after_help = "Examples:\n  holdall backup verify /mnt/backup")]
+    Verify {
+        /// Folder or URL
+        target: String,
+        /// Id of the backup [default: the newest]
+        #[arg(long)]
+        id: Option<String>,
+        /// Delete the damaged files, so that the next backup writes their content again
+        #[arg(long)]
+        remove_damaged: bool,
+    },
+    /// Restore everything into new volumes or engines, or one bucket into the running server
+    #[command(
+        after_help = "Examples:\n  holdall backup restore /mnt/backup /mnt/disk{1...4}\n  holdall backup restore /mnt/backup --bucket photos --into photos-old"
+    )]
+    Restore(BackupRestoreArgs),
+    /// Stop the schedule of a target, and let the server forget its keys. The backups stay
+    #[command(after_help = "Examples:\n  holdall backup forget /mnt/backup")]
+    Forget {
+        /// Folder or URL
+        target: String,
+    },
+}
+
+#[derive(Args)]
+struct BackupRestoreArgs {
+    /// Folder or URL
+    target: String,
+    /// New directories for the data [default: storage.volumes or storage.engines of the configuration]
+    #[arg(value_name = "VOLUME")]
+    volumes: Vec<String>,
+    /// Id of the backup [default: the newest]
+    #[arg(long)]
+    id: Option<String>,
+    /// Configuration file of the server that will use the data [env: HOLDALL_CONFIG]
+    #[arg(long, value_name = "FILE")]
+    config: Option<PathBuf>,
+    /// Number of parity shards on the new volumes [default: 0] [env: HOLDALL_PARITY]
+    #[arg(long, value_name = "N")]
+    parity: Option<String>,
+    /// Go on if parts of objects are damaged or missing in the backup, and name these objects
+    #[arg(long)]
+    skip_damaged: bool,
+    /// Restore only this bucket, into the running server
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["volumes", "config", "parity", "skip_damaged"])]
+    bucket: Option<String>,
+    /// With --bucket: the name of the new bucket [default: its old name]
+    #[arg(long, value_name = "NAME", requires = "bucket")]
+    into: Option<String>,
+}
+
+impl BackupArgs {
+    fn target(&self, text: &str) -> anyhow::Result<BackupTarget> {
+        let passphrase = self.passphrase_file.as_deref().map(read_file).transpose()?.map(Zeroizing::new);
+        Ok(BackupTarget {
+            location: location(text)?,
+            access_key: self.access_key.clone(),
+            secret_key: self.secret_key.clone().map(Zeroizing::new),
+            region: self.target_region.clone(),
+            passphrase: passphrase.map(|text| Zeroizing::new(text.trim_end_matches(['\r', '\n']).to_owned())),
+        })
+    }
+}
+
+/// Returns the name under which the server knows a target.
+fn location(text: &str) -> anyhow::Result<String> {
+    if text.contains("://") {
+        return Ok(text.trim_end_matches('/').to_owned());
+    }
+    ensure!(
+        !text.starts_with("s3:") && !text.starts_with("s3+http:"),
+        "{text:?} is no URL; it needs two slashes, as in s3://bucket@host"
+    );
+    let path: PathBuf =
+        std::path::absolute(text).with_context(|| format!("{text:?} is no path"))?.components().collect();
+    Ok(path.to_string_lossy().into_owned())
+}
+
+/// Runs `holdall backup`.
+pub(super) fn run(args: &BackupArgs) -> anyhow::Result<()> {
+    let remote = || AdminClient::new(&args.remote);
+    match &args.command {
+        BackupCommand::Create { target, every, keep, no_read_back, take_over } => {
+            let (target, every) = (args.target(target)?, every.clone());
+            create(
+                &mut remote()?,
+                &args.remote,
+                &NewBackup {
+                    target,
+                    every,
+                    keep: *keep,
+                    skip_read_back: *no_read_back,
+                    take_over: *take_over,
+                },
+            )
+        }
+        BackupCommand::List { target: None } => {
+            let list: BackupPlanList = remote()?.get("/admin/v1/backups")?;
+            args.remote.print(&list, plan_table(&list.plans))
+        }
+        BackupCommand::List { target: Some(target) } => list(&args.target(target)?, &args.remote),
+        BackupCommand::Verify { target, id, remove_damaged } => {
+            verify(&args.target(target)?, &args.remote, id.as_deref(), *remove_damaged)
+        }
+        BackupCommand::Restore(BackupRestoreArgs { target, id, bucket: Some(bucket), into, .. }) => {
+            let request = NewBucketRestore {
+                target: args.target(target)?,
+                backup: id.clone(),
+                bucket: bucket.clone(),
+                into: into.clone(),
+            };
+            let mut remote = remote()?;
+            let started = remote.change("POST", "/admin/v1/backup-restores", Some(&request))?;
+            follow(&mut remote, &args.remote, started, None)
+        }
+        BackupCommand::Restore(restore) => restore_all(&args.target(&restore.target)?, &args.remote, restore),
+        BackupCommand::Forget { target } => {
+            remote()?.delete(&format!("/admin/v1/backups/{}", BackupPlan::id_of(&location(target)?)), "")?;
+            args.remote
+                .print(&serde_json::json!({}), format!("The server makes no more backups to {target}."))
+        }
+    }
+}
+
+fn create(remote: &mut AdminClient, options: &RemoteArgs, request: &NewBackup) -> anyhow::Result<()> {
+    let (mut plan, mut obstacle) =
+        (remote.change::<BackupPlanDocument>("POST", "/admin/v1/backups", Some(request))?, None);
+    while plan.requested {
+        std::thread::sleep(POLL);
+        let job = report_obstacle(remote, "backup", &mut obstacle)
+            .context("the backup goes on when the server runs again")?;
+        show_progress(&format!("{} read", human::size(job.done_bytes)));
+        let list: BackupPlanList = remote.get("/admin/v1/backups")?;
+        plan = list
+            .plans
+            .into_iter()
+            .find(|known| known.id == plan.id)
+            .context("the server has forgotten this target meanwhile")?;
+    }
+    let (Some(backup), None) = (&plan.last, &plan.error) else {
+        bail!("the backup to {} has failed: {}", plan.target, plan.error.as_deref().unwrap_or_default());
+    };
+    let mut text = Lines::default();
+    text.push(format_args!(
+        "The backup {} in {} is complete: {}. It wrote {}.",
+        backup.id,
+        plan.target,
+        contents(backup),
+        human::size(backup.written_bytes)
+    ));
+    archive_note(backup).into_iter().for_each(|note| text.push(note));
+    plan.keep.iter().for_each(|keep| text.push(format_args!("Only the newest {keep} are kept.")));
+    plan.next.iter().for_each(|next| text.push(format_args!("The next one is due at {next}.")));
+    options.print(&plan, text)
+}
+
+/// Opens a target in this process, and runs `work` on it.
+fn with_repository<T>(
+    target: &BackupTarget,
+    work: impl AsyncFnOnce(&Repository) -> Result<T, RecoveryError>,
+) -> anyhow::Result<T> {
+    if target.location.contains("://") {
+        settings::apply_outgoing(&config::load(&settings::sources(None, Vec::new()), &Machine::observe())?)?;
+    }
+    let (machine, runtime) = (server::system_machine()?, actix_rt::Runtime::new().context("no runtime")?);
+    Ok(runtime.block_on(async { work(&Repository::open(target, &machine).await?).await })?)
+}
+
+fn list(target: &BackupTarget, options: &RemoteArgs) -> anyhow::Result<()> {
+    let (mut backups, mut damaged) = (Vec::<BackupDocument>::new(), Vec::new());
+    with_repository(target, async |repository| {
+        for id in repository.backup_ids().await? {
+            match repository.manifest(Some(&id)).await {
+                Ok(manifest) => backups.push(manifest.summary.into()),
+                Err(error @ RecoveryError::Damaged { .. }) => damaged.push(error.to_string()),
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(())
+    })?;
+    let row = |backup: &BackupDocument| {
+        let figures = [
+            backup.buckets.to_string(),
+            backup.objects.to_string(),
+            human::size(backup.bytes),
+            human::size(backup.written_bytes),
+        ];
+        [backup.id.clone(), backup.time.clone()].into_iter().chain(figures).collect()
+    };
+    let table = human::table(
+        &["ID", "TIME", "BUCKETS", "VERSIONS", "SIZE", "WRITTEN"],
+        &backups.iter().map(row).collect::<Vec<_>>(),
+    );
+    options.print(&serde_json::json!({ "backups": backups }), table)?;
+    ensure!(damaged.is_empty(), damaged.join("; "));
+    Ok(())
+}
+
+fn verify(
+    target: &BackupTarget,
+    options: &RemoteArgs,
+    id: Option<&str>,
+    removes: bool,
+) -> anyhow::Result<()> {
+    let (backup, findings, read) = with_repository(target, async |repository| {
+        let manifest = repository.manifest(id).await;
+        if removes {
+            for name in repository.remove_damaged_manifests().await? {
+                say_aside!("holdall: deleted {name}, which was damaged");
+            }
+        }
+        let manifest = manifest?;
+        let findings = repository.verify(&manifest, removes).await?;
+        Ok((BackupDocument::from(manifest.summary), findings, repository.transferred().1))
+    })?;
+    let mut text = Lines::default();
+    findings.problems.iter().for_each(|problem| text.push(problem));
+    if findings.damaged == 0 {
+        text.push(format_args!(
+            "The backup {} is sound: {}. {} were read.",
+            backup.id,
+            contents(&backup),
+            human::size(read)
+        ));
+    }
+    options.print(&serde_json::json!({ "backup": backup, "findings": findings }), text)?;
+    let advice = if removes {
+        "Make a new backup now"
+    } else {
+        "Run this again with --remove-damaged, and then make a new backup"
+    };
+    ensure!(
+        findings.damaged == 0,
+        "the backup {} has {}. {advice}",
+        backup.id,
+        human::count(findings.damaged, "bad file", "bad files")
+    );
+    Ok(())
+}
+
+fn restore_all(target: &BackupTarget, options: &RemoteArgs, args: &BackupRestoreArgs) -> anyhow::Result<()> {
+    let flags = vec![
+        ("storage.volumes", args.volumes.clone()),
+        ("storage.parity", args.parity.iter().cloned().collect()),
+    ];
+    let loaded = settings::for_storage(args.config.as_ref(), flags)?;
+    ensure!(
+        loaded.names_storage(),
+        "name the new volumes, a configuration file with --config, or one bucket with --bucket"
+    );
+    let restored = server::restore_backup(&loaded, target, args.id.as_deref(), args.skip_damaged);
+    if restored.as_ref().is_err_and(|error| error.to_string().starts_with("the file ")) {
+        say_aside!(
+            "holdall: --id selects another backup. If the name of the file begins with parts/, --skip-damaged restores all other objects"
+        );
+    }
+    let restored = restored.context("the backup was not restored, and no server starts on a part of it")?;
+    let (backup, mut text) = (BackupDocument::from(restored.summary), Lines::default());
+    text.push(format_args!("Restored the backup {} of {}: {}.", backup.id, backup.time, contents(&backup)));
+    restored.notes.iter().cloned().chain(archive_note(&backup)).for_each(|note| text.push(note));
+    text.push("The restored server has no backup schedule and no standby. Start it with `holdall serve`.");
+    options.print(&serde_json::json!({ "backup": backup, "notes": restored.notes }), text)?;
+    let parts = human::count(restored.skipped, "damaged part was", "damaged parts were");
+    ensure!(
+        restored.skipped == 0,
+        "{parts} left out. Their objects are listed by clients, but cannot be read; delete or replace them"
+    );
+    Ok(())
+}
+
+fn contents(backup: &BackupDocument) -> String {
+    let (buckets, versions) = (
+        human::count(backup.buckets, "bucket", "buckets"),
+        human::count(backup.objects, "version", "versions"),
+    );
+    format!("{buckets} with {versions}, {}", human::size(backup.bytes))
+}
+
+fn archive_note(backup: &BackupDocument) -> Option<String> {
+    let versions = human::count(backup.archived, "version", "versions");
+    (backup.archived > 0)
+        .then(|| format!("The content of {versions} is only in the archive, and not in the backup."))
+}
+
+/// Formats the targets of a server.
+pub(super) fn plan_table(plans: &[BackupPlanDocument]) -> Lines {
+    let row = |plan: &BackupPlanDocument| {
+        let or_dash = |text: Option<String>| text.unwrap_or_else(|| "-".to_owned());
+        let state =
+            plan.error.clone().unwrap_or_else(|| if plan.requested { "running" } else { "ok" }.to_owned());
+        let last = plan.last.as_ref().map(|last| last.time.clone());
+        vec![
+            plan.target.clone(),
+            or_dash(plan.every.clone()),
+            or_dash(plan.keep.map(|keep| keep.to_string())),
+            or_dash(last),
+            state,
+        ]
+    };
+    human::table(
+        &["BACKUP TARGET", "EVERY", "KEEP", "LAST", "STATE"],
+        &plans.iter().map(row).collect::<Vec<_>>(),
+    )
+}

@@ -1,0 +1,263 @@
+//! `holdall restore`: brings a bucket back to the state of a moment, and shows the restores.
+
+use std::time::Duration;
+
+use anyhow::bail;
+use anyhow::ensure;
+use clap::Args;
+
+use super::input_output::confirm;
+use super::input_output::show_progress;
+use super::remote::AdminClient;
+use super::remote::NOTHING;
+use super::remote::RemoteArgs;
+use super::terminal::Lines;
+use super::trash::split_place;
+use crate::api::admin::recovery::wire::NewRestore;
+use crate::api::admin::recovery::wire::RestoreDocument;
+use crate::api::admin::recovery::wire::RestoreList;
+use crate::api::admin::recovery::wire::RestorePreview;
+use crate::api::admin::wire::Job;
+use crate::auth::sign::encoded;
+use crate::cli::human;
+use crate::cli::terminal;
+use crate::cli::terminal::say_aside;
+use crate::store::restore::add_counts;
+
+/// Keys of each kind that the plan names.
+const EXAMPLES_MAX: usize = 10;
+
+/// Time between two questions for the progress of a job.
+pub(super) const POLL: Duration = Duration::from_millis(200);
+
+/// Bring a bucket back to the state of a moment, from its trash and its versions
+#[derive(Debug, Args)]
+#[command(after_help = "\
+The command shows what it will do, and asks. The server then restores in the background, also after a restart or Ctrl-C.
+Nothing is lost: what a restore replaces goes to the trash or stays as a version, so another restore undoes it.
+
+Examples:
+  holdall restore photos --to 2h                      # as it was two hours ago; also for a deleted bucket
+  holdall restore photos/2026/ --to 2026-05-01T14:30:00+02:00
+  holdall restore photos --to 1d --into photos-old    # leave the bucket as it is
+  holdall restore --list")]
+pub(super) struct RestoreArgs {
+    #[command(flatten)]
+    remote: RemoteArgs,
+    /// Bucket, and the beginning of the keys
+    #[arg(value_name = "BUCKET[/PREFIX]", required_unless_present_any = ["list", "cancel"], requires = "to", help_heading = None)]
+    place: Option<String>,
+    /// A date with its zone, or a duration before now such as 2h
+    #[arg(long, value_name = "TIME", help_heading = None)]
+    to: Option<String>,
+    /// Restore into a new bucket with this name
+    #[arg(long, value_name = "BUCKET", help_heading = None)]
+    into: Option<String>,
+    /// Also restore the policy, the lifecycle rules and the other settings of the bucket
+    #[arg(long, conflicts_with = "into", help_heading = None)]
+    settings: bool,
+    /// Only show what the restore would do
+    #[arg(long, conflicts_with = "yes", help_heading = None)]
+    dry_run: bool,
+    /// Do not ask for confirmation
+    #[arg(long, help_heading = None)]
+    yes: bool,
+    /// List the running restores, and the last ones that have ended
+    #[arg(long, conflicts_with_all = ["place", "cancel"], help_heading = None)]
+    list: bool,
+    /// Stop a running restore
+    #[arg(long, value_name = "ID", conflicts_with = "place", help_heading = None)]
+    cancel: Option<String>,
+}
+
+/// Runs `holdall restore`.
+pub(super) fn run(args: &RestoreArgs) -> anyhow::Result<()> {
+    let mut remote = AdminClient::new(&args.remote)?;
+    if let Some(id) = &args.cancel {
+        let restore: RestoreDocument =
+            remote.change("DELETE", &format!("/admin/v1/restores/{}", encoded(id)), NOTHING)?;
+        return args.remote.print(&restore, format!("The restore {id} is stopping."));
+    }
+    let (Some(place), Some(to)) = (&args.place, &args.to) else {
+        let list: RestoreList = remote.get("/admin/v1/restores")?;
+        return args.remote.print(&list, table(&list.restores));
+    };
+    let (bucket, prefix) = split_place(place);
+    let mut request = NewRestore {
+        to: to.clone(),
+        prefix: prefix.to_owned(),
+        into: args.into.clone(),
+        settings: args.settings,
+        after: None,
+    };
+    let plan = preview(&mut remote, &bucket, &mut request)?;
+    ensure!(
+        plan.counts.keys > 0 || prefix.is_empty(),
+        "no key begins with {prefix:?}, neither in the bucket nor in its trash"
+    );
+    let text = describe(&plan, place, args.into.as_deref());
+    let has_work = plan.counts.restored + plan.counts.removed + plan.counts.failed > 0
+        || plan.creates_bucket
+        || args.settings;
+    if args.dry_run || !has_work {
+        return args.remote.print(&plan, text);
+    }
+    if !args.remote.json {
+        terminal::print(text);
+    }
+    confirm(args.yes, "restore", "")?;
+    let started: RestoreDocument = remote.change("POST", &format!("{bucket}/restores"), Some(&request))?;
+    let settings = if args.settings { " --settings" } else { "" };
+    let undo = format!("To undo it: holdall restore {} --to {}{settings}", quoted(place), started.started);
+    follow(&mut remote, &args.remote, started, (!plan.creates_bucket).then_some(undo))
+}
+
+/// Sums up the pages of the preview. The request gets the time as a date, so that it does not move.
+fn preview(
+    remote: &mut AdminClient,
+    bucket: &str,
+    request: &mut NewRestore,
+) -> anyhow::Result<RestorePreview> {
+    let path = format!("{bucket}/restore-preview");
+    let mut all: RestorePreview = remote.change("POST", &path, Some(&*request))?;
+    request.to.clone_from(&all.to);
+    while let Some(after) = all.next.take() {
+        show_progress(&format!("{} keys checked", all.counts.keys));
+        let page: RestorePreview =
+            remote.change("POST", &path, Some(&NewRestore { after: Some(after), ..request.clone() }))?;
+        add_counts(&mut all.counts, page.counts);
+        for (all, more) in [
+            (&mut all.restored, page.restored),
+            (&mut all.removed, page.removed),
+            (&mut all.failures, page.failures),
+        ] {
+            all.extend(more);
+            all.truncate(EXAMPLES_MAX);
+        }
+        all.next = page.next;
+    }
+    Ok(all)
+}
+
+fn describe(plan: &RestorePreview, place: &str, into: Option<&str>) -> Lines {
+    let (mut text, counts) = (Lines::default(), plan.counts);
+    text.push(format_args!(
+        "{place} as it was at {}; {} checked.",
+        plan.to,
+        human::count(counts.keys, "key", "keys")
+    ));
+    if plan.creates_bucket {
+        text.push(into.map_or_else(
+            || "The bucket is created again, with its settings.".to_owned(),
+            |into| format!("The bucket {into} is created."),
+        ));
+    }
+    let groups = [
+        (counts.restored, format!("to restore, {}", human::size(counts.bytes)), &plan.restored),
+        (
+            counts.removed,
+            "to delete, because the history has no object for that time; the trash or a version keeps each"
+                .to_owned(),
+            &plan.removed,
+        ),
+        (counts.failed, "that cannot be restored".to_owned(), &plan.failures),
+    ];
+    for (count, what, examples) in groups.iter().filter(|(count, ..)| *count > 0) {
+        text.push(format_args!("{} {what}:", human::count(*count, "key", "keys")));
+        examples.iter().for_each(|key| text.push(format_args!("  {key}")));
+        if *count > examples.len() as u64 {
+            text.push("  ...");
+        }
+    }
+    if groups.iter().all(|(count, ..)| *count == 0) {
+        text.push("No object needs a change.");
+    }
+    plan.notes.iter().for_each(|note| text.push(format_args!("Note: {note}.")));
+    text
+}
+
+/// Waits for the end of a restore, and prints its result and the way to undo it.
+pub(super) fn follow(
+    remote: &mut AdminClient,
+    options: &RemoteArgs,
+    mut restore: RestoreDocument,
+    undo: Option<String>,
+) -> anyhow::Result<()> {
+    say_aside!(
+        "The restore {} is running. It goes on if this command ends; `holdall restore --list` shows it.",
+        restore.id
+    );
+    let mut obstacle = None;
+    while restore.state == "running" {
+        std::thread::sleep(POLL);
+        restore = remote.get(&format!("/admin/v1/restores/{}", restore.id))?;
+        show_progress(&format!("{} keys checked, {} restored", restore.counts.keys, restore.counts.restored));
+        report_obstacle(remote, "restore", &mut obstacle)?;
+    }
+    let (mut text, counts) = (Lines::default(), restore.counts);
+    if restore.error.is_none() {
+        let (restored, size) = (human::count(counts.restored, "key", "keys"), human::size(counts.bytes));
+        text.push(format_args!(
+            "Restored {restored} with {size} in {}, and deleted {}.",
+            restore.bucket, counts.removed
+        ));
+    }
+    restore.failures.iter().for_each(|failure| text.push(format_args!("Not restored: {failure}")));
+    undo.into_iter().for_each(|undo| text.push(undo));
+    options.print(&restore, text)?;
+    match restore.error {
+        Some(error) => bail!("the restore of {} was given up: {error}", restore.bucket),
+        None if counts.failed > 0 => {
+            bail!("{} could not be restored", human::count(counts.failed, "key", "keys"))
+        }
+        None => Ok(()),
+    }
+}
+
+/// Says once why a job does not advance. Returns the job.
+pub(super) fn report_obstacle(
+    remote: &mut AdminClient,
+    name: &str,
+    last: &mut Option<String>,
+) -> anyhow::Result<Job> {
+    let job: Job = remote.get(&format!("/admin/v1/jobs/{name}"))?;
+    let obstacle = match job.state.as_str() {
+        "paused" => Some(format!("the job {name} is paused; `holdall job resume {name}` continues it")),
+        "failed" => job
+            .last_error
+            .as_ref()
+            .map(|error| format!("the job {name} tries again after this error: {error}")),
+        _ => None,
+    };
+    if let Some(obstacle) = obstacle.filter(|obstacle| last.as_ref() != Some(obstacle)) {
+        say_aside!("holdall: {obstacle}");
+        *last = Some(obstacle);
+    }
+    Ok(job)
+}
+
+/// Quotes a word for a shell, if it needs that.
+fn quoted(word: &str) -> String {
+    match word.chars().all(|char| char.is_ascii_alphanumeric() || "/._-".contains(char)) {
+        true => word.to_owned(),
+        false => format!("'{}'", word.replace('\'', "'\\''")),
+    }
+}
+
+fn table(restores: &[RestoreDocument]) -> Lines {
+    let row = |restore: &RestoreDocument| {
+        let state = restore
+            .error
+            .as_ref()
+            .map_or_else(|| restore.state.clone(), |error| format!("{}: {error}", restore.state));
+        let counts = [restore.counts.restored, restore.counts.removed, restore.counts.failed]
+            .map(|count| count.to_string());
+        [restore.id.clone(), restore.bucket.clone(), restore.source.clone(), restore.started.clone()]
+            .into_iter()
+            .chain(counts)
+            .chain([state])
+            .collect()
+    };
+    let titles = ["ID", "BUCKET", "FROM", "STARTED", "RESTORED", "DELETED", "FAILED", "STATE"];
+    human::table(&titles, &restores.iter().map(row).collect::<Vec<_>>())
+}

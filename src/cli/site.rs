@@ -1,0 +1,183 @@
+//! `holdall site`: keeps a second Holdall equal to this one, and lets it take over.
+
+use std::path::PathBuf;
+
+use anyhow::Context as _;
+use anyhow::ensure;
+use clap::Args;
+use clap::Subcommand;
+
+use super::export;
+use super::input_output::force_query;
+use super::input_output::show_progress;
+use super::remote::AdminClient;
+use super::remote::NOTHING;
+use super::remote::RemoteArgs;
+use super::restore::POLL;
+use super::restore::report_obstacle;
+use super::terminal::Lines;
+use crate::api::admin::recovery::wire::NewStandby;
+use crate::api::admin::recovery::wire::PromotionDocument;
+use crate::api::admin::recovery::wire::SiteDocument;
+use crate::cli::human;
+use crate::cli::terminal::say_aside;
+use crate::store::records::SiteRole;
+use crate::sys::clock::Clock as _;
+use crate::sys::clock::SystemClock;
+
+/// Keep a second Holdall equal to this one, and let it take over
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Both sites need the same root credentials and the same HOLDALL_MASTER_KEY, if you use one. URL is the admin listener of the other
+site, so that must listen on an address that this site reaches. docs/second-site.md has all steps.
+
+Examples:
+  holdall site add https://b.example.com:9001    # on the primary
+  holdall site status                            # on either site
+  holdall site promote                           # on the standby")]
+pub(super) struct SiteArgs {
+    #[command(flatten)]
+    remote: RemoteArgs,
+    #[command(subcommand)]
+    command: SiteCommand,
+}
+
+#[derive(Debug, Subcommand)]
+enum SiteCommand {
+    /// Make an empty server or an earlier primary the standby of this site, and wait until it has all data
+    #[command(after_help = "Examples:\n  holdall site add https://b.example.com:9001")]
+    Add {
+        /// URL of its admin listener
+        url: String,
+        /// Accept a server with data of this deployment that may be newer, such as a restored backup
+        #[arg(long)]
+        force: bool,
+        /// Return as soon as the copy has begun
+        #[arg(long)]
+        no_wait: bool,
+    },
+    /// Show the role of this site, and the lag of the standby
+    #[command(
+        after_help = "Examples:\n  holdall site status\n  holdall site status --json | jq .lag_seconds"
+    )]
+    Status,
+    /// Make this standby the primary. If the old primary answers, it hands over without a loss
+    #[command(after_help = "Examples:\n  holdall site promote")]
+    Promote {
+        /// Do not wait for the old primary, and accept an incomplete copy
+        #[arg(long)]
+        force: bool,
+    },
+    /// Stop copying to the standby
+    #[command(after_help = "Examples:\n  holdall site remove")]
+    Remove,
+}
+
+/// Runs `holdall site`.
+pub(super) fn run(args: &SiteArgs) -> anyhow::Result<()> {
+    let mut remote = AdminClient::new(&args.remote)?;
+    let site: SiteDocument = match &args.command {
+        SiteCommand::Status => remote.get("/admin/v1/site")?,
+        SiteCommand::Remove => remote.change("DELETE", "/admin/v1/site/standby", NOTHING)?,
+        SiteCommand::Promote { force } => return promote(&mut remote, &args.remote, *force),
+        SiteCommand::Add { url, force, no_wait } => {
+            let request = NewStandby { url: url.trim_end_matches('/').to_owned(), force: *force };
+            let has_written = save_identities(&args.remote, &remote.get("/admin/v1/site")?, &request)?;
+            let mut site: SiteDocument = remote.change("PUT", "/admin/v1/site/standby", Some(&request))?;
+            if url.starts_with("http://") {
+                say_aside!(
+                    "holdall: objects and the master key travel unencrypted to {url}; use https:// unless the network is private"
+                );
+            }
+            let mut obstacle = None;
+            if !no_wait {
+                say_aside!(
+                    "Copying. A new standby first restarts, so one error of the connection is normal."
+                );
+            }
+            while !no_wait && !site.complete && site.standby.is_some() {
+                std::thread::sleep(POLL);
+                let job = report_obstacle(&mut remote, "site", &mut obstacle)?;
+                show_progress(&format!(
+                    "{} rows compared, {} sent",
+                    job.done_items,
+                    human::size(job.done_bytes)
+                ));
+                site = remote.get("/admin/v1/site")?;
+            }
+            ensure!(site.standby.is_some(), "the standby was removed or promoted before it had all data");
+            if has_written {
+                say_aside!(
+                    "Objects that only {url} had are in its trash for 30 days; `holdall trash list` there shows them."
+                );
+            }
+            site
+        }
+    };
+    args.remote.print(&site, describe(&site))
+}
+
+/// Saves the identities and settings of a site that has accepted writes, because it loses those that only it has.
+/// Returns `false` for any other site, and for one that will refuse to become the standby.
+fn save_identities(options: &RemoteArgs, own: &SiteDocument, request: &NewStandby) -> anyhow::Result<bool> {
+    let is_url = request.url.starts_with("http://") || request.url.starts_with("https://");
+    ensure!(is_url, "the URL of a site begins with https:// or http://, and names its admin listener");
+    let mut other = AdminClient::new(&options.at(&request.url))?;
+    let site: SiteDocument = other
+        .get("/admin/v1/site")
+        .context("the other site must answer, and have the same root credentials")?;
+    let is_older = site.role == SiteRole::Retired || (1..own.term).contains(&site.term);
+    let is_replaced =
+        own.role == SiteRole::Primary && site.role != SiteRole::Standby && (is_older || request.force);
+    if is_replaced {
+        let folder = PathBuf::from(format!("holdall-site-{}", SystemClock.now().as_millis()));
+        export::into_folder(&mut other, &folder)
+            .context("the identities of the other site could not be saved, so nothing was changed")?;
+        say_aside!(
+            "The users, keys and settings of {} are saved in {}, because those of this site replace them.",
+            request.url,
+            folder.display()
+        );
+    }
+    Ok(is_replaced)
+}
+
+fn promote(remote: &mut AdminClient, options: &RemoteArgs, force: bool) -> anyhow::Result<()> {
+    let (path, mut has_waited) = (format!("/admin/v1/site/promote?{}", force_query(force)), false);
+    let promotion = loop {
+        let promotion: PromotionDocument = remote.change("POST", &path, NOTHING)?;
+        if promotion.promoted {
+            break promotion;
+        }
+        if !std::mem::replace(&mut has_waited, true) {
+            say_aside!("Waiting for the primary to stop its writes and send the last changes.");
+        }
+        std::thread::sleep(POLL);
+    };
+    let mut text = Lines::default();
+    text.push("This site is the primary, and accepts writes.");
+    if let Some(missed) = promotion.missed_seconds {
+        text.push(format_args!("The old primary has not handed over. Its writes of the last {missed:.0} seconds may be missing here."));
+        text.push("It goes on accepting writes until it reaches this site, so send all clients here.");
+    }
+    text.push("To make the other site the standby, run `holdall site add URL` here.");
+    options.print(&promotion, text)
+}
+
+/// Describes a site in one line.
+pub(super) fn describe(site: &SiteDocument) -> String {
+    let lag = match site.lag_seconds {
+        Some(seconds) if site.complete => format!("lag {seconds:.1} s"),
+        Some(seconds) => format!("not all data is copied yet; lag {seconds:.0} s"),
+        None => String::new(),
+    };
+    match (site.role, &site.standby) {
+        (SiteRole::Primary, None) => "primary, without a standby".to_owned(),
+        (SiteRole::Primary, Some(url)) => format!("primary, with the standby {url}; {lag}"),
+        (SiteRole::Standby, _) => format!("standby, serves only reads; {lag}"),
+        (SiteRole::Retired, Some(url)) => format!("handing over to {url}, serves only reads; {lag}"),
+        (SiteRole::Retired, None) => {
+            "retired: its standby has taken over, and it serves only reads of old data".to_owned()
+        }
+    }
+}

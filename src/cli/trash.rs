@@ -1,0 +1,283 @@
+//! `holdall trash`: lists, restores and deletes what the trash keeps. `holdall bucket trash` is here too.
+
+use std::time::Duration;
+
+use anyhow::ensure;
+use clap::Args;
+use clap::Subcommand;
+
+use super::bench::units::parse_size;
+use super::input_output::confirm;
+use super::remote::AdminClient;
+use super::remote::NOTHING;
+use super::remote::RemoteArgs;
+use super::terminal::Lines;
+use crate::api::admin::recovery::wire::EmptiedTrash;
+use crate::api::admin::recovery::wire::EntryChoice;
+use crate::api::admin::recovery::wire::TrashChange;
+use crate::api::admin::recovery::wire::TrashDocument;
+use crate::api::admin::recovery::wire::TrashList;
+use crate::api::admin::recovery::wire::TrashPage;
+use crate::api::admin::recovery::wire::TrashedVersion;
+use crate::auth::sign::encoded;
+use crate::cli::human;
+use crate::cli::terminal;
+use crate::cli::terminal::say;
+use crate::cli::terminal::say_aside;
+
+/// List, restore or delete the objects and buckets in the trash
+#[derive(Debug, Args)]
+#[command(after_help = "\
+`holdall bucket trash` turns the trash on. `holdall restore` brings back many objects, or a deleted bucket.
+
+Examples:
+  holdall trash list                           # all buckets with a trash, and the deleted ones
+  holdall trash list photos/2026/
+  holdall trash restore photos/2026/cat.jpg    # the last version that was deleted or overwritten
+  holdall trash empty photos --older-than 1d")]
+pub(super) struct TrashArgs {
+    #[command(flatten)]
+    remote: RemoteArgs,
+    #[command(subcommand)]
+    command: TrashCommand,
+}
+
+#[derive(Debug, Subcommand)]
+enum TrashCommand {
+    /// List the buckets with a trash, or the versions in the trash of one
+    #[command(after_help = "Examples:\n  holdall trash list\n  holdall trash list photos/2026/")]
+    List {
+        /// Bucket, and the beginning of the keys
+        #[arg(value_name = "BUCKET[/PREFIX]")]
+        place: Option<String>,
+        /// Use the deleted bucket of this name, although there is a new one
+        #[arg(long, requires = "place")]
+        deleted: bool,
+    },
+    /// Bring back one version. An object that it replaces goes to the trash
+    #[command(after_help = "Examples:\n  holdall trash restore photos/2026/cat.jpg")]
+    Restore {
+        /// Bucket and key
+        #[arg(value_name = "BUCKET/KEY")]
+        object: String,
+        /// Id of the entry, as the list shows it [default: the last one of the key]
+        #[arg(long)]
+        id: Option<String>,
+    },
+    /// Delete entries for good
+    #[command(
+        after_help = "Examples:\n  holdall trash empty photos\n  holdall trash empty photos/private/ --yes"
+    )]
+    Empty {
+        /// Bucket, and the beginning of the keys
+        #[arg(value_name = "BUCKET[/PREFIX]")]
+        place: String,
+        /// Keep the entries that are younger than this, such as 1d
+        #[arg(long, value_name = "TIME")]
+        older_than: Option<String>,
+        /// Use the deleted bucket of this name, although there is a new one
+        #[arg(long)]
+        deleted: bool,
+        /// Do not ask for confirmation
+        #[arg(long)]
+        yes: bool,
+    },
+}
+
+/// Options of `holdall bucket trash`. One that is not given stays as it is.
+#[derive(Debug, Args)]
+pub(super) struct TrashSettingArgs {
+    /// Name of the bucket
+    bucket: String,
+    /// Time for which deleted and overwritten objects are kept, such as 7d; off; or default for storage.trash
+    #[arg(long, value_name = "TIME")]
+    keep: Option<String>,
+    /// Size above which the oldest entries are deleted early, such as 100GiB; 0 for no limit
+    #[arg(long, value_name = "SIZE", value_parser = parse_size)]
+    size: Option<u64>,
+    /// Let the account that owns the bucket empty its trash
+    #[arg(long, value_name = "BOOL")]
+    owner_may_empty: Option<bool>,
+}
+
+/// Splits `BUCKET[/PREFIX]` into the path of the bucket in the admin API, and the prefix.
+pub(super) fn split_place(place: &str) -> (String, &str) {
+    let place = place.strip_prefix("s3://").unwrap_or(place);
+    let (bucket, prefix) = place.split_once('/').unwrap_or((place, ""));
+    (format!("/admin/v1/buckets/{}", encoded(bucket)), prefix)
+}
+
+/// Runs `holdall bucket trash`.
+pub(super) fn setting(
+    remote: &mut AdminClient,
+    options: &RemoteArgs,
+    args: &TrashSettingArgs,
+) -> anyhow::Result<()> {
+    let path = format!("/admin/v1/buckets/{}/trash", encoded(&args.bucket));
+    let trash: TrashDocument = match (args.keep.clone(), args.size, args.owner_may_empty) {
+        (None, None, None) => remote.get(&path)?,
+        (keep, bytes_max, owner_may_empty) => {
+            remote.change("PUT", &path, Some(&TrashChange { keep, bytes_max, owner_may_empty }))?
+        }
+    };
+    options.print(&trash, table(std::slice::from_ref(&trash)))
+}
+
+/// Runs `holdall trash`.
+pub(super) fn run(args: &TrashArgs) -> anyhow::Result<()> {
+    let mut remote = AdminClient::new(&args.remote)?;
+    match &args.command {
+        TrashCommand::List { place: None, .. } => list_buckets(&mut remote, &args.remote),
+        TrashCommand::List { place: Some(place), deleted } => {
+            list_entries(&mut remote, args.remote.json, place, *deleted)?;
+            if !deleted && has_deleted_namesake(&mut remote, place) {
+                say_aside!(
+                    "holdall: a deleted bucket of this name has further entries; --deleted lists them"
+                );
+            }
+            Ok(())
+        }
+        TrashCommand::Restore { object, id } => {
+            let (bucket, key) = split_place(object);
+            ensure!(!key.is_empty(), "name an object as BUCKET/KEY; `holdall restore` brings back a bucket");
+            let choice = EntryChoice { key: key.to_owned(), id: id.clone() };
+            let entry =
+                remote.change::<TrashedVersion>("POST", &format!("{bucket}/trash/restore"), Some(&choice));
+            if entry.is_err() && has_deleted_namesake(&mut remote, object) {
+                say_aside!(
+                    "holdall: a deleted bucket of this name had this key; `holdall restore --to TIME --into NEW` brings it back"
+                );
+            }
+            let entry = entry?;
+            let text = match entry.metadata_only {
+                true => format!("Restored the tags, the ACL and the locks of {}.", entry.key),
+                false => {
+                    format!("Restored {} of {}, {}.", entry.key, entry.modified, human::size(entry.bytes))
+                }
+            };
+            args.remote.print(&entry, text)
+        }
+        TrashCommand::Empty { place, older_than, deleted, yes } => {
+            let (bucket, prefix) = split_place(place);
+            let path = format!("{bucket}/trash/entries?prefix={}&deleted={deleted}", encoded(prefix));
+            remote.get::<TrashPage>(&path)?;
+            let age =
+                older_than.as_ref().map(|age| format!(" that are older than {age}")).unwrap_or_default();
+            confirm(
+                *yes,
+                "empty",
+                &format!("This deletes the entries of {place} in the trash{age}. That cannot be undone."),
+            )?;
+            let emptied = empty(&mut remote, &path, older_than.as_deref().unwrap_or("0s"))?;
+            args.remote.print(
+                &emptied,
+                format!(
+                    "Deleted {}, {}.",
+                    human::count(emptied.entries, "entry", "entries"),
+                    human::size(emptied.bytes)
+                ),
+            )?;
+            let remains = older_than.is_none() && has_deleted_entries(&mut remote, place);
+            ensure!(
+                !remains,
+                "a deleted bucket of this name still has entries; run the command again with --deleted"
+            );
+            Ok(())
+        }
+    }
+}
+
+/// Returns whether a deleted bucket with the name of a place has entries there.
+fn has_deleted_entries(remote: &mut AdminClient, place: &str) -> bool {
+    let (bucket, prefix) = split_place(place);
+    let page =
+        remote.get::<TrashPage>(&format!("{bucket}/trash/entries?prefix={}&deleted=true", encoded(prefix)));
+    page.is_ok_and(|page| !page.entries.is_empty())
+}
+
+/// The same, but only if a new bucket has the name now.
+fn has_deleted_namesake(remote: &mut AdminClient, place: &str) -> bool {
+    has_deleted_entries(remote, place)
+        && remote.get::<TrashDocument>(&format!("{}/trash", split_place(place).0)).is_ok()
+}
+
+fn list_buckets(remote: &mut AdminClient, options: &RemoteArgs) -> anyhow::Result<()> {
+    let mut all: TrashList = remote.get("/admin/v1/trash")?;
+    while let Some(after) = all.next.take() {
+        let page: TrashList = remote.get(&format!("/admin/v1/trash?after={}", encoded(&after)))?;
+        all.buckets.extend(page.buckets);
+        all.next = page.next;
+    }
+    match all.buckets.is_empty() {
+        true => options.print(
+            &all,
+            "No bucket has a trash. `holdall bucket trash BUCKET --keep 7d` turns it on.".to_owned(),
+        ),
+        false => options.print(&all, table(&all.buckets)),
+    }
+}
+
+/// Prints each page as soon as it arrives, because a trash can be large.
+fn list_entries(remote: &mut AdminClient, json: bool, place: &str, deleted: bool) -> anyhow::Result<()> {
+    let (bucket, prefix) = split_place(place);
+    let path = format!("{bucket}/trash/entries?prefix={}&deleted={deleted}", encoded(prefix));
+    let (mut after, mut count) = (Some(String::new()), 0);
+    while let Some(query) = after {
+        let page: TrashPage = remote.get(&format!("{path}{query}"))?;
+        for entry in &page.entries {
+            let size = match (entry.metadata_only, entry.delete_marker) {
+                (true, _) => "metadata".to_owned(),
+                (_, true) => "marker".to_owned(),
+                _ => human::size(entry.bytes),
+            };
+            match json {
+                true => terminal::print_json_line(entry)?,
+                false => say!("{}  deleted {}  {size:>10}  {}", entry.id, entry.deleted, entry.key),
+            }
+        }
+        count += page.entries.len() as u64;
+        after = page.next.map(|next| format!("&after={}", encoded(&next)));
+    }
+    if !json {
+        say!("{} in the trash", human::count(count, "entry", "entries"));
+    }
+    Ok(())
+}
+
+fn empty(remote: &mut AdminClient, path: &str, until: &str) -> anyhow::Result<EmptiedTrash> {
+    let mut all: EmptiedTrash =
+        remote.change("DELETE", &format!("{path}&until={}", encoded(until)), NOTHING)?;
+    while let Some(after) = all.next.take() {
+        let page: EmptiedTrash = remote.change(
+            "DELETE",
+            &format!("{path}&until={}&after={}", encoded(&all.until), encoded(&after)),
+            NOTHING,
+        )?;
+        all = EmptiedTrash { entries: all.entries + page.entries, bytes: all.bytes + page.bytes, ..page };
+    }
+    Ok(all)
+}
+
+fn table(buckets: &[TrashDocument]) -> Lines {
+    let row = |trash: &TrashDocument| {
+        let keep = trash
+            .keep_seconds
+            .map_or_else(|| "off".to_owned(), |seconds| human::duration(Duration::from_secs(seconds)));
+        let keep = match (&trash.deleted, trash.keep.as_str()) {
+            (Some(deleted), _) => format!("deleted {deleted}"),
+            (None, "default") => format!("default ({keep})"),
+            (None, _) => keep,
+        };
+        vec![
+            trash.bucket.clone(),
+            keep,
+            trash.entries.to_string(),
+            human::size(trash.bytes),
+            trash.bytes_max.map_or_else(|| "unlimited".to_owned(), human::size),
+            if trash.owner_may_empty { "yes" } else { "no" }.to_owned(),
+            trash.complete_since.clone().unwrap_or_else(|| "-".to_owned()),
+        ]
+    };
+    let titles = ["BUCKET", "KEEP", "ENTRIES", "SIZE", "MAX SIZE", "OWNER MAY EMPTY", "RESTORES BACK TO"];
+    human::table(&titles, &buckets.iter().map(row).collect::<Vec<_>>())
+}

@@ -1,0 +1,74 @@
+//! Makes the backups that are requested or due, one at a time.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::JobControl;
+use super::Progress;
+use super::worker::Job;
+use super::worker::Sharing;
+use super::worker::Step;
+use super::worker::StepFuture;
+use crate::store::Error;
+use crate::store::Store;
+use crate::store::Throttle;
+
+/// Longest time until the job looks at the plans again.
+const PAUSE_MAX: Duration = Duration::from_secs(30);
+
+/// Makes backups.
+pub(crate) struct BackupJob {
+    store: Arc<Store>,
+    pause: Duration,
+}
+
+/// Shows the bytes that a backup reads as the progress of the job.
+pub(super) struct CountingThrottle<'a>(pub(super) &'a JobControl);
+
+impl Throttle for CountingThrottle<'_> {
+    async fn spent(&self, bytes: u64, took: Duration) {
+        self.0.advance(bytes, 0);
+        self.0.spent(bytes, took).await;
+    }
+}
+
+impl BackupJob {
+    pub(crate) const fn new(store: Arc<Store>) -> Self {
+        Self { store, pause: PAUSE_MAX }
+    }
+
+    async fn advance(&mut self, control: &JobControl) -> Result<Step, Error> {
+        let (plans, now) = (self.store.backups().plans().await?, self.store.now());
+        let first = plans.iter().filter_map(|plan| Some((plan.next()?, plan))).min_by_key(|(next, _)| *next);
+        match first {
+            Some((next, plan)) if next <= now || plan.requested.is_some() => {
+                control.begin(Progress::default());
+                self.store.backups().run(plan, &CountingThrottle(control)).await?;
+                self.store.update_recovery_metrics().await?;
+                Ok(Step::Busy)
+            }
+            _ => {
+                self.pause = first.map_or(PAUSE_MAX, |(next, _)| next.since(now).min(PAUSE_MAX));
+                Ok(Step::Idle)
+            }
+        }
+    }
+}
+
+impl Job for BackupJob {
+    fn name(&self) -> &'static str {
+        "backup"
+    }
+
+    fn pause(&self) -> Duration {
+        self.pause
+    }
+
+    fn sharing(&self) -> Sharing {
+        Sharing::OneServer
+    }
+
+    fn step<'a>(&'a mut self, control: &'a JobControl) -> StepFuture<'a> {
+        Box::pin(self.advance(control))
+    }
+}

@@ -1,0 +1,86 @@
+//! Deletes the entries of the trash that have expired or exceed a size limit, and sums up the rest.
+
+use std::sync::Arc;
+use std::time::Duration;
+use std::time::Instant;
+
+use super::JobControl;
+use super::worker::Job;
+use super::worker::Sharing;
+use super::worker::Step;
+use super::worker::StepFuture;
+use crate::base::BucketId;
+use crate::meta::records::TrashSize;
+use crate::store::Error;
+use crate::store::Store;
+
+/// Shortest time between two passes.
+const PAUSE: Duration = Duration::from_secs(10);
+
+/// A pass visits every bucket that has entries. The job then rests this many times as long as the visits that found nothing.
+const REST_FACTOR: u32 = 100;
+
+/// Visits the trash of each bucket.
+pub(crate) struct TrashJob {
+    store: Arc<Store>,
+    /// Last bucket of this pass that is done.
+    after: Option<BucketId>,
+    total: TrashSize,
+    idle_visits: Duration,
+    pause: Duration,
+}
+
+impl TrashJob {
+    pub(crate) fn new(store: Arc<Store>) -> Self {
+        Self { store, after: None, total: TrashSize::default(), idle_visits: Duration::ZERO, pause: PAUSE }
+    }
+
+    async fn advance(&mut self, control: &JobControl) -> Result<Step, Error> {
+        let trash = self.store.trash();
+        loop {
+            let begun = Instant::now();
+            let Some((bucket, name)) = trash.next_bucket(self.after).await? else { break };
+            let deleted = trash.expire(bucket, &name).await?;
+            if deleted.entries > 0 {
+                control.advance(deleted.bytes, deleted.entries);
+                return Ok(Step::Busy);
+            }
+            let size = trash.size(bucket).await?;
+            self.total = TrashSize {
+                entries: self.total.entries + size.entries,
+                bytes: self.total.bytes + size.bytes,
+            };
+            (self.after, self.idle_visits) = (Some(bucket), self.idle_visits + begun.elapsed());
+        }
+        let mut after = trash.expire_buckets(None).await?;
+        while after.is_some() {
+            after = trash.expire_buckets(after).await?;
+        }
+        trash.set_total(self.total).await?;
+        self.pause = PAUSE.max(self.idle_visits * REST_FACTOR);
+        self.reset();
+        Ok(Step::Idle)
+    }
+}
+
+impl Job for TrashJob {
+    fn name(&self) -> &'static str {
+        "trash"
+    }
+
+    fn pause(&self) -> Duration {
+        self.pause
+    }
+
+    fn sharing(&self) -> Sharing {
+        Sharing::OneServer
+    }
+
+    fn reset(&mut self) {
+        (self.after, self.total, self.idle_visits) = (None, TrashSize::default(), Duration::ZERO);
+    }
+
+    fn step<'a>(&'a mut self, control: &'a JobControl) -> StepFuture<'a> {
+        Box::pin(self.advance(control))
+    }
+}

@@ -1,0 +1,94 @@
+//! Records of backups and of the standby.
+
+use std::time::Duration;
+
+use serde::Deserialize;
+use serde::Serialize;
+
+use super::Record;
+use crate::base::Timestamp;
+
+/// The backups to one target.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct BackupPlan {
+    /// Folder or URL, without secrets.
+    pub(crate) name: String,
+    /// The target with its keys and its passphrase, sealed with the master key.
+    pub(crate) target: Vec<u8>,
+    /// Time between two backups. `None` if they are only made on request.
+    pub(crate) every: Option<Duration>,
+    /// Number of backups that stay. `None` keeps all.
+    pub(crate) keep: Option<u32>,
+    /// `true` if each new file is read again.
+    pub(crate) reads_back: bool,
+    /// Time of a request that no backup has answered yet.
+    pub(crate) requested: Option<Timestamp>,
+    /// Time at which the plan was created.
+    pub(crate) created: Timestamp,
+    /// The last complete backup.
+    pub(crate) last: Option<BackupSummary>,
+    /// Time and reason of a failure since then.
+    pub(crate) failure: Option<(Timestamp, String)>,
+}
+
+impl Record for BackupPlan {}
+
+/// The figures of a complete backup.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub(crate) struct BackupSummary {
+    pub(crate) id: String,
+    /// The moment that the backup shows.
+    pub(crate) time: Timestamp,
+    pub(crate) buckets: u64,
+    /// Number of versions, without the trash.
+    pub(crate) objects: u64,
+    /// Size of these versions.
+    pub(crate) bytes: u64,
+    /// Number of versions whose content is only in the archive, and not in the backup.
+    pub(crate) archived: u64,
+    /// Bytes that this backup has written to the target.
+    pub(crate) written: u64,
+    /// Bytes that it has read from the target.
+    pub(crate) read: u64,
+}
+
+/// The role of a site that has, had or is a standby.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct SiteState {
+    pub(crate) role: SiteRole,
+    /// Each promotion increases this number. Of two primaries, the one with the higher term is valid.
+    pub(crate) term: u64,
+    /// Random id of the primary of this term.
+    pub(crate) primary: u64,
+    /// URL of the admin listener of this site's standby.
+    pub(crate) standby: Option<String>,
+    /// Fingerprint of the master key that the servers of this site must use.
+    pub(crate) master_key: u64,
+}
+
+impl Record for SiteState {}
+
+/// The role of a site.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum SiteRole {
+    /// It accepts writes.
+    Primary,
+    /// It gets all changes from a primary.
+    Standby,
+    /// It was a primary, and its standby has taken over. It refuses writes, and gets no changes.
+    Retired,
+}
+
+/// The progress of the copy between two sites, as one of them knows it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub(crate) struct SiteProgress {
+    /// `false` until a comparison has found all data on the standby.
+    pub(crate) is_complete: bool,
+    /// The standby has all changes up to this time. A primary uses it only until the copy is complete.
+    pub(crate) equal_at: Timestamp,
+    /// Time of the last message that a standby has received.
+    pub(crate) contact: Timestamp,
+}
+
+impl Record for SiteProgress {}

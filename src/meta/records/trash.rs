@@ -1,0 +1,118 @@
+//! Records of the trash, and of restores. An entry of the trash itself is an [`Object`](super::Object).
+
+use std::time::Duration;
+
+use serde::Deserialize;
+use serde::Serialize;
+
+use super::Bucket;
+use super::Configuration;
+use super::Quota;
+use super::Record;
+use crate::base::BucketId;
+use crate::base::Timestamp;
+
+/// The trash setting of a bucket. No request of S3 changes it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub(crate) struct BucketTrash {
+    /// Time for which entries are kept. Zero turns the trash off; `None` follows the server.
+    pub(crate) keep: Option<Duration>,
+    /// Size above which the oldest entries are deleted early.
+    pub(crate) bytes_max: Option<u64>,
+    /// `true` if the account that owns the bucket may empty the trash.
+    pub(crate) owner_may_empty: bool,
+    /// Time since which the trash has been on without a break, as far as this setting knows.
+    pub(crate) since: Timestamp,
+}
+
+impl Record for BucketTrash {}
+
+impl Configuration for BucketTrash {
+    const SUB_RESOURCE: &'static str = "trash";
+}
+
+/// The row that lists an entry of the trash by time.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct TrashExpiry {
+    /// Name of the bucket.
+    pub(crate) bucket: String,
+    /// Time until which the entry is kept at least, unless the trash has a size limit.
+    pub(crate) expires: Timestamp,
+}
+
+impl Record for TrashExpiry {}
+
+/// A point in time of the trash: its horizon, or the beginning of the server's default.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct TrashSince(pub(crate) Timestamp);
+
+impl Record for TrashSince {}
+
+/// Number and size of entries of the trash.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub(crate) struct TrashSize {
+    pub(crate) entries: u64,
+    pub(crate) bytes: u64,
+}
+
+impl Record for TrashSize {}
+
+/// A bucket as it was before it was deleted, or before its settings changed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct TrashedBucket {
+    pub(crate) bucket: Bucket,
+    pub(crate) quota: Quota,
+    /// Time of the change.
+    pub(crate) at: Timestamp,
+    pub(crate) expires: Timestamp,
+    pub(crate) is_deleted: bool,
+    /// Time since which the trash of a deleted bucket had been on. `None` if it was off.
+    pub(crate) trash_since: Option<Timestamp>,
+}
+
+impl Record for TrashedBucket {}
+
+/// A restore that the job `restore` runs, or has run.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct RestoreTask {
+    pub(crate) source: RestoreSource,
+    /// Name of the bucket that gets the objects.
+    pub(crate) bucket: String,
+    pub(crate) bucket_id: BucketId,
+    /// No object was changed up to this time, so a restore to it undoes this one.
+    pub(crate) started: Timestamp,
+    pub(crate) ended: Option<Timestamp>,
+    /// Position of the work: the last key that is done. Its meaning depends on the source.
+    pub(crate) after: Option<String>,
+    pub(crate) counts: RestoreCounts,
+    /// The first objects that were not restored, each with its reason.
+    pub(crate) failures: Vec<String>,
+    /// Reason why the restore was given up.
+    pub(crate) error: Option<String>,
+}
+
+impl Record for RestoreTask {}
+
+/// The place from which a restore takes objects.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum RestoreSource {
+    /// The versions and the trash of a bucket, as they were at a time.
+    History { bucket: BucketId, name: String, prefix: String, to: Timestamp },
+    /// A bucket in a backup. `target` is sealed with the master key.
+    Backup { target: Vec<u8>, backup: String, name: String },
+}
+
+/// The work of a restore, in keys.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub(crate) struct RestoreCounts {
+    /// Keys that were examined.
+    pub(crate) keys: u64,
+    /// Keys whose object, metadata or older versions come back.
+    pub(crate) restored: u64,
+    /// Size of the versions that come back.
+    pub(crate) bytes: u64,
+    /// Keys that lose their object, because they had none at that time.
+    pub(crate) removed: u64,
+    /// Keys that cannot be restored.
+    pub(crate) failed: u64,
+}

@@ -1,0 +1,269 @@
+//! Applies the accounts, groups, users, roles and providers of a setup file.
+
+use super::SetupRun;
+use super::parse_name;
+use super::parse_path;
+use crate::base::AccountId;
+use crate::config::setup_file::AccountEntry;
+use crate::config::setup_file::EntityEntry;
+use crate::config::setup_file::ProviderEntry;
+use crate::iam::Name;
+use crate::iam::Paging;
+use crate::iam::account;
+use crate::iam::attachment;
+use crate::iam::boundary;
+use crate::iam::entity::HasBoundary;
+use crate::iam::entity::HasPolicies;
+use crate::iam::entity::HasTags;
+use crate::iam::export;
+use crate::iam::group;
+use crate::iam::inline;
+use crate::iam::oidc_provider;
+use crate::iam::password_policy;
+use crate::iam::policy;
+use crate::iam::role;
+use crate::iam::tag;
+use crate::iam::user;
+use crate::ops::Error;
+use crate::s3::error::existing;
+use crate::s3::error_code::ErrorCode;
+use crate::store::records;
+
+impl SetupRun<'_> {
+    pub(super) async fn account(&mut self, wanted: &AccountEntry) -> Result<(), Error> {
+        let invalid = |message: String| Error::with(ErrorCode::ValidationError, message);
+        let id = wanted.id.as_ref().map(|id| {
+            id.parse::<AccountId>().map_err(|_| invalid(format!("{id:?} is no id of an account.")))
+        });
+        let id = id.transpose()?;
+        let found = match existing(self.find_account(&wanted.name).await)? {
+            Some(found) => found,
+            None => {
+                let names = account::Names { name: wanted.name.clone(), email: wanted.email.clone() };
+                let call = self.call("iam:CreateAccount", AccountId::MAIN)?;
+                let created =
+                    account::create_with_ids(&call, &names, (id, wanted.canonical_id.as_deref())).await?;
+                self.add_change("account", &wanted.name, "created");
+                created
+            }
+        };
+        if id.is_some_and(|id| id != found.id) {
+            return Err(invalid(format!(
+                "The account {} has the id {}, and policies of the file name another one.",
+                wanted.name, found.id
+            )));
+        }
+        if let Some(rules) = &wanted.password_policy {
+            let rules = serde_json::from_value(rules.clone().into())
+                .map_err(|error| invalid(format!("password_policy: {error}")))?;
+            if existing(password_policy::get(&self.call("iam:GetAccountPasswordPolicy", found.id)?).await)?
+                .as_ref()
+                != Some(&rules)
+            {
+                password_policy::put(&self.call("iam:UpdateAccountPasswordPolicy", found.id)?, &rules)
+                    .await?;
+                self.add_change("account", &wanted.name, "password policy set");
+            }
+        }
+        self.account_public_access(&found, wanted.public_access_block.as_deref()).await
+    }
+
+    pub(super) async fn group(&mut self, wanted: &EntityEntry) -> Result<(), Error> {
+        let (account, name) = (self.find_account(&wanted.account).await?.id, parse_name(&wanted.name)?);
+        let current = group::get(&self.call("iam:GetGroup", account)?, &name, &Paging::all()).await;
+        let current = existing(current)?.map(|(group, _)| group);
+        if current.is_none() {
+            group::create(
+                &self.call("iam:CreateGroup", account)?,
+                &name,
+                &parse_path(wanted.path.as_deref())?,
+            )
+            .await?;
+            self.add_change("group", &wanted.name, "created");
+        }
+        let is_disabled = current.is_some_and(|group| group.is_disabled);
+        if let Some(disabled) = wanted.disabled.filter(|disabled| *disabled != is_disabled) {
+            group::set_disabled(&self.call("iam:UpdateGroup", account)?, &name, disabled).await?;
+            self.add_change("group", &wanted.name, if disabled { "disabled" } else { "enabled" });
+        }
+        self.set_policies::<records::Group>(account, &name, wanted).await
+    }
+
+    pub(super) async fn user(&mut self, wanted: &EntityEntry) -> Result<(), Error> {
+        let (account, name) = (self.find_account(&wanted.account).await?.id, parse_name(&wanted.name)?);
+        let current = match existing(user::get(&self.call("iam:GetUser", account)?, &name).await)? {
+            Some(current) => current,
+            None => {
+                let new = user::CreateUserInput {
+                    path: parse_path(wanted.path.as_deref())?,
+                    ..user::CreateUserInput::named(name.clone())
+                };
+                let created = user::create(&self.call("iam:CreateUser", account)?, &new).await?;
+                self.add_change("user", &wanted.name, "created");
+                created
+            }
+        };
+        if let Some(disabled) = wanted.disabled.filter(|disabled| *disabled != current.is_disabled) {
+            user::set_disabled(&self.call("iam:UpdateUser", account)?, &name, disabled).await?;
+            self.add_change("user", &wanted.name, if disabled { "disabled" } else { "enabled" });
+        }
+        self.set_limits::<records::User>((account, &name), wanted, (current.boundary, current.tags)).await?;
+        let contains =
+            |list: &[String], group: &str| list.iter().any(|other| other.eq_ignore_ascii_case(group));
+        for group in wanted.groups.iter().filter(|group| !contains(&current.groups, group)) {
+            group::add_user(&self.call("iam:AddUserToGroup", account)?, &parse_name(group)?, &name).await?;
+            self.add_change("user", &wanted.name, &format!("added to {group}"));
+        }
+        for group in current.groups.iter().filter(|group| !contains(&wanted.groups, group)) {
+            group::remove_user(&self.call("iam:RemoveUserFromGroup", account)?, &parse_name(group)?, &name)
+                .await?;
+            self.add_change("user", &wanted.name, &format!("removed from {group}"));
+        }
+        self.set_policies::<records::User>(account, &name, wanted).await?;
+        let has_login = wanted.password_hash.is_some() || wanted.home.is_some();
+        if has_login
+            && export::complete_login(&self.call("iam:CreateLoginProfile", account)?, &name, wanted).await?
+        {
+            self.add_change("user", &wanted.name, "sign-in set");
+        }
+        Ok(())
+    }
+
+    pub(super) async fn role(&mut self, wanted: &EntityEntry) -> Result<(), Error> {
+        let (account, name) = (self.find_account(&wanted.account).await?.id, parse_name(&wanted.name)?);
+        let missing = || {
+            Error::with(ErrorCode::ValidationError, format!("The role {} needs a trust policy.", wanted.name))
+        };
+        let trust = wanted.trust.clone().ok_or_else(missing)?;
+        let current = match existing(role::get(&self.call("iam:GetRole", account)?, &name).await)? {
+            Some(current) => current,
+            None => {
+                let new = role::CreateRoleInput {
+                    name: name.clone(),
+                    path: parse_path(wanted.path.as_deref())?,
+                    description: wanted.description.clone().unwrap_or_default(),
+                    trust: trust.clone(),
+                    session_seconds_max: wanted.session_seconds.unwrap_or(3600),
+                    boundary: None,
+                    tags: Vec::new(),
+                };
+                let created = role::create(&self.call("iam:CreateRole", account)?, &new).await?;
+                self.add_change("role", &wanted.name, "created");
+                created
+            }
+        };
+        if current.trust != trust {
+            role::update_trust(&self.call("iam:UpdateAssumeRolePolicy", account)?, &name, &trust).await?;
+            self.add_change("role", &wanted.name, "trust policy updated");
+        }
+        let description = wanted.description.as_deref().filter(|text| *text != current.description);
+        let seconds = wanted.session_seconds.filter(|seconds| *seconds != current.session_seconds_max);
+        if description.is_some() || seconds.is_some() {
+            role::update(&self.call("iam:UpdateRole", account)?, &name, description, seconds).await?;
+            self.add_change("role", &wanted.name, "updated");
+        }
+        self.set_limits::<records::Role>((account, &name), wanted, (current.boundary, current.tags)).await?;
+        self.set_policies::<records::Role>(account, &name, wanted).await
+    }
+
+    /// Creates a provider. One that exists stays as it is.
+    pub(super) async fn provider(&mut self, wanted: &ProviderEntry) -> Result<(), Error> {
+        let ProviderEntry { url, account, client_ids, thumbprints } = wanted.clone();
+        let call = self.call("iam:CreateOpenIDConnectProvider", self.find_account(&account).await?.id)?;
+        match oidc_provider::create(
+            &call,
+            &oidc_provider::CreateProviderInput { url, client_ids, thumbprints, tags: Vec::new() },
+        )
+        .await
+        {
+            Ok(_) => self.add_change("provider", &wanted.url, "created"),
+            Err(error) if error.code == ErrorCode::EntityAlreadyExists => {}
+            Err(error) => return Err(error),
+        }
+        Ok(())
+    }
+
+    /// Sets the boundary and the tags that an entry names. They come before its policies, because they can limit them.
+    async fn set_limits<E: HasBoundary + HasTags>(
+        &mut self,
+        (account, name): (AccountId, &Name),
+        wanted: &EntityEntry,
+        (boundary, tags): (Option<String>, records::Tags),
+    ) -> Result<(), Error> {
+        let [put, add] = match E::KIND {
+            "role" => ["iam:PutRolePermissionsBoundary", "iam:TagRole"],
+            _ => ["iam:PutUserPermissionsBoundary", "iam:TagUser"],
+        };
+        if let Some(arn) = wanted
+            .boundary
+            .as_ref()
+            .map(|text| policy::arn_of(account, text))
+            .filter(|arn| Some(arn) != boundary.as_ref())
+        {
+            boundary::put::<E>(&self.call(put, account)?, name, &arn).await?;
+            self.add_change(E::KIND, name, &format!("bounded by {arn}"));
+        }
+        let new: records::Tags = wanted.tags.clone().into_iter().filter(|tag| !tags.contains(tag)).collect();
+        if !new.is_empty() {
+            tag::tag::<E>(&self.call(add, account)?, name, &new).await?;
+            self.add_change(E::KIND, name, "tagged");
+        }
+        Ok(())
+    }
+
+    /// Puts the inline policies of an entry, and attaches exactly its managed policies.
+    async fn set_policies<E: HasPolicies>(
+        &mut self,
+        account: AccountId,
+        name: &Name,
+        entry: &EntityEntry,
+    ) -> Result<(), Error> {
+        let [list, attach, detach, get, put] = match E::KIND {
+            "group" => [
+                "iam:ListAttachedGroupPolicies",
+                "iam:AttachGroupPolicy",
+                "iam:DetachGroupPolicy",
+                "iam:GetGroupPolicy",
+                "iam:PutGroupPolicy",
+            ],
+            "role" => [
+                "iam:ListAttachedRolePolicies",
+                "iam:AttachRolePolicy",
+                "iam:DetachRolePolicy",
+                "iam:GetRolePolicy",
+                "iam:PutRolePolicy",
+            ],
+            _ => [
+                "iam:ListAttachedUserPolicies",
+                "iam:AttachUserPolicy",
+                "iam:DetachUserPolicy",
+                "iam:GetUserPolicy",
+                "iam:PutUserPolicy",
+            ],
+        };
+        for (text, document) in &entry.inline_policies {
+            let invalid = || {
+                Error::with(ErrorCode::ValidationError, format!("{text:?} is not a valid name of a policy."))
+            };
+            let policy = Name::existing(text, Name::LONG).ok_or_else(invalid)?;
+            if existing(inline::get::<E>(&self.call(get, account)?, name, &policy).await)?.as_ref()
+                != Some(document)
+            {
+                inline::put::<E>(&self.call(put, account)?, name, &policy, document).await?;
+                self.add_change(E::KIND, name, &format!("inline policy {text} set"));
+            }
+        }
+        let wanted: Vec<String> = entry.policies.iter().map(|text| policy::arn_of(account, text)).collect();
+        let attached =
+            attachment::list::<E>(&self.call(list, account)?, name, "/", &Paging::all()).await?.items;
+        for arn in wanted.iter().filter(|arn| !attached.contains(arn)) {
+            attachment::attach::<E>(&self.call(attach, account)?, name, arn).await?;
+            self.add_change(E::KIND, name, &format!("attached {arn}"));
+        }
+        for arn in attached.iter().filter(|arn| !wanted.contains(arn)) {
+            attachment::detach::<E>(&self.call(detach, account)?, name, arn).await?;
+            self.add_change(E::KIND, name, &format!("detached {arn}"));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,186 @@
+//! Gives a store the secrets for backups and the standby, and opens the storage for the two commands that need no server: the
+//! restore of a whole backup, and the end of a lost master key.
+
+use std::cell::RefCell;
+use std::path::Path;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use super::credentials;
+use super::credentials::CredentialFiles;
+use super::credentials::CredentialOrigin;
+use super::credentials::LoadedCredentials;
+use super::layout;
+use super::master_key;
+use super::open_store;
+use super::storage::EngineAccess;
+use super::storage::OpenedStorage;
+use super::storage::runtime;
+use super::system_machine;
+use crate::auth::Secret;
+use crate::auth::sign::Credentials;
+use crate::config;
+use crate::config::Config;
+use crate::config::Loaded;
+use crate::crypto::MasterKey;
+use crate::meta::records::BackupSummary;
+use crate::ops::RootCredentials;
+use crate::server::Error;
+use crate::store::Machine;
+use crate::store::Store;
+use crate::store::backup::repository::Repository;
+use crate::store::backup::target::BackupTarget;
+use crate::store::lost_key::LostItem;
+use crate::store::recovery::RecoveryKeys;
+use crate::store::restore::RecoveryError;
+
+/// The result of the restore of a whole backup.
+pub(crate) struct RestoredBackup {
+    pub(crate) summary: BackupSummary,
+    /// Things that the operator must do or know, one sentence each.
+    pub(crate) notes: Vec<String>,
+    /// Number of damaged parts that were left out.
+    pub(crate) skipped: u64,
+}
+
+/// Returns the root credentials with the master key, after the store has got what it needs of them. Refuses storage into which
+/// a backup is not completely restored, before a new master key is generated there.
+pub(super) fn load_keys(
+    config: &Config,
+    (opened, files): (&OpenedStorage, &CredentialFiles),
+    root: LoadedCredentials,
+    (store, machine): (&Store, &Machine),
+) -> Result<RootCredentials, Error> {
+    if let Some(id) = runtime()?.block_on(store.backups().unfinished_restore())? {
+        return Err(Error::Other(format!(
+            "the restore of the backup {id} has not ended; run `holdall backup restore` again"
+        )));
+    }
+    let master_key = opened.master_key(files, config, (store, machine))?;
+    let (sealing, operator) = (master_key.derive(RecoveryKeys::PURPOSE), config.credentials.clone());
+    let seal = |text: &str| sealing.seal(text.as_bytes(), credentials::NAME, machine.entropy.as_ref());
+    store.set_recovery_keys(RecoveryKeys {
+        fingerprint: master_key.fingerprint(RecoveryKeys::PURPOSE),
+        root: Credentials {
+            access_key: root.access_key.clone(),
+            secret: root.secret_key.clone(),
+            region: config.s3.region.clone(),
+        },
+        generated_root: root.private_file().map(|file| seal(&file.text)),
+        sealing,
+        can_open: Box::new(move |stored| {
+            master_key::open(stored, &operator).map(drop).map_err(|error| error.to_string())
+        }),
+    });
+    Ok(RootCredentials { access_key: root.access_key, secret_key: root.secret_key, master_key })
+}
+
+/// Restores a backup into the new volumes or engines of these settings. Blocks the thread.
+pub(crate) fn restore_backup(
+    loaded: &Loaded,
+    target: &BackupTarget,
+    id: Option<&str>,
+    skips_damaged: bool,
+) -> Result<RestoredBackup, Error> {
+    let (machine, failed) = (system_machine()?, |error: RecoveryError| Error::Other(error.to_string()));
+    // The client of S3 needs this kind of runtime.
+    let runtime = actix_rt::Runtime::new()
+        .map_err(|error| Error::Other(format!("a runtime cannot be started: {error}")))?;
+    let repository = runtime.block_on(Repository::open(target, &machine)).map_err(failed)?;
+    let manifest = runtime.block_on(repository.manifest(id)).map_err(failed)?;
+    let (config, mut notes, mut skipped) = (&loaded.config, Vec::new(), 0);
+    let key = master_key::open(&manifest.stored_master_key, &config.credentials);
+    if key.is_err() {
+        notes.push(
+            "The server needs the HOLDALL_MASTER_KEY that it had at the time of the backup.".to_owned(),
+        );
+    }
+    let root =
+        key.ok().zip(manifest.generated_root.as_ref()).and_then(|(key, sealed)| generated_root(&key, sealed));
+    with_store(loaded, &machine, |store, opened| {
+        let blobs = RefCell::new(Vec::new());
+        let restore = store.backups().restore_all(&repository, &manifest, skips_damaged.then_some(&blobs));
+        let paused = runtime.block_on(restore).map_err(failed)?;
+        let blobs = blobs.into_inner();
+        let owners = runtime.block_on(store.maintenance().owners_of(&blobs))?;
+        notes.extend(owners.iter().map(|owner| format!("Not restored: {owner}.")));
+        skipped = blobs.len() as u64;
+        notes.extend(paused.iter().map(|job| {
+            format!("The job {job} is paused, because it changes other servers: `holdall job resume {job}`.")
+        }));
+        let files = opened.credential_files();
+        match root.filter(|_| !files.roots.is_empty()) {
+            Some(root) => credentials::copy_to_volumes(&root, &files.roots),
+            None => notes.push("Start the server with the root credentials that it had. With others, the keys and links that root made end.".to_owned()),
+        }
+        Ok(())
+    })?;
+    Ok(RestoredBackup { summary: manifest.summary, notes, skipped })
+}
+
+/// Reports all that needs a master key which is lost. With `deletes`, it is deleted, and a new key is stored. Blocks the thread.
+pub(crate) fn give_up_master_key(
+    loaded: &Loaded,
+    deletes: bool,
+    report: impl FnMut(LostItem),
+) -> Result<(), Error> {
+    let (config, machine) = (&loaded.config, system_machine()?);
+    let is_volume =
+        |path: &PathBuf| crate::volume::Volume::open(Arc::new(crate::sys::disk::RealDisk), path).is_ok();
+    if !config.storage.engines.are_distributed() && !config.storage.volumes.iter().any(is_volume) {
+        return Err(Error::Other(
+            "there is no volume in these directories; check that the disks are mounted".to_owned(),
+        ));
+    }
+    with_store(loaded, &machine, |store, opened| {
+        let (files, runtime) = (opened.credential_files(), runtime()?);
+        if runtime.block_on(store.servers())?.iter().any(|server| server.is_running) {
+            return Err(Error::Other(
+                "a server is running, and still has the master key. Stop all servers first".to_owned(),
+            ));
+        }
+        if !opened.is_master_key_lost(&files, &config.credentials)? {
+            return Err(Error::Other(
+                "the master key can be used with these settings, so nothing needs to be given up".to_owned(),
+            ));
+        }
+        runtime
+            .block_on(store.give_up_master_key(deletes, report))
+            .map_err(|error| Error::Other(error.to_string()))?;
+        if deletes { opened.replace_master_key(&files, config, &machine) } else { Ok(()) }
+    })
+}
+
+/// Opens the store without root credentials and without a master key, and closes it after `work`.
+fn with_store(
+    loaded: &Loaded,
+    machine: &Machine,
+    work: impl FnOnce(&Store, &OpenedStorage) -> Result<(), Error>,
+) -> Result<(), Error> {
+    let (config, mut data_layout) = (&loaded.config, loaded.data_layout());
+    let opened = layout::open_storage(config, &data_layout, machine, EngineAccess::of(config))?;
+    opened.check_moved()?;
+    let root = LoadedCredentials {
+        access_key: String::new(),
+        secret_key: Secret::new(String::new()),
+        origin: CredentialOrigin::Configured,
+    };
+    let result = open_store(config, &opened, &root, machine, (&mut data_layout, None))
+        .and_then(|store| work(&store, &opened));
+    if let Some(handles) = opened.into_handles() {
+        handles.close();
+    }
+    result
+}
+
+/// Opens the root credentials in a backup.
+fn generated_root(master_key: &MasterKey, sealed: &[u8]) -> Option<LoadedCredentials> {
+    let text = master_key.derive(RecoveryKeys::PURPOSE).open(sealed, credentials::NAME).ok()?;
+    let (access_key, secret_key) =
+        config::read_credentials_file(Path::new(credentials::NAME), std::str::from_utf8(&text).ok()?).ok()?;
+    Some(LoadedCredentials {
+        access_key,
+        secret_key: Secret::new(secret_key.to_string()),
+        origin: CredentialOrigin::Configured,
+    })
+}

@@ -1,0 +1,173 @@
+#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "tests")]
+//! Packs are small in these tests, so that few rows have many segments. `conformance/bad-days` tests whole backups.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use proptest::prelude::*;
+use tempfile::TempDir;
+
+use super::BackupOptions;
+use crate::auth::Secret;
+use crate::auth::sign::Credentials;
+use crate::base::BucketId;
+use crate::base::Timestamp;
+use crate::crypto::MasterKey;
+use crate::meta::Row;
+use crate::meta::keys;
+use crate::meta::records::BackupPlan;
+use crate::meta::records::BackupSummary;
+use crate::meta::records::Cursor;
+use crate::store::Unthrottled;
+use crate::store::recovery::RecoveryKeys;
+use crate::store::restore::RecoveryError;
+use crate::store::tests::Fixture;
+use crate::store::tests::LARGE;
+use crate::store::tests::body;
+
+use super::catalog::RowSegment;
+use super::repository::Repository;
+use super::segments::SegmentWriter;
+use super::target::BackupTarget;
+
+async fn open(folder: &TempDir, passphrase: Option<&str>) -> Result<Repository, RecoveryError> {
+    let location = folder.path().to_str().unwrap().to_owned();
+    let target = BackupTarget {
+        location,
+        passphrase: passphrase.map(|text| text.to_owned().into()),
+        ..BackupTarget::default()
+    };
+    Repository::open_or_create(&target, &Fixture::new(1, 1).store.machine()).await
+}
+
+/// Writes rows with these values after an earlier backup, and checks that the segments give exactly these rows.
+async fn write(
+    repository: &Repository,
+    previous: Vec<RowSegment>,
+    values: &BTreeMap<u16, u8>,
+) -> Vec<RowSegment> {
+    let row = |(number, value): (&u16, &u8)| {
+        let name = format!("{number:05}");
+        let key = if *number < 500 { keys::bucket(&name) } else { keys::current(BucketId(1), &name) };
+        Row::of(key, &Cursor { position: vec![*value; 100] })
+    };
+    let (rows, mut found): (Vec<Row>, Vec<Row>) = (values.iter().map(row).collect(), Vec::new());
+    let mut writer = SegmentWriter::new(repository, previous).await.unwrap();
+    for row in &rows {
+        writer.add(row.clone()).await.unwrap();
+    }
+    let segments = writer.finish().await.unwrap();
+    for segment in &segments {
+        found.extend(repository.rows(segment).await.unwrap());
+    }
+    let digests = |rows: &[Row]| rows.iter().map(|row| row.digest(b"")).collect::<Vec<_>>();
+    assert_eq!(digests(&found), digests(&rows));
+    segments
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 8, ..ProptestConfig::default() })]
+
+    #[test]
+    fn each_backup_has_exactly_its_rows(rounds in prop::collection::vec(prop::collection::vec((0_u16..1000, any::<Option<u8>>()), 0..400), 1..8)) {
+        tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(async {
+            let folder = tempfile::tempdir().unwrap();
+            let (repository, mut values, mut segments) = (open(&folder, None).await.unwrap(), BTreeMap::new(), Vec::new());
+            for changes in rounds {
+                for (number, value) in changes {
+                    values.remove(&number);
+                    values.extend(value.map(|value| (number, value)));
+                }
+                segments = write(&repository, segments, &values).await;
+            }
+        });
+    }
+}
+
+#[tokio::test]
+async fn unchanged_rows_are_not_written_again() {
+    let folder = tempfile::tempdir().unwrap();
+    let (repository, values) =
+        (open(&folder, None).await.unwrap(), (0..1000).map(|number| (number, 1)).collect());
+    let first = write(&repository, Vec::new(), &values).await;
+    let written = repository.transferred().0;
+    assert_eq!(write(&repository, first.clone(), &values).await, first);
+    assert_eq!(repository.transferred().0, written);
+}
+
+#[tokio::test]
+async fn a_file_under_another_name_is_damaged() {
+    for passphrase in [None, Some("passphrase")] {
+        let folder = tempfile::tempdir().unwrap();
+        let repository = open(&folder, passphrase).await.unwrap();
+        repository.put("one", "text".to_owned()).await.unwrap();
+        repository.files.put("other", repository.files.get("one").await.unwrap().unwrap()).await.unwrap();
+        assert_eq!(repository.get::<String>("one").await.unwrap(), "text");
+        assert!(matches!(repository.get::<String>("other").await, Err(RecoveryError::Damaged { .. })));
+        assert!(matches!(open(&folder, Some("another")).await, Err(RecoveryError::Refused(_))));
+    }
+}
+
+#[tokio::test]
+async fn a_second_deployment_must_take_a_target_over() {
+    let folder = tempfile::tempdir().unwrap();
+    let repository = open(&folder, None).await.unwrap();
+    repository.claim("first", false).await.unwrap();
+    assert!(repository.claim("second", false).await.is_err());
+    repository.claim("second", true).await.unwrap();
+    assert!(repository.check_owner("first").await.is_err());
+}
+
+#[tokio::test]
+async fn the_first_scheduled_backup_of_a_week_finds_damage_and_the_next_one_repairs_it() {
+    let (fixture, folder) = (Fixture::new(1, 1), tempfile::tempdir().unwrap());
+    let root =
+        Credentials { access_key: String::new(), secret: Secret::new(String::new()), region: String::new() };
+    let (sealing, can_open) = (MasterKey::new([1; 32]), Box::new(|_: &[u8]| Ok(())));
+    fixture.store.set_recovery_keys(RecoveryKeys {
+        sealing,
+        fingerprint: 0,
+        root,
+        generated_root: None,
+        can_open,
+    });
+    fixture.put(&*fixture.bucket("bucket").await, "key", &body(1, LARGE)).await;
+    let target =
+        BackupTarget { location: folder.path().to_str().unwrap().to_owned(), ..BackupTarget::default() };
+    let options = BackupOptions {
+        every: Some(Duration::from_secs(3600)),
+        reads_back: true,
+        ..BackupOptions::default()
+    };
+    let (backups, old) = (fixture.store.backups(), Some(BackupSummary::default()));
+    let plan = BackupPlan { last: old, ..backups.request(&target, options).await.unwrap() };
+    let problem_after_backup = async || {
+        backups.run(&plan, &Unthrottled).await.unwrap();
+        backups.plans().await.unwrap()[0].problem(fixture.store.now())
+    };
+    assert_eq!(problem_after_backup().await, None);
+
+    let first = |path: PathBuf| std::fs::read_dir(path).unwrap().next().unwrap().unwrap().path();
+    std::fs::write(first(first(folder.path().join("parts"))), "damage").unwrap();
+    assert!(problem_after_backup().await.unwrap().contains("is damaged; it belongs to bucket/key"));
+    assert_eq!(problem_after_backup().await, None);
+}
+
+#[test]
+fn a_schedule_is_late_after_two_intervals() {
+    let (hour, time) = (Duration::from_secs(3600), Timestamp::from_secs(1000));
+    let plan = BackupPlan {
+        name: "/backup".to_owned(),
+        target: Vec::new(),
+        every: Some(hour),
+        keep: None,
+        reads_back: true,
+        requested: None,
+        created: time,
+        last: Some(BackupSummary { time, ..BackupSummary::default() }),
+        failure: None,
+    };
+    assert_eq!((plan.next(), plan.problem(time.plus(hour * 2))), (Some(time.plus(hour)), None));
+    assert!(plan.problem(time.plus(hour * 3)).is_some());
+}

@@ -1,0 +1,40 @@
+//! Creates the ids of buckets, uploads and blobs.
+
+use crate::base::BlobId;
+use crate::base::BucketId;
+use crate::base::UploadId;
+use crate::store::Store;
+
+impl Store {
+    /// Returns a new, random bucket id.
+    pub fn new_bucket_id(&self) -> BucketId {
+        let mut bytes = [0; 8];
+        self.entropy.fill(&mut bytes);
+        BucketId(u64::from_be_bytes(bytes))
+    }
+
+    /// Returns a new, random upload id.
+    pub fn new_upload_id(&self) -> UploadId {
+        UploadId::from_bytes(self.random_bytes())
+    }
+
+    pub(super) fn new_blob_id(&self) -> BlobId {
+        BlobId::from_bytes(self.random_bytes())
+    }
+
+    /// Returns a new id for a body or a manifest that is stored in the metadata: the time in milliseconds,
+    /// then 80 random bits. The ids are in order of time, so rows that are written together are stored
+    /// together: compactions merge new rows only, and rows that are deleted together leave complete files to
+    /// delete.
+    pub(super) fn new_inline_id(&self) -> BlobId {
+        let mut bytes = self.random_bytes();
+        bytes[..6].copy_from_slice(&self.clock.now().as_millis().to_be_bytes()[2..]);
+        BlobId::from_bytes(bytes)
+    }
+
+    pub(super) fn random_bytes(&self) -> [u8; 16] {
+        let mut bytes = [0; 16];
+        self.entropy.fill(&mut bytes);
+        bytes
+    }
+}

@@ -1,0 +1,147 @@
+//! Finds the versions that a key had at a time, and the changes that bring them back. Pure.
+
+use std::collections::BTreeMap;
+
+use crate::base::Timestamp;
+use crate::base::VersionId;
+use crate::meta::keys::trash::TrashKind;
+use crate::meta::records;
+use crate::s3::object_lock::Retention;
+use crate::s3::versioning::Versioning;
+use crate::store::Object;
+use crate::store::trash::entries::TrashEntry;
+use crate::store::trash::entries::with_metadata;
+
+/// A version as it was at the time of a restore.
+#[derive(Debug, Clone)]
+pub(super) struct PastVersion {
+    /// The version with the metadata of that time.
+    pub(super) record: records::Object,
+    /// The row that has its content now: a version, or an entry of the trash.
+    pub(super) source: Object,
+}
+
+/// One commit of a restore.
+#[derive(Debug, Clone)]
+pub(super) enum RestoreAction {
+    /// Adds the version with its id and its date. Without versioning, it replaces the current object.
+    PutBack(PastVersion),
+    /// Makes a copy of the version the latest one.
+    Copy(PastVersion),
+    /// Gives an existing version its earlier metadata.
+    Update(Object),
+    /// Deletes the current object, as DeleteObject does.
+    Delete,
+}
+
+/// The first changes of a key's versions after the time of a restore. Later ones do not matter.
+#[derive(Default)]
+pub(super) struct LaterChanges(BTreeMap<u128, FirstChanges>);
+
+#[derive(Default)]
+struct FirstChanges {
+    metadata: Option<records::Object>,
+    /// `Some(None)` if the version has arrived later.
+    content: Option<Option<Object>>,
+}
+
+/// Returns the value that all ids of the same version have.
+const fn identity(version: VersionId) -> u128 {
+    if version.is_null() { 0 } else { version.position() }
+}
+
+impl LaterChanges {
+    /// Adds the next entry of the trash. Entries must come oldest first.
+    pub(super) fn add(&mut self, TrashEntry { name, version }: TrashEntry) {
+        let changes = self.0.entry(identity(version.record.head.version)).or_default();
+        match name.id.kind {
+            _ if changes.content.is_some() => {}
+            TrashKind::Removed => changes.content = Some(Some(version)),
+            TrashKind::Added => changes.content = Some(None),
+            TrashKind::Changed => drop(changes.metadata.get_or_insert(version.record)),
+        }
+    }
+
+    /// Returns the versions at the time `at`, oldest first. `live` are those that exist now.
+    pub(super) fn undo(mut self, live: &[Object], at: Timestamp) -> Vec<PastVersion> {
+        for version in live {
+            let changes = self.0.entry(identity(version.record.head.version)).or_default();
+            changes.content.get_or_insert_with(|| Some(version.clone()));
+        }
+        let past = |FirstChanges { metadata, content }| {
+            let source: Object =
+                content.flatten().filter(|source: &Object| source.record.head.modified <= at)?;
+            let record = with_metadata(source.record.clone(), metadata.as_ref().unwrap_or(&source.record));
+            Some(PastVersion { record, source })
+        };
+        let mut versions: Vec<PastVersion> = self.0.into_values().filter_map(past).collect();
+        versions.sort_by_key(|version| version.record.head.version.position());
+        versions
+    }
+}
+
+/// Returns the actions that give a key its versions `past`, oldest first. `now` are the versions that the key has in the target.
+pub(super) fn actions(past: &[PastVersion], now: &[Object], versioning: Versioning) -> Vec<RestoreAction> {
+    let wanted = past.last().filter(|latest| !latest.record.head.is_delete_marker);
+    if versioning == Versioning::Never {
+        return match (wanted, now.first()) {
+            (None, None) => Vec::new(),
+            (None, Some(_)) => vec![RestoreAction::Delete],
+            (Some(wanted), Some(now)) if has_same_content(&wanted.record, &now.record) => {
+                update(now, &wanted.record).map(RestoreAction::Update).into_iter().collect()
+            }
+            (Some(wanted), _) => vec![RestoreAction::PutBack(wanted.clone())],
+        };
+    }
+    let mut after: BTreeMap<u128, Object> =
+        now.iter().map(|now| (identity(now.record.head.version), now.clone())).collect();
+    let mut actions = Vec::new();
+    for version in past {
+        let id = identity(version.record.head.version);
+        match after.get_mut(&id) {
+            None => {
+                after.insert(id, Object { record: version.record.clone(), ..version.source.clone() });
+                actions.push(RestoreAction::PutBack(version.clone()));
+            }
+            Some(now) if has_same_content(&version.record, &now.record) => {
+                if let Some(updated) = update(now, &version.record) {
+                    now.clone_from(&updated);
+                    actions.push(RestoreAction::Update(updated));
+                }
+            }
+            // A later null version has its place, and may be locked.
+            Some(_) => {}
+        }
+    }
+    let latest =
+        after.values().map(|version| &version.record).max_by_key(|record| record.head.version.position());
+    match (wanted, latest.filter(|latest| !latest.head.is_delete_marker)) {
+        (None, None) => {}
+        (None, Some(_)) => actions.push(RestoreAction::Delete),
+        (Some(wanted), Some(latest))
+            if has_same_content(&wanted.record, latest) && has_same_access(&wanted.record, latest) => {}
+        (Some(wanted), _) => actions.push(RestoreAction::Copy(wanted.clone())),
+    }
+    actions
+}
+
+/// Returns whether a client would get the same bytes and headers from two versions.
+fn has_same_content(one: &records::Object, other: &records::Object) -> bool {
+    let head = |object: &records::Object| (object.head.etag, object.head.size, object.head.is_delete_marker);
+    let (a, b) = (&one.body, &other.body);
+    head(one) == head(other)
+        && (&a.headers, &a.user_metadata, &a.checksum, &a.encryption)
+            == (&b.headers, &b.user_metadata, &b.checksum, &b.encryption)
+}
+
+fn has_same_access(one: &records::Object, other: &records::Object) -> bool {
+    (&one.body.tags, &one.body.acl) == (&other.body.tags, &other.body.acl)
+}
+
+/// Returns a version with its earlier metadata, or `None` if it has that already. Of two locks, it gets the stricter one.
+pub(super) fn update(now: &Object, past: &records::Object) -> Option<Object> {
+    let mut record = with_metadata(now.record.clone(), past);
+    record.body.retention = Retention::stricter(now.record.body.retention, past.body.retention);
+    record.body.legal_hold = now.record.body.legal_hold.max(past.body.legal_hold);
+    (record != now.record).then(|| Object { record, row: now.row.clone(), revision: now.revision })
+}

@@ -1,0 +1,183 @@
+#![allow(clippy::unwrap_used, reason = "tests")]
+//! `tests/model` has the random histories without versions, and with power cuts.
+
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use proptest::prelude::*;
+
+use crate::base::Timestamp;
+use crate::base::VersionId;
+use crate::meta::records::BucketVersioning;
+use crate::s3::name::BucketName;
+use crate::s3::object_lock::Retention;
+use crate::s3::object_lock::RetentionMode;
+use crate::s3::versioning::Versioning;
+use crate::store::Bucket;
+use crate::store::ChangeOrigin;
+use crate::store::tests::Fixture;
+use crate::store::tests::body;
+use crate::store::tests::name;
+use crate::store::trash::tests::DAY;
+use crate::store::trash::tests::moment;
+use crate::store::trash::tests::with_trash;
+
+const KEYS: [&str; 2] = ["a", "a/b"];
+
+async fn restore(fixture: &Fixture, to: Timestamp) {
+    fixture.store.start_restore(BucketName::new("bucket").unwrap(), to).await.unwrap();
+    fixture.store.finish_restores().await.unwrap();
+}
+
+async fn set(fixture: &Fixture, bucket: &Bucket, versioning: Versioning) -> Arc<Bucket> {
+    fixture.configure(bucket, |row| row.configure(&BucketVersioning(versioning))).await
+}
+
+#[derive(Debug, Clone)]
+enum HistoryStep {
+    Put(usize, usize),
+    Delete(usize),
+    /// Deletes the version with this index among those of its key.
+    DeleteVersion(usize, usize),
+    Set(Versioning),
+    /// Restores the state before the step with this distance.
+    Restore(usize),
+}
+
+fn histories() -> impl Strategy<Value = Vec<HistoryStep>> {
+    let step = prop_oneof![
+        5 => (0..KEYS.len(), prop_oneof![1_usize..50, Just(70_000)]).prop_map(|(key, size)| HistoryStep::Put(key, size)),
+        2 => (0..KEYS.len()).prop_map(HistoryStep::Delete),
+        3 => (0..KEYS.len(), 0_usize..3).prop_map(|(key, index)| HistoryStep::DeleteVersion(key, index)),
+        1 => prop_oneof![Just(Versioning::Enabled), Just(Versioning::Suspended)].prop_map(HistoryStep::Set),
+        3 => (0_usize..12).prop_map(HistoryStep::Restore),
+    ];
+    prop::collection::vec(step, 1..40)
+}
+
+/// The content that clients get for each key, and that of each version with an id.
+type Visible = (Vec<Option<Vec<u8>>>, BTreeMap<(usize, String), Vec<u8>>);
+
+async fn visible(fixture: &Fixture, bucket: &Bucket) -> Visible {
+    let mut state = Visible::default();
+    for (number, key) in KEYS.into_iter().enumerate() {
+        state.0.push(fixture.get(bucket, key).await);
+        let versions = fixture.store.objects().all_versions(bucket.record.id, key).await.unwrap();
+        for version in versions.iter().filter(|version| !version.record.head.version.is_null()) {
+            let content = fixture.read(version, 0..version.record.head.size).await.unwrap();
+            state.1.insert((number, version.record.head.version.to_string()), content);
+        }
+    }
+    state
+}
+
+async fn delete_version(fixture: &Fixture, bucket: &Bucket, key: &str, id: VersionId) {
+    let (objects, key) = (fixture.store.objects(), name(key));
+    objects
+        .delete_version(bucket, &key, id, &ChangeOrigin::Server, |_| Ok::<_, Infallible>(()))
+        .await
+        .unwrap();
+}
+
+async fn walk(steps: Vec<HistoryStep>) {
+    let (fixture, mut bucket) = with_trash(DAY).await;
+    let (id, objects, mut states) = (bucket.record.id, fixture.store.objects(), Vec::new());
+    for (number, step) in steps.into_iter().enumerate() {
+        states.push((moment(&fixture).await, visible(&fixture, &bucket).await));
+        match step {
+            HistoryStep::Put(key, size) => {
+                drop(fixture.put(&bucket, KEYS[key], &body(number as u64, size)).await)
+            }
+            HistoryStep::Delete(key) => drop(fixture.delete(&bucket, KEYS[key]).await),
+            HistoryStep::DeleteVersion(key, index) => {
+                if let Some(version) = objects.all_versions(id, KEYS[key]).await.unwrap().get(index) {
+                    delete_version(&fixture, &bucket, KEYS[key], version.record.head.version).await;
+                }
+            }
+            HistoryStep::Set(versioning) => bucket = set(&fixture, &bucket, versioning).await,
+            HistoryStep::Restore(distance) => {
+                let (to, past) = &states[number.saturating_sub(distance)];
+                restore(&fixture, *to).await;
+                let now = visible(&fixture, &bucket).await;
+                assert!(now.0 == past.0, "the objects after step {number}");
+                let mut versions = past.1.iter().chain(&states[number].1.1);
+                assert!(
+                    versions.all(|(id, content)| now.1.get(id) == Some(content)),
+                    "the versions after step {number}"
+                );
+            }
+        }
+        fixture.reclaim_all().await;
+    }
+    for key in KEYS {
+        for version in objects.all_versions(id, key).await.unwrap() {
+            delete_version(&fixture, &bucket, key, version.record.head.version).await;
+        }
+    }
+    fixture.store.empty_trash().await.unwrap();
+    fixture.reclaim_all().await;
+    let usage = fixture.store.buckets().usage(id).await.unwrap();
+    assert_eq!((usage.objects, usage.bytes, fixture.files().len()), (0, 0, 0));
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 48, ..ProptestConfig::default() })]
+
+    #[test]
+    fn a_restore_brings_back_objects_and_versions_and_loses_no_later_version(steps in histories()) {
+        tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(walk(steps));
+    }
+}
+
+#[tokio::test]
+async fn a_restore_keeps_a_later_lock() {
+    let (fixture, bucket) = with_trash(DAY).await;
+    let bucket = set(&fixture, &bucket, Versioning::Enabled).await;
+    fixture.put(&bucket, "key", b"content").await;
+    let (to, mut locked) = (moment(&fixture).await, fixture.object(&bucket, "key").await.unwrap());
+    locked.record.body.retention = Some(Retention { mode: RetentionMode::Compliance, until: to.plus(DAY) });
+    assert!(
+        fixture.store.objects().update(&bucket, &name("key"), &locked, &ChangeOrigin::Server).await.unwrap()
+    );
+    restore(&fixture, to).await;
+    assert_eq!(fixture.object(&bucket, "key").await.unwrap().record, locked.record);
+}
+
+#[tokio::test]
+async fn a_time_before_the_trash_is_refused_unless_the_bucket_has_versions() {
+    let fixture = Fixture::new(1, 1);
+    let bucket = fixture.bucket("bucket").await;
+    fixture.put(&bucket, "key", b"old").await;
+    let to = moment(&fixture).await;
+    let refusal = fixture.store.start_restore(BucketName::new("bucket").unwrap(), to).await.unwrap_err();
+    assert!(refusal.to_string().contains("the trash of bucket is off"), "{refusal}");
+
+    let bucket = set(&fixture, &bucket, Versioning::Enabled).await;
+    fixture.put(&bucket, "key", b"new").await;
+    restore(&fixture, to).await;
+    assert_eq!(fixture.get(&bucket, "key").await.unwrap(), b"old");
+}
+
+#[tokio::test]
+async fn a_new_bucket_without_versioning_does_not_get_the_versions_of_a_deleted_one() {
+    let (fixture, bucket) = with_trash(DAY).await;
+    set(&fixture, &bucket, Versioning::Enabled).await;
+    let (to, bucket_name) = (moment(&fixture).await, BucketName::new("bucket").unwrap());
+    fixture.store.buckets().delete(&bucket_name).await.unwrap();
+    fixture.bucket("bucket").await;
+    let refusal = fixture.store.start_restore(bucket_name, to).await.unwrap_err();
+    assert!(refusal.to_string().contains("the new one has no versioning"), "{refusal}");
+}
+
+#[tokio::test]
+async fn a_deleted_bucket_returns_without_its_open_uploads() {
+    let (fixture, bucket) = with_trash(DAY).await;
+    let upload = fixture.begin(&bucket, "key").await;
+    fixture.part(&bucket, "key", &upload, 1, &body(1, 70_000)).await;
+    let to = moment(&fixture).await;
+    fixture.store.buckets().delete(&BucketName::new("bucket").unwrap()).await.unwrap();
+    restore(&fixture, to).await;
+    fixture.reclaim_all().await;
+    assert!(fixture.files().is_empty());
+}

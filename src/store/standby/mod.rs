@@ -1,0 +1,232 @@
+//! A second site that is kept equal to this one, and takes over when an operator promotes it.
+//!
+//! ```text
+//!   primary:  commit ─▶ queue of changed rows ─┐
+//!             comparison of all rows ──────────┴─▶ their state now ─▶ standby: rows, then missing content, then one commit for each key
+//! ```
+//!
+//! `role` guards the commits and fills the queue, `send` and `compare` run on the primary, `receive` on the standby, and
+//! `message` is their protocol. This file has the commands of operators.
+//!
+//! Invariants:
+//! - A change and its row in the queue are one commit. The row is deleted after the standby has committed the change or a later one.
+//! - The standby accepts messages only from the primary of its term. A primary that learns of a higher term refuses writes.
+//! - A version that a comparison removes from the standby goes to its trash, so a write that only one site has is not lost.
+
+mod batch;
+mod compare;
+pub(crate) mod message;
+mod receive;
+pub(crate) mod role;
+pub(crate) mod send;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::meta::Stored;
+use crate::meta::Transaction;
+use crate::meta::keys;
+use crate::meta::keys::recovery;
+use crate::meta::records;
+use crate::meta::records::Cursor;
+use crate::meta::records::Empty;
+use crate::meta::records::Event;
+use crate::meta::records::SiteProgress;
+use crate::meta::records::SiteRole;
+use crate::meta::records::SiteState;
+use crate::store::Error;
+use crate::store::Store;
+use crate::store::restore::RecoveryError;
+use crate::store::restore::refuse;
+use message::SiteLink;
+use message::SiteReply;
+use message::SiteRequest;
+
+/// Name of the queue of the changes that the standby lacks.
+pub(crate) const STANDBY_QUEUE: &str = "holdall:standby";
+
+/// Time without a message after which a standby does not wait for its primary. An idle primary sends one each second.
+const SILENCE_MAX: Duration = Duration::from_secs(5);
+
+/// The state of a site, for operators.
+#[derive(Debug, Clone)]
+pub(crate) struct SiteStatus {
+    pub(crate) state: Arc<SiteState>,
+    /// `false` until the standby has got all data once.
+    pub(crate) is_complete: bool,
+    /// Age of the oldest change that the standby may lack. `None` if this site neither has nor is a standby.
+    pub(crate) lag: Option<Duration>,
+}
+
+/// Result of a request to promote a site.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Promotion {
+    /// The primary is stopping its writes, and sends the last changes.
+    Waiting,
+    /// This site is the primary. It may lack the changes of this time, if it has not waited for the old primary.
+    Done(Option<Duration>),
+}
+
+impl Store {
+    /// Returns the state of this site, or `None` if it never had a standby.
+    pub(crate) async fn site_status(&self) -> Result<Option<SiteStatus>, Error> {
+        let Some(state) = self.site_role().await?.state else { return Ok(None) };
+        let (progress, now) = (self.site_progress().await?, self.clock.now());
+        let lag = match (state.role, &state.standby) {
+            (SiteRole::Standby, _) => Some(now.since(progress.equal_at)),
+            (_, Some(_)) if !progress.is_complete => Some(now.since(progress.equal_at)),
+            (_, Some(_)) => {
+                let oldest = self.job_state().queued::<Event>(STANDBY_QUEUE, None, 1).await?.pop();
+                Some(oldest.map_or(Duration::ZERO, |(_, oldest)| now.since(oldest.record.at)))
+            }
+            (_, None) => None,
+        };
+        Ok(Some(SiteStatus { state, is_complete: progress.is_complete, lag }))
+    }
+
+    /// Makes the server at a URL the standby of this site. With `force`, it may have data that is not known to be older.
+    pub(crate) async fn add_standby(&self, url: &str, force: bool) -> Result<(), RecoveryError> {
+        self.check_primary().await?;
+        if self.site_role().await?.state.is_none() {
+            let primary = self.new_bucket_id().0;
+            let master_key = self.recovery_keys()?.fingerprint;
+            let first = SiteState { role: SiteRole::Primary, term: 1, primary, standby: None, master_key };
+            self.replace_row(recovery::site(), None, &first).await?;
+        }
+        let Stored { revision, record: state } = self.site_row().await?;
+        if let Some(other) = state.standby.as_ref().filter(|other| *other != url) {
+            return refuse(format!("this site has the standby {other}; remove it first"));
+        }
+        let stored = self.metadata.get::<Cursor>(&keys::system("master-key")).await?;
+        let join = SiteRequest::Join {
+            stored_master_key: stored.map(|row| row.record.position).unwrap_or_default(),
+            force,
+        };
+        if let SiteReply::Superseded(_) =
+            SiteLink::new(self, url, &state)?.send(join, Duration::ZERO).await?.reply
+        {
+            return refuse(format!(
+                "{url} was promoted after this site; run `holdall site add` there, with the URL of this site"
+            ));
+        }
+        let mut transaction = Transaction::new();
+        transaction.put(
+            recovery::site_progress(),
+            &SiteProgress { equal_at: self.clock.now(), ..SiteProgress::default() },
+        );
+        transaction.put_empty(recovery::site_request());
+        self.change_site(transaction, revision, &SiteState { standby: Some(url.to_owned()), ..state }).await
+    }
+
+    /// Stops the copy to the standby. That site stays a standby until it is promoted.
+    pub(crate) async fn remove_standby(&self) -> Result<(), RecoveryError> {
+        let Stored { revision, record: state } = self.site_row().await?;
+        if state.standby.is_none() {
+            return refuse("this site has no standby");
+        }
+        self.change_site(Transaction::new(), revision, &SiteState { standby: None, ..state }).await
+    }
+
+    /// Makes this site the primary. While the old one answers, it hands over, so that no write is missed. `force` does not wait for it.
+    pub(crate) async fn promote(&self, force: bool) -> Result<Promotion, RecoveryError> {
+        let (row, progress, now) = (self.site_row().await?, self.site_progress().await?, self.clock.now());
+        match row.record.role {
+            SiteRole::Primary => return Ok(Promotion::Done(None)),
+            _ if force => {}
+            SiteRole::Retired => {
+                return refuse(
+                    "the standby of this site has taken over, and may have newer data. Run `holdall site add` there, with \
+                               the URL of this site. If that site is lost, use --force",
+                );
+            }
+            SiteRole::Standby if !progress.is_complete => {
+                return refuse(
+                    "the standby has not got all data yet. Wait for `holdall site status`, or use --force to accept that",
+                );
+            }
+            SiteRole::Standby if now.since(progress.contact) < SILENCE_MAX => {
+                self.put_row(recovery::site_request(), &Empty).await?;
+                return Ok(Promotion::Waiting);
+            }
+            SiteRole::Standby => {}
+        }
+        let lag = (row.record.role == SiteRole::Standby).then(|| now.since(progress.equal_at));
+        self.become_primary(row).await?;
+        Ok(Promotion::Done(lag))
+    }
+
+    /// Starts the next term with this site as its primary.
+    async fn become_primary(
+        &self,
+        Stored { revision, record: old }: Stored<SiteState>,
+    ) -> Result<(), RecoveryError> {
+        // A standby gets no tasks of lifecycle rules.
+        let (mut after, mut has_more) = (None::<String>, true);
+        while has_more {
+            let (buckets, mut transaction);
+            ((buckets, has_more), transaction) =
+                (self.buckets().list(after.as_deref(), "", 1000).await?, Transaction::new());
+            for bucket in &buckets {
+                let without_rules =
+                    records::Bucket { documents: records::Documents::default(), ..bucket.clone() };
+                self.outbox().schedule_bucket_scan(&mut transaction, &without_rules, bucket);
+            }
+            self.try_commit(transaction).await?;
+            after = buckets.last().map(|bucket| bucket.name.clone());
+        }
+        let mut transaction = Transaction::new();
+        transaction.delete(recovery::site_request());
+        let new = SiteState {
+            role: SiteRole::Primary,
+            term: old.term + 1,
+            primary: self.new_bucket_id().0,
+            standby: None,
+            ..old
+        };
+        self.change_site(transaction, revision, &new).await?;
+        self.recovery.incoming.clear();
+        Ok(())
+    }
+
+    /// Makes the job `site` compare all rows with the standby, because rows have changed without a row in the queue.
+    pub(in crate::store) async fn request_comparison(&self) -> Result<(), Error> {
+        match self.site_role().await?.has_standby() {
+            true => self.put_row(recovery::site_request(), &Empty).await,
+            false => Ok(()),
+        }
+    }
+
+    async fn site_row(&self) -> Result<Stored<SiteState>, RecoveryError> {
+        let row = self.metadata.get::<SiteState>(&recovery::site()).await?;
+        row.map_or_else(|| refuse("this site neither has a standby nor is one"), Ok)
+    }
+
+    async fn site_progress(&self) -> Result<SiteProgress, Error> {
+        Ok(self
+            .metadata
+            .get::<SiteProgress>(&recovery::site_progress())
+            .await?
+            .map(|row| row.record)
+            .unwrap_or_default())
+    }
+
+    /// Commits a transaction together with a new state of this site. A `revision` of 0 means that it had none.
+    async fn change_site(
+        &self,
+        mut transaction: Transaction,
+        revision: u64,
+        state: &SiteState,
+    ) -> Result<(), RecoveryError> {
+        transaction.expect_unchanged(recovery::site(), (revision != 0).then_some(revision));
+        transaction.put(recovery::site(), state);
+        if !self.try_commit(transaction).await? {
+            return Err(Error::unavailable("the role of this site has just changed; try again").into());
+        }
+        tracing::info!(role = ?state.role, term = state.term, standby = state.standby, "the state of this site has changed");
+        self.refresh().await?;
+        Ok(self.site_role().await.map(drop)?)
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,88 @@
+//! Content that has arrived from a primary or from a backup, until a commit references it.
+
+use std::collections::HashMap;
+
+use bytes::Bytes;
+use parking_lot::Mutex;
+use serde::Deserialize;
+use serde::Serialize;
+
+use super::blob::BlobSlice;
+use super::blob::BlobWriter;
+use crate::base::BlobId;
+use crate::meta::ParsedKey;
+use crate::meta::Row;
+use crate::meta::keys;
+use crate::meta::records::ReclaimTask;
+use crate::store::Error;
+use crate::store::Store;
+use crate::store::blobs::uncommitted_blobs::BlobGuard;
+
+/// Inline bodies and blobs, by the ids that they have at their source. The sender bounds them: it sends only what the
+/// versions of one batch lack.
+#[derive(Default)]
+pub(crate) struct IncomingContent {
+    pub(super) inline: Mutex<HashMap<BlobId, Bytes>>,
+    pub(super) blobs: Mutex<HashMap<BlobId, BlobGuard>>,
+    writers: Mutex<HashMap<BlobId, BlobWriter>>,
+}
+
+/// The state of a blob after a slice.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(in crate::store) enum SliceOutcome {
+    /// The slice with this number must follow.
+    Next(u32),
+    /// The blob is here.
+    Complete,
+    /// An earlier copy of the blob waits for its deletion. The blob must be sent again later.
+    Later,
+}
+
+impl IncomingContent {
+    /// Forgets all content. The sweep deletes the files.
+    pub(in crate::store) fn clear(&self) {
+        self.inline.lock().clear();
+        self.blobs.lock().clear();
+        self.writers.lock().clear();
+    }
+
+    /// Adds the row of an inline body, after its checksum is verified.
+    pub(in crate::store) fn add_inline(&self, row: &Row) -> Result<(), Error> {
+        let Some(ParsedKey::Inline(id)) = row.parse() else {
+            return Err(Error::internal("take an inline body", row.key.describe()));
+        };
+        self.inline.lock().insert(id, row.inline()?);
+        Ok(())
+    }
+
+    /// Writes a slice of a blob.
+    pub(in crate::store) async fn add_slice(
+        &self,
+        store: &Store,
+        slice: &BlobSlice,
+    ) -> Result<SliceOutcome, Error> {
+        let blob = slice.blob;
+        let begun =
+            self.writers.lock().remove(&blob).filter(|writer| writer.next_slice() == Some(slice.number));
+        let mut writer = match begun {
+            Some(writer) => writer,
+            None if self.blobs.lock().contains_key(&blob) => return Ok(SliceOutcome::Complete),
+            None if slice.number > 0 => return Ok(SliceOutcome::Next(0)),
+            // In this order, because a commit ends the first state, and a delete ends the second.
+            None if store.uncommitted_blobs.contains(blob) => return Ok(SliceOutcome::Later),
+            None if store.maintenance().is_referenced(blob).await? => return Ok(SliceOutcome::Complete),
+            None if store.metadata.get::<ReclaimTask>(&keys::reclaim(blob)).await?.is_some() => {
+                return Ok(SliceOutcome::Later);
+            }
+            None => BlobWriter::create(store, blob, slice.part_tail()?).await?,
+        };
+        writer.write(store, &slice.payload.0).await?;
+        if let Some(next) = writer.next_slice() {
+            self.writers.lock().insert(blob, writer);
+            return Ok(SliceOutcome::Next(next));
+        }
+        let guard = writer.finish(store).await?;
+        self.blobs.lock().insert(blob, guard);
+        Ok(SliceOutcome::Complete)
+    }
+}

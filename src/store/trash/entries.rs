@@ -1,0 +1,169 @@
+//! Writes the entries of the trash in the transactions of the changes, and lists them.
+
+use std::time::Duration;
+
+use crate::base::BucketId;
+use crate::base::VersionId;
+use crate::meta::Expect;
+use crate::meta::RowKey;
+use crate::meta::Stored;
+use crate::meta::Transaction;
+use crate::meta::UsageDelta;
+use crate::meta::keys;
+use crate::meta::keys::trash;
+use crate::meta::keys::trash::TrashKey;
+use crate::meta::keys::trash::TrashKind;
+use crate::meta::records;
+use crate::meta::records::TrashExpiry;
+use crate::store::Error;
+use crate::store::Object;
+use crate::store::objects::versioned_key::VersionedKey;
+use crate::store::trash::Trash;
+
+/// An entry of the trash.
+#[derive(Debug, Clone)]
+pub(crate) struct TrashEntry {
+    pub(crate) name: TrashKey,
+    /// The version, with the row and the revision of the entry.
+    pub(crate) version: Object,
+}
+
+impl Trash<'_> {
+    /// Gives the content of a version that a transaction removes to a new entry.
+    pub(in crate::store) async fn keep_version(
+        self,
+        transaction: &mut Transaction,
+        versioned_key: &VersionedKey<'_>,
+        object: &records::Object,
+        keep: Duration,
+    ) -> Result<(), Error> {
+        let entry = self.add(transaction, versioned_key, (TrashKind::Removed, keep), object);
+        for blob in self.store.objects().referenced_blobs(object).await? {
+            transaction.delete(keys::blobref(blob, &versioned_key.owner(object.head.version)));
+            transaction.put_empty(keys::blobref(blob, &entry));
+        }
+        Ok(())
+    }
+
+    /// Keeps the tags, the ACL and the locks of a version, if a transaction changes them. `least` is a time for which
+    /// they are kept in any case.
+    pub(in crate::store) fn keep_metadata(
+        self,
+        transaction: &mut Transaction,
+        versioned_key: &VersionedKey<'_>,
+        (old, new): (&records::Object, &records::Object),
+        least: Option<Duration>,
+    ) -> Result<(), Error> {
+        let Some(keep) = self.keep_of(versioned_key.bucket())?.max(least) else { return Ok(()) };
+        if with_metadata(new.clone(), old) != *new {
+            let entry = with_metadata(self.without_content(old.head.version), old);
+            self.add(transaction, versioned_key, (TrashKind::Changed, keep), &entry);
+        }
+        Ok(())
+    }
+
+    /// Records that a transaction adds a version whose date is earlier. If the version replaces one with the same id, the entry
+    /// of the replaced version shows the time, and this must not be called.
+    pub(in crate::store) fn note_arrival(
+        self,
+        transaction: &mut Transaction,
+        versioned_key: &VersionedKey<'_>,
+        version: VersionId,
+    ) -> Result<(), Error> {
+        if let Some(keep) = self.keep_of(versioned_key.bucket())? {
+            self.add(transaction, versioned_key, (TrashKind::Added, keep), &self.without_content(version));
+        }
+        Ok(())
+    }
+
+    fn without_content(self, version: VersionId) -> records::Object {
+        let mut object = self.store.objects().new_delete_marker("");
+        object.head.version = version;
+        object
+    }
+
+    /// Adds the rows of an entry to a transaction, and returns its key.
+    fn add(
+        self,
+        transaction: &mut Transaction,
+        versioned_key: &VersionedKey<'_>,
+        (kind, keep): (TrashKind, Duration),
+        object: &records::Object,
+    ) -> RowKey {
+        let (bucket, id) = (versioned_key.bucket(), self.new_id(kind));
+        let name = TrashKey { bucket: bucket.id, key: versioned_key.key.as_str().to_owned(), id };
+        let entry = name.entry();
+        transaction.put(entry.clone(), object);
+        transaction
+            .put(name.by_time(), &TrashExpiry { bucket: bucket.name.clone(), expires: id.at.plus(keep) });
+        transaction.count_trash(bucket.id, UsageDelta::new(1, object.head.size as i64));
+        entry
+    }
+
+    /// Returns up to `limit` entries of the keys that begin with `prefix`, by key and then oldest first.
+    pub(crate) async fn list(
+        self,
+        bucket: BucketId,
+        prefix: &str,
+        after: Option<&TrashKey>,
+        limit: usize,
+    ) -> Result<Vec<TrashEntry>, Error> {
+        self.scan(trash::entries_from(bucket, prefix), after.map(TrashKey::entry), limit).await
+    }
+
+    /// Returns one entry.
+    pub(crate) async fn entry(self, name: &TrashKey) -> Result<Option<TrashEntry>, Error> {
+        let version = self.store.objects().read_row(name.entry()).await?;
+        Ok(version.map(|version| TrashEntry { name: name.clone(), version }))
+    }
+
+    /// Returns the last entry of a key that has an object.
+    pub(crate) async fn last_removed(self, bucket: BucketId, key: &str) -> Result<Option<TrashEntry>, Error> {
+        let (mut last, mut after) = (None, None);
+        loop {
+            let entries = self.scan(trash::entries_of(bucket, key), after, 1000).await?;
+            after = entries.last().map(|entry| entry.name.entry());
+            // Entries without content look like delete markers.
+            last = entries.into_iter().rfind(|entry| !entry.version.record.head.is_delete_marker).or(last);
+            if after.is_none() {
+                return Ok(last);
+            }
+        }
+    }
+
+    pub(in crate::store) async fn scan(
+        self,
+        prefix: RowKey,
+        after: Option<RowKey>,
+        limit: usize,
+    ) -> Result<Vec<TrashEntry>, Error> {
+        let entry = |(row, Stored { revision, record }): (RowKey, Stored<records::Object>)| {
+            let name =
+                TrashKey::of_entry(&row).ok_or_else(|| Error::internal("read the trash", row.describe()))?;
+            Ok(TrashEntry { name, version: Object { row, revision, record } })
+        };
+        self.store.metadata.scan(prefix, after, limit).await?.into_iter().map(entry).collect()
+    }
+}
+
+impl TrashEntry {
+    /// Adds the deletion of the rows of this entry to a transaction. The caller releases its content, or takes it.
+    pub(in crate::store) fn delete_rows(&self, transaction: &mut Transaction) {
+        let Object { row, revision, record } = &self.version;
+        transaction.expect(Expect::Revision(row.clone(), *revision));
+        transaction.delete(row.clone());
+        transaction.delete(self.name.by_time());
+        transaction.count_trash(self.name.bucket, UsageDelta::new(-1, -(record.head.size as i64)));
+    }
+}
+
+/// Returns a version with the metadata of another one that clients can change: tags, ACL and locks.
+pub(in crate::store) fn with_metadata(
+    mut object: records::Object,
+    from: &records::Object,
+) -> records::Object {
+    let (body, from) = (&mut object.body, &from.body);
+    (body.tags, body.acl) = (from.tags.clone(), from.acl.clone());
+    (body.retention, body.legal_hold) = (from.retention, from.legal_hold);
+    object
+}

@@ -1,0 +1,112 @@
+#![allow(clippy::unwrap_used, reason = "tests")]
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::base::Timestamp;
+use crate::meta::records::BucketTrash;
+use crate::meta::records::TrashSize;
+use crate::s3::name::BucketName;
+use crate::store::Bucket;
+use crate::store::tests::Fixture;
+use crate::store::tests::LARGE;
+use crate::store::tests::body;
+
+pub(in crate::store) const DAY: Duration = Duration::from_secs(86_400);
+
+/// Changes the trash of a bucket, and returns its new row.
+async fn configure(fixture: &Fixture, bucket: &Bucket, setting: BucketTrash) -> Arc<Bucket> {
+    fixture.store.trash().configure(bucket, setting).await.unwrap();
+    fixture.store.buckets().get_by_name(&bucket.record.name).await.unwrap().unwrap()
+}
+
+fn keeping(keep: Duration) -> BucketTrash {
+    BucketTrash { keep: Some(keep), ..BucketTrash::default() }
+}
+
+/// Returns a store with the bucket `bucket`, whose trash keeps entries for this time.
+pub(in crate::store) async fn with_trash(keep: Duration) -> (Fixture, Arc<Bucket>) {
+    let fixture = Fixture::new(1, 1);
+    let bucket = configure(&fixture, &*fixture.bucket("bucket").await, keeping(keep)).await;
+    (fixture, bucket)
+}
+
+/// Returns a time after all earlier changes, and before all later ones.
+pub(in crate::store) async fn moment(fixture: &Fixture) -> Timestamp {
+    let now = fixture.store.now();
+    tokio::time::sleep(Duration::from_millis(2)).await;
+    now
+}
+
+async fn expire(fixture: &Fixture, bucket: &Bucket) -> u64 {
+    moment(fixture).await;
+    let expired = fixture.store.trash().expire(bucket.record.id, &bucket.record.name).await.unwrap();
+    fixture.reclaim_all().await;
+    expired.entries
+}
+
+#[tokio::test]
+async fn a_bucket_has_no_trash_unless_it_is_set() {
+    let fixture = Fixture::new(1, 1);
+    let bucket = fixture.bucket("bucket").await;
+    fixture.put(&bucket, "key", &body(1, LARGE)).await;
+    fixture.delete(&bucket, "key").await;
+    fixture.reclaim_all().await;
+    assert_eq!(fixture.store.trash().size(bucket.record.id).await.unwrap(), TrashSize::default());
+    assert!(fixture.files().is_empty());
+}
+
+#[tokio::test]
+async fn an_entry_keeps_its_file_outside_the_quota_until_it_expires() {
+    let (fixture, bucket) = with_trash(Duration::from_millis(1)).await;
+    fixture.put(&bucket, "key", &body(1, LARGE)).await;
+    let (files, before) = (fixture.files(), moment(&fixture).await);
+    fixture.put(&bucket, "key", b"new").await;
+    fixture.reclaim_all().await;
+    let (trash, id) = (fixture.store.trash(), bucket.record.id);
+    assert_eq!(trash.size(id).await.unwrap(), TrashSize { entries: 1, bytes: LARGE as u64 });
+    assert_eq!(fixture.store.buckets().usage(id).await.unwrap().bytes, 3);
+    assert_eq!(fixture.files(), files);
+
+    assert_eq!(expire(&fixture, &bucket).await, 1);
+    assert_eq!(trash.size(id).await.unwrap(), TrashSize::default());
+    assert!(fixture.files().is_empty());
+    assert!(trash.complete_since(&bucket.record).await.unwrap() > Some(before));
+}
+
+#[tokio::test]
+async fn a_shorter_time_does_not_apply_to_old_entries() {
+    let (fixture, bucket) = with_trash(DAY).await;
+    fixture.put(&bucket, "key", b"old").await;
+    fixture.delete(&bucket, "key").await;
+    let bucket = configure(&fixture, &bucket, keeping(Duration::ZERO)).await;
+    assert_eq!(expire(&fixture, &bucket).await, 0);
+}
+
+#[tokio::test]
+async fn a_size_limit_deletes_the_oldest_entries() {
+    let (fixture, bucket) = with_trash(DAY).await;
+    for key in ["c", "a", "b"] {
+        fixture.put(&bucket, key, &[0; 100]).await;
+        fixture.delete(&bucket, key).await;
+    }
+    let bucket = configure(&fixture, &bucket, BucketTrash { bytes_max: Some(250), ..keeping(DAY) }).await;
+    assert_eq!(expire(&fixture, &bucket).await, 1);
+    let entries = fixture.store.trash().list(bucket.record.id, "", None, 10).await.unwrap();
+    assert_eq!(entries.iter().map(|entry| entry.name.key.as_str()).collect::<Vec<_>>(), ["a", "b"]);
+}
+
+#[tokio::test]
+async fn a_deleted_bucket_stays_as_long_as_it_has_entries() {
+    let (fixture, bucket) = with_trash(Duration::from_millis(1)).await;
+    fixture.put(&bucket, "key", b"old").await;
+    fixture.delete(&bucket, "key").await;
+    fixture.store.buckets().delete(&BucketName::new("bucket").unwrap()).await.unwrap();
+    let trash = fixture.store.trash();
+    for remaining in [1, 0] {
+        moment(&fixture).await;
+        trash.expire_buckets(None).await.unwrap();
+        assert_eq!(trash.deleted_buckets(None).await.unwrap().len(), remaining);
+        expire(&fixture, &bucket).await;
+    }
+}
