@@ -159,7 +159,7 @@ need() { # need SUITE: what the suite of this name calls
     aws-cli) python_clients; [ -n "${CONFORMANCE_QUICK:-}" ] || aws_cli_2 ;;
     replication) python_clients; moto_server; minio_server ;;
     import) python_clients; moto_server; minio_server ;;
-    permissions) python_clients; minio_server ;;
+    permissions | bad-days) python_clients; minio_server ;;
     events | minio-client) python_clients; minio_client; minio_server ;;
     start) python_clients; minio_client; minio_server ;;
     directories) python_clients; minio_client; minio_server ;;
@@ -184,7 +184,7 @@ mkdir -p "$cache"
 exec 9>"$cache/lock"
 flock 9
 export PATH=$cache/go/bin:$cache/toolchain/bin:$PATH
-[ $# -gt 0 ] || set -- boto3 aws-cli features identity model s3cmd s5cmd rclone minio-py minio-client races events replication import tls console start permissions directories restic terraform sdk-js sdk-go sdk-java sdk-rust spark
+[ $# -gt 0 ] || set -- boto3 aws-cli features identity model s3cmd s5cmd rclone minio-py minio-client races events replication import tls console bad-days start permissions directories restic terraform sdk-js sdk-go sdk-java sdk-rust spark
 for suite in "$@"; do
     need "$suite"
 done

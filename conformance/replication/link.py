@@ -12,6 +12,7 @@ class Link:
     def __init__(self, port: int):
         self.target = port
         self.is_cut = False
+        self.forwarded = 0  # bytes in both directions
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.port: int = self.listener.getsockname()[1]
         self.open: set[socket.socket] = set()
@@ -55,5 +56,6 @@ class Link:
                     data = ready.fileobj.recv(1 << 16)  # type: ignore[union-attr]
                     if not data:
                         return
+                    self.forwarded += len(data)
                     ready.data.sendall(data)
         self.open -= {client, server}

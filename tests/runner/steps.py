@@ -87,6 +87,7 @@ STEPS = [
          after=("build", "cargo"), packages=DISK_TOOLS, cleanup="conformance/drills/torture.py --clean", limit=3600),
     clients("features", TEST),
     clients("boto3", TEST),
+    clients("bad-days", TEST, suites="bad-days/table bad-days/corners", load=0.5),
     clients("identity", TEST, load=0.5),
     clients("model", TEST),
     clients("events", TEST, load=0.5),
@@ -99,6 +100,7 @@ STEPS = [
     replace(clients("replication", EXTRA, "REPLICATION_CHANGES=400 REPLICATION_KILLS=1 CONFORMANCE_CHECK_LIMIT=1800"), limit=7200),
     # It has the sizes of the quick run, but also starts RabbitMQ and Kafka.
     clients("brokers", EXTRA, "EVENTS_CHANGES=600 EVENTS_KILLS=1 CONFORMANCE_JOBS=1", "events/amqp events/kafka", packages=JAVA),
+    clients("bad-days-more", EXTRA, suites="bad-days/shared bad-days/stress", load=2),
     clients("import", EXTRA),
     clients("permissions", EXTRA),
     clients("directories", EXTRA, "CONFORMANCE_JOBS=1", "directories/slapd directories/samba"),

@@ -1,0 +1,149 @@
+"""Cases in which a way back could lose something in silence."""
+
+import json
+
+import checks
+from checks import equal
+from checks import true
+from place import Place
+from place import check
+from place import scratch
+from record import VERSIONING
+from record import Record
+from record import moment
+from record import with_md5
+from versions import ask
+
+TAGS = b"<Tagging><TagSet><Tag><Key>colour</Key><Value>red</Value></Tag></TagSet></Tagging>"
+
+
+def started(place: Place, **settings: str) -> Record:
+    """Starts the server with further settings, and creates a bucket."""
+    place.server.settings |= settings
+    place.server.start()
+    ask(place.client(), "PUT", "/photos")
+    return Record(place.client)
+
+
+def configure(place: Place, path: str, name: str, document: bytes) -> None:
+    """Sets a sub-resource."""
+    ask(place.client(), "PUT", path, {name: ""}, document, with_md5(document))
+
+
+@check("the printed line undoes a restore of settings")
+def undo_settings(_: None) -> None:
+    with scratch() as (folder, ends):
+        place = Place(folder / "first", ends)
+        started(place, HOLDALL_TRASH="1d")
+        before = moment()
+        configure(place, "/photos", "tagging", TAGS)
+        said = place.type(f"holdall restore photos --to {before} --settings --yes")
+        equal(place.client().request("GET", "/photos", {"tagging": ""})[0], 404, "the tags after the restore")
+        place.type(said.partition("To undo it: ")[2].splitlines()[0], "restore")
+        true(b"red" in ask(place.client(), "GET", "/photos", {"tagging": ""})[1], "the tags are back")
+        true("no key begins" in place.type(f"holdall restore photos/typo --to {before} --yes", code=1), "a wrong prefix fails")
+
+
+@check("erasing a key names the deleted bucket that still has it, and deletes are audited")
+def erase(_: None) -> None:
+    with scratch() as (folder, ends):
+        place, audit = Place(folder / "first", ends), folder / "audit.json"
+        record = started(place, HOLDALL_TRASH="1d", HOLDALL_AUDIT_DELETES="true", HOLDALL_AUDIT_FILE=str(audit))
+        record.put("private", 100)
+        record.delete(["private"])
+        ask(place.client(), "DELETE", "/photos")
+        ask(place.client(), "PUT", "/photos")
+        true("--deleted" in place.type("holdall trash empty photos/private --yes", code=1), "the advice")
+        true("1 entry" in place.type("holdall trash empty photos/private --yes --deleted"), "the entry is deleted")
+        configure(place, "/photos", "versioning", VERSIONING.replace(b"Enabled", b"Suspended"))
+        record.put("null", 100)
+        record.delete(["null"])
+        place.server.stop()
+        records = [json.loads(line) for line in audit.read_text().splitlines() if '"deleted"' in line]
+        resources = [found.get("fields", found)["resource"].removeprefix("arn:aws:s3:::photos/") for found in records]
+        equal(resources, ["private", "private*", "null"], "the audit records")
+
+
+@check("a refused setting of an export does not keep the others from being applied")
+def refused_setting(_: None) -> None:
+    with scratch() as (folder, ends):
+        place, new = Place(folder / "first", ends), Place(folder / "new", ends)
+        started(place)
+        place.new_key("gone", "s3:GetObject")
+        arn = place.json("holdall user list")["users"][0]["arn"]
+        statement = {"Effect": "Allow", "Principal": {"AWS": arn}, "Action": "s3:GetObject", "Resource": "arn:aws:s3:::photos/*"}
+        configure(place, "/photos", "policy", json.dumps({"Version": "2012-10-17", "Statement": [statement]}).encode())
+        ask(place.client(), "PUT", "/versions")
+        configure(place, "/versions", "versioning", VERSIONING)
+        place.type("holdall user delete gone --force\nholdall export $EXPORT")
+        new.server.start()
+        true("policy of the bucket photos" in new.type(f"holdall apply {place.variables['EXPORT']}/setup.toml", code=1), "the refusal")
+        true(b"Enabled" in ask(new.client(), "GET", "/versions", {"versioning": ""})[1], "the later bucket has its settings")
+
+
+@check("--skip-damaged restores all other objects, and names those that it lacks")
+def skip_damaged(_: None) -> None:
+    with scratch() as (folder, ends):
+        place, new, backup = Place(folder / "first", ends), Place(folder / "new", ends), folder / "first" / "backup"
+        record = started(place)
+        record.put("sound", 100_000)
+        record.put("damaged", 900_000)
+        place.type("holdall backup create s3:/bucket@127.0.0.1:1", code=1)
+        place.type("holdall backup create $BACKUP")
+        max(backup.glob("parts/*/*"), key=lambda path: path.stat().st_size).write_bytes(b"damage")
+        true("--skip-damaged" in new.type(f"holdall backup restore {backup} $VOLUMES", code=1), "the advice")
+        true('key "damaged"' in (said := new.type(f"holdall backup restore {backup} $VOLUMES --skip-damaged", code=1)), said)
+        new.server.start()
+        record.connect = new.client
+        true(new.client().request("GET", "/photos/damaged")[0] >= 500, "the object cannot be read")
+        record.delete(["damaged"])
+        record.compare()
+
+
+@check("a legal hold that only the old primary has comes back from its trash")
+def diverged_hold(_: None) -> None:
+    with scratch() as (folder, ends):
+        first, second = Place(folder / "first", ends), Place(folder / "second", ends)
+        first.server.start()
+        second.server.start()
+        ask(first.client(), "PUT", "/photos", headers={"x-amz-bucket-object-lock-enabled": "true"})
+        Record(first.client).put("held", 100)
+        first.type(f"holdall site add {second.admin_url}")
+        second.server.kill()
+        configure(first, "/photos/held", "legal-hold", b"<LegalHold><Status>ON</Status></LegalHold>")
+        first.server.kill()
+        second.server.start()
+        second.type("holdall site promote --force")
+        first.server.start()
+        second.type(f"holdall site add {first.admin_url}")
+        first.type("holdall site promote")
+        first.type(f"holdall trash restore photos/held --id {first.json('holdall trash list photos')['id']}")
+        true(b"ON" in ask(first.client(), "GET", "/photos/held", {"legal-hold": ""})[1], "the hold")
+
+
+@check("the trash moves to PostgreSQL and back with a migration")
+def migration(_: None) -> None:
+    with scratch() as (folder, ends):
+        first, shared, last = Place(folder / "first", ends), Place(folder / "shared", ends, shared=True), Place(folder / "last", ends)
+        record = started(first, HOLDALL_TRASH="1d")
+        record.fill()
+        before, to = record.copy(), moment()
+        record.delete(record.objects)
+        ask(first.client(), "DELETE", "/photos")
+        trash = first.json("holdall trash list")
+        first.variables |= {name: value for name, value in shared.server.settings.items() if "ENGINES" in name}
+        first.type("holdall migrate")
+        for place in (shared, last):
+            place.server.settings["HOLDALL_TRASH"] = "1d"
+        shared.server.start()
+        equal(shared.json("holdall trash list"), trash, "the trash in PostgreSQL")
+        shared.type(f"holdall migrate --to-volumes {last.variables['VOLUMES']}")
+        last.server.start()
+        equal(last.json("holdall trash list"), trash, "the trash on the new volumes")
+        last.type(f"holdall restore photos --to {to} --yes")
+        before.compare(last.client)
+        last.check()
+
+
+if __name__ == "__main__":
+    checks.main("bad days, corners", None)
