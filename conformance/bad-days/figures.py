@@ -85,6 +85,8 @@ def two_backups(objects: int, size: int) -> int:
     """Replaces 1 % of the objects between two backups. Returns the growth of the memory in MiB."""
     with scratch() as (folder, ends):
         place = Place(folder / "first", ends)
+        # The benchmark repeats its content. Encryption keeps a backup from compressing that away.
+        place.server.settings |= {"HOLDALL_ENCRYPTION": "AES256"}
         place.server.start()
         bench(place, f"head --objects {objects} --size {size} --duration 1s --concurrency 64")
         first, memory = backup(place)

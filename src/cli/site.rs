@@ -108,7 +108,7 @@ pub(super) fn run(args: &SiteArgs) -> anyhow::Result<()> {
             ensure!(site.standby.is_some(), "the standby was removed or promoted before it had all data");
             if has_written {
                 say_aside!(
-                    "Objects that only {url} had are in its trash for 30 days; `holdall trash list` there shows them."
+                    "Objects, tags and locks that only {url} had are in its trash for 30 days; `holdall trash list` there shows them. Such locks do not hold until you restore them."
                 );
             }
             site

@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 
+use bytes::Bytes;
 use futures_util::StreamExt as _;
 use futures_util::stream;
 use serde::Serialize;
@@ -24,6 +25,9 @@ use crate::store::restore::refuse;
 
 /// Number of damaged files that are named.
 const PROBLEMS_MAX: usize = 100;
+
+/// Name of the empty file that a verification leaves if it has found damage.
+const DAMAGE_MARK: &str = "damaged";
 
 /// The result of a verification.
 #[derive(Debug, Default, Serialize)]
@@ -62,7 +66,27 @@ impl Repository {
                 }
             }
         }
+        // The target may be read-only for the caller, who gets the findings anyway.
+        if verification.findings.damaged > 0
+            && !removes
+            && let Err(error) = self.files.put(DAMAGE_MARK, Bytes::new()).await
+        {
+            tracing::debug!(%error, "cannot mark the backups as damaged");
+        }
         Ok(verification.findings)
+    }
+
+    /// Deletes the damaged files of the newest backup, if a verification has found some. The next backup then writes them again.
+    pub(super) async fn remove_known_damage(&self) -> Result<(), RecoveryError> {
+        if self.files.get(DAMAGE_MARK).await?.is_none() {
+            return Ok(());
+        }
+        match self.manifest(None).await {
+            Ok(manifest) => drop(self.verify(&manifest, true).await?),
+            Err(RecoveryError::Store(error)) => return Err(error.into()),
+            Err(_) => {}
+        }
+        Ok(self.files.delete(DAMAGE_MARK).await?)
     }
 
     /// Fails if a backup has damaged files, and deletes them.

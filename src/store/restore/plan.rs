@@ -7,6 +7,7 @@ use crate::base::VersionId;
 use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
 use crate::s3::object_lock::Retention;
+use crate::s3::object_lock::RetentionMode;
 use crate::s3::versioning::Versioning;
 use crate::store::Object;
 use crate::store::trash::entries::TrashEntry;
@@ -138,10 +139,17 @@ fn has_same_access(one: &records::Object, other: &records::Object) -> bool {
     (&one.body.tags, &one.body.acl) == (&other.body.tags, &other.body.acl)
 }
 
-/// Returns a version with its earlier metadata, or `None` if it has that already. Of two locks, it gets the stricter one.
+/// Returns a version with its earlier metadata, or `None` if it has that already. Its lock is never weakened.
 pub(super) fn update(now: &Object, past: &records::Object) -> Option<Object> {
     let mut record = with_metadata(now.record.clone(), past);
-    record.body.retention = Retention::stricter(now.record.body.retention, past.body.retention);
+    // A mix of the two could be a compliance lock that lasts longer than anybody has asked for.
+    let is_stricter = |past: &Retention| {
+        now.record.body.retention.is_none_or(|now| {
+            past.until >= now.until
+                && (past.mode == RetentionMode::Compliance || now.mode == RetentionMode::Governance)
+        })
+    };
+    record.body.retention = past.body.retention.filter(is_stricter).or(now.record.body.retention);
     record.body.legal_hold = now.record.body.legal_hold.max(past.body.legal_hold);
     (record != now.record).then(|| Object { record, row: now.row.clone(), revision: now.revision })
 }

@@ -131,17 +131,29 @@ proptest! {
 }
 
 #[tokio::test]
-async fn a_restore_keeps_a_later_lock() {
+async fn a_restore_neither_weakens_nor_extends_a_later_lock() {
     let (fixture, bucket) = with_trash(DAY).await;
     let bucket = set(&fixture, &bucket, Versioning::Enabled).await;
     fixture.put(&bucket, "key", b"content").await;
-    let (to, mut locked) = (moment(&fixture).await, fixture.object(&bucket, "key").await.unwrap());
-    locked.record.body.retention = Some(Retention { mode: RetentionMode::Compliance, until: to.plus(DAY) });
-    assert!(
-        fixture.store.objects().update(&bucket, &name("key"), &locked, &ChangeOrigin::Server).await.unwrap()
-    );
-    restore(&fixture, to).await;
-    assert_eq!(fixture.object(&bucket, "key").await.unwrap().record, locked.record);
+    let mut moments = Vec::new();
+    for (mode, days) in [(RetentionMode::Governance, 9), (RetentionMode::Compliance, 1)] {
+        let mut locked = fixture.object(&bucket, "key").await.unwrap();
+        moments.push(moment(&fixture).await);
+        locked.record.body.retention = Some(Retention { mode, until: moments[0].plus(DAY * days) });
+        assert!(
+            fixture
+                .store
+                .objects()
+                .update(&bucket, &name("key"), &locked, &ChangeOrigin::Server)
+                .await
+                .unwrap()
+        );
+    }
+    let locked = fixture.object(&bucket, "key").await.unwrap();
+    for to in moments {
+        restore(&fixture, to).await;
+        assert_eq!(fixture.object(&bucket, "key").await.unwrap().record, locked.record);
+    }
 }
 
 #[tokio::test]

@@ -128,8 +128,11 @@ impl RecoveryRequest<'_> {
     pub(super) async fn restore_entry(&self) -> Result<HttpResponse, AdminError> {
         let (wire::EntryChoice { key, id }, bucket) =
             (body::parse(&self.request.body)?, self.live_bucket().await?);
-        let (trash, unknown) =
-            (self.store.trash(), || AdminError::unknown(format!("the trash has no such entry of {key:?}")));
+        let (trash, unknown) = (self.store.trash(), || {
+            AdminError::unknown(format!(
+                "the trash has no such entry of {key:?}; one with only metadata or a delete marker needs its id"
+            ))
+        });
         let entry = match id {
             Some(id) => {
                 trash
