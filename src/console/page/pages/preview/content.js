@@ -1,0 +1,91 @@
+/**
+ * Shows a file without running anything in it: SVG only as an image, HTML only as text. The server also forbids scripts in objects, in case
+ * somebody opens one in a tab.
+ */
+import { html, useEffect, useState } from '../../vendor/preact.js';
+import { link, s3 } from '../../client.js';
+import { t } from '../../text.js';
+import { Empty, Problem, useLoad } from '../../ui.js';
+import { decodeText } from './encodings.js';
+
+/** @typedef {{ key: string, name: string, size: number, modified?: string }} Entry */
+
+const KINDS = /** @type {[string, RegExp][]} */ ([
+  ['image', /\.(avif|bmp|gif|ico|jpe?g|png|svg|webp)$/i],
+  ['video', /\.(m4v|mkv|mov|mp4|ogv|webm)$/i],
+  ['audio', /\.(aac|flac|m4a|mp3|oga|ogg|opus|wav)$/i],
+  ['pdf', /\.pdf$/i],
+]);
+
+/** The beginning of a text that is shown, in bytes. */
+const TEXT_BYTES = 256 << 10;
+
+/** A PDF is loaded as a whole, because the browser shows none that comes with the security policy of objects. */
+const PDF_BYTES_MAX = 200 << 20;
+
+/** The link of a film is used as long as it plays, in seconds. */
+const LINK_SECONDS = 12 * 3600;
+
+/** @param {string} name */
+const kindOf = name => KINDS.find(([, ending]) => ending.test(name))?.[0];
+
+/** @param {{ bucket: string, file: Entry }} properties */
+export function Content({ bucket, file }) {
+  const kind = kindOf(file.name);
+  if (file.size === 0) return html`<${Empty} icon="file" title=${t('preview.empty')} />`;
+  if (kind === 'pdf' && navigator.pdfViewerEnabled && file.size <= PDF_BYTES_MAX) return html`<${Pdf} bucket=${bucket} file=${file} />`;
+  if (kind && kind !== 'pdf') return html`<${Media} kind=${kind} bucket=${bucket} file=${file} />`;
+  return html`<${Text} bucket=${bucket} file=${file} />`;
+}
+
+const None = () => html`<${Empty} icon="file" title=${t('preview.none')} />`;
+
+/** Images and films load their own data, films only the part that is played. @param {{ kind: string, bucket: string, file: Entry }} properties */
+function Media({ kind, bucket, file }) {
+  const [isBroken, setBroken] = useState(false);
+  const { data: source, error } = useLoad(async () => {
+    /** @type {Record<string, string>} */
+    const query = /\.svg$/i.test(file.name) ? { 'response-content-type': 'image/svg+xml' } : {};
+    return link(bucket, file.key, { query, seconds: LINK_SECONDS });
+  }, []);
+  if (error) return html`<${Problem} error=${error} />`;
+  if (isBroken) return html`<${None} />`;
+  const onError = () => setBroken(true);
+  if (!source) return null;
+  if (kind === 'image') return html`<img src=${source} alt=${file.name} onError=${onError} />`;
+  if (kind === 'audio') return html`<audio src=${source} aria-label=${file.name} controls autoplay onError=${onError} />`;
+  return html`<video src=${source} aria-label=${file.name} controls autoplay onError=${onError} />`;
+}
+
+/** @param {{ bucket: string, file: Entry }} properties */
+function Pdf({ bucket, file }) {
+  const { data, error } = useLoad(async signal => {
+    const content = await (await s3('GET', bucket, file.key, { signal })).arrayBuffer();
+    // With this type, the browser shows it as a PDF whatever it is.
+    return URL.createObjectURL(new Blob([content], { type: 'application/pdf' }));
+  }, []);
+  useEffect(() => () => data && URL.revokeObjectURL(data), [data]);
+  if (error) return html`<${Problem} error=${error} />`;
+  return data ? html`<iframe src=${data} title=${file.name} />` : html`<p class="loading">${t('common.loading')}</p>`;
+}
+
+/** @param {{ text: string, isCut: boolean }} properties */
+const Plain = ({ text, isCut }) => html`<pre tabindex="0">${text}</pre>${isCut && html`<small>${t('preview.beginning')}</small>`}`;
+
+/** Loads the component that shows a text with this name. @param {string} name */
+async function viewOf(name) {
+  if (/\.(md|markdown)$/i.test(name)) return (await import('./markdown.js')).default;
+  return /\.[ct]sv$/i.test(name) ? (await import('./csv.js')).default : Plain;
+}
+
+/** The beginning of a file, if it is a text. @param {{ bucket: string, file: Entry }} properties */
+function Text({ bucket, file }) {
+  const isCut = file.size > TEXT_BYTES;
+  const { data, error } = useLoad(async signal => {
+    const [reply, View] = await Promise.all([s3('GET', bucket, file.key, { headers: { range: `bytes=0-${TEXT_BYTES - 1}` }, signal }), viewOf(file.name)]);
+    return { View, text: decodeText(new Uint8Array(await reply.arrayBuffer()), isCut) };
+  }, []);
+  if (error) return html`<${Problem} error=${error} />`;
+  if (!data) return html`<p class="loading">${t('common.loading')}</p>`;
+  return data.text === null ? html`<${None} />` : html`<${data.View} text=${data.text} name=${file.name} isCut=${isCut} />`;
+}

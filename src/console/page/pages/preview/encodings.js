@@ -1,0 +1,32 @@
+/** Reads text whose encoding nobody has noted: UTF-8, UTF-16 as Windows saves it, or GBK as Chinese programs do. */
+
+/** Characters that no text has. */
+const BINARY = /[\0-\x08\x0e-\x1a]/;
+
+/** The encodings to try, the likeliest first. GB18030 includes GBK. @param {Uint8Array} bytes */
+function candidates(bytes) {
+  if (bytes[0] === 0xff && bytes[1] === 0xfe) return ['utf-16le'];
+  if (bytes[0] === 0xfe && bytes[1] === 0xff) return ['utf-16be'];
+  // Without its mark, UTF-16 shows by Latin letters, digits and line ends: one of their two bytes is zero.
+  const zeros = [0, 0];
+  bytes.forEach((byte, index) => byte === 0 && zeros[index % 2]++);
+  const isMostly = (/** @type {number} */ side) => zeros[side] > bytes.length / 8 && zeros[side] > 8 * zeros[1 - side];
+  return isMostly(1) ? ['utf-16le'] : isMostly(0) ? ['utf-16be'] : ['utf-8', 'gb18030'];
+}
+
+/**
+ * Returns the text, or `null` if the bytes are none.
+ * @param {Uint8Array} bytes
+ * @param {boolean} isCut these are only the first bytes, so the last character may be incomplete
+ */
+export function decodeText(bytes, isCut) {
+  for (const encoding of candidates(bytes)) {
+    try {
+      const text = new TextDecoder(encoding, { fatal: true }).decode(bytes, { stream: isCut });
+      return BINARY.test(text) ? null : text;
+    } catch {
+      continue;
+    }
+  }
+  return null;
+}
