@@ -34,7 +34,7 @@ async function invitation(visitor) {
   const person = await guest(visitor, link);
   await person.waitForSelector("input[name=name]");
   assert.ok(!person.url().includes(link.slice(-20)), "the code stays in the address");
-  await send(person, { name: "ines", password: "First-pass1" });
+  await send(person, { name: "ines", password: "First-pass1", again: "First-pass1" });
   await person.waitForURL(/#\/files\/home-ines-/);
   const late = await guest(visitor, link);
   await late.getByText("The invitation was used or revoked").waitFor();
@@ -57,14 +57,14 @@ async function passwords(visitor) {
   await person.getByText("The name or the password is wrong.").waitFor();
   await send(person, { id: "paula", secret: "First-pass1" });
   await person.getByText("Choose a new password.").waitFor();
-  await send(person, { next: "Second-pass2" });
+  await send(person, { next: "Second-pass2", again: "Second-pass2" });
   await person.waitForURL(/#\/files\/home-paula-/);
   // A link in a new tab needs no other sign-in.
   const tab = await person.context().newPage();
   await tab.goto(`${server.url}#/account`);
   await tab.getByRole("heading", { name: "My account" }).waitFor();
-  await send(tab, { password: "Second-pass2", next: "Third-pass3" });
-  await tab.waitForFunction(() => /** @type {any} */ (document.querySelector("form .primary"))?.disabled === false);
+  await send(tab, { password: "Second-pass2", next: "Third-pass3", again: "Third-pass3" });
+  await tab.getByText("Your password is changed.").waitFor();
   assert.equal(await tab.locator(".problem").count(), 0);
   await tab.getByRole("button", { name: "End all sessions" }).click();
   await tab.getByRole("dialog").getByRole("button", { name: "End all sessions" }).click();

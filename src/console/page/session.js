@@ -1,6 +1,7 @@
 /**
  * The session of the person who uses the page. It is in the storage of the tab, so it survives a reload. Tabs give it to each
- * other, so links can be opened in new ones; it ends with the last.
+ * other, so links can be opened in new ones; it ends with the last. If the person wants to stay signed in, it is in the storage of the
+ * browser instead.
  *
  * The page renews it early while somebody works, so that it does not end in the middle of an upload. Renewed or not, everybody
  * has to sign in again after seven days.
@@ -14,6 +15,7 @@
  * @property {string} account
  * @property {boolean} [isAdministrator]
  * @property {string | null} [home] bucket with the home folder
+ * @property {boolean} [stays] the session outlives the tabs
  * @property {number} [renewAt] time from which the session is renewed, in milliseconds; never without it
  */
 
@@ -23,6 +25,12 @@ const KEY = 'holdall-session';
 
 /** Time between two attempts to renew a session, in milliseconds. */
 const PAUSE = 5 * 60 * 1000;
+
+/** A session that outlives the tabs is renewed at this age, so that most of its time is left when they close. In milliseconds. */
+const STAY_PAUSE = 15 * 60 * 1000;
+
+/** Key of the person who had the last session in this tab. */
+const LAST = 'holdall-last-person';
 
 /** @type {Set<() => void>} */
 const listeners = new Set();
@@ -34,19 +42,34 @@ tabs.onmessage = ({ data }) => {
   else if (read()) tabs.postMessage(read());
 };
 
-/** @returns {Session | null} */
-function read() {
+/** @param {Storage} storage @returns {Session | null} */
+function readFrom(storage) {
   /** @type {Session | null} */
-  const stored = JSON.parse(sessionStorage.getItem(KEY) ?? 'null');
-  return stored && Date.parse(stored.expires) > Date.now() ? stored : null;
+  const stored = JSON.parse(storage.getItem(KEY) ?? 'null');
+  if (!stored || Date.parse(stored.expires) > Date.now()) return stored;
+  storage.removeItem(KEY);
+  return null;
+}
+
+const read = () => readFrom(sessionStorage) ?? readFrom(localStorage);
+
+/** @param {Session | null} next */
+function write(next) {
+  const [used, other] = next?.stays ? [localStorage, sessionStorage] : [sessionStorage, localStorage];
+  if (next) used.setItem(KEY, JSON.stringify(next));
+  else used.removeItem(KEY);
+  other.removeItem(KEY);
 }
 
 /** @param {Session | null} next */
 function store(next) {
-  if (next) sessionStorage.setItem(KEY, JSON.stringify(next));
-  else sessionStorage.removeItem(KEY);
+  write(next);
+  if (next) sessionStorage.setItem(LAST, next.arn);
   listeners.forEach(listener => listener());
 }
+
+/** Whether somebody else has used this tab before, so that its address is one of theirs. @param {string} arn */
+export const followsAnother = arn => (sessionStorage.getItem(LAST) ?? arn) !== arn;
 
 /** Session of a visitor of a share link. It replaces that of the tab while the page of the link is open. @type {Session | null} */
 let visitor = null;
@@ -85,7 +108,8 @@ export function onSession(listener) {
 
 /** Asks the other tabs for their session, if this one has none. They answer at once or never. */
 export async function findSession() {
-  if (read()) return;
+  const current = read();
+  if (current) return sessionStorage.setItem(LAST, current.arn);
   tabs.postMessage('find');
   await new Promise(resolve => {
     const stop = onSession(() => resolve(stop()));
@@ -96,16 +120,18 @@ export async function findSession() {
 /**
  * Converts the reply of a call that starts a session.
  * @param {Record<string, any>} reply
+ * @param {boolean} [stays]
  * @returns {Session}
  */
-export function toSession({ access_key, secret_key, session_token, seconds, name, arn, account, home, administrator }) {
+export function toSession({ access_key, secret_key, session_token, seconds, name, arn, account, home, administrator }, stays = false) {
   const [now, lifetime] = [Date.now(), seconds * 1000];
   return {
     id: access_key,
     secret: secret_key,
     token: session_token,
     expires: new Date(now + lifetime).toISOString(),
-    renewAt: now + Math.max(lifetime / 2, PAUSE),
+    renewAt: now + (stays ? STAY_PAUSE : Math.max(lifetime / 2, PAUSE)),
+    stays,
     name,
     arn,
     account,
@@ -116,9 +142,9 @@ export function toSession({ access_key, secret_key, session_token, seconds, name
 
 /** @param {Session} current */
 async function renew(current) {
-  sessionStorage.setItem(KEY, JSON.stringify({ ...current, renewAt: Date.now() + PAUSE }));
+  write({ ...current, renewAt: Date.now() + PAUSE });
   const { call } = await import('./client.js');
   const reply = await call('POST', 'session', undefined, { credentials: current }).catch(() => null);
   // Somebody else may have signed in meanwhile.
-  if (reply && read()?.id === current.id) setSession(toSession(reply));
+  if (reply && read()?.id === current.id) setSession(toSession(reply, current.stays));
 }

@@ -2,35 +2,37 @@
 import { html, useState } from '../vendor/preact.js';
 import { call } from '../client.js';
 import { problem, startSignIn } from '../people/provider.js';
-import { setSession, toSession } from '../session.js';
+import { confirmed, Gate, inWords, NewPassword, Unencrypted } from '../people/public.js';
+import { followsAnother, setSession, toSession } from '../session.js';
 import { settings } from '../settings.js';
 import { t } from '../text.js';
-import { Field, Form, Problem } from '../ui.js';
+import { Check, Field, Form, Problem } from '../ui.js';
 
 const KEY = 'holdall-sign-in';
 
-/** Opens the home folder of a person who has just signed in. @param {Record<string, any>} reply */
-export function enter(reply) {
-  if (reply.home && /^#?\/?$/.test(location.hash)) location.hash = `#/files/${reply.home}/`;
-  setSession(toSession(reply));
+/** Starts the session. The person sees the page that they have asked for, or else their files. @param {Record<string, any>} reply */
+export function enter(reply, stays = false) {
+  if (followsAnother(reply.arn) || /^#?\/?(sign-in)?$/.test(location.hash)) location.hash = reply.home ? `#/files/${reply.home}/` : '#/';
+  setSession(toSession(reply, stays));
 }
 
 /** The secret key signs the request and does not leave the browser. @param {Record<string, any>} values */
 async function signInWithKey({ id, secret }) {
   const credentials = { id: id.trim(), secret: secret.trim() };
-  enter(await call('POST', 'session', undefined, { credentials }));
+  enter(await call('POST', 'session', undefined, { credentials }).catch(inWords));
 }
 
 export default function SignIn() {
   const [usesKey, setUsesKey] = useState((localStorage.getItem(KEY) ?? (settings.passwords ? 'password' : 'key')) === 'key');
   const [mustChange, setMustChange] = useState(false);
   /** @param {Record<string, any>} values */
-  const signInWithPassword = async ({ id, secret, account, next }) => {
-    const document = { user: id.trim(), password: secret, account: account?.trim() || null, new_password: next || null };
+  const signInWithPassword = async values => {
+    const { id, secret, account, stay } = values;
+    const document = { user: id.trim(), password: secret, account: account?.trim() || null, new_password: mustChange ? confirmed(values, 'next') : null };
     try {
-      enter(await call('POST', 'sign-in', document, { credentials: null }));
+      enter(await call('POST', 'sign-in', document, { credentials: null }), Boolean(stay));
     } catch (/** @type {any} */ error) {
-      if (error.code !== 'PasswordResetRequired') throw error;
+      if (error.code !== 'PasswordResetRequired') inWords(error);
       setMustChange(true);
     }
   };
@@ -41,9 +43,9 @@ export default function SignIn() {
   const [failure, setFailure] = useState(problem);
   /** @param {string} label @param {string} [clientId] */
   const button = (label, clientId) =>
-    html`<p><button class="primary wide" onClick=${() => startSignIn(clientId).catch(setFailure)}>${t('signIn.with', { name: label || t('signIn.company') })}</button></p>`;
-  return html`<main class="narrow">
-    <h1>${t('signIn.title')}</h1>
+    html`<button class="primary" onClick=${() => startSignIn(clientId).catch(setFailure)}>${t('signIn.with', { name: label || t('signIn.company') })}</button>`;
+  return html`<${Gate} title=${t('signIn.title')}>
+    <${Unencrypted} />
     <${Problem} error=${failure} />
     ${settings.provider && button(settings.provider.label)}
     ${settings.providers.map(({ label, client_id }) => button(label, client_id))}
@@ -51,10 +53,11 @@ export default function SignIn() {
       <${Field} label=${t(usesKey ? 'signIn.accessKey' : 'signIn.name')} name="id" autocomplete="username" autocapitalize="none" required />
       <${Field} label=${t(usesKey ? 'signIn.secretKey' : 'signIn.password')} name="secret" type="password" autocomplete="current-password" required />
       ${mustChange && !usesKey && html`<p role="status">${t('signIn.mustChange')}</p>
-        <${Field} label=${t('people.newPassword')} name="next" type="password" autocomplete="new-password" hint=${t('people.passwordHint')} required />`}
-      ${!usesKey && html`<details><summary>${t('signIn.otherAccount')}</summary><${Field} label=${t('signIn.account')} name="account" /></details>`}
+        <${NewPassword} label=${t('people.newPassword')} name="next" />`}
+      ${!usesKey && html`<${Check} label=${t('signIn.stay')} name="stay" hint=${t('signIn.stayHint')} />
+        <details><summary>${t('signIn.otherAccount')}</summary><${Field} label=${t('signIn.account')} name="account" /></details>`}
     <//>
-    <p><button class="plain" onClick=${change}>${t(usesKey ? 'signIn.usePassword' : 'signIn.useKey')}</button></p>
-    ${settings.registration && html`<p><a href="#/register">${t('signIn.register')}</a></p>`}
-  </main>`;
+    ${settings.registration && html`<a class="button" href="#/register">${t('signIn.register')}</a>`}
+    <button class="plain muted" onClick=${change}>${t(usesKey ? 'signIn.usePassword' : 'signIn.useKey')}</button>
+  <//>`;
 }
