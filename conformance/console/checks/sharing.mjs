@@ -66,7 +66,7 @@ async function folders(visitor) {
   const guest = await open(visitor, address);
   await guest.sees("trip");
   await guest.sees("报告 & 100%.txt");
-  assert.equal(String((await download(guest, "报告 & 100%.txt")).content), "second");
+  assert.equal(String((await download(guest, "Download 报告 & 100%.txt")).content), "second");
   await guest.isAccessible();
   await guest.click("more");
   await guest.sees("b.txt");
@@ -98,20 +98,18 @@ async function passwordsAndLimits(visitor) {
   await visitor.go("files/secrets/");
   const address = await share(visitor, "plan.txt", { Password: "open sesame", "Number of downloads": "1" });
   const guest = await open(visitor, address);
-  await guest.sees("This link has a password");
+  await guest.sees("This link has an access code");
   assert.equal(await guest.page.getByText("plan").count(), 0);
-  await guest.page.getByLabel("Password").fill("wrong");
+  await guest.page.getByLabel("Access code").fill("wrong");
   await guest.click("Open");
-  await guest.sees("The password is wrong.");
+  await guest.sees("The access code is wrong.");
   await guest.isAccessible();
-  await guest.page.getByLabel("Password").fill("open sesame");
+  await guest.page.getByLabel("Access code").fill("open sesame");
   await guest.click("Open");
   await guest.sees("One download is left.");
   assert.ok(!guest.page.url().includes("sesame"));
   assert.equal(String((await download(guest, "Download")).content), "the plan");
   await guest.page.reload();
-  await guest.page.getByLabel("Password").fill("open sesame");
-  await guest.click("Open");
   await guest.sees("This link has ended");
   await guest.context.close();
 }
@@ -155,7 +153,7 @@ async function behindProxy(visitor) {
     const address = await share(visitor, "trip");
     assert.ok(address.startsWith(`http://127.0.0.1:${port}/storage/-/s/`), address);
     const guest = await open(visitor, address);
-    assert.equal(String((await download(guest, "a.txt")).content), "first");
+    assert.equal(String((await download(guest, "Download a.txt")).content), "first");
     assert.deepEqual(unzip(visitor, (await download(guest, "Download all")).content), ["trip/a.txt"]);
     const { stdout } = await run("curl", ["-sS", "--fail", address], { encoding: "buffer" });
     assert.deepEqual(unzip(visitor, stdout), ["trip/a.txt"]);

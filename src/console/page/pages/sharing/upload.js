@@ -4,22 +4,30 @@ import { t } from '../../text.js';
 import { Icon } from '../../ui.js';
 import { collectFiles, filesOf } from '../../uploads/collect.js';
 import { enqueue, isActive, onChange, renameExisting, uploads } from '../../uploads/queue.js';
-import { nameOf } from './links.js';
+import { Offer, titleOf } from './shared.js';
 
 /** @param {{ visit: import('../visit.js').Visit }} properties */
 export function Upload({ visit }) {
   const [, setRound] = useState(0);
   const [isOver, setOver] = useState(false);
+  // The queue counts anew after each pause, and the visitor wants to know about the whole visit.
+  const [meters] = useState(() => /** @type {Set<typeof uploads.meter>} */ (new Set()));
   useLayoutEffect(
     () =>
       onChange(() => {
+        meters.add(uploads.meter);
         // Nothing is replaced, and visitors cannot choose because they do not see the old file.
         if (uploads.existing.length > 0) renameExisting();
+        meters.add(uploads.meter);
         setRound(round => round + 1);
       }),
     [],
   );
-  const add = (/** @type {import('../../uploads/collect.js').Picked[]} */ files) => enqueue(visit.bucket, visit.key, files);
+  /** @param {import('../../uploads/collect.js').Picked[]} files */
+  const add = files => {
+    enqueue(visit.bucket, visit.key, files);
+    meters.add(uploads.meter);
+  };
   /** @param {DragEvent} event */
   const drop = async event => {
     event.preventDefault();
@@ -27,21 +35,22 @@ export function Upload({ visit }) {
     if (event.dataTransfer) add(await collectFiles(event.dataTransfer));
   };
   const choose = (/** @type {boolean} */ isFolder) => html`<label class="button">
-    <${Icon} name=${isFolder ? 'folder' : 'upload'} />${t(isFolder ? 'sharing.chooseFolder' : 'sharing.chooseFiles')}
+    <${Icon} name=${isFolder ? 'folder' : 'upload'} />${t(isFolder ? 'visit.chooseFolder' : 'visit.chooseFiles')}
     <input type="file" class="hidden" multiple webkitdirectory=${isFolder}
       onChange=${(/** @type {any} */ event) => {
         add(filesOf(event.target.files));
         event.target.value = '';
       }} />
   </label>`;
-  const { done } = uploads.meter.files;
-  return html`<header class="page"><h1>${t('sharing.uploadTitle', { name: nameOf(visit.key, visit.bucket) })}</h1></header>
+  const done = [...meters].reduce((sum, meter) => sum + meter.files.done, 0);
+  return html`<${Offer} icon="upload" title=${t('visit.uploadTitle', { name: titleOf(visit) })}
+      notes=${[visit.sender && t('visit.askedBy', { name: visit.sender }), t('visit.uploadHint')]} />
     <div class=${`card dropzone ${isOver ? 'over' : ''}`} onDragOver=${(/** @type {DragEvent} */ event) => {
         event.preventDefault();
         setOver(true);
       }} onDragLeave=${() => setOver(false)} onDrop=${drop}>
-      <${Icon} name="upload" /><p>${t('sharing.dropHere')}</p>
+      <${Icon} name="upload" /><p>${t('visit.dropHere')}</p>
       <div class="row">${choose(false)}${choose(true)}</div>
     </div>
-    ${done > 0 && !isActive() && html`<p role="status"><${Icon} name="check" /> ${t('sharing.uploaded', { number: done })}</p>`}`;
+    ${done > 0 && !isActive() && html`<p class="arrived" role="status"><${Icon} name="check" />${t('visit.uploaded', { number: done })}</p>`}`;
 }
