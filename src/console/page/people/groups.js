@@ -23,7 +23,7 @@ function GroupList() {
     location.hash = address(group);
   };
   return html`<${Page} title=${t('people.groups')}>
-      <${Ask} label=${t('people.newGroup')} onSubmit=${create}><${Field} label=${t('people.name')} name="group" required /><//>
+      <${Ask} isPrimary label=${t('people.newGroup')} onSubmit=${create}><${Field} label=${t('people.name')} name="group" required /><//>
     <//>
     <${List} list=${list}>
     ${(/** @type {string} */ name) => html`<a href=${address(name)}>${name}</a>`}
@@ -43,12 +43,13 @@ function Group({ name }) {
     await act('DeleteGroup', owner);
     location.hash = '#/groups';
   };
-  return html`<p><a href="#/groups">${t('people.groups')}</a></p><${Page} title=${name} />
+  return html`<${Page} title=${name} path=${[[t('people.groups'), '#/groups']]} />
     <${List} title=${t('people.users')} list=${users} action=${html`<${Ask} label=${t('people.add')} title=${t('people.users')}
         onSubmit=${(/** @type {any} */ { user }) => change('AddUserToGroup', user)}><${Field} label=${t('people.name')} name="user" required /><//>`}>
       ${(/** @type {any} */ user) => html`<a href=${`#/people/${encodeURIComponent(user.name)}`}>${user.name}</a>
-        <${Ask} isPlain label=${t('people.remove')} title=${user.name} onSubmit=${() => change('RemoveUserFromGroup', user.name)} />`}
+        <${Ask} isPlain label=${t('people.remove')} title=${user.name} onSubmit=${() => change('RemoveUserFromGroup', user.name)}>
+          <p>${t('people.leaveHint', { name: user.name, group: name })}</p><//>`}
     <//>
     <${Policies} kind="Group" name=${name} />
-    <footer><${Ask} isDangerous label=${t('people.deleteGroup')} title=${name} onSubmit=${remove}><p>${t('people.deleteGroupHint')}</p><//></footer>`;
+    <footer class="last-steps"><${Ask} isDangerous label=${t('people.deleteGroup')} title=${name} onSubmit=${remove}><p>${t('people.deleteGroupHint')}</p><//></footer>`;
 }

@@ -28,15 +28,15 @@ export default function Invitations() {
     await call('DELETE', 'invitations', { id });
     reload();
   };
-  return html`<${Page} title=${t('people.invitations')}><${Ask} label=${t('people.invite')} onSubmit=${invite}>
+  return html`<${Page} title=${t('people.invitations')}><${Ask} isPrimary label=${t('people.invite')} onSubmit=${invite}>
         <${Field} label=${t('people.name')} name="name" autocomplete="off" hint=${t('people.inviteName')} />
         ${names.map(group => html`<${Check} label=${`${t('people.group')} ${group}`} name=${`group:${group}`} />`)}
         <${HomeFields} />
         <${Field} label=${t('people.days')} name="days" type="number" min="1" max="90" value="7" required />
       <//><//>
-    <${List} list=${{ items: data ?? [], error, isLoading }}>
+    <${List} list=${{ items: data ?? [], error, isLoading }} empty=${t('people.noInvitations')}>
       ${(/** @type {any} */ invitation) => html`<span>${invitation.name ?? t('people.anyName')} <small>${t('people.until')} ${dateTime(invitation.expires)}</small></span>
-        <${Ask} isPlain isDangerous label=${t('people.revoke')} title=${t('people.revoke')} onSubmit=${() => revoke(invitation.id)} />`}
+        <${Ask} isPlain isDangerous label=${t('people.revoke')} title=${t('people.revoke')} onSubmit=${() => revoke(invitation.id)}><p>${t('people.revokeHint')}</p><//>`}
     <//>
     ${created && html`<${Dialog} title=${t('people.invite')} onClose=${() => setCreated(null)}>
       <p>${t('people.linkOnce')}</p><${Copyable} label=${t('people.link')} text=${link(created.code)} />

@@ -23,11 +23,12 @@ export function AccessKeys({ user }) {
     return reply;
   };
   const create = () => change('CreateAccessKey', {}).then(setCreated).then(() => setError(null), setError);
-  return html`<${List} title=${t('people.keys')} list=${list} action=${html`<button onClick=${create}>${t('people.newKey')}</button>`}>
+  return html`<${List} title=${t('people.keys')} list=${list} empty=${t('people.noKeys')} action=${html`<button onClick=${create}>${t('people.newKey')}</button>`}>
       ${(/** @type {any} */ key) => html`<span><code>${key.id}</code> <small>${key.isActive ? '' : t('people.inactive')} ${dateTime(key.created)}</small></span><span>
         <${Ask} isPlain label=${key.isActive ? t('people.disable') : t('people.enable')} title=${key.id}
           onSubmit=${() => change('UpdateAccessKey', { AccessKeyId: key.id, Status: key.isActive ? 'Inactive' : 'Active' })} />
-        <${Ask} isPlain isDangerous label=${t('people.delete')} title=${key.id} onSubmit=${() => change('DeleteAccessKey', { AccessKeyId: key.id })} /></span>`}
+        <${Ask} isPlain isDangerous label=${t('people.delete')} title=${key.id} onSubmit=${() => change('DeleteAccessKey', { AccessKeyId: key.id })}>
+          <p>${t('people.deleteKeyHint')}</p><//></span>`}
     <//>
     <${Problem} error=${explain(error)} />
     ${created && html`<${Dialog} title=${t('people.newKey')} onClose=${() => setCreated(null)}>

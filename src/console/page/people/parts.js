@@ -11,6 +11,10 @@ export const GB = 1e9;
 /** Reads a quota that somebody has entered; empty for none. @param {string} text */
 export const toQuota = text => (text.trim() ? Math.round(Number(text) * GB) : null);
 
+/** @param {{ bytes?: number | null }} properties */
+export const QuotaField = ({ bytes }) =>
+  html`<${Field} label=${t('people.quota')} name="quota" type="number" min="0" step="any" value=${bytes ? bytes / GB : ''} hint=${t('people.quotaHint')} />`;
+
 /**
  * A list with a title, an action, and a button for its next page.
  * @param {{ title?: string, list: any, action?: any, empty?: string, children: (item: any) => any }} properties
@@ -27,18 +31,20 @@ export function List({ title, list, action, empty = t('people.none'), children }
 
 /**
  * A button that opens a dialog with a form. The dialog closes when the form has succeeded.
- * @param {{ label: string, title?: string, submit?: string, isDangerous?: boolean, isPlain?: boolean, onSubmit: (values: Record<string, any>) => Promise<any>, children?: any }} properties
+ * @param {{ label: string, title?: string, submit?: string, isDangerous?: boolean, isPlain?: boolean, isPrimary?: boolean,
+ *   onSubmit: (values: Record<string, any>) => Promise<any>, children?: any }} properties
  */
-export function Ask({ label, title = label, submit = label, isDangerous, isPlain, onSubmit, children }) {
+export function Ask({ label, title = label, submit = label, isDangerous, isPlain, isPrimary, onSubmit, children }) {
   const [isOpen, setOpen] = useState(false);
   /** @param {Record<string, any>} values */
   const send = async values => {
     await onSubmit(values).catch(error => Promise.reject(explain(error)));
     setOpen(false);
   };
-  return html`<button class=${isPlain && 'plain'} onClick=${() => setOpen(true)}>${label}</button>
+  const look = [isPlain && 'plain', isPrimary && 'primary', isDangerous && 'risky'].filter(Boolean).join(' ');
+  return html`<button class=${look} onClick=${() => setOpen(true)}>${label}</button>
     ${isOpen && html`<${Dialog} title=${title} onClose=${() => setOpen(false)}>
-      <${Form} submit=${submit} isDangerous=${isDangerous} onSubmit=${send}>${children}<//>
+      <${Form} submit=${submit} isDangerous=${isDangerous} onSubmit=${send} onCancel=${() => setOpen(false)}>${children}<//>
     <//>`}`;
 }
 
@@ -92,14 +98,16 @@ export function Policies({ kind, name }) {
       onSubmit=${(/** @type {any} */ { arn }) => change(`Attach${kind}Policy`, { PolicyArn: arn }, attached)}>
       <${OneOf} label=${t('people.policy')} name="arn" options=${known.data ?? []} /><//>`}>
     ${(/** @type {any} */ policy) => html`<a href=${`#/policies/${encodeURIComponent(policy.arn)}`}>${policy.name}</a>
-      <${Ask} isPlain label=${t('people.detach')} title=${policy.name} onSubmit=${() => change(`Detach${kind}Policy`, { PolicyArn: policy.arn }, attached)} />`}
+      <${Ask} isPlain label=${t('people.detach')} title=${policy.name} onSubmit=${() => change(`Detach${kind}Policy`, { PolicyArn: policy.arn }, attached)}>
+        <p>${t('people.detachHint', { name })}</p><//>`}
   <//>
   <${List} title=${t('people.inline')} list=${inline} action=${html`<${Ask} label=${t('people.add')} title=${t('people.inline')}
       onSubmit=${(/** @type {any} */ { policy, document }) => change(`Put${kind}Policy`, { PolicyName: policy, PolicyDocument: document }, inline)}>
       <${Field} label=${t('people.name')} name="policy" required /><${PolicyEditor} /><//>`}>
     ${(/** @type {string} */ policy) => html`<span>${policy}</span><span>
       <${InlinePolicy} kind=${kind} owner=${owner} policy=${policy} />
-      <${Ask} isPlain isDangerous label=${t('people.delete')} title=${policy} onSubmit=${() => change(`Delete${kind}Policy`, { PolicyName: policy }, inline)} /></span>`}
+      <${Ask} isPlain isDangerous label=${t('people.delete')} title=${policy} onSubmit=${() => change(`Delete${kind}Policy`, { PolicyName: policy }, inline)}>
+        <p>${t('people.deletePolicyHint')}</p><//></span>`}
   <//>`;
 }
 

@@ -25,7 +25,7 @@ function PolicyList() {
     location.hash = address(value(reply, 'Arn'));
   };
   return html`<${Page} title=${t('people.policies')}>
-      <${Ask} label=${t('people.newPolicy')} onSubmit=${create}><${Field} label=${t('people.name')} name="policy" required /><${PolicyEditor} /><//>
+      <${Ask} isPrimary label=${t('people.newPolicy')} onSubmit=${create}><${Field} label=${t('people.name')} name="policy" required /><${PolicyEditor} /><//>
     <//>
     <${List} list=${list}>
     ${(/** @type {any} */ policy) => html`<a href=${address(policy.arn)}>${policy.name}</a><small>${t('people.uses', policy)}</small>`}
@@ -56,8 +56,8 @@ function Policy({ arn }) {
     location.hash = '#/policies';
   };
   const editor = data && html`<${StoredDocument} key=${data} action="GetPolicyVersion" parameters=${{ ...policy, VersionId: data }} element="Document" isReadOnly=${isOfAws} />`;
-  return html`<p><a href="#/policies">${t('people.policies')}</a></p><${Page} title=${arn.split('/').at(-1)} />
+  return html`<${Page} title=${arn.split('/').at(-1)} path=${[[t('people.policies'), '#/policies']]} />
     <${Problem} error=${explain(error)} />
     ${isOfAws ? editor : html`<${Form} submit=${t('people.save')} onSubmit=${save}>${editor}<//>
-      <footer><${Ask} isDangerous label=${t('people.deletePolicy')} title=${arn} onSubmit=${remove} /></footer>`}`;
+      <footer class="last-steps"><${Ask} isDangerous label=${t('people.deletePolicy')} title=${arn} onSubmit=${remove}><p>${t('people.deletePolicyHint')}</p><//></footer>`}`;
 }

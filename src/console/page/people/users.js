@@ -6,13 +6,11 @@ import { t } from '../text.js';
 import { Check, Field, Page, Problem, useLoad } from '../ui.js';
 import { act, explain, members, useList } from './api.js';
 import { AccessKeys } from './keys.js';
-import { Ask, GB, List, OneOf, Policies, toQuota } from './parts.js';
+import { Ask, GB, List, OneOf, Policies, QuotaField, toQuota } from './parts.js';
+import { addressOf, UserList } from './user-list.js';
 
 /** @param {Element} member */
 export const readUser = member => ({ name: value(member, 'UserName'), arn: value(member, 'Arn'), created: value(member, 'CreateDate') });
-
-/** @param {string} name */
-const address = name => `#/people/${encodeURIComponent(name)}`;
 
 /** @param {{ path: string[] }} properties */
 export default function People({ path: [name] }) {
@@ -20,7 +18,6 @@ export default function People({ path: [name] }) {
 }
 
 function Users() {
-  const list = useList('ListUsers', 'Users', readUser);
   /** @param {Record<string, any>} values */
   const create = async ({ user, password, home, quota }) => {
     await act('CreateUser', { UserName: user });
@@ -32,25 +29,19 @@ function Users() {
       throw error;
     }
     if (home) await call('PUT', 'home', { user, quota: toQuota(quota) });
-    location.hash = address(user);
+    location.hash = addressOf(user);
   };
-  return html`<${Page} title=${t('people.users')}><${Ask} label=${t('people.newUser')} onSubmit=${create}>
+  return html`<${Page} title=${t('people.users')}><${Ask} isPrimary label=${t('people.newUser')} onSubmit=${create}>
       <${Field} label=${t('people.name')} name="user" autocomplete="off" required />
       <${Field} label=${t('people.firstPassword')} name="password" type="password" autocomplete="new-password" hint=${t('people.firstPasswordHint')} />
       <${HomeFields} />
     <//><//>
-    <${List} list=${list}>
-    ${(/** @type {any} */ user) => html`<a href=${address(user.name)}>${user.name}</a><small>${dateTime(user.created)}</small>`}
-  <//>`;
+    <${UserList} />`;
 }
 
 /** Fields for the home folder of a new user. */
 export const HomeFields = () => html`<${Check} label=${t('people.home')} name="home" checked />
   <${QuotaField} bytes=${10 * GB} />`;
-
-/** @param {{ bytes?: number | null }} properties */
-const QuotaField = ({ bytes }) =>
-  html`<${Field} label=${t('people.quota')} name="quota" type="number" min="0" step="any" value=${bytes ? bytes / GB : ''} hint=${t('people.quotaHint')} />`;
 
 /** @param {{ name: string }} properties */
 function User({ name }) {
@@ -63,15 +54,16 @@ function User({ name }) {
     await work;
     list.reload();
   };
-  return html`<p><a href="#/people">${t('people.users')}</a></p><${Page} title=${name} />
+  return html`<${Page} title=${name} path=${[[t('people.users'), '#/people']]} />
     <${Problem} error=${explain(login.error)} />
-    ${login.data?.disabled && html`<p role="status">${t('people.disabled')}</p>`}
+    ${login.data?.disabled && html`<p class="caution" role="status">${t('people.disabled')}</p>`}
     ${login.data && html`<section class="people">
       <header><h2>${t('people.password')}</h2>
         <${Ask} label=${t('people.setPassword')} onSubmit=${(/** @type {any} */ { password }) => then(setPassword(name, password, login.data.password), login)}>
           <${Field} label=${t('people.firstPassword')} name="password" type="password" autocomplete="new-password" hint=${t('people.firstPasswordHint')} required />
         <//>
-        ${login.data.password && html`<${Ask} isPlain isDangerous label=${t('people.delete')} title=${t('people.password')} onSubmit=${() => then(act('DeleteLoginProfile', owner), login)} />`}
+        ${login.data.password && html`<${Ask} isDangerous label=${t('people.removePassword')} onSubmit=${() => then(act('DeleteLoginProfile', owner), login)}>
+          <p>${t('people.removePasswordHint', { name })}</p><//>`}
       </header>
       <p class="muted">${login.data.password ? `${t('people.changed')} ${dateTime(login.data.password.changed)}` : t('people.noPassword')}</p>
     </section>
@@ -88,11 +80,12 @@ function User({ name }) {
         onSubmit=${(/** @type {any} */ { group }) => then(act('AddUserToGroup', { ...owner, GroupName: group }), groups)}>
         <${OneOf} label=${t('people.group')} name="group" options=${known.data ?? []} /><//>`}>
       ${(/** @type {string} */ group) => html`<a href=${`#/groups/${encodeURIComponent(group)}`}>${group}</a>
-        <${Ask} isPlain label=${t('people.remove')} title=${group} onSubmit=${() => then(act('RemoveUserFromGroup', { ...owner, GroupName: group }), groups)} />`}
+        <${Ask} isPlain label=${t('people.remove')} title=${group} onSubmit=${() => then(act('RemoveUserFromGroup', { ...owner, GroupName: group }), groups)}>
+          <p>${t('people.leaveHint', { name, group })}</p><//>`}
     <//>
     <${Policies} kind="User" name=${name} />
     <${AccessKeys} user=${name} />
-    <footer>${login.data && html`<${Ask} label=${t(login.data.disabled ? 'people.enableUser' : 'people.disableUser')} title=${name}
+    <footer class="last-steps">${login.data && html`<${Ask} label=${t(login.data.disabled ? 'people.enableUser' : 'people.disableUser')} title=${name}
         onSubmit=${() => then(call('PUT', 'login', { user: name, disabled: !login.data.disabled }), login)}>
         ${!login.data.disabled && html`<p>${t('people.disableUserHint')}</p>`}<//>`}
       <${Ask} isDangerous label=${t('people.deleteUser')} title=${name} onSubmit=${() => deleteUser(name)}><p>${t('people.deleteUserHint')}</p><//></footer>`;
