@@ -64,7 +64,7 @@ def own_memory(place: Place) -> int:
 
 
 def backup(place: Place) -> tuple[Document, int]:
-    """Makes a backup with a new process. Returns it, and the MiB by which the memory has grown at most."""
+    """Makes a backup with a new process. Returns it, and the peak of the memory in MiB."""
     place.server.stop()
     place.server.start()
     time.sleep(3)
@@ -78,11 +78,11 @@ def backup(place: Place) -> tuple[Document, int]:
     last = command.result()["last"]
     say(f"{last['objects']:,} objects: wrote {last['written_bytes']:,} and read {last['read_bytes']:,} bytes in {time.monotonic() - begun:.1f} s, "
         f"{place.cpu_seconds() - cpu:.1f} s of CPU time; memory from {before} to {peak} MiB")
-    return last, peak - before
+    return last, peak
 
 
 def two_backups(objects: int, size: int) -> int:
-    """Replaces 1 % of the objects between two backups. Returns the growth of the memory in MiB."""
+    """Replaces 1 % of the objects between two backups. Returns the peak of the memory in MiB."""
     with scratch() as (folder, ends):
         place = Place(folder / "first", ends)
         # The benchmark repeats its content. Encryption keeps a backup from compressing that away.
@@ -102,7 +102,7 @@ def two_backups(objects: int, size: int) -> int:
 def backups() -> None:
     two_backups(5000, 256 << 10)
     small, large = two_backups(100_000, 1024), two_backups(1_000_000, 1024)
-    true(large < small * 1.25 + 8, f"the memory grows by {small} MiB with 100,000 objects, and by {large} MiB with a million")
+    true(large < small * 1.25 + 8, f"the server needs {small} MiB with 100,000 objects, and {large} MiB with a million")
 
 
 def costs(program: str, trash: str) -> dict[str, float]:

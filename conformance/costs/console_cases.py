@@ -80,6 +80,11 @@ def call_cases(route: str, document: Callable[[Scene], object], *, must_succeed:
     ]
 
 
+def many_keys(scene: Scene) -> dict[str, object]:
+    """Returns a document with the most keys that a file call can name."""
+    return {"bucket": scene.home, "keys": [f"{number:050}" for number in range(1000)]}
+
+
 def console_calls() -> Cases:
     """Returns the cases for the calls below `/-/api/`."""
     settings = {"password": LINK_PASSWORD, "downloads_max": 1000}
@@ -95,6 +100,12 @@ def console_calls() -> Cases:
         "DELETE share-links/ID": lambda _: None,
         "POST share-links-open": lambda s: {"token": s.locked_link["token"], "password": LINK_PASSWORD},
         "POST share-links-download": lambda s: {"token": s.download_link["token"], "key": SHARED.ljust(KIB, "*")},
+        "GET files/places": lambda _: None,
+        "GET files/tasks": lambda _: None,
+        "POST files/list": lambda s: {"bucket": s.home, "folder": "", "limit": 5000},
+        "POST files/search": lambda _: {"text": "é " * 100},
+        "POST files/trash": lambda s: {"bucket": s.home},
+        "POST files/shares": lambda s: {"bucket": s.home, "key": SHARED},
     }
     refused: dict[str, Callable[[Scene], object]] = {
         "GET invitations": lambda _: None,
@@ -107,6 +118,13 @@ def console_calls() -> Cases:
         "PUT login": lambda _: {"user": USER, "disabled": False},
         "PUT home": lambda _: {"user": USER, "quota": None},
         "GET share-links-of-all": lambda _: None,
+        **dict.fromkeys(("POST files/move", "POST files/copy"), lambda s: {**many_keys(s), "to": {"bucket": s.home, "folder": "new/"}}),
+        **dict.fromkeys(("POST files/delete", "POST files/restore", "POST files/purge"), many_keys),
+        **dict.fromkeys(("POST files/versions", "POST files/restore-version", "DELETE files/shares", "DELETE files/tasks", "DELETE files/teams"),
+                        lambda s: {"bucket": s.home, "key": "k" * KIB, "id": "i" * 60_000}),
+        "PUT files/shares": lambda s: {"bucket": s.home, "key": SHARED, "name": "n" * 60_000, "access": "change"},
+        "GET files/teams": lambda _: None,
+        "PUT files/teams": lambda _: {"name": "n" * 60_000, "quota": None},
     }
     cases = {route: call_cases(route, document, must_succeed=True) for route, document in allowed.items()}
     cases |= {route: call_cases(route, document) for route, document in refused.items()}

@@ -64,7 +64,8 @@ def all_routes() -> list[str]:
         "s3": s3_operations(),
         "iam": actions("Iam"),
         "sts": actions("Sts"),
-        "console": [*console_paths(), *match_arms("console/calls.rs"), *match_arms("console/share_links.rs")],
+        "console": [*console_paths(), *match_arms("console/calls.rs"), *match_arms("console/share_links.rs"),
+                    *(route.replace(" ", " files/") for route in dict.fromkeys(match_arms("console/file_calls.rs")))],
         "admin": list(admin_endpoints()),
         "minio": [*match_arms("api/minio/dispatch.rs"), *minio_probes()],
     }

@@ -228,7 +228,8 @@ impl<'a> RowCheck<'a> {
     fn trash_entry(&mut self, row: &Row, name: &TrashKey) -> Result<(), Error> {
         let Some(object) = self.decode::<Object>(row) else { return Ok(()) };
         let counted = self.trash.entry(keys::trash::counters(name.bucket)).or_default();
-        (counted.objects, counted.bytes) = (counted.objects + 1, counted.bytes + object.head.size as i64);
+        (counted.objects, counted.bytes) =
+            (counted.objects + 1, counted.bytes + name.id.kind.counted_bytes(&object) as i64);
         if !self.meta.contains(&name.by_time())? {
             self.findings
                 .add(FindingKind::RowDamaged, || format!("{}: it would never expire", row.key.describe()));
@@ -383,6 +384,8 @@ impl<'a> RowCheck<'a> {
                 let trashed = self.decode::<TrashedBucket>(row);
                 self.deleted_buckets.extend(trashed.map(|trashed| trashed.bucket.id));
             }
+            Some("share") => drop(self.decode::<crate::meta::records::FileShare>(row)),
+            Some("shared-path") => drop(self.decode::<crate::meta::records::SharedPath>(row)),
             Some("awaited") => drop(self.decode::<AwaitedId>(row)),
             Some("charge") => {
                 let bytes = self.decode::<QuotaCharge>(row).map_or(0, |charge| charge.bytes);

@@ -11,6 +11,7 @@ use serde::Serialize;
 use super::Console;
 use super::administration;
 use super::administration::AdminApi;
+use super::file_calls;
 use super::people;
 use super::sessions;
 use super::share_links;
@@ -106,6 +107,7 @@ async fn answer(call: &Call<'_>, method: &str, name: &str) -> Result<Reply, Erro
         ("GET", "login") => people::login(call).await,
         ("PUT", "login") => people::set_disabled(call).await,
         ("PUT", "home") => people::set_home(call).await,
+        _ if name.starts_with("files/") => Box::pin(file_calls::answer(call, method, name)).await,
         _ if name.starts_with("admin/") => administration::answer(call, method, name).await,
         (method, name) if name.starts_with("share-links") => share_links::answer(call, method, name).await,
         _ => Err(unknown_call(method, name)),
@@ -133,7 +135,7 @@ async fn settings(call: &Call<'_>) -> Result<Reply, Error> {
         "region": region,
         "registration": call.settings.registration,
         "home_quota": call.settings.home_quota,
-        "passwords": iam.has_directory() || login_profile::exist(iam).await?,
+        "passwords": call.settings.registration || iam.has_directory() || login_profile::exist(iam).await?,
         "provider": provider,
         "providers": iam.provider_buttons(),
     })))

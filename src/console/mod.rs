@@ -18,6 +18,7 @@
 
 mod administration;
 mod calls;
+mod file_calls;
 mod files;
 mod people;
 mod sessions;

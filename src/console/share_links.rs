@@ -153,6 +153,7 @@ async fn create(call: &Call<'_>) -> Result<Reply, Error> {
     };
     let service = call.service;
     service.check_shareable(&call.context, &bucket, &new.key, access).await?;
+    Box::pin(service.files(&call.context).await?.prepare_link(&new.bucket, &new.key)).await?;
     let resource = SharedResource { bucket: new.bucket, key: new.key, access };
     let defaults = ShareLinkSettings {
         expires: Some(service.clock().now().plus(VALIDITY)),
@@ -239,6 +240,7 @@ async fn open(call: &Call<'_>) -> Result<Reply, Error> {
         "access": access_name(link.access),
         "expires": link.expires.map(iso),
         "downloads_left": downloads_left,
+        "sender": if let ShareLinkOwner::User { name, .. } = &link.owner { Some(name) } else { None },
         "credentials": describe_credentials(&credentials),
     })))
 }

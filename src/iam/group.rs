@@ -151,6 +151,7 @@ pub async fn delete(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
             return conflict("Cannot delete entity, must delete and detach all policies first.");
         }
         transaction.does("iam:DeleteGroup")?;
+        super::share::delete_all(transaction, &group.id).await?;
         transaction.delete(Group::KEY(call.account, name));
         Ok(())
     })

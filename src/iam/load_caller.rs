@@ -183,11 +183,15 @@ impl IamService {
         let Some(user) = row.filter(|user| !user.is_disabled) else { return Ok(None) };
         let mut policies = PolicySet::default();
         self.add_policies(account, &user.policies, &mut policies).await?;
+        self.add_shares(account, &user.id, &mut policies).await?;
         let mut is_in_disabled_group = false;
         for name in &user.groups {
             match self.record::<records::Group>(&identity_keys::group(account, name)).await? {
                 Some(group) if group.is_disabled => is_in_disabled_group = true,
-                Some(group) => self.add_policies(account, &group.policies, &mut policies).await?,
+                Some(group) => {
+                    self.add_policies(account, &group.policies, &mut policies).await?;
+                    self.add_shares(account, &group.id, &mut policies).await?;
+                }
                 None => {}
             }
         }

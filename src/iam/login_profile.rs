@@ -90,11 +90,11 @@ pub async fn user_and_login(call: &IamContext<'_>, name: &Name) -> Result<(User,
 /// Logins that are read to find one with a password.
 const LOGINS_READ: usize = 100;
 
-/// Returns whether users of the main account have passwords. The page then asks for one first.
+/// Returns whether users of the main account have passwords, or are too many to tell. The page then asks for one first.
 pub async fn exist(service: &IamService) -> Result<bool, Error> {
     let logins = identity_keys::logins(AccountId::MAIN);
     let rows = service.store.identities().scan::<Login>(logins, None, LOGINS_READ).await?;
-    Ok(rows.iter().any(|(_, row)| row.record.password.is_some()))
+    Ok(rows.len() == LOGINS_READ || rows.iter().any(|(_, row)| row.record.password.is_some()))
 }
 
 /// UpdateLoginProfile: sets another password, and whether the user must change it.

@@ -62,6 +62,7 @@ mod provider_keys;
 mod request_context;
 pub mod role;
 pub mod session;
+mod share;
 pub mod share_link;
 pub mod sign_in;
 pub mod simulation;

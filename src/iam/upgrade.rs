@@ -25,13 +25,11 @@ impl IamService {
         Ok(self.record::<CredentialState>(&identity_keys::root_state()).await?.is_some())
     }
 
-    /// Binds all trust policies to the users and roles that have their names now. Returns the buckets of all home folders.
-    pub(crate) async fn upgrade_accounts(&self) -> Result<Vec<String>, Error> {
-        let (mut accounts, mut homes) = (vec![AccountId::MAIN], Vec::new());
+    /// Binds all trust policies to the users and roles that have their names now.
+    pub(crate) async fn upgrade_accounts(&self) -> Result<(), Error> {
+        let mut accounts = vec![AccountId::MAIN];
         self.for_each_row(identity_keys::accounts(), |_, account: Account| accounts.push(account.id)).await?;
         for account in accounts {
-            let add_home = |_: &_, login: Login| homes.extend(login.home.map(|home| home.bucket));
-            self.for_each_row(identity_keys::logins(account), add_home).await?;
             let mut roles = Vec::new();
             self.for_each_row(identity_keys::roles(account), |_, role: Role| roles.push(role)).await?;
             for role in roles {
@@ -44,6 +42,14 @@ impl IamService {
             }
             self.upgrade_invitations(account).await?;
         }
+        Ok(())
+    }
+
+    /// Returns the buckets of all home folders.
+    pub(crate) async fn home_buckets(&self) -> Result<Vec<String>, Error> {
+        let mut homes = Vec::new();
+        let add = |_: &_, login: Login| homes.extend(login.home.map(|home| home.bucket));
+        self.for_each_row(identity_keys::all_of(identity_keys::Kind::Login), add).await?;
         Ok(homes)
     }
 

@@ -17,6 +17,7 @@ use super::page;
 use super::page::Page;
 use super::page::Paging;
 use super::principal_ids;
+use super::share;
 use super::share_link;
 use super::tag;
 use super::transaction::IamTransaction;
@@ -213,6 +214,7 @@ pub async fn delete(call: &IamContext<'_>, name: &Name, force: bool) -> Result<(
             transaction.delete(key);
         }
         share_link::delete_all(transaction, &user).await?;
+        share::delete_all(transaction, &user.id).await?;
         transaction.delete(User::KEY(account, name));
         Ok(())
     })

@@ -12,6 +12,7 @@ pub(crate) mod backup;
 mod consumer;
 mod control;
 mod events;
+pub(crate) mod files;
 mod heartbeat;
 mod inventory;
 pub mod lifecycle;

@@ -74,7 +74,7 @@ impl Service {
         home::confirm(self.iam(), caller, home).await
     }
 
-    /// Gives the bucket of a home folder its quota, and a rule that aborts old uploads. `bytes` gets the present limit on
+    /// Gives the bucket of a home folder its quota, its trash, and a rule that aborts old uploads. `bytes` gets the present limit on
     /// bytes and returns the new one. A limit on objects that an operator has chosen stays.
     pub(super) async fn limit_home(
         &self,
@@ -86,6 +86,7 @@ impl Service {
         let new = home_quota(bytes(old.bytes));
         let chosen = old.objects.filter(|_| old != home_quota(old.bytes));
         self.set_quota(name, Quota { objects: chosen.or(new.objects), ..new }).await?;
+        self.make_net_disk(&bucket, (old.bytes, new.bytes)).await?;
         Ok(self.store.buckets().change(&bucket, add_abort_rule).await?)
     }
 }

@@ -21,6 +21,7 @@ pub mod encryption;
 mod error;
 pub mod event_target;
 mod events;
+pub(crate) mod files;
 mod home;
 mod import_source;
 mod lasting_access;
@@ -114,6 +115,7 @@ pub struct Service {
     settings: Settings,
     bodies_in_transit: Budget,
     archive_memory: Budget,
+    file_calls: Budget,
     #[cfg(feature = "select")]
     query_threads: crate::store::ThreadPool,
 }
@@ -158,6 +160,7 @@ impl Service {
             settings,
             bodies_in_transit: Budget::new(staging::BODIES_IN_TRANSIT),
             archive_memory: Budget::new(object::zip::MEMORY),
+            file_calls: Budget::new(files::CALLS),
             #[cfg(feature = "select")]
             query_threads: object::select::threads(),
         }

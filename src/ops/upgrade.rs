@@ -1,4 +1,4 @@
-//! Brings data of earlier formats to format 4, at the first start. Each step can be repeated, and the last one marks
+//! Brings data of earlier formats to the present one, at the first start. Each step can be repeated, and the last one marks
 //! the upgrade as complete.
 
 use super::Error;
@@ -16,8 +16,14 @@ use crate::store::records::PrincipalIds;
 const BATCH: usize = 1000;
 
 impl Service {
-    /// Binds stored policies to unique ids, charges open uploads to their quotas, and gives home folders their limits.
+    /// Adds the rows that earlier formats lack.
     pub(crate) async fn upgrade(&self) -> Result<(), Error> {
+        self.upgrade_to_format_4().await?;
+        self.upgrade_files().await
+    }
+
+    /// Binds stored policies to unique ids, charges open uploads to their quotas, and gives home folders their limits.
+    async fn upgrade_to_format_4(&self) -> Result<(), Error> {
         if self.iam.is_upgraded().await? {
             return Ok(());
         }
@@ -32,7 +38,8 @@ impl Service {
                 break;
             }
         }
-        for home in self.iam.upgrade_accounts().await? {
+        self.iam.upgrade_accounts().await?;
+        for home in self.iam.home_buckets().await? {
             skip_deleted(self.limit_home(&home, |bytes| bytes).await)?;
         }
         self.iam.finish_upgrade().await

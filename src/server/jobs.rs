@@ -29,6 +29,7 @@ use crate::jobs::RepairJob;
 use crate::jobs::ScrubJob;
 use crate::jobs::UsageHistoryJob;
 use crate::jobs::backup::BackupJob;
+use crate::jobs::files::FileTaskJob;
 use crate::jobs::restore::RestoreJob;
 use crate::jobs::site::OnPrimary;
 use crate::jobs::site::RecoveryMetricsJob;
@@ -84,6 +85,7 @@ pub(super) fn start(
         jobs.extend([
             Box::new(TrashJob::new(Arc::clone(&store_for_jobs))) as Box<dyn Job>,
             on_primary(Box::new(RestoreJob::new(Arc::clone(&store_for_jobs)))),
+            on_primary(Box::new(FileTaskJob::new(Arc::clone(&store_for_jobs)))),
             Box::new(BackupJob::new(Arc::clone(&store_for_jobs))),
             Box::new(SiteJob::new(Arc::clone(&store_for_jobs))),
             Box::new(RecoveryMetricsJob(Arc::clone(&store_for_jobs))),

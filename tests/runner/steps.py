@@ -100,7 +100,7 @@ STEPS = [
     replace(clients("replication", EXTRA, "REPLICATION_CHANGES=400 REPLICATION_KILLS=1 CONFORMANCE_CHECK_LIMIT=1800"), limit=7200),
     # It has the sizes of the quick run, but also starts RabbitMQ and Kafka.
     clients("brokers", EXTRA, "EVENTS_CHANGES=600 EVENTS_KILLS=1 CONFORMANCE_JOBS=1", "events/amqp events/kafka", packages=JAVA),
-    clients("bad-days-more", EXTRA, suites="bad-days/shared bad-days/stress", load=2),
+    clients("bad-days-more", EXTRA, suites="bad-days/shared bad-days/stress bad-days/folders", load=2),
     clients("import", EXTRA),
     clients("permissions", EXTRA),
     clients("directories", EXTRA, "CONFORMANCE_JOBS=1", "directories/slapd directories/samba"),

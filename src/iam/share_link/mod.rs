@@ -9,6 +9,7 @@
 //! - Only the owner and the token's digest lead to a link. The token itself is encrypted.
 //! - Credentials that are limited by a policy of their own manage no links, because the links would not have these limits.
 
+mod binding;
 mod password;
 mod policy;
 mod visitor;
@@ -42,6 +43,7 @@ use crate::store::records::SharedAccess;
 use crate::store::records::User;
 
 pub(super) use password::PasswordChecks;
+pub(super) use policy::literal;
 pub(super) use policy::visitor_policy;
 pub use visitor::VISITOR_KEY;
 pub(crate) use visitor::counted_at;
@@ -189,6 +191,9 @@ pub async fn create(
     let state =
         CredentialState { lineage: lineage(service, context, &link).await?, ..CredentialState::default() };
     transaction.put(identity_keys::share_link_state(&id), &state);
+    if !service.bind_link(&mut transaction, &id, &link).await? && !link.is_folder() {
+        return Err(Error::new(ErrorCode::NoSuchKey));
+    }
     if !identities.commit(transaction).await? {
         return Err(Error::new(ErrorCode::SlowDown));
     }
@@ -295,13 +300,10 @@ pub async fn revoke(call: &IamContext<'_>, id: &str) -> Result<(), Error> {
     }
     let info = found.ok_or_else(no_such_link)?;
     let mut transaction = Transaction::new();
-    transaction.delete(identity_keys::share_link(id));
-    transaction.delete(identity_keys::share_link_use(id));
-    transaction.delete(identity_keys::share_link_state(id));
-    transaction.delete(identity_keys::share_link_of(info.link.account, &info.link.owner.id(), id));
+    info.link.rows(id).into_iter().for_each(|row| transaction.delete(row));
     call.service.store.identities().commit(transaction).await?;
     call.context.entry(call.action, &info.link.arn(id)).changed();
-    Ok(())
+    call.service.unbind_link(id, &info.link).await
 }
 
 /// Deletes the links of a user that is being deleted.
@@ -358,17 +360,6 @@ impl ShareLink {
     /// Returns the ARN of the link with this id, for policies and the audit log.
     pub(super) fn arn(&self, id: &str) -> String {
         format!("arn:aws:iam::{}:share-link/{id}", self.account)
-    }
-}
-
-impl ShareLinkOwner {
-    /// Returns the unique id in row keys.
-    fn id(&self) -> String {
-        match self {
-            Self::Root => String::new(),
-            Self::User { id, .. } => id.clone(),
-            Self::Role { id, session, .. } => format!("{id}:{session}"),
-        }
     }
 }
 

@@ -8,6 +8,7 @@ use serde_json::json;
 
 use crate::store::records::ShareLink;
 use crate::store::records::SharedAccess;
+use crate::store::sharing::is_folder;
 
 /// Returns the policy of a visitor. `download` is the key or folder of a download that has been counted.
 pub(in crate::iam) fn visitor_policy(link: &ShareLink, download: Option<&str>) -> String {
@@ -75,12 +76,8 @@ impl Limits {
     }
 }
 
-fn is_folder(key: &str) -> bool {
-    key.is_empty() || key.ends_with('/')
-}
-
 /// Returns a key as a pattern that matches nothing else.
-fn literal(key: &str) -> String {
+pub(in crate::iam) fn literal(key: &str) -> String {
     let mut pattern = String::with_capacity(key.len());
     for char in key.chars() {
         match char {

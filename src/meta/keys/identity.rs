@@ -254,7 +254,12 @@ pub fn belongings(account: AccountId) -> impl Iterator<Item = RowKey> {
     use Kind as K;
     let kinds = [K::KeyOf, K::User, K::Group, K::Member, K::Role, K::Policy, K::Attachment, K::OidcProvider];
     let of_logins = [K::Login, K::PasswordPolicy, K::Invitation, K::ShareLinkOf];
-    let others = [invitation_state(account, ""), trusted_ids(account, ""), awaited_id(account, "")];
+    let others = [
+        invitation_state(account, ""),
+        trusted_ids(account, ""),
+        awaited_id(account, ""),
+        super::files::share(&format!("{account}/")),
+    ];
     kinds.into_iter().chain(of_logins).map(move |kind| key(kind, Some(account), &[])).chain(others)
 }
 
@@ -287,6 +292,7 @@ pub(crate) fn id_in(key: &RowKey) -> String {
 pub(crate) fn decides(key: &RowKey) -> bool {
     key.family == ColumnFamily::Identity
         && !matches!(kind(&key.bytes), Some(Kind::AccessKeyUse | Kind::ShareLinkUse))
+        || super::files::share_in(key).is_some()
 }
 
 /// Returns the kind of a row. Returns `None` if this release writes no such key.

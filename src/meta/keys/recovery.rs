@@ -11,7 +11,9 @@ use super::trash;
 const SITE: &str = "site/role";
 
 /// Beginnings of the system rows that a standby gets.
-const ON_STANDBY: [&str; 7] = [
+const ON_STANDBY: [&str; 9] = [
+    "share/",
+    "shared-path/",
     "credential/",
     "principals/",
     "awaited/",

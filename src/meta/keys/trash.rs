@@ -14,6 +14,8 @@ use super::system;
 use crate::base::BucketId;
 use crate::base::ParseIdError;
 use crate::base::Timestamp;
+use crate::meta::records::Layout;
+use crate::meta::records::Object;
 
 /// First bytes of all entries. They sort behind the versions of all buckets.
 const ENTRY: [u8; 8] = [0xff; 8];
@@ -32,6 +34,19 @@ pub(crate) enum TrashKind {
     Changed = 2,
     /// A version arrived that has an earlier date, so its date does not show since when it exists.
     Added = 3,
+    /// An object got another key. The entry has its content, as that of a deletion has.
+    Renamed = 4,
+}
+
+impl TrashKind {
+    /// Returns the size for which an entry counts. After a rename, the object shares its part files with the entry.
+    pub(crate) const fn counted_bytes(self, object: &Object) -> u64 {
+        if matches!(self, Self::Renamed) && !matches!(object.body.layout, Layout::Inline(_)) {
+            0
+        } else {
+            object.head.size
+        }
+    }
 }
 
 /// Id of an entry. Ids are in the order of time.
@@ -60,7 +75,7 @@ impl TrashId {
     fn from_bytes(bytes: &[u8]) -> Option<Self> {
         let (at, rest) = bytes.split_first_chunk()?;
         let (number, kind) = rest.split_first_chunk()?;
-        let kinds = [TrashKind::Removed, TrashKind::Changed, TrashKind::Added];
+        let kinds = [TrashKind::Removed, TrashKind::Changed, TrashKind::Added, TrashKind::Renamed];
         Some(Self {
             at: Timestamp::from_millis(u64::from_be_bytes(*at)),
             number: u32::from_be_bytes(*number),

@@ -7,6 +7,8 @@ use super::Record;
 use super::Tags;
 use crate::base::AccountId;
 use crate::base::Timestamp;
+use crate::meta::RowKey;
+use crate::meta::keys::identity;
 
 /// A share link.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -40,6 +42,12 @@ impl ShareLink {
     pub fn is_folder(&self) -> bool {
         self.key.is_empty() || self.key.ends_with('/')
     }
+
+    /// Returns the keys of all rows of the link with this id.
+    pub(crate) fn rows(&self, id: &str) -> [RowKey; 4] {
+        let of_owner = identity::share_link_of(self.account, &self.owner.id(), id);
+        [identity::share_link(id), identity::share_link_use(id), identity::share_link_state(id), of_owner]
+    }
 }
 
 /// Owner of a share link.
@@ -67,6 +75,17 @@ pub enum ShareLinkOwner {
         /// Claims of an identity provider about the person.
         claims: Tags,
     },
+}
+
+impl ShareLinkOwner {
+    /// Returns the unique id in row keys.
+    pub(crate) fn id(&self) -> String {
+        match self {
+            Self::Root => String::new(),
+            Self::User { id, .. } => id.clone(),
+            Self::Role { id, session, .. } => format!("{id}:{session}"),
+        }
+    }
 }
 
 /// Permission that a share link gives.

@@ -49,7 +49,7 @@ impl Service {
 
     /// Returns the key holder of new objects if the request does not specify an encryption: the default of
     /// the bucket, else that of the deployment.
-    fn default_key_holder(
+    pub(in crate::ops) fn default_key_holder(
         &self,
         bucket: &Bucket,
         bucket_key: Option<bool>,

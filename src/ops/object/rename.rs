@@ -67,7 +67,10 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Option<Ve
             owner: call.authorized.canonical_id(),
             cause: &call.cause(),
         };
-        match call.store().objects().rename(renamed, check_current).await? {
+        // Links and shares must not lead to a key that the caller cannot read.
+        let new_name = ObjectRef { key: input.to.clone(), ..name.clone() };
+        let keeps_shares = call.is_allowed(&new_name.permission(Operation::GetObject)).await?;
+        match call.store().objects().rename_shared(renamed, keeps_shares, check_current).await? {
             CopyOutcome::Done(committed) => return Ok(committed.version),
             CopyOutcome::SourceChanged => {}
         }

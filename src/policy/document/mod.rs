@@ -175,6 +175,14 @@ impl PolicyDocument {
             .any(|statement| statement.effect == Effect::Allow && statement.has_action(&action))
     }
 
+    /// Returns the buckets that statements with an Allow name without wildcards.
+    pub(crate) fn named_buckets(&self) -> impl Iterator<Item = &str> {
+        self.statements
+            .iter()
+            .filter(|statement| statement.effect == Effect::Allow)
+            .flat_map(Statement::named_buckets)
+    }
+
     /// Returns whether a statement may deny a request for a resource whose ARN begins with that of the request.
     pub(super) fn may_deny_below(&self, context: &EvaluationContext<'_>) -> bool {
         if let Some(policy) = &self.minio {

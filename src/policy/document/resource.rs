@@ -53,6 +53,16 @@ impl Resources {
         Ok(Self { is_negated, has_wildcard, names_iam, arns })
     }
 
+    /// Returns the buckets that the element names without wildcards.
+    pub fn named_buckets(&self) -> impl Iterator<Item = &str> {
+        self.arns.iter().filter(|_| !self.is_negated).filter_map(|arn| match arn.fields() {
+            [_, service, _, _, Pattern::Exact(name)] if service.may_match("s3") && !name.contains('/') => {
+                Some(&**name)
+            }
+            _ => None,
+        })
+    }
+
     /// Returns whether the statement applies to the resource of a request.
     pub fn include(&self, context: &EvaluationContext<'_>) -> bool {
         let is_listed =

@@ -47,6 +47,11 @@ pub(in crate::policy) struct Statement {
 }
 
 impl Statement {
+    /// Returns the buckets that the statement names without wildcards.
+    pub(super) fn named_buckets(&self) -> impl Iterator<Item = &str> {
+        self.resources.iter().flat_map(Resources::named_buckets)
+    }
+
     /// Parses a statement and validates it for the type of the policy. `variables` enables `${…}`.
     pub(super) fn parse(
         statement: Json,

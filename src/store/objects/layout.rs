@@ -7,6 +7,7 @@ use crate::base::BlobId;
 use crate::meta::RowKey;
 use crate::meta::Transaction;
 use crate::meta::keys;
+use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
 use crate::meta::records::ArchiveDeleteTask;
 use crate::meta::records::Layout;
@@ -136,12 +137,19 @@ impl<'a> ObjectIndex<'a> {
         transaction: &mut Transaction,
         versioned_key: &VersionedKey<'_>,
         object: &records::Object,
+        kind: TrashKind,
     ) -> Result<(), Error> {
         let owner = || versioned_key.owner(object.head.version);
         self.store.discharge_version(transaction, (versioned_key.bucket, owner), object).await?;
         if let Some(keep) = self.store.trash().keep_of(versioned_key.bucket())? {
             // Its future would enlarge that of every request.
-            return Box::pin(self.store.trash().keep_version(transaction, versioned_key, object, keep)).await;
+            return Box::pin(self.store.trash().keep_version(
+                transaction,
+                versioned_key,
+                object,
+                (kind, keep),
+            ))
+            .await;
         }
         if self.release_content(transaction, owner, object).await? {
             self.release_archived(transaction, object);

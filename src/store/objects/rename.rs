@@ -19,6 +19,7 @@ use crate::store::buckets::Bucket;
 use crate::store::commit::CommitOutcome;
 use crate::store::commit::StagedBlobs;
 use crate::store::commit::versioned_transaction;
+use crate::store::sharing::is_folder;
 
 /// Input of [`ObjectIndex::rename`].
 #[derive(Debug, Clone, Copy)]
@@ -41,10 +42,20 @@ pub struct RenameInput<'a> {
 
 impl<'a> ObjectIndex<'a> {
     /// Renames an object without writing its blobs again. `check` gets the current object of the new key and
-    /// can refuse.
+    /// can refuse. The links and shares of the object end.
     pub async fn rename<R>(
         self,
         input: RenameInput<'_>,
+        check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
+    ) -> Result<CopyOutcome, UpdateError<R>> {
+        self.rename_shared(input, false, check).await
+    }
+
+    /// Like [`Self::rename`]. With `keeps_shares`, the links and shares of a file follow it.
+    pub(crate) async fn rename_shared<R>(
+        self,
+        input: RenameInput<'_>,
+        keeps_shares: bool,
         check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
     ) -> Result<CopyOutcome, UpdateError<R>> {
         self.store.check_room()?;
@@ -57,8 +68,12 @@ impl<'a> ObjectIndex<'a> {
             retry.next_attempt().await?;
             let target = self.versioned_key(input.bucket, input.to).await?;
             let mut transaction = versioned_transaction(&target);
-            self.write_new_key(&mut transaction, &target, &mut pending, &check).await?;
-            self.remove_old_key(&mut transaction, &target.with_key(input.from), &input).await?;
+            self.write_new_key(&mut transaction, (input.from, &target), &mut pending, &check).await?;
+            let (old_key, to) = (target.with_key(input.from), input.to.as_str());
+            self.remove_old_key(&mut transaction, &old_key, &input).await?;
+            // The marker of a folder moves without its files.
+            let follows = keeps_shares && !is_folder(input.from.as_str()) && !is_folder(to);
+            self.store.sharing().follow(&mut transaction, &old_key, follows.then_some(to)).await?;
             transaction.expect_quota(target.bucket);
             // The object keeps its date.
             self.store.note_change(&mut transaction, &target.current());
@@ -91,7 +106,7 @@ impl<'a> ObjectIndex<'a> {
     async fn write_new_key<R>(
         self,
         transaction: &mut Transaction,
-        target: &VersionedKey<'_>,
+        (from, target): (&ObjectKey, &VersionedKey<'_>),
         pending: &mut PendingObject,
         check: &impl Fn(Option<&ObjectHead>) -> Result<(), R>,
     ) -> Result<(), UpdateError<R>> {
@@ -103,7 +118,7 @@ impl<'a> ObjectIndex<'a> {
         let is_new_key =
             transaction.expected(|expect| matches!(expect, Expect::Absent(row) if *row == target.current()));
         if target.versioning == Versioning::Never && is_new_key.is_some() {
-            self.store.trash().note_arrival(transaction, target, pending.object.head.version)?;
+            self.store.trash().note_rename(transaction, target, from.as_str())?;
         }
         Ok(())
     }

@@ -255,6 +255,9 @@ impl ObjectIndex<'_> {
             let hides_object = latest.as_ref().is_some_and(|latest| !latest.record.head.is_delete_marker);
             let row =
                 self.place_replica(&mut transaction, (&versioned_key, latest), &mut marker, original).await?;
+            if hides_object && row == versioned_key.delete_marker() {
+                self.store.sharing().follow(&mut transaction, &versioned_key, None).await?;
+            }
             if !hides_object {
                 transaction.expect_quota(versioned_key.bucket);
             }

@@ -27,6 +27,8 @@ use crate::meta::Transaction;
 use crate::meta::UsageDelta;
 use crate::meta::VersionPage;
 use crate::meta::keys;
+use crate::meta::keys::ColumnFamily;
+use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
 use crate::meta::records::Layout;
 use crate::meta::records::ObjectBody;
@@ -318,7 +320,7 @@ impl<'a> ObjectIndex<'a> {
         change: &LatestChange,
     ) -> Result<(), Error> {
         if let Some(removed) = &change.removed {
-            self.release(transaction, versioned_key, removed).await?;
+            self.release(transaction, versioned_key, removed, TrashKind::Removed).await?;
         }
         transaction.count(versioned_key.bucket, change.usage);
         self.store.outbox().schedule_lifecycle_task(transaction, versioned_key)
@@ -463,9 +465,13 @@ impl<'a> ObjectIndex<'a> {
         cause: &ChangeOrigin,
     ) -> Result<(), Error> {
         self.store.note_change(transaction, &row);
+        if !cause.is_rename() && row.family() == ColumnFamily::Current {
+            self.store.sharing().follow(transaction, versioned_key, None).await?;
+        }
         transaction.delete(row.clone());
         transaction.expect(Expect::Revision(row, revision));
-        self.release(transaction, versioned_key, &record).await?;
+        let kind = if cause.is_rename() { TrashKind::Renamed } else { TrashKind::Removed };
+        self.release(transaction, versioned_key, &record, kind).await?;
         transaction.count(versioned_key.bucket, UsageDelta::new(-1, -(record.head.size as i64)));
         self.store.outbox().replicate_delete(transaction, versioned_key, cause, &record)?;
         self.store.outbox().record_event(transaction, versioned_key, (ObjectChange::Removed, cause), &record)
@@ -499,6 +505,9 @@ impl<'a> ObjectIndex<'a> {
         latest: Option<Object>,
         (owner, cause): (&str, &ChangeOrigin),
     ) -> Result<(VersionId, bool), Error> {
+        if !cause.is_rename() {
+            self.store.sharing().follow(transaction, versioned_key, None).await?;
+        }
         let mut marker = self.new_delete_marker(owner);
         let change = self.demote_latest(transaction, versioned_key, latest, &marker.head).await?;
         change.stamp(&mut marker.head);

@@ -229,6 +229,23 @@ impl Restores<'_> {
         refuse("clients change the key all the time")
     }
 
+    /// Makes the content of an entry of the trash the object of a key, in a bucket without versioning.
+    pub(crate) async fn put_back_as(
+        self,
+        bucket: &Bucket,
+        key: &ObjectKey,
+        entry: &Object,
+    ) -> Result<(), RecoveryError> {
+        let action =
+            RestoreAction::PutBack(PastVersion { record: entry.record.clone(), source: entry.clone() });
+        check_archived(&action, bucket.record.id)?;
+        if self.apply(bucket, key, &action).await? {
+            Ok(())
+        } else {
+            refuse("the file has changed meanwhile")
+        }
+    }
+
     /// Commits an action. Returns `false` if the key has changed, and must be read again.
     async fn apply(
         self,

@@ -36,7 +36,8 @@ use crate::store::restore::Restores;
 use crate::store::restore::keys::RestoreScope;
 
 /// Settings that a restore does not change in a bucket that exists: they cannot be taken back, or no client has made them.
-const NEVER_REPLACED: [&str; 7] = [
+const NEVER_REPLACED: [&str; 8] = [
+    records::BucketFiles::SUB_RESOURCE,
     BucketVersioning::SUB_RESOURCE,
     BucketObjectLock::SUB_RESOURCE,
     BucketTrash::SUB_RESOURCE,

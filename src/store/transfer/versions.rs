@@ -148,7 +148,16 @@ impl VersionCopier<'_> {
             }
             transaction.count(bucket, UsageDelta::new(-1, -(record.head.size as i64)));
             match trash.keep_of(versioned_key.bucket())?.max(self.keep_at_least) {
-                Some(keep) => trash.keep_version(transaction, versioned_key, record, keep).await?,
+                Some(keep) => {
+                    trash
+                        .keep_version(
+                            transaction,
+                            versioned_key,
+                            record,
+                            (crate::store::TrashKind::Removed, keep),
+                        )
+                        .await?
+                }
                 // Files in the archive belong to the source.
                 None => drop(self.store.objects().release_content(transaction, owner, record).await?),
             }

@@ -20,6 +20,9 @@ use crate::store::Object;
 use crate::store::objects::versioned_key::VersionedKey;
 use crate::store::trash::Trash;
 
+/// Name of the user metadata in which the entry of an arrival has the earlier key.
+const RENAMED_FROM: &str = "from";
+
 /// An entry of the trash.
 #[derive(Debug, Clone)]
 pub(crate) struct TrashEntry {
@@ -35,9 +38,9 @@ impl Trash<'_> {
         transaction: &mut Transaction,
         versioned_key: &VersionedKey<'_>,
         object: &records::Object,
-        keep: Duration,
+        (kind, keep): (TrashKind, Duration),
     ) -> Result<(), Error> {
-        let entry = self.add(transaction, versioned_key, (TrashKind::Removed, keep), object);
+        let entry = self.add(transaction, versioned_key, (kind, keep), object);
         for blob in self.store.objects().referenced_blobs(object).await? {
             transaction.delete(keys::blobref(blob, &versioned_key.owner(object.head.version)));
             transaction.put_empty(keys::blobref(blob, &entry));
@@ -76,6 +79,21 @@ impl Trash<'_> {
         Ok(())
     }
 
+    /// Records that a transaction renames an object in a bucket without versioning.
+    pub(in crate::store) fn note_rename(
+        self,
+        transaction: &mut Transaction,
+        to: &VersionedKey<'_>,
+        from: &str,
+    ) -> Result<(), Error> {
+        if let Some(keep) = self.keep_of(to.bucket())? {
+            let mut entry = self.without_content(VersionId::NULL);
+            entry.body.user_metadata.push((RENAMED_FROM.to_owned(), from.to_owned()));
+            self.add(transaction, to, (TrashKind::Added, keep), &entry);
+        }
+        Ok(())
+    }
+
     fn without_content(self, version: VersionId) -> records::Object {
         let mut object = self.store.objects().new_delete_marker("");
         object.head.version = version;
@@ -96,7 +114,7 @@ impl Trash<'_> {
         transaction.put(entry.clone(), object);
         transaction
             .put(name.by_time(), &TrashExpiry { bucket: bucket.name.clone(), expires: id.at.plus(keep) });
-        transaction.count_trash(bucket.id, UsageDelta::new(1, object.head.size as i64));
+        transaction.count_trash(bucket.id, UsageDelta::new(1, kind.counted_bytes(object) as i64));
         entry
     }
 
@@ -147,13 +165,24 @@ impl Trash<'_> {
 }
 
 impl TrashEntry {
+    /// Returns the size for which the entry counts.
+    pub(super) const fn counted_bytes(&self) -> u64 {
+        self.name.id.kind.counted_bytes(&self.version.record)
+    }
+
+    /// Returns the earlier key of an object that has arrived by a rename.
+    pub(super) fn renamed_from(&self) -> Option<&str> {
+        let (name, key) = self.version.record.body.user_metadata.first()?;
+        (self.name.id.kind == TrashKind::Added && name == RENAMED_FROM).then_some(key.as_str())
+    }
+
     /// Adds the deletion of the rows of this entry to a transaction. The caller releases its content, or takes it.
     pub(in crate::store) fn delete_rows(&self, transaction: &mut Transaction) {
-        let Object { row, revision, record } = &self.version;
+        let Object { row, revision, .. } = &self.version;
         transaction.expect(Expect::Revision(row.clone(), *revision));
         transaction.delete(row.clone());
         transaction.delete(self.name.by_time());
-        transaction.count_trash(self.name.bucket, UsageDelta::new(-1, -(record.head.size as i64)));
+        transaction.count_trash(self.name.bucket, UsageDelta::new(-1, -(self.counted_bytes() as i64)));
     }
 }
 

@@ -60,7 +60,7 @@ impl Trash<'_> {
                 break;
             }
             let Some(entry) = self.entry(&name).await? else { break };
-            surplus = surplus.saturating_sub(entry.version.record.head.size);
+            surplus = surplus.saturating_sub(entry.counted_bytes());
             due.push(entry);
         }
         let horizon = due.last().map(|entry| entry.name.id.at);
@@ -86,7 +86,7 @@ impl Trash<'_> {
     }
 
     /// Deletes entries of one bucket, and moves its horizon forward to this time.
-    pub(in crate::store) async fn delete_entries(
+    pub(crate) async fn delete_entries(
         self,
         mut entries: &[TrashEntry],
         horizon: Option<Timestamp>,
@@ -104,7 +104,7 @@ impl Trash<'_> {
                 self.delete_entry(&mut transaction, entry).await?;
                 parts += entry.version.record.body.layout.parts_count().unwrap_or(1);
                 (deleted.entries, deleted.bytes) =
-                    (deleted.entries + 1, deleted.bytes + entry.version.record.head.size);
+                    (deleted.entries + 1, deleted.bytes + entry.counted_bytes());
                 entries = rest;
             }
             failpoint!("store::trash::before_delete");

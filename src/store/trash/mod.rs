@@ -12,6 +12,7 @@
 pub(crate) mod buckets;
 pub(crate) mod entries;
 pub(crate) mod expiry;
+mod history;
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;

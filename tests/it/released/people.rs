@@ -114,3 +114,45 @@ pub fn open_links(deployment: &Deployment) {
     assert_eq!((upload("inbox/a").status, upload("elsewhere").status), (200, 403));
     assert_eq!(deployment.client("root", "s3").get(&format!("/{home}/inbox/a")).text(), "uploaded");
 }
+
+/// Signs a person in. Returns the client, the path of the home, and a function that sends a file call about the home.
+fn with_files(
+    deployment: &Deployment,
+    user: &str,
+    number: u8,
+) -> (Client, String, impl Fn(&str, &str, Value) -> Value) {
+    let reply = call(deployment, "sign-in", &json!({ "user": user, "password": password(user, number) }));
+    let ((s3, home), session) = (person(deployment, &reply), success(&reply));
+    let [access_key, secret_key, token] =
+        ["access_key", "secret_key", "session_token"].map(|field| session[field].as_str().unwrap());
+    let console = Client::new(deployment.server().console_address, access_key, secret_key).with_token(token);
+    (s3, home, move |method: &str, name: &str, mut document: Value| {
+        document["bucket"] = session["home"].clone();
+        success(&console.request(method, &format!("/-/api/files/{name}")).body(document.to_string()).send())
+    })
+}
+
+#[test]
+fn the_shares_and_versions_of_format_11() {
+    let mut deployment = Deployment::unpack("format-11", "killed");
+    deployment.start();
+    let ((ivan, home, files), (judy, _, places)) =
+        (with_files(&deployment, "ivan", 1), with_files(&deployment, "judy", 1));
+    assert_eq!(places("GET", "places", json!({}))["teams"][0]["name"], "设计");
+    assert_eq!(files("POST", "versions", json!({ "key": "new/file" }))["versions"][0]["size"], 100);
+    assert_eq!(judy.get(&format!("{home}/new/file")).body.len(), 9_000);
+    assert_eq!(ivan.request("DELETE", &format!("{home}/new/")).send().status, 204);
+    assert_eq!(judy.get(&format!("{home}/new/file")).status, 403);
+}
+
+#[test]
+fn the_homes_and_links_of_format_10_join_the_net_disk() {
+    let mut deployment = Deployment::unpack("format-10", "killed");
+    deployment.start();
+    let (carol, home, files) = with_files(&deployment, "carol", 2);
+    assert_eq!(carol.put(&format!("{home}/mistake"), "x").status, 200);
+    assert_eq!(carol.request("DELETE", &format!("{home}/mistake")).send().status, 204);
+    assert_eq!(files("POST", "trash", json!({}))["entries"][0]["key"], "mistake");
+    let entries = files("POST", "list", json!({ "folder": "" }))["entries"].clone();
+    assert!(entries.as_array().unwrap().iter().any(|entry| entry["shared"] == true), "{entries}");
+}

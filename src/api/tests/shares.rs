@@ -1,0 +1,163 @@
+//! Links, shares and team folders: they give what they name and nothing else, follow a rename, and end with a deletion.
+
+use proptest::prelude::*;
+use serde_json::Value;
+use serde_json::json;
+
+use super::Server;
+use super::files::Person;
+use super::files::column;
+use super::sharing::root;
+
+#[actix_rt::test]
+async fn a_link_follows_its_file_and_ends_with_it() {
+    let server = Server::new();
+    let ada = server.registered("ada", 1000).await;
+    ada.put(&["scan", "public/a", "private/diary"]).await;
+    let link = async |key: &str| {
+        server.share(&ada.caller, json!({ "bucket": ada.home, "key": key, "access": "read" })).await
+    };
+    let (file, folder) = (link("scan").await, link("public/").await);
+    ada.rename("scan", "old").await;
+    ada.rename("public/", "album").await;
+    ada.put(&["scan", "old"]).await;
+    assert_eq!(server.visit(&file).await.1["key"], "old");
+    assert_eq!(server.visit(&folder).await.1["key"], "album/");
+    assert_eq!(server.visit(&file).await.1["sender"], "ada");
+    for key in ["old", "album/a", "album/"] {
+        assert_eq!(ada.s3("DELETE", (&ada.home, key), "").await.0, 204);
+    }
+    ada.put(&["old", "album/new"]).await;
+    assert_eq!((server.visit(&file).await.0, server.visit(&folder).await.0), (404, 404));
+    assert_eq!(server.api(Some(&ada.caller), "GET", "share-links", &Value::Null).await.1["links"], json!([]));
+}
+
+#[actix_rt::test]
+async fn a_moved_folder_does_not_get_the_link_of_an_emptied_one() {
+    let server = Server::with_bucket().await;
+    let operator = Person { server: &server, caller: root(), home: "bkt".to_owned() };
+    operator.put(&["public/a", "private/diary"]).await;
+    let link = server.share(&root(), json!({ "bucket": "bkt", "key": "public/", "access": "read" })).await;
+    operator.s3("DELETE", ("bkt", "public/a"), "").await;
+    assert_eq!(operator.rename("private/", "public").await.0, 200);
+    assert_eq!(server.visit(&link).await.0, 404);
+}
+
+#[actix_rt::test]
+async fn a_share_follows_its_folder_and_ends_with_it() {
+    let server = Server::new();
+    let (ada, bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
+    ada.put(&["work/a"]).await;
+    let share = |access: &str| json!({ "key": "work/", "name": "Bob", "access": access });
+    ada.call("PUT", "shares", share("read")).await;
+    assert_eq!(bob.s3("PUT", (&ada.home, "work/b"), "").await.0, 403);
+    ada.call("PUT", "shares", share("change")).await;
+    assert_eq!(bob.s3("PUT", (&ada.home, "work/b"), "").await.0, 200);
+    for (method, name) in [("PUT", "shares"), ("POST", "trash"), ("POST", "versions")] {
+        let document = json!({ "bucket": ada.home, "key": "work/", "name": "bob", "access": "read" });
+        assert_eq!(bob.try_call(method, name, document).await.0, 403, "{name}");
+    }
+    ada.rename("work/", "done").await;
+    ada.put(&["work/secret"]).await;
+    let shared = async || column(&bob.call("GET", "places", json!({})).await["shared"], "key");
+    assert_eq!(shared().await, ["done/"]);
+    assert_eq!(
+        (
+            bob.s3("GET", (&ada.home, "done/a"), "").await.0,
+            bob.s3("GET", (&ada.home, "work/secret"), "").await.0
+        ),
+        (200, 403)
+    );
+    ada.call("POST", "delete", json!({ "keys": ["done/"] })).await;
+    ada.put(&["done/a"]).await;
+    assert_eq!((shared().await.len(), bob.s3("GET", (&ada.home, "done/a"), "").await.0), (0, 403));
+}
+
+#[actix_rt::test]
+async fn a_team_folder_has_members_a_quota_and_a_trash() {
+    let server = Server::new();
+    let (ada, bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
+    let team = json!({ "name": "设计", "quota": 10 });
+    assert_eq!(server.api(Some(&ada.caller), "PUT", "files/teams", &team).await.0, 403);
+    let home =
+        server.api(Some(&root()), "PUT", "files/teams", &team).await.1["bucket"].as_str().unwrap().to_owned();
+    let operator = Person { server: &server, caller: root(), home: home.clone() };
+    server.call("iam", "Action=CreateGroup&GroupName=design").await;
+    server.call("iam", "Action=AddUserToGroup&GroupName=design&UserName=ada").await;
+    operator
+        .call("PUT", "shares", json!({ "key": "", "name": "design", "is_group": true, "access": "change" }))
+        .await;
+    let reader = operator.call("PUT", "shares", json!({ "key": "", "name": "bob", "access": "read" })).await;
+    assert_eq!(column(&ada.call("GET", "places", json!({})).await["teams"], "name"), ["设计"]);
+    ada.put(&["logo", "much-too-long"]).await;
+    let to_team = |key: &str| json!({ "keys": [key], "to": { "bucket": home, "folder": "" } });
+    assert_eq!(ada.try_call("POST", "move", to_team("much-too-long")).await.1["code"], "QuotaExceeded");
+    ada.call("POST", "move", to_team("logo")).await;
+    assert_eq!((ada.keys("").await.len(), bob.s3("GET", (&home, "logo"), "").await.1.as_str()), (1, "logo"));
+    assert_eq!(operator.try_call("DELETE", "teams", json!({})).await.0, 409);
+    let logo = json!({ "bucket": home, "keys": ["logo"] });
+    assert_eq!(bob.try_call("POST", "delete", logo.clone()).await.0, 403);
+    ada.call("POST", "delete", logo.clone()).await;
+    assert_eq!(bob.try_call("POST", "trash", json!({ "bucket": home })).await.0, 403);
+    ada.call("POST", "restore", logo).await;
+    operator.call("DELETE", "shares", json!({ "key": "", "id": reader["id"] })).await;
+    server.call("iam", "Action=RemoveUserFromGroup&GroupName=design&UserName=ada").await;
+    assert_eq!(
+        (ada.s3("GET", (&home, "logo"), "").await.0, bob.s3("GET", (&home, "logo"), "").await.0),
+        (403, 403)
+    );
+}
+
+/// Names that are prefixes of each other, and that have the wildcards and variables of policies.
+const FILES: [&str; 9] = ["a", "ab", "b/c", "b/d/e", "bb/c", "*/f", "?", "${aws:username}/g", "bob/h"];
+const FOLDERS: [&str; 7] = ["", "b/", "b/d/", "bb/", "*/", "${aws:username}/", "bob/"];
+
+async fn compare_with_model(shares: &[(usize, bool)]) {
+    let server = Server::new();
+    let (ada, bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
+    ada.put(&FILES).await;
+    let paths: Vec<&str> = FILES.iter().chain(&FOLDERS[1..]).copied().collect();
+    let mut model = std::collections::BTreeMap::new();
+    for (path, may_change) in shares.iter().map(|(index, may_change)| (paths[*index], *may_change)) {
+        ada.call(
+            "PUT",
+            "shares",
+            json!({ "key": path, "name": "bob", "access": if may_change { "change" } else { "read" } }),
+        )
+        .await;
+        model.insert(path, may_change);
+    }
+    let allows = |key: &str, changes: bool| {
+        model.iter().any(|(path, may_change)| {
+            (*path == key || path.ends_with('/') && key.starts_with(path)) && *may_change >= changes
+        })
+    };
+    let mut found = column(&bob.call("POST", "search", json!({})).await["entries"], "key");
+    found.sort_by_key(|key| paths.iter().position(|path| key == path));
+    assert_eq!(found, paths.iter().copied().filter(|path| allows(path, false)).collect::<Vec<_>>());
+    for folder in FOLDERS {
+        let place = json!({ "bucket": ada.home, "folder": folder });
+        let statuses = [
+            bob.try_call("POST", "list", place.clone()).await.0,
+            bob.try_call("POST", "search", json!({ "within": place })).await.0,
+        ];
+        assert_eq!(statuses, [if allows(folder, false) { 200 } else { 403 }; 2], "{folder}");
+    }
+    for key in FILES {
+        let copy = json!({ "bucket": ada.home, "keys": [key], "to": { "bucket": bob.home, "folder": "" }, "keep_both": true });
+        let statuses =
+            [bob.s3("GET", (&ada.home, key), "").await.0, bob.try_call("POST", "copy", copy).await.0];
+        assert_eq!(statuses, [if allows(key, false) { 200 } else { 403 }; 2], "{key}");
+        let deleted = bob.try_call("POST", "delete", json!({ "bucket": ada.home, "keys": [key] })).await.0;
+        assert_eq!(deleted, if allows(key, true) { 200 } else { 403 }, "{key}");
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(12))]
+
+    #[test]
+    fn a_recipient_reaches_exactly_what_is_shared(shares in prop::collection::vec((0..15_usize, any::<bool>()), 1..5)) {
+        actix_rt::System::new().block_on(compare_with_model(&shares));
+    }
+}

@@ -1,0 +1,50 @@
+//! Keys of the system rows of the file layer: shares, the paths that they are bound to, and tasks.
+
+use super::ColumnFamily;
+use super::RowKey;
+use super::system;
+use crate::base::AccountId;
+use crate::base::BucketId;
+
+const SHARE: &str = "share/";
+
+/// Returns the key of the list of links and shares of a file or folder. It is also the prefix of the lists of all longer keys.
+pub(crate) fn shared_path(bucket: BucketId, key: &str) -> RowKey {
+    system(&format!("shared-path/{:016x}/{key}", bucket.0))
+}
+
+/// Returns the object key in a key of [`shared_path`].
+pub(crate) fn path_in(row: &RowKey) -> Option<&str> {
+    std::str::from_utf8(&row.bytes).ok()?.splitn(3, '/').nth(2)
+}
+
+/// Returns the key of a share. Its id is `account/unique id of the recipient/random text`.
+pub(crate) fn share(id: &str) -> RowKey {
+    system(&format!("{SHARE}{id}"))
+}
+
+/// Returns the prefix of the shares that a user or group has got.
+pub(crate) fn shares_for(account: AccountId, recipient: &str) -> RowKey {
+    share(&format!("{account}/{recipient}/"))
+}
+
+/// Returns the id in the key of a share, or `None` for other rows.
+pub(crate) fn share_in(row: &RowKey) -> Option<&str> {
+    let id = row.bytes.strip_prefix(SHARE.as_bytes()).filter(|_| row.family == ColumnFamily::System)?;
+    std::str::from_utf8(id).ok()
+}
+
+/// Returns the key of a task. Without an id, it is the prefix of all tasks of the user.
+pub(crate) fn task(user: &str, id: &str) -> RowKey {
+    system(&format!("file-task/{user}/{id}"))
+}
+
+/// Returns the prefix of the tasks of all users.
+pub(crate) fn tasks() -> RowKey {
+    system("file-task/")
+}
+
+/// Returns the key of the row that shows that all homes and links have the rows of format 11.
+pub(crate) fn upgraded() -> RowKey {
+    system("files-upgraded")
+}

@@ -1,0 +1,108 @@
+//! Records of the file layer: shares with people, and tasks that move, copy, delete or restore files.
+
+use serde::Deserialize;
+use serde::Serialize;
+
+use super::Configuration;
+use super::Record;
+use crate::base::BucketId;
+use crate::base::Timestamp;
+use crate::s3::object_lock::Retention;
+
+/// The role of a bucket in the file layer. Only buckets with this document have rows of [`SharedPath`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct BucketFiles {
+    /// `true` for homes and team folders.
+    pub(crate) is_net_disk: bool,
+    /// Name that the members of a team folder see.
+    pub(crate) team: Option<String>,
+}
+
+impl Record for BucketFiles {}
+
+impl Configuration for BucketFiles {
+    const SUB_RESOURCE: &'static str = "files";
+}
+
+/// Ids of the links and shares of one file or folder. Some of them may have been deleted with their users.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct SharedPath {
+    pub(crate) links: Vec<String>,
+    pub(crate) shares: Vec<String>,
+}
+
+impl Record for SharedPath {}
+
+/// Access of a user or group to a file or folder.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct FileShare {
+    pub(crate) bucket: String,
+    /// Key of a file, or prefix of a folder: empty or with a slash at its end.
+    pub(crate) key: String,
+    pub(crate) may_change: bool,
+    /// Name and unique id of the user who shares. `None` for the members of a team folder.
+    pub(crate) owner: Option<(String, String)>,
+    /// Name that the recipient had when the share was written.
+    pub(crate) recipient: String,
+    pub(crate) is_group: bool,
+}
+
+impl Record for FileShare {}
+
+/// The work of a [`FileTask`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum FileTaskKind {
+    Move,
+    Copy,
+    Delete,
+    Restore,
+}
+
+/// A file or folder of a task.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct FileTaskItem {
+    /// Key of a file, or prefix of a folder.
+    pub(crate) from: String,
+    /// New key or prefix.
+    pub(crate) to: String,
+    /// `true` if the caller has agreed to replace the file with the new key.
+    pub(crate) replaces: bool,
+}
+
+/// A change of many files that was authorized as a whole.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct FileTask {
+    pub(crate) id: String,
+    pub(crate) kind: FileTaskKind,
+    pub(crate) source: (String, BucketId),
+    pub(crate) target: (String, BucketId),
+    pub(crate) items: Vec<FileTaskItem>,
+    /// Canonical id of the caller, who owns copies and delete markers.
+    pub(crate) owner: String,
+    /// Default retention of the target.
+    pub(crate) retention: Option<Retention>,
+    /// Highest revision of the rows that were authorized. The task leaves newer rows alone.
+    pub(crate) checked: u64,
+    /// A restore only takes files that were deleted from this time on.
+    pub(crate) since: Timestamp,
+    pub(crate) started: Timestamp,
+    /// Time of the last step.
+    pub(crate) advanced: Timestamp,
+    /// Index of the next item, and the last key of this item that is done.
+    pub(crate) position: (usize, Option<String>),
+    pub(crate) total: u64,
+    pub(crate) done: u64,
+    pub(crate) failed: u64,
+    /// The first keys that have failed.
+    pub(crate) failures: Vec<String>,
+}
+
+impl Record for FileTask {}
+
+impl FileTask {
+    /// Returns whether all items are done.
+    pub(crate) const fn has_ended(&self) -> bool {
+        self.position.0 >= self.items.len()
+    }
+}

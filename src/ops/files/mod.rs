@@ -1,0 +1,233 @@
+//! The file layer: buckets as files and folders, for people. A folder is a prefix, and an empty folder is its marker `name/`.
+//!
+//! Invariants:
+//! - Each call asks the policy engine for the permissions of the S3 operations that would do the same.
+//! - A change of many files is checked completely before the first file changes, and is finished after a crash.
+//! - Folders are never merged, and a file is only replaced if the caller has named it.
+
+pub(crate) mod change;
+pub(crate) mod list;
+mod names;
+mod net_disk;
+pub(crate) mod places;
+pub(crate) mod search;
+pub(crate) mod shares;
+pub(crate) mod trash;
+
+use std::borrow::Cow;
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::Error;
+use super::OperationRequest;
+use super::RequestBuckets;
+use super::RequestContext;
+use super::Service;
+use super::authorization::Authorizer;
+use super::authorization::RequestedChange;
+use super::bucket::configured;
+use super::bucket::request_payment::check_requester_pays;
+use super::object::NewObjectAttributes;
+use super::object::put;
+use crate::base::BucketId;
+use crate::base::Caller;
+use crate::policy::RequestValues;
+use crate::policy::RequiredPermission;
+use crate::s3::condition::WriteConditions;
+use crate::s3::error_code::ErrorCode;
+use crate::s3::name::BucketName;
+use crate::s3::name::ObjectKey;
+use crate::s3::operation::Operation;
+use crate::store::Bucket;
+use crate::store::ObjectReader;
+use crate::store::Store;
+use crate::store::budget::BudgetLimits;
+use crate::store::budget::BudgetUnits;
+use crate::store::records::BucketFiles;
+
+/// Limits of the calls that run at the same time. Each can read a whole bucket.
+pub(super) const CALLS: BudgetLimits = BudgetLimits {
+    total: 64,
+    share: 4,
+    requests: 1024,
+    wait: Duration::from_secs(15),
+    refusal: "Too many calls about files are running. Try again.",
+};
+
+/// One call of the file layer.
+pub(crate) struct FileLayer<'a> {
+    service: &'a Service,
+    context: &'a RequestContext<'a>,
+    caller: &'a Caller,
+    _turn: BudgetUnits,
+}
+
+/// A bucket that a call names.
+struct OpenBucket {
+    name: BucketName,
+    row: Arc<Bucket>,
+    buckets: RequestBuckets,
+    files: BucketFiles,
+}
+
+/// An operation of S3 whose permission a call needs.
+#[derive(Clone, Copy)]
+enum FileAccess<'a> {
+    /// Lists one folder.
+    List(&'a str),
+    /// Lists a folder with its subfolders.
+    ListAll(&'a str),
+    /// An operation on the object with this key.
+    Object(Operation, &'a str),
+}
+
+/// The values that policies see: those of a plain S3 request. Other headers of the call have no effect, so they must not count.
+struct AccessValues<'a> {
+    request: &'a dyn RequestValues,
+    access: FileAccess<'a>,
+}
+
+impl RequestValues for AccessValues<'_> {
+    fn header(&self, name: &str) -> Option<Cow<'_, str>> {
+        self.request.header(name).filter(|_| matches!(name, "user-agent" | "referer"))
+    }
+
+    fn parameter(&self, name: &str) -> Option<&str> {
+        match (name, self.access) {
+            ("prefix", FileAccess::List(folder) | FileAccess::ListAll(folder)) => Some(folder),
+            ("delimiter", FileAccess::List(_)) => Some("/"),
+            _ => None,
+        }
+    }
+}
+
+impl Service {
+    /// Begins a call of the file layer.
+    pub(crate) async fn files<'a>(&'a self, context: &'a RequestContext<'a>) -> Result<FileLayer<'a>, Error> {
+        let caller = context.identity.caller().ok_or_else(|| Error::new(ErrorCode::AccessDenied))?;
+        let turn = self.file_calls.reserve(&context.budget_holder(), 1).await?;
+        Ok(FileLayer { service: self, context, caller, _turn: turn })
+    }
+}
+
+fn object_key(key: &str) -> Result<ObjectKey, Error> {
+    ObjectKey::new(key).map_err(|_| {
+        if key.is_empty() { invalid("A name is missing.") } else { Error::new(ErrorCode::KeyTooLongError) }
+    })
+}
+
+fn invalid(message: &'static str) -> Error {
+    Error::with(ErrorCode::InvalidRequest, message)
+}
+
+fn check_folder(folder: &str) -> Result<(), Error> {
+    match folder {
+        "" => Ok(()),
+        _ if folder.ends_with('/') => object_key(folder).map(drop),
+        _ => Err(invalid("The key of a folder ends with a slash.")),
+    }
+}
+
+impl OpenBucket {
+    fn id(&self) -> BucketId {
+        self.row.record.id
+    }
+}
+
+impl FileLayer<'_> {
+    fn store(&self) -> &Store {
+        &self.service.store
+    }
+
+    /// Reads a bucket, or returns `None` if it does not exist. This needs no permission.
+    async fn find(&self, name: &str) -> Result<Option<OpenBucket>, Error> {
+        let Ok(name) = BucketName::new(name) else { return Ok(None) };
+        let buckets = self.service.request_buckets(Some(&name)).await?;
+        let Some(row) = buckets.target().cloned() else { return Ok(None) };
+        let files = configured::<BucketFiles>(&row.record)?.unwrap_or_default();
+        Ok(Some(OpenBucket { name, row, buckets, files }))
+    }
+
+    async fn open(&self, name: &str) -> Result<OpenBucket, Error> {
+        let bucket = self.find(name).await?.ok_or_else(|| Error::no_such_bucket(name))?;
+        check_requester_pays(self.context.identity, &bucket.row, false)?;
+        Ok(bucket)
+    }
+
+    /// Requires a permission. A denial is written to the audit log.
+    async fn require(&self, bucket: &OpenBucket, access: FileAccess<'_>) -> Result<(), Error> {
+        self.decide(bucket, access, true).await.map(drop)
+    }
+
+    async fn allows(&self, bucket: &OpenBucket, access: FileAccess<'_>) -> Result<bool, Error> {
+        self.decide(bucket, access, false).await
+    }
+
+    async fn decide(
+        &self,
+        bucket: &OpenBucket,
+        access: FileAccess<'_>,
+        is_required: bool,
+    ) -> Result<bool, Error> {
+        // Thousands of decisions would hold the worker, because none of them waits for anything.
+        tokio::task::coop::consume_budget().await;
+        let (operation, key) = match access {
+            FileAccess::List(_) | FileAccess::ListAll(_) => (Operation::ListObjectsV2, None),
+            FileAccess::Object(operation, key) => (operation, Some(object_key(key)?)),
+        };
+        let values = AccessValues { request: self.context.request, access };
+        let context = RequestContext { request: &values, operation: operation.name(), ..*self.context };
+        let authorizer = Authorizer { service: self.service, context: &context, buckets: &bucket.buckets };
+        let permission = RequiredPermission::new(operation.action(), Some(&bucket.name), key.as_ref());
+        let is_new = matches!(operation, Operation::PutObject | Operation::PutObjectTagging);
+        match is_required {
+            true => {
+                authorizer.require(&[permission], RequestedChange { is_new, tags: &[] }).await.map(|_| true)
+            }
+            false => authorizer.is_allowed(&permission).await,
+        }
+    }
+
+    /// Returns whether a file exists, or a folder has a marker or a file.
+    async fn exists(&self, bucket: &OpenBucket, path: &str) -> Result<bool, Error> {
+        let first = self.store().current_objects((bucket.id(), path), None, 1).await?;
+        Ok(first.iter().any(|(key, _)| path.ends_with('/') || key == path))
+    }
+
+    /// Gives a folder of a home or team folder its marker, if the caller may write one. The folder then stays without files,
+    /// and its links end when it is deleted through S3.
+    async fn keep_folder(&self, bucket: &OpenBucket, folder: &str) -> Result<(), Error> {
+        let access = FileAccess::Object(Operation::PutObject, folder);
+        if !bucket.files.is_net_disk || !folder.ends_with('/') || !self.allows(bucket, access).await? {
+            return Ok(());
+        }
+        let first = self.store().current_objects((bucket.id(), folder), None, 1).await?;
+        if first.iter().all(|(key, _)| key == folder) {
+            return Ok(());
+        }
+        let (key, values) = (object_key(folder)?, AccessValues { request: self.context.request, access });
+        let context =
+            RequestContext { request: &values, operation: Operation::PutObject.name(), ..*self.context };
+        let request = OperationRequest::new(Operation::PutObject, &bucket.name, Some(&key));
+        let call = self.service.call(&context, request, bucket.buckets.clone()).await?;
+        let input = put::Input {
+            bucket: bucket.name.clone(),
+            key: key.clone(),
+            attributes: NewObjectAttributes::default(),
+            conditions: WriteConditions { if_match: None, if_none_match: Some("*".to_owned()) },
+            algorithm: None,
+        };
+        match Box::pin(put::run(&call, input, &mut ObjectReader::from_bytes(bytes::Bytes::new()))).await {
+            // People must be able to delete files when the quota or the disk is full.
+            Err(error) if error.code.status() >= 500 && error.code != ErrorCode::InsufficientStorage => {
+                Err(error)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Prepares a file or folder for a link.
+    pub(crate) async fn prepare_link(&self, bucket: &str, key: &str) -> Result<(), Error> {
+        self.keep_folder(&self.open(bucket).await?, key).await
+    }
+}

@@ -1,0 +1,47 @@
+//! Names of files: their parts, their order, and their form for a search.
+
+use unicode_normalization::UnicodeNormalization as _;
+
+/// Splits a key into its folder and its name. The name of a folder keeps its slash.
+pub(super) fn split(key: &str) -> (&str, &str) {
+    key.split_at(key.strip_suffix('/').unwrap_or(key).rfind('/').map_or(0, |slash| slash + 1))
+}
+
+/// Returns a name in lower case and in one Unicode form.
+pub(super) fn fold(name: &str) -> String {
+    if name.is_ascii() {
+        name.to_ascii_lowercase()
+    } else {
+        name.nfkc().flat_map(char::to_lowercase).collect()
+    }
+}
+
+/// Returns a text that sorts names as people do: without regard to case, and `2` before `10`.
+pub(super) fn natural(name: &str) -> String {
+    let (folded, mut key) = (fold(name.trim_end_matches('/')), String::new());
+    let mut rest = folded.as_str();
+    while let Some(start) = rest.find(|char: char| char.is_ascii_digit()) {
+        let (text, tail) = rest.split_at(start);
+        let digits;
+        (digits, rest) = tail.split_at(tail.find(|char: char| !char.is_ascii_digit()).unwrap_or(tail.len()));
+        let number = digits.trim_start_matches('0');
+        key.extend([text, &format!("0{:03}", number.len()), number]);
+    }
+    key + rest
+}
+
+/// Returns the name of another copy: `report (2).pdf`, or `photos (2)/`.
+pub(super) fn numbered(name: &str, number: usize) -> String {
+    let end = name.rfind('/').or_else(|| name.rfind('.').filter(|dot| *dot > 0)).unwrap_or(name.len());
+    let (stem, extension) = name.split_at(end);
+    format!("{stem} ({number}){extension}")
+}
+
+/// Returns whether a person can give a file or folder this name.
+pub(super) fn is_valid(name: &str) -> bool {
+    !matches!(name.trim(), "" | "." | "..") && !name.contains(|char: char| char == '/' || char.is_control())
+}
+
+#[cfg(test)]
+#[path = "names_tests.rs"]
+mod tests;

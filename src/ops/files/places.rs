@@ -1,0 +1,131 @@
+//! The places of a person: the home, shares, team folders, and the buckets that the person's policies name.
+
+use std::collections::BTreeSet;
+
+use serde::Serialize;
+
+use super::FileAccess;
+use super::FileLayer;
+use super::OpenBucket;
+use super::shares::ShareAccess;
+use crate::ops::Error;
+use crate::policy::RequiredPermission;
+use crate::store::sharing::is_folder;
+
+/// Buckets of policies that are examined.
+const NAMED_MAX: usize = 200;
+
+/// A home or team folder with its space.
+#[derive(Serialize)]
+pub(crate) struct FileSpace {
+    bucket: String,
+    name: Option<String>,
+    access: ShareAccess,
+    bytes: u64,
+    quota: Option<u64>,
+}
+
+/// A file or folder that another person shares with the caller.
+#[derive(Serialize)]
+struct ReceivedShare {
+    id: String,
+    bucket: String,
+    key: String,
+    access: ShareAccess,
+    owner: String,
+    /// The group through which the caller has the share.
+    group: Option<String>,
+}
+
+/// The places of a person.
+#[derive(Default, Serialize)]
+pub(crate) struct Places {
+    home: Option<FileSpace>,
+    shared: Vec<ReceivedShare>,
+    teams: Vec<FileSpace>,
+    buckets: Vec<String>,
+    groups: Vec<String>,
+    lists_buckets: bool,
+    manages_teams: bool,
+}
+
+impl Places {
+    /// Returns bucket and key of all places that are not inside another one.
+    pub(super) fn roots(self) -> Vec<(String, String)> {
+        let whole = self.home.into_iter().chain(self.teams).map(|space| space.bucket).chain(self.buckets);
+        let shared = self.shared.into_iter().map(|share| (share.bucket, share.key));
+        let mut roots: Vec<_> = whole.map(|bucket| (bucket, String::new())).chain(shared).collect();
+        roots.sort();
+        roots.dedup_by(|inner, outer| {
+            inner == outer || inner.0 == outer.0 && is_folder(&outer.1) && inner.1.starts_with(&outer.1)
+        });
+        roots
+    }
+}
+
+impl FileLayer<'_> {
+    /// Returns the places of the caller.
+    pub(crate) async fn places(&self) -> Result<Places, Error> {
+        let (iam, mut places, mut known) = (self.service.iam(), Places::default(), BTreeSet::new());
+        if let Some(bucket) = self.service.home_folder(self.caller).await?
+            && let Some(home) = self.find(&bucket).await?
+        {
+            places.home = Some(self.space(&home, ShareAccess::Change).await?);
+            known.insert((bucket, String::new()));
+        }
+        let mut shares = iam.received_shares(self.caller).await?;
+        // Of several shares of one place, the list shows the one with the most rights.
+        shares.sort_by_key(|(_, share)| !share.may_change);
+        for (id, share) in shares {
+            let is_own = share.owner.as_ref().is_some_and(|(_, owner)| *owner == self.caller.user_id());
+            let is_new = !is_own && known.insert((share.bucket.clone(), share.key.clone()));
+            let Some(bucket) = self.find(&share.bucket).await?.filter(|_| is_new) else { continue };
+            let (access, group) = (ShareAccess::of(&share), share.is_group.then_some(share.recipient));
+            match share.owner {
+                Some((owner, _)) => places.shared.push(ReceivedShare {
+                    id,
+                    bucket: share.bucket,
+                    key: share.key,
+                    access,
+                    owner,
+                    group,
+                }),
+                None => places.teams.push(self.space(&bucket, access).await?),
+            }
+        }
+        let policies = &self.context.permissions.identity_policies;
+        let mut named: BTreeSet<&str> = policies.iter().flat_map(|policy| policy.named_buckets()).collect();
+        named.retain(|name| !known.contains(&((*name).to_owned(), String::new())));
+        for name in named.into_iter().take(NAMED_MAX) {
+            if let Some(bucket) = self.find(name).await?
+                && self.allows(&bucket, FileAccess::List("")).await?
+            {
+                places.buckets.push(name.to_owned());
+            }
+        }
+        places.groups = iam.groups_of(self.caller).await?.into_iter().map(|group| group.name).collect();
+        let list_buckets = RequiredPermission::new("s3:ListAllMyBuckets", None, None);
+        places.lists_buckets = self.context.permissions.has_minio()
+            || self.service.may_administer(self.context, &list_buckets, &self.caller.canonical_id);
+        places.manages_teams = self.manages_teams();
+        Ok(places)
+    }
+
+    pub(super) async fn space(&self, bucket: &OpenBucket, access: ShareAccess) -> Result<FileSpace, Error> {
+        let usage = self.store().buckets().usage(bucket.id()).await?;
+        let (bytes, quota) = (usage.bytes.max(0).unsigned_abs(), usage.quota.bytes);
+        Ok(FileSpace {
+            bucket: bucket.name.to_string(),
+            name: bucket.files.team.clone(),
+            access,
+            bytes,
+            quota,
+        })
+    }
+
+    /// Returns whether a bucket is the home of the caller.
+    pub(super) async fn is_home(&self, bucket: &OpenBucket) -> Result<bool, Error> {
+        let home = crate::iam::home::of(self.service.iam(), self.caller).await?;
+        Ok(home.is_some_and(|home| home.bucket == bucket.name.as_str()))
+    }
+}

@@ -1,0 +1,234 @@
+//! The trash and the earlier versions of a home or team folder, for the people who may change all of it.
+
+use serde::Serialize;
+
+use super::FileAccess;
+use super::FileLayer;
+use super::OpenBucket;
+use super::list::FileFacts;
+use super::object_key;
+use crate::base::SignInMethod;
+use crate::base::Timestamp;
+use crate::ops::Error;
+use crate::ops::bucket::configured;
+use crate::policy::RequiredPermission;
+use crate::s3::date::iso;
+use crate::s3::error_code::ErrorCode;
+use crate::s3::operation::Operation;
+use crate::s3::versioning::Versioning;
+use crate::store::TrashKey;
+use crate::store::TrashKind;
+use crate::store::records::BucketTrash;
+use crate::store::restore::RecoveryError;
+use crate::store::sharing::is_folder;
+use crate::store::trash::entries::TrashEntry;
+
+/// Deleted files and folders of a reply, and entries that are read at once.
+const PAGE: usize = 1000;
+
+/// A deleted file, or a deleted folder with all of its files.
+#[derive(Serialize)]
+struct DeletedEntry {
+    key: String,
+    size: u64,
+    files: u64,
+    #[serde(serialize_with = "as_iso")]
+    deleted: Timestamp,
+}
+
+/// The newest entries of a trash.
+#[derive(Default, Serialize)]
+pub(crate) struct DeletedFiles {
+    entries: Vec<DeletedEntry>,
+    total: u64,
+    bytes: u64,
+    days: u64,
+}
+
+/// An earlier version of a file.
+#[derive(Serialize)]
+pub(crate) struct EarlierVersion {
+    id: String,
+    size: u64,
+    date: String,
+    replaced: String,
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+fn as_iso<S: serde::Serializer>(time: &Timestamp, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(&iso(*time))
+}
+
+impl DeletedFiles {
+    /// Adds a file as part of the entry `key`. Files come in the order of their keys.
+    fn add(&mut self, key: &str, file: &TrashEntry) {
+        if self.entries.last().is_none_or(|last| last.key != key) {
+            if self.entries.len() >= PAGE * 4 {
+                self.cut();
+            }
+            self.entries.push(DeletedEntry {
+                key: key.to_owned(),
+                size: 0,
+                files: 0,
+                deleted: file.name.id.at,
+            });
+            self.total += 1;
+        }
+        let Some(entry) = self.entries.last_mut() else { return };
+        entry.size += file.version.record.head.size;
+        entry.files += u64::from(!is_folder(&file.name.key));
+        entry.deleted = entry.deleted.max(file.name.id.at);
+        self.bytes += file.version.record.head.size;
+    }
+
+    fn cut(&mut self) {
+        self.entries.sort_by_key(|entry| std::cmp::Reverse(entry.deleted));
+        self.entries.truncate(PAGE);
+    }
+}
+
+impl FileLayer<'_> {
+    /// Returns whether the caller can use the trash of a bucket. With versioning, deleted files are versions instead.
+    pub(super) async fn has_trash(&self, bucket: &OpenBucket) -> Result<bool, Error> {
+        let row = &bucket.row.record;
+        let is_on = bucket.files.is_net_disk
+            && self.store().trash().keep_of(row)?.is_some()
+            && row.versioning().map_err(crate::store::Error::from)? == Versioning::Never;
+        if !is_on || !self.allows(bucket, FileAccess::ListAll("")).await? {
+            return Ok(false);
+        }
+        if bucket.files.team.is_none() {
+            return self.is_home(bucket).await;
+        }
+        let shares = self.service.iam().received_shares(self.caller).await?;
+        Ok(shares.iter().any(|(_, share)| share.bucket == row.name && share.may_change))
+    }
+
+    pub(super) async fn open_trash(&self, name: &str) -> Result<OpenBucket, Error> {
+        let bucket = self.open(name).await?;
+        let denied = || Error::with(ErrorCode::AccessDenied, "This place has no trash that you can use.");
+        self.has_trash(&bucket).await?.then_some(bucket).ok_or_else(denied)
+    }
+
+    /// Returns the files and folders that were deleted last.
+    pub(crate) async fn deleted(&self, bucket: &str) -> Result<DeletedFiles, Error> {
+        let bucket = self.open_trash(bucket).await?;
+        let days =
+            self.store().trash().keep_of(&bucket.row.record)?.unwrap_or_default().as_secs() / (24 * 60 * 60);
+        let (mut deleted, mut after) = (DeletedFiles { days, ..DeletedFiles::default() }, None::<String>);
+        // The last folder that exists, and the last one that is gone.
+        let (mut existing, mut gone) = (String::new(), None::<String>);
+        loop {
+            let (files, next) = self.store().trash().deleted(bucket.id(), "", after.as_deref()).await?;
+            for file in &files {
+                let key = &file.name.key;
+                gone.take_if(|folder| !key.starts_with(folder.as_str()));
+                for folder in key.match_indices('/').map(|(slash, _)| &key[..=slash]) {
+                    if gone.is_some() || existing.starts_with(folder) {
+                        continue;
+                    }
+                    match self.exists(&bucket, folder).await? {
+                        true => folder.clone_into(&mut existing),
+                        false => gone = Some(folder.to_owned()),
+                    }
+                }
+                deleted.add(gone.as_ref().unwrap_or(key), file);
+            }
+            after = next;
+            if after.is_none() {
+                deleted.cut();
+                return Ok(deleted);
+            }
+        }
+    }
+
+    /// Deletes the entries of deleted files and folders for good. The empty key stands for the whole trash.
+    pub(crate) async fn purge(&self, bucket: &str, keys: &[String]) -> Result<(), Error> {
+        let bucket = self.open_trash(bucket).await?;
+        self.require_purge(&bucket)?;
+        let (trash, now, mut after) = (self.store().trash(), self.store().now(), None::<TrashKey>);
+        let has = |path: &String, key: &str| path == key || is_folder(path) && key.starts_with(path.as_str());
+        loop {
+            let mut entries = trash.list(bucket.id(), "", after.as_ref(), PAGE).await?;
+            after = entries.get(PAGE - 1).map(|last| last.name.clone());
+            // The entry of a rename has the same content under an earlier key.
+            let is_named = |entry: &TrashEntry| keys.iter().any(|path| has(path, &entry.name.key));
+            entries.retain(|entry| {
+                entry.name.id.at <= now && (entry.name.id.kind == TrashKind::Renamed || is_named(entry))
+            });
+            for entry in entries.iter().filter(|entry| entry.name.id.kind == TrashKind::Removed) {
+                self.require(&bucket, FileAccess::Object(Operation::DeleteObject, &entry.name.key)).await?;
+            }
+            let size = trash.delete_entries(&entries, Some(now)).await?;
+            self.store().audit_emptying("EmptyTrash", bucket.name.as_str(), size);
+            if after.is_none() {
+                self.context.entry("holdall:EmptyTrash", &format!("arn:aws:s3:::{}", bucket.name)).changed();
+                return Ok(());
+            }
+        }
+    }
+
+    /// Requires a person who has signed in with a password, so that a stolen access key cannot empty the trash.
+    fn require_purge(&self, bucket: &OpenBucket) -> Result<(), Error> {
+        let sign_in = self.caller.session.as_ref().and_then(|session| session.sign_in.as_ref());
+        if !sign_in.is_some_and(|sign_in| matches!(sign_in.method, SignInMethod::Password { .. })) {
+            return Err(Error::with(
+                ErrorCode::AccessDenied,
+                "Sign in with your password to delete files for good.",
+            ));
+        }
+        if !configured::<BucketTrash>(&bucket.row.record)?.is_some_and(|trash| trash.owner_may_empty) {
+            return Err(Error::with(ErrorCode::AccessDenied, "Only an administrator can empty this trash."));
+        }
+        self.service.require_not_denied(
+            self.context,
+            &RequiredPermission::new("holdall:EmptyTrash", Some(&bucket.name), None),
+        )
+    }
+
+    /// Returns the earlier versions of a file that the caller may read, and that differ from the file.
+    async fn history(&self, bucket: &OpenBucket, key: &str) -> Result<(u64, Vec<TrashEntry>), Error> {
+        self.require(bucket, FileAccess::Object(Operation::GetObject, key)).await?;
+        let current = self.store().objects().get(bucket.id(), &object_key(key)?).await?;
+        let current = current.ok_or_else(|| Error::no_such_key(key))?.record.head;
+        let mut versions = Vec::new();
+        for entry in self.store().trash().versions(bucket.id(), key).await? {
+            let is_other = entry.version.record.head.etag != current.etag;
+            if is_other
+                && self.allows(bucket, FileAccess::Object(Operation::GetObject, &entry.name.key)).await?
+            {
+                versions.push(entry);
+            }
+        }
+        Ok((current.size, versions))
+    }
+
+    /// Returns the earlier versions of a file, newest first.
+    pub(crate) async fn versions(&self, bucket: &str, key: &str) -> Result<Vec<EarlierVersion>, Error> {
+        let version = |TrashEntry { name, version }: TrashEntry| EarlierVersion {
+            id: name.id.to_string(),
+            size: version.record.head.size,
+            date: iso(FileFacts::of(&version.record).date),
+            replaced: iso(name.id.at),
+        };
+        Ok(self.history(&self.open_trash(bucket).await?, key).await?.1.into_iter().map(version).collect())
+    }
+
+    /// Makes an earlier version the content of a file. The present content becomes an earlier version.
+    pub(crate) async fn restore_version(&self, bucket: &str, key: &str, id: &str) -> Result<(), Error> {
+        let bucket = self.open_trash(bucket).await?;
+        self.require(&bucket, FileAccess::Object(Operation::PutObject, key)).await?;
+        let (size, versions) = self.history(&bucket, key).await?;
+        let gone = || Error::with(ErrorCode::NoSuchEntity, "This version does not exist any more.");
+        let entry = versions.into_iter().find(|entry| entry.name.id.to_string() == id).ok_or_else(gone)?;
+        self.check_quota(&bucket, 0, entry.version.record.head.size.saturating_sub(size)).await?;
+        match self.store().restores().put_back_as(&bucket.row, &object_key(key)?, &entry.version).await {
+            Ok(()) => Ok(()),
+            Err(RecoveryError::Store(error)) => Err(error.into()),
+            Err(reason) => Err(Error::with(
+                ErrorCode::InvalidObjectState,
+                format!("The version was not restored: {reason}."),
+            )),
+        }
+    }
+}
