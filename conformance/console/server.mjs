@@ -28,8 +28,12 @@ const freePort = () =>
  * @property {Record<string, string>} [query]
  * @property {Record<string, string>} [headers]
  * @property {string | Buffer} [body]
- * @property {{ id: string, secret: string }} [credentials]
+ * @property {import("./page/sigv4.js").Credentials} [credentials]
  */
+
+/** @typedef {{ name: string, password: string, home: string, credentials: import("./page/sigv4.js").Credentials }} Person */
+
+let people = 0;
 
 export class Server {
   folder = mkdtempSync(join(tmpdir(), "holdall-console."));
@@ -125,12 +129,46 @@ export class Server {
     await this.call("PUT", name);
     const versioning = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
     if (isVersioned) await this.call("PUT", name, "", { query: { versioning: "" }, body: versioning });
+    await this.fill(name, files);
+  }
+
+  /** Puts files into a bucket. @param {string} name @param {Record<string, string | Buffer>} files */
+  async fill(name, files) {
     const entries = Object.entries(files).values();
     const put = async () => {
       for (const [key, body] of entries) await this.call("PUT", name, key, { body });
     };
     await Promise.all(Array.from({ length: 8 }, put));
   }
+
+  /** Calls the console's own API. @param {string} method @param {string} name @param {object} [body] @param {Options["credentials"]} [credentials] */
+  async api(method, name, body, credentials) {
+    const options = { headers: { "content-type": "application/json" }, body: body ? JSON.stringify(body) : "", credentials };
+    return JSON.parse(String((await this.call(method, "-", `api/${name}`, options)).body));
+  }
+
+  /** Calls IAM as the root user. @param {string} action @param {Record<string, string>} parameters */
+  async iam(action, parameters) {
+    const body = String(new URLSearchParams({ Version: "2010-05-08", Action: action, ...parameters }));
+    const headers = { "content-type": "application/x-www-form-urlencoded" };
+    const request = { method: "POST", host: new URL(this.url).host, path: "/", headers, service: "iam", region: REGION, date: new Date() };
+    const reply = await fetch(this.url, { method: "POST", headers: sign(request, ROOT, body), body });
+    if (!reply.ok) throw new Error(`${action}: ${await reply.text()}`);
+  }
+
+  /** Registers a person with a home. The name gets a number, so that it is new. @param {string} first @returns {Promise<Person>} */
+  async person(first, { quota = 1e9, groups = /** @type {string[]} */ ([]) } = {}) {
+    const [name, password] = [`${first}${++people}`, "First-pass1"];
+    const { code } = await this.api("POST", "invitations", { name, groups, home: true, quota });
+    const body = JSON.stringify({ code, name, password });
+    const reply = await fetch(`${this.url}-/api/register`, { method: "POST", headers: { "content-type": "application/json" }, body });
+    if (!reply.ok) throw new Error(`${name} was not registered: ${await reply.text()}`);
+    const { home, access_key: id, secret_key: secret, session_token: token } = await reply.json();
+    return { name, password, home, credentials: { id, secret, token } };
+  }
+
+  /** Text of a file. @param {string} bucket @param {string} key */
+  text = async (bucket, key) => String((await this.call("GET", bucket, key)).body);
 
   /** Keys of a bucket. @param {string} bucket */
   async keys(bucket) {

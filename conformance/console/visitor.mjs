@@ -35,11 +35,11 @@ export class Browser {
     this.chromium = chromium;
   }
 
-  /** A visitor with a context, and so with a storage, of its own. */
-  async visit() {
+  /** A visitor with a context, and so with a storage, of its own. @param {import("./server.mjs").Person} [person] instead of the root user */
+  async visit(person) {
     const context = await this.chromium.newContext({ viewport: { width: 1200, height: 760 }, locale: "en", acceptDownloads: true });
     const visitor = new Visitor(this.server, context, await context.newPage());
-    await visitor.open();
+    await visitor.open(person);
     return visitor;
   }
 
@@ -49,6 +49,8 @@ export class Browser {
 export class Visitor {
   /** Errors of scripts, and messages of the browser such as refused resources. @type {string[]} */
   errors = [];
+  /** Who has last signed in with a password. */
+  person = /** @type {import("./server.mjs").Person} */ ({});
 
   /** @param {Server} server @param {import("playwright-core").BrowserContext} context @param {import("playwright-core").Page} page */
   constructor(server, context, page) {
@@ -57,8 +59,8 @@ export class Visitor {
     this.page = page;
   }
 
-  /** Opens the console and signs in. */
-  async open() {
+  /** Opens the console and signs in. @param {import("./server.mjs").Person} [person] */
+  async open(person) {
     this.page.setDefaultTimeout(10_000);
     this.page.on("pageerror", (error) => this.errors.push(String(error.stack)));
     // A refused request is part of some checks, and the browser reports each.
@@ -66,7 +68,43 @@ export class Visitor {
       if (message.type() === "error" && !/Failed to load resource/.test(message.text())) this.errors.push(message.text());
     });
     await this.page.goto(this.server.url);
-    await this.signIn();
+    await (person ? this.signInAs(person) : this.signIn());
+  }
+
+  /** Signs in with a password, after signing out whoever is there. @param {import("./server.mjs").Person} person */
+  async signInAs(person) {
+    const { page } = this;
+    await page.waitForSelector("input[name=id], #main");
+    if (await page.locator("#main").isVisible()) await this.signOut();
+    const password = page.getByRole("button", { name: "Sign in with a password" });
+    if (await password.isVisible()) await password.click();
+    await page.fill("input[name=id]", person.name);
+    await page.fill("input[name=secret]", person.password);
+    await page.click("form .primary");
+    await page.waitForSelector("#main h1");
+    this.person = person;
+  }
+
+  async signOut() {
+    await this.page.locator(".account").click();
+    await this.click("Sign out");
+    await this.page.waitForSelector("input[name=id]");
+  }
+
+  /** Puts files into the home of the person, and shows them. @param {Record<string, string | Buffer>} files */
+  async has(files, folder = "") {
+    await this.server.fill(this.person.home, files);
+    await this.go(`files/${this.person.home}/${folder}`);
+    await this.page.reload();
+    await this.page.waitForSelector(".rows");
+  }
+
+  /** Clicks a button of the dialog that is on top. @param {string} name */
+  answer = (name) => this.page.getByRole("dialog").last().getByRole("button", { name, exact: true }).click();
+
+  /** Saves a picture of the page, if CONSOLE_SCREENSHOTS names a folder. @param {string} name */
+  async picture(name) {
+    if (process.env.CONSOLE_SCREENSHOTS) await this.page.screenshot({ path: `${process.env.CONSOLE_SCREENSHOTS}/${name}.png`, animations: "disabled" }).catch(() => {});
   }
 
   async signIn({ id, secret } = ROOT) {
@@ -147,7 +185,7 @@ export class Visitor {
   async state(title) {
     const text = await this.page.innerText("body").catch(() => "");
     const errors = this.errors.join("\n");
-    if (process.env.CONSOLE_SCREENSHOTS) await this.page.screenshot({ path: `${process.env.CONSOLE_SCREENSHOTS}/${title.replace(/\W+/g, "-")}.png` }).catch(() => {});
+    await this.picture(title.replace(/\W+/g, "-"));
     return `the page shows: ${text.replace(/\s+/g, " ").slice(0, 600)}\n${errors}`;
   }
 

@@ -81,7 +81,7 @@ async function renameMoveCopy(visitor) {
   await visitor.act("a.txt", "Rename");
   await page.getByLabel("New name").fill("b.txt");
   await page.getByRole("dialog").getByRole("button", { name: "Rename" }).click();
-  await visitor.sees("1 file was left as it was");
+  await visitor.sees("There is already something with this name.");
   assert.equal(await page.getByLabel("New name").inputValue(), "b.txt", "the form keeps what was typed");
   await page.getByLabel("New name").fill("c.txt");
   await page.getByRole("dialog").getByRole("button", { name: "Rename" }).click();
@@ -198,13 +198,17 @@ async function versions(visitor) {
 async function longFolder(visitor) {
   const { page, server } = visitor;
   const names = Array.from({ length: 2500 }, (_, index) => `file ${String(index).padStart(4, "0")}`);
-  await server.bucket("long", Object.fromEntries(names.map((name) => [name, "x".repeat(Number(name.at(-1)))])));
+  await server.bucket("long", Object.fromEntries(names.map((name) => [name, "x".repeat(name === names[2400] ? 10 : Number(name.at(-1)))])));
   await visitor.go("files/long/");
   await visitor.sees("1,000 entries loaded");
   const rows = () => page.locator(".rows tbody tr").count();
   assert.ok((await rows()) < 100, "only visible rows are in the document");
   await visitor.click("Size");
-  await visitor.sees("Only the 1,000 entries that are loaded are sorted");
+  await visitor.click("Size");
+  // The order is that of the whole folder, and survives a reload.
+  await visitor.until(async () => assert.equal((await visitor.names())[0], names[2400]));
+  await page.reload();
+  await visitor.until(async () => assert.equal((await visitor.names())[0], names[2400]));
   await visitor.click("Name");
   await visitor.until(async () => {
     await page.evaluate(() => scrollTo(0, document.body.scrollHeight));
@@ -215,9 +219,11 @@ async function longFolder(visitor) {
   assert.ok((await rows()) < 100);
   await visitor.sees("2,500 entries");
   await page.evaluate(() => scrollTo(0, 0));
-  await page.getByLabel("Go to a path").fill("file 24");
-  await visitor.until(async () => assert.equal((await visitor.names())[0], "file 2400"));
-  await visitor.sees("100 entries");
+  await page.getByLabel("Search in this folder").fill("file 2");
+  await visitor.sees("The newest 200 of");
+  await visitor.click("Show all names here that begin with “file 2”");
+  await visitor.until(async () => assert.equal((await visitor.names())[0], "file 2000"));
+  await visitor.sees("500 entries");
 }
 
 /** @param {Visitor} visitor */
@@ -245,7 +251,7 @@ async function paths(visitor) {
   await server.bucket("paths", { "reports/2026/january.txt": "", "reports/2026/june.txt": "", "reports/2025/x": "" });
   await visitor.go("files/paths/");
   await visitor.lists("reports");
-  await page.getByLabel("Go to a path").fill("reports/2026/ja");
+  await page.getByLabel("Search in this folder").fill("reports/2026/ja");
   await visitor.lists("january.txt");
   await page.goBack();
   await visitor.lists("reports");

@@ -34,12 +34,12 @@ async function pictures(visitor) {
   /** @param {string} name */
   const take = (name) => page.screenshot({ path: `${process.env.CONSOLE_IMAGES}/console-${name}.png`, animations: "disabled" });
   const text = (/** @type {number} */ size) => "Minutes of the meeting\n".repeat(size / 23);
-  await server.bucket("team", {
+  await visitor.signInAs(await server.person("ada", { quota: 20e6 }));
+  await visitor.has({
     "Holiday/1.jpg": "", "Invoices/1": "", "Projects/1": "", "budget.xlsx": text(183_000), "interview.mp3": text(920_000), "minutes.txt": text(4200),
     "offer.pdf": text(88_000), "sunset.png": sunset(900, 500), "website.zip": text(2_400_000), "报告.docx": text(52_000),
-  }, { isVersioned: true });
+  });
   await page.setViewportSize({ width: 1080, height: 620 });
-  await visitor.go("files/team/");
   await visitor.sees("sunset.png");
   await take("files");
   await page.getByRole("button", { name: "sunset.png", exact: true }).click();
@@ -58,6 +58,8 @@ async function pictures(visitor) {
   await visitor.sees("The link ends");
   await take("sharing");
   await page.keyboard.press("Escape");
+  await visitor.signOut();
+  await visitor.signIn();
   await visitor.go("overview");
   await visitor.sees("Everything is fine");
   await take("overview");

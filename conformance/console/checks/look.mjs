@@ -36,7 +36,7 @@ async function keyboardAndPhone(visitor) {
   assert.equal(await page.evaluate(() => document.activeElement?.id), "main");
   await page.setViewportSize({ width: 360, height: 640 });
   await visitor.click("Navigation");
-  await visitor.click("Files");
+  await visitor.click("All buckets");
   await page.locator("#navigation").waitFor({ state: "hidden" });
   await visitor.click("New bucket");
   await page.locator("dialog[open]").waitFor();

@@ -1,6 +1,6 @@
 // Uploads that survive what happens to them.
 import assert from "node:assert/strict";
-import { closeSync, createReadStream, mkdirSync, mkdtempSync, openSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync, writeSync } from "node:fs";
+import { closeSync, createReadStream, mkdirSync, mkdtempSync, openSync, readFileSync, renameSync, rmSync, truncateSync, utimesSync, writeFileSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
@@ -75,7 +75,7 @@ async function smallFiles(visitor) {
   assert.equal(String((await server.call("GET", "uploads", "there.txt")).body), "old");
   assert.equal((await server.call("HEAD", "uploads", "报告 100%?#+.txt")).headers["content-type"], "text/plain");
   await visitor.click("Replace");
-  await visitor.sees("1 file uploaded");
+  await visitor.sees("3 files uploaded");
   assert.equal(String((await server.call("GET", "uploads", "there.txt")).body), "new");
   // The same file again is no conflict.
   await page.getByRole("complementary").getByRole("button", { name: "Close" }).click();
@@ -180,6 +180,72 @@ const lostFile = (visitor) =>
     assert.equal(await checksumOf(visitor, "lost-file", "moved.bin"), toBase64(crc32(readFileSync(path))));
   });
 
+/** @param {Visitor} visitor */
+const datesAndNames = (visitor) =>
+  withFolder(async (folder) => {
+    const { page, server, person } = visitor;
+    const [small, large] = [join(folder, "photo.jpg"), join(folder, "film.mp4")];
+    writeFileSync(small, "new");
+    sparse(large, 17 * MIB);
+    for (const path of [small, large]) utimesSync(path, new Date("2024-03-05T12:00:00Z"), new Date("2024-03-05T12:00:00Z"));
+    await visitor.has({ "photo.jpg": "old", "photo (2).jpg": "older" });
+    await chooseFiles(visitor, [small, large]);
+    await visitor.sees("1 file uploaded");
+    await visitor.click("Keep both");
+    await visitor.sees("2 files uploaded");
+    assert.deepEqual(await Promise.all(["photo.jpg", "photo (2).jpg", "photo (3).jpg"].map((key) => server.text(person.home, key))), ["old", "older", "new"]);
+    await visitor.until(async () => assert.equal(await page.locator('.modified time[datetime^="2024-03-05T12"]').count(), 2));
+    await visitor.sees("17.8 MB of 1 GB used");
+    // The same large file again is no conflict, and is not sent.
+    const parts = sentParts(visitor);
+    await chooseFiles(visitor, large);
+    await visitor.sees("1 file uploaded");
+    assert.deepEqual([parts, await page.getByText("exists already").count()], [[], 0]);
+  });
+
+/** @param {Visitor} visitor */
+async function freeSpace(visitor) {
+  const { page, server } = visitor;
+  await visitor.signInAs(await server.person("small", { quota: 1000 }));
+  await visitor.has({ "a.txt": "a".repeat(600) });
+  /** @type {string[]} */
+  const sent = [];
+  page.on("request", (request) => void (request.method() === "PUT" && sent.push(request.url().replace(/.*\//, ""))));
+  const file = (/** @type {string} */ name, /** @type {number} */ size) => ({ name, mimeType: "text/plain", buffer: Buffer.alloc(size, "b") });
+  await chooseFiles(visitor, [file("fits.txt", 300), file("too much.txt", 300)]);
+  await visitor.sees("There is not enough space.");
+  await visitor.sees("900 bytes of 1 kB used");
+  assert.deepEqual(sent, ["fits.txt"]);
+  await visitor.isAccessible();
+  await visitor.click("Dismiss");
+  // A file makes room for the one that replaces it.
+  await chooseFiles(visitor, [file("a.txt", 650)]);
+  await visitor.click("Replace");
+  await visitor.sees("950 bytes of 1 kB used");
+}
+
+/** @param {Visitor} visitor */
+const pausing = (visitor) =>
+  withFolder(async (folder) => {
+    const { page, server, person } = visitor;
+    const path = join(folder, "film.bin");
+    sparse(path, 20 * MIB);
+    const setSpeed = await connection(visitor);
+    await setSpeed(MIB);
+    await chooseFiles(visitor, path);
+    await visitor.sees("per second");
+    const interrupted = page.waitForEvent("requestfailed", (request) => request.url().includes("partNumber"));
+    await visitor.click("Pause");
+    await interrupted;
+    await visitor.sees("Paused");
+    await setSpeed(-1);
+    await assert.rejects(page.waitForRequest(/partNumber/, { timeout: 1500 }));
+    assert.deepEqual(await server.keys(person.home), []);
+    await visitor.click("Continue");
+    await visitor.until(() => visitor.sees("1 file uploaded"), 20);
+    assert.equal(await checksumOf(visitor, person.home, "film.bin"), toBase64(crc32(readFileSync(path))));
+  });
+
 /** Memory of the tab's scripts in MB. @param {Visitor} visitor */
 const memory = ({ page }) => page.evaluate(() => Math.round(/** @type {any} */ (performance).memory.usedJSHeapSize / 1e6));
 
@@ -234,6 +300,9 @@ export const checks = [
   ["a dropped folder is uploaded with its empty folders", droppedFolder],
   ["an upload survives a lost connection, the end of the session, and a reload", interruptions],
   ["a file that cannot be read is tried again", lostFile],
+  ["files keep their dates, and both are kept on request", datesAndNames, { person: true }],
+  ["a file that does not fit is refused before its first byte", freeSpace, { person: true }],
+  ["uploads are paused and continued", pausing, { person: true }],
   ["10,000 files are uploaded", manyFiles, { long: true }],
   ["6 GiB are uploaded with a reload in the middle", largeFile, { long: true }],
 ];

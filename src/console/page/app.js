@@ -2,19 +2,22 @@
  * Start of the page: chooses what to show by the part of the address after `#`. Nothing secret is ever in the address.
  */
 import { html, render, useEffect, useLayoutEffect, useState } from './vendor/preact.js';
+import { currentLink, placeLinks, UsedSpace } from './navigation.js';
+import { isAdministrator, loadPlaces, places, usePlaces } from './places.js';
 import { findSession, onSession, session, setSession } from './session.js';
 import { loadSettings } from './settings.js';
 import { LANGUAGES, language, loadLanguage, setLanguage, t } from './text.js';
 import { setTheme, theme, THEME_ICONS } from './theme.js';
-import { confirm, Floating, Icon, Menu, Problem } from './ui.js';
+import { confirm, Floating, Icon, Menu, Problem, Trouble } from './ui.js';
 
 /**
  * @typedef {object} PageEntry
  * @property {() => Promise<{ default: any }>} load the page gets the other parts of its address, decoded, as `path`
- * @property {keyof typeof SECTIONS} [section] where the page is in the navigation; without a section it is not there
+ * @property {keyof typeof SECTIONS} [section] where the page is in the navigation; without a section it is not there, or `navigation.js` lists it
  * @property {number} [order] place within the section
  * @property {string} [title] name of its text
  * @property {import('./icons.js').IconName} [icon]
+ * @property {boolean} [needsPlaces] it is shown when the places of the person are known
  * @property {boolean} [isPublic] people who have not signed in see it, too
  */
 
@@ -23,7 +26,13 @@ import { confirm, Floating, Icon, Menu, Problem } from './ui.js';
  * @type {Record<string, PageEntry>}
  */
 const PAGES = {
-  files: { section: 'files', order: 10, title: 'files.title', icon: 'folder', load: () => import('./pages/files.js') },
+  files: { needsPlaces: true, load: () => import('./pages/files.js') },
+  shared: { needsPlaces: true, load: () => import('./pages/shared-with-me.js') },
+  teams: { needsPlaces: true, load: () => import('./pages/teams.js') },
+  recent: { needsPlaces: true, load: () => import('./pages/recent.js') },
+  search: { needsPlaces: true, load: () => import('./pages/search.js') },
+  shares: { needsPlaces: true, load: () => import('./pages/shares.js') },
+  deleted: { needsPlaces: true, load: () => import('./pages/deleted.js') },
   people: { section: 'people', order: 10, title: 'people.users', icon: 'user', load: () => import('./people/users.js') },
   groups: { section: 'people', order: 20, title: 'people.groups', icon: 'people', load: () => import('./people/groups.js') },
   policies: { section: 'people', order: 30, title: 'people.policies', icon: 'lock', load: () => import('./people/policies.js') },
@@ -40,13 +49,9 @@ const PAGES = {
   events: { section: 'administration', order: 50, title: 'administration.events', icon: 'bell', load: () => import('./pages/administration/events.js') },
   replication: { section: 'administration', order: 60, title: 'administration.replication', icon: 'sync', load: () => import('./pages/administration/replication.js') },
   accounts: { section: 'administration', order: 70, title: 'administration.accounts', icon: 'people', load: () => import('./pages/administration/accounts.js') },
-  shares: { section: 'files', order: 20, title: 'sharing.title', icon: 'link', load: () => import('./pages/shares.js') },
   s: { load: () => import('./pages/visit.js'), isPublic: true },
   'sign-in': { load: () => import('./pages/sign-in.js'), isPublic: true },
 };
-
-/** Root users, and everybody whose session says so. This only hides entries: the server decides what is allowed. */
-const isAdministrator = () => session()?.arn.endsWith(':root') || session()?.isAdministrator;
 
 /** Sections of the navigation. Pages of `account` are in the menu with the name of the person. */
 const SECTIONS = {
@@ -63,6 +68,10 @@ const pagesOf = section =>
   Object.entries(PAGES)
     .filter(([, page]) => page.section === section)
     .sort(([, a], [, b]) => (a.order ?? 0) - (b.order ?? 0));
+
+/** @param {string} section @returns {import('./navigation.js').Link[]} */
+const linksOf = section =>
+  section === 'files' ? placeLinks() : pagesOf(section).map(([id, { title = '', icon }]) => ({ id, title: t(title), icon, address: `#/${id}` }));
 
 /** @param {string} part */
 function decode(part) {
@@ -83,6 +92,7 @@ async function signOut() {
   if (isActive() && !(await confirm({ title: t('uploads.stopTitle'), text: t('uploads.signOutStops'), submit: t('signIn.signOut'), isDangerous: true }))) return;
   stop();
   setSession(null);
+  location.replace('#/'); // The next person does not start in this one's folder.
 }
 
 /** @returns {import('./ui.js').MenuItem[]} */
@@ -95,8 +105,9 @@ const accountItems = () => [
   { title: t('signIn.signOut'), icon: 'exit', run: signOut },
 ];
 
-/** On a phone, the navigation is a popover that the button in the bar opens. @param {{ name: string }} properties */
-function Navigation({ name }) {
+/** On a phone, the navigation is a popover that the button in the bar opens. @param {{ current: string }} properties */
+function Navigation({ current }) {
+  const { home } = places();
   const close = () => document.querySelector('.side:popover-open') && /** @type {HTMLElement} */ (document.querySelector('.side')).hidePopover();
   return html`<header class="bar">
       <button class="plain" popovertarget="navigation" aria-label=${t('common.navigation')}><${Icon} name="menu" /></button>
@@ -106,14 +117,15 @@ function Navigation({ name }) {
       <a class="brand" href="#/" onClick=${close}><img src="-/icon.svg" alt="" width="28" height="28" />Holdall</a>
       <div class="pages">
         ${Object.entries(SECTIONS).map(([section, { title, isVisible }]) => {
-          const pages = isVisible() ? pagesOf(section) : [];
-          return pages.length > 0 && html`${title && html`<h2>${t(title)}</h2>`}<ul>
-            ${pages.map(([path, page]) => html`<li><a href=${`#/${path}`} aria-current=${path === name ? 'page' : null} onClick=${close}>
-              ${page.icon && html`<${Icon} name=${page.icon} />`}${t(page.title ?? '')}
+          const links = isVisible() ? linksOf(section) : [];
+          return links.length > 0 && html`${title && html`<h2>${t(title)}</h2>`}<ul>
+            ${links.map(({ id, title, icon, address }) => html`<li key=${id}><a href=${address} aria-current=${id === current ? 'page' : null} onClick=${close}>
+              ${icon && html`<${Icon} name=${icon} />`}${title}
             </a></li>`)}
           </ul>`;
         })}
       </div>
+      ${home && html`<${UsedSpace} space=${home} />`}
       <${Menu} label=${t('common.account')} class="plain account" items=${accountItems}>
         <${Icon} name="user" /><span>${session()?.name}</span>
       <//>
@@ -134,23 +146,30 @@ function useSession() {
   return session();
 }
 
-/** Uploads continue on every page. Their panel is loaded after the page itself. */
-function Uploads() {
-  const [panel, setPanel] = useState(/** @type {{ Panel: any } | null} */ (null));
+/** Uploads and tasks continue on every page. Their panels are loaded after the page itself. @param {{ person?: string }} properties */
+function Panels({ person }) {
+  const [panels, setPanels] = useState(/** @type {{ Panel: any }[] | null} */ (null));
   useEffect(() => {
-    import('./uploads/panel.js').then(setPanel);
+    Promise.all([import('./pages/files/tasks.js'), import('./uploads/panel.js')]).then(setPanels);
   }, []);
-  return panel && html`<${panel.Panel} />`;
+  if (!panels) return null;
+  const [tasks, uploads] = panels;
+  return html`<div class="panels">${person && html`<${tasks.Panel} key=${person} />`}<${uploads.Panel} key="uploads" /></div>`;
 }
 
 function App() {
-  const [path, setPath] = useState(route);
+  const [, setRound] = useState(0);
   const [page, setPage] = useState(/** @type {{ name: string, Component?: any, error?: any } | null} */ (null));
-  const [first, ...rest] = path;
+  const [first, ...rest] = route();
   const known = first in PAGES ? first : START;
   const name = useSession() || PAGES[known].isPublic ? known : 'sign-in';
+  const person = PAGES[name].isPublic ? undefined : session()?.arn;
+  const { isLoaded, error } = usePlaces();
+  const { needsPlaces } = PAGES[name];
+  // Others may have shared something since the last page.
+  useLayoutEffect(() => void (person && (needsPlaces || !isLoaded) && loadPlaces()), [person, name]);
   useLayoutEffect(() => {
-    const update = () => setPath(route());
+    const update = () => setRound(round => round + 1);
     addEventListener('hashchange', update);
     return () => removeEventListener('hashchange', update);
   }, []);
@@ -163,17 +182,19 @@ function App() {
     );
     return () => void (isCurrent = false);
   }, [name]);
-  const isReady = page?.name === name;
+  const isReady = page?.name === name && (isLoaded || !needsPlaces);
   const content = !isReady
     ? html`<p class="loading" aria-live="polite">${t('common.loading')}</p>`
     : page.error
       ? html`<${Problem} error=${page.error} />`
-      : html`<${page.Component} path=${rest} />`;
+      : error && needsPlaces
+        ? html`<${Trouble} error=${error} /><p><button onClick=${loadPlaces}>${t('uploads.retry')}</button></p>`
+        : html`<${page.Component} key=${person} path=${rest} />`;
   // Pages for people who have not signed in have no navigation, and bring their own <main>.
-  if (PAGES[name].isPublic) return html`${content}<${Uploads} key="uploads" /><${Floating} key="floating" />`;
+  if (PAGES[name].isPublic) return html`${content}<${Panels} key="panels" /><${Floating} key="floating" />`;
   return html`<a class="skip" href="#main" onClick=${skip}>${t('common.skip')}</a>
-    <div class="frame"><${Navigation} name=${name} /><main id="main" tabindex="-1">${content}</main></div>
-    <${Uploads} key="uploads" /><${Floating} key="floating" />`;
+    <div class="frame"><${Navigation} current=${currentLink(name, rest)} /><main id="main" tabindex="-1">${content}</main></div>
+    <${Panels} key="panels" person=${person} /><${Floating} key="floating" />`;
 }
 
 /** Moves the focus behind the navigation. The address stays, because it names the page. @param {Event} event */

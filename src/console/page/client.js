@@ -31,6 +31,8 @@ export class RequestError extends Error {
     super(message);
     this.code = code;
     this.status = status;
+    /** Names that are taken, with the code `NameTaken`. @type {string[]} */
+    this.names = [];
   }
 }
 
@@ -97,6 +99,7 @@ export async function send(method, path, options = {}) {
  */
 export function upload(path, options) {
   return new Promise((resolve, reject) => {
+    options.signal?.throwIfAborted();
     const { url, headers } = signed('PUT', path, options);
     const request = new XMLHttpRequest();
     request.open('PUT', url);
@@ -131,8 +134,8 @@ function readError(status, text, date, options) {
 /** @param {number} status @param {string} text */
 function parseError(status, text) {
   if (text.startsWith('{')) {
-    const { code, message } = JSON.parse(text);
-    return new RequestError(code, message, status);
+    const { code, message, names = [] } = JSON.parse(text);
+    return Object.assign(new RequestError(code, message, status), { names });
   }
   const unexplained = new RequestError(String(status), `The server answered with status ${status}.`, status);
   // HEAD has no document, and a proxy answers with a page of its own.

@@ -1,14 +1,22 @@
 /**
- * Texts of the page in the language of the reader. Each language has one file in `texts/`.
+ * Texts of the page in the language of the reader. Each language has two files in `texts/`: one for the pages that the public sees, and one
+ * for all others.
  */
-import en from './texts/en.js';
+import ownEn from './texts/en.js';
+import publicEn from './texts/public-en.js';
+
+/** @typedef {Record<string, Record<string, string | ((values: any) => string)>>} Texts */
+
+/** Joins texts section by section. @param {Texts} first @param {Texts} second wins @returns {Texts} */
+const merge = (first, second) => Object.fromEntries(Object.keys({ ...first, ...second }).map(name => [name, { ...first[name], ...second[name] }]));
+
+const en = merge(ownEn, publicEn);
 
 /** Languages with a file in `texts/`, by their own names. */
 export const LANGUAGES = { en: 'English', zh: '中文' };
 
 const KEY = 'holdall-language';
 
-/** @type {Record<string, Record<string, string | ((values: any) => string)>>} */
 let texts = en;
 
 /** Code of the language. */
@@ -18,7 +26,10 @@ export let language = 'en';
 export async function loadLanguage() {
   const wanted = [localStorage.getItem(KEY), ...navigator.languages].map(tag => tag?.split('-')[0] ?? '');
   language = wanted.find(tag => tag in LANGUAGES) ?? 'en';
-  texts = language === 'en' ? en : (await import(`./texts/${language}.js`)).default;
+  if (language !== 'en') {
+    const [own, ofPublic] = await Promise.all([import(`./texts/${language}.js`), import(`./texts/public-${language}.js`)]);
+    texts = merge(own.default, ofPublic.default);
+  }
   document.documentElement.lang = language;
   document.documentElement.dir = ['ar', 'fa', 'he', 'ur'].includes(language) ? 'rtl' : 'ltr';
 }
@@ -37,6 +48,9 @@ export function setLanguage(code) {
  */
 export function t(name, values = {}) {
   const [section, key] = name.split('.');
-  const text = texts[section]?.[key] ?? /** @type {any} */ (en)[section]?.[key] ?? name;
+  const text = texts[section]?.[key] ?? en[section]?.[key] ?? name;
   return typeof text === 'function' ? text(values) : text;
 }
+
+/** Whether there is a text with this name. @param {string} name */
+export const hasText = name => t(name) !== name;

@@ -3,10 +3,11 @@
  *
  *     Page        title of a page, with its buttons at the end of the line
  *     Problem     an error in words that say what to do; `describe(error)` returns only the text
+ *     Trouble     the same about files, never in the words of the server; `explain(error)` returns only the text
  *     Empty       replaces a list that has no entries
  *     Table       rows and columns, which become cards on a phone
  *     Icon        see `icons.js`
- *     Menu        a button that opens a list of actions
+ *     Menu        a button that opens a list of actions. `openMenu` opens one at the pointer
  *     Dialog      a dialog. `openDialog` and `confirm` open one from any code
  *     Form        with Field, Area, Choice and Check
  *     Copyable    a text that people copy, such as a key or a link
@@ -20,7 +21,7 @@
 import { html, useCallback, useEffect, useId, useLayoutEffect, useRef, useState } from './vendor/preact.js';
 import { dateTime } from './format.js';
 import { Icon } from './icons.js';
-import { t } from './text.js';
+import { hasText, t } from './text.js';
 
 export { Icon };
 
@@ -46,14 +47,40 @@ export function useLoad(load, inputs) {
   return { ...state, reload: useCallback(() => setRound(round => round + 1), []) };
 }
 
-/** Errors that the page explains itself. The server's message is shown for all others. */
-const EXPLAINED = new Set(['Network', 'DotSegment', 'SessionEnded', 'Unreadable']);
+/** The page's own words for an error that means the same everywhere. @param {any} error */
+function wordsFor(error) {
+  // Other refusals say why, such as a wrong password.
+  if (error?.code === 'AccessDenied' && /^Access Denied\.?$/.test(error.message)) return t('fileErrors.AccessDenied');
+  // The answer had no document: it is that of a HEAD request or of a proxy.
+  if (/^\d+$/.test(error?.code)) return t(hasText(`errors.status${error.code}`) ? `errors.status${error.code}` : 'errors.other');
+  return [`common.error${error?.code}`, `errors.${error?.code}`].filter(hasText).map(name => t(name))[0];
+}
 
-/** Returns what an error means for the reader. @param {any} error @returns {string} */
-export const describe = error => (EXPLAINED.has(error?.code) ? t(`common.error${error.code}`) : error?.message || String(error));
+/** Returns what an error means for the reader: the server's message, unless the page has words for it. @param {any} error @returns {string} */
+export const describe = error => wordsFor(error) ?? (error?.message || String(error));
+
+/** Returns what an error about files means, in the reader's language. @param {any} error @returns {string} */
+export function explain(error) {
+  if (typeof error?.code !== 'string') return describe(error);
+  return hasText(`fileErrors.${error.code}`) ? t(`fileErrors.${error.code}`) : (wordsFor(error) ?? t('errors.other'));
+}
+
+/**
+ * Lets a form about files show its errors in the reader's language.
+ * @param {(values: Record<string, any>) => Promise<any>} submit
+ * @param {Record<string, string>} [texts] names of the texts for codes that mean something special in this form
+ * @returns {typeof submit}
+ */
+export const explained = (submit, texts = {}) => values =>
+  submit(values).catch(error => {
+    throw new Error(error.code in texts ? t(texts[error.code]) : explain(error));
+  });
 
 /** An error, in words that say what to do. @param {{ error: any }} properties */
 export const Problem = ({ error }) => error && html`<p class="problem" role="alert">${describe(error)}</p>`;
+
+/** An error about files. @param {{ error: any }} properties */
+export const Trouble = ({ error }) => error && html`<p class="problem" role="alert">${explain(error)}</p>`;
 
 /**
  * Title of a page. The children are buttons. `path` has texts and addresses of the pages above.
@@ -117,27 +144,64 @@ export function Menu({ label, items, icon = 'more', class: className = 'plain', 
     placeBeside(list.current, button.current);
     /** @type {HTMLElement | null} */ (list.current.firstElementChild)?.focus();
   }, [isOpen]);
-  /** @param {KeyboardEvent} event */
-  const move = event => {
-    const entries = /** @type {HTMLElement[]} */ (Array.from(list.current?.children ?? []));
-    const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    if (!step) return;
-    event.preventDefault();
-    const index = entries.indexOf(/** @type {HTMLElement} */ (document.activeElement));
-    entries.at((index + step) % entries.length)?.focus();
-  };
-  /** @param {MenuItem} item */
-  const choose = item => {
-    list.current?.hidePopover();
-    item.run?.();
-  };
   return html`<button type="button" ref=${button} class=${className} ...${children ? {} : { 'aria-label': label, title: label }}
       aria-haspopup="menu" aria-expanded=${isOpen} popovertarget=${id}>${children ?? html`<${Icon} name=${icon} />`}</button>
-    <div popover id=${id} ref=${list} class="menu" ...${isOpen ? { role: 'menu', 'aria-label': label } : {}} onKeyDown=${move}
+    <div popover id=${id} ref=${list} class="menu" ...${isOpen ? { role: 'menu', 'aria-label': label } : {}} onKeyDown=${moveInMenu}
       onToggle=${(/** @type {any} */ event) => setOpen(event.newState === 'open')}>
-      ${isOpen && items().map(item => html`<${item.href ? 'a' : 'button'} role="menuitem" href=${item.href} class=${item.isDangerous && 'dangerous'}
-        onClick=${() => choose(item)}>${item.icon && html`<${Icon} name=${item.icon} />`}${item.title}<//>`)}
+      ${isOpen && menuEntries(items(), () => list.current?.hidePopover())}
     </div>`;
+}
+
+/** @param {MenuItem[]} items @param {() => void} close */
+function menuEntries(items, close) {
+  /** @param {MenuItem} item */
+  const choose = item => {
+    close();
+    item.run?.();
+  };
+  return items.map(item => html`<${item.href ? 'a' : 'button'} role="menuitem" href=${item.href} class=${item.isDangerous && 'dangerous'}
+    onClick=${() => choose(item)}>${item.icon && html`<${Icon} name=${item.icon} />`}${item.title}<//>`);
+}
+
+/** @param {KeyboardEvent} event */
+function moveInMenu(event) {
+  const entries = /** @type {HTMLElement[]} */ (Array.from(/** @type {HTMLElement} */ (event.currentTarget).children));
+  const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+  if (!step) return;
+  event.preventDefault();
+  event.stopPropagation(); // A list around the menu has its own use for these keys.
+  const index = entries.indexOf(/** @type {HTMLElement} */ (document.activeElement));
+  entries.at((index + step) % entries.length)?.focus();
+}
+
+/** Opens a list of actions where somebody has asked for the context menu. @param {MouseEvent} event @param {string} label @param {MenuItem[]} items */
+export function openMenu(event, label, items) {
+  event.preventDefault();
+  void openDialog(close => html`<${PointerMenu} x=${event.clientX} y=${event.clientY} ...${{ label, items, close }} />`);
+}
+
+/**
+ * It closes itself: the browser would close it as soon as the button of the mouse is released.
+ * @param {{ x: number, y: number, label: string, items: MenuItem[], close: () => void }} properties
+ */
+function PointerMenu({ x, y, label, items, close }) {
+  const list = useRef(/** @type {HTMLElement | null} */ (null));
+  useLayoutEffect(() => {
+    const [menu, opener] = /** @type {HTMLElement[]} */ ([list.current, document.activeElement]);
+    menu.showPopover();
+    menu.style.left = `${Math.max(Math.min(x, innerWidth - menu.offsetWidth - 8), 8)}px`;
+    menu.style.top = `${Math.max(Math.min(y, innerHeight - menu.offsetHeight - 8), 8)}px`;
+    /** @type {HTMLElement | null} */ (menu.firstElementChild)?.focus();
+    /** @param {any} event */
+    const leave = event => (event.type === 'keydown' ? ['Escape', 'Tab'].includes(event.key) : !event.composedPath().includes(menu)) && close();
+    const events = ['pointerdown', 'wheel', 'keydown', 'hashchange'];
+    events.forEach(name => addEventListener(name, leave));
+    return () => {
+      events.forEach(name => removeEventListener(name, leave));
+      opener?.focus({ preventScroll: true });
+    };
+  }, []);
+  return html`<div popover="manual" ref=${list} class="menu" role="menu" aria-label=${label} onKeyDown=${moveInMenu}>${menuEntries(items, close)}</div>`;
 }
 
 /** Puts a list below its button, or above if there is no room. @param {HTMLElement} list @param {HTMLElement} button */
@@ -224,9 +288,14 @@ export const confirm = async ({ title, text, submit, isDangerous }) =>
     <${Form} submit=${submit} isDangerous=${isDangerous} onCancel=${close} onSubmit=${async () => close(true)}><div>${text}</div><//>
   <//>`)) === true;
 
-/** Shows a short message for some seconds. @param {string} text */
-export function notify(text) {
-  setTimeout(float(false, text), 5000);
+/** Shows a short message for some seconds; longer if it offers an action. @param {string} text @param {{ title: string, run: () => any }} [action] */
+export function notify(text, action) {
+  const choose = () => {
+    remove();
+    action?.run();
+  };
+  const remove = float(false, action ? html`${text}<button onClick=${choose}>${action.title}</button>` : text);
+  setTimeout(remove, action ? 15_000 : 5000);
 }
 
 /**
@@ -296,14 +365,26 @@ export function Check(properties) {
   return html`<div class="check">${input}<div>${label}${hint}</div></div>`;
 }
 
-/** A text that people copy. It can always be selected; the button needs HTTPS. @param {{ label: string, text: string }} properties */
-export function Copyable({ label, text }) {
+/**
+ * A text that people copy. It can always be selected. The button copies `whole`, if there is more to send than the text.
+ * @param {{ label: string, text: string, whole?: string }} properties
+ */
+export function Copyable({ label, text, whole = text }) {
   const input = useRef(/** @type {HTMLInputElement | null} */ (null));
+  /** @param {ClipboardEvent} event */
+  const fill = event => {
+    event.clipboardData?.setData('text/plain', whole);
+    event.preventDefault();
+  };
   const copy = async () => {
     input.current?.select();
     // Browsers have no clipboard API on plain HTTP.
-    if (navigator.clipboard) await navigator.clipboard.writeText(text);
-    else document.execCommand('copy');
+    if (navigator.clipboard) await navigator.clipboard.writeText(whole);
+    else {
+      document.addEventListener('copy', fill);
+      document.execCommand('copy');
+      document.removeEventListener('copy', fill);
+    }
     notify(t('common.copied'));
   };
   return html`<div class="copyable">

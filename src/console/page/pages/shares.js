@@ -1,18 +1,19 @@
 /** The share links of a person, and for administrators those of all people. */
 import { html, useState } from '../vendor/preact.js';
 import { count } from '../format.js';
+import { isAdministrator, titleOf } from '../places.js';
 import { t } from '../text.js';
-import { confirm, Dialog, Empty, Menu, notify, openDialog, Page, Problem, Table, Time, useLoad } from '../ui.js';
+import { confirm, Dialog, Empty, explain, Menu, notify, openDialog, Page, Table, Time, Trouble, useLoad } from '../ui.js';
 import { ChangeDialog, Created } from './sharing/dialog.js';
-import { hasEnded, listAll, listOwn, nameOf, remove } from './sharing/links.js';
+import { hasEnded, listAll, listOwn, remove } from './sharing/links.js';
 
 /** @typedef {import('./sharing/links.js').ShareLink} ShareLink */
 
 /** @param {ShareLink} link @param {() => void} reload */
 async function revoke(link, reload) {
-  const title = t('sharing.revokeTitle', { name: nameOf(link.key, link.bucket) });
+  const title = t('sharing.revokeTitle', { name: titleOf(link.bucket, link.key) });
   if (!(await confirm({ title, text: t('sharing.revokeText'), submit: t('sharing.revoke'), isDangerous: true }))) return;
-  await remove(link.id).then(reload, error => notify(error.message));
+  await remove(link.id).then(reload, error => notify(explain(error)));
 }
 
 /** @param {ShareLink} link @param {() => void} reload @returns {import('../ui.js').MenuItem[]} */
@@ -22,7 +23,7 @@ const actions = (link, reload) => [
         {
           title: t('sharing.show'),
           icon: /** @type {const} */ ('link'),
-          run: () => openDialog(close => html`<${Dialog} title=${nameOf(link.key, link.bucket)} onClose=${close}><${Created} link=${link} /><//>`),
+          run: () => openDialog(close => html`<${Dialog} title=${titleOf(link.bucket, link.key)} onClose=${close}><${Created} link=${link} /><//>`),
         },
         {
           title: t('sharing.change'),
@@ -44,7 +45,7 @@ export default function Shares() {
   const columns = [
     {
       title: t('sharing.name'),
-      cell: (/** @type {ShareLink} */ link) => html`<a href=${folderAddress(link)}>${nameOf(link.key, link.bucket)}</a><br />
+      cell: (/** @type {ShareLink} */ link) => html`<a href=${folderAddress(link)}>${titleOf(link.bucket, link.key)}</a><br />
         <small>${t(`sharing.short_${link.access}`)}${link.has_password && ` · ${t('sharing.withPassword')}`}</small>`,
     },
     ...(showsAll ? [{ title: t('sharing.owner'), cell: (/** @type {ShareLink} */ link) => link.owner }] : []),
@@ -60,11 +61,11 @@ export default function Shares() {
     },
     { title: t('sharing.actions'), cell: (/** @type {ShareLink} */ link) => html`<${Menu} label=${t('sharing.actions')} items=${() => actions(link, reload)} />` },
   ];
-  return html`<${Page} title=${t('sharing.title')}>
-      <button onClick=${() => setShowsAll(!showsAll)}>${t(showsAll ? 'sharing.own' : 'sharing.all')}</button>
+  return html`<${Page} title=${t(showsAll ? 'sharing.all' : 'places.shares')}>
+      ${isAdministrator() && html`<button onClick=${() => setShowsAll(!showsAll)}>${t(showsAll ? 'sharing.own' : 'sharing.all')}</button>`}
     <//>
-    <${Problem} error=${error} />
+    <${Trouble} error=${error} />
     ${data && links.length === 0 && html`<${Empty} icon="link" title=${t('sharing.none')} />`}
-    ${links.length > 0 && html`<${Table} label=${t('sharing.title')} columns=${columns} rows=${links} id=${(/** @type {ShareLink} */ link) => link.id} />`}
+    ${links.length > 0 && html`<${Table} label=${t('places.shares')} columns=${columns} rows=${links} id=${(/** @type {ShareLink} */ link) => link.id} />`}
     ${isLoading && !data && html`<p class="loading">${t('common.loading')}</p>`}`;
 }

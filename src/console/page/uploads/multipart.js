@@ -13,9 +13,9 @@ export const PART_BYTES = 16 << 20;
 /** @param {number} size */
 export const partSizeOf = size => Math.max(PART_BYTES, Math.ceil(size / PARTS_MAX));
 
-/** Begins an upload, and returns its id. @param {string} bucket @param {string} key @param {string} type */
-export async function create(bucket, key, type) {
-  const headers = { 'content-type': type, 'x-amz-checksum-algorithm': 'CRC32', 'x-amz-checksum-type': 'FULL_OBJECT' };
+/** Begins an upload, and returns its id. @param {string} bucket @param {string} key @param {Record<string, string>} about headers about the file */
+export async function create(bucket, key, about) {
+  const headers = { ...about, 'x-amz-checksum-algorithm': 'CRC32', 'x-amz-checksum-type': 'FULL_OBJECT' };
   return value(await s3Document('POST', bucket, key, { query: { uploads: '' }, headers }), 'UploadId');
 }
 

@@ -1,37 +1,49 @@
 /** Progress of all uploads in one place, with what needs a decision. */
 import { html, useLayoutEffect, useRef, useState } from '../vendor/preact.js';
 import { count, duration, size } from '../format.js';
+import { filesChanged, pathText, usePlaces } from '../places.js';
 import { session } from '../session.js';
 import { t } from '../text.js';
-import { confirm, describe, Icon, Progress } from '../ui.js';
-import { discard, dismiss, isActive, onChange, replaceExisting, resume, retry, skipExisting, stop, unfinished, uploads } from './queue.js';
+import { confirm, explain, Icon, Progress } from '../ui.js';
+import { isPaused } from './pause.js';
+import { discard, dismiss, isActive, onChange, onUploaded, pause, renameExisting, replaceExisting, resume, retry, skipExisting, stop, unfinished, uploads } from './queue.js';
 
 /** Failures that are listed. Others are only counted. */
 const LISTED = 50;
 
 export function Panel() {
   const [, setRound] = useState(0);
-  const [closed, close] = useState(/** @type {object | null} */ (null));
+  const [closed, close] = useState({ meter: {}, done: 0 });
   useLayoutEffect(() => onChange(() => setRound(round => round + 1)), []);
+  // Visitors of a link have no lists to load again.
+  const { isLoaded } = usePlaces();
+  useLayoutEffect(() => (isLoaded ? onUploaded(filesChanged) : undefined), [isLoaded]);
   const isRunning = isActive();
 
   const { meter, failed, existing } = uploads;
   const interrupted = session() ? unfinished() : [];
   const needsDecision = failed.length > 0 || existing.length > 0 || interrupted.length > 0;
-  if (!isRunning && !needsDecision && (closed === meter || meter.files.done === 0)) return null;
+  if (!isRunning && !needsDecision && ((closed.meter === meter && closed.done === meter.files.done) || meter.files.done === 0)) return null;
   const end = async () => {
-    if (!isRunning) close(meter);
+    if (!isRunning) close({ meter, done: meter.files.done });
     else if (await confirm({ title: t('uploads.stopTitle'), text: t('uploads.stopText'), submit: t('uploads.stop'), isDangerous: true })) stop();
   };
   return html`<aside class="uploads card" aria-label=${t('uploads.title')}>
     ${(isRunning || meter.files.done > 0) && html`<header>
-      <strong role="status">${isRunning ? t(`uploads.${uploads.status}`) : t('uploads.done', { number: meter.files.done })}</strong>
+      <strong role="status" class="grow">${isRunning ? t(`uploads.${isPaused() ? 'paused' : uploads.status}`) : t('uploads.done', { number: meter.files.done })}</strong>
+      ${isRunning && html`<button class="plain" aria-label=${t(isPaused() ? 'uploads.resume' : 'uploads.pause')} onClick=${() => pause(!isPaused())}>
+        <${Icon} name=${isPaused() ? 'play' : 'pause'} />
+      </button>`}
       ${(isRunning || !needsDecision) && html`<button class="plain" aria-label=${t(isRunning ? 'uploads.stop' : 'common.close')} onClick=${end}><${Icon} name="close" /></button>`}
     </header>`}
     ${isRunning && html`<${Totals} />`}
     ${existing.length > 0 && html`<section>
       <p>${t('uploads.existing', { number: existing.length, name: existing[0].key })}</p>
-      <div class="row"><button onClick=${replaceExisting}>${t('uploads.replace')}</button><button class="plain" onClick=${skipExisting}>${t('uploads.skip')}</button></div>
+      <div class="row">
+        <button onClick=${renameExisting}>${t('files.keepBoth')}</button>
+        <button onClick=${replaceExisting}>${t('uploads.replace')}</button>
+        <button class="plain" onClick=${skipExisting}>${t('uploads.skip')}</button>
+      </div>
     </section>`}
     ${failed.length > 0 && html`<${Failures} />`}
     ${interrupted.length > 0 && html`<${Interrupted} records=${interrupted} />`}
@@ -40,7 +52,7 @@ export function Panel() {
 
 function Totals() {
   const { files, bytes, speed, remaining } = uploads.meter;
-  const isMoving = uploads.status === 'running' && speed > 0;
+  const isMoving = uploads.status === 'running' && !isPaused() && speed > 0;
   return html`<${Progress} label=${t('uploads.title')} value=${bytes.done} max=${bytes.total} />
     <p>${t('uploads.files', { done: count(files.done), total: count(files.total) })} · ${t('uploads.bytes', { done: size(bytes.done), total: size(bytes.total) })}
       ${isMoving && html`<br />${t('uploads.speed', { size: size(speed) })} · ${t('uploads.remaining', { time: duration(remaining) })}`}
@@ -52,7 +64,7 @@ function Failures() {
   return html`<section>
     <p role="alert">${t('uploads.failed', { number: failed.length })}</p>
     <ul class="failures" tabindex="0" aria-label=${t('files.failures')}>
-      ${failed.slice(0, LISTED).map(({ key, error }) => html`<li><b>${key}</b> ${describe(error)}</li>`)}
+      ${failed.slice(0, LISTED).map(({ key, error }) => html`<li><b>${key}</b> ${explain(error)}</li>`)}
       ${failed.length > LISTED && html`<li>${t('files.andMore', { number: failed.length - LISTED })}</li>`}
     </ul>
     <div class="row"><button onClick=${retry}>${t('uploads.retry')}</button><button class="plain" onClick=${dismiss}>${t('uploads.dismiss')}</button></div>
@@ -71,7 +83,7 @@ function Interrupted({ records }) {
   return html`<section>
     <p>${t('uploads.interrupted', { number: records.length })}</p>
     <ul class="failures" tabindex="0" aria-label=${t('uploads.interrupted', { number: records.length })}>
-      ${records.map(record => html`<li key=${record.id}><b>${record.name}</b> ${size(record.size)} → ${record.bucket}/${record.key}</li>`)}
+      ${records.map(record => html`<li key=${record.id}><b>${record.name}</b> ${size(record.size)} → ${pathText(record.bucket, record.key)}</li>`)}
     </ul>
     ${isWrong && html`<p class="problem" role="alert">${t('uploads.otherFile')}</p>`}
     <input ref=${input} type="file" multiple hidden aria-label=${t('uploads.chooseAgain')} onChange=${choose} />

@@ -6,14 +6,16 @@
  * - An upload in parts survives everything but the loss of its file: `records.js` remembers it, and parts that the server already has are
  *   compared with the file instead of sent again.
  */
-import { objectPath, s3, upload } from '../client.js';
+import { objectPath, RequestError, s3, upload } from '../client.js';
 import { onSession, session, setSession } from '../session.js';
 import { checksum } from './checksum.js';
 import { combine, toBase64 } from './crc32.js';
 import { abort, complete, create, listParts, partSizeOf, PART_BYTES } from './multipart.js';
 import { Meter } from './meter.js';
+import { pausable, setPaused } from './pause.js';
 import { persist } from './persist.js';
 import { forget, interrupted, isFileOf, remember, touch } from './records.js';
+import { measureRoom, releaseRoom, reserveRoom } from './room.js';
 
 /** Browsers open six connections to a server. Two are left for the page. */
 const PARALLEL = 4;
@@ -27,6 +29,7 @@ const [LIST_INTERVAL, PANEL_INTERVAL, RECORD_INTERVAL] = [1500, 250, 20_000];
  * @property {string} key
  * @property {Blob} file
  * @property {boolean} replaces
+ * @property {boolean} [keepsBoth] it gets a number if its name is taken
  * @property {any} [error] why it has failed
  */
 
@@ -65,7 +68,7 @@ export const isActive = () => state.running > 0 || state.open.length > 0 || stat
 
 /** @type {Set<() => void>} */
 const changeListeners = new Set();
-/** @type {Set<(bucket: string, key: string) => void>} */
+/** @type {Set<() => void>} */
 const uploadListeners = new Set();
 
 /** @template T @param {Set<T>} listeners @param {T} listener @returns {() => void} ends this */
@@ -77,7 +80,7 @@ function subscribe(listeners, listener) {
 /** Calls `listener` while uploads make progress. @param {() => void} listener */
 export const onChange = listener => subscribe(changeListeners, listener);
 
-/** Calls `listener` with new files: with one of each folder, some time after it was uploaded. @param {(bucket: string, key: string) => void} listener */
+/** Calls `listener` some time after files were uploaded. @param {() => void} listener */
 export const onUploaded = listener => subscribe(uploadListeners, listener);
 
 /** Runs `action` once after some time, however often it is asked for. @param {() => void} action @param {number} interval */
@@ -93,29 +96,22 @@ function throttle(action, interval) {
 
 const changed = throttle(() => changeListeners.forEach(listener => listener()), PANEL_INTERVAL);
 const touchRecords = throttle(() => touch(state.open.map(({ id }) => id)), RECORD_INTERVAL);
-
-/** One new file of each folder. @type {Map<string, [string, string]>} */
-const news = new Map();
-const tellNews = throttle(() => {
-  const files = [...news.values()];
-  news.clear();
-  uploadListeners.forEach(listener => files.forEach(file => listener(...file)));
-}, LIST_INTERVAL);
+const tellNews = throttle(() => uploadListeners.forEach(listener => listener()), LIST_INTERVAL);
 
 /**
  * Uploads files into a folder.
  * @param {string} bucket @param {string} prefix @param {import('./collect.js').Picked[]} files
+ * @param {{ keepsBoth?: boolean }} [options] `keepsBoth`: files whose names are taken get a number, and nobody is asked
  */
-export function enqueue(bucket, prefix, files) {
-  add(files.map(({ path, file }) => ({ bucket, key: prefix + path, file: file ?? new Blob(), replaces: false })));
+export function enqueue(bucket, prefix, files, { keepsBoth } = {}) {
+  if (!isActive()) state.meter = new Meter();
+  add(files.map(({ path, file }) => ({ bucket, key: prefix + path, file: file ?? new Blob(), replaces: false, keepsBoth })));
 }
 
 /** @param {Task[]} tasks */
 function add(tasks) {
-  if (!isActive()) {
-    Object.assign(state, { waiting: [], position: 0 });
-    state.meter = new Meter();
-  }
+  if (!isActive()) Object.assign(state, { waiting: [], position: 0 });
+  measureRoom();
   state.owner = session()?.arn ?? state.owner;
   for (const task of tasks) state.waiting.push(task);
   state.meter.expect(tasks.length, tasks.reduce((sum, { file }) => sum + file.size, 0));
@@ -129,7 +125,7 @@ export const retry = () => add(state.failed.splice(0).map(task => ({ ...task, er
 export const replaceExisting = () => add(state.existing.splice(0).map(task => ({ ...task, replaces: true })));
 
 /** Uploads the files that exist already beside the old ones, with a number in their names. */
-export const renameExisting = () => add(state.existing.splice(0).map(task => ({ ...task, key: numbered(task.key) })));
+export const renameExisting = () => add(state.existing.splice(0).map(task => ({ ...task, key: numbered(task.key), keepsBoth: true })));
 
 /** `a.txt` becomes `a (2).txt`, and this `a (3).txt`. @param {string} key */
 export function numbered(key) {
@@ -137,15 +133,21 @@ export function numbered(key) {
   return `${start} (${Number(number ?? 1) + 1})${ending ?? ''}`;
 }
 
-/** Leaves the existing files as they are. */
-export function skipExisting() {
-  state.existing.splice(0);
+/** Forgets uploads, and with them the parts that the server has. @param {Task[]} tasks */
+function giveUp(tasks) {
+  tasks.splice(0).filter(({ file }) => file.size > PART_BYTES).map(recordOf).forEach(record => record && discard(record));
   changed();
 }
 
-/** Forgets failures, and with them the parts that the server has. */
-export function dismiss() {
-  state.failed.splice(0);
+/** Leaves the existing files as they are. */
+export const skipExisting = () => giveUp(state.existing);
+
+/** Forgets failures. */
+export const dismiss = () => giveUp(state.failed);
+
+/** Interrupts all uploads, or lets them continue. @param {boolean} isPaused */
+export function pause(isPaused) {
+  setPaused(isPaused);
   changed();
 }
 
@@ -158,6 +160,7 @@ export function stop() {
 function reset() {
   state.abort.abort(new Error('The upload was stopped.'));
   state.abort = new AbortController();
+  setPaused(false);
   Object.assign(state, { waiting: [], position: 0, open: [], failed: [], existing: [], status: 'running' });
   state.meter = new Meter();
   changed();
@@ -185,6 +188,7 @@ export function resume(files) {
     const record = records.find(record => isFileOf(record, file));
     return record ? [{ bucket: record.bucket, key: record.key, file, replaces: false }] : [];
   });
+  if (!isActive()) state.meter = new Meter();
   add(tasks);
   return files.filter(file => !tasks.some(task => task.file === file));
 }
@@ -201,6 +205,7 @@ function start() {
       start();
     });
   }
+  if (!isActive()) setPaused(false);
   changed();
 }
 
@@ -227,7 +232,9 @@ async function guard(task, signal, run) {
     const isThere = /** @type {any} */ (error).code === 'PreconditionFailed';
     state.open = state.open.filter(upload => upload.task !== task);
     state.meter.drop(task, task.file.size);
-    if (isThere) state.existing.push(task);
+    releaseRoom(task);
+    if (isThere && task.keepsBoth) add([{ ...task, key: numbered(task.key) }]);
+    else if (isThere) state.existing.push(task);
     else state.failed.push(Object.assign(task, { error }));
   }
 }
@@ -235,8 +242,6 @@ async function guard(task, signal, run) {
 /** @param {Task} task */
 function finish(task) {
   state.meter.finish(task, task.file.size);
-  const folder = task.key.slice(0, task.key.lastIndexOf('/'));
-  news.set(`${task.bucket}/${folder}`, [task.bucket, task.key]);
   tellNews();
 }
 
@@ -253,24 +258,55 @@ const patience = (signal, file) => ({
   },
 });
 
-/** Whether the server has this very content already, because an answer was lost or the folder was uploaded before. @param {Task} task @param {number} crc */
-const isStored = async ({ bucket, key }, crc) => {
-  const reply = await s3('HEAD', bucket, key, { headers: { 'x-amz-checksum-mode': 'ENABLED' } }).catch(() => null);
-  return reply?.headers.get('x-amz-checksum-crc32') === toBase64(crc);
-};
+/** Headers of the file that has the name of a task now. @param {Task} task */
+const present = ({ bucket, key }) =>
+  s3('HEAD', bucket, key, { headers: { 'x-amz-checksum-mode': 'ENABLED' } }).then(
+    reply => reply.headers,
+    () => null,
+  );
 
-/** @param {File | Blob} file */
-const typeOf = file => file.type || 'application/octet-stream';
+/** Whether the server has this very content already, because an answer was lost or the folder was uploaded before. @param {Task} task @param {number} crc */
+const isStored = async (task, crc) => task.key.endsWith('/') || (await present(task))?.get('x-amz-checksum-crc32') === toBase64(crc);
+
+/**
+ * Decides before the first byte whether a file is sent. It is not if the server has it; it fails if its name is taken or it does not fit.
+ * @param {Task} task
+ */
+async function isNeeded(task) {
+  const { file, replaces } = task;
+  const fits = await reserveRoom(task, file.size);
+  // For a small file, the upload itself finds out whether the name is taken.
+  if (fits && (replaces || file.size <= PART_BYTES)) return true;
+  const old = await present(task);
+  const oldSize = Number(old?.get('content-length') ?? 0);
+  if (old && !replaces) {
+    const crc = old.get('x-amz-checksum-crc32');
+    if (oldSize !== file.size || !crc || crc !== toBase64(await checksum(file))) throw new RequestError('PreconditionFailed', 'The name is taken.', 412);
+    releaseRoom(task);
+    return false;
+  }
+  if (fits || (await reserveRoom(task, file.size - oldSize))) return true;
+  throw new RequestError('QuotaExceeded', 'The file does not fit.', 400);
+}
+
+/** Type and date of a file. The date has the form that rclone uses. @param {File | Blob} file @returns {Record<string, string>} */
+const about = file => ({
+  'content-type': file.type || 'application/octet-stream',
+  ...(file instanceof File && file.lastModified > 0 && { 'x-amz-meta-mtime': String(file.lastModified / 1000) }),
+});
 
 /** @param {Task} task @param {AbortSignal} signal */
 async function sendWhole(task, signal) {
   const { bucket, key, file, replaces } = task;
+  if (!(await isNeeded(task))) return finish(task);
   const crc = await checksum(file);
   /** @type {Record<string, string>} */
-  const headers = { 'content-type': typeOf(file), 'x-amz-checksum-crc32': toBase64(crc), ...(!replaces && { 'if-none-match': '*' }) };
+  const headers = { ...about(file), 'x-amz-checksum-crc32': toBase64(crc), ...(!replaces && { 'if-none-match': '*' }) };
   const onProgress = (/** @type {number} */ bytes) => progress(task, 0, bytes);
-  await persist(() => upload(objectPath(bucket, key), { headers, body: file, signal, onProgress }), patience(signal, file)).catch(async error => {
+  const send = pausable(signal => upload(objectPath(bucket, key), { headers, body: file, signal, onProgress }), signal);
+  await persist(send, patience(signal, file)).catch(async error => {
     if (error.code !== 'PreconditionFailed' || !(await isStored(task, crc))) throw error;
+    releaseRoom(task);
   });
   finish(task);
 }
@@ -292,7 +328,7 @@ const recordOf = ({ bucket, key, file }) =>
 
 /** Begins an upload in parts, or continues an earlier one. @param {Task} task @param {AbortSignal} signal */
 async function begin(task, signal) {
-  const { bucket, key, file, replaces } = task;
+  const { bucket, key, file } = task;
   const options = patience(signal);
   const record = recordOf(task);
   let stored = record && (await persist(() => listParts(bucket, key, record.id), options).catch(() => undefined));
@@ -300,8 +336,8 @@ async function begin(task, signal) {
   let id = record?.id ?? '';
   if (!stored) {
     if (record) forget(record.id);
-    if (!replaces && (await exists(bucket, key))) throw Object.assign(new Error(), { code: 'PreconditionFailed' });
-    id = await persist(() => create(bucket, key, typeOf(file)), options);
+    if (!(await isNeeded(task))) return finish(task);
+    id = await persist(() => create(bucket, key, about(file)), options);
     stored = new Map();
   }
   signal.throwIfAborted();
@@ -310,13 +346,6 @@ async function begin(task, signal) {
   const count = Math.ceil(file.size / partSize);
   state.open.push({ task, id, partSize, stored, parts: Array(count), crcs: Array(count), next: 1, left: count });
 }
-
-/** @param {string} bucket @param {string} key */
-const exists = (bucket, key) =>
-  s3('HEAD', bucket, key).then(
-    () => true,
-    () => false,
-  );
 
 /** @param {OpenUpload} upload_ @param {number} number @param {AbortSignal} signal */
 async function sendPart(upload_, number, signal) {
@@ -332,7 +361,8 @@ async function sendPart(upload_, number, signal) {
     const headers = { 'x-amz-checksum-crc32': checksumText };
     const onProgress = (/** @type {number} */ bytes) => progress(task, number, bytes);
     const path = objectPath(task.bucket, task.key);
-    const reply = await persist(() => upload(path, { query, headers, body: blob, signal, onProgress }), patience(signal, blob));
+    const send = pausable(signal => upload(path, { query, headers, body: blob, signal, onProgress }), signal);
+    const reply = await persist(send, patience(signal, blob));
     part = { etag: reply('etag') ?? '', crc: checksumText, size: blob.size };
   }
   parts[number - 1] = part;

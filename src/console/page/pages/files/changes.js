@@ -1,15 +1,12 @@
 /**
- * Changes of files: delete, move, copy, restore. Folders are changed object by object, so a change can be stopped and tells how far it is.
- * A change never replaces a file unless the person has said so.
+ * Changes that are S3 requests: new folders and buckets, and the versions of buckets that keep them. Versions are changed page by page, so
+ * a change can be stopped and tells how far it is.
  */
 import { RequestError, elements, objectPath, s3, s3Document, send, value } from '../../client.js';
 import { encodePath, sha256 } from '../../sigv4.js';
-import { folderOf, listVersions, objectsOf, pages } from './listing.js';
+import { listVersions, pages } from './listing.js';
 
 /** @typedef {import('./listing.js').Entry} Entry */
-
-/** Requests at the same time. Browsers open six connections to a server; others are for the page. */
-const PARALLEL = 4;
 
 /**
  * A running change.
@@ -37,13 +34,6 @@ async function deletePage(bucket, entries, progress) {
   const errors = elements(document, 'Error');
   errors.forEach(error => progress.fail(value(error, 'Key'), new RequestError(value(error, 'Code'), value(error, 'Message'), 200)));
   progress.add(entries.length - errors.length);
-}
-
-/** Deletes files and whole folders. A versioned bucket keeps them as older versions. @param {string} bucket @param {Entry[]} entries @param {Progress} progress */
-export async function remove(bucket, entries, progress) {
-  for await (const page of objectsOf(bucket, entries, progress.signal)) {
-    await deletePage(bucket, page.map(entry => ({ ...entry, version: undefined })), progress);
-  }
 }
 
 /**
@@ -80,78 +70,14 @@ export const restoreVersion = (bucket, { key, version }) =>
 /** Deletes one version for good. @param {string} bucket @param {Entry} version */
 export const deleteVersion = (bucket, version) => deletePage(bucket, [version], alone());
 
-/**
- * @typedef {object} Destination
- * @property {string} bucket
- * @property {string} prefix folder, with a slash at its end
- * @property {string} [name] new name, for one entry
- */
-
-/** New key of an object that belongs to `entry`. @param {Entry} entry @param {string} key @param {Destination} to */
-function newKey(entry, key, { prefix, name }) {
-  if (!entry.isFolder) return prefix + (name ?? entry.name);
-  const top = name === undefined ? key.slice(folderOf(entry.key).length) : `${name}/${key.slice(entry.key.length)}`;
-  return prefix + top;
-}
-
-/**
- * Gives an object another key, within its bucket or in another one.
- * @param {string} bucket @param {string} key @param {string} toBucket @param {string} toKey
- * @param {{ isCopy?: boolean, replaces?: boolean, signal?: AbortSignal }} options
- */
-async function transfer(bucket, key, toBucket, toKey, { isCopy, replaces, signal }) {
-  /** @type {Record<string, string>} */
-  const condition = replaces ? {} : { 'if-none-match': '*' };
-  if (!isCopy && bucket === toBucket) {
-    const headers = { ...condition, 'x-amz-rename-source': encodePath(key) };
-    await s3('PUT', bucket, toKey, { query: { renameObject: '' }, headers, signal });
-    return;
-  }
-  await s3('PUT', toBucket, toKey, { headers: { ...condition, 'x-amz-copy-source': `${bucket}/${encodePath(key)}` }, signal });
-  if (!isCopy) await deletePage(bucket, [{ isFolder: false, key, name: '', size: 0, modified: '' }], alone(signal));
-}
-
-/** Progress of one object, whose error is thrown. @param {AbortSignal} [signal] @returns {Progress} */
-const alone = (signal = new AbortController().signal) => ({
-  signal,
+/** Progress of one object, whose error is thrown. @returns {Progress} */
+const alone = () => ({
+  signal: new AbortController().signal,
   add: () => {},
   fail: (_, error) => {
     throw error;
   },
 });
-
-/**
- * Moves or copies files and folders.
- * @param {string} bucket
- * @param {Entry[]} entries
- * @param {Destination} to
- * @param {Progress} progress
- * @param {{ isCopy?: boolean, replaces?: boolean }} [options]
- */
-export async function move(bucket, entries, to, progress, options = {}) {
-  for (const entry of entries) {
-    for await (const page of objectsOf(bucket, [entry], progress.signal)) {
-      await inParallel(page, async ({ key }) => {
-        try {
-          await transfer(bucket, key, to.bucket, newKey(entry, key, to), { ...options, signal: progress.signal });
-          progress.add(1);
-        } catch (error) {
-          if (progress.signal.aborted) throw error;
-          progress.fail(key, error);
-        }
-      });
-    }
-  }
-}
-
-/** Calls `run` for all items, a few at a time. @template T @param {T[]} items @param {(item: T) => Promise<void>} run */
-async function inParallel(items, run) {
-  const queue = items.values();
-  const work = async () => {
-    for (const item of queue) await run(item);
-  };
-  await Promise.all(Array.from({ length: PARALLEL }, work));
-}
 
 /** Creates an empty folder. @param {string} bucket @param {string} prefix with a slash at its end */
 export const createFolder = (bucket, prefix) => s3('PUT', bucket, prefix, { headers: { 'if-none-match': '*' } });

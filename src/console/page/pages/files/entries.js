@@ -1,16 +1,32 @@
-/** The entries of the list: loaded page by page, and sorted. */
-import { useEffect, useMemo, useState } from '../../vendor/preact.js';
+/** The entries of a list, loaded page by page. */
+import { useEffect, useMemo, useRef, useState } from '../../vendor/preact.js';
+import { useFileChanges } from '../../places.js';
 import { language } from '../../text.js';
-import { listPage, listVersions } from './listing.js';
 
 /** @typedef {import('./listing.js').Entry} Entry */
 
-/** Entries of a folder that have been loaded so far. */
+/**
+ * What the server says about all entries.
+ * @typedef {object} Facts
+ * @property {number} [total]
+ * @property {number} [bytes]
+ * @property {boolean} [isPartial] there are more than the server has looked at
+ * @property {boolean} [mayChange]
+ * @property {boolean} [hasTrash]
+ */
+
+/** @typedef {{ entries: Entry[], next?: any, facts?: Facts }} Batch */
+/** @typedef {(next: any, signal: AbortSignal) => Promise<Batch>} Source */
+
+/** Entries that have been loaded so far. */
 class Listing {
   /** @type {Entry[]} */
   entries = [];
-  /** @type {import('./listing.js').Next | undefined} */
+  /** @type {Facts} */
+  facts = {};
+  /** @type {any} */
   next = undefined;
+  isLoaded = false;
   isComplete = false;
   /** @type {any} */
   error = undefined;
@@ -18,9 +34,9 @@ class Listing {
   /** @type {Promise<void> | undefined} */
   #loading = undefined;
 
-  /** @param {typeof listPage} list @param {string} bucket @param {string} prefix @param {() => void} onChange */
-  constructor(list, bucket, prefix, onChange) {
-    this.load = (/** @type {import('./listing.js').Next | undefined} */ next) => list(bucket, prefix, { next, signal: this.#abort.signal });
+  /** @param {Source} source @param {() => void} onChange */
+  constructor(source, onChange) {
+    this.load = (/** @type {any} */ next) => source(next, this.#abort.signal);
     this.onChange = onChange;
   }
 
@@ -45,11 +61,12 @@ class Listing {
     });
   };
 
-  /** @param {Entry[]} before @param {{ entries: Entry[], next: import('./listing.js').Next | undefined }} page */
-  #add(before, { entries, next }) {
+  /** @param {Entry[]} before @param {Batch} page */
+  #add(before, { entries, next, facts = {} }) {
     // A folder can span pages.
     const last = new Set(before.slice(-1000).map(entry => entry.key));
     this.entries = before.concat(last.size ? entries.filter(entry => !last.has(entry.key)) : entries);
+    this.facts = facts;
     this.next = next;
     this.isComplete = !next;
   }
@@ -63,27 +80,28 @@ class Listing {
       )
       .finally(() => {
         this.#loading = undefined;
+        this.isLoaded = true;
         if (!this.#abort.signal.aborted) this.onChange();
       });
   }
 }
 
 /**
- * Loads the entries whose key begins with `prefix`.
- * @param {string} bucket @param {string} prefix @param {boolean} showsDeleted
+ * Loads entries, again when `inputs` or files change. Within one `scope`, such as a folder, the old list stays until the new one is there.
+ * @param {Source} source @param {string} scope @param {any[]} inputs
  */
-export function useListing(bucket, prefix, showsDeleted) {
+export function useListing(source, scope, inputs) {
   const [, setRound] = useState(0);
-  const listing = useMemo(() => {
-    /** @type {typeof listPage} */
-    const latest = (bucket, prefix, options) => listVersions(bucket, prefix, { ...options, isLatest: true });
-    return new Listing(showsDeleted ? latest : listPage, bucket, prefix, () => setRound(round => round + 1));
-  }, [bucket, prefix, showsDeleted]);
+  const listing = useMemo(() => new Listing(source, () => setRound(round => round + 1)), [scope, ...inputs]);
   useEffect(() => {
     listing.more();
     return listing.stop;
   }, [listing]);
-  return listing;
+  useFileChanges(listing.reload);
+  const shown = useRef({ scope, listing });
+  if (listing.isLoaded || shown.current.scope !== scope) shown.current = { scope, listing };
+  const { entries, facts, isLoaded, isComplete, error } = shown.current.listing;
+  return { entries, facts, isLoaded, isComplete, error, isCurrent: listing.isLoaded, more: listing.more, reload: listing.reload };
 }
 
 /** @typedef {{ by: 'name' | 'size' | 'modified', isDescending: boolean }} Sort */
@@ -91,7 +109,7 @@ export function useListing(bucket, prefix, showsDeleted) {
 /** Comparing names as people do takes time, so long lists have the order of the server. */
 const COMPARED_MAX = 20_000;
 
-/** Sorts what is loaded, folders first. @param {Entry[]} entries @param {Sort} sort @param {boolean} isComplete */
+/** Sorts a list that the server has not sorted, folders first. @param {Entry[]} entries @param {Sort} sort @param {boolean} isComplete */
 export function sorted(entries, { by, isDescending }, isComplete) {
   const { compare } = new Intl.Collator(language, { numeric: true });
   /** @type {Record<string, (a: Entry, b: Entry) => number>} */

@@ -1,225 +1,183 @@
 /** A folder: its files and folders, and what people can do with them. */
 import { html, useLayoutEffect, useMemo, useRef, useState } from '../../vendor/preact.js';
 import { size } from '../../format.js';
+import { filesChanged, places, startAddress, stepsTo, titleOf, topOf } from '../../places.js';
 import { t } from '../../text.js';
-import { Empty, Icon, Menu, openDialog, Page, Problem, Time, useLoad } from '../../ui.js';
-import { collectFiles, filesOf } from '../../uploads/collect.js';
-import { enqueue, onUploaded } from '../../uploads/queue.js';
-import { ACTIONS } from './actions.js';
-import { NewFolder } from './dialogs.js';
+import { Empty, Icon, Menu, Page, Trouble, useLoad } from '../../ui.js';
+import { filesOf } from '../../uploads/collect.js';
+import { enqueue } from '../../uploads/queue.js';
+import { ACTIONS, itemsFor, openLoaded } from './actions.js';
+import { listFolder, search } from './calls.js';
+import { useDrop } from './drag.js';
 import { sorted, useListing } from './entries.js';
-import { addressOf, isVersioned, nameOf } from './listing.js';
-import { Preview } from './preview.js';
-import { Rows } from './rows.js';
+import { folderItem, foundText, List, sortIcon, SORTS, turned, whereIs } from './list.js';
+import { addressOf, isVersioned, listPage, listVersions } from './listing.js';
+import { SearchField } from './search-field.js';
+import { SelectionBar, useSelection } from './selection.js';
 
-/** @typedef {import('./listing.js').Entry} Entry */
 /** @typedef {import('./actions.js').Place} Place */
 /** @typedef {import('./entries.js').Sort} Sort */
 
-const ENDINGS = /** @type {[import('../../icons.js').IconName, RegExp][]} */ ([
-  ['image', /\.(avif|bmp|gif|heic|jpe?g|png|svg|tiff?|webp)$/i],
-  ['video', /\.(avi|m4v|mkv|mov|mp4|webm)$/i],
-  ['audio', /\.(aac|flac|m4a|mp3|ogg|opus|wav)$/i],
-  ['archive', /\.(7z|bz2|gz|rar|tar|tgz|xz|zip|zst)$/i],
-  ['text', /\.(csv|docx?|html?|json|log|md|odt|pdf|rtf|txt|xml|ya?ml)$/i],
-]);
+/**
+ * What the list shows: the folder, what a search finds in and below it, the names that begin with a text, or these with deleted files.
+ * @typedef {'folder' | 'search' | 'beginning' | 'deleted'} Mode
+ */
 
-/** @param {Entry} entry */
-const iconOf = ({ isFolder, name }) => (isFolder ? 'folder' : (ENDINGS.find(([, ending]) => ending.test(name))?.[0] ?? 'file'));
+const SORT_KEY = 'holdall-sort';
 
-/** Links to the folders above. @param {string} bucket @param {string} folder @returns {[string, string][]} */
+/** The order of lists, which the browser remembers. @returns {[Sort, (sort: Sort) => void]} */
+function useSort() {
+  const [text, setText] = useState(() => localStorage.getItem(SORT_KEY) ?? '');
+  const sort = useMemo(() => ({ by: SORTS.find(by => text.endsWith(by)) ?? 'name', isDescending: text.startsWith('-') }), [text]);
+  /** @param {Sort} next */
+  const setSort = ({ by, isDescending }) => {
+    const text = isDescending ? `-${by}` : by;
+    localStorage.setItem(SORT_KEY, text);
+    setText(text);
+  };
+  return [sort, setSort];
+}
+
+/** @param {Mode} mode @param {string} bucket @param {string} folder @param {string} text @param {Sort} sort @returns {import('./entries.js').Source} */
+const sourceOf = (mode, bucket, folder, text, sort) => (next, signal) => {
+  if (mode === 'folder') {
+    // In other buckets than homes and team folders, a folder is only a prefix: every one exists, and most are empty.
+    const isEmpty = (/** @type {any} */ error) => error.code === 'NoSuchKey' && topOf(bucket, folder).kind === 'bucket';
+    return listFolder(bucket, folder, sort, next, signal).catch(error => (isEmpty(error) ? { entries: [] } : Promise.reject(error)));
+  }
+  if (mode === 'search') return search({ text, within: { bucket, folder } }, signal);
+  return (mode === 'deleted' ? listVersions : listPage)(bucket, folder + text, { next, signal, isLatest: true });
+};
+
+/** Follows the text of the search field. One with a slash is a path; from the top, if it begins with one. @param {string} bucket @param {string} folder @param {string} text */
+function follow(bucket, folder, text) {
+  const wanted = text.startsWith('/') ? topOf(bucket, folder).key + text.slice(1) : folder + text;
+  if (text.includes('/')) location.hash = addressOf(bucket, wanted);
+  else location.replace(addressOf(bucket, wanted));
+  return text.slice(text.lastIndexOf('/') + 1);
+}
+
+/** Links to the folders above. @param {string} bucket @param {string} folder @returns {[string, string][] | undefined} */
 function pathTo(bucket, folder) {
-  const parts = folder.split('/').slice(0, -1);
-  const above = [bucket, ...parts].slice(0, -1);
-  return [[t('files.title'), '#/files'], ...above.map((name, index) => /** @type {[string, string]} */ ([name || '/', addressOf(bucket, parts.slice(0, index).map(part => `${part}/`).join(''))]))];
+  const steps = stepsTo(bucket, folder).slice(0, -1).map(({ name, key }) => /** @type {[string, string]} */ ([name, addressOf(bucket, key)]));
+  const path = [...topOf(bucket, folder).above, ...steps];
+  return path.length > 0 ? path : undefined;
 }
 
 /** @param {{ bucket: string, prefix: string }} properties */
 export default function Folder({ bucket, prefix }) {
-  // What follows the last slash is a search: the server lists the names that begin with it.
+  // What follows the last slash is a search.
   const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1);
+  const text = prefix.slice(folder.length);
   const [showsDeleted, showDeleted] = useState(false);
-  const [sort, setSort] = useState(/** @type {Sort} */ ({ by: 'name', isDescending: false }));
-  const [selected, setSelected] = useState(/** @type {Set<string>} */ (new Set()));
-  const { data: versioned = false } = useLoad(() => isVersioned(bucket), [bucket]);
-  const listing = useListing(bucket, prefix, showsDeleted);
-  const { entries, isComplete, error } = listing;
-  const shown = useMemo(() => sorted(entries, sort, isComplete), [entries, sort, isComplete]);
-  const chosen = useMemo(() => (selected.size ? shown.filter(entry => selected.has(entry.key)) : []), [shown, selected]);
+  const [byBeginning, setByBeginning] = useState(false);
+  useLayoutEffect(() => setByBeginning(false), [folder, text === '']);
+  /** @type {Mode} */
+  const mode = showsDeleted ? 'deleted' : !text.trim() ? 'folder' : byBeginning ? 'beginning' : 'search';
+  const [sort, setSort] = useSort();
+  const top = topOf(bucket, folder);
+  const { data: versioned = false } = useLoad(async () => top.kind !== 'shared' && isVersioned(bucket), [bucket]);
+  const listing = useListing(sourceOf(mode, bucket, folder, text, sort), `${mode} ${folder}`, [text, mode === 'folder' && sort]);
+  const { entries, facts, isComplete, error } = listing;
+  const shown = useMemo(() => (mode === 'folder' ? entries : sorted(entries, sort, isComplete)), [entries, sort, isComplete]);
+  const selection = useSelection(shown, [prefix, mode]);
   /** @type {Place} */
-  const place = { bucket, prefix: folder, isVersioned: versioned, showsDeleted, reload: () => {
-    setSelected(new Set()); // What was selected has changed.
-    listing.reload();
-  } };
-
-  useLayoutEffect(() => setSelected(new Set()), [bucket, prefix, showsDeleted]);
-  useLayoutEffect(() => onUploaded((toBucket, key) => toBucket === bucket && key.startsWith(folder) && listing.reload()), [listing]);
-  const isOver = useDrop(transfer => collectFiles(transfer).then(files => enqueue(bucket, folder, files)));
-
-  /** @param {KeyboardEvent} event */
-  const shortcut = event => {
-    if (/** @type {HTMLElement} */ (event.target).closest('input:not([type=checkbox]), dialog')) return;
-    if (event.key === 'Delete' && chosen.length > 0) runAction('delete', chosen, place);
-    else if (event.key === 'Escape' && chosen.length > 0) setSelected(new Set());
-    else if (event.key === 'a' && (event.ctrlKey || event.metaKey)) setSelected(new Set(shown.map(entry => entry.key)));
-    else return;
-    event.preventDefault();
+  const place = {
+    bucket,
+    prefix: folder,
+    isVersioned: versioned,
+    showsDeleted,
+    mayChange: facts.mayChange ?? (top.mayChange && !error),
+    hasTrash: facts.hasTrash ?? top.hasTrash,
+    total: mode === 'folder' && !facts.isPartial ? facts.total : undefined,
+    reload: () => {
+      selection.clear(); // What was selected has changed.
+      filesChanged();
+    },
   };
+  const drop = useDrop(place);
+  const items = () => [
+    ...SORTS.map(by => ({ title: t(`files.by_${by}`), icon: sortIcon(sort, by), run: () => setSort(turned(sort, by)) })),
+    ...(versioned ? [{ title: t('files.showDeleted'), icon: showsDeleted ? /** @type {const} */ ('check') : undefined, run: () => showDeleted(!showsDeleted) }] : []),
+  ];
 
-  return html`<div class=${isOver ? 'files over' : 'files'} onKeyDown=${shortcut}>
-    <${Page} title=${folder ? nameOf(folder) || '/' : bucket} path=${pathTo(bucket, folder)}><${Buttons} place=${place} /><//>
-    ${chosen.length > 0
-      ? html`<${Selection} entries=${chosen} place=${place} onClear=${() => setSelected(new Set())} />`
+  return html`<div class=${drop && !drop.isMove ? 'files over' : 'files'} onKeyDown=${(/** @type {KeyboardEvent} */ event) => shortcut(event, selection, place)}>
+    <${Page} title=${folder === top.key ? top.name : titleOf(bucket, folder)} path=${pathTo(bucket, folder)}>
+      ${place.mayChange ? html`<${Buttons} place=${place} />` : !error && html`<span class="badge">${t('places.access_read')}</span>`}
+    <//>
+    ${selection.chosen.length > 0
+      ? html`<${SelectionBar} selection=${selection} items=${itemsFor(selection.chosen, place)} />`
       : html`<div class="tools">
-          <${Search} bucket=${bucket} folder=${folder} text=${prefix.slice(folder.length)} />
-          <${Menu} label=${t('files.view')} items=${() => viewItems(sort, setSort, versioned, showsDeleted, showDeleted)}><${Icon} name="settings" />${t('files.view')}<//>
+          <${SearchField} label=${t('files.find')} text=${text} onSearch=${(/** @type {string} */ text) => follow(bucket, folder, text)} />
+          <${Menu} label=${t('files.view')} class="plain view" items=${items}><${Icon} name="settings" /><span>${t('files.view')}</span><//>
         </div>`}
-    <${Problem} error=${error} />
-    ${entries.length > 0 && html`<${List} key=${`${prefix} ${showsDeleted}`} ...${{ shown, sort, setSort, selected, setSelected, place }} onEnd=${listing.more} />`}
-    ${isComplete && entries.length === 0 && html`<${Empty} title=${t(prefix === folder ? 'files.empty' : 'files.nothingFound')}>${prefix === folder && t('files.dropHere')}<//>`}
-    <${Status} entries=${entries} isComplete=${isComplete} isSorted=${sort.by !== 'name' || sort.isDescending} onMore=${listing.more} />
-    ${isOver && html`<p class="drop" role="status">${t('files.dropTo', { name: folder ? nameOf(folder) : bucket })}</p>`}
+    <${Trouble} error=${error} />
+    ${error && html`<p class="row"><button onClick=${listing.reload}>${t('uploads.retry')}</button><a class="button" href=${startAddress()}>${t('files.toStart')}</a></p>`}
+    ${listing.isLoaded && !error && html`<${Notice} ...${{ mode, text, listing, sort }} onBeginning=${() => setByBeginning(true)} />`}
+    ${!listing.isLoaded && html`<p class="loading">${t('common.loading')}</p>`}
+    ${shown.length > 0 && html`<${List} key=${`${mode} ${prefix}`} entries=${shown} ...${{ place, selection, sort, setSort }} onEnd=${listing.more}
+      ...${mode === 'search' && { note: whereIs, more: folderItem }} />`}
+    ${isComplete && shown.length === 0 && html`<${Empty} icon=${text ? 'search' : 'folder'} title=${t(text ? 'files.nothingFound' : 'files.empty')}>
+      ${!text && place.mayChange && t('files.dropHere')}
+    <//>`}
+    ${shown.length > 0 && html`<${Status} listing=${listing} mode=${mode} />`}
+    ${drop && html`<p class="drop" role="status">${t(drop.isMove ? 'files.dropToMove' : 'files.dropTo', { name: titleOf(bucket, drop.folder) })}</p>`}
   </div>`;
 }
 
-/** @param {string} id @param {Entry[]} entries @param {Place} place */
-function runAction(id, entries, place) {
-  const action = ACTIONS.find(action => action.id === id);
-  if (action?.isFor(entries, place)) action.run(entries, place);
+/** @param {KeyboardEvent} event @param {import('./selection.js').Selection} selection @param {Place} place */
+function shortcut(event, { chosen, clear, selectAll }, place) {
+  if (/** @type {HTMLElement} */ (event.target).closest('input:not([type=checkbox]), dialog, .menu')) return;
+  const action = ACTIONS.find(({ id }) => id === { Delete: 'delete', F2: 'rename' }[event.key]);
+  if (chosen.length > 0 && action?.isFor(chosen, place)) event.repeat || action.run(chosen, place);
+  else if (event.key === 'Escape' && chosen.length > 0) clear();
+  else if (event.key === 'a' && (event.ctrlKey || event.metaKey)) selectAll();
+  else return;
+  event.preventDefault();
 }
 
-/** @param {Sort} sort @param {(sort: Sort) => void} setSort @param {boolean} versioned @param {boolean} showsDeleted @param {(value: boolean) => void} showDeleted */
-const viewItems = (sort, setSort, versioned, showsDeleted, showDeleted) => [
-  ...SORTS.map(by => ({ title: t(`files.by_${by}`), icon: sortIcon(sort, by), run: () => setSort(turned(sort, by)) })),
-  ...(versioned ? [{ title: t('files.showDeleted'), icon: showsDeleted ? /** @type {const} */ ('check') : undefined, run: () => showDeleted(!showsDeleted) }] : []),
-];
-
-const SORTS = /** @type {Sort['by'][]} */ (['name', 'size', 'modified']);
-
-/** Sorts by something else, or the other way round. @param {Sort} sort @param {Sort['by']} by */
-const turned = (sort, by) => ({ by, isDescending: sort.by === by && !sort.isDescending });
-
-/** @param {Sort} sort @param {Sort['by']} by */
-const sortIcon = (sort, by) => (sort.by !== by ? undefined : sort.isDescending ? 'down' : 'up');
-
 /** Buttons for new files and folders. @param {{ place: Place }} properties */
-function Buttons({ place }) {
+function Buttons({ place: { bucket, prefix } }) {
   const files = useRef(/** @type {HTMLInputElement | null} */ (null));
   const folder = useRef(/** @type {HTMLInputElement | null} */ (null));
   /** @param {any} event */
   const choose = ({ target }) => {
-    enqueue(place.bucket, place.prefix, filesOf(target.files));
+    enqueue(bucket, prefix, filesOf(target.files));
     target.value = '';
   };
   const items = () => [
     { title: t('files.uploadFiles'), icon: /** @type {const} */ ('file'), run: () => files.current?.click() },
     { title: t('files.uploadFolder'), icon: /** @type {const} */ ('folder'), run: () => folder.current?.click() },
   ];
-  return html`<button onClick=${() => openDialog(close => html`<${NewFolder} place=${place} close=${close} />`)}><${Icon} name="plus" />${t('files.newFolder')}</button>
+  return html`<div class="row adding">
+    <button onClick=${() => openLoaded(import('./dialogs.js'), 'NewFolder', { bucket, folder: prefix })}><${Icon} name="plus" />${t('files.newFolder')}</button>
     <${Menu} label=${t('files.upload')} class="primary" items=${items}><${Icon} name="upload" />${t('files.upload')}<//>
     <input ref=${files} type="file" multiple hidden aria-label=${t('files.uploadFiles')} onChange=${choose} />
-    <input ref=${folder} type="file" webkitdirectory hidden aria-label=${t('files.uploadFolder')} onChange=${choose} />`;
+    <input ref=${folder} type="file" webkitdirectory hidden aria-label=${t('files.uploadFolder')} onChange=${choose} />
+  </div>`;
 }
-
-/** Goes to a path, or finds names by their beginning. @param {{ bucket: string, folder: string, text: string }} properties */
-function Search({ bucket, folder, text }) {
-  const timer = useRef(0);
-  /** @param {any} event */
-  const search = ({ target }) => {
-    clearTimeout(timer.current);
-    // A path that begins with a slash is one in the bucket.
-    timer.current = setTimeout(() => {
-      const wanted = target.value.startsWith('/') ? target.value.slice(1) : folder + target.value;
-      if (target.value.includes('/')) location.hash = addressOf(bucket, wanted);
-      else location.replace(addressOf(bucket, wanted));
-    }, 200);
-  };
-  return html`<label class="search"><${Icon} name="search" />
-    <input type="search" aria-label=${t('files.find')} placeholder=${t('files.find')} value=${text} onInput=${search} autocomplete="off" spellcheck=${false} />
-  </label>`;
-}
-
-/** Actions for several entries, in place of the search. @param {{ entries: Entry[], place: Place, onClear: () => void }} properties */
-const Selection = ({ entries, place, onClear }) => html`<div class="tools selection">
-  <button class="plain" aria-label=${t('files.clearSelection')} onClick=${onClear}><${Icon} name="close" /></button>
-  <span role="status">${t('files.selected', { number: entries.length })}</span>
-  ${ACTIONS.filter(action => action.isFor(entries, place)).map(action => html`<button class="plain" onClick=${() => action.run(entries, place)} title=${t(action.title)}>
-    <${Icon} name=${action.icon} /><span>${t(action.title)}</span>
-  </button>`)}
-</div>`;
 
 /**
- * @param {{ shown: Entry[], sort: Sort, setSort: (sort: Sort) => void, selected: Set<string>, setSelected: (keys: Set<string>) => void,
- *   place: Place, onEnd: () => void }} properties
+ * What the list leaves out. It is above the list, where people see it.
+ * @param {{ mode: Mode, text: string, listing: ReturnType<typeof useListing>, sort: Sort, onBeginning: () => void }} properties
  */
-function List({ shown, sort, setSort, selected, setSelected, place, onEnd }) {
-  const last = useRef(-1);
-  /** Selects an entry, or with the shift key all from the last one to it. @param {any} event @param {Entry} entry */
-  const select = (event, entry) => {
-    const index = shown.indexOf(entry);
-    const [from, to] = event.shiftKey && last.current >= 0 ? [Math.min(index, last.current), Math.max(index, last.current)] : [index, index];
-    const keys = new Set(selected);
-    for (const { key } of shown.slice(from, to + 1)) event.target.checked ? keys.add(key) : keys.delete(key);
-    last.current = index;
-    setSelected(keys);
-  };
-  const isAll = selected.size > 0 && selected.size === shown.length;
-  const selectAll = () => setSelected(new Set(isAll ? [] : shown.map(entry => entry.key)));
-  const open = (/** @type {Entry} */ entry) => openDialog(close => html`<${Preview} files=${shown.filter(entry => !entry.isFolder && !entry.isDeleted)} first=${entry} place=${place} close=${close} />`);
-
-  const head = html`<th class="check"><input type="checkbox" aria-label=${t('files.selectAll')} checked=${isAll} onClick=${selectAll} /></th>
-    ${SORTS.map(by => html`<th class=${by} aria-sort=${sort.by !== by ? null : sort.isDescending ? 'descending' : 'ascending'}>
-      <button class="plain" onClick=${() => setSort(turned(sort, by))}>${t(`files.${by}`)}${sort.by === by && html`<${Icon} name=${sortIcon(sort, by)} />`}</button>
-    </th>`)}
-    <th class="actions"><span class="hidden">${t('files.actions')}</span></th>`;
-  /** @param {Entry} entry @returns {import('../../ui.js').MenuItem[]} */
-  const items = entry =>
-    ACTIONS.filter(action => action.isFor([entry], place)).map(action => ({ ...action, title: t(action.title), run: () => action.run([entry], place) }));
-  /** @param {Entry} entry */
-  const row = entry => {
-    const name = html`<${Icon} name=${iconOf(entry)} /><span>${entry.name || '/'}</span>`;
-    const date = entry.modified && html`<${Time} date=${entry.modified} />`;
-    return html`<td class="check"><input type="checkbox" aria-label=${t('files.select', entry)} checked=${selected.has(entry.key)} onClick=${(/** @type {any} */ event) => select(event, entry)} /></td>
-      <td class="name-cell">${entry.isFolder
-        ? html`<a class="name" href=${addressOf(place.bucket, entry.key)} title=${entry.name}>${name}</a>`
-        : html`<button class=${entry.isDeleted ? 'name gone' : 'name'} title=${entry.name} disabled=${entry.isDeleted} onClick=${() => open(entry)}>${name}</button>`}
-        ${!entry.isFolder && html`<small>${entry.isDeleted ? t('files.wasDeleted') : size(entry.size)} · ${date}</small>`}</td>
-      <td class="size">${entry.isFolder ? '' : entry.isDeleted ? t('files.wasDeleted') : size(entry.size)}</td>
-      <td class="modified">${date}</td>
-      <td class="actions"><${Menu} label=${t('files.actionsFor', entry)} items=${() => items(entry)} /></td>`;
-  };
-  return html`<${Rows} label=${t('files.title')} items=${shown} id=${(/** @type {Entry} */ entry) => entry.key} head=${head} row=${row}
-    isSelected=${(/** @type {Entry} */ entry) => selected.has(entry.key)} onEnd=${onEnd} />`;
+function Notice({ mode, text, listing: { entries, facts, isComplete }, sort, onBeginning }) {
+  if (mode === 'folder') return facts.isPartial && html`<p class="status">${t('files.tooLarge', { number: facts.total })}</p>`;
+  if (mode !== 'search') return !isComplete && (sort.by !== 'name' || sort.isDescending) && html`<p class="status">${t('files.loadedSorted', { number: entries.length })}</p>`;
+  const { home, teams, shared, buckets } = places();
+  const isCut = facts.isPartial || (facts.total ?? 0) > entries.length;
+  return html`<p class="status row">
+    <span role="status">${foundText(entries.length, facts)}</span>
+    ${isCut && html`<button onClick=${onBeginning}>${t('files.byBeginning', { text })}</button>`}
+    ${(home || teams.length + shared.length + buckets.length > 0) && html`<a href=${`#/search/${encodeURIComponent(text)}`}>${t('search.everywhere')}</a>`}
+  </p>`;
 }
 
-/** @param {{ entries: Entry[], isComplete: boolean, isSorted: boolean, onMore: () => void }} properties */
-function Status({ entries, isComplete, isSorted, onMore }) {
-  if (entries.length === 0) return null;
-  const values = { number: entries.length, size: size(entries.reduce((sum, entry) => sum + entry.size, 0)) };
-  if (isComplete) return html`<p class="status">${t('files.entries', values)}</p>`;
-  return html`<p class="status">${t(isSorted ? 'files.loadedSorted' : 'files.loaded', values)} <button onClick=${onMore}>${t('files.more')}</button></p>`;
-}
-
-/** Accepts files that are dropped anywhere on the page. @param {(transfer: DataTransfer) => void} onDrop */
-function useDrop(onDrop) {
-  const [isOver, setOver] = useState(false);
-  const drop = useRef(onDrop);
-  drop.current = onDrop;
-  useLayoutEffect(() => {
-    const over = (/** @type {DragEvent} */ event) => {
-      if (!event.dataTransfer?.types.includes('Files')) return;
-      event.preventDefault();
-      setOver(true);
-    };
-    const leave = (/** @type {DragEvent} */ event) => event.relatedTarget || setOver(false);
-    const end = (/** @type {DragEvent} */ event) => {
-      event.preventDefault();
-      setOver(false);
-      if (event.dataTransfer?.types.includes('Files')) drop.current(event.dataTransfer);
-    };
-    const events = /** @type {[string, any][]} */ ([['dragover', over], ['dragleave', leave], ['drop', end]]);
-    events.forEach(([name, listener]) => addEventListener(name, listener));
-    return () => events.forEach(([name, listener]) => removeEventListener(name, listener));
-  }, []);
-  return isOver;
+/** @param {{ listing: ReturnType<typeof useListing>, mode: Mode }} properties */
+function Status({ listing: { entries, facts, isComplete, more }, mode }) {
+  if (mode === 'search') return null;
+  const bytes = facts.bytes ?? entries.reduce((sum, entry) => sum + entry.size, 0);
+  const all = t('files.entries', { number: facts.total ?? entries.length, size: bytes > 0 && size(bytes), hasFolders: entries[0].isFolder });
+  if (isComplete) return html`<p class="status">${all}</p>`;
+  return html`<p class="status">${mode === 'folder' && `${all} · `}${t('files.loaded', { number: entries.length })} <button onClick=${more}>${t('files.more')}</button></p>`;
 }

@@ -11,6 +11,8 @@ import { elements, s3Document, value } from '../../client.js';
  * @property {string} name last part of the key, without the slash
  * @property {number} size
  * @property {string} modified empty for folders
+ * @property {string} [bucket] in lists with entries of several places
+ * @property {boolean} [isShared] it has a link, or other people have access
  * @property {string} [version]
  * @property {boolean} [isDeleted] the latest version says that the file is deleted, so it can be restored
  */

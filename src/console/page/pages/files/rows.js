@@ -7,8 +7,11 @@ const STEP = 16;
 /** The next page is requested when so few rows are left below. */
 const AHEAD = 200;
 
-/** Takes the place of rows that are not in the document. @param {string} key @param {number} height */
-const space = (key, height) => html`<tr key=${key} class="space" aria-hidden="true"><td colspan="9" style=${{ height: `${height}px` }}></td></tr>`;
+/**
+ * Takes the place of rows that are not in the document. It spans one column: columns that the head does not have would take the width of the names.
+ * @param {string} key @param {number} height
+ */
+const space = (key, height) => html`<tr key=${key} class="space" aria-hidden="true"><td style=${{ height: `${height}px` }}></td></tr>`;
 
 /**
  * @template T
@@ -19,9 +22,10 @@ const space = (key, height) => html`<tr key=${key} class="space" aria-hidden="tr
  * @param {(item: T) => string} properties.id
  * @param {(item: T) => any} properties.row cells of a row
  * @param {(item: T) => boolean} [properties.isSelected]
+ * @param {(item: T) => object} [properties.attributes] more attributes of a row
  * @param {() => void} [properties.onEnd] the reader comes near the end of the items
  */
-export function Rows({ label, head, items, id, row, isSelected, onEnd }) {
+export function Rows({ label, head, items, id, row, isSelected, attributes, onEnd }) {
   const body = useRef(/** @type {HTMLElement | null} */ (null));
   const height = useRef(44);
   const anchor = useRef({ index: 0, id: '' });
@@ -70,7 +74,8 @@ export function Rows({ label, head, items, id, row, isSelected, onEnd }) {
     <thead><tr aria-rowindex="1">${head}</tr></thead>
     <tbody ref=${body} onKeyDown=${move}>
       ${first > 0 && space('before', first * height.current)}
-      ${shown.map((item, index) => html`<tr key=${`=${id(item)}`} aria-rowindex=${first + index + 2} class=${isSelected?.(item) ? 'selected' : ''}>${row(item)}</tr>`)}
+      ${shown.map((item, index) => html`<tr key=${`=${id(item)}`} aria-rowindex=${first + index + 2} class=${isSelected?.(item) ? 'selected' : ''}
+        ...${attributes?.(item)}>${row(item)}</tr>`)}
       ${last < items.length && space('after', (items.length - last) * height.current)}
     </tbody>
   </table>`;

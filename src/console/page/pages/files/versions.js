@@ -1,9 +1,11 @@
 /** What is known about a file, and its older versions. */
-import { html } from '../../vendor/preact.js';
+import { html, useState } from '../../vendor/preact.js';
 import { s3 } from '../../client.js';
 import { size } from '../../format.js';
+import { pathText, places } from '../../places.js';
 import { t } from '../../text.js';
-import { Dialog, Icon, Menu, notify, Problem, Time, useLoad } from '../../ui.js';
+import { Dialog, explain, Icon, Menu, notify, Time, Trouble, useLoad } from '../../ui.js';
+import { fileCall } from './calls.js';
 import { deleteVersion, restoreVersion } from './changes.js';
 import { download } from './download.js';
 import { listVersions, pages } from './listing.js';
@@ -26,17 +28,19 @@ export function Details({ entries: [entry], place, close }) {
     [entry.key],
   );
   const rows = [
-    [t('files.path'), `${place.bucket}/${entry.key}`],
+    [t('files.path'), pathText(place.bucket, entry.key)],
     [t('files.size'), size(entry.size)],
     [t('files.modified'), html`<${Time} date=${entry.modified} />`],
     ...(data ?? []).flatMap(([name, value]) => {
+      // The others mean something only to people who know S3.
+      if (name !== 'content-type' && !places().lists_buckets) return [];
       if (name in HEADERS) return [[t(HEADERS[/** @type {keyof typeof HEADERS} */ (name)]), value]];
       const [, own] = name.match(/^x-amz-(?:meta-|checksum-(?!type))(.+)/) ?? [];
       return own ? [[own.toUpperCase() === own || name.includes('checksum') ? own.toUpperCase() : own, value]] : [];
     }),
   ];
   return html`<${Dialog} title=${entry.name} onClose=${close}>
-    <${Problem} error=${error} />
+    <${Trouble} error=${error} />
     <dl>${rows.map(([name, value]) => html`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>
   <//>`;
 }
@@ -62,7 +66,7 @@ export function Versions({ entries: [entry], place, close }) {
         reload();
         place.reload();
       },
-      error => notify(error.message),
+      error => notify(explain(error)),
     );
   /** @param {Entry} version @param {boolean} isLatest @returns {import('../../ui.js').MenuItem[]} */
   const items = (version, isLatest) => [
@@ -71,7 +75,7 @@ export function Versions({ entries: [entry], place, close }) {
     { title: t('files.deleteVersion'), icon: 'trash', isDangerous: true, run: () => after(deleteVersion(place.bucket, version)) },
   ];
   return html`<${Dialog} title=${t('files.versionsTitle', { name: entry.name })} onClose=${close}>
-    <${Problem} error=${error} />
+    <${Trouble} error=${error} />
     <ul class="list">
       ${data?.map((version, index) => html`<li key=${version.version}>
         <${Icon} name=${version.isDeleted ? 'trash' : 'file'} />
@@ -80,5 +84,30 @@ export function Versions({ entries: [entry], place, close }) {
         <${Menu} label=${t('files.actions')} items=${() => items(version, index === 0)} />
       </li>`)}
     </ul>
+  <//>`;
+}
+
+/** What a file was before it was replaced, as the trash keeps it. @param {import('./dialogs.js').Properties} properties */
+export function EarlierVersions({ entries: [{ key, name }], place: { bucket, reload }, close }) {
+  /** @type {(signal: AbortSignal) => Promise<{ versions: { id: string, size: number, date: string, replaced: string }[] }>} */
+  const load = signal => fileCall('versions', { bucket, key }, signal);
+  const { data, error } = useLoad(load, [key]);
+  const [failure, setFailure] = useState(/** @type {any} */ (null));
+  /** @param {string} id */
+  const restore = id =>
+    fileCall('restore-version', { bucket, key, id }).then(() => {
+      close();
+      reload();
+      notify(t('files.restored'));
+    }, setFailure);
+  return html`<${Dialog} title=${t('files.versionsTitle', { name })} onClose=${close}>
+    <${Trouble} error=${error ?? failure} />
+    ${data && html`<p class="muted">${t(data.versions.length > 0 ? 'files.versionsHint' : 'files.noVersions')}</p>`}
+    ${data && data.versions.length > 0 && html`<ul class="list">
+      ${data.versions.map(version => html`<li key=${version.id}>
+        <span class="grow"><${Time} date=${version.date} /><br /><small>${size(version.size)} · ${t('files.replacedAt')} <${Time} date=${version.replaced} /></small></span>
+        <button onClick=${() => restore(version.id)}><${Icon} name="restore" />${t('files.restore')}</button>
+      </li>`)}
+    </ul>`}
   <//>`;
 }

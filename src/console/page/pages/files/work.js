@@ -1,7 +1,7 @@
 /** Long changes within a dialog: progress, and what could not be done. */
 import { html, useEffect, useRef, useState } from '../../vendor/preact.js';
 import { t } from '../../text.js';
-import { describe } from '../../ui.js';
+import { explain } from '../../ui.js';
 
 /** Failures that are listed. Others are only counted. */
 const LISTED = 50;
@@ -12,7 +12,7 @@ const LISTED = 50;
 /**
  * Runs a change for the form of a dialog. `start` ends when everything is done, and throws if something is left. The change stops when the
  * dialog is closed. `view` shows the progress.
- * @returns {{ start: (run: (progress: Progress) => Promise<void>) => Promise<void>, view: any, failures: Failure[] }}
+ * @returns {{ start: (run: (progress: Progress) => Promise<void>) => Promise<void>, view: any }}
  */
 export function useWork() {
   const [state, setState] = useState({ isRunning: false, done: 0, failures: /** @type {Failure[]} */ ([]) });
@@ -58,8 +58,8 @@ export function useWork() {
   const { isRunning, done, failures } = state;
   const view = html`${isRunning && html`<p role="status">${t('files.done', { number: done })}</p><progress aria-label=${t('files.progress')} />`}
     ${failures.length > 0 && html`<ul class="failures" tabindex="0" aria-label=${t('files.failures')}>
-      ${failures.slice(0, LISTED).map(({ key, error }) => html`<li><b>${key}</b> ${error.code === 'PreconditionFailed' ? t('files.exists') : describe(error)}</li>`)}
+      ${failures.slice(0, LISTED).map(({ key, error }) => html`<li><b>${key}</b> ${explain(error)}</li>`)}
       ${failures.length > LISTED && html`<li>${t('files.andMore', { number: failures.length - LISTED })}</li>`}
     </ul>`}`;
-  return { start, view, failures };
+  return { start, view };
 }

@@ -1,10 +1,22 @@
-/** Dialogs that create and change a share link. */
+/** Dialogs that share a file or folder by a link or with people, and that change a link. */
 import { html, useState } from '../../vendor/preact.js';
+import { filesChanged, isFolderKey, titleOf, topOf } from '../../places.js';
 import { t } from '../../text.js';
-import { Choice, Copyable, Dialog, Field, Form, Time } from '../../ui.js';
-import { addressOf, change, create, nameOf } from './links.js';
+import { Choice, Copyable, Dialog, explained, Field, Form, Time, useLoad } from '../../ui.js';
+import { Members } from '../files/members.js';
+import { addressOf, change, create, hasEnded, listOwn } from './links.js';
+
+/** @typedef {import('./links.js').ShareLink} ShareLink */
+
+/** 32 signs that nobody takes for each other. */
+const CODE_SIGNS = 'abcdefghijkmnpqrstuvwxyz23456789';
+const CODE_LENGTH = 6;
+
+const newCode = () => Array.from(crypto.getRandomValues(new Uint8Array(CODE_LENGTH)), byte => CODE_SIGNS[byte % CODE_SIGNS.length]).join('');
 
 const DAY = 24 * 3600 * 1000;
+
+const ERRORS = { AccessDenied: 'sharing.denied', LimitExceeded: 'sharing.tooManyLinks' };
 
 /** Values of the fields for a request. @param {Record<string, any>} values @returns {import('./links.js').Settings} */
 const settingsOf = ({ days, end, max, password }) => ({
@@ -22,13 +34,17 @@ const local = date => {
 /** @param {{ link?: import('./links.js').ShareLink, isUpload: boolean }} properties */
 function Fields({ link, isUpload }) {
   const [days, setDays] = useState(!link ? '7' : link.expires ? 'date' : 'never');
+  const [code, setCode] = useState('');
   const ends = ['1', '7', '30'].map(days => /** @type {[string, string]} */ ([days, t('sharing.days', { days: Number(days) })]));
   return html`<${Choice} label=${t('sharing.end')} name="days" value=${days} onChange=${(/** @type {any} */ event) => setDays(event.target.value)}
       options=${[...ends, ['date', t('sharing.date')], ['never', t('sharing.never')]]} />
     ${days === 'date' && html`<${Field} label=${t('sharing.until')} name="end" type="datetime-local" required
       min=${local(Date.now())} value=${local(link?.expires ?? Date.now() + 7 * DAY)} />`}
-    <${Field} label=${t('sharing.password')} name="password" type="password" autocomplete="new-password"
-      hint=${t(link?.has_password ? 'sharing.keepPassword' : 'sharing.optional')} />
+    <div class="beside">
+      <${Field} label=${t('sharing.code')} name="password" autocomplete="off" autocapitalize="none" spellcheck=${false} value=${code}
+        onInput=${(/** @type {any} */ event) => setCode(event.target.value)} hint=${t(link?.has_password ? 'sharing.keepPassword' : 'sharing.optional')} />
+      <button type="button" onClick=${() => setCode(newCode())}>${t('sharing.generate')}</button>
+    </div>
     ${!isUpload && html`<${Field} label=${t('sharing.max')} name="max" type="number" min="1" inputmode="numeric" value=${link?.downloads_max}
       hint=${t('sharing.maxHint')} />`}`;
 }
@@ -38,35 +54,59 @@ function Fields({ link, isUpload }) {
  * @param {{ bucket: string, path: string, close: () => void }} properties
  */
 export function ShareDialog({ bucket, path, close }) {
-  const isFolder = !path || path.endsWith('/');
-  const [access, setAccess] = useState(/** @type {'read' | 'upload'} */ ('read'));
-  const [link, setLink] = useState(/** @type {import('./links.js').ShareLink | null} */ (null));
-  const title = t('sharing.shareTitle', { name: nameOf(path, bucket) });
-  if (link) return html`<${Dialog} title=${title} onClose=${close}><${Created} link=${link} /><//>`;
-  const submit = async (/** @type {any} */ values) => setLink(await create({ bucket, key: path, access, ...settingsOf(values) }));
-  return html`<${Dialog} title=${title} onClose=${close}>
-    <${Form} submit=${t('sharing.create')} onSubmit=${submit}>
-      ${isFolder && html`<${Choice} label=${t('sharing.access')} value=${access} onChange=${(/** @type {any} */ event) => setAccess(event.target.value)}
-        options=${[['read', t('sharing.read')], ['upload', t('sharing.upload')]]} />`}
-      <${Fields} isUpload=${access === 'upload'} />
-    <//>
+  const [way, setWay] = useState('byLink');
+  const [shown, show] = useState(/** @type {{ link: ShareLink, code?: string } | null} */ (null));
+  // Only the own files can be shared with people.
+  const hasWays = topOf(bucket, path).kind === 'home' && !shown;
+  return html`<${Dialog} title=${t('sharing.shareTitle', { name: titleOf(bucket, path) })} onClose=${close}>
+    ${hasWays && html`<div class="ways">
+      ${['byLink', 'withPeople'].map(name => html`<button aria-pressed=${way === name} onClick=${() => setWay(name)}>${t(`sharing.${name}`)}</button>`)}
+    </div>`}
+    ${shown ? html`<${Created} ...${shown} />` : html`<${way === 'byLink' ? NewLink : Members} bucket=${bucket} path=${path} show=${show} />`}
   <//>`;
 }
 
-/** @param {{ link: import('./links.js').ShareLink }} properties */
-export const Created = ({ link }) => html`
-  <${Copyable} label=${t('sharing.address')} text=${addressOf(link.token ?? '')} />
-  <p>${t(link.access === 'upload' ? 'sharing.uploadHint' : 'sharing.readHint')} ${link.has_password && t('sharing.passwordHint')}</p>
-  <p class="muted">${link.expires ? html`${t('sharing.endsAt')} <${Time} date=${link.expires} />` : t('sharing.endsNever')}</p>`;
+/** @param {{ bucket: string, path: string, show: (shown: { link: ShareLink, code?: string }) => void }} properties */
+function NewLink({ bucket, path, show }) {
+  const [access, setAccess] = useState(/** @type {'read' | 'upload'} */ ('read'));
+  const { data = [] } = useLoad(listOwn, []);
+  const links = data.filter(link => link.bucket === bucket && link.key === path && link.token && !hasEnded(link));
+  const submit = async (/** @type {any} */ values) => {
+    show({ link: await create({ bucket, key: path, access, ...settingsOf(values) }), code: values.password });
+    filesChanged();
+  };
+  return html`<${Form} submit=${t('sharing.create')} onSubmit=${explained(submit, ERRORS)}>
+      ${isFolderKey(path) && html`<${Choice} label=${t('sharing.access')} value=${access} onChange=${(/** @type {any} */ event) => setAccess(event.target.value)}
+        options=${[['read', t('sharing.read')], ['upload', t('sharing.upload')]]} />`}
+      <${Fields} isUpload=${access === 'upload'} />
+    <//>
+    ${links.length > 0 && html`<ul class="list members">
+      ${links.map(link => html`<li key=${link.id}>
+        <span class="grow">${t(`sharing.short_${link.access}`)}<br /><small>${t('files.created')} <${Time} date=${link.created} /></small></span>
+        <button onClick=${() => show({ link })}>${t('sharing.show')}</button>
+      </li>`)}
+    </ul>`}`;
+}
 
-/** @param {{ link: import('./links.js').ShareLink, close: (isChanged?: boolean) => void }} properties */
+/** The server keeps only a hash of the access code, so `code` is known only at first. @param {{ link: ShareLink, code?: string }} properties */
+export function Created({ link, code }) {
+  const address = addressOf(link.token ?? '');
+  const { data: qr } = useLoad(() => import('./qr.js'), []);
+  return html`<${Copyable} label=${t('sharing.address')} text=${address} whole=${code ? t('sharing.withCode', { address, code }) : address} />
+    ${code && html`<p class="access-code">${t('sharing.yourCode')} <b>${code}</b><br /><small>${t('sharing.codeOnce')}</small></p>`}
+    <div class="code-picture">${qr && html`<${qr.QrCode} text=${address} />`}</div>
+    <p>${t(link.access === 'upload' ? 'sharing.uploadHint' : 'sharing.readHint')} ${link.has_password && t('sharing.passwordHint')}</p>
+    <p class="muted">${link.expires ? html`${t('sharing.endsAt')} <${Time} date=${link.expires} />` : t('sharing.endsNever')}</p>`;
+}
+
+/** @param {{ link: ShareLink, close: (isChanged?: boolean) => void }} properties */
 export function ChangeDialog({ link, close }) {
   const submit = async (/** @type {any} */ values) => {
     await change(link.id, { ...settingsOf(values), ...(values.open && { password: '' }) });
     close(true);
   };
-  return html`<${Dialog} title=${t('sharing.shareTitle', { name: nameOf(link.key, link.bucket) })} onClose=${close}>
-    <${Form} submit=${t('sharing.save')} onSubmit=${submit}>
+  return html`<${Dialog} title=${t('sharing.shareTitle', { name: titleOf(link.bucket, link.key) })} onClose=${close}>
+    <${Form} submit=${t('sharing.save')} onSubmit=${explained(submit, ERRORS)}>
       <${Fields} link=${link} isUpload=${link.access === 'upload'} />
       ${link.has_password && html`<label class="check"><input type="checkbox" name="open" /><span>${t('sharing.removePassword')}</span></label>`}
     <//>

@@ -1,5 +1,6 @@
 /** Share links: addresses that let people without an account read a file or folder, or upload into a folder. */
 import { call, presigned } from '../../client.js';
+import { titleOf } from '../../places.js';
 import { encode } from '../../sigv4.js';
 import { t } from '../../text.js';
 import { notify } from '../../ui.js';
@@ -61,8 +62,8 @@ export async function listAll(signal) {
   }
 }
 
-/** Longest address that servers and browsers accept, in characters. */
-const ADDRESS_MAX = 30_000;
+/** Longest address, in characters. Proxies refuse a request whose first line has more than 8 KiB, and the page would not learn of it. */
+const ADDRESS_MAX = 8000;
 
 /**
  * Address of a ZIP archive with these files and folders, which the browser can download by itself.
@@ -77,10 +78,11 @@ export const archiveAddress = (bucket, keys, name, credentials) =>
 /**
  * Downloads selected files and folders as a ZIP archive.
  * @param {string} bucket @param {{ key: string }[]} entries @param {string} folder that contains them
+ * @param {boolean} [isAll] they are all that the folder has, so it stands for them
  */
-export function downloadArchive(bucket, entries, folder) {
-  const name = nameOf(entries.length === 1 ? entries[0].key : folder, bucket);
-  const address = archiveAddress(bucket, entries.map(({ key }) => key), name);
+export function downloadArchive(bucket, entries, folder, isAll) {
+  const keys = isAll && entries.length > 1 ? [folder] : entries.map(({ key }) => key);
+  const address = archiveAddress(bucket, keys, titleOf(bucket, keys.length === 1 ? keys[0] : folder));
   if (address.length > ADDRESS_MAX) notify(t('sharing.tooMany'));
   else download(address);
 }

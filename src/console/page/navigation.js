@@ -1,0 +1,47 @@
+/** Entries of the navigation that depend on the places of the person. */
+import { html } from './vendor/preact.js';
+import { size } from './format.js';
+import { addressOf } from './pages/files/listing.js';
+import { places, placesWithTrash, topOf } from './places.js';
+import { t } from './text.js';
+import { Progress } from './ui.js';
+
+/** @typedef {{ id: string, title: string, icon?: import('./icons.js').IconName, address: string }} Link */
+
+/** From this part of the quota on, the bar warns. */
+const NEARLY_FULL = 0.9;
+
+/** @returns {Link[]} */
+export function placeLinks() {
+  const { home, shared, teams, buckets, lists_buckets, manages_teams } = places();
+  const hasPlaces = Boolean(home) || shared.length + teams.length + buckets.length > 0;
+  /** @type {[string, import('./icons.js').IconName, boolean][]} */
+  const links = [
+    ['home', 'folder', Boolean(home)],
+    ['files', 'bucket', lists_buckets],
+    ['shared', 'user', Boolean(home) || shared.length > 0],
+    ['teams', 'people', hasPlaces || manages_teams || !lists_buckets],
+    ['recent', 'history', hasPlaces],
+    ['search', 'search', hasPlaces],
+    ['shares', 'link', true],
+    ['deleted', 'trash', placesWithTrash().length > 0],
+  ];
+  return links
+    .filter(([, , isShown]) => isShown)
+    .map(([id, icon]) => ({ id, icon, title: t(`places.${id}`), address: id === 'home' ? addressOf(home?.bucket ?? '') : `#/${id}` }));
+}
+
+/** The entry of the navigation that an address belongs to. @param {string} name of the page @param {string[]} path */
+export function currentLink(name, [bucket, ...key]) {
+  if (name !== 'files' || !bucket) return name;
+  return { home: 'home', team: 'teams', shared: 'shared', bucket: places().lists_buckets ? 'files' : 'teams' }[topOf(bucket, key.join('/')).kind];
+}
+
+/** How much of its space a place uses. @param {{ space: import('./places.js').Space }} properties */
+export function UsedSpace({ space: { bytes, quota } }) {
+  if (quota === null) return html`<div class="used"><small>${t('places.used', { used: size(bytes) })}</small></div>`;
+  return html`<div class=${bytes >= NEARLY_FULL * quota ? 'used full' : 'used'}>
+    <${Progress} label=${t('places.space')} value=${bytes} max=${quota} />
+    <small>${t('places.usedOf', { used: size(bytes), quota: size(quota) })}</small>
+  </div>`;
+}

@@ -1,0 +1,83 @@
+/** The trash of the own files, and of the team folders that the person may change. */
+import { html, useMemo } from '../vendor/preact.js';
+import { size } from '../format.js';
+import { filesChanged, pathText, placesWithTrash, useFileChanges } from '../places.js';
+import { t } from '../text.js';
+import { Dialog, Empty, explained, Form, Icon, Menu, openDialog, openMenu, Page, Time, Trouble, useLoad } from '../ui.js';
+import { fileCall, portions, toEntry } from './files/calls.js';
+import { FileIcon } from './files/kinds.js';
+import { folderOf } from './files/listing.js';
+import { report, restoreDeleted, subject } from './files/operations.js';
+import { Rows } from './files/rows.js';
+import { checkCell, checkHead, SelectionBar, useSelection } from './files/selection.js';
+
+/** @typedef {import('./files/listing.js').Entry} Entry */
+
+/** Deletes entries for good, or without any the whole trash. @param {{ bucket: string, entries?: Entry[], close: () => void }} properties */
+function Purge({ bucket, entries, close }) {
+  const purge = async () => {
+    for (const keys of portions(entries?.map(entry => entry.key) ?? [''])) await fileCall('purge', { bucket, keys }).finally(filesChanged);
+    close();
+  };
+  return html`<${Dialog} title=${entries ? t('trash.purgeTitle', subject(entries)) : t('trash.emptyTitle')} onClose=${close}>
+    <${Form} submit=${t(entries ? 'trash.purge' : 'trash.empty')} isDangerous onSubmit=${explained(purge, { AccessDenied: 'trash.denied' })} onCancel=${close}>
+      <p>${t(entries ? 'files.cannotBeUndone' : 'trash.emptyText')}</p>
+    <//>
+  <//>`;
+}
+
+/** @param {string} bucket @param {Entry[]} [entries] */
+const purge = (bucket, entries) => openDialog(close => html`<${Purge} ...${{ bucket, entries, close }} />`);
+
+/** @param {string} bucket @param {Entry[]} entries @returns {import('../ui.js').MenuItem[]} */
+const actions = (bucket, entries) => [
+  { title: t('files.restore'), icon: 'restore', run: () => restoreDeleted(bucket, entries).catch(report) },
+  { title: t('trash.purge'), icon: 'trash', isDangerous: true, run: () => purge(bucket, entries) },
+];
+
+/** @param {{ path: string[] }} properties */
+export default function Deleted({ path: [wanted] }) {
+  const choices = placesWithTrash();
+  const [bucket] = choices.find(([bucket]) => bucket === wanted) ?? choices[0] ?? [];
+  return bucket ? html`<${Trash} key=${bucket} bucket=${bucket} choices=${choices} />` : html`<${Page} title=${t('places.deleted')} /><${Empty} icon="trash" title=${t('trash.none')} />`;
+}
+
+/** @param {{ bucket: string, choices: [string, string][] }} properties */
+function Trash({ bucket, choices }) {
+  const { data, error, reload } = useLoad(signal => fileCall('trash', { bucket }, signal), []);
+  useFileChanges(reload);
+  /** @type {Entry[]} */
+  const entries = useMemo(() => data?.entries.map((/** @type {any} */ entry) => toEntry({ ...entry, bucket, date: entry.deleted })) ?? [], [data]);
+  const selection = useSelection(entries, []);
+  const head = html`${checkHead(selection)}<th>${t('files.name')}</th><th class="size">${t('files.size')}</th><th class="modified">${t('trash.deleted')}</th>
+    <th class="actions"><span class="hidden">${t('files.actions')}</span></th>`;
+  /** @param {Entry} entry */
+  const row = entry => html`${checkCell(selection, entry)}
+    <td class="name-cell">
+      <div class="name still" title=${entry.name}><${FileIcon} name=${entry.name} isFolder=${entry.isFolder} /><span>${entry.name || '/'}</span></div>
+      <small class="note">${pathText(bucket, folderOf(entry.key)).replace(/\/$/, '')}<span class="on-phone"> · <${Time} date=${entry.modified} /></span></small>
+    </td>
+    <td class="size">${size(entry.size)}</td>
+    <td class="modified"><${Time} date=${entry.modified} /></td>
+    <td class="actions"><${Menu} label=${t('files.actionsFor', entry)} items=${() => actions(bucket, [entry])} /></td>`;
+  /** @param {Entry} entry */
+  const attributes = entry => ({
+    onContextMenu: (/** @type {MouseEvent} */ event) => openMenu(event, t('files.actions'), actions(bucket, selection.has(entry) ? selection.chosen : [entry])),
+  });
+  return html`<${Page} title=${t('places.deleted')}>
+      ${choices.length > 1 && html`<select aria-label=${t('trash.place')} onChange=${(/** @type {any} */ event) => (location.hash = `#/deleted/${event.target.value}`)}>
+        ${choices.map(([value, name]) => html`<option value=${value} selected=${value === bucket}>${name}</option>`)}
+      </select>`}
+      <button disabled=${entries.length === 0 && !data?.bytes} onClick=${() => purge(bucket)}><${Icon} name="trash" />${t('trash.empty')}</button>
+    <//>
+    ${selection.chosen.length > 0
+      ? html`<${SelectionBar} selection=${selection} items=${actions(bucket, selection.chosen)} />`
+      : html`<div class="tools muted">${data?.days > 0 && t('trash.hint', { days: data.days })}</div>`}
+    <${Trouble} error=${error} />
+    ${!data && !error && html`<p class="loading">${t('common.loading')}</p>`}
+    ${data?.total > entries.length && html`<p class="status">${t('trash.newest', { shown: entries.length, number: data.total })}</p>`}
+    ${data && entries.length === 0 && html`<${Empty} icon="trash" title=${t('trash.none')} />`}
+    ${entries.length > 0 && html`<div class="with-notes">
+      <${Rows} label=${t('places.deleted')} items=${entries} id=${(/** @type {Entry} */ entry) => entry.key} isSelected=${selection.has} ...${{ head, row, attributes }} />
+    </div>`}`;
+}

@@ -1,0 +1,61 @@
+/** The file calls of the server that read. `tasks.js` has those that change. */
+import { call } from '../../client.js';
+import { nameOf } from './listing.js';
+
+/** @typedef {import('./entries.js').Batch} Batch */
+
+/** A call takes 1,000 keys and 64 KiB. Half of it is left for the names of files to replace. */
+const [KEYS_MAX, BYTES_MAX] = [1000, 30_000];
+
+/** @param {string} name @param {object} body @param {AbortSignal} [signal] */
+export const fileCall = (name, body, signal) => call('POST', `files/${name}`, body, { signal });
+
+/** Splits keys into lists that fit into a call. @param {string[]} keys */
+export function portions(keys) {
+  /** @type {string[][]} */
+  const lists = [];
+  let bytes = Infinity;
+  for (const key of keys) {
+    const length = new TextEncoder().encode(JSON.stringify(key)).length + 1;
+    if (bytes + length > BYTES_MAX || lists[lists.length - 1].length === KEYS_MAX) {
+      lists.push([]);
+      bytes = 0;
+    }
+    lists[lists.length - 1].push(key);
+    bytes += length;
+  }
+  return lists;
+}
+
+/** @param {{ bucket: string, key: string, size: number, date: string | null, shared?: boolean }} entry @returns {import('./listing.js').Entry} */
+export const toEntry = ({ bucket, key, size, date, shared }) => ({
+  bucket,
+  key,
+  size,
+  isFolder: key === '' || key.endsWith('/'),
+  name: nameOf(key),
+  modified: date ?? '',
+  isShared: shared,
+});
+
+/**
+ * A page of a folder, in the order of the whole folder.
+ * @param {string} bucket @param {string} folder @param {import('./entries.js').Sort} sort @param {any} after @param {AbortSignal} signal
+ * @returns {Promise<Batch>}
+ */
+export async function listFolder(bucket, folder, { by, isDescending }, after, signal) {
+  const reply = await fileCall('list', { bucket, folder, sort: by === 'modified' ? 'date' : by, descending: isDescending, after }, signal);
+  const facts = { total: reply.total, bytes: reply.bytes, isPartial: !reply.complete, mayChange: reply.may_change, hasTrash: reply.has_trash };
+  return { entries: reply.entries.map(toEntry), next: reply.next ?? undefined, facts };
+}
+
+/**
+ * @param {{ text: string, extensions?: string[], since?: string, until?: string, within?: { bucket: string, folder: string }, recent?: boolean }} query
+ * @param {AbortSignal} signal
+ * @returns {Promise<Batch>}
+ */
+export async function search(query, signal) {
+  const reply = await fileCall('search', query, signal);
+  const entries = reply.entries.map((/** @type {any} */ entry) => toEntry(query.recent ? { ...entry, date: entry.uploaded } : entry));
+  return { entries, facts: { total: reply.total, isPartial: !reply.complete } };
+}

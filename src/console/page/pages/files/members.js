@@ -1,0 +1,59 @@
+/** The people and groups that may use a file, a folder or a team folder. */
+import { html, useState } from '../../vendor/preact.js';
+import { call } from '../../client.js';
+import { filesChanged, isFolderKey, places } from '../../places.js';
+import { t } from '../../text.js';
+import { Choice, explained, Field, Form, Icon, Trouble, useLoad } from '../../ui.js';
+import { fileCall } from './calls.js';
+
+/** @typedef {{ id: string, name: string, is_group: boolean, access: import('../../places.js').Access }} Member */
+
+/** @returns {[string, string][]} */
+const accessOptions = () => ['read', 'change'].map(access => [access, t(`places.access_${access}`)]);
+
+/** Managers of team folders name any group; other people choose one of their own. @param {{ bucket: string, path: string, isTeam?: boolean }} properties */
+export function Members({ bucket, path: key, isTeam }) {
+  const { data, error, reload } = useLoad(async signal => /** @type {Member[]} */ ((await fileCall('shares', { bucket, key }, signal)).shares), [bucket, key]);
+  const [failure, setFailure] = useState(/** @type {any} */ (null));
+  /** @param {string} method @param {object} member */
+  const change = async (method, member) => {
+    setFailure(null);
+    await call(method, 'files/shares', { bucket, key, ...member }).finally(reload);
+    filesChanged();
+  };
+  /** @param {Member} member */
+  const row = ({ id, name, is_group, access }) => html`<li key=${id}>
+    <${Icon} name=${is_group ? 'people' : 'user'} /><span class="grow">${name}${is_group && html` <small>${t('members.group')}</small>`}</span>
+    <select aria-label=${t('members.accessOf', { name })} onChange=${(/** @type {any} */ event) => change('PUT', { name, is_group, access: event.target.value }).catch(setFailure)}>
+      ${accessOptions().map(([value, text]) => html`<option value=${value} selected=${value === access}>${text}</option>`)}
+    </select>
+    <button class="plain" aria-label=${t('members.remove', { name })} onClick=${() => change('DELETE', { id }).catch(setFailure)}><${Icon} name="close" /></button>
+  </li>`;
+  return html`<${NewMember} isTeam=${isTeam} isFolder=${isFolderKey(key)} onAdd=${(/** @type {object} */ member) => change('PUT', member)} />
+    <${Trouble} error=${error ?? failure} />
+    ${data?.length === 0 && html`<p class="muted members">${t(isTeam ? 'members.noneInTeam' : 'members.none')}</p>`}
+    ${data && data.length > 0 && html`<ul class="list members" aria-label=${t('members.title')}>${data.map(row)}</ul>`}`;
+}
+
+/** @param {{ isTeam?: boolean, isFolder: boolean, onAdd: (member: object) => Promise<void> }} properties */
+function NewMember({ isTeam, isFolder, onAdd }) {
+  const { groups } = places();
+  const [isGroup, setGroup] = useState(false);
+  const [name, setName] = useState('');
+  /** @param {Record<string, any>} values */
+  const add = async ({ name, access }) => {
+    await onAdd({ name: name.trim(), is_group: isGroup, access });
+    setName('');
+  };
+  const unknown = isGroup ? 'members.noGroup' : 'members.noUser';
+  const errors = { NoSuchEntity: unknown, ValidationError: unknown, InvalidRequest: 'members.impossible', LimitExceeded: 'members.tooMany' };
+  return html`<${Form} submit=${t('members.add')} onSubmit=${explained(add, errors)}>
+    ${(isTeam || groups.length > 0) && html`<${Choice} label=${t('members.who')} onChange=${(/** @type {any} */ event) => setGroup(event.target.value === 'group')}
+      value=${isGroup ? 'group' : 'person'} options=${[['person', t('members.person')], ['group', t('members.group')]]} />`}
+    ${isGroup && !isTeam
+      ? html`<${Choice} label=${t('members.groupName')} name="name" options=${groups.map(group => [group, group])} />`
+      : html`<${Field} label=${t(isGroup ? 'members.groupName' : 'members.userName')} name="name" required autocomplete="off" autocapitalize="none" spellcheck=${false}
+          value=${name} onInput=${(/** @type {any} */ event) => setName(event.target.value)} />`}
+    <${Choice} label=${t('members.access')} name="access" options=${accessOptions()} hint=${isFolder ? t('members.accessHint') : undefined} />
+  <//>`;
+}
