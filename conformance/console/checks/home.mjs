@@ -61,7 +61,7 @@ async function takenNames(visitor) {
   await visitor.sees("Replace 3 existing files");
   assert.deepEqual(await page.locator("dialog .names li").allTextContents(), ["a", "b", "c"]);
   await visitor.answer("Keep both");
-  await visitor.sees("Copied to My files/y/");
+  await visitor.sees("Copied to My files/y");
   assert.deepEqual(await contents("y/a", "y/b", "y/c", "y/a (2)"), ["old", "old", "old", "new"]);
 
   // A file that arrives while the question is open was not named in it.

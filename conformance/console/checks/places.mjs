@@ -58,8 +58,11 @@ async function nextPerson(visitor) {
   const { page, server, person } = visitor;
   const other = await server.person("bo");
   await server.fill(other.home, { "of bo.txt": "" });
-  await visitor.has({ "Diary/a.txt": "" }, "Diary/");
+  await visitor.has({ "Diary/a.txt": "", "Diary/secret.txt": "" }, "Diary/");
+  await visitor.act("secret.txt", "Delete");
+  await visitor.sees("Undo");
   await visitor.signOut();
+  await visitor.until(async () => assert.doesNotMatch(await page.innerText("body"), /secret\.txt/), 2);
   assert.doesNotMatch(page.url(), /Diary/);
   await visitor.signInAs(other);
   await visitor.lists("of bo.txt");

@@ -62,16 +62,16 @@ async function everywhere(visitor) {
   await visitor.isAccessible();
   await page.getByLabel("Kind").selectOption("PDF");
   await visitor.lists("Annual report 2026.pdf", "report.pdf");
-  await page.getByLabel("From", { exact: true }).fill("2021-01-01");
+  await page.getByLabel("From date").fill("2021-01-01");
   await visitor.lists("Annual report 2026.pdf");
-  await page.getByLabel("From", { exact: true }).fill("");
-  await page.getByLabel("To", { exact: true }).fill("2020-12-31");
+  await page.getByLabel("From date").fill("");
+  await page.getByLabel("To date").fill("2020-12-31");
   await visitor.lists("report.pdf");
   await visitor.act("report.pdf", "Open its folder");
   await page.getByRole("heading", { name: "Old" }).waitFor();
   await page.goBack();
   await visitor.until(async () => assert.equal(await page.getByRole("searchbox").inputValue(), "REPORT"));
-  assert.equal(await page.getByLabel("To", { exact: true }).inputValue(), "2020-12-31");
+  assert.equal(await page.getByLabel("To date").inputValue(), "2020-12-31");
 
   await visitor.click("Recent");
   await visitor.until(async () => assert.deepEqual([(await visitor.names())[0], (await visitor.names()).length], ["report.pdf", 5]));

@@ -8,7 +8,7 @@ import { findSession, onSession, session, setSession } from './session.js';
 import { loadSettings } from './settings.js';
 import { LANGUAGES, language, loadLanguage, setLanguage, t } from './text.js';
 import { setTheme, theme, THEME_ICONS } from './theme.js';
-import { confirm, Floating, Icon, Menu, Problem, Trouble } from './ui.js';
+import { clearFloating, confirm, Floating, Icon, Menu, Problem, Trouble } from './ui.js';
 
 /**
  * @typedef {object} PageEntry
@@ -166,6 +166,7 @@ function App() {
   const person = PAGES[name].isPublic ? undefined : session()?.arn;
   const { isLoaded, error } = usePlaces();
   const { needsPlaces } = PAGES[name];
+  useLayoutEffect(() => (person ? clearFloating : undefined), [person]);
   // Others may have shared something since the last page.
   useLayoutEffect(() => void (person && (needsPlaces || !isLoaded) && loadPlaces()), [person, name]);
   useLayoutEffect(() => {

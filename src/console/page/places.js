@@ -128,6 +128,9 @@ export function pathText(bucket, key) {
   return key === top.key ? top.name : `${top.name}/${key.slice(top.key.length)}`;
 }
 
+/** The path of a folder, without the slash at its end. @param {string} bucket @param {string} folder */
+export const folderText = (bucket, folder) => pathText(bucket, folder).replace(/\/$/, '');
+
 /** The places with a trash that the person can use, with their names. @returns {[string, string][]} */
 export function placesWithTrash() {
   const { home, teams } = places();

@@ -248,6 +248,12 @@ function float(isDialog, content) {
   };
 }
 
+/** Closes all dialogs and messages. They are about the files of one person. */
+export function clearFloating() {
+  floating = [];
+  renderFloating();
+}
+
 /** Place of open dialogs and messages. The frame of the page has it once. */
 export function Floating() {
   const [, setRound] = useState(0);

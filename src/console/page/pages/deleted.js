@@ -1,7 +1,7 @@
 /** The trash of the own files, and of the team folders that the person may change. */
 import { html, useMemo } from '../vendor/preact.js';
 import { size } from '../format.js';
-import { filesChanged, pathText, placesWithTrash, useFileChanges } from '../places.js';
+import { filesChanged, folderText, placesWithTrash, useFileChanges } from '../places.js';
 import { t } from '../text.js';
 import { Dialog, Empty, explained, Form, Icon, Menu, openDialog, openMenu, Page, Time, Trouble, useLoad } from '../ui.js';
 import { fileCall, portions, toEntry } from './files/calls.js';
@@ -55,7 +55,7 @@ function Trash({ bucket, choices }) {
   const row = entry => html`${checkCell(selection, entry)}
     <td class="name-cell">
       <div class="name still" title=${entry.name}><${FileIcon} name=${entry.name} isFolder=${entry.isFolder} /><span>${entry.name || '/'}</span></div>
-      <small class="note">${pathText(bucket, folderOf(entry.key)).replace(/\/$/, '')}<span class="on-phone"> · <${Time} date=${entry.modified} /></span></small>
+      <small class="note">${folderText(bucket, folderOf(entry.key))}<span class="on-phone"> · <${Time} date=${entry.modified} /></span></small>
     </td>
     <td class="size">${size(entry.size)}</td>
     <td class="modified"><${Time} date=${entry.modified} /></td>

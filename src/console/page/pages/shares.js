@@ -45,8 +45,8 @@ export default function Shares() {
   const columns = [
     {
       title: t('sharing.name'),
-      cell: (/** @type {ShareLink} */ link) => html`<a href=${folderAddress(link)}>${titleOf(link.bucket, link.key)}</a><br />
-        <small>${t(`sharing.short_${link.access}`)}${link.has_password && ` · ${t('sharing.withPassword')}`}</small>`,
+      cell: (/** @type {ShareLink} */ link) => html`<div><a href=${folderAddress(link)}>${titleOf(link.bucket, link.key)}</a><br />
+        <small>${t(`sharing.short_${link.access}`)}${link.has_password && ` · ${t('sharing.withPassword')}`}</small></div>`,
     },
     ...(showsAll ? [{ title: t('sharing.owner'), cell: (/** @type {ShareLink} */ link) => link.owner }] : []),
     {

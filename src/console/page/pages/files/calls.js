@@ -44,7 +44,9 @@ export const toEntry = ({ bucket, key, size, date, shared }) => ({
  * @returns {Promise<Batch>}
  */
 export async function listFolder(bucket, folder, { by, isDescending }, after, signal) {
-  const reply = await fileCall('list', { bucket, folder, sort: by === 'modified' ? 'date' : by, descending: isDescending, after }, signal);
+  // The server reads the whole folder for each page, so all but the first are as large as it allows.
+  const page = after ? { after, limit: 5000 } : {};
+  const reply = await fileCall('list', { bucket, folder, sort: by === 'modified' ? 'date' : by, descending: isDescending, ...page }, signal);
   const facts = { total: reply.total, bytes: reply.bytes, isPartial: !reply.complete, mayChange: reply.may_change, hasTrash: reply.has_trash };
   return { entries: reply.entries.map(toEntry), next: reply.next ?? undefined, facts };
 }

@@ -1,6 +1,6 @@
 /** The dialog that chooses a folder for moved or copied files. */
 import { html, useState } from '../../vendor/preact.js';
-import { isFolderKey, pathText, places, titleOf, topOf } from '../../places.js';
+import { folderText, isFolderKey, places, titleOf, topOf } from '../../places.js';
 import { t } from '../../text.js';
 import { Dialog, explained, Field, Form, Icon, openDialog, Trouble, useLoad } from '../../ui.js';
 import { listFolder } from './calls.js';
@@ -65,7 +65,7 @@ export function Destination({ entries, place, close, kind }) {
         onInput=${(/** @type {any} */ event) => setPath(event.target.value)} />`}
       <div class="row">
         <button type="button" aria-label=${t('files.upwards')} title=${t('files.upwards')} disabled=${!folder} onClick=${() => setPath(above)}><${Icon} name="up" /></button>
-        <b class="grow target" role="status">${folder ? pathText(bucket, key) : t('files.choosePlace')}</b>
+        <b class="grow target" role="status">${folder ? folderText(bucket, key) : t('files.choosePlace')}</b>
         ${folder && html`<button type="button" class="plain" onClick=${create}><${Icon} name="plus" />${t('files.newFolder')}</button>`}
       </div>
       <ul class="list folders" aria-label=${t('files.folders')}>

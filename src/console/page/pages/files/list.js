@@ -1,7 +1,7 @@
 /** The list of files and folders: those of a folder, or what was found in many. */
 import { html } from '../../vendor/preact.js';
 import { size } from '../../format.js';
-import { filesChanged, isFolderKey, pathText, topOf } from '../../places.js';
+import { filesChanged, folderText, isFolderKey, topOf } from '../../places.js';
 import { t } from '../../text.js';
 import { Icon, Menu, openMenu, Time } from '../../ui.js';
 import { itemsFor, openLoaded } from './actions.js';
@@ -37,7 +37,7 @@ function hasFolder({ bucket = '', key }) {
 }
 
 /** Where something was found. @param {Entry} entry */
-export const whereIs = entry => (hasFolder(entry) ? pathText(entry.bucket ?? '', folderOf(entry.key)).replace(/\/$/, '') : t('places.shared'));
+export const whereIs = entry => (hasFolder(entry) ? folderText(entry.bucket ?? '', folderOf(entry.key)) : t('places.shared'));
 
 /** How much a search has found. @param {number} shown @param {import('./entries.js').Facts} facts */
 export const foundText = (shown, { total = shown, isPartial }) =>

@@ -1,6 +1,6 @@
 /** Moves, copies, deletes and restores a selection. Nothing is replaced but the files that the person has seen named, and agreed to. */
 import { html } from '../../vendor/preact.js';
-import { pathText } from '../../places.js';
+import { folderText } from '../../places.js';
 import { t } from '../../text.js';
 import { Dialog, explain, notify, openDialog } from '../../ui.js';
 import { portions } from './calls.js';
@@ -25,7 +25,7 @@ function TakenNames({ names, to, close }) {
   const hasFolders = names.some(name => name.endsWith('/'));
   return html`<${Dialog} title=${t('files.takenTitle', { number: names.length })} onClose=${close}>
     <div class="stack">
-      <p>${t('files.takenIn', { path: pathText(to.bucket, to.folder) })}</p>
+      <p>${t('files.takenIn', { path: folderText(to.bucket, to.folder) })}</p>
       <ul class="names" tabindex="0" aria-label=${t('files.takenTitle', { number: names.length })}>
         ${names.map(name => html`<li><${FileIcon} name=${name} isFolder=${name.endsWith('/')} /><span>${name.replace(/\/$/, '')}</span></li>`)}
       </ul>
@@ -71,7 +71,7 @@ export async function transfer(kind, bucket, entries, to) {
     if (!task) return false;
     started.push(task);
   }
-  void allDone(started).then(isDone => isDone && notify(t(kind === 'copy' ? 'files.copied' : 'files.moved', { path: pathText(to.bucket, to.folder) })));
+  void allDone(started).then(isDone => isDone && notify(t(kind === 'copy' ? 'files.copied' : 'files.moved', { path: folderText(to.bucket, to.folder) })));
   return true;
 }
 
