@@ -4,7 +4,7 @@ import { call } from '../client.js';
 import { Gate, inWords, Site, Unencrypted } from '../people/public.js';
 import { onSession, session, setVisitor } from '../session.js';
 import { t } from '../text.js';
-import { Copyable, Dialog, Field, Form, openDialog, Problem, Time } from '../ui.js';
+import { Copyable, Dialog, Field, Form, openDialog, Time, Trouble } from '../ui.js';
 import { addressOf } from './sharing/links.js';
 import { Shared, titleOf } from './sharing/shared.js';
 import { Upload } from './sharing/upload.js';
@@ -93,11 +93,11 @@ function Link({ token, folder }) {
       <//>
     <//>`;
   }
-  if (!visit) return html`<${Gate} title=${t('visit.title')}><${Problem} error=${error} />${!error && html`<p class="loading">${t('common.loading')}</p>`}<//>`;
+  if (!visit) return html`<${Gate} title=${t('visit.title')}><${Trouble} error=${error} />${!error && html`<p class="loading">${t('common.loading')}</p>`}<//>`;
   return html`<div class="public">
     <${Site} title=${titleOf(visit)}><button class="plain" onClick=${() => showCode(addressOf(token))}>${t('visit.qrCode')}</button><//>
     <main class="share">
-      <${Problem} error=${error} />
+      <${Trouble} error=${error} />
       ${visit.access === 'upload'
         ? html`<${Upload} visit=${visit} />`
         : html`<${Shared} visit=${visit} token=${token} folder=${folder} password=${password} onError=${fail} />`}

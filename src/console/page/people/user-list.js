@@ -139,13 +139,13 @@ export function UserList() {
     ${names.length > 0 && html`<table class="users" aria-label=${t('people.users')}>
       <thead><tr>
         <th class="pick">${box(names, t('people.selectShown'))}</th><th>${t('people.name')}</th><th class="state">${t('people.state')}</th>
-        <th class="used">${t('people.used')}</th><th class="since">${t('people.created')}</th>
+        <th class="usage">${t('people.used')}</th><th class="since">${t('people.created')}</th>
       </tr></thead>
       <tbody>${search.rows.map(({ name, created }) => {
         const login = logins.get(name);
         return html`<tr key=${name}>
           <td class="pick">${box([name], t('people.select', { name }))}</td><td><a href=${addressOf(name)}>${name}</a></td>
-          <td class="state">${login && html`<${State} login=${login} />`}</td><td class="used">${login && html`<${Usage} home=${login.home} />`}</td>
+          <td class="state">${login && html`<${State} login=${login} />`}</td><td class="usage">${login && html`<${Usage} home=${login.home} />`}</td>
           <td class="since"><small><${Time} date=${created} /></small></td>
         </tr>`;
       })}</tbody>

@@ -13,16 +13,13 @@ export { Content } from '../preview/content.js';
 
 /** @param {{ files: Entry[], first: Entry, place: Place, close: () => void }} properties */
 export function Preview({ files, first, place, close }) {
-  /** @param {Entry} file */
-  const tools = file => {
+  /** @param {Entry} file @param {(next: () => void) => void} leave */
+  const tools = (file, leave) => {
     const items = () =>
       ACTIONS.filter(action => action.id !== 'download' && action.isFor([file], place)).map(action => ({
         ...action,
         title: t(action.title),
-        run: () => {
-          close();
-          action.run([file], place);
-        },
+        run: () => leave(() => action.run([file], place)),
       }));
     return html`<button onClick=${() => download(place.bucket, file)}><${Icon} name="download" />${t('visit.download')}</button>
       <${Menu} label=${t('files.actions')} items=${items} />`;

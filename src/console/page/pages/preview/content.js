@@ -5,7 +5,7 @@
 import { html, useEffect, useState } from '../../vendor/preact.js';
 import { link, s3 } from '../../client.js';
 import { t } from '../../text.js';
-import { Empty, Problem, useLoad } from '../../ui.js';
+import { Empty, Trouble, useLoad } from '../../ui.js';
 import { decodeText } from './encodings.js';
 
 /** @typedef {{ key: string, name: string, size: number, modified?: string }} Entry */
@@ -48,7 +48,7 @@ function Media({ kind, bucket, file }) {
     const query = /\.svg$/i.test(file.name) ? { 'response-content-type': 'image/svg+xml' } : {};
     return link(bucket, file.key, { query, seconds: LINK_SECONDS });
   }, []);
-  if (error) return html`<${Problem} error=${error} />`;
+  if (error) return html`<${Trouble} error=${error} />`;
   if (isBroken) return html`<${None} />`;
   const onError = () => setBroken(true);
   if (!source) return null;
@@ -65,7 +65,7 @@ function Pdf({ bucket, file }) {
     return URL.createObjectURL(new Blob([content], { type: 'application/pdf' }));
   }, []);
   useEffect(() => () => data && URL.revokeObjectURL(data), [data]);
-  if (error) return html`<${Problem} error=${error} />`;
+  if (error) return html`<${Trouble} error=${error} />`;
   return data ? html`<iframe src=${data} title=${file.name} />` : html`<p class="loading">${t('common.loading')}</p>`;
 }
 
@@ -85,7 +85,7 @@ function Text({ bucket, file }) {
     const [reply, View] = await Promise.all([s3('GET', bucket, file.key, { headers: { range: `bytes=0-${TEXT_BYTES - 1}` }, signal }), viewOf(file.name)]);
     return { View, text: decodeText(new Uint8Array(await reply.arrayBuffer()), isCut) };
   }, []);
-  if (error) return html`<${Problem} error=${error} />`;
+  if (error) return html`<${Trouble} error=${error} />`;
   if (!data) return html`<p class="loading">${t('common.loading')}</p>`;
   return data.text === null ? html`<${None} />` : html`<${data.View} text=${data.text} name=${file.name} isCut=${isCut} />`;
 }

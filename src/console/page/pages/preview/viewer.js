@@ -8,6 +8,30 @@ import { Content } from './content.js';
 /** A finger that moves so far sideways turns to another file, in pixels. */
 const SWIPE = 50;
 
+/**
+ * Gives the dialog an entry in the history, so that Back closes it and leaves the page below as it is. Returns the function that closes it,
+ * and then calls its argument.
+ * @param {() => void} close
+ */
+function useHistory(close) {
+  const leaving = useRef(/** @type {{ next?: () => void } | null} */ (null));
+  useLayoutEffect(() => {
+    history.pushState(null, '');
+    const end = () => {
+      leaving.current ??= {};
+      close();
+      leaving.current.next?.();
+    };
+    addEventListener('popstate', end, { once: true });
+    return () => removeEventListener('popstate', end);
+  }, []);
+  return (/** @type {(() => void) | undefined} */ next = undefined) => {
+    if (leaving.current) return;
+    leaving.current = { next };
+    history.back();
+  };
+}
+
 /** Whether a finger on this element moves something else: a player, a wide table, or a magnified page. @param {Element} target */
 function movesItself(target) {
   const text = target.closest('.document');
@@ -31,17 +55,18 @@ function useSwipe(turn) {
 }
 
 /**
- * @template {import('./content.js').Entry & { bucket?: string }} T
+ * @template {import('./content.js').Entry} T
  * @param {object} properties
- * @param {string} properties.bucket of files that name none
+ * @param {string} properties.bucket
  * @param {T[]} properties.files
  * @param {T} properties.first
- * @param {(file: T) => any} properties.tools buttons for the file that is shown
+ * @param {(file: T, leave: (next: () => void) => void) => any} properties.tools buttons for the file that is shown
  * @param {() => void} properties.close
  */
 export function Viewer({ bucket, files, first, tools, close }) {
   const [file, setFile] = useState(first);
   const index = files.indexOf(file);
+  const leave = useHistory(close);
   const go = (/** @type {number} */ step) => setFile(file => files[files.indexOf(file) + step] ?? file);
   const turn = (/** @type {number} */ step) => go(document.dir === 'rtl' ? -step : step);
   useLayoutEffect(() => {
@@ -54,13 +79,13 @@ export function Viewer({ bucket, files, first, tools, close }) {
     return () => removeEventListener('keydown', press);
   }, [files]);
   const swipe = useSwipe(turn);
-  return html`<${Dialog} title=${file.name} class="preview viewer" onClose=${close}>
+  return html`<${Dialog} title=${file.name} class="preview viewer" onClose=${() => leave()}>
     <div class="tools">
       <small class="grow">${size(file.size)}${file.modified && html`<span> · <${Time} date=${file.modified} /></span>`}</small>
       <button class="plain" aria-label=${t('preview.previous')} disabled=${index <= 0} onClick=${() => go(-1)}><${Icon} name="next" class="back" /></button>
       <button class="plain" aria-label=${t('preview.next')} disabled=${index === files.length - 1} onClick=${() => go(1)}><${Icon} name="next" /></button>
-      ${tools(file)}
+      ${tools(file, leave)}
     </div>
-    <div class="stage" ...${swipe}><${Content} key=${`${file.bucket}/${file.key}`} bucket=${file.bucket ?? bucket} file=${file} /></div>
+    <div class="stage" ...${swipe}><${Content} key=${file.key} bucket=${bucket} file=${file} /></div>
   <//>`;
 }

@@ -3,6 +3,7 @@ import { html, useEffect, useLayoutEffect, useMemo, useRef, useState } from '../
 import { size } from '../../format.js';
 import { language, t } from '../../text.js';
 import { Empty, Icon } from '../../ui.js';
+import { FileIcon } from '../files/kinds.js';
 import { listPage, pages } from '../files/listing.js';
 import { Viewer } from '../preview/viewer.js';
 
@@ -13,17 +14,6 @@ const ROW = 3.5;
 
 /** The range of rows changes by this number, so that most scroll events render nothing. */
 const STEP = 16;
-
-const ICONS = /** @type {[import('../../icons.js').IconName, RegExp][]} */ ([
-  ['image', /\.(avif|bmp|gif|heic|jpe?g|png|svg|tiff?|webp)$/i],
-  ['video', /\.(avi|m4v|mkv|mov|mp4|ogv|webm)$/i],
-  ['audio', /\.(aac|flac|m4a|mp3|oga|ogg|opus|wav)$/i],
-  ['archive', /\.(7z|gz|rar|tar|xz|zip)$/i],
-  ['text', /\.(csv|docx?|md|odt|pdf|txt)$/i],
-]);
-
-/** @param {string} name of a file */
-export const iconOf = name => ICONS.find(([, ending]) => ending.test(name))?.[0] ?? 'file';
 
 /** Loads a folder, and shows each page as it arrives. @param {string} bucket @param {string} prefix @param {(error: any) => void} onError */
 function useEntries(bucket, prefix, onError) {
@@ -51,27 +41,6 @@ function arrange(entries) {
   const sorted = entries.length < 999 ? entries.toSorted((a, b) => compare(a.name, b.name)) : entries;
   const files = sorted.filter(entry => !entry.isFolder);
   return { files, rows: sorted.filter(entry => entry.isFolder).concat(files) };
-}
-
-/** The file whose preview is open. The preview has an entry in the history, so that Back closes it and stays in the folder. */
-function usePreview() {
-  const [shown, setShown] = useState(/** @type {Entry | null} */ (null));
-  useEffect(() => {
-    const hide = () => setShown(null);
-    addEventListener('popstate', hide);
-    return () => removeEventListener('popstate', hide);
-  }, []);
-  /** @param {Entry} entry */
-  const show = entry => {
-    history.pushState({ isPreview: true }, '');
-    setShown(entry);
-  };
-  const close = () => {
-    if (!history.state?.isPreview) return setShown(null);
-    history.replaceState(null, ''); // A second click must not go back again.
-    history.back();
-  };
-  return { shown, show, close };
 }
 
 /** @param {{ rows: Entry[], children: (entry: Entry) => any }} properties */
@@ -106,14 +75,14 @@ function VisibleRows({ rows, children }) {
 export function SharedFolder({ visit, token, folder, save, onError }) {
   const { entries, isLoading, isComplete } = useEntries(visit.bucket, visit.key + folder, onError);
   const { rows, files } = useMemo(() => arrange(entries), [entries]);
-  const { shown, show, close } = usePreview();
+  const [shown, setShown] = useState(/** @type {Entry | null} */ (null));
   const addressOf = (/** @type {string} */ path) => `#/s/${[token, ...path.split('/')].map(encodeURIComponent).join('/')}`;
-  const label = (/** @type {Entry} */ { name, isFolder }) => html`<${Icon} name=${isFolder ? 'folder' : iconOf(name)} /><span>${name}</span>`;
+  const label = (/** @type {Entry} */ { name, isFolder }) => html`<${FileIcon} name=${name} isFolder=${isFolder} /><span>${name}</span>`;
   /** Where downloads are counted, only a deliberate click uses one up. @param {Entry} entry */
   const row = entry =>
     entry.isFolder
       ? html`<a class="item" href=${addressOf(entry.key.slice(visit.key.length))}>${label(entry)}<${Icon} name="next" /></a>`
-      : html`${visit.downloads_left ? html`<span class="item">${label(entry)}</span>` : html`<button class="item" onClick=${() => show(entry)}>${label(entry)}</button>`}
+      : html`${visit.downloads_left ? html`<span class="item">${label(entry)}</span>` : html`<button class="item" onClick=${() => setShown(entry)}>${label(entry)}</button>`}
         <small>${size(entry.size)}</small>
         <button class="plain" aria-label=${t('visit.downloadOf', entry)} onClick=${() => save(entry.key)}><${Icon} name="download" /></button>`;
   const tools = (/** @type {Entry} */ { key }) => html`<button onClick=${() => save(key)}><${Icon} name="download" />${t('visit.download')}</button>`;
@@ -125,5 +94,5 @@ export function SharedFolder({ visit, token, folder, save, onError }) {
     </div>
     ${isComplete && rows.length === 0 && html`<${Empty} title=${t('visit.empty')} />`}
     ${rows.length > 0 && html`<${VisibleRows} rows=${rows}>${row}<//>`}
-    ${shown && html`<${Viewer} bucket=${visit.bucket} files=${files} first=${shown} tools=${tools} close=${close} />`}`;
+    ${shown && html`<${Viewer} bucket=${visit.bucket} files=${files} first=${shown} tools=${tools} close=${() => setShown(null)} />`}`;
 }

@@ -4,10 +4,11 @@ import { call, presigned, s3 } from '../../client.js';
 import { size } from '../../format.js';
 import { encode, encodePath } from '../../sigv4.js';
 import { t } from '../../text.js';
-import { describe, Icon, notify, useLoad } from '../../ui.js';
+import { explain, Icon, notify, useLoad } from '../../ui.js';
+import { FileIcon } from '../files/kinds.js';
 import { Content } from '../preview/content.js';
 import { archiveAddress, download, nameOf } from './links.js';
-import { iconOf, SharedFolder } from './shared-folder.js';
+import { SharedFolder } from './shared-folder.js';
 
 /** @typedef {import('../visit.js').Visit} Visit */
 /** @typedef {{ visit: Visit, token: string, folder: string, password: string, onError: (error: any) => void }} Properties */
@@ -20,10 +21,10 @@ export const titleOf = ({ bucket, key }) => nameOf(key, /^(home|team)-/.test(buc
 
 /**
  * What is shared, and by whom. The children are buttons.
- * @param {{ icon: import('../../icons.js').IconName, title: string, notes: any[], children?: any }} properties
+ * @param {{ icon: any, title: string, notes: any[], children?: any }} properties
  */
 export const Offer = ({ icon, title, notes, children }) => html`<header class="offer">
-  <span class="emblem"><${Icon} name=${icon} /></span>
+  <span class="emblem">${icon}</span>
   <div><h1>${title}</h1><p class="muted">${notes.filter(Boolean).join(' · ')}</p></div>
   ${children}
 </header>`;
@@ -51,7 +52,7 @@ export function Shared(properties) {
   const save = (/** @type {string} */ key) =>
     start(properties, key).then(
       () => setLeft(left => Math.max(left - 1, 0)),
-      error => (error.code === 'NoSuchEntity' ? onError(error) : notify(describe(error))),
+      error => (error.code === 'NoSuchEntity' ? onError(error) : notify(explain(error))),
     );
   const { data: file, error } = useLoad(async signal => {
     if (isCounted || isFolder(key)) return null;
@@ -60,7 +61,7 @@ export function Shared(properties) {
   }, [key, isCounted]);
   useEffect(() => void (error && onError(error)), [error]);
   const notes = [sender ? t('visit.from', { name: sender }) : t('visit.title'), file && size(file.size)];
-  return html`<${Offer} icon=${isFolder(key) ? 'folder' : iconOf(key)} title=${titleOf(visit)} notes=${notes}>
+  return html`<${Offer} icon=${html`<${FileIcon} name=${key} isFolder=${isFolder(key)} />`} title=${titleOf(visit)} notes=${notes}>
       <button class="primary" onClick=${() => save(isFolder(key) ? key + folder : key)}>
         <${Icon} name="download" />${t(!isFolder(key) ? 'visit.download' : folder ? 'visit.downloadFolder' : 'visit.downloadAll')}
       </button>

@@ -3,7 +3,7 @@ import { html, useLayoutEffect, useState } from '../../vendor/preact.js';
 import { t } from '../../text.js';
 import { Icon } from '../../ui.js';
 import { collectFiles, filesOf } from '../../uploads/collect.js';
-import { enqueue, isActive, onChange, renameExisting, uploads } from '../../uploads/queue.js';
+import { enqueue, isActive, onChange, uploads } from '../../uploads/queue.js';
 import { Offer, titleOf } from './shared.js';
 
 /** @param {{ visit: import('../visit.js').Visit }} properties */
@@ -12,20 +12,11 @@ export function Upload({ visit }) {
   const [isOver, setOver] = useState(false);
   // The queue counts anew after each pause, and the visitor wants to know about the whole visit.
   const [meters] = useState(() => /** @type {Set<typeof uploads.meter>} */ (new Set()));
-  useLayoutEffect(
-    () =>
-      onChange(() => {
-        meters.add(uploads.meter);
-        // Nothing is replaced, and visitors cannot choose because they do not see the old file.
-        if (uploads.existing.length > 0) renameExisting();
-        meters.add(uploads.meter);
-        setRound(round => round + 1);
-      }),
-    [],
-  );
+  useLayoutEffect(() => onChange(() => setRound(round => round + 1)), []);
   /** @param {import('../../uploads/collect.js').Picked[]} files */
   const add = files => {
-    enqueue(visit.bucket, visit.key, files);
+    // Nothing is replaced, and visitors cannot choose because they do not see the old file.
+    enqueue(visit.bucket, visit.key, files, { keepsBoth: true });
     meters.add(uploads.meter);
   };
   /** @param {DragEvent} event */
@@ -43,7 +34,7 @@ export function Upload({ visit }) {
       }} />
   </label>`;
   const done = [...meters].reduce((sum, meter) => sum + meter.files.done, 0);
-  return html`<${Offer} icon="upload" title=${t('visit.uploadTitle', { name: titleOf(visit) })}
+  return html`<${Offer} icon=${html`<${Icon} name="upload" />`} title=${t('visit.uploadTitle', { name: titleOf(visit) })}
       notes=${[visit.sender && t('visit.askedBy', { name: visit.sender }), t('visit.uploadHint')]} />
     <div class=${`card dropzone ${isOver ? 'over' : ''}`} onDragOver=${(/** @type {DragEvent} */ event) => {
         event.preventDefault();
