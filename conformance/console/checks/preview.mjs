@@ -117,7 +117,83 @@ async function kinds(visitor) {
   await visitor.sees("This file is empty.");
 }
 
+/** Opens the preview of a file in the home of the person. @param {Visitor} visitor @param {Record<string, string | Buffer>} files */
+async function previewFirst(visitor, files) {
+  await visitor.has(files);
+  await visitor.click(Object.keys(files)[0]);
+}
+
+/** 会议纪要, as iconv writes it. */
+const GBK = Buffer.from("bbe1d2e9bccdd2aa", "hex");
+
+/** @param {Visitor} visitor */
+async function encodings(visitor) {
+  const { page } = visitor;
+  const utf16 = (/** @type {string} */ text) => Buffer.from(text, "utf16le");
+  /** @type {Record<string, [Buffer, string]>} */
+  const texts = {
+    "a.txt": [GBK, "会议纪要"],
+    "b.txt": [utf16("\ufeff会议 😀"), "会议 😀"],
+    "c.txt": [utf16("\ufeff纪要").swap16(), "纪要"],
+    "d.txt": [utf16("no mark, 一 line"), "no mark, 一 line"],
+    // The beginning that is shown ends in the middle of a character.
+    "e.txt": [Buffer.concat([Buffer.from("x"), Buffer.alloc(300_000, GBK)]), `x${"会议纪要".repeat(32_768).slice(0, -1)}`],
+  };
+  const table = Buffer.concat([GBK, Buffer.from(';b\r\n"1;""2""\n3";\r\n<i>;4,5')]);
+  await previewFirst(visitor, { ...Object.fromEntries(Object.entries(texts).map(([name, [bytes]]) => [name, bytes])), "f.csv": table });
+  for (const [name, [, text]] of Object.entries(texts)) {
+    await visitor.until(async () => assert.ok((await page.locator("dialog pre").textContent()) === text, name));
+    await visitor.click("Next file");
+  }
+  await page.locator("dialog table").waitFor();
+  const rows = await page.locator("dialog tr").evaluateAll((rows) => rows.map((row) => [...row.children].map((cell) => cell.textContent)));
+  assert.deepEqual(rows, [["会议纪要", "b"], ['1;"2"\n3', ""], ["<i>", "4,5"]]);
+  await visitor.isAccessible();
+}
+
+const MARKDOWN = `# Plan
+
+**Bold** &amp; \`a &amp; <b>\` [web](https://example.com/?a=1&amp;b=2) [mail](mailto:a@example.com)
+[one](javascript:alert(1)) [two](&#106;avascript:alert(1)) [three](data:text/html,x) [four](#/account) [five](//example.com) <javascript:alert(1)>
+![a sunset](/tracker.png) <img src="/tracker.png">
+
+- [x] done
+  1. inner
+
+| a | b |
+|---|--:|
+| 1 | 2 |
+
+<script>alert(1)</script>
+`;
+
+/** @param {Visitor} visitor */
+async function markdown(visitor) {
+  const { page } = visitor;
+  page.on("request", (request) => void (request.url().includes("tracker") && visitor.errors.push("an image was loaded")));
+  await previewFirst(visitor, { "a.md": MARKDOWN, "b.md": `${">".repeat(20_000)} deep` });
+  const shown = page.locator("dialog .markdown");
+  await shown.getByRole("heading", { name: "Plan" }).waitFor();
+  const links = await shown.locator("a").evaluateAll((links) => links.map((link) => link.getAttribute("href")));
+  assert.deepEqual(links, ["https://example.com/?a=1&b=2", "mailto:a@example.com"]);
+  assert.equal(await shown.locator("img, script, b").count(), 0);
+  assert.deepEqual(await shown.locator("strong, code, ul ol li, td").allTextContents(), ["Bold", "a &amp; <b>", "inner", "1", "2"]);
+  assert.match(await shown.innerText(), /Bold & a[^]*Image: a sunset <img[^]*☑ done[^]*<script>alert/);
+  await visitor.isAccessible();
+  await visitor.click("Next file");
+  await visitor.sees("> deep");
+  await page.goBack();
+  await page.locator("dialog").waitFor({ state: "detached" });
+  await visitor.lists("a.md", "b.md");
+  await visitor.click("a.md");
+  await visitor.answer("Actions");
+  await visitor.click("Rename");
+  await page.getByRole("dialog", { name: "Rename" }).waitFor();
+}
+
 export const checks = [
+  ["texts in GBK and UTF-16 are read, and CSV is a table", encodings, { person: true }],
+  ["Markdown is formatted, without its HTML, images and unsafe links", markdown, { person: true }],
   ["scripts in uploaded files never run", scriptsInFiles],
   ["images, sound, PDF and texts are shown", kinds],
 ];
