@@ -93,6 +93,8 @@ async function many(administrator, server) {
   await administrator.click("Remove password");
   await administrator.sees("can no longer sign in with a password");
   await administrator.click("Cancel");
+  await administrator.go("people/gone");
+  await administrator.sees("No user has such a name.");
   await administrator.go("account");
   await administrator.sees("A key is only needed");
   await administrator.isAccessible();

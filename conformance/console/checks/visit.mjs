@@ -101,7 +101,7 @@ async function counted(visitor) {
 /** @param {Visitor} visitor */
 async function accessCode(visitor) {
   const { server, person } = visitor;
-  const { id, address } = await share(visitor, { "plan.txt": "the plan" }, "plan.txt", { password: "x7k2" });
+  const { id, address } = await share(visitor, { "plan.md": "# the plan" }, "plan.md", { password: "x7k2" });
   const guest = await guestAt(visitor, address, { locale: "zh-CN", ...PHONE });
   await guest.page.getByLabel("提取码").waitFor();
   await submit(guest, { code: "wrong" });
@@ -110,14 +110,14 @@ async function accessCode(visitor) {
   await submit(guest, { code: "x7k2" });
   await guest.sees("the plan");
   await guest.page.reload();
-  await guest.sees("the plan");
+  await guest.page.getByRole("heading", { name: "the plan" }).waitFor();
   await guest.isAccessible();
   assert.ok(!(await guest.page.evaluate(() => location.href + JSON.stringify(localStorage))).includes("x7k2"), "the code outlives the tab");
   await server.api("PUT", `share-links/${id}`, { password: "other" }, person.credentials);
   await guest.page.reload();
   await submit(guest, { code: "other" });
   await guest.sees("the plan");
-  await server.call("DELETE", person.home, "plan.txt");
+  await server.call("DELETE", person.home, "plan.md");
   await guest.page.reload();
   await guest.sees("此链接已失效");
   await guest.isAccessible();

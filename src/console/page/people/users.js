@@ -3,7 +3,7 @@ import { html } from '../vendor/preact.js';
 import { call, value } from '../client.js';
 import { dateTime, size } from '../format.js';
 import { t } from '../text.js';
-import { Check, Field, Page, Problem, useLoad } from '../ui.js';
+import { Check, Empty, Field, Page, Problem, useLoad } from '../ui.js';
 import { act, explain, members, useList } from './api.js';
 import { AccessKeys } from './keys.js';
 import { Ask, GB, List, OneOf, Policies, QuotaField, toQuota } from './parts.js';
@@ -54,7 +54,9 @@ function User({ name }) {
     await work;
     list.reload();
   };
-  return html`<${Page} title=${name} path=${[[t('people.users'), '#/people']]} />
+  const heading = html`<${Page} title=${name} path=${[[t('people.users'), '#/people']]} />`;
+  if (login.error?.code === 'NoSuchEntity') return html`${heading}<${Empty} icon="people" title=${t('people.noSuchUser')} />`;
+  return html`${heading}
     <${Problem} error=${explain(login.error)} />
     ${login.data?.disabled && html`<p class="caution" role="status">${t('people.disabled')}</p>`}
     ${login.data && html`<section class="people">
