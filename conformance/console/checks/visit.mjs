@@ -64,11 +64,14 @@ async function gallery(visitor) {
   await guest.click("1.svg");
   await guest.until(async () => assert.equal(await page.locator("dialog img").evaluate((image) => /** @type {any} */ (image).naturalWidth), 800));
   await guest.isAccessible();
-  await swipe(guest, -200);
-  await shows("2.svg");
-  await swipe(guest, -60, 200);
-  await swipe(guest, 200);
-  await shows("1.svg");
+  // Several times, because the browser's own gesture for Back would only win now and then.
+  for (let round = 0; round < 8; round++) {
+    await swipe(guest, -200);
+    await shows("2.svg");
+    await swipe(guest, -60, 200);
+    await swipe(guest, 200);
+    await shows("1.svg");
+  }
   await guest.click("Next file");
   await guest.click("Next file");
   await guest.sees("tenth");

@@ -45,6 +45,11 @@ function useSwipe(turn) {
     ontouchstart: (/** @type {TouchEvent} */ { touches, target }) => {
       start.current = touches.length === 1 && !movesItself(/** @type {Element} */ (target)) ? touches[0] : null;
     },
+    // Otherwise the browser also takes a swipe to the right for Back.
+    ontouchmove: (/** @type {TouchEvent} */ event) => {
+      const [from, to] = [start.current, event.touches[0]];
+      if (from && event.cancelable && Math.abs(from.clientX - to.clientX) > Math.abs(from.clientY - to.clientY)) event.preventDefault();
+    },
     ontouchend: (/** @type {TouchEvent} */ { changedTouches: [end] }) => {
       if (!start.current) return;
       const [x, y] = [start.current.clientX - end.clientX, start.current.clientY - end.clientY];
