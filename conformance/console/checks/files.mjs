@@ -210,6 +210,8 @@ async function longFolder(visitor) {
   await page.reload();
   await visitor.until(async () => assert.equal((await visitor.names())[0], names[2400]));
   await visitor.click("Name");
+  // The old order stays until the new one has arrived.
+  await visitor.until(async () => assert.equal((await visitor.names())[0], names[0]));
   await visitor.until(async () => {
     await page.evaluate(() => scrollTo(0, document.body.scrollHeight));
     assert.ok((await visitor.names()).includes(names[2499]));

@@ -246,6 +246,21 @@ const pausing = (visitor) =>
     assert.equal(await checksumOf(visitor, person.home, "film.bin"), toBase64(crc32(readFileSync(path))));
   });
 
+/** @param {Visitor} visitor */
+const dismissal = (visitor) =>
+  withFolder(async (folder) => {
+    const { page, server, person } = visitor;
+    const path = join(folder, "film.bin");
+    sparse(path, 17 * MIB);
+    const isOpen = async () => String((await server.call("GET", person.home, "", { query: { uploads: "" } })).body).includes("film.bin");
+    await page.route(/partNumber=2/, (route) => route.fulfill({ status: 400 }));
+    await chooseFiles(visitor, path);
+    await visitor.sees("1 file was not uploaded.");
+    assert.ok(await isOpen());
+    await visitor.click("Dismiss");
+    await visitor.until(async () => assert.ok(!(await isOpen())));
+  });
+
 /** Memory of the tab's scripts in MB. @param {Visitor} visitor */
 const memory = ({ page }) => page.evaluate(() => Math.round(/** @type {any} */ (performance).memory.usedJSHeapSize / 1e6));
 
@@ -303,6 +318,7 @@ export const checks = [
   ["files keep their dates, and both are kept on request", datesAndNames, { person: true }],
   ["a file that does not fit is refused before its first byte", freeSpace, { person: true }],
   ["uploads are paused and continued", pausing, { person: true }],
+  ["dismissing a failure deletes its parts", dismissal, { person: true }],
   ["10,000 files are uploaded", manyFiles, { long: true }],
   ["6 GiB are uploaded with a reload in the middle", largeFile, { long: true }],
 ];
