@@ -4,15 +4,20 @@ import json
 
 import checks
 from checks import equal
+from checks import http
 from checks import true
 from place import Place
+from place import call
 from place import check
 from place import scratch
+from process import until
 from record import VERSIONING
 from record import Record
 from record import moment
 from record import with_md5
 from versions import ask
+
+import server as holdall
 
 TAGS = b"<Tagging><TagSet><Tag><Key>colour</Key><Value>red</Value></Tag></TagSet></Tagging>"
 
@@ -119,6 +124,25 @@ def diverged_hold(_: None) -> None:
         first.type("holdall site promote")
         first.type(f"holdall trash restore photos/held --id {first.json('holdall trash list photos')['id']}")
         true(b"ON" in ask(first.client(), "GET", "/photos/held", {"legal-hold": ""})[1], "the hold")
+
+
+@check("a standby serves new links without a limit, and a retired site serves only root and makes no backups")
+def stale_access(_: None) -> None:
+    with scratch() as (folder, ends):
+        first, second = Place(folder / "first", ends), Place(folder / "second", ends)
+        started(first).put("file", 100)
+        second.server.start()
+        key, root = first.new_key("reader", "s3:GetObject"), (holdall.ACCESS_KEY, holdall.SECRET_KEY)
+        link = {"bucket": "photos", "key": "file", "access": "read"}
+        tokens = [call(first, root, "POST", "share-links", link | more)["token"] for more in ({}, {"downloads_max": 3})]
+        first.type(f"holdall site add {second.admin_url}")
+        equal([http("GET", f"http://127.0.0.1:{second.console_port}/-/s/{token}?download")[0] for token in tokens], [200, 403], "the links")
+        second.type("holdall site promote")
+        until("the refusal", lambda: first.client(key).request("GET", "/photos/file")[0] == 403)
+        equal((first.client().request("GET", "/photos/file")[0], http("GET", f"{first.admin_url}/health/ready/read")[0]), (200, 503), "root")
+        true("retired" in first.type("holdall backup create $BACKUP", code=1), "the reason")
+        second.type("holdall backup create $BACKUP")
+        Place(folder / "new", ends).type(f"HOLDALL_ADMIN_ADDRESS=https://a:9001 holdall backup restore {second.variables['BACKUP']} $VOLUMES")
 
 
 @check("the trash moves to PostgreSQL and back with a migration")

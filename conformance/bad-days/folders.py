@@ -1,6 +1,5 @@
 """Folders of a home after a kill, on both engines and on a standby. FOLDER_FILES and SEARCH_FILES set the numbers of files."""
 
-import json
 import os
 import sys
 import threading
@@ -12,24 +11,17 @@ from checks import equal
 from checks import true
 from place import Document
 from place import Place
+from place import call
 from place import scratch
 from process import until
 from record import Record
 from record import in_parallel
 
 import server as holdall
-from s3 import Client
 from s3 import Interrupted
 
 FILES = int(os.environ.get("FOLDER_FILES", "2500"))
 Key = tuple[str, str]
-
-
-def call(place: Place, key: Key, method: str, name: str, document: Document) -> Document:
-    """Sends a call of the console that must succeed."""
-    status, _, body = Client(place.console_port, *key, timeout=300).request(method, f"/-/api/{name}", None, json.dumps(document).encode())
-    equal(status, 200, f"the status of {name}: {body[:300]}")
-    return dict(json.loads(body))
 
 
 def person(place: Place, name: str) -> tuple[Key, str]:

@@ -132,6 +132,13 @@ class Place:
         self.type("holdall check $VOLUMES")
 
 
+def call(place: Place, key: tuple[str, str], method: str, name: str, document: Document) -> Document:
+    """Sends a call of the console that must succeed."""
+    status, _, body = Client(place.console_port, *key, timeout=300).request(method, f"/-/api/{name}", None, json.dumps(document).encode())
+    equal(status, 200, f"the status of {name}: {body[:300]}")
+    return dict(json.loads(body))
+
+
 @contextlib.contextmanager
 def scratch() -> Iterator[tuple[pathlib.Path, contextlib.ExitStack]]:
     """Returns a folder, and the stack that ends all servers in it."""

@@ -267,7 +267,10 @@ fn with_repository<T>(
     work: impl AsyncFnOnce(&Repository) -> Result<T, RecoveryError>,
 ) -> anyhow::Result<T> {
     if target.location.contains("://") {
-        settings::apply_outgoing(&config::load(&settings::sources(None, Vec::new()), &Machine::observe())?)?;
+        settings::apply_outgoing(&config::load(
+            &settings::without_listener(None, Vec::new()),
+            &Machine::observe(),
+        )?)?;
     }
     let (machine, runtime) = (server::system_machine()?, actix_rt::Runtime::new().context("no runtime")?);
     Ok(runtime.block_on(async { work(&Repository::open(target, &machine).await?).await })?)
@@ -365,7 +368,7 @@ fn restore_all(target: &BackupTarget, options: &RemoteArgs, args: &BackupRestore
     let (backup, mut text) = (BackupDocument::from(restored.summary), Lines::default());
     text.push(format_args!("Restored the backup {} of {}: {}.", backup.id, backup.time, contents(&backup)));
     restored.notes.iter().cloned().chain(archive_note(&backup)).for_each(|note| text.push(note));
-    text.push("The restored server has no backup schedule and no standby. Start it with `holdall serve`.");
+    text.push("The restored server has no backup schedule and no standby. Start it with `holdall serve`, and the same volumes and parity.");
     options.print(&serde_json::json!({ "backup": backup, "notes": restored.notes }), text)?;
     let parts = human::count(restored.skipped, "damaged part was", "damaged parts were");
     ensure!(

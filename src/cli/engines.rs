@@ -134,7 +134,8 @@ pub(super) fn table(servers: &[ListedServer], now: Timestamp) -> Lines {
 }
 
 fn load(file: Option<&PathBuf>) -> anyhow::Result<config::Config> {
-    let (loaded, _) = config::load_checked(&settings::sources(file, Vec::new()), &Machine::observe())?;
+    let (loaded, _) =
+        config::load_checked(&settings::without_listener(file, Vec::new()), &Machine::observe())?;
     settings::apply_outgoing(&loaded)?;
     Ok(loaded.config)
 }

@@ -32,6 +32,13 @@ pub(super) fn sources(file: Option<&PathBuf>, flags: Vec<(&'static str, Vec<Stri
     }
 }
 
+/// Returns the sources for a command that has no admin listener. `HOLDALL_ADMIN_ADDRESS` can then be the URL of a server.
+pub(super) fn without_listener(file: Option<&PathBuf>, flags: Vec<(&'static str, Vec<String>)>) -> Sources {
+    let mut sources = sources(file, flags);
+    sources.environment.retain(|(name, _)| name != "HOLDALL_ADMIN_ADDRESS");
+    sources
+}
+
 /// Returns the path in `HOLDALL_CONFIG`. Quotation marks around it are removed, unless they are part of the name of an
 /// existing file.
 fn file_of_environment() -> Option<PathBuf> {
@@ -46,7 +53,7 @@ pub(super) fn for_storage(
     flags: Vec<(&'static str, Vec<String>)>,
 ) -> anyhow::Result<Loaded> {
     let machine = Machine::observe();
-    let mut loaded = crate::config::load(&sources(file, flags), &machine)?;
+    let mut loaded = crate::config::load(&without_listener(file, flags), &machine)?;
     let state_directories = crate::config::default_state_directories(|name| std::env::var(name).ok());
     loaded.config.storage.state_directories.extend(state_directories);
     loaded.config.check(&machine)?;

@@ -134,7 +134,7 @@ fn save_identities(options: &RemoteArgs, own: &SiteDocument, request: &NewStandb
         export::into_folder(&mut other, &folder)
             .context("the identities of the other site could not be saved, so nothing was changed")?;
         say_aside!(
-            "The users, keys and settings of {} are saved in {}, because those of this site replace them.",
+            "The users, keys and settings of {} are saved in {}, because those of this site replace them. They include credentials that you have revoked since, so apply only the parts that you need.",
             request.url,
             folder.display()
         );
@@ -160,6 +160,7 @@ fn promote(remote: &mut AdminClient, options: &RemoteArgs, force: bool) -> anyho
         text.push(format_args!("The old primary has not handed over. Its writes of the last {missed:.0} seconds may be missing here."));
         text.push("It goes on accepting writes until it reaches this site, so send all clients here.");
     }
+    text.push("Backup schedules are not copied. Check those of this site with `holdall backup list`.");
     text.push("To make the other site the standby, run `holdall site add URL` here.");
     options.print(&promotion, text)
 }
@@ -177,7 +178,7 @@ pub(super) fn describe(site: &SiteDocument) -> String {
         (SiteRole::Standby, _) => format!("standby, serves only reads; {lag}"),
         (SiteRole::Retired, Some(url)) => format!("handing over to {url}, serves only reads; {lag}"),
         (SiteRole::Retired, None) => {
-            "retired: its standby has taken over, and it serves only reads of old data".to_owned()
+            "retired: its standby has taken over, and it serves only root, with old data".to_owned()
         }
     }
 }

@@ -181,6 +181,7 @@ impl Gateway {
             access_log::begin_entry(&self.service, request, bucket, target, log, entrance.protocol())
         });
         let (sender, verified) = verified.map_err(refuse)?;
+        self.service.check_not_retired(&sender.identity)?;
         if sender.identity.caller().is_some() {
             self.service.record_key_use(&sender.caller, entrance.service(), self.service.region());
         }

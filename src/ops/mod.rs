@@ -228,6 +228,17 @@ impl Service {
         Ok(self.store.check_ready()?)
     }
 
+    /// Refuses all but the operator on a retired site. It does not know which access the other site has taken away.
+    pub(crate) fn check_not_retired(&self, identity: &crate::base::Identity) -> Result<(), Error> {
+        match self.store.is_retired() && !identity.caller().is_some_and(crate::base::Caller::is_operator) {
+            true => Err(Error::with(
+                ErrorCode::AccessDenied,
+                "This site is retired. Use the site that has taken over.",
+            )),
+            false => Ok(()),
+        }
+    }
+
     /// Returns whether so few volumes have failed that every blob can still be read.
     pub(crate) fn has_read_quorum(&self) -> bool {
         self.store.has_read_quorum()

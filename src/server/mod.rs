@@ -511,7 +511,7 @@ fn admin_state(
 ) -> admin::AdminState {
     let readiness = |check| readiness_check(store, is_stopping, check);
     admin::AdminState::new(store.metrics(), readiness(Store::check_serving), authenticator, backend)
-        .with_store(store, [readiness(Store::check_readable), readiness(Store::check_writable)])
+        .with_store(store, [readiness(Store::check_reads), readiness(Store::check_writable)])
 }
 
 /// Creates a readiness check of the admin listener.

@@ -6,7 +6,12 @@ use super::Store;
 use crate::meta::RowKey;
 use crate::meta::Stored;
 use crate::meta::Transaction;
+use crate::meta::keys::identity;
 use crate::meta::records::Record;
+
+fn is_link_use(row: &RowKey) -> bool {
+    *row == identity::share_link_use(&identity::id_in(row))
+}
 
 /// Operations on the rows of accounts, users, groups, roles, policies and access keys.
 #[derive(Clone, Copy)]
@@ -46,7 +51,8 @@ impl<'a> IdentityStore<'a> {
     /// must read the rows again. Only transactions that add rows need free disk space, so permissions can be
     /// revoked on full disks.
     pub async fn commit(self, transaction: Transaction) -> Result<bool, Error> {
-        if transaction.adds_rows() {
+        // The first use of a link adds a row, which a standby and a full disk must allow.
+        if transaction.adds_rows() && transaction.changed_rows().any(|row| !is_link_use(row)) {
             self.store.check_room()?;
         }
         self.store.try_commit(transaction).await

@@ -122,7 +122,7 @@ pub(super) fn run(args: &CheckArgs) -> ExitCode {
 
 fn config_of(args: &CheckArgs) -> anyhow::Result<Config> {
     let machine = Machine::observe();
-    let loaded = config::load(&settings::sources(args.config.as_ref(), flags_of(args)), &machine)?;
+    let loaded = config::load(&settings::without_listener(args.config.as_ref(), flags_of(args)), &machine)?;
     loaded.config.check(&machine)?;
     if let Some(problem) = loaded.parity_problem() {
         anyhow::bail!(problem);

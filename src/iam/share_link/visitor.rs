@@ -109,6 +109,13 @@ impl IamService {
                 return Ok(false);
             };
             is_limited = link.record.downloads_max.is_some();
+            // The primary overwrites the counts of its standby.
+            if is_limited && !self.store.site_role().await?.is_primary() {
+                return Err(Error::with(
+                    ErrorCode::AccessDenied,
+                    "A link with a limit on downloads only works on the primary site.",
+                ));
+            }
             let row = self.store.identities().get::<ShareLinkUse>(&key).await?;
             let mut transaction = Transaction::new();
             transaction.expect(Expect::Revision(link_key.clone(), link.revision));

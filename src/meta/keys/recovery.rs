@@ -73,7 +73,7 @@ pub(crate) fn is_on_standby(row: &RowKey) -> bool {
     }
 }
 
-/// Returns whether only a primary may change this row. A standby counts the downloads of share links itself.
+/// Returns whether only a primary may change this row. A standby counts the downloads of links without a limit itself.
 pub(crate) fn needs_primary(row: &RowKey) -> bool {
     match row.family {
         ColumnFamily::Identity => identity::decides(row),

@@ -173,6 +173,10 @@ impl Backups<'_> {
     /// Makes the next backup of a plan, deletes old ones, and records the result in the plan.
     pub(crate) async fn run<P: Throttle>(self, plan: &BackupPlan, throttle: &P) -> Result<(), Error> {
         let backup = async {
+            // Its backups would push out those with newer data.
+            if self.store.is_retired() {
+                return refuse("this site is retired; make backups on the site that has taken over");
+            }
             let repository = Repository::open(&self.unseal(&plan.target)?, &self.store.machine()).await?;
             let repository = repository.reading_back(plan.reads_back);
             repository.check_owner(&self.deployment().await?).await?;

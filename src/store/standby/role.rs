@@ -60,6 +60,26 @@ impl RoleCache {
 }
 
 impl Store {
+    /// Returns whether the other site has taken over and no longer tells this one of changes, as the role was read last.
+    pub(crate) fn is_retired(&self) -> bool {
+        let is_retired = |state: &Arc<SiteState>| state.role == SiteRole::Retired && state.standby.is_none();
+        self.recovery
+            .role
+            .0
+            .read()
+            .as_ref()
+            .is_some_and(|(_, role)| role.state.as_ref().is_some_and(is_retired))
+    }
+
+    /// Checks that the metadata can be read, and that this site serves reads.
+    pub(crate) fn check_reads(&self) -> Result<(), Error> {
+        if self.is_retired() {
+            Err(Error::unavailable("this site is retired"))
+        } else {
+            self.check_readable()
+        }
+    }
+
     /// Returns the role of this site, as new as the cached rows of buckets.
     pub(crate) async fn site_role(&self) -> Result<CachedRole, Error> {
         let generation = self.metadata.bucket_generation();
