@@ -1,23 +1,20 @@
 /**
  * Texts of the page in the language of the reader. Each language has two files in `texts/`: one for the pages that the public sees, and one
- * for all others.
+ * for all others. Further files come with the pages that need them. Only the reader's language is loaded, so each has all texts.
  */
-import ownEn from './texts/en.js';
-import publicEn from './texts/public-en.js';
 
 /** @typedef {Record<string, Record<string, string | ((values: any) => string)>>} Texts */
 
 /** Joins texts section by section. @param {Texts} first @param {Texts} second wins @returns {Texts} */
 const merge = (first, second) => Object.fromEntries(Object.keys({ ...first, ...second }).map(name => [name, { ...first[name], ...second[name] }]));
 
-const en = merge(ownEn, publicEn);
-
 /** Languages with a file in `texts/`, by their own names. */
 export const LANGUAGES = { en: 'English', zh: '中文' };
 
 const KEY = 'holdall-language';
 
-let texts = en;
+/** @type {Texts} */
+let texts = {};
 
 /** Code of the language. */
 export let language = 'en';
@@ -26,12 +23,16 @@ export let language = 'en';
 export async function loadLanguage() {
   const wanted = [localStorage.getItem(KEY), ...navigator.languages].map(tag => tag?.split('-')[0] ?? '');
   language = wanted.find(tag => tag in LANGUAGES) ?? 'en';
-  if (language !== 'en') {
-    const [own, ofPublic] = await Promise.all([import(`./texts/${language}.js`), import(`./texts/public-${language}.js`)]);
-    texts = merge(own.default, ofPublic.default);
-  }
+  const [own, ofPublic] = await Promise.all([import(`./texts/${language}.js`), import(`./texts/public-${language}.js`)]);
+  texts = merge(own.default, ofPublic.default);
   document.documentElement.lang = language;
   document.documentElement.dir = ['ar', 'fa', 'he', 'ur'].includes(language) ? 'rtl' : 'ltr';
+}
+
+/** Adds the texts of `texts/NAME-LANGUAGE.js`. @param {string} name */
+export async function loadTexts(name) {
+  const added = await import(`./texts/${name}-${language}.js`);
+  texts = merge(texts, added.default);
 }
 
 /** @param {string} code */
@@ -48,7 +49,7 @@ export function setLanguage(code) {
  */
 export function t(name, values = {}) {
   const [section, key] = name.split('.');
-  const text = texts[section]?.[key] ?? en[section]?.[key] ?? name;
+  const text = texts[section]?.[key] ?? name;
   return typeof text === 'function' ? text(values) : text;
 }
 

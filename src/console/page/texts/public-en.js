@@ -1,4 +1,4 @@
-/** English for the pages of visitors, of signing in and of people, and for previews. A text with values is a function. */
+/** English for the pages of visitors and for refusals and previews. A text with values is a function. */
 /** @param {number} number */
 const format = number => number.toLocaleString('en');
 
@@ -11,13 +11,6 @@ const CHARACTERS = { uppercase: 'an uppercase letter', lowercase: 'a lowercase l
 /** @type {Record<string, Record<string, string | ((values: any) => string)>>} */
 export default {
   signIn: {
-    register: 'Create an account',
-    create: 'Create account',
-    hasAccount: 'Do you have an account?',
-    nameHint: 'Letters from a to z and digits, without spaces. An e-mail address works, too.',
-    again: 'Repeat the password',
-    stay: 'Stay signed in',
-    stayHint: 'Only on your own device. It ends after 12 hours away, or after seven days.',
     unencrypted: 'This connection is not encrypted. Others on the network can read what you type here.',
   },
   refusal: {
@@ -78,38 +71,5 @@ export default {
     none: 'There is no preview for this kind of file.',
     beginning: 'This is only the beginning of the file.',
     image: ({ name }) => (name ? `Image: ${name}` : 'Image'),
-  },
-  people: {
-    signedInAs: ({ name }) => `You are signed in as ${name}.`,
-    passwordChanged: 'Your password is changed.',
-    noKeys: 'None yet. A key is only needed for programs that use S3, such as rclone.',
-    noInvitations: 'No invitation is open. An invitation is a link with which one person creates an account.',
-    removePassword: 'Remove password',
-    removePasswordHint: ({ name }) => `${name} can no longer sign in with a password. The files stay.`,
-    leaveHint: ({ name, group }) => `${name} leaves the group ${group}, and loses its permissions.`,
-    detachHint: ({ name }) => `This policy no longer applies to ${name}. The policy itself stays.`,
-    deletePolicyHint: 'The policy is deleted. This cannot be undone.',
-    deleteKeyHint: 'Programs that use this key stop working. This cannot be undone.',
-    revokeHint: 'The link of this invitation stops working.',
-    findUser: 'Find a user',
-    noSuchUser: 'No user has such a name.',
-    searching: ({ number }) => `Searching… ${format(number)} names so far`,
-    state: 'State',
-    stateActive: 'Active',
-    stateDisabled: 'Disabled',
-    used: 'Used space',
-    usedOf: ({ used, quota }) => `${used} of ${quota}`,
-    noHome: 'No home folder',
-    created: 'Created',
-    select: ({ name }) => `Select ${name}`,
-    selectShown: 'Select all users that are shown',
-    selected: ({ number }) => `${format(number)} selected`,
-    clearSelection: 'Clear the selection',
-    setQuota: 'Set quota',
-    progress: 'Progress',
-    changedMany: ({ number }) => `${many(number, 'user', 'users')} changed`,
-    notChanged: ({ number }) => `${many(number, 'user was', 'users were')} not changed:`,
-    notYourself: 'This is you. Ask another administrator.',
-    hasNoHome: 'This user has no home folder. Add one on the page of the user.',
   },
 };

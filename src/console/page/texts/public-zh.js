@@ -1,4 +1,4 @@
-/** Chinese for the pages of visitors, of signing in and of people, and for previews. A text with values is a function. */
+/** Chinese for the pages of visitors and for refusals and previews. A text with values is a function. */
 /** @param {number} number */
 const format = number => number.toLocaleString('zh');
 
@@ -8,13 +8,6 @@ const CHARACTERS = { uppercase: '大写字母', lowercase: '小写字母', numbe
 /** @type {Record<string, Record<string, string | ((values: any) => string)>>} */
 export default {
   signIn: {
-    register: '注册账号',
-    create: '注册',
-    hasAccount: '已有账号？',
-    nameHint: '请使用英文字母和数字，不含空格。也可以使用邮箱地址。',
-    again: '确认密码',
-    stay: '保持登录',
-    stayHint: '请仅在自己的设备上勾选。离开 12 小时或登录满七天后需要重新登录。',
     unencrypted: '此连接未加密，同一网络中的其他人可能看到您输入的内容。',
   },
   refusal: {
@@ -75,38 +68,5 @@ export default {
     none: '此类文件无法预览。',
     beginning: '这里只显示文件的开头部分。',
     image: ({ name }) => (name ? `图片：${name}` : '图片'),
-  },
-  people: {
-    signedInAs: ({ name }) => `当前登录账号：${name}`,
-    passwordChanged: '密码已更改。',
-    noKeys: '暂无。只有 rclone 等使用 S3 的程序才需要访问密钥。',
-    noInvitations: '暂无待使用的邀请。邀请是一个链接，可供一个人注册账号。',
-    removePassword: '移除密码',
-    removePasswordHint: ({ name }) => `${name} 将无法再用密码登录，文件不受影响。`,
-    leaveHint: ({ name, group }) => `${name} 将退出用户组 ${group}，并失去该组的权限。`,
-    detachHint: ({ name }) => `此策略将不再适用于 ${name}，策略本身会保留。`,
-    deletePolicyHint: '策略将被删除，此操作无法撤销。',
-    deleteKeyHint: '使用此密钥的程序将无法再访问，此操作无法撤销。',
-    revokeHint: '此邀请的链接将失效。',
-    findUser: '搜索用户',
-    noSuchUser: '没有匹配的用户。',
-    searching: ({ number }) => `正在搜索… 已查找 ${format(number)} 项`,
-    state: '状态',
-    stateActive: '正常',
-    stateDisabled: '已停用',
-    used: '已用空间',
-    usedOf: ({ used, quota }) => `${used} / ${quota}`,
-    noHome: '无个人文件夹',
-    created: '创建时间',
-    select: ({ name }) => `选择 ${name}`,
-    selectShown: '选择显示的所有用户',
-    selected: ({ number }) => `已选择 ${format(number)} 个`,
-    clearSelection: '取消选择',
-    setQuota: '设置配额',
-    progress: '进度',
-    changedMany: ({ number }) => `已更改 ${format(number)} 个用户`,
-    notChanged: ({ number }) => `${format(number)} 个用户未能更改：`,
-    notYourself: '这是您自己的账号，请由其他管理员操作。',
-    hasNoHome: '该用户没有个人文件夹，请在其页面中添加。',
   },
 };
