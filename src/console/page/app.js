@@ -2,11 +2,12 @@
  * Start of the page: chooses what to show by the part of the address after `#`. Nothing secret is ever in the address.
  */
 import { html, render, useEffect, useLayoutEffect, useState } from './vendor/preact.js';
+import { call } from './client.js';
 import { currentLink, placeLinks, UsedSpace } from './navigation.js';
 import { isAdministrator, loadPlaces, places, usePlaces } from './places.js';
 import { findSession, onSession, session, setSession } from './session.js';
-import { loadSettings } from './settings.js';
-import { LANGUAGES, language, loadLanguage, setLanguage, t } from './text.js';
+import { loadSettings, logo, settings } from './settings.js';
+import { LANGUAGES, language, loadLanguage, loadTexts, setLanguage, t } from './text.js';
 import { setTheme, theme, THEME_ICONS } from './theme.js';
 import { clearFloating, confirm, Floating, Icon, Menu, Problem, Trouble } from './ui.js';
 
@@ -17,9 +18,12 @@ import { clearFloating, confirm, Floating, Icon, Menu, Problem, Trouble } from '
  * @property {number} [order] place within the section
  * @property {string} [title] name of its text
  * @property {import('./icons.js').IconName} [icon]
+ * @property {string[]} [texts] files of texts that are loaded with it
  * @property {boolean} [needsPlaces] it is shown when the places of the person are known
  * @property {boolean} [isPublic] people who have not signed in see it, too
  */
+
+const ADMIN_TEXTS = ['people', 'administration'];
 
 /**
  * Pages by the first part of their address. A page is loaded when it is first shown.
@@ -33,24 +37,27 @@ const PAGES = {
   search: { needsPlaces: true, load: () => import('./pages/search.js') },
   shares: { needsPlaces: true, load: () => import('./pages/shares.js') },
   deleted: { needsPlaces: true, load: () => import('./pages/deleted.js') },
-  people: { section: 'people', order: 10, title: 'people.users', icon: 'user', load: () => import('./people/users.js') },
-  groups: { section: 'people', order: 20, title: 'people.groups', icon: 'people', load: () => import('./people/groups.js') },
-  policies: { section: 'people', order: 30, title: 'people.policies', icon: 'lock', load: () => import('./people/policies.js') },
-  invitations: { section: 'people', order: 40, title: 'people.invitations', icon: 'link', load: () => import('./people/invitations.js') },
-  simulator: { section: 'people', order: 50, title: 'people.simulator', icon: 'check', load: () => import('./people/simulator.js') },
-  account: { section: 'account', order: 10, title: 'people.account', icon: 'user', load: () => import('./pages/account.js') },
-  invitation: { load: () => import('./pages/register.js'), isPublic: true },
-  register: { load: () => import('./pages/register.js'), isPublic: true },
-  overview: { section: 'administration', order: 10, title: 'administration.overview', icon: 'chart', load: () => import('./pages/administration/overview.js') },
-  buckets: { section: 'administration', order: 20, title: 'administration.buckets', icon: 'bucket', load: () => import('./pages/administration/buckets.js') },
-  trash: { section: 'administration', order: 25, title: 'administration.trash', icon: 'trash', load: () => import('./pages/administration/trash.js') },
-  volumes: { section: 'administration', order: 30, title: 'administration.volumes', icon: 'disk', load: () => import('./pages/administration/volumes.js') },
-  jobs: { section: 'administration', order: 40, title: 'administration.jobs', icon: 'history', load: () => import('./pages/administration/jobs.js') },
-  events: { section: 'administration', order: 50, title: 'administration.events', icon: 'bell', load: () => import('./pages/administration/events.js') },
-  replication: { section: 'administration', order: 60, title: 'administration.replication', icon: 'sync', load: () => import('./pages/administration/replication.js') },
-  accounts: { section: 'administration', order: 70, title: 'administration.accounts', icon: 'people', load: () => import('./pages/administration/accounts.js') },
+  people: { section: 'people', order: 10, title: 'people.users', icon: 'user', texts: ['people'], load: () => import('./people/users.js') },
+  groups: { section: 'people', order: 20, title: 'people.groups', icon: 'people', texts: ['people'], load: () => import('./people/groups.js') },
+  policies: { section: 'people', order: 30, title: 'people.policies', icon: 'lock', texts: ['people'], load: () => import('./people/policies.js') },
+  invitations: { section: 'people', order: 40, title: 'people.invitations', icon: 'link', texts: ['people'], load: () => import('./people/invitations.js') },
+  simulator: { section: 'people', order: 50, title: 'people.simulator', icon: 'check', texts: ['people'], load: () => import('./people/simulator.js') },
+  account: { section: 'account', order: 10, title: 'people.account', icon: 'user', texts: ['accounts', 'people'], load: () => import('./pages/account.js') },
+  invitation: { texts: ['accounts'], load: () => import('./pages/register.js'), isPublic: true },
+  register: { texts: ['accounts'], load: () => import('./pages/register.js'), isPublic: true },
+  confirm: { texts: ['accounts'], load: () => import('./pages/confirm.js'), isPublic: true },
+  forgot: { texts: ['accounts'], load: () => import('./pages/forgot.js'), isPublic: true },
+  reset: { texts: ['accounts'], load: () => import('./pages/reset.js'), isPublic: true },
+  overview: { section: 'administration', order: 10, title: 'administration.overview', icon: 'chart', texts: ADMIN_TEXTS, load: () => import('./pages/administration/overview.js') },
+  buckets: { section: 'administration', order: 20, title: 'administration.buckets', icon: 'bucket', texts: ADMIN_TEXTS, load: () => import('./pages/administration/buckets.js') },
+  trash: { section: 'administration', order: 25, title: 'administration.trash', icon: 'trash', texts: ADMIN_TEXTS, load: () => import('./pages/administration/trash.js') },
+  volumes: { section: 'administration', order: 30, title: 'administration.volumes', icon: 'disk', texts: ADMIN_TEXTS, load: () => import('./pages/administration/volumes.js') },
+  jobs: { section: 'administration', order: 40, title: 'administration.jobs', icon: 'history', texts: ADMIN_TEXTS, load: () => import('./pages/administration/jobs.js') },
+  events: { section: 'administration', order: 50, title: 'administration.events', icon: 'bell', texts: ADMIN_TEXTS, load: () => import('./pages/administration/events.js') },
+  replication: { section: 'administration', order: 60, title: 'administration.replication', icon: 'sync', texts: ADMIN_TEXTS, load: () => import('./pages/administration/replication.js') },
+  accounts: { section: 'administration', order: 70, title: 'administration.accounts', icon: 'people', texts: ADMIN_TEXTS, load: () => import('./pages/administration/accounts.js') },
   s: { load: () => import('./pages/visit.js'), isPublic: true },
-  'sign-in': { load: () => import('./pages/sign-in.js'), isPublic: true },
+  'sign-in': { texts: ['accounts'], load: () => import('./pages/sign-in.js'), isPublic: true },
 };
 
 /** Sections of the navigation. Pages of `account` are in the menu with the name of the person. */
@@ -91,6 +98,9 @@ async function signOut() {
   const { isActive, stop } = await import('./uploads/queue.js');
   if (isActive() && !(await confirm({ title: t('uploads.stopTitle'), text: t('uploads.signOutStops'), submit: t('signIn.signOut'), isDangerous: true }))) return;
   stop();
+  const credentials = session();
+  // Without an answer, the browser forgets the session all the same.
+  if (credentials?.signIn) call('DELETE', 'account/sessions', { id: credentials.signIn }, { credentials }).catch(() => {});
   setSession(null);
   location.replace('#/'); // The next person does not start in this one's folder.
 }
@@ -105,16 +115,18 @@ const accountItems = () => [
   { title: t('signIn.signOut'), icon: 'exit', run: signOut },
 ];
 
+const Brand = () => html`<img src=${logo()} alt="" width="28" height="28" /><span>${settings.name}</span>`;
+
 /** On a phone, the navigation is a popover that the button in the bar opens. @param {{ current: string }} properties */
 function Navigation({ current }) {
   const { home } = places();
   const close = () => document.querySelector('.side:popover-open') && /** @type {HTMLElement} */ (document.querySelector('.side')).hidePopover();
   return html`<header class="bar">
       <button class="plain" popovertarget="navigation" aria-label=${t('common.navigation')}><${Icon} name="menu" /></button>
-      <a class="brand" href="#/"><img src="-/icon.svg" alt="" width="28" height="28" />Holdall</a>
+      <a class="brand" href="#/"><${Brand} /></a>
     </header>
     <nav class="side" id="navigation" popover aria-label=${t('common.navigation')}>
-      <a class="brand" href="#/" onClick=${close}><img src="-/icon.svg" alt="" width="28" height="28" />Holdall</a>
+      <a class="brand" href="#/" onClick=${close}><${Brand} /></a>
       <div class="pages">
         ${Object.entries(SECTIONS).map(([section, { title, isVisible }]) => {
           const links = isVisible() ? linksOf(section) : [];
@@ -127,7 +139,7 @@ function Navigation({ current }) {
       </div>
       ${home && html`<${UsedSpace} space=${home} />`}
       <${Menu} label=${t('common.account')} class="plain account" items=${accountItems}>
-        <${Icon} name="user" /><span>${session()?.name}</span>
+        <${Icon} name="user" /><span>${session()?.displayName ?? session()?.name}</span>
       <//>
     </nav>`;
 }
@@ -177,8 +189,9 @@ function App() {
   useEffect(() => {
     // A page that is loaded too late must not replace the next one.
     let isCurrent = true;
-    PAGES[name].load().then(
-      module => isCurrent && setPage({ name, Component: module.default }),
+    const { load, texts = [] } = PAGES[name];
+    Promise.all([load(), ...texts.map(loadTexts)]).then(
+      ([module]) => isCurrent && setPage({ name, Component: module.default }),
       error => isCurrent && setPage({ name, error }),
     );
     return () => void (isCurrent = false);

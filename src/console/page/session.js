@@ -4,13 +4,15 @@
  * browser instead.
  *
  * The page renews it early while somebody works, so that it does not end in the middle of an upload. Renewed or not, everybody
- * has to sign in again after seven days.
+ * has to sign in again after seven days, or after 30 with "Stay signed in".
  */
 
 /**
  * @typedef {object} Person
  * @property {string} expires end of the session by the clock of this browser
  * @property {string} name
+ * @property {string | null} [displayName]
+ * @property {string} [signIn] id in the list of the person's sessions
  * @property {string} arn
  * @property {string} account
  * @property {boolean} [isAdministrator]
@@ -123,7 +125,7 @@ export async function findSession() {
  * @param {boolean} [stays]
  * @returns {Session}
  */
-export function toSession({ access_key, secret_key, session_token, seconds, name, arn, account, home, administrator }, stays = false) {
+export function toSession({ access_key, secret_key, session_token, session_id, seconds, name, display_name, arn, account, home, administrator }, stays = false) {
   const [now, lifetime] = [Date.now(), seconds * 1000];
   return {
     id: access_key,
@@ -133,6 +135,8 @@ export function toSession({ access_key, secret_key, session_token, seconds, name
     renewAt: now + (stays ? STAY_PAUSE : Math.max(lifetime / 2, PAUSE)),
     stays,
     name,
+    displayName: display_name,
+    signIn: session_id,
     arn,
     account,
     home,
@@ -144,7 +148,7 @@ export function toSession({ access_key, secret_key, session_token, seconds, name
 async function renew(current) {
   write({ ...current, renewAt: Date.now() + PAUSE });
   const { call } = await import('./client.js');
-  const reply = await call('POST', 'session', undefined, { credentials: current }).catch(() => null);
+  const reply = await call('POST', 'session', { stay: Boolean(current.stays) }, { credentials: current }).catch(() => null);
   // Somebody else may have signed in meanwhile.
   if (reply && read()?.id === current.id) setSession(toSession(reply, current.stays));
 }

@@ -4,6 +4,10 @@ import { call, setRegion } from './client.js';
 /**
  * @typedef {object} Settings
  * @property {string} region
+ * @property {string} name of the site
+ * @property {boolean} logo whether the site has its own
+ * @property {boolean} mail whether the server can send mail
+ * @property {boolean} approval whether people who register wait for an administrator
  * @property {boolean} registration whether people can create a user without an invitation
  * @property {boolean} passwords whether anybody has a password, here or in a directory
  * @property {{ issuer: string, client_id: string, role: string, label: string, has_secret: boolean } | null} provider the provider whose people get a role
@@ -13,7 +17,11 @@ import { call, setRegion } from './client.js';
 /** @type {Settings} */
 export let settings;
 
+export const logo = () => (settings.logo ? '-/logo' : '-/icon.svg');
+
 export async function loadSettings() {
   settings = await call('GET', 'settings', undefined, { credentials: null });
   setRegion(settings.region);
+  document.title = settings.name;
+  document.querySelector('link[rel=icon]')?.setAttribute('href', logo());
 }

@@ -1,8 +1,8 @@
 /** Sign-in with a password, an access key or a company account. The page keeps the session, and never the password or key. */
-import { html, useState } from '../vendor/preact.js';
+import { html, useLayoutEffect, useState } from '../vendor/preact.js';
 import { call } from '../client.js';
 import { problem, startSignIn } from '../people/provider.js';
-import { confirmed, Gate, inWords, NewPassword, Unencrypted } from '../people/public.js';
+import { CodeField, confirmed, Gate, inWords, NewPassword, readCode, Unencrypted } from '../people/public.js';
 import { followsAnother, setSession, toSession } from '../session.js';
 import { settings } from '../settings.js';
 import { t } from '../text.js';
@@ -22,20 +22,26 @@ async function signInWithKey({ id, secret }) {
   enter(await call('POST', 'session', undefined, { credentials }).catch(inWords));
 }
 
+const nameLabel = () => (settings.mail ? 'signIn.nameOrEmail' : 'signIn.name');
+
 export default function SignIn() {
   const [usesKey, setUsesKey] = useState((localStorage.getItem(KEY) ?? (settings.passwords ? 'password' : 'key')) === 'key');
   const [mustChange, setMustChange] = useState(false);
+  const [needsCode, setNeedsCode] = useState(false);
   /** @param {Record<string, any>} values */
   const signInWithPassword = async values => {
-    const { id, secret, account, stay } = values;
-    const document = { user: id.trim(), password: secret, account: account?.trim() || null, new_password: mustChange ? confirmed(values, 'next') : null };
+    const { id, secret, account } = values;
+    const stay = Boolean(values.stay);
+    const proof = { password: secret, new_password: mustChange ? confirmed(values, 'next') : null, code: readCode(values.code) };
     try {
-      enter(await call('POST', 'sign-in', document, { credentials: null }), Boolean(stay));
+      enter(await call('POST', 'sign-in', { user: id.trim(), account: account?.trim() || null, ...proof, stay }, { credentials: null }), stay);
     } catch (/** @type {any} */ error) {
-      if (error.code !== 'PasswordResetRequired') inWords(error);
-      setMustChange(true);
+      if (error.code === 'PasswordResetRequired') setMustChange(true);
+      else if (error.code === 'SecondFactorRequired') setNeedsCode(true);
+      else inWords(error);
     }
   };
+  useLayoutEffect(() => /** @type {HTMLElement | null} */ (document.querySelector('input[name=code]'))?.focus(), [needsCode]);
   const change = () => {
     localStorage.setItem(KEY, usesKey ? 'password' : 'key');
     setUsesKey(!usesKey);
@@ -50,13 +56,16 @@ export default function SignIn() {
     ${settings.provider && button(settings.provider.label)}
     ${settings.providers.map(({ label, client_id }) => button(label, client_id))}
     <${Form} key=${usesKey} submit=${t('signIn.submit')} onSubmit=${usesKey ? signInWithKey : signInWithPassword}>
-      <${Field} label=${t(usesKey ? 'signIn.accessKey' : 'signIn.name')} name="id" autocomplete="username" autocapitalize="none" required />
+      <${Field} label=${t(usesKey ? 'signIn.accessKey' : nameLabel())} name="id" autocomplete="username" autocapitalize="none" required
+        onInput=${() => setNeedsCode(false)} />
       <${Field} label=${t(usesKey ? 'signIn.secretKey' : 'signIn.password')} name="secret" type="password" autocomplete="current-password" required />
       ${mustChange && !usesKey && html`<p role="status">${t('signIn.mustChange')}</p>
         <${NewPassword} label=${t('people.newPassword')} name="next" />`}
+      ${needsCode && !usesKey && html`<${CodeField} />`}
       ${!usesKey && html`<${Check} label=${t('signIn.stay')} name="stay" hint=${t('signIn.stayHint')} />
         <details><summary>${t('signIn.otherAccount')}</summary><${Field} label=${t('signIn.account')} name="account" /></details>`}
     <//>
+    ${!usesKey && html`<a class="aside" href="#/forgot">${t('signIn.forgot')}</a>`}
     ${settings.registration && html`<a class="button" href="#/register">${t('signIn.register')}</a>`}
     <button class="plain muted" onClick=${change}>${t(usesKey ? 'signIn.usePassword' : 'signIn.useKey')}</button>
   <//>`;

@@ -71,3 +71,20 @@ export function pretty(text) {
     return text;
   }
 }
+
+/** Deletes a user with everything that IAM wants to be deleted first. @param {string} name */
+export async function deleteUser(name) {
+  const owner = { UserName: name };
+  /** @param {string} action @param {string} list @param {(member: Element) => Promise<any>} remove */
+  const each = async (action, list, remove) => {
+    for (const member of members(await act(action, owner), list)) await remove(member);
+  };
+  await each('ListAccessKeys', 'AccessKeyMetadata', key => act('DeleteAccessKey', { ...owner, AccessKeyId: value(key, 'AccessKeyId') }));
+  await each('ListGroupsForUser', 'Groups', group => act('RemoveUserFromGroup', { ...owner, GroupName: value(group, 'GroupName') }));
+  await each('ListAttachedUserPolicies', 'AttachedPolicies', policy => act('DetachUserPolicy', { ...owner, PolicyArn: value(policy, 'PolicyArn') }));
+  await each('ListUserPolicies', 'PolicyNames', policy => act('DeleteUserPolicy', { ...owner, PolicyName: policy.textContent ?? '' }));
+  await act('DeleteLoginProfile', owner).catch(error => {
+    if (error.code !== 'NoSuchEntity') throw error;
+  });
+  await act('DeleteUser', owner);
+}

@@ -1,39 +1,59 @@
 /** Access keys of a user, or of the person who uses the page. */
 import { html, useState } from '../vendor/preact.js';
-import { value } from '../client.js';
+import { call, now } from '../client.js';
 import { dateTime } from '../format.js';
 import { t } from '../text.js';
-import { Copyable, Dialog, Problem } from '../ui.js';
-import { act, explain, useList } from './api.js';
-import { Ask, List } from './parts.js';
+import { Choice, Copyable, Dialog, Field, useLoad } from '../ui.js';
+import { act } from './api.js';
+import { Ask, List, PolicyEditor } from './parts.js';
 
-/** @param {Element} member */
-const readKey = member => ({ id: value(member, 'AccessKeyId'), isActive: value(member, 'Status') === 'Active', created: value(member, 'CreateDate') });
+/** @typedef {{ access_key: string, name: string | null, created: string, expires: string | null, active: boolean, policy: string | null }} Key */
+
+const DAY = 24 * 3600 * 1000;
+
+const READ_ONLY = JSON.stringify({ Version: '2012-10-17', Statement: [{ Effect: 'Allow', Action: ['s3:Get*', 's3:List*'], Resource: '*' }] });
+
+function KeyFields() {
+  const [rights, setRights] = useState('all');
+  return html`<${Field} label=${t('people.keyName')} name="keyName" autocomplete="off" hint=${t('people.keyNameHint')} />
+    <${Field} label=${t('people.keyDays')} name="days" type="number" min="1" max="3650" hint=${t('people.keyDaysHint')} />
+    <${Choice} label=${t('people.keyRights')} name="rights" value=${rights} hint=${t('people.keyRightsHint')}
+      options=${['all', 'read', 'policy'].map(name => [name, t(`people.rights_${name}`)])} onChange=${(/** @type {any} */ event) => setRights(event.target.value)} />
+    ${rights === 'policy' && html`<${PolicyEditor} />`}`;
+}
+
+/** @param {{ entry: Key }} properties */
+function Summary({ entry: { access_key, name, created, expires, active, policy } }) {
+  const end = expires && t(Date.parse(expires) > now().getTime() ? 'people.keyEnds' : 'people.keyEnded', { time: dateTime(expires) });
+  return html`<div class="lines">${name && html`<b>${name}</b> `}<code>${access_key}</code>
+    <small>${active ? '' : t('people.inactive')} ${dateTime(created)}${end && ` · ${end}`}</small>
+    ${policy && html`<details><summary>${t('people.keyLimited')}</summary><${PolicyEditor} text=${policy} isReadOnly /></details>`}
+  </div>`;
+}
 
 /** @param {{ user?: string }} properties without a user, the keys are those of the caller */
 export function AccessKeys({ user }) {
-  const owner = /** @type {Record<string, string>} */ (user ? { UserName: user } : {});
-  const list = useList('ListAccessKeys', 'AccessKeyMetadata', readKey, owner);
-  const [created, setCreated] = useState(/** @type {Document | null} */ (null));
-  const [error, setError] = useState(null);
-  /** @param {string} action @param {Record<string, string>} parameters */
-  const change = async (action, parameters) => {
-    const reply = await act(action, { ...owner, ...parameters });
+  const { data, ...list } = useLoad(signal => call('GET', 'keys', undefined, { query: user ? { user } : {}, signal }), [user]);
+  const [created, setCreated] = useState(/** @type {{ access_key: string, secret_key: string } | null} */ (null));
+  /** @param {string} action @param {Key} key @param {Record<string, string>} [parameters] */
+  const change = (action, key, parameters) => act(action, { ...(user && { UserName: user }), AccessKeyId: key.access_key, ...parameters }).then(list.reload);
+  /** @param {Record<string, any>} values */
+  const create = async ({ keyName, days, rights, document }) => {
+    const expires = days ? new Date(now().getTime() + days * DAY).toISOString() : undefined;
+    setCreated(await call('POST', 'keys', { user, name: keyName.trim() || undefined, expires, policy: rights === 'read' ? READ_ONLY : document }));
     list.reload();
-    return reply;
   };
-  const create = () => change('CreateAccessKey', {}).then(setCreated).then(() => setError(null), setError);
-  return html`<${List} title=${t('people.keys')} list=${list} empty=${t('people.noKeys')} action=${html`<button onClick=${create}>${t('people.newKey')}</button>`}>
-      ${(/** @type {any} */ key) => html`<span><code>${key.id}</code> <small>${key.isActive ? '' : t('people.inactive')} ${dateTime(key.created)}</small></span><span>
-        <${Ask} isPlain label=${key.isActive ? t('people.disable') : t('people.enable')} title=${key.id}
-          onSubmit=${() => change('UpdateAccessKey', { AccessKeyId: key.id, Status: key.isActive ? 'Inactive' : 'Active' })} />
-        <${Ask} isPlain isDangerous label=${t('people.delete')} title=${key.id} onSubmit=${() => change('DeleteAccessKey', { AccessKeyId: key.id })}>
+  return html`<${List} title=${t('people.keys')} list=${{ ...list, items: data?.keys ?? [] }} empty=${t('people.noKeys')}
+        action=${html`<${Ask} label=${t('people.newKey')} submit=${t('people.createKey')} onSubmit=${create}><${KeyFields} /><//>`}>
+      ${(/** @type {Key} */ key) => html`<${Summary} key=${key.access_key} entry=${key} /><span>
+        <${Ask} isPlain label=${key.active ? t('people.disable') : t('people.enable')} title=${key.name || key.access_key}
+          onSubmit=${() => change('UpdateAccessKey', key, { Status: key.active ? 'Inactive' : 'Active' })} />
+        <${Ask} isPlain isDangerous label=${t('people.delete')} title=${key.name || key.access_key} onSubmit=${() => change('DeleteAccessKey', key)}>
           <p>${t('people.deleteKeyHint')}</p><//></span>`}
     <//>
-    <${Problem} error=${explain(error)} />
     ${created && html`<${Dialog} title=${t('people.newKey')} onClose=${() => setCreated(null)}>
       <p>${t('people.secretOnce')}</p>
-      <p>${t('signIn.accessKey')}</p><${Copyable} label=${t('signIn.accessKey')} text=${value(created, 'AccessKeyId')} />
-      <p>${t('signIn.secretKey')}</p><${Copyable} label=${t('signIn.secretKey')} text=${value(created, 'SecretAccessKey')} />
+      <p>${t('signIn.accessKey')}</p><${Copyable} label=${t('signIn.accessKey')} text=${created.access_key} />
+      <p>${t('signIn.secretKey')}</p><${Copyable} label=${t('signIn.secretKey')} text=${created.secret_key} />
     <//>`}`;
 }

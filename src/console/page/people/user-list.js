@@ -1,18 +1,17 @@
 /** The list of users: search, state and usage, and changes of many at once. */
-import { html, useEffect, useState } from '../vendor/preact.js';
-import { call, iam, value } from '../client.js';
+import { html, useState } from '../vendor/preact.js';
+import { call } from '../client.js';
 import { size } from '../format.js';
 import { session } from '../session.js';
 import { t } from '../text.js';
 import { describe, Empty, notify, Problem, Progress, Time } from '../ui.js';
-import { explain, members } from './api.js';
+import { explain } from './api.js';
 import { Ask, QuotaField, toQuota } from './parts.js';
-import { More, SearchField, useSearch } from './search.js';
+import { More, SearchField } from './search.js';
+import { approve, loadLogin, refuse } from './user-account.js';
+import { useUsers } from './user-search.js';
 
-/** @typedef {{ disabled: boolean, password: object | null, home: { bytes: number, quota: number | null } | null }} Login */
-
-/** Users that are shown at first. Each needs a request of its own. */
-const STEP = 50;
+/** @typedef {import('./user-search.js').User} User */
 
 /** Requests at the same time. */
 const PARALLEL = 4;
@@ -20,41 +19,12 @@ const PARALLEL = 4;
 /** @param {string} name */
 export const addressOf = name => `#/people/${encodeURIComponent(name)}`;
 
-/** @param {string | null} after @param {AbortSignal} signal */
-async function loadUsers(after, signal) {
-  const document = await iam('iam', 'ListUsers', { MaxItems: '1000', ...(after && { Marker: after }) }, { signal });
-  const items = members(document, 'Users').map(member => ({ name: value(member, 'UserName'), created: value(member, 'CreateDate') }));
-  return { items, next: value(document, 'IsTruncated') === 'true' ? value(document, 'Marker') : null };
-}
-
-/** @param {string} user @param {AbortSignal} [signal] @returns {Promise<Login>} */
-const loadLogin = (user, signal) => call('GET', 'login', undefined, { query: { user }, signal });
-
 /** @param {string[]} names @param {(name: string) => Promise<any>} work */
 function forEach(names, work) {
   const waiting = names.values();
   return Promise.all(Array.from({ length: PARALLEL }, async () => {
     for (let next = waiting.next(); !next.done; next = waiting.next()) await work(next.value);
   }));
-}
-
-/** Loads state and usage of the users that are shown. They are `null` where the reader may not see them. @param {string[]} names */
-function useLogins(names) {
-  const [logins, setLogins] = useState(() => /** @type {Map<string, Login | null>} */ (new Map()));
-  const [round, setRound] = useState(0);
-  useEffect(() => {
-    const abort = new AbortController();
-    forEach(names.filter(name => !logins.has(name)), async name => {
-      const login = await loadLogin(name, abort.signal).catch(() => null);
-      if (!abort.signal.aborted) setLogins(logins => new Map(logins).set(name, login));
-    });
-    return () => abort.abort();
-  }, [names.join('/'), round]);
-  const reload = () => {
-    setLogins(new Map());
-    setRound(round => round + 1);
-  };
-  return { logins, reload };
 }
 
 /** @param {string} user @param {boolean} disabled */
@@ -72,9 +42,9 @@ async function setQuota(user, quota) {
 
 /**
  * Buttons that change all selected users. One failure does not stop the rest.
- * @param {{ names: string[], onDone: (failures: [string, string][]) => void, onClear: () => void }} properties
+ * @param {{ names: string[], someWait: boolean, onDone: (failures: [string, string][]) => void, onClear: () => void }} properties
  */
-function Changes({ names, onDone, onClear }) {
+function Changes({ names, someWait, onDone, onClear }) {
   const [done, setDone] = useState(/** @type {number | null} */ (null));
   /** @param {(name: string) => Promise<void>} change */
   const apply = async change => {
@@ -93,6 +63,8 @@ function Changes({ names, onDone, onClear }) {
     ${done !== null && html`<${Progress} label=${t('people.progress')} value=${done} max=${names.length} />`}`;
   return html`<div class="many">
     <b role="status">${t('people.selected', { number: names.length })}</b>
+    ${someWait && html`<${Ask} isPrimary label=${t('people.approve')} onSubmit=${() => apply(approve)}>${who}<//>
+      <${Ask} isDangerous label=${t('people.refuse')} onSubmit=${() => apply(refuse)}>${who}<p>${t('people.refuseHint')}</p><//>`}
     <${Ask} isDangerous label=${t('people.disable')} onSubmit=${() => apply(name => setDisabled(name, true))}>${who}<p>${t('people.disableUserHint')}</p><//>
     <${Ask} label=${t('people.enable')} onSubmit=${() => apply(name => setDisabled(name, false))}>${who}<//>
     <${Ask} label=${t('people.setQuota')} onSubmit=${(/** @type {any} */ { quota }) => apply(name => setQuota(name, toQuota(quota)))}>${who}<${QuotaField} /><//>
@@ -100,22 +72,32 @@ function Changes({ names, onDone, onClear }) {
   </div>`;
 }
 
-/** @param {{ login: Login }} properties */
-const State = ({ login }) =>
-  html`<span class=${`badge ${login.disabled ? 'warning' : ''}`}>${t(login.disabled ? 'people.stateDisabled' : 'people.stateActive')}</span>`;
+/** @param {{ user: User }} properties */
+function State({ user }) {
+  const state = user.awaits_approval ? 'stateAwaiting' : user.disabled ? 'stateDisabled' : 'stateActive';
+  return html`<span class=${`badge ${state === 'stateActive' ? '' : 'warning'}`}>${t(`people.${state}`)}</span>`;
+}
 
-/** @param {{ home: Login['home'] }} properties */
-function Usage({ home }) {
+/** @param {{ user: User }} properties */
+function Usage({ user: { home, has_password } }) {
+  // The reader may not see this user's home.
+  if (has_password === null) return null;
   if (!home) return html`<small>${t('people.noHome')}</small>`;
   if (home.quota === null) return html`<small>${size(home.bytes)}</small>`;
   const label = t('people.usedOf', { used: size(home.bytes), quota: size(home.quota) });
   return html`<small>${label}</small><${Progress} label=${label} value=${home.bytes} max=${home.quota} />`;
 }
 
+/** @param {{ onChoose: (state: string) => void }} properties */
+const StateFilter = ({ onChoose }) => html`<select aria-label=${t('people.state')} onChange=${(/** @type {any} */ event) => onChoose(event.target.value)}>
+  <option value="">${t('people.allUsers')}</option>
+  <option value="awaiting">${t('people.onlyAwaiting')}</option>
+  <option value="disabled">${t('people.onlyDisabled')}</option>
+</select>`;
+
 export function UserList() {
-  const search = useSearch(loadUsers, STEP);
+  const search = useUsers();
   const names = search.rows.map(({ name }) => name);
-  const { logins, reload } = useLogins(names);
   const [selected, setSelected] = useState(() => /** @type {Set<string>} */ (new Set()));
   const [failures, setFailures] = useState(/** @type {[string, string][]} */ ([]));
   /** @param {string[]} some @param {string} label */
@@ -124,31 +106,30 @@ export function UserList() {
     const toggle = () => setSelected(new Set(isOn ? [...selected].filter(name => !some.includes(name)) : [...selected, ...some]));
     return html`<label><input type="checkbox" checked=${isOn} onChange=${toggle} /><span class="hidden">${label}</span></label>`;
   };
+  const someWait = search.rows.some(user => user.awaits_approval && selected.has(user.name));
   /** Users that were not changed stay selected, for another attempt. @param {[string, string][]} failed */
   const finish = failed => {
     setFailures(failed);
     setSelected(new Set(failed.map(([name]) => name)));
-    reload();
+    search.reload();
   };
-  return html`<${SearchField} label=${t('people.findUser')} search=${search} />
+  return html`<div class="finders"><${SearchField} label=${t('people.findUser')} search=${search} /><${StateFilter} onChoose=${search.filter} /></div>
     <${Problem} error=${explain(search.error)} />
-    ${selected.size > 0 && html`<${Changes} names=${[...selected]} onDone=${finish} onClear=${() => (setSelected(new Set()), setFailures([]))} />`}
+    ${selected.size > 0 && html`<${Changes} names=${[...selected]} someWait=${someWait} onDone=${finish} onClear=${() => (setSelected(new Set()), setFailures([]))} />`}
     ${failures.length > 0 && html`<div class="problem" role="alert">${t('people.notChanged', { number: failures.length })}
       <ul>${failures.map(([name, reason]) => html`<li><b>${name}</b>: ${reason}</li>`)}</ul></div>`}
-    ${!search.error && !search.isLoading && names.length === 0 && html`<${Empty} icon="people" title=${t(search.read > 0 ? 'people.noSuchUser' : 'people.none')} />`}
+    ${!search.error && !search.isLoading && names.length === 0 && html`<${Empty} icon="people" title=${t(search.text ? 'people.noSuchUser' : search.state ? 'people.nobodyInState' : 'people.none')} />`}
     ${names.length > 0 && html`<table class="users" aria-label=${t('people.users')}>
       <thead><tr>
         <th class="pick">${box(names, t('people.selectShown'))}</th><th>${t('people.name')}</th><th class="state">${t('people.state')}</th>
         <th class="usage">${t('people.used')}</th><th class="since">${t('people.created')}</th>
       </tr></thead>
-      <tbody>${search.rows.map(({ name, created }) => {
-        const login = logins.get(name);
-        return html`<tr key=${name}>
-          <td class="pick">${box([name], t('people.select', { name }))}</td><td><a href=${addressOf(name)}>${name}</a></td>
-          <td class="state">${login && html`<${State} login=${login} />`}</td><td class="usage">${login && html`<${Usage} home=${login.home} />`}</td>
-          <td class="since"><small><${Time} date=${created} /></small></td>
-        </tr>`;
-      })}</tbody>
+      <tbody>${search.rows.map(user => html`<tr key=${user.name}>
+        <td class="pick">${box([user.name], t('people.select', { name: user.name }))}</td>
+        <td><a href=${addressOf(user.name)}>${user.name}</a>${[user.display_name, user.email].map(text => text && html` <small><bdi>${text}</bdi></small>`)}</td>
+        <td class="state"><${State} user=${user} /></td><td class="usage"><${Usage} user=${user} /></td>
+        <td class="since"><small><${Time} date=${user.created} /></small></td>
+      </tr>`)}</tbody>
     </table>`}
     <${More} search=${search} />`;
 }

@@ -4,9 +4,10 @@ import { call, value } from '../client.js';
 import { dateTime, size } from '../format.js';
 import { t } from '../text.js';
 import { Check, Empty, Field, Page, Problem, useLoad } from '../ui.js';
-import { act, explain, members, useList } from './api.js';
+import { act, deleteUser, explain, members, useList } from './api.js';
 import { AccessKeys } from './keys.js';
 import { Ask, GB, List, OneOf, Policies, QuotaField, toQuota } from './parts.js';
+import { Approval, Profile, ResetLink, SecondFactor } from './user-account.js';
 import { addressOf, UserList } from './user-list.js';
 
 /** @param {Element} member */
@@ -59,16 +60,19 @@ function User({ name }) {
   return html`${heading}
     <${Problem} error=${explain(login.error)} />
     ${login.data?.disabled && html`<p class="caution" role="status">${t('people.disabled')}</p>`}
-    ${login.data && html`<section class="people">
+    ${login.data?.awaits_approval && html`<${Approval} name=${name} onChange=${login.reload} />`}
+    ${login.data && html`<${Profile} login=${login.data} />
+    <section class="people">
       <header><h2>${t('people.password')}</h2>
         <${Ask} label=${t('people.setPassword')} onSubmit=${(/** @type {any} */ { password }) => then(setPassword(name, password, login.data.password), login)}>
           <${Field} label=${t('people.firstPassword')} name="password" type="password" autocomplete="new-password" hint=${t('people.firstPasswordHint')} required />
         <//>
-        ${login.data.password && html`<${Ask} isDangerous label=${t('people.removePassword')} onSubmit=${() => then(act('DeleteLoginProfile', owner), login)}>
+        ${login.data.password && html`<${ResetLink} name=${name} /><${Ask} isDangerous label=${t('people.removePassword')} onSubmit=${() => then(act('DeleteLoginProfile', owner), login)}>
           <p>${t('people.removePasswordHint', { name })}</p><//>`}
       </header>
       <p class="muted">${login.data.password ? `${t('people.changed')} ${dateTime(login.data.password.changed)}` : t('people.noPassword')}</p>
     </section>
+    <${SecondFactor} name=${name} isOn=${login.data.second_factor} onChange=${login.reload} />
     <section class="people">
       <header><h2>${t('people.home')}</h2>
         <${Ask} label=${t(login.data.home ? 'people.edit' : 'people.add')} title=${t('people.home')} submit=${t('people.save')}
@@ -90,27 +94,9 @@ function User({ name }) {
     <footer class="last-steps">${login.data && html`<${Ask} label=${t(login.data.disabled ? 'people.enableUser' : 'people.disableUser')} title=${name}
         onSubmit=${() => then(call('PUT', 'login', { user: name, disabled: !login.data.disabled }), login)}>
         ${!login.data.disabled && html`<p>${t('people.disableUserHint')}</p>`}<//>`}
-      <${Ask} isDangerous label=${t('people.deleteUser')} title=${name} onSubmit=${() => deleteUser(name)}><p>${t('people.deleteUserHint')}</p><//></footer>`;
+      <${Ask} isDangerous label=${t('people.deleteUser')} title=${name} onSubmit=${() => deleteUser(name).then(() => (location.hash = '#/people'))}><p>${t('people.deleteUserHint')}</p><//></footer>`;
 }
 
 /** @param {string} name @param {string} password @param {any} current */
 const setPassword = (name, password, current) =>
   act(current ? 'UpdateLoginProfile' : 'CreateLoginProfile', { UserName: name, Password: password, PasswordResetRequired: 'true' });
-
-/** Deletes a user with everything that IAM wants to be deleted first. @param {string} name */
-async function deleteUser(name) {
-  const owner = { UserName: name };
-  /** @param {string} action @param {string} list @param {(member: Element) => Promise<any>} remove */
-  const each = async (action, list, remove) => {
-    for (const member of members(await act(action, owner), list)) await remove(member);
-  };
-  await each('ListAccessKeys', 'AccessKeyMetadata', key => act('DeleteAccessKey', { ...owner, AccessKeyId: value(key, 'AccessKeyId') }));
-  await each('ListGroupsForUser', 'Groups', group => act('RemoveUserFromGroup', { ...owner, GroupName: value(group, 'GroupName') }));
-  await each('ListAttachedUserPolicies', 'AttachedPolicies', policy => act('DetachUserPolicy', { ...owner, PolicyArn: value(policy, 'PolicyArn') }));
-  await each('ListUserPolicies', 'PolicyNames', policy => act('DeleteUserPolicy', { ...owner, PolicyName: policy.textContent ?? '' }));
-  await act('DeleteLoginProfile', owner).catch(error => {
-    if (error.code !== 'NoSuchEntity') throw error;
-  });
-  await act('DeleteUser', owner);
-  location.hash = '#/people';
-}

@@ -1,5 +1,5 @@
 /** Settings of a bucket: forms for what people change often, and links to the documents for everything else. */
-import { html } from '../../vendor/preact.js';
+import { html, useState } from '../../vendor/preact.js';
 import { count, dateTime, size } from '../../format.js';
 import { Field, Form, notify, Page, useLoad } from '../../ui.js';
 import { admin, Facts, readSize, Refusal, words, writeSize } from './api.js';
@@ -10,10 +10,10 @@ import { SETTINGS } from './settings.js';
 
 /**
  * A part of the page that loads on its own, so that one refusal does not hide the others.
- * @param {{ title: string, hint?: string, load: (signal: AbortSignal) => Promise<any>, children: (data: any, reload: () => void) => any }} properties
+ * @param {{ title: string, hint?: string, round?: number, load: (signal: AbortSignal) => Promise<any>, children: (data: any, reload: () => void) => any }} properties
  */
-function Part({ title, hint, load, children }) {
-  const { data, error, reload } = useLoad(load, []);
+function Part({ title, hint, round, load, children }) {
+  const { data, error, reload } = useLoad(load, [round]);
   return html`<section class="card" aria-label=${title}>
     <h2>${title}</h2>
     ${hint && html`<p class="muted">${hint}</p>`}
@@ -43,6 +43,7 @@ function Quota({ usage, reload }) {
 
 /** @param {{ name: string }} properties */
 export default function Bucket({ name }) {
+  const [saves, setSaves] = useState(/** @type {Record<string, number>} */ ({}));
   const remove = async () => {
     if (await deleteBucket(name)) location.hash = '#/buckets';
   };
@@ -58,9 +59,10 @@ export default function Bucket({ name }) {
         ${(/** @type {any} */ usage, /** @type {() => void} */ reload) => html`<${Quota} usage=${usage} reload=${reload} />`}
       <//>
       ${SETTINGS.map(setting => html`<${Part} key=${setting.name} title=${words(`${setting.name}`)} hint=${words(`${setting.name}Hint`)}
-          load=${(/** @type {AbortSignal} */ signal) => setting.load(name, signal)}>
+          round=${saves[setting.follows ?? '']} load=${(/** @type {AbortSignal} */ signal) => setting.load(name, signal)}>
         ${(/** @type {any} */ data, /** @type {() => void} */ reload) => html`<${Form} submit=${words('save')} onSubmit=${async (/** @type {any} */ values) => {
           await setting.save(name, values, data);
+          setSaves(saves => ({ ...saves, [setting.name]: (saves[setting.name] ?? 0) + 1 }));
           notify(words('saved'));
           reload();
         }}>${setting.fields(data)}<//>`}

@@ -4,6 +4,7 @@ import { count, size } from '../../format.js';
 import { Page, useLoad } from '../../ui.js';
 import { admin, Bar, each, Refusal, useRefresh, words } from './api.js';
 import { UsageChart } from './chart.js';
+import { Totals, Traffic } from './figures.js';
 
 /** Used and total room for files, without the room for copies and parity. @param {any[]} pools */
 function room(pools) {
@@ -54,6 +55,7 @@ export default function Overview() {
     <div class="cards">
       <${Refusal} error=${status.error} />
       ${status.data && html`<${Health} status=${status.data} targets=${targets.data?.targets ?? []} />`}
+      ${status.data && html`<${Totals} /><${Traffic} />`}
       <section class="card wide">
         <h2>${words('usage')}</h2>
         <${Refusal} error=${usage.error} />

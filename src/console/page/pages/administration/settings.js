@@ -2,6 +2,7 @@
 import { html } from '../../vendor/preact.js';
 import { elements, value } from '../../client.js';
 import { Area, Check, Choice, Field } from '../../ui.js';
+import { ANONYMOUS } from './anonymous.js';
 import { deleteDocument, escape, parse, readDocument, valueIn, writeDocument } from './documents.js';
 import { admin, words } from './api.js';
 
@@ -9,6 +10,7 @@ import { admin, words } from './api.js';
  * @typedef {object} Setting
  * @property {string} name of its texts
  * @property {(bucket: string, signal: AbortSignal) => Promise<any>} load
+ * @property {string} [follows] name of a setting after whose change it is loaded again
  * @property {(data: any) => any} fields
  * @property {(bucket: string, values: any, data: any) => Promise<any>} save
  */
@@ -92,6 +94,7 @@ export const SETTINGS = [
     save: (bucket, { block }) =>
       writeDocument(bucket, 'publicAccessBlock', `<PublicAccessBlockConfiguration>${BLOCKS.map(name => `<${name}>${!!block}</${name}>`).join('')}</PublicAccessBlockConfiguration>`),
   },
+  ANONYMOUS,
   {
     name: 'retention',
     load: (bucket, signal) => readDocument(bucket, 'object-lock', signal),

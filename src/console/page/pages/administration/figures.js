@@ -1,0 +1,52 @@
+/** Figures of the overview: what the deployment has now, and how busy the server is. */
+import { html, useEffect, useState } from '../../vendor/preact.js';
+import { call } from '../../client.js';
+import { count, size } from '../../format.js';
+import { useLoad } from '../../ui.js';
+import { Facts, Refusal, useRefresh, words } from './api.js';
+
+/** Counting reads all users and buckets, so it is only repeated on request. */
+export function Totals() {
+  const { data, error, isLoading, reload } = useLoad(signal => call('GET', 'totals', undefined, { signal }), []);
+  return html`<section class="card" aria-label=${words('totals')}>
+    <h2>${words('totals')}</h2>
+    <${Refusal} error=${error} />
+    ${data && html`<${Facts} lines=${[
+      [words('users'), count(data.users)],
+      [words('buckets'), count(data.buckets)],
+      [words('objects'), count(data.objects)],
+      [words('size'), size(data.bytes)],
+    ]} />`}
+    <p><button aria-disabled=${isLoading} onClick=${() => isLoading || reload()}>${words(isLoading ? 'counting' : 'countAgain')}</button></p>
+  </section>`;
+}
+
+/** @typedef {Record<'millis' | 'requests' | 'errors' | 'bytes_in' | 'bytes_out', number>} Counters */
+
+/** Growth of the counters in a second. There is none if one has shrunk, as after a restart. @param {Counters} before @param {Counters} after */
+function ratesOf(before, after) {
+  const seconds = (after.millis - before.millis) / 1000;
+  const rates = /** @type {const} */ (['requests', 'errors', 'bytes_in', 'bytes_out']).map(name => (after[name] - before[name]) / seconds);
+  return seconds > 0 && rates.every(rate => rate >= 0) ? rates : null;
+}
+
+export function Traffic() {
+  const { data, error, reload } = useLoad(signal => call('GET', 'traffic', undefined, { signal }), []);
+  const [[before, after], setSamples] = useState(/** @type {(Counters | undefined)[]} */ ([]));
+  useEffect(() => setSamples(([, last]) => [last, data]), [data]);
+  useRefresh(reload);
+  const rates = before && after && ratesOf(before, after);
+  /** @param {number} index @param {(rate: number) => string} format */
+  const shown = (index, format) => (rates ? format(Math.round(rates[index] * 10) / 10) : '…');
+  return html`<section class="card" aria-label=${words('traffic')}>
+    <h2>${words('traffic')}</h2>
+    <${Refusal} error=${error} />
+    <${Facts} lines=${[
+      [words('requests'), shown(0, count)],
+      [words('serverErrors'), shown(1, count)],
+      [words('received'), shown(2, size)],
+      [words('sent'), shown(3, size)],
+    ]} />
+    <small>${words('trafficHint')}</small>
+  </section>`;
+}
