@@ -13,6 +13,9 @@ export function size(bytes) {
   return new Intl.NumberFormat(language, /** @type {any} */ (options)).format(bytes / 1000 ** power);
 }
 
+/** Anybody can choose any display name, so the user name is beside it. @param {string} name @param {string | null} [displayName] */
+export const personName = (name, displayName) => (displayName && displayName !== name ? `\u2068${displayName}\u2069 (${name})` : name);
+
 /** @param {string | Date} date */
 export const dateTime = date =>
   new Intl.DateTimeFormat(language, { dateStyle: 'medium', timeStyle: 'short' }).format(new Date(date));

@@ -15,12 +15,14 @@
  *     Time        a date, with UTC on hover
  *     notify      shows a short message for some seconds
  *     useLoad     loads data for a component
+ *     Lazy        a component whose code is loaded when it is first shown
  *
  * Classes of `style.css` for the rest: `card`, `list`, `badge`, `row` (things side by side), `muted`, `button` (a link like a button).
  */
 import { html, useCallback, useEffect, useId, useLayoutEffect, useRef, useState } from './vendor/preact.js';
 import { dateTime } from './format.js';
 import { Icon } from './icons.js';
+import { settings } from './settings.js';
 import { hasText, t } from './text.js';
 
 export { Icon };
@@ -79,6 +81,12 @@ export const explained = (submit, texts = {}) => values =>
 /** An error, in words that say what to do. @param {{ error: any }} properties */
 export const Problem = ({ error }) => error && html`<p class="problem" role="alert">${describe(error)}</p>`;
 
+/** Shows the default export of a module, with the other properties. @param {Record<string, any> & { load: () => Promise<{ default: any }> }} properties */
+export function Lazy({ load, ...properties }) {
+  const { data, error } = useLoad(load, []);
+  return data ? html`<${data.default} ...${properties} />` : html`<${Problem} error=${error && { code: 'Network' }} />`;
+}
+
 /** An error about files. @param {{ error: any }} properties */
 export const Trouble = ({ error }) => error && html`<p class="problem" role="alert">${explain(error)}</p>`;
 
@@ -88,7 +96,7 @@ export const Trouble = ({ error }) => error && html`<p class="problem" role="ale
  */
 export function Page({ title, path, children }) {
   useEffect(() => {
-    document.title = `${title} · Holdall`;
+    document.title = `${title} · ${settings.name}`;
   }, [title]);
   return html`<header class="page">
     <div class="path">

@@ -5,11 +5,11 @@ import { filesChanged, folderText, placesWithTrash, useFileChanges } from '../pl
 import { t } from '../text.js';
 import { Dialog, Empty, explained, Form, Icon, Menu, openDialog, openMenu, Page, Time, Trouble, useLoad } from '../ui.js';
 import { fileCall, portions, toEntry } from './files/calls.js';
-import { FileIcon } from './files/kinds.js';
 import { folderOf } from './files/listing.js';
 import { report, restoreDeleted, subject } from './files/operations.js';
 import { Rows } from './files/rows.js';
 import { checkCell, checkHead, SelectionBar, useSelection } from './files/selection.js';
+import { Thumbnail } from './files/thumbnail.js';
 
 /** @typedef {import('./files/listing.js').Entry} Entry */
 
@@ -54,7 +54,7 @@ function Trash({ bucket, choices }) {
   /** @param {Entry} entry */
   const row = entry => html`${checkCell(selection, entry)}
     <td class="name-cell">
-      <div class="name still" title=${entry.name}><${FileIcon} name=${entry.name} isFolder=${entry.isFolder} /><span>${entry.name || '/'}</span></div>
+      <div class="name still" title=${entry.name}><${Thumbnail} entry=${entry} /><span>${entry.name || '/'}</span></div>
       <small class="note">${folderText(bucket, folderOf(entry.key))}<span class="on-phone"> · <${Time} date=${entry.modified} /></span></small>
     </td>
     <td class="size">${size(entry.size)}</td>

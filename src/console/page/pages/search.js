@@ -5,6 +5,7 @@ import { Choice, Empty, Field, Page, Trouble } from '../ui.js';
 import { search } from './files/calls.js';
 import { useListing } from './files/entries.js';
 import { KINDS } from './files/kinds.js';
+import { useLayout } from './files/layout.js';
 import { folderItem, foundText, List, whereIs } from './files/list.js';
 import { SearchField } from './files/search-field.js';
 
@@ -21,6 +22,7 @@ export default function Search({ path: [text = '', kind = '', since = '', until 
   const isAsked = Boolean(text.trim() || extensions || query.since || query.until);
   const listing = useListing(async (_, signal) => (isAsked ? search(query, signal) : { entries: [] }), String(isAsked), [JSON.stringify(query)]);
   const { entries, facts, isLoaded, error } = listing;
+  const layout = useLayout(entries, entries);
   const field = () => /** @type {HTMLInputElement} */ (document.querySelector('.search input'));
   useLayoutEffect(() => field().focus(), []);
   /** @param {Record<string, string>} change */
@@ -34,7 +36,7 @@ export default function Search({ path: [text = '', kind = '', since = '', until 
   const kinds = [['', t('search.anyKind')], ...Object.keys(KINDS).map(name => [name, t(`search.kind_${name}`)])];
   // The dates are not written back into their fields, which would end the typing of a year.
   return html`<${Page} title=${t('places.search')} />
-    <div class="tools"><${SearchField} label=${t('search.field')} text=${text} onSearch=${onSearch} /></div>
+    <div class="tools"><${SearchField} label=${t('search.field')} text=${text} onSearch=${onSearch} />${layout.button}</div>
     <div class="filters">
       <${Choice} label=${t('search.kind')} value=${kind} options=${kinds} onChange=${set('kind')} />
       <${Field} label=${t('search.since')} type="date" max="9999-12-31" defaultValue=${since} onChange=${set('since')} />
@@ -43,6 +45,6 @@ export default function Search({ path: [text = '', kind = '', since = '', until 
     <${Trouble} error=${error} />
     ${isAsked && !isLoaded && html`<p class="loading">${t('common.loading')}</p>`}
     ${isAsked && isLoaded && !error && html`<p class="status" role="status">${foundText(entries.length, facts)}</p>`}
-    ${entries.length > 0 && html`<${List} entries=${entries} note=${whereIs} more=${folderItem} />`}
+    ${entries.length > 0 && html`<${List} entries=${entries} note=${whereIs} more=${folderItem} isGrid=${layout.isGrid} />`}
     ${(!isAsked || (isLoaded && !error && entries.length === 0)) && html`<${Empty} icon="search" title=${t(isAsked ? 'files.nothingFound' : 'search.hint')} />`}`;
 }

@@ -1,6 +1,7 @@
 /** The files and folders that others have shared with the person. */
 import { html } from '../vendor/preact.js';
 import { call, s3 } from '../client.js';
+import { personName } from '../format.js';
 import { isFolderKey, loadPlaces, usePlaces } from '../places.js';
 import { t } from '../text.js';
 import { confirm, Empty, Page, useLoad } from '../ui.js';
@@ -17,14 +18,14 @@ async function entryOf(shares, signal) {
   const [{ bucket, key }] = shares;
   const reply = isFolderKey(key) ? null : await s3('HEAD', bucket, key, { signal }).catch(() => null);
   const date = new Date(1000 * Number(reply?.headers.get('x-amz-meta-mtime')) || (reply?.headers.get('last-modified') ?? NaN));
-  return { ...toEntry({ bucket, key, size: Number(reply?.headers.get('content-length') ?? 0), date: date.toJSON() }), shares };
+  return { ...toEntry({ bucket, key, size: Number(reply?.headers.get('content-length') ?? 0), date: date.toJSON(), etag: reply?.headers.get('etag') }), shares };
 }
 
 /** @param {SharedEntry} entry */
 function note({ shares }) {
   const access = shares.some(share => share.access === 'change') ? 'change' : 'read';
   const groups = shares.flatMap(({ group }) => (group ? [t('places.toGroup', { name: group })] : []));
-  return [t('places.from', { name: shares[0].owner }), ...groups, t(`places.access_${access}`)].join(' · ');
+  return [t('places.from', { name: personName(shares[0].owner, shares[0].owner_name) }), ...groups, t(`places.access_${access}`)].join(' · ');
 }
 
 /** @param {Share} share */

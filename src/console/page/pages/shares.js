@@ -1,9 +1,10 @@
 /** The share links of a person, and for administrators those of all people. */
 import { html, useState } from '../vendor/preact.js';
 import { count } from '../format.js';
-import { isAdministrator, titleOf } from '../places.js';
+import { isAdministrator, isFolderKey, titleOf } from '../places.js';
 import { t } from '../text.js';
 import { confirm, Dialog, Empty, explain, Menu, notify, openDialog, Page, Table, Time, Trouble, useLoad } from '../ui.js';
+import { Thumbnail } from './files/thumbnail.js';
 import { ChangeDialog, Created } from './sharing/dialog.js';
 import { hasEnded, listAll, listOwn, remove } from './sharing/links.js';
 
@@ -45,8 +46,9 @@ export default function Shares() {
   const columns = [
     {
       title: t('sharing.name'),
-      cell: (/** @type {ShareLink} */ link) => html`<div><a href=${folderAddress(link)}>${titleOf(link.bucket, link.key)}</a><br />
-        <small>${t(`sharing.short_${link.access}`)}${link.has_password && ` · ${t('sharing.withPassword')}`}</small></div>`,
+      cell: (/** @type {ShareLink} */ link) => html`<div class="linked"><${Thumbnail} entry=${{ name: link.key, isFolder: isFolderKey(link.key) }} />
+        <div><a href=${folderAddress(link)}>${titleOf(link.bucket, link.key)}</a><br />
+        <small>${t(`sharing.short_${link.access}`)}${link.has_password && ` · ${t('sharing.withPassword')}`}</small></div></div>`,
     },
     ...(showsAll ? [{ title: t('sharing.owner'), cell: (/** @type {ShareLink} */ link) => link.owner }] : []),
     {
@@ -66,6 +68,6 @@ export default function Shares() {
     <//>
     <${Trouble} error=${error} />
     ${data && links.length === 0 && html`<${Empty} icon="link" title=${t('sharing.none')} />`}
-    ${links.length > 0 && html`<${Table} label=${t('places.shares')} columns=${columns} rows=${links} id=${(/** @type {ShareLink} */ link) => link.id} />`}
+    ${links.length > 0 && html`<div class="links"><${Table} label=${t('places.shares')} columns=${columns} rows=${links} id=${(/** @type {ShareLink} */ link) => link.id} /></div>`}
     ${isLoading && !data && html`<p class="loading">${t('common.loading')}</p>`}`;
 }

@@ -16,6 +16,8 @@ import { Upload } from './sharing/upload.js';
  * @property {string} key
  * @property {'read' | 'upload'} access
  * @property {string | null} [sender]
+ * @property {string | null} [sender_name]
+ * @property {number | null} [room] bytes that an upload link still takes
  * @property {string} [expires]
  * @property {number} [downloads_left]
  * @property {import('../sigv4.js').Credentials & { expires: string }} credentials
@@ -99,7 +101,7 @@ function Link({ token, folder }) {
     <main class="share">
       <${Trouble} error=${error} />
       ${visit.access === 'upload'
-        ? html`<${Upload} visit=${visit} />`
+        ? html`<${Upload} visit=${visit} token=${token} password=${password} />`
         : html`<${Shared} visit=${visit} token=${token} folder=${folder} password=${password} onError=${fail} />`}
       ${visit.expires && html`<footer class="muted">${t('visit.endsAt')} <${Time} date=${visit.expires} /></footer>`}
     </main>

@@ -9,8 +9,23 @@ let free = Promise.resolve(new Map());
 /** @type {WeakMap<object, () => void>} */
 const releases = new WeakMap();
 
-/** Asks the server how much is free now. Visitors of a link have no places, and do not learn it. */
-export function measureRoom() {
+/** Asks the link of a visitor, who has no places. @type {(() => void) | null} */
+let askLink = null;
+
+/**
+ * Takes the room from a link. Each question counts as a use of the link, so it is only asked again when a visitor tries again.
+ * @param {string} bucket @param {number | null | undefined} room @param {() => Promise<number | null>} ask @returns {() => void} ends this
+ */
+export function roomOfLink(bucket, room, ask) {
+  const set = (/** @type {Promise<typeof room>} */ answer) => void (free = answer.then(room => new Map([[bucket, room ?? Infinity]]), () => new Map()));
+  set(Promise.resolve(room));
+  askLink = () => set(ask());
+  return () => (askLink = null);
+}
+
+/** Asks the server how much is free now. @param {boolean} isRetry */
+export function measureRoom(isRetry) {
+  if (askLink) return isRetry ? askLink() : undefined;
   const spacesOf = (/** @type {import('../places.js').Places} */ { home, teams }) => (home ? [home, ...teams] : teams);
   const current = spacesOf(places()).length > 0 ? loadPlaces() : Promise.resolve(places());
   free = current.then(places => new Map(spacesOf(places).map(({ bucket, bytes, quota }) => [bucket, (quota ?? Infinity) - bytes])));

@@ -27,11 +27,12 @@ export function portions(keys) {
   return lists;
 }
 
-/** @param {{ bucket: string, key: string, size: number, date: string | null, shared?: boolean }} entry @returns {import('./listing.js').Entry} */
-export const toEntry = ({ bucket, key, size, date, shared }) => ({
+/** @param {{ bucket: string, key: string, size: number, date: string | null, etag?: string | null, shared?: boolean }} entry @returns {import('./listing.js').Entry} */
+export const toEntry = ({ bucket, key, size, date, etag, shared }) => ({
   bucket,
   key,
   size,
+  etag,
   isFolder: key === '' || key.endsWith('/'),
   name: nameOf(key),
   modified: date ?? '',

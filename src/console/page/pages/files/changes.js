@@ -17,7 +17,13 @@ import { listVersions, pages } from './listing.js';
  */
 
 /** @param {string} text */
-const escape = text => text.replace(/[&<>"'\x00-\x1f]/g, char => `&#${char.charCodeAt(0)};`);
+export const escape = text => text.replace(/[&<>"'\x00-\x1f]/g, char => `&#${char.charCodeAt(0)};`);
+
+/** S3 wants it for some documents. @param {string} body */
+const checksumOf = body => ({ 'x-amz-checksum-sha256': btoa(String.fromCharCode(...sha256(body))) });
+
+/** Sets a document of an object, such as `tagging`. @param {string} bucket @param {string} key @param {string} name @param {string} body @param {Record<string, string>} [headers] */
+export const putDocument = (bucket, key, name, body, headers) => s3('PUT', bucket, key, { query: { [name]: '' }, headers: { ...checksumOf(body), ...headers }, body });
 
 /**
  * Deletes up to 1,000 objects or versions.
@@ -29,8 +35,7 @@ async function deletePage(bucket, entries, progress) {
   if (entries.length === 0) return;
   const objects = entries.map(({ key, version }) => `<Object><Key>${escape(key)}</Key>${version ? `<VersionId>${version}</VersionId>` : ''}</Object>`);
   const body = `<Delete xmlns="http://s3.amazonaws.com/doc/2006-03-01/"><Quiet>true</Quiet>${objects.join('')}</Delete>`;
-  const headers = { 'x-amz-checksum-sha256': btoa(String.fromCharCode(...sha256(body))) };
-  const document = await s3Document('POST', bucket, '', { query: { delete: '' }, headers, body, signal: progress.signal });
+  const document = await s3Document('POST', bucket, '', { query: { delete: '' }, headers: checksumOf(body), body, signal: progress.signal });
   const errors = elements(document, 'Error');
   errors.forEach(error => progress.fail(value(error, 'Key'), new RequestError(value(error, 'Code'), value(error, 'Message'), 200)));
   progress.add(entries.length - errors.length);

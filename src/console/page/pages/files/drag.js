@@ -22,10 +22,10 @@ export function startDrag({ dataTransfer }, bucket, entries) {
 
 /** The folder of this bucket that the pointer is over, with its row or link. @param {DragEvent} event @param {string} bucket */
 function folderAt({ target }, bucket) {
-  const element = target instanceof Element ? target.closest('.rows tr, a') : null;
+  const element = target instanceof Element ? target.closest('.rows tr, .tiles li, a') : null;
   const address = (element?.querySelector('a.name') ?? element)?.getAttribute('href') ?? '';
   const start = `#/files/${bucket}/`;
-  return address.startsWith(start) ? { folder: decodeURIComponent(address.slice(start.length)), element: element?.closest('tr') ?? element } : null;
+  return address.startsWith(start) ? { folder: decodeURIComponent(address.slice(start.length)), element: element?.closest('tr, .tiles li') ?? element } : null;
 }
 
 /** What a drop would do here. @param {DragEvent} event @param {string} bucket @param {string} shown @returns {Drop | null} */

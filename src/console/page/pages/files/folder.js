@@ -1,7 +1,7 @@
 /** A folder: its files and folders, and what people can do with them. */
 import { html, useLayoutEffect, useMemo, useRef, useState } from '../../vendor/preact.js';
 import { size } from '../../format.js';
-import { filesChanged, places, startAddress, stepsTo, titleOf, topOf } from '../../places.js';
+import { filesChanged, isAdministrator, places, startAddress, stepsTo, titleOf, topOf } from '../../places.js';
 import { t } from '../../text.js';
 import { Empty, Icon, Menu, Page, Trouble, useLoad } from '../../ui.js';
 import { filesOf } from '../../uploads/collect.js';
@@ -10,6 +10,7 @@ import { ACTIONS, itemsFor, openLoaded } from './actions.js';
 import { listFolder, search } from './calls.js';
 import { useDrop } from './drag.js';
 import { sorted, useListing } from './entries.js';
+import { useLayout } from './layout.js';
 import { folderItem, foundText, List, sortIcon, SORTS, turned, whereIs } from './list.js';
 import { addressOf, isVersioned, listPage, listVersions } from './listing.js';
 import { SearchField } from './search-field.js';
@@ -80,6 +81,7 @@ export default function Folder({ bucket, prefix }) {
   const listing = useListing(sourceOf(mode, bucket, folder, text, sort), `${mode} ${folder}`, [text, mode === 'folder' && sort]);
   const { entries, facts, isComplete, error } = listing;
   const shown = useMemo(() => (mode === 'folder' ? entries : sorted(entries, sort, isComplete)), [entries, sort, isComplete]);
+  const layout = useLayout(shown, mode === 'folder' ? folder : entries);
   const selection = useSelection(shown, [prefix, mode]);
   /** @type {Place} */
   const place = {
@@ -99,6 +101,9 @@ export default function Folder({ bucket, prefix }) {
   const items = () => [
     ...SORTS.map(by => ({ title: t(`files.by_${by}`), icon: sortIcon(sort, by), run: () => setSort(turned(sort, by)) })),
     ...(versioned ? [{ title: t('files.showDeleted'), icon: showsDeleted ? /** @type {const} */ ('check') : undefined, run: () => showDeleted(!showsDeleted) }] : []),
+    ...(top.kind === 'bucket' && (versioned || isAdministrator())
+      ? [{ title: t('files.rewind'), icon: /** @type {const} */ ('history'), run: () => openLoaded(import('./rewind.js'), 'Rewind', { place }) }]
+      : []),
   ];
 
   return html`<div class=${drop && !drop.isMove ? 'files over' : 'files'} onKeyDown=${(/** @type {KeyboardEvent} */ event) => shortcut(event, selection, place)}>
@@ -110,12 +115,13 @@ export default function Folder({ bucket, prefix }) {
       : html`<div class="tools">
           <${SearchField} label=${t('files.find')} text=${text} onSearch=${(/** @type {string} */ text) => follow(bucket, folder, text)} />
           <${Menu} label=${t('files.view')} class="plain view" items=${items}><${Icon} name="settings" /><span>${t('files.view')}</span><//>
+          ${layout.button}
         </div>`}
     <${Trouble} error=${error} />
     ${error && html`<p class="row"><button onClick=${listing.reload}>${t('uploads.retry')}</button><a class="button" href=${startAddress()}>${t('files.toStart')}</a></p>`}
     ${listing.isLoaded && !error && html`<${Notice} ...${{ mode, text, listing, sort }} onBeginning=${() => setByBeginning(true)} />`}
     ${!listing.isLoaded && html`<p class="loading">${t('common.loading')}</p>`}
-    ${shown.length > 0 && html`<${List} key=${`${mode} ${prefix}`} entries=${shown} ...${{ place, selection, sort, setSort }} onEnd=${listing.more}
+    ${shown.length > 0 && html`<${List} key=${`${mode} ${prefix}`} entries=${shown} ...${{ place, selection, sort, setSort }} isGrid=${layout.isGrid} onEnd=${listing.more}
       ...${mode === 'search' && { note: whereIs, more: folderItem }} />`}
     ${isComplete && shown.length === 0 && html`<${Empty} icon=${text ? 'search' : 'folder'} title=${t(text ? 'files.nothingFound' : 'files.empty')}>
       ${!text && place.mayChange && t('files.dropHere')}

@@ -3,13 +3,14 @@ import { html } from '../../vendor/preact.js';
 import { size } from '../../format.js';
 import { filesChanged, folderText, isFolderKey, topOf } from '../../places.js';
 import { t } from '../../text.js';
-import { Icon, Menu, openMenu, Time } from '../../ui.js';
+import { Icon, Lazy, Menu, openMenu, Time } from '../../ui.js';
 import { itemsFor, openLoaded } from './actions.js';
 import { startDrag } from './drag.js';
-import { FileIcon } from './kinds.js';
+import { breakable } from './layout.js';
 import { addressOf, folderOf } from './listing.js';
 import { Rows } from './rows.js';
-import { checkCell, checkHead } from './selection.js';
+import { checkBox, checkCell, checkHead } from './selection.js';
+import { Thumbnail } from './thumbnail.js';
 
 /** @typedef {import('./listing.js').Entry} Entry */
 /** @typedef {import('./actions.js').Place} Place */
@@ -61,9 +62,10 @@ const sortHead = (by, sort, setSort) => html`<th class=${by === 'name' ? '' : by
  * @param {(entry: Entry) => string} [properties.note] a line below the name
  * @param {(entry: Entry) => MenuItem[]} [properties.more] more actions
  * @param {string} [properties.dateTitle]
+ * @param {boolean} [properties.isGrid]
  * @param {() => void} [properties.onEnd]
  */
-export function List({ entries, place, selection, sort, setSort, note, more, dateTitle, onEnd }) {
+export function List({ entries, place, selection, sort, setSort, note, more, dateTitle, isGrid, onEnd }) {
   const placeFor = (/** @type {Entry} */ entry) => place ?? placeOf(entry);
   /** @param {Entry} first */
   const open = first => {
@@ -84,26 +86,31 @@ export function List({ entries, place, selection, sort, setSort, note, more, dat
     ${SORTS.map(by => (sort && setSort ? sortHead(by, sort, setSort) : html`<th class=${by === 'name' ? '' : by}>${(by === 'modified' && dateTitle) || t(`files.${by}`)}</th>`))}
     <th class="actions"><span class="hidden">${t('files.actions')}</span></th>`;
   /** @param {Entry} entry */
+  const title = entry => {
+    const name = html`<${Thumbnail} bucket=${placeFor(entry).bucket} entry=${entry} /><span>${isGrid ? breakable(entry.name || '/') : entry.name || '/'}</span>`;
+    return html`${entry.isFolder
+        ? html`<a class="name" href=${addressOf(placeFor(entry).bucket, entry.key)} title=${entry.name}>${name}</a>`
+        : html`<button class=${entry.isDeleted ? 'name gone' : 'name'} title=${entry.name} disabled=${entry.isDeleted} onClick=${() => open(entry)}>${name}</button>`}
+      ${entry.isShared && html`<span class="mark" role="img" aria-label=${t('files.isShared')} title=${t('files.isShared')}><${Icon} name="link" /></span>`}`;
+  };
+  const menu = (/** @type {Entry} */ entry) => html`<${Menu} label=${t('files.actionsFor', entry)} items=${() => items(entry)} />`;
+  /** @param {Entry} entry */
+  const tile = entry => html`${selection && checkBox(selection, entry)}${title(entry)}${note && html`<small>${note(entry)}</small>`}${menu(entry)}`;
+  /** @param {Entry} entry */
   const row = entry => {
-    const name = html`<${FileIcon} name=${entry.name} isFolder=${entry.isFolder} /><span>${entry.name || '/'}</span>`;
     const date = entry.modified && html`<${Time} date=${entry.modified} />`;
     const amount = entry.isFolder ? '' : entry.isDeleted ? t('files.wasDeleted') : size(entry.size);
     return html`${selection && checkCell(selection, entry)}
       <td class="name-cell">
-        <div>
-          ${entry.isFolder
-            ? html`<a class="name" href=${addressOf(placeFor(entry).bucket, entry.key)} title=${entry.name}>${name}</a>`
-            : html`<button class=${entry.isDeleted ? 'name gone' : 'name'} title=${entry.name} disabled=${entry.isDeleted} onClick=${() => open(entry)}>${name}</button>`}
-          ${entry.isShared && html`<span class="mark" role="img" aria-label=${t('files.isShared')} title=${t('files.isShared')}><${Icon} name="link" /></span>`}
-        </div>
+        <div>${title(entry)}</div>
         ${note ? html`<small class="note">${note(entry)}</small>` : !entry.isFolder && html`<small>${amount} · ${date}</small>`}
       </td>
       <td class="size">${amount}</td>
       <td class="modified">${date}</td>
-      <td class="actions"><${Menu} label=${t('files.actionsFor', entry)} items=${() => items(entry)} /></td>`;
+      <td class="actions">${menu(entry)}</td>`;
   };
+  const common = { label: t('files.title'), items: entries, id: (/** @type {Entry} */ entry) => `${entry.bucket}/${entry.key}`, isSelected: selection?.has, attributes, onEnd };
   return html`<div class=${note ? 'with-notes' : ''}>
-    <${Rows} label=${t('files.title')} items=${entries} id=${(/** @type {Entry} */ entry) => `${entry.bucket}/${entry.key}`} isSelected=${selection?.has}
-      ...${{ head, row, attributes, onEnd }} />
+    ${isGrid ? html`<${Lazy} load=${() => import('./grid.js')} ...${common} tile=${tile} />` : html`<${Rows} ...${common} head=${head} row=${row} />`}
   </div>`;
 }

@@ -11,6 +11,7 @@ import { elements, s3Document, value } from '../../client.js';
  * @property {string} name last part of the key, without the slash
  * @property {number} size
  * @property {string} modified empty for folders
+ * @property {string | null} [etag]
  * @property {string} [bucket] in lists with entries of several places
  * @property {boolean} [isShared] it has a link, or other people have access
  * @property {string} [version]
@@ -37,7 +38,7 @@ export const addressOf = (bucket, prefix = '') => `#/files/${[bucket, ...prefix.
 /** @param {Element} element @returns {Entry} */
 function fileOf(element) {
   const key = decoded(element, 'Key');
-  return { isFolder: false, key, name: nameOf(key), size: Number(value(element, 'Size')), modified: value(element, 'LastModified') };
+  return { isFolder: false, key, name: nameOf(key), size: Number(value(element, 'Size')), modified: value(element, 'LastModified'), etag: value(element, 'ETag') };
 }
 
 /** @param {Element} element @returns {Entry} */

@@ -1,12 +1,13 @@
 /** The people and groups that may use a file, a folder or a team folder. */
 import { html, useState } from '../../vendor/preact.js';
 import { call } from '../../client.js';
+import { personName } from '../../format.js';
 import { filesChanged, isFolderKey, places } from '../../places.js';
 import { t } from '../../text.js';
 import { Choice, explained, Field, Form, Icon, Trouble, useLoad } from '../../ui.js';
 import { fileCall } from './calls.js';
 
-/** @typedef {{ id: string, name: string, is_group: boolean, access: import('../../places.js').Access }} Member */
+/** @typedef {{ id: string, name: string, display_name: string | null, is_group: boolean, access: import('../../places.js').Access }} Member */
 
 /** @returns {[string, string][]} */
 const accessOptions = () => ['read', 'change'].map(access => [access, t(`places.access_${access}`)]);
@@ -22,8 +23,8 @@ export function Members({ bucket, path: key, isTeam }) {
     filesChanged();
   };
   /** @param {Member} member */
-  const row = ({ id, name, is_group, access }) => html`<li key=${id}>
-    <${Icon} name=${is_group ? 'people' : 'user'} /><span class="grow">${name}${is_group && html` <small>${t('members.group')}</small>`}</span>
+  const row = ({ id, name, display_name, is_group, access }) => html`<li key=${id}>
+    <${Icon} name=${is_group ? 'people' : 'user'} /><span class="grow">${personName(name, display_name)}${is_group && html` <small>${t('members.group')}</small>`}</span>
     <select aria-label=${t('members.accessOf', { name })} onChange=${(/** @type {any} */ event) => change('PUT', { name, is_group, access: event.target.value }).catch(setFailure)}>
       ${accessOptions().map(([value, text]) => html`<option value=${value} selected=${value === access}>${text}</option>`)}
     </select>

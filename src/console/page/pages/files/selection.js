@@ -35,15 +35,18 @@ export const checkHead = ({ isAll, clear, selectAll }) =>
   html`<th class="check"><input type="checkbox" aria-label=${t('files.selectAll')} checked=${isAll} onClick=${isAll ? clear : selectAll} /></th>`;
 
 /** @param {Selection} selection @param {Entry} entry */
-export const checkCell = ({ has, toggle }, entry) => html`<td class="check"><label>
+export const checkBox = ({ has, toggle }, entry) => html`<label>
   <input type="checkbox" aria-label=${t('files.select', entry)} checked=${has(entry)} onClick=${(/** @type {any} */ event) => toggle(event, entry)} />
-</label></td>`;
+</label>`;
+
+/** @param {Selection} selection @param {Entry} entry */
+export const checkCell = (selection, entry) => html`<td class="check">${checkBox(selection, entry)}</td>`;
 
 /** Actions for the selected entries. @param {{ selection: Selection, items: import('../../ui.js').MenuItem[] }} properties */
 export const SelectionBar = ({ selection, items }) => html`<div class="tools selection">
   <button class="plain" aria-label=${t('files.clearSelection')} onClick=${selection.clear}><${Icon} name="close" /></button>
   <span role="status">${t('files.selected', { number: selection.chosen.length })}</span>
-  ${!selection.isAll && html`<button class="plain on-phone" onClick=${selection.selectAll}>${t('files.all')}</button>`}
+  ${!selection.isAll && html`<button class="plain all" onClick=${selection.selectAll}>${t('files.all')}</button>`}
   <div class="row">
     ${items.map(({ title, icon, run }) => html`<button class="plain" onClick=${run} title=${title}><${Icon} name=${icon} /><span>${title}</span></button>`)}
   </div>

@@ -2,9 +2,9 @@
 import { html, useState } from '../../vendor/preact.js';
 import { s3 } from '../../client.js';
 import { size } from '../../format.js';
-import { pathText, places } from '../../places.js';
+import { pathText, places, topOf } from '../../places.js';
 import { t } from '../../text.js';
-import { Dialog, explain, Icon, Menu, notify, Time, Trouble, useLoad } from '../../ui.js';
+import { Dialog, explain, Icon, Lazy, Menu, notify, Time, Trouble, useLoad } from '../../ui.js';
 import { fileCall } from './calls.js';
 import { deleteVersion, restoreVersion } from './changes.js';
 import { download } from './download.js';
@@ -42,6 +42,7 @@ export function Details({ entries: [entry], place, close }) {
   return html`<${Dialog} title=${entry.name} onClose=${close}>
     <${Trouble} error=${error} />
     <dl>${rows.map(([name, value]) => html`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>
+    ${topOf(place.bucket, entry.key).kind === 'bucket' && html`<${Lazy} load=${() => import('./object.js')} bucket=${place.bucket} path=${entry.key} />`}
   <//>`;
 }
 

@@ -5,10 +5,11 @@
 import { html, useEffect, useState } from '../../vendor/preact.js';
 import { link, s3 } from '../../client.js';
 import { t } from '../../text.js';
-import { Empty, Trouble, useLoad } from '../../ui.js';
+import { Empty, Lazy, Trouble, useLoad } from '../../ui.js';
 import { decodeText } from './encodings.js';
+import { isReduced, Picture } from './picture.js';
 
-/** @typedef {{ key: string, name: string, size: number, modified?: string }} Entry */
+/** @typedef {{ key: string, name: string, size: number, modified?: string, etag?: string | null, isDeleted?: boolean }} Entry */
 
 const KINDS = /** @type {[string, RegExp][]} */ ([
   ['image', /\.(avif|bmp|gif|ico|jpe?g|png|svg|webp)$/i],
@@ -27,15 +28,17 @@ const PDF_BYTES_MAX = 200 << 20;
 const LINK_SECONDS = 12 * 3600;
 
 /** @param {string} name */
-const kindOf = name => KINDS.find(([, ending]) => ending.test(name))?.[0];
+export const kindOf = name => KINDS.find(([, ending]) => ending.test(name))?.[0];
 
-/** @param {{ bucket: string, file: Entry }} properties */
-export function Content({ bucket, file }) {
+/** @param {{ bucket: string, file: Entry, neighbours?: Entry[] }} properties the neighbours are likely to be shown next */
+export function Content({ bucket, file, neighbours = [] }) {
   const kind = kindOf(file.name);
   if (file.size === 0) return html`<${Empty} icon="file" title=${t('preview.empty')} />`;
   if (kind === 'pdf' && navigator.pdfViewerEnabled && file.size <= PDF_BYTES_MAX) return html`<${Pdf} bucket=${bucket} file=${file} />`;
-  if (kind && kind !== 'pdf') return html`<${Media} kind=${kind} bucket=${bucket} file=${file} />`;
-  return html`<${Text} bucket=${bucket} file=${file} />`;
+  if (kind === 'pdf') return html`<${Lazy} load=${() => import('./pdf.js')} bucket=${bucket} file=${file} />`;
+  if (!kind) return html`<${Text} bucket=${bucket} file=${file} />`;
+  const original = html`<${Media} kind=${kind} bucket=${bucket} file=${file} />`;
+  return isReduced(file) ? html`<${Picture} ...${{ bucket, file, neighbours, original }} />` : original;
 }
 
 const None = () => html`<${Empty} icon="file" title=${t('preview.none')} />`;

@@ -1,9 +1,9 @@
 /** A dialog that shows the files of a folder one after the other: with buttons, the arrow keys, or a swipe. */
 import { html, useLayoutEffect, useRef, useState } from '../../vendor/preact.js';
-import { size } from '../../format.js';
+import { count, size } from '../../format.js';
 import { t } from '../../text.js';
 import { Dialog, Icon, Time } from '../../ui.js';
-import { Content } from './content.js';
+import { Content, kindOf } from './content.js';
 
 /** A finger that moves so far sideways turns to another file, in pixels. */
 const SWIPE = 50;
@@ -41,6 +41,8 @@ function movesItself(target) {
 /** Returns the listeners of an element that can be swiped. @param {(step: number) => void} turn gets 1 for what is to the right */
 function useSwipe(turn) {
   const start = useRef(/** @type {Touch | null} */ (null));
+  /** What is shown follows the finger. @param {TouchEvent} event @param {number} x */
+  const shift = (event, x) => /** @type {HTMLElement} */ (event.currentTarget).style.setProperty('--shift', `${x}px`);
   return {
     ontouchstart: (/** @type {TouchEvent} */ { touches, target }) => {
       start.current = touches.length === 1 && !movesItself(/** @type {Element} */ (target)) ? touches[0] : null;
@@ -48,10 +50,15 @@ function useSwipe(turn) {
     // Otherwise the browser also takes a swipe to the right for Back.
     ontouchmove: (/** @type {TouchEvent} */ event) => {
       const [from, to] = [start.current, event.touches[0]];
-      if (from && event.cancelable && Math.abs(from.clientX - to.clientX) > Math.abs(from.clientY - to.clientY)) event.preventDefault();
+      const isSideways = from !== null && Math.abs(from.clientX - to.clientX) > Math.abs(from.clientY - to.clientY);
+      if (isSideways && event.cancelable) event.preventDefault();
+      shift(event, isSideways ? to.clientX - from.clientX : 0);
     },
-    ontouchend: (/** @type {TouchEvent} */ { changedTouches: [end] }) => {
+    ontouchcancel: (/** @type {TouchEvent} */ event) => shift(event, 0),
+    ontouchend: (/** @type {TouchEvent} */ event) => {
+      shift(event, 0);
       if (!start.current) return;
+      const end = event.changedTouches[0];
       const [x, y] = [start.current.clientX - end.clientX, start.current.clientY - end.clientY];
       start.current = null;
       if (Math.abs(x) > Math.max(SWIPE, 2 * Math.abs(y))) turn(Math.sign(x));
@@ -84,13 +91,15 @@ export function Viewer({ bucket, files, first, tools, close }) {
     return () => removeEventListener('keydown', press);
   }, [files]);
   const swipe = useSwipe(turn);
-  return html`<${Dialog} title=${file.name} class="preview viewer" onClose=${() => leave()}>
+  const isGallery = ['image', 'video'].includes(kindOf(first.name) ?? '');
+  const neighbours = [files[index + 1], files[index - 1]].filter(Boolean);
+  return html`<${Dialog} title=${file.name} class=${isGallery ? 'preview viewer gallery' : 'preview viewer'} onClose=${() => leave()}>
     <div class="tools">
-      <small class="grow">${size(file.size)}${file.modified && html`<span> · <${Time} date=${file.modified} /></span>`}</small>
-      <button class="plain" aria-label=${t('preview.previous')} disabled=${index <= 0} onClick=${() => go(-1)}><${Icon} name="next" class="back" /></button>
-      <button class="plain" aria-label=${t('preview.next')} disabled=${index === files.length - 1} onClick=${() => go(1)}><${Icon} name="next" /></button>
+      <small class="grow">${count(index + 1)} / ${count(files.length)}<span> · ${size(file.size)}${file.modified && html` · <${Time} date=${file.modified} />`}</span></small>
+      <button class="plain turn previous" aria-label=${t('preview.previous')} disabled=${index <= 0} onClick=${() => go(-1)}><${Icon} name="next" class="back" /></button>
+      <button class="plain turn" aria-label=${t('preview.next')} disabled=${index === files.length - 1} onClick=${() => go(1)}><${Icon} name="next" /></button>
       ${tools(file, leave)}
     </div>
-    <div class="stage" ...${swipe}><${Content} key=${file.key} bucket=${bucket} file=${file} /></div>
+    <div class="stage" ...${swipe}><${Content} key=${file.key} ...${{ bucket, file, neighbours }} /></div>
   <//>`;
 }

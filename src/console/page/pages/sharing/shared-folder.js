@@ -3,8 +3,10 @@ import { html, useEffect, useLayoutEffect, useMemo, useRef, useState } from '../
 import { size } from '../../format.js';
 import { language, t } from '../../text.js';
 import { Empty, Icon } from '../../ui.js';
-import { FileIcon } from '../files/kinds.js';
+import Grid from '../files/grid.js';
+import { breakable, useLayout } from '../files/layout.js';
 import { listPage, pages } from '../files/listing.js';
+import { Thumbnail } from '../files/thumbnail.js';
 import { Viewer } from '../preview/viewer.js';
 
 /** @typedef {import('../files/listing.js').Entry} Entry */
@@ -77,13 +79,18 @@ export function SharedFolder({ visit, token, folder, save, onError }) {
   const { rows, files } = useMemo(() => arrange(entries), [entries]);
   const [shown, setShown] = useState(/** @type {Entry | null} */ (null));
   const addressOf = (/** @type {string} */ path) => `#/s/${[token, ...path.split('/')].map(encodeURIComponent).join('/')}`;
-  const label = (/** @type {Entry} */ { name, isFolder }) => html`<${FileIcon} name=${name} isFolder=${isFolder} /><span>${name}</span>`;
+  // Where downloads are counted, there are no thumbnails.
+  const bucket = visit.downloads_left ? undefined : visit.bucket;
+  const layout = useLayout(bucket ? rows : [], '');
+  const isGrid = layout.isGrid && Boolean(bucket);
+  const item = isGrid ? 'name' : 'item';
+  const label = (/** @type {Entry} */ entry) => html`<${Thumbnail} bucket=${bucket} entry=${entry} /><span>${isGrid ? breakable(entry.name) : entry.name}</span>`;
   /** Where downloads are counted, only a deliberate click uses one up. @param {Entry} entry */
   const row = entry =>
     entry.isFolder
-      ? html`<a class="item" href=${addressOf(entry.key.slice(visit.key.length))}>${label(entry)}<${Icon} name="next" /></a>`
-      : html`${visit.downloads_left ? html`<span class="item">${label(entry)}</span>` : html`<button class="item" onClick=${() => setShown(entry)}>${label(entry)}</button>`}
-        <small>${size(entry.size)}</small>
+      ? html`<a class=${item} href=${addressOf(entry.key.slice(visit.key.length))}>${label(entry)}${!isGrid && html`<${Icon} name="next" />`}</a>`
+      : html`${visit.downloads_left ? html`<span class="item">${label(entry)}</span>` : html`<button class=${item} onClick=${() => setShown(entry)}>${label(entry)}</button>`}
+        ${!isGrid && html`<small>${size(entry.size)}</small>`}
         <button class="plain" aria-label=${t('visit.downloadOf', entry)} onClick=${() => save(entry.key)}><${Icon} name="download" /></button>`;
   const tools = (/** @type {Entry} */ { key }) => html`<button onClick=${() => save(key)}><${Icon} name="download" />${t('visit.download')}</button>`;
   return html`<div class="whereabouts">
@@ -91,8 +98,11 @@ export function SharedFolder({ visit, token, folder, save, onError }) {
       <small role="status">${isLoading
         ? html`<span class="spinner" />${t(rows.length > 0 ? 'visit.loadingMore' : 'common.loading', { number: rows.length })}`
         : isComplete && rows.length > 0 && t('visit.items', { number: rows.length })}</small>
+      ${layout.button}
     </div>
     ${isComplete && rows.length === 0 && html`<${Empty} title=${t('visit.empty')} />`}
-    ${rows.length > 0 && html`<${VisibleRows} rows=${rows}>${row}<//>`}
+    ${rows.length > 0 && (isGrid
+      ? html`<${Grid} label=${t('visit.files')} items=${rows} id=${(/** @type {Entry} */ entry) => entry.key} tile=${row} />`
+      : html`<${VisibleRows} rows=${rows}>${row}<//>`)}
     ${shown && html`<${Viewer} bucket=${visit.bucket} files=${files} first=${shown} tools=${tools} close=${() => setShown(null)} />`}`;
 }

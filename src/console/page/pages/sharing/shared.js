@@ -1,7 +1,7 @@
 /** A shared file or folder, as visitors see it. */
 import { html, useEffect, useState } from '../../vendor/preact.js';
 import { call, presigned, s3 } from '../../client.js';
-import { size } from '../../format.js';
+import { personName, size } from '../../format.js';
 import { encode, encodePath } from '../../sigv4.js';
 import { t } from '../../text.js';
 import { explain, Icon, notify, useLoad } from '../../ui.js';
@@ -57,10 +57,10 @@ export function Shared(properties) {
   const { data: file, error } = useLoad(async signal => {
     if (isCounted || isFolder(key)) return null;
     const { headers } = await s3('HEAD', bucket, key, { signal });
-    return { key, name: titleOf(visit), size: Number(headers.get('content-length')) };
+    return { key, name: titleOf(visit), size: Number(headers.get('content-length')), etag: headers.get('etag') };
   }, [key, isCounted]);
   useEffect(() => void (error && onError(error)), [error]);
-  const notes = [sender ? t('visit.from', { name: sender }) : t('visit.title'), file && size(file.size)];
+  const notes = [sender ? t('visit.from', { name: personName(sender, visit.sender_name) }) : t('visit.title'), file && size(file.size)];
   return html`<${Offer} icon=${html`<${FileIcon} name=${key} isFolder=${isFolder(key)} />`} title=${titleOf(visit)} notes=${notes}>
       <button class="primary" onClick=${() => save(isFolder(key) ? key + folder : key)}>
         <${Icon} name="download" />${t(!isFolder(key) ? 'visit.download' : folder ? 'visit.downloadFolder' : 'visit.downloadAll')}

@@ -1,0 +1,54 @@
+/** A photo in the size of a screen, which is a tenth of its bytes. Its thumbnail stands in until it is there. */
+import { html, useEffect, useState } from '../../vendor/preact.js';
+import { t } from '../../text.js';
+import { Icon, useLoad } from '../../ui.js';
+import { fetchPicture, hasThumbnail, keep, PASSING, pictureId, thumbnails, useAddress } from '../files/thumbnail.js';
+
+/** @typedef {import('./content.js').Entry} Entry */
+
+/** Other formats than JPEG can be transparent or animated, so files up to this size are shown as they are. */
+const ORIGINAL_BYTES_MAX = 2 << 20;
+
+const KEPT = 12;
+
+/** @type {Map<string, Promise<Blob>>} */
+const pictures = new Map();
+
+/** Whether a smaller picture is shown in place of a file. @param {Entry} file */
+export const isReduced = file => hasThumbnail(file) && (/\.jpe?g$/i.test(file.key) || (file.size > ORIGINAL_BYTES_MAX && !/\.gif$/i.test(file.key)));
+
+/** @param {string} bucket @param {Entry} file */
+function load(bucket, file) {
+  const id = pictureId(bucket, file);
+  const picture = pictures.get(id) ?? fetchPicture(bucket, file.key, 'large');
+  picture.catch(() => pictures.delete(id));
+  keep(pictures, id, picture, KEPT);
+  return picture;
+}
+
+/**
+ * @param {object} properties
+ * @param {string} properties.bucket
+ * @param {Entry} properties.file
+ * @param {Entry[]} properties.neighbours are loaded in advance
+ * @param {any} properties.original shows the file itself: on request, or if the server makes no picture of it
+ */
+export function Picture({ bucket, file, neighbours, original }) {
+  const id = pictureId(bucket, file);
+  const [isFull, setFull] = useState(false);
+  const { data, error } = useLoad(async signal => {
+    if (!pictures.has(id)) await new Promise(resolve => setTimeout(resolve, PASSING));
+    signal.throwIfAborted();
+    return load(bucket, file);
+  }, []);
+  useEffect(() => void ((data || error) && neighbours.filter(isReduced).forEach(file => load(bucket, file))), [data, error]);
+  const address = useAddress(data ?? thumbnails.get(id));
+  if (error) return original;
+  if (!address) return html`<p class="loading">${t('common.loading')}</p>`;
+  return html`<div class="photo">
+    ${isFull
+      ? html`<div class="document" tabindex="0" role="group" aria-label=${t('pictures.full')}>${original}</div>`
+      : html`<img src=${address} alt=${file.name} class=${data ? '' : 'rough'} draggable=${false} onDblClick=${() => setFull(true)} />`}
+    <button aria-label=${t('pictures.full')} title=${t('pictures.full')} aria-pressed=${isFull} onClick=${() => setFull(!isFull)}><${Icon} name=${isFull ? 'shrink' : 'enlarge'} /></button>
+  </div>`;
+}
