@@ -42,6 +42,11 @@ export class Meter {
     return change;
   }
 
+  /** Bytes of a file that have left. @param {object} task */
+  sentOf(task) {
+    return [...(this.#moving.get(task)?.values() ?? [])].reduce((sum, bytes) => sum + bytes, 0);
+  }
+
   /** @param {object} task */
   #forget(task) {
     this.#moving.get(task)?.forEach(bytes => (this.bytes.done -= bytes));

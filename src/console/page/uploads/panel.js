@@ -4,7 +4,7 @@ import { count, duration, size } from '../format.js';
 import { filesChanged, pathText, usePlaces } from '../places.js';
 import { session } from '../session.js';
 import { t } from '../text.js';
-import { confirm, explain, Icon, Progress } from '../ui.js';
+import { confirm, explain, Icon, Lazy, Progress } from '../ui.js';
 import { isPaused } from './pause.js';
 import { discard, dismiss, isActive, onChange, onUploaded, pause, renameExisting, replaceExisting, resume, retry, skipExisting, stop, unfinished, uploads } from './queue.js';
 
@@ -14,15 +14,16 @@ const LISTED = 50;
 export function Panel() {
   const [, setRound] = useState(0);
   const [closed, close] = useState({ meter: {}, done: 0 });
+  const [showsFiles, showFiles] = useState(false);
   useLayoutEffect(() => onChange(() => setRound(round => round + 1)), []);
   // Visitors of a link have no lists to load again.
   const { isLoaded } = usePlaces();
   useLayoutEffect(() => (isLoaded ? onUploaded(filesChanged) : undefined), [isLoaded]);
   const isRunning = isActive();
 
-  const { meter, failed, existing } = uploads;
+  const { meter, held, failed, existing } = uploads;
   const interrupted = session() ? unfinished() : [];
-  const needsDecision = failed.length > 0 || existing.length > 0 || interrupted.length > 0;
+  const needsDecision = held.length > 0 || failed.length > 0 || existing.length > 0 || interrupted.length > 0;
   if (!isRunning && !needsDecision && ((closed.meter === meter && closed.done === meter.files.done) || meter.files.done === 0)) return null;
   const end = async () => {
     if (!isRunning) close({ meter, done: meter.files.done });
@@ -37,6 +38,10 @@ export function Panel() {
       ${(isRunning || !needsDecision) && html`<button class="plain" aria-label=${t(isRunning ? 'uploads.stop' : 'common.close')} onClick=${end}><${Icon} name="close" /></button>`}
     </header>`}
     ${isRunning && html`<${Totals} />`}
+    ${isRunning && held.length === 0 && html`<button class="plain unfold" aria-expanded=${showsFiles} onClick=${() => showFiles(!showsFiles)}>
+      <${Icon} name="next" />${t('uploads.showFiles')}
+    </button>`}
+    ${((isRunning && showsFiles) || held.length > 0) && html`<${Lazy} load=${() => import('./list.js')} />`}
     ${existing.length > 0 && html`<section>
       <p>${t('uploads.existing', { number: existing.length, name: existing[0].key })}</p>
       <div class="row">
@@ -59,12 +64,15 @@ function Totals() {
     </p>`;
 }
 
+/** Visitors of a link cannot make room. @param {any} error */
+const reason = error => (error.code === 'QuotaExceeded' && uploads.owner.startsWith('share-link/') ? t('uploads.noRoom') : explain(error));
+
 function Failures() {
   const { failed } = uploads;
   return html`<section>
     <p role="alert">${t('uploads.failed', { number: failed.length })}</p>
     <ul class="failures" tabindex="0" aria-label=${t('files.failures')}>
-      ${failed.slice(0, LISTED).map(({ key, error }) => html`<li><b>${key}</b> ${explain(error)}</li>`)}
+      ${failed.slice(0, LISTED).map(({ key, error }) => html`<li><b>${key}</b> ${reason(error)}</li>`)}
       ${failed.length > LISTED && html`<li>${t('files.andMore', { number: failed.length - LISTED })}</li>`}
     </ul>
     <div class="row"><button onClick=${retry}>${t('uploads.retry')}</button><button class="plain" onClick=${dismiss}>${t('uploads.dismiss')}</button></div>

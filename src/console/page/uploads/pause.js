@@ -28,7 +28,7 @@ export function setPaused(pauses) {
  */
 export const pausable = (send, signal) => async () => {
   for (;;) {
-    await ended;
+    if (isPaused() && !signal.aborted) await Promise.race([ended, new Promise(resolve => signal.addEventListener('abort', resolve))]);
     const { signal: pause } = running;
     try {
       return await send(AbortSignal.any([signal, pause]));

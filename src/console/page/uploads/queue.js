@@ -25,6 +25,7 @@ const [LIST_INTERVAL, PANEL_INTERVAL, RECORD_INTERVAL] = [1500, 250, 20_000];
 
 /**
  * @typedef {object} Task a file to upload
+ * @property {number} [id] tells the order in which files were chosen
  * @property {string} bucket
  * @property {string} key
  * @property {Blob} file
@@ -55,11 +56,15 @@ const state = {
   position: 0,
   /** @type {OpenUpload[]} */ open: [],
   running: 0,
+  /** Files that have begun, each with what stops it. @type {Map<Task, AbortController>} */ moving: new Map(),
+  /** Files that the person has paused one by one. @type {Task[]} */ held: [],
   /** @type {Task[]} */ failed: [],
   /** @type {Task[]} */ existing: [],
   meter: new Meter(),
   abort: new AbortController(),
 };
+
+let lastId = 0;
 
 /** Uploads as the panel shows them. @type {Readonly<typeof state>} */
 export const uploads = state;
@@ -109,17 +114,17 @@ export function enqueue(bucket, prefix, files, { keepsBoth } = {}) {
 }
 
 /** @param {Task[]} tasks */
-function add(tasks) {
+function add(tasks, isRetry = false) {
   if (!isActive()) Object.assign(state, { waiting: [], position: 0 });
-  measureRoom();
+  measureRoom(isRetry);
   state.owner = session()?.arn ?? state.owner;
-  for (const task of tasks) state.waiting.push(task);
+  for (const task of tasks) state.waiting.push({ ...task, id: task.id ?? ++lastId });
   state.meter.expect(tasks.length, tasks.reduce((sum, { file }) => sum + file.size, 0));
   start();
 }
 
 /** Tries failed uploads again. */
-export const retry = () => add(state.failed.splice(0).map(task => ({ ...task, error: undefined })));
+export const retry = () => add(state.failed.splice(0).map(task => ({ ...task, error: undefined })), true);
 
 /** Uploads the files that exist already, in place of the old ones. */
 export const replaceExisting = () => add(state.existing.splice(0).map(task => ({ ...task, replaces: true })));
@@ -151,8 +156,35 @@ export function pause(isPaused) {
   changed();
 }
 
+/** Takes a file out of the queue, and interrupts its requests. Its parts stay. Returns whether it was there. @param {Task} task */
+function withdraw(task) {
+  const place = state.waiting.indexOf(task, state.position);
+  if (place >= 0) state.waiting.splice(place, 1);
+  else if (!state.moving.has(task)) return false;
+  state.moving.get(task)?.abort(new Error('The upload was interrupted.'));
+  state.moving.delete(task);
+  state.open = state.open.filter(upload => upload.task !== task);
+  state.meter.drop(task, task.file.size);
+  releaseRoom(task);
+  changed();
+  return true;
+}
+
+/** Pauses one file. Others take its turn. @param {Task} task */
+export const hold = task => void (withdraw(task) && state.held.push(task));
+
+/** @param {Task} task */
+const takeHeld = task => (state.held.includes(task) ? state.held.splice(state.held.indexOf(task), 1) : []);
+
+/** Lets a paused file continue. @param {Task} task */
+export const release = task => add(takeHeld(task));
+
+/** Gives up one file. @param {Task} task */
+export const cancel = task => giveUp(withdraw(task) ? [task] : takeHeld(task));
+
 /** Stops all uploads. Files that are complete stay. */
 export function stop() {
+  giveUp(state.held);
   state.open.forEach(({ task, id }) => discard({ id, bucket: task.bucket, key: task.key }));
   reset();
 }
@@ -161,7 +193,7 @@ function reset() {
   state.abort.abort(new Error('The upload was stopped.'));
   state.abort = new AbortController();
   setPaused(false);
-  Object.assign(state, { waiting: [], position: 0, open: [], failed: [], existing: [], status: 'running' });
+  Object.assign(state, { waiting: [], position: 0, open: [], moving: new Map(), held: [], failed: [], existing: [], status: 'running' });
   state.meter = new Meter();
   changed();
 }
@@ -177,7 +209,7 @@ export async function discard({ id, bucket, key }) {
 /** Uploads of this person that were interrupted, and that nobody continues. */
 export function unfinished() {
   const records = interrupted(session()?.arn ?? '', state.open.map(({ id }) => id));
-  const tasks = [...state.waiting.slice(state.position), ...state.failed, ...state.existing];
+  const tasks = [...state.waiting.slice(state.position), ...state.moving.keys(), ...state.held, ...state.failed, ...state.existing];
   return records.filter(record => !tasks.some(({ file }) => file instanceof File && isFileOf(record, file)));
 }
 
@@ -199,8 +231,7 @@ function start() {
     const job = nextJob();
     if (!job) break;
     state.running++;
-    const { signal } = state.abort;
-    job(signal).finally(() => {
+    job().finally(() => {
       state.running--;
       start();
     });
@@ -209,30 +240,30 @@ function start() {
   changed();
 }
 
-/** @returns {((signal: AbortSignal) => Promise<void>) | undefined} */
+/** @returns {(() => Promise<void>) | undefined} */
 function nextJob() {
   // Large files are finished first, so that few of them are open.
   const upload = state.open.find(upload => upload.next <= upload.parts.length);
   if (upload) {
     const number = upload.next++;
-    return signal => guard(upload.task, signal, () => sendPart(upload, number, signal));
+    return () => guard(upload.task, signal => sendPart(upload, number, signal));
   }
   const task = state.waiting[state.position];
   if (!task) return undefined;
   state.position++;
-  return signal => guard(task, signal, () => (task.file.size > PART_BYTES ? begin(task, signal) : sendWhole(task, signal)));
+  state.moving.set(task, new AbortController());
+  return () => guard(task, signal => (task.file.size > PART_BYTES ? begin(task, signal) : sendWhole(task, signal)));
 }
 
-/** Runs a step of an upload, and sorts out what has failed. @param {Task} task @param {AbortSignal} signal @param {() => Promise<void>} run */
-async function guard(task, signal, run) {
+/** Runs a step of an upload, and sorts out what has failed. @param {Task} task @param {(signal: AbortSignal) => Promise<void>} run */
+async function guard(task, run) {
+  const signal = AbortSignal.any([state.abort.signal, /** @type {AbortController} */ (state.moving.get(task)).signal]);
   try {
-    await run();
+    await run(signal);
   } catch (error) {
-    if (signal.aborted || task.error) return;
+    if (signal.aborted) return;
     const isThere = /** @type {any} */ (error).code === 'PreconditionFailed';
-    state.open = state.open.filter(upload => upload.task !== task);
-    state.meter.drop(task, task.file.size);
-    releaseRoom(task);
+    withdraw(task);
     if (isThere && task.keepsBoth) add([{ ...task, key: numbered(task.key) }]);
     else if (isThere) state.existing.push(task);
     else state.failed.push(Object.assign(task, { error }));
@@ -241,7 +272,7 @@ async function guard(task, signal, run) {
 
 /** @param {Task} task */
 function finish(task) {
-  state.meter.finish(task, task.file.size);
+  if (state.moving.delete(task)) state.meter.finish(task, task.file.size);
   tellNews();
 }
 
@@ -313,7 +344,7 @@ async function sendWhole(task, signal) {
 
 /** @param {Task} task @param {number} part @param {number} bytes */
 function progress(task, part, bytes) {
-  if (task.error) return; // Another part has failed.
+  if (!state.moving.has(task)) return; // Another part has failed.
   state.meter.move(task, part, bytes);
   if (state.status === 'offline') state.status = 'running';
   changed();
@@ -339,6 +370,7 @@ async function begin(task, signal) {
     if (!(await isNeeded(task))) return finish(task);
     id = await persist(() => create(bucket, key, about(file)), options);
     stored = new Map();
+    if (signal.aborted) void discard({ id, bucket, key });
   }
   signal.throwIfAborted();
   const { name, lastModified } = /** @type {File} */ (file);
@@ -352,6 +384,7 @@ async function sendPart(upload_, number, signal) {
   const { task, id, partSize, stored, parts, crcs } = upload_;
   const blob = task.file.slice((number - 1) * partSize, number * partSize);
   const crc = await checksum(blob);
+  signal.throwIfAborted();
   const checksumText = toBase64(crc);
   let part = stored.get(number);
   if (part?.size === blob.size && part.crc === checksumText) {
@@ -389,5 +422,5 @@ onSession(() => {
 });
 
 addEventListener('beforeunload', event => {
-  if (isActive()) event.preventDefault();
+  if (isActive() || state.held.length > 0) event.preventDefault();
 });
