@@ -29,6 +29,14 @@ export async function submit({ page }, fields) {
   await page.click("form .primary");
 }
 
+/** Moves a finger across the middle of the screen. @param {Visitor} guest @param {number} right @param {number} [down] */
+export async function swipe({ context, page }, right, down = 0) {
+  const device = await context.newCDPSession(page);
+  for (const [type, part] of /** @type {const} */ ([["touchStart", -0.5], ["touchMove", 0], ["touchMove", 0.5], ["touchEnd", 0.5]])) {
+    await device.send("Input.dispatchTouchEvent", { type, touchPoints: type === "touchEnd" ? [] : [{ x: 195 + part * right, y: 390 + part * down }] });
+  }
+}
+
 /** Reads the QR code on a page from its pixels, with a decoder that shares no code with the encoder. @param {Visitor} visitor */
 export async function scan({ page }) {
   const picture = await page.locator("svg.qr").screenshot({ animations: "disabled" });

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { chromium } from "playwright-core";
+import { chromium, firefox } from "playwright-core";
 import { ROOT } from "./server.mjs";
 
 /** @typedef {import("./server.mjs").Server} Server */
@@ -11,39 +11,49 @@ import { ROOT } from "./server.mjs";
 const ARGUMENTS = ["--disable-quic", "--disable-background-networking", "--disable-component-update", "--disable-sync"];
 const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 
-/** Debian's package, or another build of Chromium. */
-function findChromium() {
-  for (const name of ["chromium", "chromium-browser", "google-chrome"]) {
+/** Debian's package of a browser, or another build. @param {string[]} names */
+function find(...names) {
+  for (const name of names) {
     try {
       return execFileSync("sh", ["-c", `command -v ${name}`], { encoding: "utf8" }).trim();
     } catch {
       continue;
     }
   }
-  throw new Error("there is no Chromium: setup/clients.sh console installs it");
+  throw new Error(`there is no ${names[0]}: setup/clients.sh console installs it`);
 }
 
 export class Browser {
   /** @param {Server} server */
   static async start(server) {
-    return new Browser(server, await chromium.launch({ executablePath: findChromium(), args: ARGUMENTS }));
+    return new Browser(server, await chromium.launch({ executablePath: find("chromium", "chromium-browser", "google-chrome"), args: ARGUMENTS }));
   }
 
-  /** @param {Server} server @param {import("playwright-core").Browser} chromium */
-  constructor(server, chromium) {
+  /**
+   * An ordinary Firefox, through WebDriver BiDi. It has no `newCDPSession`. Playwright 1.66 sends a command that Firefox ESR 153 does not know.
+   * @param {Server} server
+   */
+  static async startFirefox(server) {
+    return new Browser(server, await firefox.launch({ channel: "moz-firefox", executablePath: find("firefox-esr", "firefox") }));
+  }
+
+  /** @param {Server} server @param {import("playwright-core").Browser} program */
+  constructor(server, program) {
     this.server = server;
-    this.chromium = chromium;
+    this.program = program;
   }
 
   /** A visitor with a context, and so with a storage, of its own. @param {import("./server.mjs").Person} [person] instead of the root user */
   async visit(person) {
-    const context = await this.chromium.newContext({ viewport: { width: 1200, height: 760 }, locale: "en", acceptDownloads: true });
+    const context = await this.program.newContext({ viewport: { width: 1200, height: 760 }, locale: "en", acceptDownloads: true });
     const visitor = new Visitor(this.server, context, await context.newPage());
-    await visitor.open(person);
+    await visitor.open(person).catch(async (error) => {
+      throw new Error(`nobody can sign in: ${await visitor.state("sign-in")}`, { cause: error });
+    });
     return visitor;
   }
 
-  stop = () => this.chromium.close();
+  stop = () => this.program.close();
 }
 
 export class Visitor {
@@ -96,7 +106,7 @@ export class Visitor {
     await this.server.fill(this.person.home, files);
     await this.go(`files/${this.person.home}/${folder}`);
     await this.page.reload();
-    await this.page.waitForSelector(".rows");
+    await this.page.waitForSelector(".rows, .tiles");
   }
 
   /** Clicks a button of the dialog that is on top. @param {string} name */
@@ -139,7 +149,7 @@ export class Visitor {
   sees = (text) => this.page.getByText(text).first().waitFor();
 
   /** Names in the list of files. */
-  names = () => this.page.locator(".rows .name span").allTextContents();
+  names = () => this.page.locator(":is(.rows, .tiles) .name span").allTextContents();
 
   /** Waits until the list has exactly these names. @param {string[]} expected */
   async lists(...expected) {
@@ -161,8 +171,11 @@ export class Visitor {
   /** Checks that axe finds nothing in either theme, and that a narrow page does not scroll sideways. */
   async isAccessible() {
     const { page } = this;
+    const isFirefox = this.context.browser()?.browserType().name() === "firefox";
     for (const colorScheme of /** @type {const} */ (["light", "dark"])) {
       await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
+      // Firefox emulates neither of them.
+      if (isFirefox) await page.evaluate((scheme) => (document.getAnimations().forEach((one) => one.cancel()), (document.documentElement.style.colorScheme = scheme)), colorScheme);
       // The page permits no foreign scripts, but a debugger can run them.
       await page.evaluate(axe);
       const { violations } = await page.evaluate(() => /** @type {any} */ (globalThis).axe.run());

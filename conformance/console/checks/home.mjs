@@ -18,6 +18,7 @@ async function photos(visitor) {
   const { page } = visitor;
   const names = Array.from({ length: 300 }, (_, index) => `IMG_20240305_${String(index).padStart(6, "0")}.jpg`);
   await visitor.has(Object.fromEntries(names.map((name) => [`Photos/${name}`, "x"])), "Photos/");
+  await visitor.click("Show as a list");
   for (const size of [PHONE, DESKTOP]) {
     await page.setViewportSize(size);
     for (const index of [150, 299, 0]) {

@@ -1,32 +1,7 @@
 // Pictures for docs/console.md: CONSOLE_IMAGES=docs/images conformance/run.sh console/images
-import { crc32, deflateSync } from "node:zlib";
+import { photo } from "../samples.mjs";
 
 /** @typedef {import("../visitor.mjs").Visitor} Visitor */
-
-/** A picture of a sunset, as PNG. @param {number} width @param {number} height */
-function sunset(width, height) {
-  const rows = Buffer.alloc(height * (1 + 3 * width));
-  for (let y = 0; y < height; y++) {
-    for (let x = 0; x < width; x++) {
-      const sun = Math.hypot(x - width / 2, y - height * 0.6) < height / 6 && y < height * 0.7;
-      const sea = y >= height * 0.7;
-      rows.set(sun ? [255, 214, 130] : sea ? [30, 70, 100 - (y % 9)] : [250 - (y * 60) / height, 120 + (y * 90) / height, 110], y * (1 + 3 * width) + 1 + 3 * x);
-    }
-  }
-  /** @param {string} type @param {Buffer} data */
-  const chunk = (type, data) => {
-    const body = Buffer.concat([Buffer.from(type), data]);
-    const [length, checksum] = [Buffer.alloc(4), Buffer.alloc(4)];
-    length.writeUInt32BE(data.length);
-    checksum.writeUInt32BE(crc32(body));
-    return Buffer.concat([length, body, checksum]);
-  };
-  const header = Buffer.alloc(13);
-  header.writeUInt32BE(width, 0);
-  header.writeUInt32BE(height, 4);
-  header.set([8, 2, 0, 0, 0], 8);
-  return Buffer.concat([Buffer.from("\x89PNG\r\n\x1a\n", "latin1"), chunk("IHDR", header), chunk("IDAT", deflateSync(rows)), chunk("IEND", Buffer.alloc(0))]);
-}
 
 /** @param {Visitor} visitor */
 async function pictures(visitor) {
@@ -36,16 +11,19 @@ async function pictures(visitor) {
   const text = (/** @type {number} */ size) => "Minutes of the meeting\n".repeat(size / 23);
   await visitor.signInAs(await server.person("ada", { quota: 20e6 }));
   await visitor.has({
-    "Holiday/1.jpg": "", "Invoices/1": "", "Projects/1": "", "budget.xlsx": text(183_000), "interview.mp3": text(920_000), "minutes.txt": text(4200),
-    "offer.pdf": text(88_000), "sunset.png": sunset(900, 500), "website.zip": text(2_400_000), "报告.docx": text(52_000),
+    "Holiday/": "", "Invoices/1": "", "Projects/1": "", "budget.xlsx": text(183_000), "interview.mp3": text(920_000), "minutes.txt": text(4200),
+    "offer.pdf": text(88_000), "sunset.jpg": await photo(visitor, 1, 1200, 800), "website.zip": text(2_400_000), "报告.docx": text(52_000),
   });
   await page.setViewportSize({ width: 1080, height: 620 });
-  await visitor.sees("sunset.png");
+  await page.locator(".thumb img").waitFor();
   await take("files");
-  await page.getByRole("button", { name: "sunset.png", exact: true }).click();
-  await page.locator("dialog img").waitFor();
-  await take("preview");
-  await visitor.click("Close");
+  for (let seed = 0; seed < 8; seed++) await server.fill(visitor.person.home, { [`Holiday/IMG_${2041 + seed}.jpg`]: await photo(visitor, seed, 800, 600) });
+  await visitor.click("Holiday");
+  await page.locator(".tiles img").nth(7).waitFor();
+  await page.mouse.move(0, 0);
+  await take("photos");
+  await visitor.click("My files");
+  await visitor.sees("sunset.jpg");
   await page.locator("main input[type=file]").first().setInputFiles([
     { name: "minutes.txt", mimeType: "text/plain", buffer: Buffer.from("other minutes") },
     { name: "agenda.txt", mimeType: "text/plain", buffer: Buffer.from("agenda") },

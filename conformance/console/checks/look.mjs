@@ -98,18 +98,21 @@ async function isQuick(visitor) {
 /** @param {Visitor} visitor */
 async function isSmall(visitor) {
   const { page, context } = visitor;
-  await (await context.newCDPSession(page)).send("Network.clearBrowserCache");
-  await visitor.has({ "a.txt": "" });
-  await page.locator(".panels").waitFor({ state: "attached" });
-  const bytes = await page.evaluate(() => performance.getEntriesByType("resource").reduce((sum, entry) => sum + /** @type {any} */ (entry).decodedBodySize, 0));
-  console.log(`        ${(bytes / 1000).toFixed()} kB before compression`);
-  assert.ok(bytes > 50_000 && bytes < 300_000, `${bytes} bytes`);
+  for (const language of ["en", "zh"]) {
+    await page.evaluate((language) => localStorage.setItem("holdall-language", language), language);
+    await (await context.newCDPSession(page)).send("Network.clearBrowserCache");
+    await visitor.has({ "a.txt": "" });
+    await page.locator(".panels").waitFor({ state: "attached" });
+    const bytes = await page.evaluate(() => performance.getEntriesByType("resource").reduce((sum, entry) => sum + /** @type {any} */ (entry).decodedBodySize, 0));
+    console.log(`        ${language}: ${(bytes / 1000).toFixed()} kB before compression`);
+    assert.ok(bytes > 50_000 && bytes < 300_000, `${language}: ${bytes} bytes`);
+  }
 }
 
 export const checks = [
   ["the frame has themes and languages, and forgets the session", frame],
   ["the keyboard and a phone are enough", keyboardAndPhone],
   ["the page can be written from right to left", rightToLeft],
-  ["the first page is under 300 kB", isSmall, { person: true }],
+  ["the first page is under 300 kB in both languages", isSmall, { person: true }],
   ["a folder is usable after 100 ms of scripts", isQuick, { long: true }],
 ];

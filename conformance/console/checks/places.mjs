@@ -1,5 +1,6 @@
 // What a registered person finds in the navigation: shared files, team folders and links.
 import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
 
 /** @typedef {import("../visitor.mjs").Visitor} Visitor */
 
@@ -48,9 +49,31 @@ async function errors(visitor) {
 
 /** Every text has its translation. */
 async function translations() {
-  const names = async (/** @type {string} */ language) =>
-    Object.entries((await import(`../page/texts/${language}.js`)).default).flatMap(([section, texts]) => Object.keys(texts).map((name) => `${section}.${name}`));
-  assert.deepEqual((await names("zh")).sort(), (await names("en")).sort());
+  const names = async (/** @type {string} */ file) =>
+    Object.entries((await import(`../page/texts/${file}.js`)).default).flatMap(([section, texts]) => Object.keys(texts).map((name) => `${section}.${name}`));
+  for (const file of readdirSync(new URL("../page/texts/", import.meta.url))) {
+    const start = file.replace(/(en|zh)\.js$/, "");
+    assert.deepEqual((await names(`${start}zh`)).sort(), (await names(`${start}en`)).sort());
+  }
+}
+
+/** @param {Visitor} visitor */
+async function displayNames(visitor) {
+  const { server, person } = visitor;
+  const other = await server.person("bo");
+  await server.api("PUT", "account", { display_name: "李伟" }, other.credentials);
+  const shown = `\u2068李伟\u2069 (${other.name})`;
+  for (const [from, to] of [[person, other], [other, person]]) {
+    await server.fill(from.home, { "a.txt": "a" });
+    await server.api("PUT", "files/shares", { bucket: from.home, key: "a.txt", name: to.name, is_group: false, access: "read" }, from.credentials);
+  }
+  await visitor.click("Shared with me");
+  await visitor.sees(`From ${shown}`);
+  await visitor.click("My files");
+  await visitor.page.getByRole("heading", { name: "My files" }).waitFor();
+  await visitor.act("a.txt", "Share");
+  await visitor.click("With people");
+  await visitor.page.locator(".members").getByText(shown).waitFor();
 }
 
 /** @param {Visitor} visitor */
@@ -213,6 +236,7 @@ async function accessCode(visitor) {
 }
 
 export const checks = [
+  ["owners and members have their display names", displayNames, { person: true, long: true }],
   ["every link of the navigation leads somewhere, and no bucket is named", everyLink, { person: true }],
   ["errors are sentences in the language of the person", errors, { person: true }],
   ["every text has a translation", translations],

@@ -1,5 +1,6 @@
 // Previews show files, and never run what is in them.
 import assert from "node:assert/strict";
+import { REPORT } from "../samples.mjs";
 
 /** @typedef {import("../visitor.mjs").Visitor} Visitor */
 
@@ -191,7 +192,27 @@ async function markdown(visitor) {
   await page.getByRole("dialog", { name: "Rename" }).waitFor();
 }
 
+/** @param {Visitor} visitor */
+async function pdfPages(visitor) {
+  const { page } = visitor;
+  await page.addInitScript(() => Object.defineProperty(navigator, "pdfViewerEnabled", { value: false }));
+  await page.setViewportSize({ width: 390, height: 780 });
+  await previewFirst(visitor, { "a.pdf": REPORT, "b.pdf": "no PDF" });
+  const sheets = page.locator("dialog figure");
+  const corner = (/** @type {number} */ index) =>
+    sheets.nth(index).locator("canvas").evaluate((/** @type {any} */ canvas) => [...canvas.getContext("2d").getImageData(5, 5, 1, 1).data]);
+  await visitor.until(async () => assert.match((await sheets.first().textContent()) ?? "", /Annual report.*会议纪要.*Page 1 of 12$/), 30);
+  assert.deepEqual([await corner(0), await corner(11)], [[0, 102, 102, 255], [0, 0, 0, 0]]);
+  await visitor.isAccessible();
+  await sheets.last().scrollIntoViewIfNeeded();
+  await visitor.sees("Page 12 of 12 · A part of this page cannot be shown here.");
+  assert.deepEqual([await corner(0), await corner(11)], [[0, 0, 0, 0], [0, 102, 102, 255]]);
+  await visitor.click("Next file");
+  await visitor.sees("This PDF cannot be shown here.");
+}
+
 export const checks = [
+  ["without a viewer in the browser, the pages of a PDF are drawn when they come near", pdfPages, { person: true, long: true }],
   ["texts in GBK and UTF-16 are read, and CSV is a table", encodings, { person: true }],
   ["Markdown is formatted, without its HTML, images and unsafe links", markdown, { person: true }],
   ["scripts in uploaded files never run", scriptsInFiles],

@@ -247,6 +247,39 @@ const pausing = (visitor) =>
   });
 
 /** @param {Visitor} visitor */
+const singleFiles = (visitor) =>
+  withFolder(async (folder) => {
+    const { page, server, person } = visitor;
+    const names = ["paused.bin", "cancelled.bin", "a", "b", "c", "waiting"];
+    names.forEach((name, index) => sparse(join(folder, name), index < 2 ? 17 * MIB : 10));
+    const open = async () => [...String((await server.call("GET", person.home, "", { query: { uploads: "" } })).body).matchAll(/<Key>(.*?)</g)].map(([, key]) => key);
+    // The second parts and the small files hang, and so fill the queue.
+    const slow = /partNumber=2|\/[abc]$/;
+    /** @type {import("playwright-core").Route[]} */
+    const hanging = [];
+    await page.route(slow, (route) => void hanging.push(route));
+    await chooseFiles(visitor, names.map((name) => join(folder, name)));
+    await visitor.click("Single files");
+    await visitor.until(() => assert.equal(hanging.length, 4));
+    await visitor.sees("Waiting · 10 bytes");
+    await visitor.isAccessible();
+    const parts = sentParts(visitor);
+    await visitor.click("Cancel waiting");
+    await visitor.click("Pause paused.bin");
+    await visitor.click("Cancel cancelled.bin");
+    await visitor.until(() => assert.ok(hanging.some((route) => route.request().url().endsWith("/c"))));
+    await Promise.all(hanging.filter((route) => !route.request().url().includes(".bin")).map((route) => route.continue()));
+    await visitor.sees("3 files uploaded");
+    await visitor.sees("Paused · 17.8 MB");
+    await visitor.until(async () => assert.deepEqual([await server.keys(person.home), await open()], [["a", "b", "c"], ["paused.bin"]]));
+    await page.unroute(slow);
+    await visitor.click("Continue paused.bin");
+    await visitor.sees("4 files uploaded");
+    assert.equal(await checksumOf(visitor, person.home, "paused.bin"), toBase64(crc32(readFileSync(join(folder, "paused.bin")))));
+    assert.deepEqual(parts.filter((part) => part.includes("partNumber=1")), [], "a stored part is not sent again");
+  });
+
+/** @param {Visitor} visitor */
 const dismissal = (visitor) =>
   withFolder(async (folder) => {
     const { page, server, person } = visitor;
@@ -318,6 +351,7 @@ export const checks = [
   ["files keep their dates, and both are kept on request", datesAndNames, { person: true }],
   ["a file that does not fit is refused before its first byte", freeSpace, { person: true }],
   ["uploads are paused and continued", pausing, { person: true }],
+  ["one upload is paused and another is cancelled, and the rest goes on", singleFiles, { person: true }],
   ["dismissing a failure deletes its parts", dismissal, { person: true }],
   ["10,000 files are uploaded", manyFiles, { long: true }],
   ["6 GiB are uploaded with a reload in the middle", largeFile, { long: true }],

@@ -1,6 +1,6 @@
 // The page of a share link, as people without an account use it.
 import assert from "node:assert/strict";
-import { guestAt, PHONE, scan, submit } from "../guest.mjs";
+import { guestAt, PHONE, scan, submit, swipe } from "../guest.mjs";
 
 /** @typedef {import("../visitor.mjs").Visitor} Visitor */
 
@@ -18,14 +18,6 @@ async function share({ server, person }, files, key, settings = {}) {
 
 /** @param {Visitor} guest @param {string[]} names */
 const lists = (guest, ...names) => guest.until(async () => assert.deepEqual(await guest.page.locator(".offered .item span").allTextContents(), names));
-
-/** Moves a finger across the middle of the screen. @param {Visitor} guest @param {number} right @param {number} [down] */
-async function swipe({ context, page }, right, down = 0) {
-  const device = await context.newCDPSession(page);
-  for (const [type, part] of /** @type {const} */ ([["touchStart", -0.5], ["touchMove", 0], ["touchMove", 0.5], ["touchEnd", 0.5]])) {
-    await device.send("Input.dispatchTouchEvent", { type, touchPoints: type === "touchEnd" ? [] : [{ x: 195 + part * right, y: 390 + part * down }] });
-  }
-}
 
 /** @param {Visitor} visitor */
 async function senderAndCode(visitor) {
@@ -146,12 +138,15 @@ async function longFolder(visitor) {
   await guest.sees("IMG_10000.jpg");
   release();
   await guest.sees("20,000 items");
-  for (const [part, name] of /** @type {const} */ ([[0.5, "IMG_20000.jpg"], [1, "IMG_29999.jpg"]])) {
-    await page.evaluate((part) => scrollTo(0, part * document.documentElement.scrollHeight - innerHeight / 2), part);
-    const top = (await page.getByText(name).boundingBox())?.y ?? -1;
-    assert.ok(top > 0 && top < 780, `${name} is at ${top}`);
-    const nodes = await page.locator("*").count();
-    assert.ok(nodes < 1500, `${nodes} elements`);
+  for (const other of ["Show as a list", "Show as a grid"]) {
+    for (const [part, name] of /** @type {const} */ ([[0.5, "IMG_20000.jpg"], [1, "IMG_29999.jpg"]])) {
+      await page.evaluate((part) => scrollTo(0, part * document.documentElement.scrollHeight - innerHeight / 2), part);
+      const top = (await page.getByText(name).boundingBox())?.y ?? -1;
+      assert.ok(top > 0 && top < 780, `${name} is at ${top}`);
+      const nodes = await page.locator("*").count();
+      assert.ok(nodes < 1500, `${nodes} elements`);
+    }
+    await guest.click(other);
   }
 }
 
@@ -170,6 +165,26 @@ async function uploadsAreCounted(visitor) {
   assert.deepEqual(await server.keys(person.home), ["in/", "in/a (2).txt", "in/a.txt", "in/b.txt", "in/c.txt"]);
 }
 
+/** @param {Visitor} visitor */
+async function noRoom(visitor) {
+  const { server } = visitor;
+  const person = await server.person("bo", { quota: 1000 });
+  await server.api("PUT", "account", { display_name: "张三" }, person.credentials);
+  const { address } = await share(/** @type {Visitor} */ ({ server, person }), { "in/old": "x".repeat(400) }, "in/", { access: "upload" });
+  const guest = await guestAt(visitor, address);
+  await guest.sees(`\u2068张三\u2069 (${person.name}) asks you for files`);
+  /** @type {string[]} */
+  const sent = [];
+  guest.page.on("request", (request) => void (request.method() === "PUT" && sent.push(request.url().replace(/.*\//, ""))));
+  await guest.page.locator("input[type=file]").first().setInputFiles(["a", "b"].map((name) => ({ name, mimeType: "text/plain", buffer: Buffer.alloc(400) })));
+  await guest.sees("Tell the person who has sent you the link.");
+  await guest.sees("One file has arrived");
+  assert.deepEqual(sent, ["a"]);
+  await server.call("DELETE", person.home, "in/old");
+  await guest.click("Try again");
+  await guest.sees("2 files have arrived");
+}
+
 export const checks = [
   ["the page names sender and site, and its QR code holds the link", senderAndCode, { person: true }],
   ["a visitor swipes through a folder, and Back goes one step up", gallery, { person: true }],
@@ -177,4 +192,5 @@ export const checks = [
   ["an access code survives a reload, and a deleted file ends the link", accessCode, { person: true }],
   ["of 20,000 files only the visible ones are rendered", longFolder, { person: true }],
   ["all uploads of a visit are counted", uploadsAreCounted, { person: true }],
+  ["a visitor reads the display name, and sends no byte of a file that does not fit", noRoom, { person: true }],
 ];
