@@ -34,7 +34,7 @@ export default function SignIn() {
     const stay = Boolean(values.stay);
     const proof = { password: secret, new_password: mustChange ? confirmed(values, 'next') : null, code: readCode(values.code) };
     try {
-      enter(await call('POST', 'sign-in', { user: id.trim(), account: account?.trim() || null, ...proof, stay }, { credentials: null }), stay);
+      enter(await call('POST', 'sign-in', { user: id.trim(), account: account?.trim() || null, ...proof, stay: stay || undefined }, { credentials: null }), stay);
     } catch (/** @type {any} */ error) {
       if (error.code === 'PasswordResetRequired') setMustChange(true);
       else if (error.code === 'SecondFactorRequired') setNeedsCode(true);

@@ -43,7 +43,7 @@ export const CodeField = properties => html`<${Field} label=${t('account.code')}
   autocapitalize="none" spellcheck=${false} required ...${properties} />`;
 
 /** Apps show a code with a space in it, and an input method types wide digits. @param {string | undefined} typed */
-export const readCode = typed => typed?.normalize('NFKC').replace(/\s/g, '') || null;
+export const readCode = typed => typed?.normalize('NFKC').replace(/\s/g, '') || undefined;
 
 /**
  * The secret of a link such as `#/reset/SECRET`. It leaves the address, and so the history, as soon as the page is open. The tab keeps it for

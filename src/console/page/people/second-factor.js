@@ -15,11 +15,14 @@ import { CodeField, inWords, readCode } from './public.js';
 /** With so few recovery codes, the page warns. */
 const FEW = 2;
 
+/** @param {any} error */
+const refused = error => inWords(error, { NoSuchEntity: 'endedSetup', EntityAlreadyExists: 'factorIsOn' });
+
 /** @param {{ offer: Offer, onDone: (codes: string[]) => void, onClose: () => void }} properties */
 function Setup({ offer: { secret, uri, token }, onDone, onClose }) {
   /** @param {Record<string, any>} values */
   const turnOn = async ({ code }) => {
-    const reply = await call('PUT', 'account/second-factor', { token, code: readCode(code) }).catch(inWords);
+    const reply = await call('PUT', 'account/second-factor', { token, code: readCode(code) }).catch(refused);
     setSession(toSession(reply.session, session()?.stays));
     onDone(reply.recovery_codes);
   };
@@ -59,7 +62,7 @@ export function SecondFactor({ account: { second_factor: isOn, recovery_codes: l
     onChange();
   };
   /** @param {string} method @param {string} name @param {Record<string, any>} values */
-  const prove = (method, name, { password, code }) => call(method, `account/${name}`, { password, code: readCode(code) ?? undefined }).catch(inWords);
+  const prove = (method, name, { password, code }) => call(method, `account/${name}`, { password, code: readCode(code) }).catch(refused);
   /** @param {Record<string, any>} values */
   const begin = async values => setOffer(await prove('POST', 'second-factor', values));
   /** @param {Record<string, any>} values */

@@ -16,6 +16,9 @@ function titleOf(entry) {
   return browser && system ? t('account.device', { browser, system }) : (browser ?? system ?? t('account.otherDevice'));
 }
 
+/** A session that has ended meanwhile is no failure. @param {Entry} entry */
+const end = ({ id }) => call('DELETE', 'account/sessions', { id }).catch(error => error.code === 'NoSuchEntity' || Promise.reject(error));
+
 /** @param {{ entry: Entry, onEnd: () => Promise<void> }} properties */
 const Session = ({ entry, onEnd }) => html`<div class="lines">${titleOf(entry)}
     <small>${[entry.address, t('account.started', { time: dateTime(entry.started) }), t('account.used', { time: dateTime(entry.used) })].filter(Boolean).join(' · ')}</small>
@@ -35,6 +38,6 @@ export function Sessions({ signIn }) {
   };
   return html`<${List} title=${t('people.sessions')} list=${{ ...list, items }}
       action=${html`<${Ask} isDangerous label=${t('people.endSessions')} onSubmit=${endAll}><p>${t('people.endSessionsHint')}</p><//>`}>
-    ${(/** @type {Entry} */ entry) => html`<${Session} key=${entry.id} entry=${entry} onEnd=${() => call('DELETE', 'account/sessions', { id: entry.id }).then(list.reload)} />`}
+    ${(/** @type {Entry} */ entry) => html`<${Session} key=${entry.id} entry=${entry} onEnd=${() => end(entry).then(list.reload)} />`}
   <//>`;
 }

@@ -43,6 +43,8 @@ export default {
     takenEmail: 'Another account has this e-mail address. Choose another one in “My account”.',
     mailFailed: 'The mail could not be sent. Check the address, or try again later.',
     endedConfirmation: 'This link was used, or its time is over. “My account” can send a new one.',
+    endedSetup: 'This has taken too long. Close the dialog, and start again.',
+    factorIsOn: 'Two-step sign-in is already on. Load the page again.',
     endedReset: 'This link was used, or its time is over.',
   },
   account: {

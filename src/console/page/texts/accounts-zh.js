@@ -43,6 +43,8 @@ export default {
     takenEmail: '该邮箱已被其他账号使用，请在“我的账号”中换一个。',
     mailFailed: '邮件发送失败，请检查邮箱地址或稍后重试。',
     endedConfirmation: '此链接已使用或已过期，可在“我的账号”中重新发送。',
+    endedSetup: '设置已超时，请关闭对话框后重新开始。',
+    factorIsOn: '两步验证已开启，请刷新页面。',
     endedReset: '此链接已使用或已过期。',
   },
   account: {
