@@ -47,14 +47,17 @@ export class Server {
   /** Directories of the volumes. */
   volumes = [join(this.folder, "volume")];
 
-  /** Starts the server under test. @param {Record<string, string>} settings variables besides those of all servers */
+  /**
+   * Starts the server under test.
+   * @param {Record<string, string> | ((url: string) => Record<string, string>)} settings variables besides those of all servers
+   */
   static async start(settings = {}, volumes = 1) {
     const server = new Server();
     if (running) return server;
-    server.settings = settings;
     for (let number = 2; number <= volumes; number++) server.volumes.push(join(server.folder, `volume${number}`));
     server.port = await freePort();
     server.ports = [await freePort(), await freePort()];
+    server.settings = typeof settings === "function" ? settings(server.url) : settings;
     await server.run();
     return server;
   }

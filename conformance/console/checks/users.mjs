@@ -1,28 +1,10 @@
 // The lists of users and buckets with more entries than one page of the server has.
 import assert from "node:assert/strict";
+import { asAdministrator, PASSWORD, register, signIn } from "../accounts.mjs";
 import { guestAt, submit } from "../guest.mjs";
-import { Server } from "../server.mjs";
 
 /** @typedef {import("../visitor.mjs").Visitor} Visitor */
-
-/**
- * Runs a check on a server of its own, as a registered person with the rights of an administrator.
- * @param {(administrator: Visitor, server: Server) => Promise<void>} check
- */
-const asAdministrator = (check) => async (/** @type {Visitor} */ visitor) => {
-  const server = await Server.start();
-  try {
-    const { name, password } = await server.person("chief");
-    const document = JSON.stringify({ Version: "2012-10-17", Statement: [{ Effect: "Allow", Action: ["iam:*", "s3:*", "holdall:*"], Resource: "*" }] });
-    await server.iam("PutUserPolicy", { UserName: name, PolicyName: "all", PolicyDocument: document });
-    const administrator = await guestAt(visitor, server.url);
-    await submit(administrator, { id: name, secret: password });
-    await administrator.page.waitForSelector("#main h1");
-    await check(administrator, server);
-  } finally {
-    await server.stop();
-  }
-};
+/** @typedef {import("../server.mjs").Server} Server */
 
 /** @param {Visitor} administrator @param {Server} server */
 async function search(administrator, server) {
@@ -100,8 +82,159 @@ async function many(administrator, server) {
   await administrator.isAccessible();
 }
 
+/** @param {Visitor} administrator @param {Server} server */
+async function approval(administrator, server) {
+  const { page } = administrator;
+  const guest = await register(administrator, server, { name: "wei", displayName: "张伟" });
+  await guest.sees("Your account waits for approval");
+  await guest.isAccessible();
+  for (const name of ["spam", "late"]) await server.api("POST", "register", { name, password: PASSWORD });
+  await guest.click("Sign in");
+  await submit(guest, { id: "wei", secret: PASSWORD });
+  await guest.sees("still waits for the approval");
+
+  const lists = (/** @type {string[]} */ ...names) => administrator.until(async () => assert.deepEqual(await page.locator("tbody a").allTextContents(), names));
+  /** @param {string} name @param {string} action */
+  const decide = async (name, action) => {
+    await page.getByLabel(`Select ${name}`).check();
+    await administrator.click(action);
+    await administrator.answer(action);
+  };
+  await administrator.go("people");
+  await page.getByLabel("Find a user").fill("伟");
+  await lists("wei");
+  await page.getByLabel("Find a user").fill("");
+  await page.getByLabel("State").selectOption("awaiting");
+  await lists("late", "spam", "wei");
+  await administrator.isAccessible();
+  await administrator.picture("users");
+  await decide("wei", "Approve");
+  await lists("late", "spam");
+  await decide("spam", "Refuse");
+  await lists("late");
+  await assert.rejects(server.iam("GetUser", { UserName: "spam" }), /NoSuchEntity/);
+  // Another administrator is quicker.
+  await server.api("POST", "users/approve", { user: "late" });
+  await decide("late", "Refuse");
+  await administrator.sees("This user does not wait for approval.");
+  await server.iam("GetUser", { UserName: "late" });
+  await submit(guest, { id: "wei", secret: PASSWORD });
+  await guest.page.waitForURL(/#\/files\/home-wei-/);
+  assert.equal(await guest.page.innerText(".account"), "张伟");
+}
+
+/** A server with very many users answers a rare text with parts that are empty. @param {Visitor} administrator @param {Server} server */
+async function emptyParts(administrator, server) {
+  const { page } = administrator;
+  const { name } = await server.person("zoe");
+  const { users } = await server.api("POST", "users/search", { text: name });
+  await page.route("**/users/search", (route) => {
+    const part = Number(route.request().postDataJSON().after ?? 0);
+    return route.fulfill({ json: part < 20 ? { users: [], next: String(part + 1) } : { users, next: null } });
+  });
+  await administrator.go("people");
+  await administrator.until(async () => assert.deepEqual(await page.locator("tbody a").allTextContents(), [name]));
+}
+
+/** @param {Visitor} administrator @param {Server} server */
+async function resetLink(administrator, server) {
+  const person = await server.person("ada");
+  const guest = await guestAt(administrator, server.url);
+  await guest.click("Forgot your password?");
+  await guest.sees("Ask an administrator of this site for a link");
+  await administrator.go(`people/${person.name}`);
+  await administrator.click("Link for a new password");
+  await administrator.answer("Create link");
+  const link = await administrator.page.inputValue(".copyable input");
+  await guest.page.goto(link);
+  await guest.sees(`For the account ${person.name}`);
+  await guest.page.waitForURL(/#\/reset$/);
+  await guest.page.reload();
+  await submit(guest, { password: "short", again: "short" });
+  await guest.sees("The password is too short.");
+  await submit(guest, { password: "Second-pass2", again: "Second-pass2" });
+  await guest.sees("Your password is changed");
+  await guest.click("Sign in");
+  await submit(guest, { id: person.name, secret: person.password });
+  await guest.sees("The name or the password is wrong.");
+  await signIn(administrator, server, { ...person, password: "Second-pass2" });
+  await (await guestAt(administrator, link)).sees("This link was used");
+  assert.ok((await server.send("GET", person.home, "", person)).status >= 400, "an earlier session outlives the reset");
+}
+
+/** @param {Visitor} administrator @param {Server} server */
+async function figures(administrator, server) {
+  const { page } = administrator;
+  const figure = (/** @type {string} */ name) => page.locator(".facts div", { has: page.getByText(name, { exact: true }) }).locator("dd").innerText();
+  const totals = (/** @type {string[]} */ ...expected) =>
+    administrator.until(async () => assert.deepEqual(await Promise.all(["Users", "Buckets", "Objects", "Size"].map(figure)), expected));
+  await server.bucket("counted", { a: "x".repeat(2000), b: "x".repeat(3000) });
+  await administrator.go("overview");
+  await totals("1", "2", "2", "5 kB");
+  await server.fill((await server.person("ada")).home, { c: "x".repeat(1000) });
+  await administrator.click("Count again");
+  await totals("2", "3", "3", "6 kB");
+  await administrator.until(async () => {
+    await server.fill("counted", { large: Buffer.alloc(1e6) });
+    assert.match(await figure("Received"), /MB/);
+    assert.ok(parseFloat(await figure("Requests")) > 1);
+  }, 20);
+  await administrator.picture("overview");
+}
+
+/** @param {Visitor} administrator @param {Server} server */
+async function anonymous(administrator, server) {
+  const { page } = administrator;
+  await server.bucket("open", { "pub/a": "", "pub/no": "", "pub-private": "" });
+  const other = { Sid: "Other", Effect: "Deny", Principal: "*", Action: "s3:GetObject", Resource: "arn:aws:s3:::open/pub/no" };
+  const policy = async () => JSON.parse(String((await server.call("GET", "open", "", { query: { policy: "" } })).body));
+  const answers = (/** @type {number[]} */ ...expected) => administrator.until(async () => {
+    const paths = ["/pub/a", "/pub/no", "/pub-private", "?prefix=pub/", "?prefix="];
+    assert.deepEqual(await Promise.all(paths.map(async (path) => (await fetch(`http://127.0.0.1:${server.ports[0]}/open${path}`)).status)), expected);
+  });
+  const [form, block] = ["Anonymous access", "Public access"].map((name) => page.getByRole("region", { name, exact: true }));
+  /** @param {string} access */
+  const save = async (access, folder = "pub") => {
+    await page.waitForLoadState("networkidle");
+    await form.getByLabel("Everybody may").selectOption(access);
+    await form.getByLabel("Only in this folder").fill(folder);
+    await form.getByRole("button", { name: "Save" }).click();
+  };
+  /** @param {boolean} isBlocked */
+  const setBlock = async (isBlocked) => {
+    await block.getByLabel("Block public access").setChecked(isBlocked);
+    await block.getByRole("button", { name: "Save" }).click();
+    await form.getByText("prevents this").waitFor({ state: isBlocked ? "visible" : "detached" });
+  };
+  await administrator.go("buckets/open");
+  await setBlock(true);
+  await save("read");
+  await administrator.sees("Nothing was saved");
+  await setBlock(false);
+  // It is added while the form is open.
+  await server.call("PUT", "open", "", { query: { policy: "" }, body: JSON.stringify({ Version: "2012-10-17", Statement: other }) });
+  await save("read", "p*");
+  await administrator.sees("cannot have the signs");
+  await answers(403, 403, 403, 403, 403);
+  await save("read");
+  await answers(200, 403, 403, 403, 403);
+  await administrator.sees("Other statements in the policy: 1.");
+  await save("list");
+  await answers(200, 403, 403, 200, 403);
+  await page.reload();
+  assert.deepEqual([await form.locator("select").inputValue(), await form.locator("input").inputValue()], ["list", "pub/"]);
+  await save("none");
+  await answers(403, 403, 403, 403, 403);
+  assert.deepEqual((await policy()).Statement, [other]);
+}
+
 /** A running console has no room for a thousand users of a check. */
 export const checks = process.env.HOLDALL_CONSOLE ? [] : [
   ["users and buckets are found beyond the first page of the server", asAdministrator(search)],
   ["many users are changed at once, and each failure is named", asAdministrator(many)],
+  ["the search for users goes on after empty parts", asAdministrator(emptyParts), { long: true }],
+  ["people who register wait until they are approved", asAdministrator(approval, { HOLDALL_REGISTRATION: "true", HOLDALL_REGISTRATION_APPROVAL: "true" }), { long: true }],
+  ["without mail, an administrator's link sets a password once", asAdministrator(resetLink)],
+  ["the overview has true totals and rates", asAdministrator(figures), { long: true }],
+  ["anonymous access opens one folder, and keeps other statements", asAdministrator(anonymous), { long: true }],
 ];
