@@ -5,6 +5,7 @@
 
 /// Released paths of items that have moved.
 mod compat;
+mod thumbnail;
 
 #[doc(hidden)]
 pub use crate::compat::root::*;

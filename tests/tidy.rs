@@ -46,6 +46,7 @@ const RANKS: &[(&str, u8)] = &[
     ("auth", 3),
     ("policy", 3),
     ("select", 3),
+    ("thumbnail", 3),
     ("tls", 3),
     ("crypto", 2),
     ("s3", 2),

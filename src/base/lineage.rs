@@ -62,6 +62,13 @@ impl Lineage {
         self
     }
 
+    /// Removes the sign-in from the sources.
+    #[must_use]
+    pub(crate) fn without_sign_in(mut self) -> Self {
+        self.sources.retain(|source| !matches!(source, CredentialSource::SignIn { .. }));
+        self
+    }
+
     /// Returns the ids of the access keys among the sources.
     pub(crate) fn access_keys(&self) -> impl Iterator<Item = &str> {
         self.sources.iter().filter_map(|source| match source {

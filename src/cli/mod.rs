@@ -16,6 +16,7 @@ mod backup;
 pub mod bench;
 mod bucket;
 mod check;
+mod children;
 mod config_file;
 mod doctor;
 mod engines;
@@ -34,8 +35,6 @@ mod refused_events;
 mod remote;
 mod replication;
 mod restore;
-#[cfg(feature = "select")]
-mod select_child;
 mod serve;
 mod settings;
 mod site;
@@ -126,6 +125,9 @@ enum Command {
     #[cfg(feature = "select")]
     #[command(hide = true, name = crate::select::child::SUBCOMMAND)]
     SelectChild,
+    /// Make one thumbnail for a server
+    #[command(hide = true, name = crate::thumbnail::child::SUBCOMMAND)]
+    ThumbnailChild,
 }
 
 /// Runs the command of this process.
@@ -162,7 +164,8 @@ pub fn main() -> ExitCode {
         Command::Bench(args) => bench::run(args),
         Command::Manual(args) => manual::run(&args, Cli::command()),
         #[cfg(feature = "select")]
-        Command::SelectChild => select_child::run(),
+        Command::SelectChild => children::select(),
+        Command::ThumbnailChild => children::thumbnail(),
     };
     exit_code(outcome)
 }

@@ -187,6 +187,7 @@ pub(super) fn run_with(sources: Sources, warnings: &[String], is_trial: bool) ->
     machine::keep_files_private();
     #[cfg(feature = "select")]
     crate::select::child::enable(machine.memory_bytes);
+    crate::thumbnail::child::enable(machine.memory_bytes);
     if serve((sources, machine, loaded), &log.filters, is_trial)? == Ending::Restart {
         drop(log);
         let program = std::env::current_exe().context("the server could not start again")?;

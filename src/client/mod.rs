@@ -29,6 +29,7 @@ mod retry;
 mod s3;
 pub(crate) mod s3_documents;
 mod s3_request;
+pub(crate) mod smtp;
 pub(crate) mod storage;
 mod trace_transport;
 

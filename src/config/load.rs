@@ -59,6 +59,13 @@ pub fn load_checked(sources: &Sources, machine: &Machine) -> Result<(Loaded, Rep
         let contradictions = contradictions.filter(|problem| !loaded.follows_from_invalid(problem));
         problems.extend(contradictions.map(|problem| loaded.with_positions(problem)));
     }
+    problems.extend(
+        loaded
+            .site()
+            .err()
+            .filter(|problem| !loaded.follows_from_invalid(problem))
+            .map(|problem| loaded.with_positions(problem)),
+    );
     problems.extend(loaded.parity_problem().map(|problem| loaded.with_positions(&problem)));
     match checked {
         Ok(report) if problems.is_empty() => Ok((loaded, report)),

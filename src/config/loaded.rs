@@ -160,7 +160,9 @@ impl Loaded {
                 // The value was valid when it was loaded.
                 let _ = (setting.apply)(&mut config, &Given::new(value.texts.to_vec()));
             }
-            let is_outside_config = OUTGOING.contains(setting) || setting.key == REMOTE_STORAGE_CLASS;
+            let is_outside_config = OUTGOING.contains(setting)
+                || super::site::SITE.contains(setting)
+                || setting.key == REMOTE_STORAGE_CLASS;
             let is_text =
                 is_outside_config || ONLY_TEXTS.contains(&setting.key) || sign_in::is_setting(setting);
             (config, is_text.then(|| loaded.texts(setting.key).to_vec()))

@@ -48,6 +48,7 @@ mod settings;
 pub mod setup;
 pub(crate) mod setup_file;
 mod sign_in;
+pub(crate) mod site;
 mod storage;
 mod suggestion;
 mod tls;

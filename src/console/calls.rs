@@ -9,12 +9,15 @@ use serde::Deserialize;
 use serde::Serialize;
 
 use super::Console;
+use super::PublicSite;
+use super::account;
 use super::administration;
 use super::administration::AdminApi;
 use super::file_calls;
 use super::people;
 use super::sessions;
 use super::share_links;
+use super::users;
 use crate::auth::PayloadVerification;
 use crate::config;
 use crate::gateway::Entrance;
@@ -39,6 +42,7 @@ pub(super) struct Call<'a> {
     pub service: &'a Service,
     pub admin: Option<&'a dyn AdminApi>,
     pub settings: &'a config::Console,
+    pub site: &'a PublicSite,
     pub context: RequestContext<'a>,
     /// Query as sent, without the question mark.
     pub query: &'a str,
@@ -59,6 +63,11 @@ impl<'a> Call<'a> {
             Error::with(ErrorCode::InvalidRequest, format!("The document is not valid: {error}"))
         };
         serde_json::from_slice(self.body).map_err(invalid)
+    }
+
+    /// Reads the document of a request that can do without one.
+    pub(super) fn optional_document<T: Deserialize<'a> + Default>(&self) -> Result<T, Error> {
+        if self.body.is_empty() { Ok(T::default()) } else { self.document() }
     }
 }
 
@@ -85,7 +94,12 @@ pub(super) async fn serve(
         let body = &body.text_document(request, payload, BODY_BYTES_MAX).await?;
         let (admin, settings) = (console.admin.as_deref(), &console.settings);
         let (query, address) = (request.raw_query, admitted.client().rate_limit_address());
-        answer(&Call { service, admin, settings, context, query, body, address }, request.method, name).await
+        answer(
+            &Call { service, admin, settings, site: console.site(), context, query, body, address },
+            request.method,
+            name,
+        )
+        .await
     });
     answered.await
 }
@@ -107,6 +121,13 @@ async fn answer(call: &Call<'_>, method: &str, name: &str) -> Result<Reply, Erro
         ("GET", "login") => people::login(call).await,
         ("PUT", "login") => people::set_disabled(call).await,
         ("PUT", "home") => people::set_home(call).await,
+        ("POST", "forgot-password" | "reset-password" | "confirm-email") => {
+            Box::pin(account::answer_visitor(call, name)).await
+        }
+        _ if name.starts_with("account") => Box::pin(account::answer(call, method, name)).await,
+        _ if name.starts_with("users/") || matches!(name, "keys" | "totals" | "traffic") => {
+            Box::pin(users::answer(call, method, name)).await
+        }
         _ if name.starts_with("files/") => Box::pin(file_calls::answer(call, method, name)).await,
         _ if name.starts_with("admin/") => administration::answer(call, method, name).await,
         (method, name) if name.starts_with("share-links") => share_links::answer(call, method, name).await,
@@ -133,6 +154,10 @@ async fn settings(call: &Call<'_>) -> Result<Reply, Error> {
     Ok(json(&serde_json::json!({
         "version": env!("CARGO_PKG_VERSION"),
         "region": region,
+        "name": call.site.settings.name,
+        "logo": call.site.logo.is_some(),
+        "mail": call.site.mail().is_ok(),
+        "approval": call.site.settings.needs_approval,
         "registration": call.settings.registration,
         "home_quota": call.settings.home_quota,
         "passwords": call.settings.registration || iam.has_directory() || login_profile::exist(iam).await?,
@@ -150,6 +175,7 @@ pub(super) fn json(document: &impl Serialize) -> Reply {
 
 /// Returns an error as a JSON document.
 pub(super) fn error_reply(error: &Error) -> Reply {
-    let document = serde_json::json!({ "code": error.code.as_str(), "message": error.message });
+    let code = error.element_value(crate::iam::people::REASON).unwrap_or(error.code.as_str());
+    let document = serde_json::json!({ "code": code, "message": error.message });
     json(&document).with_error_status(error.code.status())
 }

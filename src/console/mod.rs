@@ -5,6 +5,8 @@
 //!   /-/api/…        calls of the page that are neither S3 nor IAM (`calls`), and the admin API (`administration`)
 //!   /-/s/TOKEN      a share link: the page for visitors, or the file itself (`share_download`)
 //!   /-/zip/…        folders as ZIP archives (`zip`)
+//!   /-/thumbnail    thumbnails (`thumbnails`)
+//!   /-/logo         the logo of the site (`site`)
 //!   /-/…            files of the page (`files`)
 //!   anything else   S3, IAM and STS (`pipeline`)
 //! ```
@@ -16,6 +18,7 @@
 //!   file could use the session of the person who opens it.
 //! - The page only runs its own scripts: the security policy of the page names a new random value for each reply.
 
+mod account;
 mod administration;
 mod calls;
 mod file_calls;
@@ -24,6 +27,9 @@ mod people;
 mod sessions;
 mod share_download;
 mod share_links;
+mod site;
+mod thumbnails;
+mod users;
 mod zip;
 
 use std::sync::Arc;
@@ -53,6 +59,7 @@ use crate::s3::error::Error;
 pub use administration::AdminApi;
 pub use administration::AdminReply;
 pub use administration::AdminRequest;
+pub(crate) use site::PublicSite;
 
 /// Security policy of everything that is not a file of the page.
 const CONFINED: &str =
@@ -69,6 +76,7 @@ pub struct Console {
     pipeline: Arc<Pipeline>,
     admin: Option<Arc<dyn AdminApi>>,
     settings: config::Console,
+    site: Option<PublicSite>,
 }
 
 /// Builds the application of one worker.
@@ -93,13 +101,24 @@ async fn serve(request: HttpRequest, payload: web::Payload, console: web::Data<C
 impl Console {
     /// Creates the console of the server with this pipeline.
     pub const fn new(pipeline: Arc<Pipeline>, settings: config::Console) -> Self {
-        Self { pipeline, admin: None, settings }
+        Self { pipeline, admin: None, settings, site: None }
     }
 
     /// Sets the admin API. Without it, the console has no administration.
     #[must_use]
     pub fn with_admin_api(self, admin: Arc<dyn AdminApi>) -> Self {
         Self { admin: Some(admin), ..self }
+    }
+
+    /// Sets name, logo and mail server of the site.
+    #[must_use]
+    pub(crate) fn with_site(self, site: PublicSite) -> Self {
+        Self { site: Some(site), ..self }
+    }
+
+    fn site(&self) -> &PublicSite {
+        static DEFAULT: std::sync::LazyLock<PublicSite> = std::sync::LazyLock::new(PublicSite::default);
+        self.site.as_ref().unwrap_or(&DEFAULT)
     }
 
     /// Answers a request.
@@ -110,6 +129,8 @@ impl Console {
         if let Some(name) = path.strip_prefix("/-/") {
             return match name.split_once('/') {
                 Some(("api" | "s" | "zip", _)) => exchange::serve(gateway, self, &head, payload).await,
+                _ if path == thumbnails::PATH => exchange::serve(gateway, self, &head, payload).await,
+                _ if name == "logo" => self.site().logo(),
                 _ => files::file(name, &head),
             };
         }
@@ -134,6 +155,9 @@ impl FrontEnd for Console {
         }
         match request.path.strip_prefix("/-/api/") {
             Some(name) => calls::serve(self, request, name, body, log).await,
+            None if request.path == thumbnails::PATH => {
+                Box::pin(thumbnails::answer(&self.pipeline.gateway, request, log)).await
+            }
             None => zip::answer(&self.pipeline.gateway, request, log).await,
         }
     }

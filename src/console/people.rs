@@ -10,6 +10,7 @@ use serde_json::json;
 use super::calls::Call;
 use super::calls::json as reply;
 use super::sessions;
+use super::site::MailKind;
 use crate::auth::Secret;
 use crate::http::reply::Reply;
 use crate::iam::Name;
@@ -17,17 +18,21 @@ use crate::iam::invitation;
 use crate::iam::invitation::InvitationInput;
 use crate::iam::invitation::Registration;
 use crate::iam::login_profile;
+use crate::iam::people::email;
+use crate::iam::people::profile;
 use crate::iam::sign_in;
 use crate::iam::user;
 use crate::s3::date::iso;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
+use crate::store::records::HomeFolder;
 use crate::store::records::Invitation;
+use crate::store::records::UserProfile;
 
 /// Days for which an invitation is valid if the request does not say it.
 const DAYS: u32 = 7;
 
-fn name(text: &str, longest: usize) -> Result<Name, Error> {
+pub(super) fn name(text: &str, longest: usize) -> Result<Name, Error> {
     // Only existing users and groups have long names here.
     let name = if longest == Name::LONG { Name::existing(text, longest) } else { Name::new(text, longest) };
     name.ok_or_else(|| {
@@ -134,11 +139,16 @@ struct NewUser {
     code: Option<String>,
     name: Option<String>,
     password: String,
+    display_name: Option<String>,
+    email: Option<String>,
+    language: Option<String>,
+    #[serde(default)]
+    stay: bool,
 }
 
 /// Creates the user of a person with an invitation, or without one if the settings allow it, and signs in.
 pub async fn register(call: &Call<'_>) -> Result<Reply, Error> {
-    let NewUser { code, name, password } = call.document()?;
+    let NewUser { code, name, password, display_name, email, language, stay } = call.document()?;
     if code.is_none() && !call.settings.registration {
         return Err(Error::with(ErrorCode::AccessDenied, "A new user needs an invitation."));
     }
@@ -149,10 +159,30 @@ pub async fn register(call: &Call<'_>) -> Result<Reply, Error> {
         password: &password,
         quota: call.settings.home_quota,
     };
-    let (account, user) = invitation::register(iam, &call.context, &registration).await?;
+    let profile = UserProfile {
+        display_name: profile::display_name(&display_name.unwrap_or_default())?,
+        pending_email: email::address(&email.unwrap_or_default())?,
+        language: language.as_deref().map(profile::language).transpose()?.unwrap_or_default(),
+        awaits_approval: code.is_none() && call.site.settings.needs_approval,
+        ..UserProfile::default()
+    };
+    if profile.pending_email.is_some() {
+        call.site.mail()?;
+    }
+    let (account, user) =
+        Box::pin(invitation::register_with(iam, &call.context, &registration, &profile)).await?;
+    // The user exists now. "My account" shows that the address waits, and sends the mail again.
+    match iam.confirmation(&call.context, (account, &user)).await {
+        Ok(token) => token.map_or(Ok(()), |token| call.site.send_later(MailKind::Confirmation, &token))?,
+        Err(error) => tracing::warn!(user = &*user, %error, "a new user gets no mail"),
+    }
+    if profile.awaits_approval {
+        return Ok(reply(&json!({ "awaits_approval": true })));
+    }
     let (account, user) = (Some(account.to_string()), user.to_string());
     let credentials = sign_in::Credentials { account, user, password, new_password: None };
-    sessions::reply(call, &sign_in::sign_in(iam, &call.context, &credentials).await?).await
+    let options = sign_in::SignInOptions { code: None, stays: stay };
+    sessions::reply(call, &sign_in::sign_in_with(iam, &call.context, &credentials, options).await?).await
 }
 
 /// Returns the state, the password and the home folder of the user that the query names.
@@ -166,16 +196,27 @@ pub async fn login(call: &Call<'_>) -> Result<Reply, Error> {
             "must_change": password.must_change,
         })
     });
-    let home = match login.home {
-        Some(home) => {
-            let usage = call.service.holding(&home.bucket).await.ok();
-            let quota = usage.as_ref().map_or(home.quota, |usage| usage.quota.bytes);
-            let bytes = usage.map_or(0, |usage| usage.bytes);
-            Some(json!({ "bucket": home.bucket, "quota": quota, "bytes": bytes }))
-        }
-        None => None,
+    let profile = call.service.iam().profile(call.iam("iam:GetLoginProfile")?.account(), &user.name).await?;
+    Ok(reply(&json!({
+        "disabled": user.is_disabled,
+        "password": password,
+        "home": describe_home(call, login.home).await?,
+        "display_name": profile.display_name,
+        "email": profile.email,
+        "awaits_approval": profile.awaits_approval,
+        "second_factor": profile.second_factor.is_some(),
+    })))
+}
+
+/// Returns a home folder with its usage. Its bucket does not exist before the first sign-in.
+pub(super) async fn describe_home(call: &Call<'_>, home: Option<HomeFolder>) -> Result<Value, Error> {
+    let Some(home) = home else { return Ok(Value::Null) };
+    let (quota, bytes) = match call.service.holding(&home.bucket).await {
+        Ok(usage) => (usage.quota.bytes, usage.bytes),
+        Err(error) if error.code == ErrorCode::NoSuchBucket => (home.quota, 0),
+        Err(error) => return Err(error),
     };
-    Ok(reply(&json!({ "disabled": user.is_disabled, "password": password, "home": home })))
+    Ok(json!({ "bucket": home.bucket, "quota": quota, "bytes": bytes }))
 }
 
 /// Document that disables a user, or enables it again.

@@ -23,14 +23,25 @@ struct SignIn {
     password: String,
     account: Option<String>,
     new_password: Option<String>,
+    code: Option<String>,
+    #[serde(default)]
+    stay: bool,
+}
+
+/// Document of a sign-in with an access key.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct KeySignIn {
+    stay: bool,
 }
 
 /// Signs in a user with a password.
 pub async fn sign_in(call: &Call<'_>) -> Result<Reply, Error> {
-    let SignIn { user, password, account, new_password } = call.document()?;
+    let SignIn { user, password, account, new_password, code, stay } = call.document()?;
     let (password, new_password) = (Secret::new(password), new_password.map(Secret::new));
     let credentials = sign_in::Credentials { account, user, password, new_password };
-    let session = sign_in::sign_in(call.service.iam(), &call.context, &credentials).await?;
+    let options = sign_in::SignInOptions { code: code.as_deref(), stays: stay };
+    let session = sign_in::sign_in_with(call.service.iam(), &call.context, &credentials, options).await?;
     reply(call, &session).await
 }
 
@@ -56,7 +67,8 @@ pub async fn redeem_code(call: &Call<'_>) -> Result<Reply, Error> {
 
 /// Starts or renews a session.
 pub async fn start(call: &Call<'_>) -> Result<Reply, Error> {
-    let session = console_session::start(call.service.iam(), &call.context).await?;
+    let KeySignIn { stay } = call.optional_document()?;
+    let session = console_session::start_with(call.service.iam(), &call.context, stay).await?;
     reply(call, &session).await
 }
 
@@ -66,15 +78,24 @@ pub async fn end_all(call: &Call<'_>) -> Result<Reply, Error> {
     Ok(json(&serde_json::json!({})))
 }
 
-/// Returns the reply with a new session. The page measures `seconds` with its own clock, which can be wrong.
+/// Returns the reply with a new session.
 pub async fn reply(call: &Call<'_>, session: &ConsoleSession) -> Result<Reply, Error> {
+    Ok(json(&describe(call, session).await?))
+}
+
+/// Returns the document of a new session. The page measures `seconds` with its own clock, which can be wrong.
+pub(super) async fn describe(call: &Call<'_>, session: &ConsoleSession) -> Result<serde_json::Value, Error> {
     let ConsoleSession { credentials, lifetime, caller, is_administrator } = session;
     // A person can work without the home folder, for example when the disks are full.
     let home = call.service.home_folder(caller).await.unwrap_or_else(|error| {
         tracing::warn!(arn = caller.arn, %error, "cannot create a home folder");
         None
     });
-    Ok(json(&serde_json::json!({
+    let started =
+        caller.session.as_ref().and_then(|session| session.sign_in.as_ref()).map(|sign_in| sign_in.at);
+    Ok(serde_json::json!({
+        "session_id": started.map(|started| started.as_millis().to_string()),
+        "display_name": call.service.iam().display_name_of(caller).await?,
         "access_key": credentials.access_key,
         "secret_key": credentials.secret.expose(),
         "session_token": credentials.token,
@@ -85,5 +106,5 @@ pub async fn reply(call: &Call<'_>, session: &ConsoleSession) -> Result<Reply, E
         "account": caller.account.to_string(),
         "home": home,
         "administrator": is_administrator,
-    })))
+    }))
 }

@@ -234,13 +234,24 @@ async fn open(call: &Call<'_>) -> Result<Reply, Error> {
         service.count_share_link_use(&info.id, None, false).await?;
     }
     let credentials = service.issue_for_visitor(&info, None)?;
+    let sender = if let ShareLinkOwner::User { name, .. } = &link.owner { Some(name) } else { None };
+    let sender_name = match sender {
+        Some(name) => service.profile(link.account, name).await?.display_name,
+        None => None,
+    };
+    let usage = match link.access {
+        SharedAccess::Upload => Some(call.service.holding(&link.bucket).await?),
+        SharedAccess::Read => None,
+    };
     Ok(reply(&json!({
         "bucket": link.bucket,
         "key": link.key,
         "access": access_name(link.access),
         "expires": link.expires.map(iso),
         "downloads_left": downloads_left,
-        "sender": if let ShareLinkOwner::User { name, .. } = &link.owner { Some(name) } else { None },
+        "sender": sender,
+        "sender_name": sender_name,
+        "room": usage.and_then(|usage| Some(usage.quota.bytes?.saturating_sub(usage.bytes))),
         "credentials": describe_credentials(&credentials),
     })))
 }

@@ -4,7 +4,7 @@
 //! STS in three ways:
 //! - They can be used for IAM, because a person has signed in and not a program that was given some permissions. Access keys
 //!   that are created with them outlive them, but not the password or key of the sign-in.
-//! - They can be renewed, until the sign-in is seven days old.
+//! - They can be renewed, until the sign-in is seven days old. A person who wants to stay signed in gets 30 days at once.
 //! - All sessions of a person can be ended at once. This increases a number in the person's [`Login`] that every session
 //!   contains. A number needs no clocks, which could differ between servers.
 
@@ -45,6 +45,9 @@ pub(super) const SESSION: Duration = Duration::from_secs(12 * 60 * 60);
 /// Time after a sign-in from which its session cannot be renewed.
 const SIGN_IN: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
+/// Length of the session of a person who wants to stay signed in.
+pub(super) const STAY: Duration = Duration::from_secs(30 * 24 * 60 * 60);
+
 /// A session with the person who it belongs to.
 pub struct ConsoleSession {
     /// Temporary credentials.
@@ -63,6 +66,15 @@ pub struct ConsoleSession {
 /// # Errors
 /// `AccessDenied` for temporary credentials from STS.
 pub async fn start(service: &IamService, context: &RequestContext<'_>) -> Result<ConsoleSession, Error> {
+    start_with(service, context, false).await
+}
+
+/// Like [`start`]. With `stays`, a new session lasts 30 days; a renewal cannot make a session that long.
+pub(crate) async fn start_with(
+    service: &IamService,
+    context: &RequestContext<'_>,
+    stays: bool,
+) -> Result<ConsoleSession, Error> {
     let caller = context.require_caller()?;
     let login = service.login_of(caller).await?;
     let sign_in = match &caller.session {
@@ -70,7 +82,7 @@ pub async fn start(service: &IamService, context: &RequestContext<'_>) -> Result
             context.entry("console:SignIn", &caller.arn).changed();
             SignIn {
                 method: SignInMethod::AccessKey(caller.access_key.clone()),
-                at: service.clock.now(),
+                at: service.sign_in_time(caller).await?,
                 ended_sessions: login.ended_sessions,
             }
         }
@@ -81,7 +93,7 @@ pub async fn start(service: &IamService, context: &RequestContext<'_>) -> Result
         }
     };
     let lineage = lineage(service.lineage_of(context), caller, &sign_in, None);
-    issue(service, context, sign_in, lineage).await
+    issue_with(service, context, (sign_in, lineage), stays && caller.session.is_none()).await
 }
 
 /// Adds a sign-in to a lineage, with the password that was used for it.
@@ -107,19 +119,46 @@ pub(super) async fn issue(
     sign_in: SignIn,
     lineage: Lineage,
 ) -> Result<ConsoleSession, Error> {
+    issue_with(service, context, (sign_in, lineage), false).await
+}
+
+/// Like [`issue`]. With `stays`, the session lasts 30 days.
+pub(super) async fn issue_with(
+    service: &IamService,
+    context: &RequestContext<'_>,
+    (sign_in, lineage): (SignIn, Lineage),
+    stays: bool,
+) -> Result<ConsoleSession, Error> {
     let caller = context.require_caller()?;
     let now = service.clock.now();
-    let mut expires = now.plus(SESSION).min(sign_in.at.plus(SIGN_IN));
+    let mut expires = if stays { now.plus(STAY) } else { now.plus(SESSION).min(sign_in.at.plus(SIGN_IN)) };
+    if let Some(renewed) = caller
+        .session
+        .as_ref()
+        .filter(|session| session.sign_in.as_ref().is_some_and(|own| own.at == sign_in.at))
+    {
+        expires = expires.max(renewed.expires);
+    }
     if let SignInMethod::AccessKey(access_key) = &sign_in.method {
         expires = service.access_key_expiry(access_key).await?.map_or(expires, |end| end.min(expires));
     }
+    if let Err(error) = Box::pin(service.list_session(context, &sign_in, expires)).await {
+        tracing::warn!(arn = caller.arn, %error, "a session is missing in the list of its user");
+    }
+    let mut caller = caller.clone();
+    caller.session = Some(Session {
+        issued: sign_in.at,
+        expires,
+        claims: caller.session.map(|session| session.claims).unwrap_or_default(),
+        sign_in: Some(sign_in.clone()),
+    });
     let source = SessionSource::SignIn(sign_in);
     let session = session::new(service, caller.account, source, expires, SessionPolicies::default());
     Ok(ConsoleSession {
         credentials: session::issue(service, session, lineage)?,
         lifetime: expires.since(now),
-        caller: caller.clone(),
-        is_administrator: is_administrator(service, context, caller),
+        is_administrator: is_administrator(service, context, &caller),
+        caller,
     })
 }
 
@@ -140,10 +179,7 @@ pub async fn end_all(call: &IamContext<'_>) -> Result<(), Error> {
     call.change(async |transaction| {
         transaction.authorize_for_self();
         let user = login::own_id(transaction).await?;
-        let mut login = login::read(transaction, &user).await?;
-        login.ended_sessions += 1;
-        login::put(transaction, &user, &login);
-        Ok(())
+        login::end_sessions(transaction, &user).await.map(drop)
     })
     .await
 }

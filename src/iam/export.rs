@@ -164,6 +164,10 @@ impl IamService {
     ) -> Result<EntityEntry, Error> {
         let login: Login =
             self.record(&identity_keys::login(account.id, &user.id)).await?.unwrap_or_default();
+        let profile = self.profile(account.id, &user.name).await?;
+        if profile.display_name.is_some() || profile.email.is_some() {
+            export.leave_out("display names and e-mail addresses");
+        }
         let mut entry = entity(account, (user.name, user.path), user.policies);
         (entry.groups, entry.boundary, entry.tags) =
             (user.groups, user.boundary, user.tags.into_iter().collect());
@@ -171,6 +175,10 @@ impl IamService {
         (entry.home, entry.home_quota) =
             login.home.map_or((None, None), |home| (Some(home.bucket), home.quota));
         match login.password {
+            // The password alone would let these users in.
+            Some(_) if profile.second_factor.is_some() || profile.awaits_approval => {
+                export.leave_out("passwords of users who have a second factor or wait for approval");
+            }
             Some(password) if has_secrets => {
                 let hash = self
                     .root

@@ -43,6 +43,7 @@ use crate::store::records::Invitation;
 use crate::store::records::Login;
 use crate::store::records::ManagedPolicy;
 use crate::store::records::User;
+use crate::store::records::UserProfile;
 
 /// Digits of the account at the beginning of a code.
 const ACCOUNT_DIGITS: usize = 12;
@@ -250,6 +251,16 @@ pub async fn register(
     context: &RequestContext<'_>,
     input: &Registration<'_>,
 ) -> Result<(AccountId, Name), Error> {
+    register_with(service, context, input, &UserProfile::default()).await
+}
+
+/// Like [`register`], with the profile of the new user.
+pub(crate) async fn register_with(
+    service: &IamService,
+    context: &RequestContext<'_>,
+    input: &Registration<'_>,
+    profile: &UserProfile,
+) -> Result<(AccountId, Name), Error> {
     let invitation = match input.code {
         Some(code) => Some((code, read(service, code).await?)),
         None => None,
@@ -267,6 +278,10 @@ pub async fn register(
     let context = &RequestContext { identity: &root.identity, permissions: &root.permissions, ..*context };
     let call = &IamContext::new(service, context, "iam:CreateUser")?.about(account)?;
     call.begin().require_absent::<User>(&name).await?;
+    // Otherwise the new user would take the sign-ins of the person who has this address.
+    if service.name_for(account, &name).await?.is_some_and(|owner| !owner.eq_ignore_ascii_case(&name)) {
+        return Err(Error::with(ErrorCode::EntityAlreadyExists, format!("The name {name} is taken.")));
+    }
     let mut new = user::new_record(call, &user::CreateUserInput::named(name.clone()));
     if invited.is_some() {
         // Only to learn the id, for which the hash is sealed.
@@ -298,6 +313,9 @@ pub async fn register(
             login.home = Some(home::give(&mut user, quota));
         }
         login::put(transaction, &user.id, &login);
+        if *profile != UserProfile::default() {
+            super::people::profile::put(transaction, &user.name, profile);
+        }
         transaction.put(&user);
         Ok(())
     })

@@ -102,6 +102,11 @@ impl IamService {
             if !Box::pin(self.is_unchanged(source, &mut limits)).await? {
                 return Ok(None);
             }
+            if let CredentialSource::SignIn { account, user, .. } = source
+                && Box::pin(self.is_session_ended((*account, user), lineage.signed_in)).await?
+            {
+                return Ok(None);
+            }
         }
         Ok(Some(limits))
     }

@@ -51,3 +51,11 @@ pub(super) fn subject(account: Option<AccountId>, user: &str) -> String {
     let account = account.map_or_else(String::new, |account| account.to_string());
     format!("{account}/{}", user.to_ascii_lowercase())
 }
+
+/// Ends all sessions of a user. Returns the number that new sessions have.
+pub(super) async fn end_sessions(transaction: &mut IamTransaction<'_>, user_id: &str) -> Result<u32, Error> {
+    let mut login = read(transaction, user_id).await?;
+    login.ended_sessions += 1;
+    put(transaction, user_id, &login);
+    Ok(login.ended_sessions)
+}

@@ -135,22 +135,30 @@ pub async fn delete(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
 
 /// ChangePassword: the caller's own.
 pub async fn change_own(call: &IamContext<'_>, old: &Secret, new: &Secret) -> Result<(), Error> {
-    let Principal::User { name, id, .. } = &call.caller.principal else {
+    let Principal::User { name, .. } = &call.caller.principal else {
         return Err(Error::new(ErrorCode::InvalidUserType));
     };
-    let (login, address) = (call.service.login_of(call.caller).await?, call.context.source_ip);
+    let login = call.service.login_of(call.caller).await?;
     let password = login.password.as_ref().ok_or_else(|| missing(name))?;
     authorize_own(call, password).await?;
     call.require_unlimited_key().await?;
-    let (attempts, subject) = (&call.service.password_attempts, login::subject(Some(call.account), name));
-    let turn = call.service.passwords.turn_of(&call.context.budget_holder()).await?;
-    attempts.check(&subject, address, Instant::now())?;
-    if !call.service.verify_password(&turn, old, id, &[&password.hash]).await? {
-        attempts.failed(&subject, address, Instant::now());
+    if !is_own(call, old, password).await? {
         return Err(Error::with(ErrorCode::AccessDenied, "The old password is wrong."));
     }
-    drop(turn);
     set_own(call, password, new).await.map(drop)
+}
+
+/// Returns whether a text is the caller's password. A wrong one counts like a failed sign-in.
+pub(super) async fn is_own(call: &IamContext<'_>, text: &Secret, password: &Password) -> Result<bool, Error> {
+    let Principal::User { name, id, .. } = &call.caller.principal else { return Ok(false) };
+    let (attempts, subject) = (&call.service.password_attempts, login::subject(Some(call.account), name));
+    let turn = call.service.passwords.turn_of(&call.context.budget_holder()).await?;
+    attempts.check(&subject, call.context.source_ip, Instant::now())?;
+    let is_right = call.service.verify_password(&turn, text, id, &[&password.hash]).await?;
+    if !is_right {
+        attempts.failed(&subject, call.context.source_ip, Instant::now());
+    }
+    Ok(is_right)
 }
 
 /// Checks that the caller may change its own password: by a permission, or because the password policy allows it to all users.

@@ -55,6 +55,7 @@ mod page;
 mod password_attempts;
 mod password_hasher;
 pub mod password_policy;
+pub(crate) mod people;
 pub mod policy;
 pub mod policy_version;
 mod principal_ids;

@@ -31,6 +31,15 @@ const PER_ADDRESS: Rate = Rate { tokens: 100, per: Duration::from_secs(600) };
 /// New users from one address.
 const REGISTRATIONS: Rate = Rate { tokens: 10, per: Duration::from_secs(3600) };
 
+/// Wrong codes of the second factor of one user, from all addresses together.
+const CODES: Rate = Rate { tokens: 10, per: Duration::from_secs(3600) };
+
+/// Requests for a mail from one address.
+const MAILS_FROM: Rate = Rate { tokens: 20, per: Duration::from_secs(3600) };
+
+/// Mails of one kind to one e-mail address.
+const MAILS_TO: Rate = Rate { tokens: 5, per: Duration::from_secs(3600) };
+
 /// Counts that are kept. The least used are forgotten first.
 const COUNTS_MAX: usize = 1 << 16;
 
@@ -45,6 +54,8 @@ enum Subject {
     /// Shows whether an address was counted for a user.
     Counted(String, IpAddr),
     Registration(IpAddr),
+    MailFrom(IpAddr),
+    MailTo(String),
 }
 
 /// Failed attempts of the last minutes.
@@ -52,11 +63,17 @@ pub(super) struct PasswordAttempts {
     failures: Cache<Subject, Arc<TokenBucket>>,
     /// Users with the addresses from which their right password came. Failures cannot push them out.
     known: Cache<(String, IpAddr), ()>,
+    /// Wrong codes by the unique id of the user. Only who knows a password adds an entry, so strangers cannot push one out.
+    codes: Cache<String, Arc<TokenBucket>>,
 }
 
 impl PasswordAttempts {
     pub(super) fn new() -> Self {
-        Self { failures: Cache::new(COUNTS_MAX), known: Cache::new(COUNTS_MAX) }
+        Self {
+            failures: Cache::new(COUNTS_MAX),
+            known: Cache::new(COUNTS_MAX),
+            codes: Cache::new(COUNTS_MAX),
+        }
     }
 
     /// Returns whether the right password of a user has come from this address before.
@@ -96,6 +113,33 @@ impl PasswordAttempts {
     pub(super) fn register(&self, address: Option<IpAddr>, now: Instant) -> Result<(), Error> {
         let registrations = self.bucket(&Subject::Registration(subscriber_address(address)), now);
         registrations.take(REGISTRATIONS, now).map_err(|wait| slow_down("new users", wait))
+    }
+
+    /// Counts a request for a mail.
+    pub(super) fn mail_from(&self, address: Option<IpAddr>, now: Instant) -> Result<(), Error> {
+        let mails = self.bucket(&Subject::MailFrom(subscriber_address(address)), now);
+        mails.take(MAILS_FROM, now).map_err(|wait| slow_down("mails", wait))
+    }
+
+    /// Counts a mail to a recipient.
+    pub(super) fn mail_to(&self, recipient: &str, now: Instant) -> Result<(), Error> {
+        let mails = self.bucket(&Subject::MailTo(recipient.to_ascii_lowercase()), now);
+        mails.take(MAILS_TO, now).map_err(|wait| slow_down("mails", wait))
+    }
+
+    /// Runs the check of a code unless the user has had too many wrong ones, and counts a wrong one.
+    pub(super) fn try_code(
+        &self,
+        user_id: &str,
+        now: Instant,
+        check: impl FnOnce() -> bool,
+    ) -> Result<bool, Error> {
+        let Ok(failures) =
+            self.codes.get_or_insert_with(user_id, || Ok::<_, Infallible>(Arc::new(TokenBucket::new(now))));
+        failures.check(CODES, now).map_err(|wait| slow_down("wrong codes", wait))?;
+        let is_right = check();
+        failures.charge(u64::from(!is_right), CODES, now);
+        Ok(is_right)
     }
 
     fn subjects(&self, user: &str, address: Option<IpAddr>, now: Instant) -> Vec<(Subject, Rate)> {

@@ -131,6 +131,21 @@ pub(super) fn is_expired(policy: Option<&PasswordPolicy>, password: &Password, n
     })
 }
 
+/// Refuses a password that has expired and that only an administrator may replace.
+pub(super) fn refuse_hard_expiry(
+    policy: Option<&PasswordPolicy>,
+    password: &Password,
+    now: Timestamp,
+) -> Result<(), Error> {
+    match is_expired(policy, password, now) && policy.is_some_and(|policy| policy.hard_expiry == Some(true)) {
+        true => Err(Error::with(
+            ErrorCode::AccessDenied,
+            "The password has expired. An administrator must set a new one.",
+        )),
+        false => Ok(()),
+    }
+}
+
 #[cfg(test)]
 #[path = "password_policy_tests.rs"]
 mod tests;

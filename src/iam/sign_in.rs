@@ -19,6 +19,7 @@ use super::login;
 use super::login_profile;
 use super::name::Name;
 use super::password_policy;
+use super::people::second_factor;
 use crate::auth::Secret;
 use crate::base::AccountId;
 use crate::base::Identity;
@@ -51,6 +52,25 @@ pub async fn sign_in(
     context: &RequestContext<'_>,
     credentials: &Credentials,
 ) -> Result<ConsoleSession, Error> {
+    sign_in_with(service, context, credentials, SignInOptions::default()).await
+}
+
+/// Further fields of the sign-in form.
+#[derive(Default, Clone, Copy)]
+pub(crate) struct SignInOptions<'a> {
+    /// Code of the second factor, or a recovery code.
+    pub code: Option<&'a str>,
+    /// `true` if the person wants to stay signed in.
+    pub stays: bool,
+}
+
+/// Like [`sign_in`], with all fields of the form.
+pub(crate) async fn sign_in_with(
+    service: &IamService,
+    context: &RequestContext<'_>,
+    credentials: &Credentials,
+    options: SignInOptions<'_>,
+) -> Result<ConsoleSession, Error> {
     let account = service.account_to_sign_in(credentials.account.as_deref()).await?;
     let asks_directory =
         service.has_directory() && account == Some(AccountId::MAIN) && credentials.new_password.is_none();
@@ -63,7 +83,8 @@ pub async fn sign_in(
         Err(Error::with(ErrorCode::AccessDenied, "The name or the password is wrong."))
     };
     // A text that is not a user's name may be a password in the wrong field, so it is not logged.
-    let Some(name) = Name::new(&credentials.user, Name::SHORT) else { return wrong("*").await };
+    let name = service.name_for(account.unwrap_or(AccountId::MAIN), &credentials.user).await?;
+    let Some(name) = name else { return wrong("*").await };
     let (attempts, subject) = (&service.password_attempts, login::subject(account, &name));
     attempts.check(&subject, context.source_ip, Instant::now())?;
     let turn = match attempts.is_known(&subject, context.source_ip) {
@@ -93,7 +114,8 @@ pub async fn sign_in(
     };
     attempts.succeeded(&subject, context.source_ip);
     drop(turn);
-    start_session(service, context, (user, password), credentials.new_password.as_ref()).await
+    Box::pin(start_session(service, context, (user, password), credentials.new_password.as_ref(), options))
+        .await
 }
 
 /// Action of a sign-in in the audit log.
@@ -105,36 +127,38 @@ async fn start_session(
     context: &RequestContext<'_>,
     (user, mut password): (LoadedCaller, Password),
     new_password: Option<&Secret>,
+    options: SignInOptions<'_>,
 ) -> Result<ConsoleSession, Error> {
     let identity = Identity::Authenticated(Arc::new(user.caller.clone()));
     let context = &RequestContext { identity: &identity, permissions: &user.policies, ..*context };
     let policy = service.password_policy(user.caller.account).await?;
     let is_expired = password_policy::is_expired(policy.as_ref(), &password, service.clock.now());
-    if is_expired && policy.is_some_and(|policy| policy.hard_expiry == Some(true)) {
-        let message = "The password has expired. An administrator must set a new one.";
-        return Err(Error::with(ErrorCode::AccessDenied, message));
-    }
+    password_policy::refuse_hard_expiry(policy.as_ref(), &password, service.clock.now())?;
+    // The code works once, so it is checked after everything that the person may have to correct.
+    let of_code = IamContext::new(service, context, "console:UseSecondFactor")?;
     match new_password {
         Some(new) => {
             let call = IamContext::new(service, context, "iam:ChangePassword")?;
             if !is_expired {
                 login_profile::authorize_own(&call, &password).await?;
             }
+            password_policy::check(policy.as_ref(), new, user.name())?;
+            second_factor::admit(&of_code, options.code).await?;
             password.hash = login_profile::set_own(&call, &password, new).await?;
         }
         None if is_expired || password.must_change => {
             return Err(Error::new(ErrorCode::PasswordResetRequired));
         }
-        None => {}
+        None => second_factor::admit(&of_code, options.code).await?,
     }
     let login = service.login_of(&user.caller).await?;
     let sign_in = SignIn {
         method: SignInMethod::Password { user: user.name().to_owned(), id: user.id().to_owned() },
-        at: service.clock.now(),
+        at: service.sign_in_time(&user.caller).await?,
         ended_sessions: login.ended_sessions,
     };
     let lineage = console_session::lineage(Lineage::default(), &user.caller, &sign_in, Some(&password));
-    let session = console_session::issue(service, context, sign_in, lineage).await?;
+    let session = console_session::issue_with(service, context, (sign_in, lineage), options.stays).await?;
     context.entry(ACTION, &user.caller.arn).changed();
     Ok(session)
 }
@@ -145,14 +169,14 @@ impl LoadedCaller {
         if let Principal::User { id, .. } = &self.caller.principal { id } else { "" }
     }
 
-    fn name(&self) -> &str {
+    pub(super) fn name(&self) -> &str {
         if let Principal::User { name, .. } = &self.caller.principal { name } else { "" }
     }
 }
 
 impl IamService {
     /// Returns the account with this name or number.
-    async fn account_to_sign_in(&self, account: Option<&str>) -> Result<Option<AccountId>, Error> {
+    pub(super) async fn account_to_sign_in(&self, account: Option<&str>) -> Result<Option<AccountId>, Error> {
         let Some(text) = account.map(str::trim).filter(|text| !text.is_empty() && *text != "main") else {
             return Ok(Some(AccountId::MAIN));
         };
@@ -162,7 +186,7 @@ impl IamService {
         self.account_named(text).await
     }
 
-    async fn load_user_with_password(
+    pub(super) async fn load_user_with_password(
         &self,
         account: AccountId,
         name: &Name,

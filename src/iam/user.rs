@@ -16,6 +16,7 @@ use super::name::Path;
 use super::page;
 use super::page::Page;
 use super::page::Paging;
+use super::people::profile;
 use super::principal_ids;
 use super::share;
 use super::share_link;
@@ -159,6 +160,7 @@ pub async fn update(
                 rename_in_groups(transaction, &user, &old).await?;
                 access_key::rename(transaction, &old, new).await?;
                 share_link::rename(transaction, &user).await?;
+                profile::follow(transaction, &old, Some(new)).await?;
             }
         }
         transaction.put(&user);
@@ -215,6 +217,8 @@ pub async fn delete(call: &IamContext<'_>, name: &Name, force: bool) -> Result<(
         }
         share_link::delete_all(transaction, &user).await?;
         share::delete_all(transaction, &user.id).await?;
+        profile::follow(transaction, name, None).await?;
+        transaction.delete(identity_keys::sessions(account, &user.id));
         transaction.delete(User::KEY(account, name));
         Ok(())
     })

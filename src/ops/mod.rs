@@ -35,6 +35,7 @@ pub mod server_info;
 pub mod setup;
 mod share_link;
 mod staging;
+mod totals;
 mod upgrade;
 mod usage_history;
 
@@ -116,6 +117,7 @@ pub struct Service {
     bodies_in_transit: Budget,
     archive_memory: Budget,
     file_calls: Budget,
+    thumbnails: files::thumbnail::Thumbnails,
     #[cfg(feature = "select")]
     query_threads: crate::store::ThreadPool,
 }
@@ -160,6 +162,7 @@ impl Service {
             settings,
             bodies_in_transit: Budget::new(staging::BODIES_IN_TRANSIT),
             archive_memory: Budget::new(object::zip::MEMORY),
+            thumbnails: files::thumbnail::Thumbnails::new(),
             file_calls: Budget::new(files::CALLS),
             #[cfg(feature = "select")]
             query_threads: object::select::threads(),

@@ -197,7 +197,7 @@ fn start_with(
     let config = &open_files::limit_connections(config.clone(), machine::raise_open_files());
     let tls = ListenerTls::load(&config.tls)?;
     let listeners = Listeners::bind(config)?;
-    let machine = system_machine()?;
+    let (machine, site) = (system_machine()?, public_site(loaded)?);
     let mut layout = loaded.map(config::Loaded::data_layout).unwrap_or_default();
     let opened = layout::open_storage(config, &layout, &machine, access)?;
     let is_moving = opened.check_moved()?;
@@ -235,8 +235,11 @@ fn start_with(
     let (registry, connect) = (jobs.registry(), migration::connect);
     let backend = Arc::new(ServerControl::new(&store, &service, registry, targets, replication, connect));
     let state = Arc::new(admin_state(&store, &is_stopping, authenticator, backend).with_pipeline(&pipeline));
-    let console = Console::new(Arc::clone(&pipeline), config.console.clone()).with_admin_api(state.clone());
-    let listeners = (website, console_listener.map(|listener| (listener, Arc::new(console))));
+    let console = Console::new(Arc::clone(&pipeline), config.console.clone()).with_site(site);
+    let listeners = (
+        website,
+        console_listener.map(|listener| (listener, Arc::new(console.with_admin_api(state.clone())))),
+    );
     let (websites, console) = start_pages(config, &pipeline, &machine, listeners, tls.as_ref())?;
     let admin = admin::start(admin_listener, tls.filter(|_| config.tls.admin), state);
     let admin = admin.map_err(|error| Error::Listener { which: "admin", address: admin_address, error })?;
@@ -535,3 +538,11 @@ fn readiness_check(
 mod growth_tests;
 #[cfg(test)]
 mod tests;
+
+/// Checks the settings of the site, and reads its logo.
+fn public_site(loaded: Option<&config::Loaded>) -> Result<console::PublicSite, Error> {
+    let settings = loaded.map(config::Loaded::site).transpose().map_err(str::to_owned);
+    settings
+        .and_then(|settings| console::PublicSite::load(settings.unwrap_or_default()))
+        .map_err(Error::Other)
+}

@@ -20,12 +20,12 @@ use super::metrics_recovery::RecoveryGauges;
 /// All metrics of the server. `docs/monitoring.md` lists their names and labels.
 pub struct Metrics {
     registry: Registry,
-    requests: IntCounterVec,
+    pub(super) requests: IntCounterVec,
     limited: IntCounterVec,
     failed_sign_ins: IntCounterVec,
     request_seconds: HistogramVec,
-    received_bytes: IntCounter,
-    sent_bytes: IntCounter,
+    pub(super) received_bytes: IntCounter,
+    pub(super) sent_bytes: IntCounter,
     /// Open connections to the S3 listener.
     pub connections: IntGauge,
     /// Number of handlers that panicked. It should stay zero.

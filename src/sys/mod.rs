@@ -16,6 +16,7 @@ pub mod machine;
 pub mod metrics;
 mod metrics_protection;
 mod metrics_recovery;
+pub(crate) mod metrics_traffic;
 pub mod network;
 pub(crate) mod peer;
 pub mod rados;

@@ -51,6 +51,9 @@ pub const HOMES: &[(&str, &[&str])] = &[
             "auth/session_token.rs",
         ],
     ),
+    ("image", &["thumbnail/"]),
+    ("mail_send", &["client/smtp.rs"]),
+    ("totp_rs", &["iam/people/second_factor.rs"]),
     ("bzip2", &["select/"]),
     (
         "zstd_safe",

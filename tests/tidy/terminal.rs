@@ -5,7 +5,7 @@ use crate::report;
 
 /// Files that write to standard output or standard error themselves: the output of commands, the log, and the pipe from
 /// a child process to its server.
-const WRITERS: [&str; 3] = ["src/cli/terminal.rs", "src/server/telemetry.rs", "src/cli/select_child.rs"];
+const WRITERS: [&str; 3] = ["src/cli/terminal.rs", "src/server/telemetry.rs", "src/cli/children.rs"];
 
 /// Code that writes there. The first two also match the macros for standard error.
 const WRITES: [&str; 5] = ["print!(", "println!(", ".println(", "stdout()", "stderr()"];

@@ -9,16 +9,18 @@ use super::openid::OPENID;
 use super::outgoing::OUTGOING;
 use super::setting::PLAIN;
 use super::setting::Setting;
+use super::site::SITE;
 
-const TABLES: [&[Setting]; 6] =
-    [machine::MACHINE, service::SERVICE, background::BACKGROUND, &OUTGOING, &LDAP, &OPENID];
+const TABLES: [&[Setting]; 7] =
+    [machine::MACHINE, service::SERVICE, background::BACKGROUND, &OUTGOING, &LDAP, &OPENID, &SITE];
 
 const COUNT: usize = machine::MACHINE.len()
     + service::SERVICE.len()
     + background::BACKGROUND.len()
     + OUTGOING.len()
     + LDAP.len()
-    + OPENID.len();
+    + OPENID.len()
+    + SITE.len();
 
 /// All settings, in the order of [`Config`](super::Config).
 pub const SETTINGS: &[Setting] = &{

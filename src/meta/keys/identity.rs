@@ -248,6 +248,21 @@ pub(crate) fn awaited_id(account: AccountId, resource: &str) -> RowKey {
     system(&format!("awaited/{account}/{resource}"))
 }
 
+/// Returns the key of the profile of a user. Without a name, it is the prefix of all profiles of the account.
+pub(crate) fn profile(account: AccountId, user: &str) -> RowKey {
+    system(&format!("people/{account}/profile/{}", user.to_ascii_lowercase()))
+}
+
+/// Returns the key of the row that names the user with a confirmed e-mail address.
+pub(crate) fn mail_owner(account: AccountId, address: &str) -> RowKey {
+    system(&format!("people/{account}/email/{}", address.to_ascii_lowercase()))
+}
+
+/// Returns the key of the sessions of the user with this unique id, or of the root user if it is empty.
+pub(crate) fn sessions(account: AccountId, user_id: &str) -> RowKey {
+    system(&format!("people/{account}/sessions/{user_id}"))
+}
+
 /// Returns the prefixes of all rows that belong to an account, except its own row, its names, and its access
 /// keys. [`all_keys_of`] returns the prefix of the rows with the ids of the access keys.
 pub fn belongings(account: AccountId) -> impl Iterator<Item = RowKey> {
@@ -258,6 +273,7 @@ pub fn belongings(account: AccountId) -> impl Iterator<Item = RowKey> {
         invitation_state(account, ""),
         trusted_ids(account, ""),
         awaited_id(account, ""),
+        system(&format!("people/{account}/")),
         super::files::share(&format!("{account}/")),
     ];
     kinds.into_iter().chain(of_logins).map(move |kind| key(kind, Some(account), &[])).chain(others)

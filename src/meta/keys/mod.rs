@@ -76,7 +76,7 @@ impl RowKey {
         self.family
     }
 
-    pub(super) fn bytes(&self) -> &[u8] {
+    pub(crate) fn bytes(&self) -> &[u8] {
         &self.bytes
     }
 
@@ -516,6 +516,7 @@ pub fn is_portable(key: &RowKey) -> bool {
                 "site/",
                 "share/",
                 "shared-path/",
+                "people/",
             ];
             let is_data = kinds.iter().any(|kind| key.bytes.starts_with(kind.as_bytes()));
             is_job || is_target || is_history || is_data || key.bytes == b"master-key"

@@ -11,7 +11,8 @@ use super::trash;
 const SITE: &str = "site/role";
 
 /// Beginnings of the system rows that a standby gets.
-const ON_STANDBY: [&str; 9] = [
+const ON_STANDBY: [&str; 10] = [
+    "people/",
     "share/",
     "shared-path/",
     "credential/",

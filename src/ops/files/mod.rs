@@ -7,11 +7,12 @@
 
 pub(crate) mod change;
 pub(crate) mod list;
-mod names;
+pub(crate) mod names;
 mod net_disk;
 pub(crate) mod places;
 pub(crate) mod search;
 pub(crate) mod shares;
+pub(crate) mod thumbnail;
 pub(crate) mod trash;
 
 use std::borrow::Cow;

@@ -8,7 +8,7 @@ pub(super) fn split(key: &str) -> (&str, &str) {
 }
 
 /// Returns a name in lower case and in one Unicode form.
-pub(super) fn fold(name: &str) -> String {
+pub(crate) fn fold(name: &str) -> String {
     if name.is_ascii() {
         name.to_ascii_lowercase()
     } else {

@@ -33,6 +33,8 @@ struct ReceivedShare {
     key: String,
     access: ShareAccess,
     owner: String,
+    /// Display name of the owner.
+    owner_name: Option<String>,
     /// The group through which the caller has the share.
     group: Option<String>,
 }
@@ -87,6 +89,7 @@ impl FileLayer<'_> {
                     bucket: share.bucket,
                     key: share.key,
                     access,
+                    owner_name: iam.profile(self.caller.account, &owner).await?.display_name,
                     owner,
                     group,
                 }),

@@ -54,6 +54,8 @@ pub(crate) struct Recipient {
     #[serde(skip_deserializing)]
     id: String,
     name: String,
+    #[serde(skip_deserializing)]
+    display_name: Option<String>,
     #[serde(default)]
     is_group: bool,
     access: ShareAccess,
@@ -107,13 +109,17 @@ impl FileLayer<'_> {
     pub(crate) async fn recipients(&self, bucket: &str, key: &str) -> Result<Vec<Recipient>, Error> {
         let bucket = self.open(bucket).await?;
         self.require_owner(&bucket, key).await?;
-        let recipient = |(id, share): (String, FileShare)| Recipient {
-            id,
-            access: ShareAccess::of(&share),
-            is_group: share.is_group,
-            name: share.recipient,
-        };
-        Ok(self.service.iam().shares_of(bucket.id(), key).await?.into_iter().map(recipient).collect())
+        let (iam, mut recipients) = (self.service.iam(), Vec::new());
+        for (id, share) in iam.shares_of(bucket.id(), key).await? {
+            let display_name = iam
+                .profile(self.caller.account, &share.recipient)
+                .await?
+                .display_name
+                .filter(|_| !share.is_group);
+            let (access, is_group) = (ShareAccess::of(&share), share.is_group);
+            recipients.push(Recipient { id, access, is_group, display_name, name: share.recipient });
+        }
+        Ok(recipients)
     }
 
     /// Shares a file or folder, or changes the rights of its recipient. Returns the id of the share.

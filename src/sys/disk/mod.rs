@@ -37,6 +37,7 @@ pub use real::RealDisk;
 pub use root::is_on_root;
 pub use sim::Lasts;
 pub use sim::SimDisk;
+pub(crate) use text::read_short_file;
 pub(crate) use text::read_short_text_file;
 pub use text::read_text_file;
 pub(crate) use tree::list_directory;

@@ -15,6 +15,11 @@ pub fn read_text_file(path: &Path) -> io::Result<String> {
 
 /// Like [`read_text_file`], for a file of at most `bytes_max` bytes.
 pub(crate) fn read_short_text_file(path: &Path, bytes_max: u64) -> io::Result<String> {
+    text_of_file(read_short_file(path, bytes_max)?)
+}
+
+/// Reads a file of at most `bytes_max` bytes.
+pub(crate) fn read_short_file(path: &Path, bytes_max: u64) -> io::Result<Zeroizing<Vec<u8>>> {
     let mut bytes = Zeroizing::new(Vec::new());
     if std::fs::File::open(path)?.take(bytes_max + 1).read_to_end(&mut bytes)? as u64 > bytes_max {
         return Err(io::Error::new(
@@ -22,7 +27,7 @@ pub(crate) fn read_short_text_file(path: &Path, bytes_max: u64) -> io::Result<St
             format!("it has more than {bytes_max} bytes"),
         ));
     }
-    text_of_file(bytes)
+    Ok(bytes)
 }
 
 /// Decodes the content of a text file. The content is erased, because it may be a secret.

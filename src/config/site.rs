@@ -1,0 +1,197 @@
+//! Settings of the console as a public site: its name, logo and address, and its mail server. [`Config`] has no fields for them.
+
+use std::path::PathBuf;
+
+use zeroize::Zeroizing;
+
+use super::Loaded;
+use super::given::Given;
+use super::setting::PLAIN;
+use super::setting::Setting;
+
+pub(super) const SITE: [Setting; 8] = [
+    Setting {
+        key: "console.name",
+        variable: "HOLDALL_SITE_NAME",
+        meaning: "Name of the site on the pages of the console and in mail",
+        default: "Holdall",
+        allowed: "a text of up to 64 characters",
+        apply: |_, given| name(given).map(drop),
+        ..PLAIN
+    },
+    Setting {
+        key: "console.logo",
+        variable: "HOLDALL_SITE_LOGO",
+        meaning: "Logo of the site on the pages of the console",
+        default: "none",
+        allowed: "the path of a PNG, JPEG, WebP or SVG file of up to 64 KiB",
+        is_path: true,
+        apply: |_, given| given.text().map(drop),
+        ..PLAIN
+    },
+    Setting {
+        key: "console.approval",
+        variable: "HOLDALL_REGISTRATION_APPROVAL",
+        meaning: "Let people who register without an invitation wait until an administrator approves them",
+        default: "false",
+        allowed: "true or false",
+        apply: |_, given| given.truth().map(drop),
+        ..PLAIN
+    },
+    Setting {
+        key: "console.url",
+        variable: "HOLDALL_CONSOLE_URL",
+        meaning: "Address at which people reach the console, for the links in mail",
+        default: "none",
+        allowed: "a URL, such as https://files.example.com/",
+        apply: |_, given| url(given).map(drop),
+        ..PLAIN
+    },
+    Setting {
+        key: "mail.server",
+        variable: "HOLDALL_MAIL_SERVER",
+        meaning: "SMTP server that confirms e-mail addresses and resets passwords; it needs mail.from and console.url",
+        default: "none",
+        allowed: "smtp://HOST:PORT with STARTTLS, smtps://HOST:PORT with TLS, or smtp+plain://HOST:PORT without encryption",
+        apply: |_, given| server(given).map(drop),
+        ..PLAIN
+    },
+    Setting {
+        key: "mail.from",
+        variable: "HOLDALL_MAIL_FROM",
+        meaning: "Sender of mail",
+        default: "none",
+        allowed: "an e-mail address, such as files@example.com",
+        apply: |_, given| given.text().filter(|text| is_mail_address(text)).map(drop),
+        ..PLAIN
+    },
+    Setting {
+        key: "mail.user",
+        variable: "HOLDALL_MAIL_USER",
+        meaning: "User at the SMTP server",
+        default: "none",
+        allowed: "a name",
+        apply: |_, given| given.visible().map(drop),
+        ..PLAIN
+    },
+    Setting {
+        key: "mail.password",
+        variable: "HOLDALL_MAIL_PASSWORD",
+        meaning: "Password of mail.user",
+        default: "none",
+        allowed: "a text",
+        is_secret: true,
+        apply: |_, given| given.text().map(drop),
+        ..PLAIN
+    },
+];
+
+/// Settings of the site.
+#[derive(Clone)]
+pub(crate) struct SiteSettings {
+    pub name: String,
+    pub logo: Option<PathBuf>,
+    pub needs_approval: bool,
+    pub mail: Option<MailSettings>,
+}
+
+/// Settings for mail.
+#[derive(Clone)]
+pub(crate) struct MailSettings {
+    pub security: MailSecurity,
+    pub host: String,
+    pub port: u16,
+    pub from: String,
+    /// User and password.
+    pub login: Option<(String, Zeroizing<String>)>,
+    /// Address of the console, with a slash at its end. Links never take it from a request, because a client chooses `Host`.
+    pub console_url: String,
+}
+
+/// Encryption of the connection to the mail server.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum MailSecurity {
+    StartTls,
+    Tls,
+    Plain,
+}
+
+impl Default for SiteSettings {
+    fn default() -> Self {
+        Self { name: "Holdall".to_owned(), logo: None, needs_approval: false, mail: None }
+    }
+}
+
+impl Loaded {
+    /// Returns the settings of the site, or the message for a contradiction.
+    pub(crate) fn site(&self) -> Result<SiteSettings, &'static str> {
+        let login = match (self.text("mail.user"), self.text("mail.password")) {
+            (Some(user), Some(password)) => Some((user.to_owned(), Zeroizing::new(password.to_owned()))),
+            (None, None) => None,
+            _ => return Err("mail.user and mail.password need each other"),
+        };
+        let console_url = self.given("console.url").and_then(|given| url(&given));
+        let mail = match (self.given("mail.server").and_then(|given| server(&given)), self.text("mail.from"))
+        {
+            (None, None) if login.is_none() => None,
+            (Some((security, host, port)), Some(from)) => {
+                let console_url =
+                    console_url.ok_or("mail.server needs console.url, for the links in mail")?;
+                Some(MailSettings { security, host, port, from: from.to_owned(), login, console_url })
+            }
+            _ => return Err("mail needs both mail.server and mail.from"),
+        };
+        Ok(SiteSettings {
+            name: self
+                .given("console.name")
+                .and_then(|given| name(&given))
+                .unwrap_or(SiteSettings::default().name),
+            logo: self.text("console.logo").map(PathBuf::from),
+            needs_approval: self.given("console.approval").and_then(|given| given.truth()).unwrap_or(false),
+            mail,
+        })
+    }
+}
+
+fn name(given: &Given) -> Option<String> {
+    let is_valid = |name: &&str| (1..=64).contains(&name.chars().count()) && !name.contains(char::is_control);
+    given.text().map(str::trim).filter(is_valid).map(str::to_owned)
+}
+
+fn url(given: &Given) -> Option<String> {
+    let url = given.text()?.trim().trim_end_matches('/');
+    let rest = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://"))?;
+    rest.bytes().all(|byte| byte.is_ascii_graphic() && !b"?#@".contains(&byte)).then(|| format!("{url}/"))
+}
+
+fn server(given: &Given) -> Option<(MailSecurity, String, u16)> {
+    let (scheme, address) = given.text()?.trim().trim_end_matches('/').split_once("://")?;
+    let (security, default_port) = match scheme {
+        "smtp" => (MailSecurity::StartTls, 587),
+        "smtps" => (MailSecurity::Tls, 465),
+        "smtp+plain" => (MailSecurity::Plain, 25),
+        _ => return None,
+    };
+    let (host, port) = match address.rsplit_once(':').filter(|_| !address.ends_with(']')) {
+        Some((host, port)) => (host, port.parse().ok()?),
+        None => (address, default_port),
+    };
+    let host = host.trim_matches(['[', ']']);
+    let is_host =
+        !host.is_empty() && host.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_:".contains(&byte));
+    is_host.then(|| (security, host.to_owned(), port))
+}
+
+/// Returns whether a text is an e-mail address in ASCII that needs no quoting in SMTP or in a header.
+pub(crate) fn is_mail_address(text: &str) -> bool {
+    let has_only = |part: &str, others: &[u8]| {
+        let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || others.contains(&byte);
+        part.split('.').all(|word| !word.is_empty() && word.bytes().all(is_allowed))
+    };
+    let Some((local, domain)) = text.split_once('@') else { return false };
+    text.len() <= 254 && has_only(local, b"#$&'*+-/=?^_`{|}~") && has_only(domain, b"-")
+}
+
+#[cfg(test)]
+#[path = "site_tests.rs"]
+mod tests;

@@ -1,0 +1,133 @@
+//! The console as a public site: its name, its logo, and the mail that it sends.
+
+use actix_web::HttpResponse;
+use actix_web::http::header;
+use bytes::Bytes;
+
+use crate::client::smtp;
+use crate::client::smtp::OutgoingMail;
+use crate::config::site::MailSettings;
+use crate::config::site::SiteSettings;
+use crate::iam::people::email::MailedToken;
+use crate::s3::error::Error;
+use crate::s3::error_code::ErrorCode;
+use crate::sys::disk::read_short_file;
+
+/// Largest logo in bytes. It is part of the first page.
+const LOGO_BYTES_MAX: u64 = 64 << 10;
+
+/// The settings of the site with its logo.
+#[derive(Default)]
+pub(crate) struct PublicSite {
+    pub(super) settings: SiteSettings,
+    /// Content type and content.
+    pub(super) logo: Option<(&'static str, Bytes)>,
+}
+
+/// Purpose of a mail.
+#[derive(Clone, Copy)]
+pub(super) enum MailKind {
+    Confirmation,
+    Reset,
+    Approval,
+}
+
+impl PublicSite {
+    /// Reads the logo. The error names the setting and the file.
+    pub(crate) fn load(settings: SiteSettings) -> Result<Self, String> {
+        let Some(path) = &settings.logo else { return Ok(Self { settings, logo: None }) };
+        let failed =
+            |cause: &dyn std::fmt::Display| format!("console.logo: cannot use {}: {cause}", path.display());
+        let content = read_short_file(path, LOGO_BYTES_MAX).map_err(|error| failed(&error))?;
+        let content_type = match content.as_slice() {
+            [0x89, b'P', b'N', b'G', ..] => "image/png",
+            [0xff, 0xd8, ..] => "image/jpeg",
+            other if other.get(8..12) == Some(b"WEBP") => "image/webp",
+            other if memchr::memmem::find(other, b"<svg").is_some() => "image/svg+xml",
+            _ => return Err(failed(&"it is no PNG, JPEG, WebP or SVG file")),
+        };
+        Ok(Self { settings, logo: Some((content_type, content.to_vec().into())) })
+    }
+
+    /// Returns the logo.
+    pub(super) fn logo(&self) -> HttpResponse {
+        let Some((content_type, content)) = &self.logo else { return HttpResponse::NotFound().finish() };
+        let mut response = HttpResponse::Ok()
+            .insert_header((header::CONTENT_TYPE, *content_type))
+            .insert_header((header::CACHE_CONTROL, "max-age=3600"))
+            .body(content.clone());
+        super::confine(&mut response);
+        response
+    }
+
+    /// Returns the settings for mail, or the error for a call that needs them.
+    pub(super) fn mail(&self) -> Result<&MailSettings, Error> {
+        let missing =
+            || Error::with(ErrorCode::NotImplemented, "This server sends no mail. Ask an administrator.");
+        self.settings.mail.as_ref().ok_or_else(missing)
+    }
+
+    /// Returns a future that sends a mail. It logs a failure.
+    pub(super) fn send(
+        &self,
+        kind: MailKind,
+        token: &MailedToken,
+    ) -> Result<impl Future<Output = Result<(), Error>> + use<>, Error> {
+        let (settings, user) = (self.mail()?.clone(), token.user.clone());
+        let mail = compose(kind, (&self.settings.name, &settings.console_url), token);
+        Ok(async move {
+            smtp::send(&settings, &mail).await.map_err(|error| {
+                tracing::error!(%error, user, "a mail was not sent");
+                Error::with(
+                    ErrorCode::ServiceUnavailable,
+                    "The mail could not be sent. Check the address, or try later.",
+                )
+            })
+        })
+    }
+
+    /// Sends a mail after the reply, whose duration then shows nothing about it.
+    pub(super) fn send_later(&self, kind: MailKind, token: &MailedToken) -> Result<(), Error> {
+        actix_rt::spawn(self.send(kind, token)?);
+        Ok(())
+    }
+}
+
+/// Writes a mail. It has no free text of a user, so nobody can use the server to send messages to strangers.
+fn compose(kind: MailKind, (site, url): (&str, &str), mailed: &MailedToken) -> OutgoingMail {
+    let MailedToken { to, user, language, token } = mailed;
+    let (subject, text) = match (kind, language.as_str()) {
+        (MailKind::Confirmation, "zh") => (
+            "请确认您的邮箱地址",
+            format!(
+                "请在 24 小时内打开以下链接，为 {site} 的用户 {user} 确认此邮箱地址：\n\n{url}#/confirm/{token}\n\n如果这不是您本人的操作，请忽略此邮件。\n"
+            ),
+        ),
+        (MailKind::Confirmation, _) => (
+            "Confirm your e-mail address",
+            format!(
+                "Open this link within 24 hours to confirm this address for the user {user} of {site}:\n\n{url}#/confirm/{token}\n\nIf you did not ask for this, ignore this mail.\n"
+            ),
+        ),
+        (MailKind::Reset, "zh") => (
+            "重置密码",
+            format!(
+                "请在 1 小时内打开以下链接，为 {site} 的用户 {user} 设置新密码：\n\n{url}#/reset/{token}\n\n如果这不是您本人的操作，请忽略此邮件，您的密码不会改变。\n"
+            ),
+        ),
+        (MailKind::Reset, _) => (
+            "Choose a new password",
+            format!(
+                "Open this link within one hour to choose a new password for the user {user} of {site}:\n\n{url}#/reset/{token}\n\nIf you did not ask for this, ignore this mail. Your password stays as it is.\n"
+            ),
+        ),
+        (MailKind::Approval, "zh") => {
+            ("您的账号已通过审核", format!("用户 {user} 现在可以登录 {site} 了：\n\n{url}\n"))
+        }
+        (MailKind::Approval, _) => (
+            "You can sign in now",
+            format!("An administrator of {site} has approved the user {user}:\n\n{url}\n"),
+        ),
+    };
+    OutgoingMail { sender: site.to_owned(), to: to.clone(), subject: format!("{site}: {subject}"), text }
+}

@@ -1,0 +1,119 @@
+//! E-mail addresses of users. An address counts only after its confirmation, and then belongs to one user of an account.
+
+use std::time::Duration;
+use std::time::Instant;
+
+use super::own_user;
+use super::profile;
+use super::require_password;
+use super::token;
+use super::token::UserToken;
+use crate::auth::Secret;
+use crate::base::AccountId;
+use crate::iam::Error;
+use crate::iam::IamContext;
+use crate::iam::IamService;
+use crate::iam::RequestContext;
+use crate::s3::error_code::ErrorCode;
+use crate::store::identity_keys;
+use crate::store::records::MailOwner;
+use crate::store::records::User;
+use crate::store::records::UserProfile;
+
+/// Purpose of the tokens.
+const CONFIRMATION: &str = "confirm-email";
+
+/// Validity of a link.
+const VALIDITY: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// A token that has to be mailed.
+pub(crate) struct MailedToken {
+    pub to: String,
+    pub user: String,
+    pub language: String,
+    pub token: String,
+}
+
+/// Checks an address. Returns `None` for an empty text.
+pub(crate) fn address(text: &str) -> Result<Option<String>, Error> {
+    match text.trim() {
+        "" => Ok(None),
+        text if crate::config::site::is_mail_address(text) => Ok(Some(text.to_owned())),
+        _ => Err(Error::with(ErrorCode::ValidationError, "An e-mail address looks like name@example.com.")),
+    }
+}
+
+/// Lets a new address of the caller wait for its confirmation. The old address stays until then. `None` removes both.
+pub(crate) async fn set(
+    call: &IamContext<'_>,
+    new: Option<String>,
+    (password, language): (&Secret, Option<String>),
+) -> Result<Option<MailedToken>, Error> {
+    require_password(call, password).await?;
+    profile::edit_own(call, async |transaction, profile| {
+        if let Some(old) = profile.email.take_if(|_| new.is_none()) {
+            transaction.delete(identity_keys::mail_owner(call.account, &old));
+        }
+        profile.pending_email.clone_from(&new);
+        profile.language = language.clone().unwrap_or(std::mem::take(&mut profile.language));
+        Ok(())
+    })
+    .await?;
+    call.service.confirmation(call.context, (call.account, own_user(call)?.0)).await
+}
+
+impl IamService {
+    /// Returns the token for the address that a user has not confirmed yet.
+    pub(crate) async fn confirmation(
+        &self,
+        context: &RequestContext<'_>,
+        (account, name): (AccountId, &str),
+    ) -> Result<Option<MailedToken>, Error> {
+        let UserProfile { pending_email, language, .. } = self.profile(account, name).await?;
+        let (Some(to), Some(user)) = (pending_email, self.entity::<User>(account, name).await?) else {
+            return Ok(None);
+        };
+        self.password_attempts.mail_from(context.source_ip, Instant::now())?;
+        self.password_attempts.mail_to(&format!("{CONFIRMATION}/{to}"), Instant::now())?;
+        let expires = self.clock.now().plus(VALIDITY);
+        let token = UserToken { account, name: user.name, id: user.id, expires, content: &to };
+        Ok(Some(MailedToken {
+            token: self.seal_user_token(CONFIRMATION, &token),
+            user: token.name,
+            to,
+            language,
+        }))
+    }
+
+    /// Confirms the address in a token, and returns it.
+    pub(crate) async fn confirm_email(
+        &self,
+        context: &RequestContext<'_>,
+        token: &str,
+    ) -> Result<String, Error> {
+        let (user, email): (_, String) = self.open_user_token(CONFIRMATION, token).await?;
+        self.as_user((context, "console:ConfirmEmail"), &user, async |call| take(call, &email).await).await?;
+        Ok(email)
+    }
+}
+
+/// Makes the pending address of the caller the confirmed one.
+async fn take(call: &IamContext<'_>, email: &str) -> Result<(), Error> {
+    let (name, _) = own_user(call)?;
+    profile::edit_own(call, async |transaction, profile| {
+        profile.pending_email.take().filter(|pending| pending == email).ok_or_else(token::ended)?;
+        let row = identity_keys::mail_owner(call.account, email);
+        let owner = transaction.read::<MailOwner>(row.clone()).await?;
+        if owner.is_some_and(|owner| !owner.0.eq_ignore_ascii_case(name)) {
+            return Err(Error::with(ErrorCode::EntityAlreadyExists, "Another user has this e-mail address."));
+        }
+        if let Some(old) =
+            profile.email.replace(email.to_owned()).filter(|old| !old.eq_ignore_ascii_case(email))
+        {
+            transaction.delete(identity_keys::mail_owner(call.account, &old));
+        }
+        transaction.put_row(row, &MailOwner(name.to_owned()));
+        Ok(())
+    })
+    .await
+}

@@ -1,0 +1,63 @@
+//! Records about people who use the console: their profile, their second factor, and their sessions.
+
+use serde::Deserialize;
+use serde::Serialize;
+
+use super::Record;
+use crate::base::Timestamp;
+
+/// What a user has beside name and password. Without this row, all fields have their defaults.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct UserProfile {
+    pub(crate) display_name: Option<String>,
+    /// The confirmed address.
+    pub(crate) email: Option<String>,
+    /// An address that waits for its confirmation.
+    pub(crate) pending_email: Option<String>,
+    /// Language of mail, such as `zh`. Empty for English.
+    pub(crate) language: String,
+    pub(crate) awaits_approval: bool,
+    pub(crate) second_factor: Option<SecondFactor>,
+}
+
+impl Record for UserProfile {}
+
+/// A secret for time-based one-time passwords, with recovery codes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct SecondFactor {
+    /// The secret, sealed with the master key.
+    pub(crate) secret: Vec<u8>,
+    /// Time step of the last code that was accepted.
+    pub(crate) last_step: u64,
+    /// Digests of the unused recovery codes.
+    pub(crate) recovery_codes: Vec<String>,
+}
+
+/// Name of the user who has confirmed an e-mail address.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct MailOwner(pub(crate) String);
+
+impl Record for MailOwner {}
+
+/// The latest sessions of a user. The time of its sign-in names a session.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct SessionList {
+    /// The number in the user's login that these sessions have. After it has changed, all of them have ended.
+    pub(crate) ended_sessions: u32,
+    pub(crate) open: Vec<ListedSession>,
+    /// Sessions that were ended one by one, until they would have expired.
+    pub(crate) ended: Vec<Timestamp>,
+}
+
+impl Record for SessionList {}
+
+/// A session in the list of its user.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ListedSession {
+    pub(crate) started: Timestamp,
+    /// Time of the sign-in or of the last renewal.
+    pub(crate) used: Timestamp,
+    pub(crate) expires: Timestamp,
+    pub(crate) address: Option<String>,
+    pub(crate) user_agent: String,
+}
