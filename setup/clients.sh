@@ -102,6 +102,10 @@ browser() { # not called chromium, which `command -v` would find
     setup/install.sh chromium:chromium
 }
 
+second_browser() { # for the long run of the console
+    setup/install.sh firefox-esr:firefox-esr || say "going on without Firefox"
+}
+
 mail_server() { # for the long run of the console
     setup/install.sh /usr/lib/python3/dist-packages/aiosmtpd:python3-aiosmtpd || say "going on without a mail server"
 }
@@ -168,7 +172,7 @@ need() { # need SUITE: what the suite of this name calls
     start) python_clients; minio_client; minio_server ;;
     directories) python_clients; minio_client; minio_server ;;
     restic) python_clients; go_toolchain; restic_client ;;
-    console) node_packages console conformance/console; browser; mail_server ;;
+    console) node_packages console conformance/console; browser; [ -n "${CONFORMANCE_QUICK:-}" ] || { second_browser; mail_server; } ;;
     console-lint) node_packages console conformance/console ;;
     sdk-js) node_packages sdk-js conformance/sdk-js ;;
     azurite) node_packages azurite setup/azurite ;;
