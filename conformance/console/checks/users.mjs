@@ -1,6 +1,6 @@
 // The lists of users and buckets with more entries than one page of the server has.
 import assert from "node:assert/strict";
-import { asAdministrator, PASSWORD, register, signIn } from "../accounts.mjs";
+import { asAdministrator, fillIn, PASSWORD, register, signIn } from "../accounts.mjs";
 import { guestAt, submit } from "../guest.mjs";
 
 /** @typedef {import("../visitor.mjs").Visitor} Visitor */
@@ -228,6 +228,16 @@ async function anonymous(administrator, server) {
   assert.deepEqual((await policy()).Statement, [other]);
 }
 
+/** @param {Visitor} visitor @param {Server} server */
+async function invitedQuota(visitor, server) {
+  await visitor.go("invitations");
+  await visitor.click("Invite");
+  await fillIn(visitor, { name: "invited" });
+  await visitor.page.waitForSelector(".copyable input");
+  const invitations = await server.api("GET", "invitations");
+  assert.deepEqual(invitations.map((/** @type {any} */ { name, quota }) => [name, quota]), [["invited", 3 * 2 ** 30]]);
+}
+
 /** A running console has no room for a thousand users of a check. */
 export const checks = process.env.HOLDALL_CONSOLE ? [] : [
   ["users and buckets are found beyond the first page of the server", asAdministrator(search)],
@@ -236,5 +246,6 @@ export const checks = process.env.HOLDALL_CONSOLE ? [] : [
   ["people who register wait until they are approved", asAdministrator(approval, { HOLDALL_REGISTRATION: "true", HOLDALL_REGISTRATION_APPROVAL: "true" }), { long: true }],
   ["without mail, an administrator's link sets a password once", asAdministrator(resetLink)],
   ["the overview has true totals and rates", asAdministrator(figures), { long: true }],
+  ["an invitation offers the quota that the operator has set for homes", asAdministrator(invitedQuota, { HOLDALL_HOME_QUOTA: "3GiB" }), { long: true }],
   ["anonymous access opens one folder, and keeps other statements", asAdministrator(anonymous), { long: true }],
 ];

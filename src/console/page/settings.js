@@ -9,6 +9,7 @@ import { call, setRegion } from './client.js';
  * @property {boolean} mail whether the server can send mail
  * @property {boolean} approval whether people who register wait for an administrator
  * @property {boolean} registration whether people can create a user without an invitation
+ * @property {number | null} home_quota bytes of a new home, or null for no limit
  * @property {boolean} passwords whether anybody has a password, here or in a directory
  * @property {{ issuer: string, client_id: string, role: string, label: string, has_secret: boolean } | null} provider the provider whose people get a role
  * @property {{ client_id: string, label: string }[]} providers the providers whose people need no role

@@ -6,7 +6,7 @@ import { act, EXAMPLE, explain, members, pretty, useList } from './api.js';
 import { value } from '../client.js';
 
 /** Bytes of a gigabyte, the unit of quotas. */
-export const GB = 1e9;
+const GB = 1e9;
 
 /** Reads a quota that somebody has entered; empty for none. @param {string} text */
 export const toQuota = text => (text.trim() ? Math.round(Number(text) * GB) : null);

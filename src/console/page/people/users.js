@@ -2,11 +2,12 @@
 import { html } from '../vendor/preact.js';
 import { call, value } from '../client.js';
 import { dateTime, size } from '../format.js';
+import { settings } from '../settings.js';
 import { t } from '../text.js';
 import { Check, Empty, Field, Page, Problem, useLoad } from '../ui.js';
 import { act, deleteUser, explain, members, useList } from './api.js';
 import { AccessKeys } from './keys.js';
-import { Ask, GB, List, OneOf, Policies, QuotaField, toQuota } from './parts.js';
+import { Ask, List, OneOf, Policies, QuotaField, toQuota } from './parts.js';
 import { Approval, Profile, ResetLink, SecondFactor } from './user-account.js';
 import { addressOf, UserList } from './user-list.js';
 
@@ -42,7 +43,7 @@ function Users() {
 
 /** Fields for the home folder of a new user. */
 export const HomeFields = () => html`<${Check} label=${t('people.home')} name="home" checked />
-  <${QuotaField} bytes=${10 * GB} />`;
+  <${QuotaField} bytes=${settings.home_quota} />`;
 
 /** @param {{ name: string }} properties */
 function User({ name }) {
