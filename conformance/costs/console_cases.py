@@ -106,6 +106,10 @@ def console_calls() -> Cases:
         "POST files/search": lambda _: {"text": "é " * 100},
         "POST files/trash": lambda s: {"bucket": s.home},
         "POST files/shares": lambda s: {"bucket": s.home, "key": SHARED},
+        **dict.fromkeys(("GET account", "GET account/sessions", "GET keys"), lambda _: None),
+        "PUT account": lambda _: {"display_name": "é" * 64},
+        "PUT account/email": lambda _: {"email": "", "password": PASSWORD},
+        "POST account/second-factor": lambda _: {"password": PASSWORD},
     }
     refused: dict[str, Callable[[Scene], object]] = {
         "GET invitations": lambda _: None,
@@ -125,11 +129,20 @@ def console_calls() -> Cases:
         "PUT files/shares": lambda s: {"bucket": s.home, "key": SHARED, "name": "n" * 60_000, "access": "change"},
         "GET files/teams": lambda _: None,
         "PUT files/teams": lambda _: {"name": "n" * 60_000, "quota": None},
+        **dict.fromkeys(("POST reset-password", "POST confirm-email", "PUT account/second-factor"), lambda _: {"token": "t" * 60_000}),
+        **dict.fromkeys(("DELETE account/second-factor", "POST account/recovery-codes"), lambda _: {"password": PASSWORD, "code": "c" * 60_000}),
+        "DELETE account/sessions": lambda _: {"id": "1" * 60_000},
+        "POST users/search": lambda _: {"text": "é" * 10_000},
+        **dict.fromkeys(("POST users/approve", "POST users/reset-link", "DELETE users/second-factor"), lambda _: {"user": USER}),
+        "POST keys": lambda _: {"policy": " " * 60_000},
+        **dict.fromkeys(("GET totals", "GET traffic"), lambda _: None),
     }
     cases = {route: call_cases(route, document, must_succeed=True) for route, document in allowed.items()}
     cases |= {route: call_cases(route, document) for route, document in refused.items()}
     unknown = call("POST", "sign-in", {"user": "u" * 64, "password": "p" * 60_000})
     cases["POST sign-in"].append(Case("unknown user, password of 60 KB", lambda _: unknown))
+    forgotten = call("POST", "forgot-password", {"user": "u" * 60_000})
+    cases["POST forgot-password"] = plain_cases(lambda _: forgotten, json_of_size(CALL_BYTES_MAX), is_unsupported=True)
     cases["POST share-links-download"].append(Case("key of 60 KB", long_download))
     return cases
 
@@ -159,8 +172,13 @@ def link(name: str) -> Build:
     return lambda s: page(f"/-/s/{s.tokens[name]}", user_agent="curl/8")
 
 
+def thumbnail(key: Callable[[Scene], str]) -> Build:
+    """Returns the builder of a request for a thumbnail."""
+    return lambda s: Request("GET", "/-/thumbnail", [("bucket", s.home), ("key", key(s)), ("size", "large")], listener=Listener.CONSOLE)
+
+
 def console_paths() -> Cases:
-    """Returns the cases for the page, for ZIP archives and for the addresses of links."""
+    """Returns the cases for the page, for thumbnails, for ZIP archives and for the addresses of links."""
     body = json_of_size(CALL_BYTES_MAX)
     return {
         "/": plain_cases(lambda _: page("/"), body, must_succeed=True),
@@ -168,6 +186,8 @@ def console_paths() -> Cases:
             *plain_cases(lambda _: page("/-/style.css"), body, must_succeed=True),
             Case("compressed", lambda _: page("/-/style.css", accept_encoding="gzip")),
         ],
+        "/-/logo": plain_cases(lambda _: page("/-/logo"), body),
+        "/-/thumbnail": [Case("10 MiB that are no picture", thumbnail(lambda s: s.medium)), Case("256 MiB", thumbnail(lambda s: s.large))],
         "/-/s/": [
             *plain_cases(lambda s: page(f"/-/s/{s.upload_link['token']}", user_agent="curl/8"), body),
             Case("10 MiB", link("medium"), must_succeed=True, is_public=True),

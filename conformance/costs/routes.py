@@ -36,14 +36,15 @@ def actions(service: str) -> list[str]:
 
 def match_arms(file: str) -> list[str]:
     """Returns `METHOD name` for each arm of a match on method and name. An arm without a name matches the id of a link."""
-    arms = search(file, r'^ +\("([A-Z]+)", (?:"([^"]+)"|_, Some)')
-    return [f"{method} {name or 'share-links/ID'}" for method, name in arms]
+    arms = search(file, r'^ +\("([A-Z]+)", (?:"([^"]*(?:" \| "[^"]+)*)"|_, Some)')
+    return [f"{method} {name}" for method, names in arms for name in ("share-links/ID" if names is None else names).split('" | "')]
 
 
 def console_paths() -> list[str]:
     """Returns the paths of the console that are no calls: the page, its files, and each prefix below `/-/`."""
     [(prefixes,)] = search("console/mod.rs", r'Some\(\(("api"[^,]*), _\)\)')
-    return ["/", "/-/FILE", *(f"/-/{prefix}/" for prefix in re.findall(r"\w+", prefixes) if prefix != "api")]
+    [(thumbnail,)] = search("console/thumbnails.rs", r'const PATH: &str = "([^"]+)"')
+    return ["/", "/-/FILE", "/-/logo", thumbnail, *(f"/-/{prefix}/" for prefix in re.findall(r"\w+", prefixes) if prefix != "api")]
 
 
 def admin_endpoints() -> dict[str, tuple[str, str]]:
@@ -64,7 +65,8 @@ def all_routes() -> list[str]:
         "s3": s3_operations(),
         "iam": actions("Iam"),
         "sts": actions("Sts"),
-        "console": [*console_paths(), *match_arms("console/calls.rs"), *match_arms("console/share_links.rs"),
+        "console": [*console_paths(), *match_arms("console/calls.rs"), *match_arms("console/share_links.rs"), *match_arms("console/users.rs"),
+                    *(route.replace(" ", " account") for route in match_arms("console/account.rs")),
                     *(route.replace(" ", " files/") for route in dict.fromkeys(match_arms("console/file_calls.rs")))],
         "admin": list(admin_endpoints()),
         "minio": [*match_arms("api/minio/dispatch.rs"), *minio_probes()],
