@@ -49,13 +49,13 @@ async function many(administrator, server) {
   const failures = () => page.locator(".problem li b").allTextContents();
   const selectAll = () => page.getByLabel("Select all users that are shown").check();
   await administrator.go("people");
-  await reads(ada.name, /Active\s+5 kB/);
+  await reads(ada.name, /Active\s+5\u00a0kB/);
   await reads("robot", /No home folder/);
   await selectAll();
   await server.iam("DeleteUser", { UserName: "gone" });
   await apply("Set quota", "2");
   assert.deepEqual(await failures(), ["gone", "robot"]);
-  await reads(ada.name, /5 kB of 2 GB/);
+  await reads(ada.name, /5\u00a0kB of 2\u00a0GB/);
   await reads("robot", /No home folder/);
   await administrator.isAccessible();
   await selectAll();

@@ -25,7 +25,7 @@ function GroupList() {
   return html`<${Page} title=${t('people.groups')}>
       <${Ask} isPrimary label=${t('people.newGroup')} onSubmit=${create}><${Field} label=${t('people.name')} name="group" required /><//>
     <//>
-    <${List} list=${list}>
+    <${List} list=${list} empty=${t('people.noGroups')}>
     ${(/** @type {string} */ name) => html`<a href=${address(name)}>${name}</a>`}
   <//>`;
 }

@@ -84,7 +84,8 @@ function Usage({ user: { home, has_password } }) {
   if (has_password === null) return null;
   if (!home) return html`<small>${t('people.noHome')}</small>`;
   if (home.quota === null) return html`<small>${size(home.bytes)}</small>`;
-  const label = t('people.usedOf', { used: size(home.bytes), quota: size(home.quota) });
+  const [used, quota] = [home.bytes, home.quota].map(bytes => size(bytes).replaceAll(' ', '\u00a0'));
+  const label = t('people.usedOf', { used, quota });
   return html`<small>${label}</small><${Progress} label=${label} value=${home.bytes} max=${home.quota} />`;
 }
 

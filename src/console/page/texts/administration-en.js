@@ -27,7 +27,7 @@ export default {
     needsHand: 'Failed, and may need your help',
     refused: ({ number }) => `${number} changes were refused`,
     roomUsed: ({ used, total }) => `${used} of ${total} used`,
-    roomFree: ({ free, volumes }) => `${free} free. Number of disks: ${volumes}`,
+    roomFree: ({ free, volumes }) => `${free} free on ${volumes} ${Number(volumes) === 1 ? 'disk' : 'disks'}`,
     usage: 'Size over time',
     noHistory: 'The size is recorded once a day. There is a chart as soon as there are two days.',
     chartLabel: ({ from, since, to, until }) => `From ${from} on ${since} to ${to} on ${until}`,

@@ -81,6 +81,7 @@ export default {
     passwordChanged: 'Your password is changed.',
     noKeys: 'None yet. A key is only needed for programs that use S3, such as rclone.',
     noInvitations: 'No invitation is open. An invitation is a link with which one person creates an account.',
+    noGroups: 'There is no group yet. A group gives the same rights to several users.',
     removePassword: 'Remove password',
     removePasswordHint: ({ name }) => `${name} can no longer sign in with a password. The files stay.`,
     leaveHint: ({ name, group }) => `${name} leaves the group ${group}, and loses its permissions.`,

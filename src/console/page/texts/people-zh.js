@@ -78,6 +78,7 @@ export default {
     passwordChanged: '密码已更改。',
     noKeys: '暂无。只有 rclone 等使用 S3 的程序才需要访问密钥。',
     noInvitations: '暂无待使用的邀请。邀请是一个链接，可供一个人注册账号。',
+    noGroups: '暂无用户组。用户组可以让多个用户拥有相同的权限。',
     removePassword: '移除密码',
     removePasswordHint: ({ name }) => `${name} 将无法再用密码登录，文件不受影响。`,
     leaveHint: ({ name, group }) => `${name} 将退出用户组 ${group}，并失去该组的权限。`,

@@ -58,7 +58,7 @@ export default {
     loadingMore: ({ number }) => `Loading… ${format(number)} so far`,
     empty: 'This folder is empty.',
     uploadTitle: ({ name }) => `Upload to “${name}”`,
-    uploadHint: 'This link shows your files to nobody',
+    uploadHint: 'Other visitors cannot see your files',
     dropHere: 'Drop files or folders here.',
     chooseFiles: 'Choose files',
     chooseFolder: 'Choose a folder',

@@ -55,7 +55,7 @@ export default {
     loadingMore: ({ number }) => `正在加载… 已有 ${format(number)} 项`,
     empty: '此文件夹为空。',
     uploadTitle: ({ name }) => `上传到“${name}”`,
-    uploadHint: '其他人无法通过此链接看到您的文件',
+    uploadHint: '其他访客看不到您的文件',
     dropHere: '将文件或文件夹拖到这里。',
     chooseFiles: '选择文件',
     chooseFolder: '选择文件夹',

@@ -16,7 +16,7 @@ const date = day => new Intl.DateTimeFormat(language, { dateStyle: 'medium', tim
 export function UsageChart({ points }) {
   const [isOpen, setOpen] = useState(false);
   const [first, last] = [points[0], points.at(-1)];
-  if (!first || !last || first === last) return html`${last && html`<p>${size(last.bytes)}</p>`}<p class="muted">${words('noHistory')}</p>`;
+  if (!first || !last || first === last) return html`<p class="muted">${words('noHistory')}</p>`;
   const most = Math.max(...points.map(point => point.bytes), 1);
   const [start, end] = [Date.parse(first.day), Date.parse(last.day)];
   const line = points.map(({ day, bytes }) => `${(((Date.parse(day) - start) / (end - start)) * WIDTH).toFixed(1)} ${(HEIGHT - (bytes / most) * HEIGHT).toFixed(1)}`);

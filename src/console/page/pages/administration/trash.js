@@ -57,11 +57,12 @@ function Buckets() {
     { title: words('restore'), cell: trash => trash.deleted && html`<button aria-label=${words('restoreOf', { name: trash.bucket })}
       onClick=${() => restoreBucket(trash, () => [reload(), restores.reload()])}>${words('restore')}</button>` },
   ];
+  const hasDeleted = data?.buckets.some((/** @type {any} */ trash) => trash.deleted);
   const recent = restores.data?.restores.slice(-5).reverse() ?? [];
   return html`<${Page} title=${words('trash')} />
     <${Refusal} error=${error ?? restores.error} />
     ${data?.buckets.length === 0 && !data.next && html`<${Empty} icon="trash" title=${words('noTrash')}><code>holdall bucket trash BUCKET --keep 7d</code><//>`}
-    ${data?.buckets.length > 0 && html`<${Table} label=${words('trash')} columns=${columns} rows=${data.buckets} />`}
+    ${data?.buckets.length > 0 && html`<${Table} label=${words('trash')} columns=${hasDeleted ? columns : columns.slice(0, -1)} rows=${data.buckets} />`}
     ${buttons}
     ${recent.length > 0 && html`<h2>${words('restores')}</h2><ul class="list">${each(recent, describeRestore)}</ul>`}`;
 }
