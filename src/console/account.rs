@@ -17,10 +17,10 @@ use crate::iam::people::email;
 use crate::iam::people::profile;
 use crate::iam::people::second_factor;
 use crate::iam::people::sessions;
-use crate::meta::records::ListedSession;
 use crate::s3::date::iso;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
+use crate::store::records::ListedSession;
 
 /// The fields of these calls. Each call reads those that it needs.
 #[derive(Default, Deserialize)]

@@ -37,7 +37,7 @@ pub(super) async fn answer(
         key: ObjectKey::new(parameter("key")).ok(),
     };
     let route = Route { operation: Operation::GetObject, target };
-    let (admitted, _) = gateway.admit(Entrance::Console, request, Some(&route), HeadSignature, log).await?;
+    let (admitted, _) = gateway.admit(Entrance::Thumbnail, request, Some(&route), HeadSignature, log).await?;
     if admitted.identity().caller().is_none() {
         return Err(Error::with(ErrorCode::AccessDenied, "A thumbnail needs a sign-in or a link."));
     }

@@ -60,7 +60,10 @@ pub const HOMES: &[(&str, &[&str])] = &[
         &["store/blobs/frame_encoder", "store/blobs/frame_decoder.rs", "meta/inline", "meta/transfer.rs"],
     ),
     ("toml", &["config/"]),
-    ("prometheus", &["sys/metrics.rs", "sys/metrics_protection.rs", "sys/metrics_recovery.rs"]),
+    (
+        "prometheus",
+        &["sys/metrics.rs", "sys/metrics_protection.rs", "sys/metrics_recovery.rs", "sys/metrics_traffic.rs"],
+    ),
     ("hdfs_native", &["store/remote/hdfs.rs"]),
     ("libloading", &["sys/rados.rs"]),
     ("rand", &["sys/entropy.rs"]),

@@ -24,6 +24,7 @@ use super::sharing::Caller;
 use super::sharing::caller;
 use super::sharing::field;
 use super::sharing::root;
+use super::thumbnails::picture;
 use super::website::PAGES;
 use super::website::website;
 use crate::auth::sign::SignedPayload;
@@ -58,6 +59,7 @@ fn expected(entrance: Entrance) -> (Takes, &'static str, Option<&'static str>) {
         Entrance::Sts => (Takes::Key("sts"), "Iam", None),
         Entrance::Console => (Takes::Key("console"), "Console", None),
         Entrance::Zip => (Takes::Key("s3"), "GetObject", Some("ZIP.GET.OBJECT")),
+        Entrance::Thumbnail => (Takes::Key("s3"), "GetObject", Some("THUMBNAIL.GET.OBJECT")),
         Entrance::ShareLink => (Takes::Token, "GetObject", Some("REST.GET.OBJECT")),
         Entrance::Website => (Takes::Nothing, "GetObject", Some("WEBSITE.GET.OBJECT")),
     }
@@ -99,6 +101,7 @@ impl Visitor {
         {
             assert_eq!(server.send("PUT", uri, &[], body.as_bytes()).await.status, 200, "{uri}");
         }
+        assert_eq!(server.send("PUT", "/bkt/picture", &[], &picture(0)).await.status, 200);
         let user = server.user("ann", "s3:* iam:GetUser admin:*").await;
         let link = server.share(&root(), json!({ "bucket": "bkt", "key": key, "access": "read" })).await;
         let mut rate = config::Rate::default();
@@ -144,6 +147,7 @@ impl Visitor {
                 let uri = "/-/zip/a.zip?bucket=bkt&items=%5B%22docs%2F%22%5D";
                 server.on_console(Some(user), "GET", uri, &[], b"").await
             }
+            Entrance::Thumbnail => server.thumbnail(user, ("bkt", "picture"), &[]).await,
             Entrance::ShareLink => {
                 let token = if is_right { &self.token } else { "a-guessed-token" };
                 server.on_console(None, "GET", &format!("/-/s/{token}"), &[CURL], b"").await

@@ -28,6 +28,11 @@ impl Server {
     }
 }
 
+/// Returns the path of an object in a request.
+pub(super) fn path_of((bucket, key): (&str, &str)) -> String {
+    format!("/{bucket}/{}", encoded(key).replace("%2F", "/"))
+}
+
 /// Returns one field of each element of a list.
 pub(super) fn column(list: &Value, name: &str) -> Vec<Value> {
     list.as_array().unwrap().iter().map(|entry| entry[name].clone()).collect()
@@ -50,8 +55,8 @@ impl Person<'_> {
     }
 
     /// Sends a request of S3, and returns status and body.
-    pub(super) async fn s3(&self, method: &str, (bucket, key): (&str, &str), body: &str) -> (u16, String) {
-        let uri = format!("/{bucket}/{}", encoded(key).replace("%2F", "/"));
+    pub(super) async fn s3(&self, method: &str, object: (&str, &str), body: &str) -> (u16, String) {
+        let uri = path_of(object);
         let reply = self.server.on_console(Some(&self.caller), method, &uri, &[], body.as_bytes()).await;
         (reply.status, reply.text().to_owned())
     }

@@ -26,6 +26,7 @@ mod multipart;
 mod notifications;
 mod objects;
 mod people;
+mod profiles;
 mod quotas;
 mod revocation;
 mod revocation_model;
@@ -34,6 +35,7 @@ mod sharing;
 mod side_effects;
 mod statements;
 mod tags;
+mod thumbnails;
 mod unreadable;
 mod website;
 

@@ -7,6 +7,7 @@ use serde_json::json;
 use super::Server;
 use super::files::Person;
 use super::files::column;
+use super::files::path_of;
 use super::sharing::root;
 
 #[actix_rt::test]
@@ -112,17 +113,20 @@ async fn a_team_folder_has_members_a_quota_and_a_trash() {
 const FILES: [&str; 9] = ["a", "ab", "b/c", "b/d/e", "bb/c", "*/f", "?", "${aws:username}/g", "bob/h"];
 const FOLDERS: [&str; 7] = ["", "b/", "b/d/", "bb/", "*/", "${aws:username}/", "bob/"];
 
-async fn compare_with_model(shares: &[(usize, bool)]) {
+async fn compare_with_model(shares: &[(usize, bool)], of_team: bool) {
     let server = Server::new();
-    let (ada, bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
-    ada.put(&FILES).await;
+    let (ada, bob) = (server.registered("ada", 9000).await, server.registered("bob", 9000).await);
+    let ada = if of_team { team_with_group(&server).await } else { ada };
+    for key in FILES {
+        ada.put_picture(key, 0).await;
+    }
     let paths: Vec<&str> = FILES.iter().chain(&FOLDERS[1..]).copied().collect();
     let mut model = std::collections::BTreeMap::new();
     for (path, may_change) in shares.iter().map(|(index, may_change)| (paths[*index], *may_change)) {
         ada.call(
             "PUT",
             "shares",
-            json!({ "key": path, "name": "bob", "access": if may_change { "change" } else { "read" } }),
+            json!({ "key": path, "name": if of_team { "design" } else { "bob" }, "is_group": of_team, "access": if may_change { "change" } else { "read" } }),
         )
         .await;
         model.insert(path, may_change);
@@ -145,19 +149,32 @@ async fn compare_with_model(shares: &[(usize, bool)]) {
     }
     for key in FILES {
         let copy = json!({ "bucket": ada.home, "keys": [key], "to": { "bucket": bob.home, "folder": "" }, "keep_both": true });
-        let statuses =
-            [bob.s3("GET", (&ada.home, key), "").await.0, bob.try_call("POST", "copy", copy).await.0];
-        assert_eq!(statuses, [if allows(key, false) { 200 } else { 403 }; 2], "{key}");
+        // The thumbnail is in the cache of the server when Bob asks for it.
+        assert_eq!(server.thumbnail(&ada.caller, (&ada.home, key), &[]).await.status, 200);
+        let statuses = [
+            server.on_console(Some(&bob.caller), "GET", &path_of((&ada.home, key)), &[], b"").await.status,
+            server.thumbnail(&bob.caller, (&ada.home, key), &[]).await.status,
+            bob.try_call("POST", "copy", copy).await.0,
+        ];
+        assert_eq!(statuses, [if allows(key, false) { 200 } else { 403 }; 3], "{key}");
         let deleted = bob.try_call("POST", "delete", json!({ "bucket": ada.home, "keys": [key] })).await.0;
         assert_eq!(deleted, if allows(key, true) { 200 } else { 403 }, "{key}");
     }
 }
 
+/// Creates a team folder, and a group of which Bob is a member. Returns the administrator of the folder.
+async fn team_with_group(server: &Server) -> Person<'_> {
+    let (_, team) = server.api(Some(&root()), "PUT", "files/teams", &json!({ "name": "team" })).await;
+    server.call("iam", "Action=CreateGroup&GroupName=design").await;
+    server.call("iam", "Action=AddUserToGroup&GroupName=design&UserName=bob").await;
+    Person { server, caller: root(), home: team["bucket"].as_str().unwrap().to_owned() }
+}
+
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(12))]
+    #![proptest_config(ProptestConfig::with_cases(16))]
 
     #[test]
-    fn a_recipient_reaches_exactly_what_is_shared(shares in prop::collection::vec((0..15_usize, any::<bool>()), 1..5)) {
-        actix_rt::System::new().block_on(compare_with_model(&shares));
+    fn a_recipient_reaches_exactly_what_is_shared(shares in prop::collection::vec((0..15_usize, any::<bool>()), 1..5), of_team: bool) {
+        actix_rt::System::new().block_on(compare_with_model(&shares, of_team));
     }
 }

@@ -211,3 +211,10 @@ fn use_code(service: &IamService, factor: &mut SecondFactor, user_id: &str, code
     let step = generator(&secret).check(code, service.clock.now().as_secs());
     step.filter(|step| *step > factor.last_step).map(|step| factor.last_step = step).is_some()
 }
+
+/// Returns the code that an app shows for a secret at a time.
+#[cfg(test)]
+pub(crate) fn code_of(secret: &str, seconds: u64) -> String {
+    let secret = totp_rs::Secret::try_from_base32(secret).unwrap();
+    totp_rs::Builder::new().with_secret(secret).build_noncompliant().generate(seconds).to_string()
+}

@@ -6,7 +6,7 @@ use serde::Serialize;
 use super::Record;
 use crate::base::Timestamp;
 
-/// What a user has beside name and password. Without this row, all fields have their defaults.
+/// The data of a user beside name and password. Without this row, all fields have their defaults.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct UserProfile {
     pub(crate) display_name: Option<String>,
