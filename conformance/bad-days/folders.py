@@ -69,7 +69,6 @@ checks.check("a renamed folder is whole after a kill, and keeps its share")(lamb
 checks.check("the same on PostgreSQL")(lambda _: killed_rename(True))
 
 
-@checks.check("a standby and a backup have the shares")
 def elsewhere(_: object) -> None:
     with scratch() as (folder, ends):
         first, second, restored = (Place(folder / name, ends) for name in ("first", "second", "restored"))
@@ -89,6 +88,9 @@ def elsewhere(_: object) -> None:
         restored.server.start()
         for place in (second, restored):
             equal([place.client(bob).request("GET", f"/{home}/{name}/a")[0] for name in ("new", "old", "gone")], [200, 403, 403], "statuses")
+
+
+checks.check("a standby and a backup have the shares")(elsewhere)
 
 
 def measure(_: object) -> None:

@@ -133,7 +133,7 @@ def console_calls() -> Cases:
         **dict.fromkeys(("DELETE account/second-factor", "POST account/recovery-codes"), lambda _: {"password": PASSWORD, "code": "c" * 60_000}),
         "DELETE account/sessions": lambda _: {"id": "1" * 60_000},
         "POST users/search": lambda _: {"text": "é" * 10_000},
-        **dict.fromkeys(("POST users/approve", "POST users/reset-link", "DELETE users/second-factor"), lambda _: {"user": USER}),
+        **dict.fromkeys(("POST users/approve", "POST users/reset-link", "DELETE users/second-factor", "DELETE users/email"), lambda _: {"user": USER}),
         "POST keys": lambda _: {"policy": " " * 60_000},
         **dict.fromkeys(("GET totals", "GET traffic"), lambda _: None),
     }

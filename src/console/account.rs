@@ -10,6 +10,7 @@ use super::calls::unknown_call;
 use super::sessions::describe;
 use super::site::MailKind;
 use crate::auth::Secret;
+use crate::base::Principal;
 use crate::base::Timestamp;
 use crate::http::reply::Reply;
 use crate::iam::IamContext;
@@ -112,7 +113,14 @@ async fn set_email(call: &Call<'_>, fields: &AccountFields, password: &Secret) -
         call.site.mail()?;
     }
     let language = fields.language.as_deref().map(profile::language).transpose()?;
-    match email::set(&call.iam("console:SetEmail")?, address, (password, language)).await? {
+    let iam = call.iam("console:SetEmail")?;
+    let (before, _) = profile::own(&iam).await?;
+    let is_change = before.email != address;
+    let token = email::set(&iam, address, (password, language)).await?;
+    if let (true, Principal::User { name, .. }) = (is_change, &iam.caller().principal) {
+        call.site.notify(MailKind::AddressChange, name, before)?;
+    }
+    match token {
         Some(token) => call.site.send(MailKind::Confirmation, &token)?.await,
         None => Ok(()),
     }

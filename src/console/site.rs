@@ -11,6 +11,7 @@ use crate::config::site::SiteSettings;
 use crate::iam::people::email::MailedToken;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
+use crate::store::records::UserProfile;
 use crate::sys::disk::read_short_file;
 
 /// Largest logo in bytes. It is part of the first page.
@@ -30,6 +31,8 @@ pub(super) enum MailKind {
     Confirmation,
     Reset,
     Approval,
+    /// The warning to an address that its user replaces or removes.
+    AddressChange,
 }
 
 impl PublicSite {
@@ -86,6 +89,12 @@ impl PublicSite {
         })
     }
 
+    /// Tells a user something at the confirmed address, if the user has one and the server sends mail.
+    pub(super) fn notify(&self, kind: MailKind, user: &str, profile: UserProfile) -> Result<(), Error> {
+        let Some(to) = profile.email.filter(|_| self.settings.mail.is_some()) else { return Ok(()) };
+        self.send_later(kind, &MailedToken { to, user: user.to_owned(), language: profile.language, token: String::new() })
+    }
+
     /// Sends a mail after the reply, whose duration then shows nothing about it.
     pub(super) fn send_later(&self, kind: MailKind, token: &MailedToken) -> Result<(), Error> {
         actix_rt::spawn(self.send(kind, token)?);
@@ -120,6 +129,14 @@ fn compose(kind: MailKind, (site, url): (&str, &str), mailed: &MailedToken) -> O
             format!(
                 "Open this link within one hour to choose a new password for the user {user} of {site}:\n\n{url}#/reset/{token}\n\nIf you did not ask for this, ignore this mail. Your password stays as it is.\n"
             ),
+        ),
+        (MailKind::AddressChange, "zh") => (
+            "您的邮箱地址正在被更改",
+            format!("有人要求更换或删除 {site} 的用户 {user} 的此邮箱地址。\n\n如果这不是您本人的操作，请立即修改密码并检查邮箱地址，或联系管理员：\n\n{url}\n"),
+        ),
+        (MailKind::AddressChange, _) => (
+            "Your e-mail address is being changed",
+            format!("Somebody has asked to replace or remove this address of the user {user} of {site}.\n\nIf it was not you, change your password and check your address, or ask an administrator:\n\n{url}\n"),
         ),
         (MailKind::Approval, "zh") => {
             ("您的账号已通过审核", format!("用户 {user} 现在可以登录 {site} 了：\n\n{url}\n"))

@@ -18,7 +18,7 @@ use crate::iam::access_key::AccessKeyMetadata;
 use crate::iam::access_key::CreateAccessKeyInput;
 use crate::iam::access_key::TargetUser;
 use crate::iam::entity::Entity as _;
-use crate::iam::people::email::MailedToken;
+use crate::iam::people::email;
 use crate::iam::people::profile;
 use crate::iam::people::reset;
 use crate::iam::people::search;
@@ -54,6 +54,10 @@ pub(super) async fn answer(call: &Call<'_>, method: &str, name: &str) -> Result<
             second_factor::remove(&call.iam("iam:DeactivateMFADevice")?, &user()?).await?;
             json!({})
         }
+        ("DELETE", "users/email") => {
+            email::remove(&call.iam("iam:UpdateLoginProfile")?, &user()?).await?;
+            json!({})
+        }
         ("POST", "keys") => create_key(call).await?,
         ("GET", "keys") => list_keys(call).await?,
         ("GET", "totals") => json!(call.service.totals(&call.context).await?),
@@ -85,10 +89,8 @@ async fn find(call: &Call<'_>) -> Result<Value, Error> {
 
 async fn approve(call: &Call<'_>, user: &Name) -> Result<Value, Error> {
     let before = profile::approve(&call.iam("iam:UpdateUser")?, user).await?;
-    if let Some(to) = before.email.filter(|_| before.awaits_approval && call.site.mail().is_ok()) {
-        let mail =
-            MailedToken { to, user: user.to_string(), language: before.language, token: String::new() };
-        call.site.send_later(MailKind::Approval, &mail)?;
+    if before.awaits_approval {
+        call.site.notify(MailKind::Approval, user, before)?;
     }
     Ok(json!({}))
 }

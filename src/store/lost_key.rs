@@ -27,6 +27,7 @@ use crate::meta::records::Login;
 use crate::meta::records::Record;
 use crate::meta::records::SiteState;
 use crate::meta::records::Upload;
+use crate::meta::records::UserProfile;
 use crate::s3::name::ObjectKey;
 use crate::store::Bucket;
 use crate::store::ChangeOrigin;
@@ -154,6 +155,10 @@ impl<F: FnMut(LostItem)> LostKeyPass<'_, F> {
     /// Removes the password of a user. The home folder stays.
     async fn password(&mut self, row: &RowKey) -> Result<(), RecoveryError> {
         let Some(user) = self.store.metadata.get::<records::User>(row).await? else { return Ok(()) };
+        let profile = self.store.metadata.get::<UserProfile>(&identity::profile_beside(row, &user.record.name)).await?;
+        if profile.is_some_and(|profile| profile.record.second_factor.is_some()) {
+            self.found("authenticator app (not the recovery codes) of the user", user.record.name.clone());
+        }
         let row = identity::login_beside(row, &user.record.id);
         let login =
             self.store.metadata.get::<Login>(&row).await?.filter(|login| login.record.password.is_some());

@@ -85,11 +85,12 @@ async fn each_code_of_a_second_factor_works_once() {
 #[actix_rt::test]
 async fn guessed_codes_are_limited() {
     let server = Server::new();
-    let (_, next, _) = server.registered("ada", 1000).await.second_factor().await;
+    let (_, next, reply) = server.registered("ada", 1000).await.second_factor().await;
     for _ in 0..12 {
         server.signed_in("ada", PASSWORD, &json!("guessed")).await;
     }
     assert_eq!(server.signed_in("ada", PASSWORD, &next).await["code"], "SlowDown");
+    caller_of(&server.signed_in("ada", PASSWORD, &reply["recovery_codes"][0]).await);
 }
 
 #[actix_rt::test]
@@ -118,6 +119,8 @@ async fn a_person_cannot_administer_other_people() {
         ("POST", "users/reset-link", &json!({ "user": "ada" })),
         ("DELETE", "users/second-factor", &bob),
         ("DELETE", "users/second-factor", &json!({ "user": "ada" })),
+        ("DELETE", "users/email", &bob),
+        ("DELETE", "users/email", &json!({ "user": "ada" })),
         ("POST", "keys", &bob),
         ("GET", "keys?user=bob", &Value::Null),
         ("GET", "totals", &Value::Null),

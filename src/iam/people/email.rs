@@ -13,11 +13,12 @@ use crate::base::AccountId;
 use crate::iam::Error;
 use crate::iam::IamContext;
 use crate::iam::IamService;
+use crate::iam::Name;
 use crate::iam::RequestContext;
+use crate::iam::lineage;
 use crate::s3::error_code::ErrorCode;
 use crate::store::identity_keys;
 use crate::store::records::MailOwner;
-use crate::store::records::User;
 use crate::store::records::UserProfile;
 
 /// Purpose of the tokens.
@@ -62,6 +63,12 @@ pub(crate) async fn set(
     call.service.confirmation(call.context, (call.account, own_user(call)?.0)).await
 }
 
+/// Removes the addresses of a user for an administrator. Links that were sent to them end.
+pub(crate) async fn remove(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
+    call.require_unlimited_key().await?;
+    profile::edit(call, name, |profile| (profile.email, profile.pending_email) = (None, None)).await.map(drop)
+}
+
 impl IamService {
     /// Returns the token for the address that a user has not confirmed yet.
     pub(crate) async fn confirmation(
@@ -70,13 +77,14 @@ impl IamService {
         (account, name): (AccountId, &str),
     ) -> Result<Option<MailedToken>, Error> {
         let UserProfile { pending_email, language, .. } = self.profile(account, name).await?;
-        let (Some(to), Some(user)) = (pending_email, self.entity::<User>(account, name).await?) else {
+        let (Some(to), Some((user, password))) = (pending_email, self.load_user_with_password(account, name).await?) else {
             return Ok(None);
         };
         self.password_attempts.mail_from(context.source_ip, Instant::now())?;
         self.password_attempts.mail_to(&format!("{CONFIRMATION}/{to}"), Instant::now())?;
         let expires = self.clock.now().plus(VALIDITY);
-        let token = UserToken { account, name: user.name, id: user.id, expires, content: &to };
+        let content = (&to, lineage::fingerprint(&password.hash));
+        let token = UserToken { account, name: user.name().to_owned(), id: user.caller.user_id(), expires, content };
         Ok(Some(MailedToken {
             token: self.seal_user_token(CONFIRMATION, &token),
             user: token.name,
@@ -91,7 +99,10 @@ impl IamService {
         context: &RequestContext<'_>,
         token: &str,
     ) -> Result<String, Error> {
-        let (user, email): (_, String) = self.open_user_token(CONFIRMATION, token).await?;
+        let (user, (email, fingerprint)): (_, (String, u64)) = self.open_user_token(CONFIRMATION, token).await?;
+        // A stranger who has known an earlier password must not add an address later.
+        let password = self.login_of(&user.caller).await?.password;
+        password.filter(|password| lineage::fingerprint(&password.hash) == fingerprint).ok_or_else(token::ended)?;
         self.as_user((context, "console:ConfirmEmail"), &user, async |call| take(call, &email).await).await?;
         Ok(email)
     }

@@ -97,6 +97,9 @@ pub(super) async fn edit(
         let before = read(transaction, &user.name).await?;
         let mut profile = before.clone();
         edit(&mut profile);
+        if let Some(old) = before.email.as_ref().filter(|_| profile.email.is_none()) {
+            transaction.delete(identity_keys::mail_owner(call.account, old));
+        }
         if profile != before {
             put(transaction, &user.name, &profile);
         }

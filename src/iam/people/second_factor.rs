@@ -185,7 +185,8 @@ async fn with_code(
     let (service, (_, id), code) = (call.service, own_user(call)?, normalized(code));
     profile::edit_own(call, async |_, profile| {
         let factor = profile.second_factor.as_mut().ok_or_else(wrong_code)?;
-        let is_right = service
+        // Nobody can guess a recovery code, so it also works while wrong codes block those of the app.
+        let is_right = use_recovery_code(factor, &code) || service
             .password_attempts
             .try_code(id, Instant::now(), || use_code(service, factor, id, &code))?;
         edit(&mut profile.second_factor);
@@ -194,13 +195,14 @@ async fn with_code(
     .await
 }
 
-/// Marks a code as used. Returns `false` if it is wrong or was used before.
-fn use_code(service: &IamService, factor: &mut SecondFactor, user_id: &str, code: &str) -> bool {
+/// Deletes a recovery code. Returns `false` if there is no such code.
+fn use_recovery_code(factor: &mut SecondFactor, code: &str) -> bool {
     let digest = id::of_secret(code);
-    if let Some(index) = factor.recovery_codes.iter().position(|known| *known == digest) {
-        factor.recovery_codes.remove(index);
-        return true;
-    }
+    factor.recovery_codes.extract_if(.., |known| *known == digest).count() > 0
+}
+
+/// Marks a code of the app as used. Returns `false` if it is wrong or was used before.
+fn use_code(service: &IamService, factor: &mut SecondFactor, user_id: &str, code: &str) -> bool {
     let Ok(secret) = service.root.master_key.open(&factor.secret, &purpose(user_id)) else {
         tracing::error!(
             user_id,

@@ -295,8 +295,17 @@ pub(crate) fn all_of(kind: Kind) -> RowKey {
 
 /// Returns the key of the login of the user with this row and this unique id.
 pub(crate) fn login_beside(user: &RowKey, user_id: &str) -> RowKey {
+    login(account_of_user(user), user_id)
+}
+
+/// Returns the key of the profile of the user with this row and this name.
+pub(crate) fn profile_beside(user: &RowKey, name: &str) -> RowKey {
+    profile(account_of_user(user), name)
+}
+
+fn account_of_user(user: &RowKey) -> AccountId {
     let number = user.bytes.get(1..).and_then(<[u8]>::first_chunk).copied().map(u64::from_be_bytes);
-    login(number.and_then(AccountId::new).unwrap_or(AccountId::MAIN), user_id)
+    number.and_then(AccountId::new).unwrap_or(AccountId::MAIN)
 }
 
 /// Returns the id in the key of an access key or of a share link.

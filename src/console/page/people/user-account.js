@@ -29,6 +29,11 @@ export const Approval = ({ name, onChange }) => html`<section class="people">
   <p class="muted">${t('people.awaitingHint')}</p>
 </section>`;
 
+/** @param {{ name: string, onChange: () => void }} properties */
+export const RemoveEmail = ({ name, onChange }) =>
+  html`<${Ask} isDangerous label=${t('people.removeEmail')} onSubmit=${() => call('DELETE', 'users/email', { user: name }).then(onChange)}>
+    <p>${t('people.removeEmailHint', { name })}</p><//>`;
+
 /** @param {{ login: { display_name: string | null, email: string | null } }} properties */
 export const Profile = ({ login: { display_name, email } }) =>
   (display_name || email) && html`<p class="arn"><bdi>${display_name}</bdi>${display_name && email && ' · '}${email}</p>`;

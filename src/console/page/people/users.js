@@ -8,7 +8,7 @@ import { Check, Empty, Field, Page, Problem, useLoad } from '../ui.js';
 import { act, deleteUser, explain, members, useList } from './api.js';
 import { AccessKeys } from './keys.js';
 import { Ask, List, OneOf, Policies, QuotaField, toQuota } from './parts.js';
-import { Approval, Profile, ResetLink, SecondFactor } from './user-account.js';
+import { Approval, Profile, RemoveEmail, ResetLink, SecondFactor } from './user-account.js';
 import { addressOf, UserList } from './user-list.js';
 
 /** @param {Element} member */
@@ -68,6 +68,7 @@ function User({ name }) {
         <${Ask} label=${t('people.setPassword')} onSubmit=${(/** @type {any} */ { password }) => then(setPassword(name, password, login.data.password), login)}>
           <${Field} label=${t('people.firstPassword')} name="password" type="password" autocomplete="new-password" hint=${t('people.firstPasswordHint')} required />
         <//>
+        ${login.data.email && html`<${RemoveEmail} name=${name} onChange=${login.reload} />`}
         ${login.data.password && html`<${ResetLink} name=${name} /><${Ask} isDangerous label=${t('people.removePassword')} onSubmit=${() => then(act('DeleteLoginProfile', owner), login)}>
           <p>${t('people.removePasswordHint', { name })}</p><//>`}
       </header>

@@ -126,6 +126,8 @@ export default {
     secondFactor: 'Two-step sign-in',
     factorOn: 'On. Signing in needs a code from an app.',
     factorOff: 'Off. Users turn it on in “My account”.',
+    removeEmail: 'Remove the e-mail address',
+    removeEmailHint: ({ name }) => `Nobody can reset the password of ${name} by mail until a new address is confirmed.`,
     removeFactor: 'Turn off two-step sign-in',
     removeFactorHint: ({ name }) => `The password alone will sign ${name} in. Make sure that you know who asks for this.`,
     createKey: 'Create key',

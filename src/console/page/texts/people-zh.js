@@ -123,6 +123,8 @@ export default {
     secondFactor: '两步验证',
     factorOn: '已开启，登录时需要验证码。',
     factorOff: '未开启。用户可在“我的账号”中开启。',
+    removeEmail: '删除邮箱地址',
+    removeEmailHint: ({ name }) => `在确认新邮箱之前，任何人都无法通过邮件重置 ${name} 的密码。`,
     removeFactor: '关闭两步验证',
     removeFactorHint: ({ name }) => `${name} 将只需密码即可登录，请先核实对方身份。`,
     createKey: '创建密钥',
