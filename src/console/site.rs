@@ -92,7 +92,10 @@ impl PublicSite {
     /// Tells a user something at the confirmed address, if the user has one and the server sends mail.
     pub(super) fn notify(&self, kind: MailKind, user: &str, profile: UserProfile) -> Result<(), Error> {
         let Some(to) = profile.email.filter(|_| self.settings.mail.is_some()) else { return Ok(()) };
-        self.send_later(kind, &MailedToken { to, user: user.to_owned(), language: profile.language, token: String::new() })
+        self.send_later(
+            kind,
+            &MailedToken { to, user: user.to_owned(), language: profile.language, token: String::new() },
+        )
     }
 
     /// Sends a mail after the reply, whose duration then shows nothing about it.
@@ -132,11 +135,15 @@ fn compose(kind: MailKind, (site, url): (&str, &str), mailed: &MailedToken) -> O
         ),
         (MailKind::AddressChange, "zh") => (
             "您的邮箱地址正在被更改",
-            format!("有人要求更换或删除 {site} 的用户 {user} 的此邮箱地址。\n\n如果这不是您本人的操作，请立即修改密码并检查邮箱地址，或联系管理员：\n\n{url}\n"),
+            format!(
+                "有人要求更换或删除 {site} 的用户 {user} 的此邮箱地址。\n\n如果这不是您本人的操作，请立即修改密码并检查邮箱地址，或联系管理员：\n\n{url}\n"
+            ),
         ),
         (MailKind::AddressChange, _) => (
             "Your e-mail address is being changed",
-            format!("Somebody has asked to replace or remove this address of the user {user} of {site}.\n\nIf it was not you, change your password and check your address, or ask an administrator:\n\n{url}\n"),
+            format!(
+                "Somebody has asked to replace or remove this address of the user {user} of {site}.\n\nIf it was not you, change your password and check your address, or ask an administrator:\n\n{url}\n"
+            ),
         ),
         (MailKind::Approval, "zh") => {
             ("您的账号已通过审核", format!("用户 {user} 现在可以登录 {site} 了：\n\n{url}\n"))

@@ -189,7 +189,7 @@ impl IamService {
     pub(super) async fn load_user_with_password(
         &self,
         account: AccountId,
-        name: &Name,
+        name: &str,
     ) -> Result<Option<(LoadedCaller, Password)>, Error> {
         let Some(user) = self.load_user_by_name(account, name).await? else { return Ok(None) };
         let Login { password, .. } = self.login_of(&user.caller).await?;

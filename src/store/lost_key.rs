@@ -155,7 +155,8 @@ impl<F: FnMut(LostItem)> LostKeyPass<'_, F> {
     /// Removes the password of a user. The home folder stays.
     async fn password(&mut self, row: &RowKey) -> Result<(), RecoveryError> {
         let Some(user) = self.store.metadata.get::<records::User>(row).await? else { return Ok(()) };
-        let profile = self.store.metadata.get::<UserProfile>(&identity::profile_beside(row, &user.record.name)).await?;
+        let profile =
+            self.store.metadata.get::<UserProfile>(&identity::profile_beside(row, &user.record.name)).await?;
         if profile.is_some_and(|profile| profile.record.second_factor.is_some()) {
             self.found("authenticator app (not the recovery codes) of the user", user.record.name.clone());
         }

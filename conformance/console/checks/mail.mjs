@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { fillIn, PASSWORD, register, signIn } from "../accounts.mjs";
+import { administratorOf, fillIn, PASSWORD, register, signIn } from "../accounts.mjs";
 import { guestAt, submit } from "../guest.mjs";
 import { Server } from "../server.mjs";
 
@@ -22,6 +22,12 @@ function certificateIn(folder) {
   const options = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 -subj /CN=mail -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:FALSE";
   execFileSync("openssl", [...options.split(" "), "-out", certificate, "-keyout", key], { stdio: "ignore" });
   return [certificate, key];
+}
+
+/** Removes the first mail to a recipient from a list, and returns it. @param {Mail[]} mails @param {string} recipient */
+function take(mails, recipient) {
+  const index = mails.findIndex(({ recipients }) => recipients.includes(recipient));
+  return index < 0 ? undefined : mails.splice(index, 1)[0];
 }
 
 /**
@@ -52,10 +58,10 @@ const withMail = (isProtected, check) => async (/** @type {Visitor} */ visitor) 
       ...(isProtected && { HOLDALL_OUTGOING_CA: protection[0], HOLDALL_MAIL_USER: protection[2], HOLDALL_MAIL_PASSWORD: protection[3] }),
     })));
     await check(visitor, server, async (recipient, page) => {
-      const mail = /** @type {Mail} */ (await visitor.until(() => mails.shift() ?? assert.fail("no mail has arrived")));
+      const mail = /** @type {Mail} */ (await visitor.until(() => take(mails, recipient) ?? assert.fail("no mail has arrived")));
       assert.deepEqual([mail.recipients, mail.from, mail.isProtected], [[recipient], SENDER, isProtected]);
       assert.ok(mail.date && mail.subject.includes(SITE), mail.subject);
-      return { ...mail, link: mail.text.split(/\s/).find((word) => word.startsWith(`${url}#/${page}/`)) ?? assert.fail(mail.text) };
+      return { ...mail, link: mail.text.split(/\s/).find((word) => word.startsWith(page ? `${url}#/${page}/` : url)) ?? assert.fail(mail.text) };
     });
     assert.deepEqual(mails, []);
   } finally {
@@ -98,7 +104,24 @@ async function forgotten(visitor, server, receive) {
   await (await guestAt(visitor, link)).sees("This link was used");
   await owner.page.reload();
   await owner.page.waitForSelector("input[name=id]");
-  await signIn(visitor, server, { name: email, password: "Second-pass2" });
+  await signIn(visitor, server, { name: email, password: "Second-pass2" }).then((again) => takenOver(again, server, receive));
+}
+
+/** A stranger with the password asks for another address. @param {Visitor} stranger @param {Server} server @param {Receive} receive */
+async function takenOver(stranger, server, receive) {
+  await stranger.go("account");
+  await stranger.page.getByRole("region", { name: "E-mail address" }).getByRole("button", { name: "Change" }).click();
+  await fillIn(stranger, { email: "stranger@example.com", password: "Second-pass2" });
+  const { link } = await receive("stranger@example.com", "confirm");
+  assert.match((await receive("mei@example.com", "")).text, /replace or remove this address/);
+  const administrator = await administratorOf(stranger, server);
+  await administrator.go("people/mei");
+  await administrator.click("Remove the e-mail address");
+  await fillIn(administrator, {});
+  await administrator.page.getByText("mei@example.com").waitFor({ state: "detached" });
+  const guest = await guestAt(stranger, link);
+  await guest.click("Confirm");
+  await guest.sees("This link was used");
 }
 
 /** @param {Visitor} visitor @param {Server} server @param {Receive} receive */
@@ -130,6 +153,7 @@ async function changed(visitor, server, receive) {
   await section.getByRole("button", { name: "移除" }).click();
   await fillIn(owner, { password: PASSWORD });
   await section.getByRole("button", { name: "添加" }).waitFor();
+  assert.match((await receive(email, "")).text, /更换或删除/);
   await assert.rejects(server.api("POST", "sign-in", { user: email, password: PASSWORD }), /AccessDenied/);
 }
 

@@ -1,6 +1,5 @@
 //! Thumbnails: they show the current content of a file, to those who may read it.
 
-
 use serde_json::json;
 
 use super::Response;

@@ -77,14 +77,17 @@ impl IamService {
         (account, name): (AccountId, &str),
     ) -> Result<Option<MailedToken>, Error> {
         let UserProfile { pending_email, language, .. } = self.profile(account, name).await?;
-        let (Some(to), Some((user, password))) = (pending_email, self.load_user_with_password(account, name).await?) else {
+        let (Some(to), Some((user, password))) =
+            (pending_email, self.load_user_with_password(account, name).await?)
+        else {
             return Ok(None);
         };
         self.password_attempts.mail_from(context.source_ip, Instant::now())?;
         self.password_attempts.mail_to(&format!("{CONFIRMATION}/{to}"), Instant::now())?;
         let expires = self.clock.now().plus(VALIDITY);
         let content = (&to, lineage::fingerprint(&password.hash));
-        let token = UserToken { account, name: user.name().to_owned(), id: user.caller.user_id(), expires, content };
+        let token =
+            UserToken { account, name: user.name().to_owned(), id: user.caller.user_id(), expires, content };
         Ok(Some(MailedToken {
             token: self.seal_user_token(CONFIRMATION, &token),
             user: token.name,
@@ -99,10 +102,13 @@ impl IamService {
         context: &RequestContext<'_>,
         token: &str,
     ) -> Result<String, Error> {
-        let (user, (email, fingerprint)): (_, (String, u64)) = self.open_user_token(CONFIRMATION, token).await?;
+        let (user, (email, fingerprint)): (_, (String, u64)) =
+            self.open_user_token(CONFIRMATION, token).await?;
         // A stranger who has known an earlier password must not add an address later.
         let password = self.login_of(&user.caller).await?.password;
-        password.filter(|password| lineage::fingerprint(&password.hash) == fingerprint).ok_or_else(token::ended)?;
+        password
+            .filter(|password| lineage::fingerprint(&password.hash) == fingerprint)
+            .ok_or_else(token::ended)?;
         self.as_user((context, "console:ConfirmEmail"), &user, async |call| take(call, &email).await).await?;
         Ok(email)
     }

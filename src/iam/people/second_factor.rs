@@ -186,9 +186,10 @@ async fn with_code(
     profile::edit_own(call, async |_, profile| {
         let factor = profile.second_factor.as_mut().ok_or_else(wrong_code)?;
         // Nobody can guess a recovery code, so it also works while wrong codes block those of the app.
-        let is_right = use_recovery_code(factor, &code) || service
-            .password_attempts
-            .try_code(id, Instant::now(), || use_code(service, factor, id, &code))?;
+        let is_right = use_recovery_code(factor, &code)
+            || service
+                .password_attempts
+                .try_code(id, Instant::now(), || use_code(service, factor, id, &code))?;
         edit(&mut profile.second_factor);
         is_right.then_some(()).ok_or_else(wrong_code)
     })

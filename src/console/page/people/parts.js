@@ -13,7 +13,7 @@ export const toQuota = text => (text.trim() ? Math.round(Number(text) * GB) : nu
 
 /** @param {{ bytes?: number | null }} properties */
 export const QuotaField = ({ bytes }) =>
-  html`<${Field} label=${t('people.quota')} name="quota" type="number" min="0" step="any" value=${bytes ? bytes / GB : ''} hint=${t('people.quotaHint')} />`;
+  html`<${Field} label=${t('people.quota')} name="quota" type="number" min="0" step="any" value=${bytes ? Number((bytes / GB).toPrecision(4)) : ''} hint=${t('people.quotaHint')} />`;
 
 /**
  * A list with a title, an action, and a button for its next page.
