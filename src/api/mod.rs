@@ -1,4 +1,4 @@
-//! The APIs of the server, one folder for each: S3, IAM and STS, the admin calls of MinIO, and the admin API.
+//! The APIs of the server, one folder for each: S3, IAM and STS, WebDAV, the admin calls of MinIO, and the admin API.
 //!
 //! An API reads the inputs of a request, calls `ops` or `iam`, and writes the reply. `server` gives each API its
 //! listener. No API knows how objects are stored.
@@ -7,6 +7,7 @@ pub mod admin;
 pub mod iam;
 pub mod minio;
 pub mod s3;
+pub(crate) mod webdav;
 
 #[cfg(test)]
 mod tests;

@@ -386,6 +386,11 @@ impl<'a> RowCheck<'a> {
             }
             Some("share") => drop(self.decode::<crate::meta::records::FileShare>(row)),
             Some("shared-path") => drop(self.decode::<crate::meta::records::SharedPath>(row)),
+            Some("file-locks") => drop(self.decode::<crate::meta::records::DriveLocks>(row)),
+            Some("app-grant") => drop(self.decode::<crate::meta::records::AppGrant>(row)),
+            Some("people") if name.split('/').nth(2) == Some("app-passwords") => {
+                drop(self.decode::<crate::meta::records::AppPasswords>(row))
+            }
             Some("awaited") => drop(self.decode::<AwaitedId>(row)),
             Some("charge") => {
                 let bytes = self.decode::<QuotaCharge>(row).map_or(0, |charge| charge.bytes);

@@ -108,6 +108,7 @@ fn free_port(loaded: &Loaded, first: u16) -> u16 {
         ("listen.admin_address", Some(config.listen.admin_address)),
         ("website.address", config.website.address),
         ("console.address", config.console.address),
+        ("webdav.address", loaded.webdav_address()),
     ];
     let given = listeners.into_iter().filter_map(|(key, address)| loaded.origin(key).and(address));
     let taken: Vec<u16> = given.map(|address| address.port()).collect();

@@ -56,6 +56,7 @@ mod traces;
 mod typography;
 mod units;
 mod variable;
+mod webdav;
 mod webhook_options;
 mod website;
 mod wire;

@@ -41,7 +41,7 @@ pub(super) const SITE: [Setting; 8] = [
     Setting {
         key: "console.url",
         variable: "HOLDALL_CONSOLE_URL",
-        meaning: "Address at which people reach the console, for the links in mail",
+        meaning: "Address at which people reach the console, for the links in mail and the sign-in of sync clients",
         default: "none",
         allowed: "a URL, such as https://files.example.com/",
         apply: |_, given| url(given).map(drop),
@@ -158,7 +158,7 @@ fn name(given: &Given) -> Option<String> {
     given.text().map(str::trim).filter(is_valid).map(str::to_owned)
 }
 
-fn url(given: &Given) -> Option<String> {
+pub(super) fn url(given: &Given) -> Option<String> {
     let url = given.text()?.trim().trim_end_matches('/');
     let rest = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://"))?;
     rest.bytes().all(|byte| byte.is_ascii_graphic() && !b"?#@".contains(&byte)).then(|| format!("{url}/"))

@@ -1,4 +1,4 @@
-//! Calls about a person's own account: profile, e-mail address, second factor, sessions, and the reset of the password.
+//! Calls about a person's own account: profile, e-mail address, second factor, app passwords, sessions, and the reset of the password.
 
 use serde::Deserialize;
 use serde_json::Value;
@@ -14,6 +14,7 @@ use crate::base::Principal;
 use crate::base::Timestamp;
 use crate::http::reply::Reply;
 use crate::iam::IamContext;
+use crate::iam::people::app_passwords;
 use crate::iam::people::email;
 use crate::iam::people::profile;
 use crate::iam::people::second_factor;
@@ -21,6 +22,7 @@ use crate::iam::people::sessions;
 use crate::s3::date::iso;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
+use crate::store::records::AppPassword;
 use crate::store::records::ListedSession;
 
 /// The fields of these calls. Each call reads those that it needs.
@@ -36,6 +38,9 @@ struct AccountFields {
     id: String,
     user: String,
     account: Option<String>,
+    name: String,
+    /// Digest of the token of an app that waits for its password.
+    grant: Option<String>,
 }
 
 /// Answers a call of a person who has signed in. There is one line for each.
@@ -63,6 +68,15 @@ pub(super) async fn answer(call: &Call<'_>, method: &str, name: &str) -> Result<
         }
         ("POST", "/recovery-codes") => {
             json!({ "recovery_codes": second_factor::renew_codes(iam, password, code).await? })
+        }
+        ("GET", "/app-passwords") => list_app_passwords(iam).await?,
+        ("POST", "/app-passwords") => {
+            let iam = call.iam("console:CreateAppPassword")?;
+            let password = app_passwords::create(&iam, &fields.name, fields.grant.as_deref()).await?;
+            json!({ "login": app_passwords::login_name(iam.caller()), "password": password.expose() })
+        }
+        ("DELETE", "/app-passwords") => {
+            done(app_passwords::revoke(&call.iam("console:RevokeAppPassword")?, &fields.id).await?)
         }
         ("GET", "/sessions") => list_sessions(iam).await?,
         ("DELETE", "/sessions") => {
@@ -141,4 +155,10 @@ async fn list_sessions(iam: &IamContext<'_>) -> Result<Value, Error> {
         })
     };
     Ok(json!({ "sessions": sessions::list(iam).await?.into_iter().map(entry).collect::<Vec<_>>() }))
+}
+
+async fn list_app_passwords(iam: &IamContext<'_>) -> Result<Value, Error> {
+    let entry = |AppPassword { id, name, created, used, .. }| json!({ "id": id, "name": name, "created": iso(created), "used": used.map(iso) });
+    let passwords: Vec<Value> = app_passwords::list(iam).await?.into_iter().map(entry).collect();
+    Ok(json!({ "login": app_passwords::login_name(iam.caller()), "passwords": passwords }))
 }

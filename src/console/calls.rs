@@ -157,6 +157,7 @@ async fn settings(call: &Call<'_>) -> Result<Reply, Error> {
         "name": call.site.settings.name,
         "logo": call.site.logo.is_some(),
         "mail": call.site.mail().is_ok(),
+        "webdav": call.site.webdav.as_ref().map(|(url, port)| serde_json::json!({ "url": url, "port": port })),
         "approval": call.site.settings.needs_approval,
         "registration": call.settings.registration,
         "home_quota": call.settings.home_quota,

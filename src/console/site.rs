@@ -23,6 +23,8 @@ pub(crate) struct PublicSite {
     pub(super) settings: SiteSettings,
     /// Content type and content.
     pub(super) logo: Option<(&'static str, Bytes)>,
+    /// The setting `webdav.url` and the port of WebDAV, if it has a listener.
+    pub(crate) webdav: Option<(Option<String>, u16)>,
 }
 
 /// Purpose of a mail.
@@ -38,7 +40,7 @@ pub(super) enum MailKind {
 impl PublicSite {
     /// Reads the logo. The error names the setting and the file.
     pub(crate) fn load(settings: SiteSettings) -> Result<Self, String> {
-        let Some(path) = &settings.logo else { return Ok(Self { settings, logo: None }) };
+        let Some(path) = &settings.logo else { return Ok(Self { settings, logo: None, webdav: None }) };
         let failed =
             |cause: &dyn std::fmt::Display| format!("console.logo: cannot use {}: {cause}", path.display());
         let content = read_short_file(path, LOGO_BYTES_MAX).map_err(|error| failed(&error))?;
@@ -49,7 +51,7 @@ impl PublicSite {
             other if memchr::memmem::find(other, b"<svg").is_some() => "image/svg+xml",
             _ => return Err(failed(&"it is no PNG, JPEG, WebP or SVG file")),
         };
-        Ok(Self { settings, logo: Some((content_type, content.to_vec().into())) })
+        Ok(Self { settings, logo: Some((content_type, content.to_vec().into())), webdav: None })
     }
 
     /// Returns the logo.

@@ -54,4 +54,6 @@ entrances! {
     ShareLink "ShareLink" "s3" "REST";
     /// A page of a website.
     Website "Website" "s3" "WEBSITE";
+    /// A request of WebDAV, or of a sync client.
+    WebDav "WebDav" "s3" "WEBDAV";
 }

@@ -172,7 +172,7 @@ impl Gateway {
         log.identity = sender.map(|sender| sender.identity.clone());
         let mut target = arrival.target;
         if let Some(visit) = sender.and_then(|sender| sender.visit.as_ref()) {
-            // Only the link says which bucket the request reads.
+            // Only the credentials say which bucket the request is for.
             target = visit;
             buckets = Box::pin(self.service.request_buckets(target.bucket.as_ref())).await?;
         }

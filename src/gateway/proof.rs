@@ -2,8 +2,13 @@
 //!
 //! Proofs in a body contain a future that reads the body. The gateway polls it only after the limit by address.
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
+use zeroize::Zeroizing;
+
 use super::Arrival;
 use super::Gateway;
+use super::request::latin1;
 use super::signed_host;
 use crate::auth::AuthenticatedForm;
 use crate::auth::AuthenticatedRequest;
@@ -18,6 +23,9 @@ use crate::base::SignatureInfo;
 use crate::iam::share_link::ShareLinkInfo;
 use crate::iam::share_link::link_ended;
 use crate::ops::ClaimedCaller;
+use crate::ops::RequestContext;
+use crate::ops::files::drive::DriveLocation;
+use crate::ops::files::drive::DrivePath;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
@@ -43,7 +51,7 @@ pub(crate) struct VerifiedSender {
     /// Contains the policies of the sender.
     pub(super) caller: ClaimedCaller,
     pub(super) signed: Option<SignatureInfo>,
-    /// File or folder of the share link that the sender visits.
+    /// File or folder that depends on the credentials: that of a share link, or of a path in a drive.
     pub(super) visit: Option<Box<Target>>,
 }
 
@@ -219,4 +227,52 @@ impl Proof for LinkToken<'_> {
         let visit = Some(Box::new(target));
         Ok((VerifiedSender { identity, caller, signed, visit }, info))
     }
+}
+
+/// A name and a secret in the header `Authorization` (RFC 7617), for a path of the sender's drive. Without a path, credentials are
+/// ignored.
+pub(crate) struct BasicCredentials<'a>(pub Option<&'a DrivePath>);
+
+impl Proof for BasicCredentials<'_> {
+    /// The place that the path names. It depends on the sender, and decides which bucket logs the request.
+    type Verified = Option<Result<DriveLocation, Error>>;
+
+    async fn verify(self, gateway: &Gateway, arrival: &Arrival<'_>) -> Verification<Self> {
+        let Some(path) = self.0 else { return Ok((NoCredentials.verify(gateway, arrival).await?.0, None)) };
+        let challenge = |error: Error| match error.code.status() {
+            403 => error.header("www-authenticate", r#"Basic realm="Holdall", charset="UTF-8""#),
+            _ => error,
+        };
+        let missing =
+            || Error::with(ErrorCode::MissingAuthenticationToken, "Sign in with a name and a password.");
+        let (login, secret) = basic_credentials(arrival).ok_or_else(|| challenge(missing()))?;
+        let checked = gateway.service.iam().authenticate_basic(&login, &secret, arrival.client.address).await;
+        let basic = checked.map_err(challenge)?;
+        let context = RequestContext {
+            identity: &basic.identity,
+            permissions: basic.caller.permissions(&basic.identity),
+            request: arrival.request,
+            source_ip: arrival.client.address,
+            is_secure: arrival.client.is_secure,
+            signed: None,
+            request_id: arrival.id,
+            operation: arrival.operation,
+        };
+        let location = gateway.service.drive(&context)?.locate(path, basic.is_person).await;
+        let visit = location.as_ref().ok().and_then(DriveLocation::target).map(Box::new);
+        Ok((
+            VerifiedSender { identity: basic.identity, caller: basic.caller, signed: None, visit },
+            Some(location),
+        ))
+    }
+}
+
+fn basic_credentials(arrival: &Arrival<'_>) -> Option<(String, Secret)> {
+    let (scheme, encoded) =
+        std::str::from_utf8(arrival.request.bytes("authorization")?).ok()?.split_once(' ')?;
+    let bytes =
+        Zeroizing::new(BASE64.decode(encoded.trim()).ok().filter(|_| scheme.eq_ignore_ascii_case("basic"))?);
+    // Older clients send ISO 8859-1.
+    let text = std::str::from_utf8(&bytes).map_or_else(|_| latin1(&bytes), Into::into);
+    text.split_once(':').map(|(login, secret)| (login.to_owned(), Secret::new(secret.to_owned())))
 }

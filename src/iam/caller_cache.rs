@@ -32,10 +32,10 @@ use crate::store::records;
 
 /// Size of the cache: policy texts in bytes, plus [`CALLER_BYTES`] for each caller. Compiled policies take a few times as much
 /// memory as their texts.
-const CACHE_BYTES: u64 = 4 << 20;
+pub(super) const CACHE_BYTES: u64 = 4 << 20;
 
 /// Weight of a caller without policies, in bytes.
-const CALLER_BYTES: u64 = 512;
+pub(super) const CALLER_BYTES: u64 = 512;
 
 /// Shortest time between two records of the use of an access key.
 const USE_RECORD_INTERVAL: Duration = Duration::from_secs(15 * 60);
@@ -137,6 +137,11 @@ static NO_POLICIES: PrincipalPolicies =
     PrincipalPolicies { identity_policies: Vec::new(), boundary: None, sessions: Vec::new() };
 
 impl ClaimedCaller {
+    /// Returns a person who has sent a password instead of an access key.
+    pub(super) const fn of_person(caller: Arc<CachedCaller>) -> Self {
+        Self { access_key: String::new(), caller: Ok(caller) }
+    }
+
     /// Returns the secret key that signs the requests of the caller.
     pub fn secret(&self) -> Option<&Secret> {
         self.caller.as_ref().ok().map(|caller| &caller.secret)
@@ -189,7 +194,8 @@ impl IamService {
         let Ok(caller) = &claimed_caller.caller else { return };
         let now = self.clock.now();
         let recorded_at = Timestamp::from_millis(caller.use_recorded_at.load(Ordering::Relaxed));
-        if caller.token.is_some() || now.since(recorded_at) < USE_RECORD_INTERVAL {
+        let has_key = caller.token.is_none() && !claimed_caller.access_key.is_empty();
+        if !has_key || now.since(recorded_at) < USE_RECORD_INTERVAL {
             return;
         }
         caller.use_recorded_at.store(now.as_millis(), Ordering::Relaxed);

@@ -26,6 +26,7 @@ pub mod assume_role;
 pub mod attachment;
 pub mod audit;
 pub mod aws_managed;
+mod basic;
 pub mod boundary;
 mod caller_cache;
 pub mod console_session;
@@ -126,6 +127,7 @@ pub struct IamService {
     root: RootCredentials,
     root_caller: Arc<CachedCaller>,
     callers: CallerCache,
+    people: basic::PeopleCache,
     provider_keys: ProviderKeyCache,
     sources: IdentitySources,
     passwords: PasswordHasher,
@@ -145,6 +147,7 @@ impl IamService {
             root_caller: Arc::new(CachedCaller::root(&root)),
             root,
             callers: CallerCache::new(),
+            people: basic::PeopleCache::new(),
             provider_keys: ProviderKeyCache::new(Arc::new(NoFetcher), Arc::clone(&clock)),
             sources: IdentitySources::default(),
             passwords: PasswordHasher::new(),

@@ -4,6 +4,7 @@
 //! one, and a user or account that does not exist. If there is a directory, it gets all passwords that fit no user of the main
 //! account.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -85,35 +86,12 @@ pub(crate) async fn sign_in_with(
     // A text that is not a user's name may be a password in the wrong field, so it is not logged.
     let name = service.name_for(account.unwrap_or(AccountId::MAIN), &credentials.user).await?;
     let Some(name) = name else { return wrong("*").await };
-    let (attempts, subject) = (&service.password_attempts, login::subject(account, &name));
-    attempts.check(&subject, context.source_ip, Instant::now())?;
-    let turn = match attempts.is_known(&subject, context.source_ip) {
-        true => service.passwords.turn_of(&subject).await?,
-        false => service.passwords.turn_of_stranger(context.source_ip).await?,
+    let checked =
+        service.check_password((account, &name), &credentials.password, context.source_ip, asks_directory);
+    let (user, password) = match checked.await? {
+        Ok(found) => found,
+        Err(arn) => return wrong(arn.as_deref().unwrap_or("*")).await,
     };
-    // Attempts that had their turn meanwhile have been counted.
-    attempts.check(&subject, context.source_ip, Instant::now())?;
-    let user = match account {
-        Some(account) => service.load_user_with_password(account, &name).await?,
-        None => None,
-    };
-    let (id, hashes) = match &user {
-        Some((user, password)) => (user.id(), vec![&password.hash]),
-        None => ("", Vec::new()),
-    };
-    let is_right = service.verify_password(&turn, &credentials.password, id, &hashes).await?;
-    let arn = user.as_ref().map_or_else(|| "*".to_owned(), |(user, _)| user.caller.arn.clone());
-    // The directory has counts of its own, and a right password of one of its people is no failure.
-    let counts = user.is_some() || !asks_directory;
-    let Some((user, password)) = user.filter(|_| is_right) else {
-        if counts {
-            attempts.failed(&subject, context.source_ip, Instant::now());
-        }
-        drop(turn);
-        return wrong(&arn).await;
-    };
-    attempts.succeeded(&subject, context.source_ip);
-    drop(turn);
     Box::pin(start_session(service, context, (user, password), credentials.new_password.as_ref(), options))
         .await
 }
@@ -175,6 +153,47 @@ impl LoadedCaller {
 }
 
 impl IamService {
+    /// Verifies the password of a user, within the limits on wrong passwords. The inner error means that it is wrong, and has the
+    /// ARN of the user if there is one.
+    pub(super) async fn check_password(
+        &self,
+        (account, name): (Option<AccountId>, &Name),
+        password: &Secret,
+        address: Option<IpAddr>,
+        asks_directory: bool,
+    ) -> Result<Result<(LoadedCaller, Password), Option<String>>, Error> {
+        let (attempts, subject) = (&self.password_attempts, login::subject(account, name));
+        attempts.check(&subject, address, Instant::now())?;
+        let turn = match attempts.is_known(&subject, address) {
+            true => self.passwords.turn_of(&subject).await?,
+            false => self.passwords.turn_of_stranger(address).await?,
+        };
+        // Attempts that had their turn meanwhile have been counted.
+        attempts.check(&subject, address, Instant::now())?;
+        let user = match account {
+            Some(account) => self.load_user_with_password(account, name).await?,
+            None => None,
+        };
+        let (id, hashes) = match &user {
+            Some((user, password)) => (user.id(), vec![&password.hash]),
+            None => ("", Vec::new()),
+        };
+        let is_right = self.verify_password(&turn, password, id, &hashes).await?;
+        let arn = user.as_ref().map(|(user, _)| user.caller.arn.clone());
+        // The directory has counts of its own, and a right password of one of its people is no failure.
+        let counts = user.is_some() || !asks_directory;
+        let Some((user, password)) = user.filter(|_| is_right) else {
+            if counts {
+                attempts.failed(&subject, address, Instant::now());
+            }
+            drop(turn);
+            return Ok(Err(arn));
+        };
+        attempts.succeeded(&subject, address);
+        drop(turn);
+        Ok(Ok((user, password)))
+    }
+
     /// Returns the account with this name or number.
     pub(super) async fn account_to_sign_in(&self, account: Option<&str>) -> Result<Option<AccountId>, Error> {
         let Some(text) = account.map(str::trim).filter(|text| !text.is_empty() && *text != "main") else {

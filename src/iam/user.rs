@@ -219,6 +219,7 @@ pub async fn delete(call: &IamContext<'_>, name: &Name, force: bool) -> Result<(
         share::delete_all(transaction, &user.id).await?;
         profile::follow(transaction, name, None).await?;
         transaction.delete(identity_keys::sessions(account, &user.id));
+        transaction.delete(identity_keys::app_passwords(account, &user.id));
         transaction.delete(User::KEY(account, name));
         Ok(())
     })

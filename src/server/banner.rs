@@ -44,6 +44,7 @@ pub struct StartupBanner {
     admin_address: SocketAddr,
     websites: Option<SocketAddr>,
     console: Option<SocketAddr>,
+    pub(super) webdav: Option<SocketAddr>,
     /// Schemes of the S3 and the admin listener.
     schemes: (&'static str, &'static str),
     access_key: String,
@@ -75,6 +76,7 @@ impl StartupBanner {
             admin_address,
             websites,
             console,
+            webdav: None,
             schemes: schemes(config),
             access_key: root.access_key.clone(),
             secret_key: None,
@@ -264,6 +266,9 @@ impl StartupBanner {
         )?;
         if let Some(address) = self.websites {
             writeln!(f, "  {:<12} {scheme}://{address}", "websites")?;
+        }
+        if let Some(address) = self.webdav {
+            writeln!(f, "  {:<12} {scheme}://{}/dav/", "WebDAV", reachable(address))?;
         }
         if let Some(address) = self.console {
             writeln!(f, "  {:<12} {scheme}://{}  (open it in a browser)", "console", reachable(address))?;

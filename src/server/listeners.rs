@@ -25,12 +25,13 @@ pub(super) struct Listeners {
     pub(super) s3: TcpListener,
     pub(super) admin: TcpListener,
     pub(super) website: Option<TcpListener>,
+    pub(super) webdav: Option<TcpListener>,
     pub(super) console: Option<TcpListener>,
 }
 
 impl Listeners {
     /// Binds all addresses of the settings.
-    pub(super) fn bind(config: &Config) -> Result<Self, Error> {
+    pub(super) fn bind(config: &Config, webdav: Option<SocketAddr>) -> Result<Self, Error> {
         let mut binder = Binder::new();
         let bind = http::server::bind;
         let listeners = Self {
@@ -40,6 +41,7 @@ impl Listeners {
                 Some(address) => Some(binder.bind("website", address, bind)?),
                 None => None,
             },
+            webdav: webdav.map(|address| binder.bind("WebDAV", address, bind)).transpose()?,
             console: binder.bind_console(config.console.address)?,
         };
         binder.forget_others();

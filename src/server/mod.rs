@@ -31,6 +31,7 @@ mod migration;
 mod new_deployment;
 pub(crate) mod observe;
 mod open_files;
+mod pages;
 pub mod part_store;
 pub(crate) mod plan;
 mod recovery;
@@ -54,6 +55,7 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use opentelemetry::trace::TracerProvider as _;
 use opentelemetry_sdk::trace::SdkTracerProvider;
 
@@ -66,7 +68,6 @@ use crate::api::admin::RootKey;
 use crate::api::admin::ServerControl;
 use crate::api::admin::ServerTargets;
 use crate::api::s3::pipeline::Pipeline;
-use crate::api::s3::website::Websites;
 use crate::auth;
 use crate::auth::Secret;
 use crate::auth::Verifier;
@@ -75,8 +76,6 @@ use crate::client;
 use crate::config;
 use crate::config::Config;
 use crate::config::DataLayout;
-use crate::console;
-use crate::console::Console;
 use crate::http;
 use crate::iam::external::IdentitySources;
 use crate::jobs::AccessLogJob;
@@ -104,7 +103,7 @@ use crate::tls::ListenerTls;
 
 use credentials::LoadedCredentials;
 use listeners::Listeners;
-use listeners::local_address;
+use pages::PageListeners;
 use services::CertificateJob;
 use storage::EngineAccess;
 use storage::OpenedStorage;
@@ -144,8 +143,8 @@ pub struct RunningServer {
     /// Settings that can change while the server runs.
     pub live_settings: LiveSettings,
     http: http::server::Server,
-    websites: Option<http::server::Server>,
-    console: Option<http::server::Server>,
+    /// The listeners for people, with their names.
+    pages: Vec<(&'static str, http::server::Server)>,
     admin: Admin,
     jobs: JobRunner,
     /// Writes the remaining access logs after the last request.
@@ -196,8 +195,10 @@ fn start_with(
     let sources = sign_in::sources(loaded.map(|loaded| loaded.sign_in.clone()).unwrap_or_default())?;
     let config = &open_files::limit_connections(config.clone(), machine::raise_open_files());
     let tls = ListenerTls::load(&config.tls)?;
-    let listeners = Listeners::bind(config)?;
-    let (machine, site) = (system_machine()?, public_site(loaded)?);
+    let listeners = Listeners::bind(config, loaded.and_then(config::Loaded::webdav_address))?;
+    let addresses @ (address, admin_address, website_address, console_address) = listeners.addresses()?;
+    let Listeners { s3: s3_listener, admin: admin_listener, website, console, webdav } = listeners;
+    let (machine, pages) = (system_machine()?, PageListeners::new([website, console, webdav], loaded)?);
     let mut layout = loaded.map(config::Loaded::data_layout).unwrap_or_default();
     let opened = layout::open_storage(config, &layout, &machine, access)?;
     let is_moving = opened.check_moved()?;
@@ -205,9 +206,8 @@ fn start_with(
     let root =
         credentials::load_or_generate(&config.credentials, &credential_files, machine.entropy.as_ref())?;
     let store = open_store(config, &opened, &root, &machine, (&mut layout, loaded))?;
-    let addresses @ (address, admin_address, website_address, console_address) = listeners.addresses()?;
-    let Listeners { s3: s3_listener, admin: admin_listener, website, console: console_listener } = listeners;
-    let banner = StartupBanner::new(config, &opened, &root, addresses).with_layout(layout, &store)?;
+    let mut banner = StartupBanner::new(config, &opened, &root, addresses).with_layout(layout, &store)?;
+    banner.webdav = pages.webdav_address;
     let is_stopping = Arc::new(AtomicBool::new(false));
     let authenticator = admin_authenticator(config, &root, &machine);
     let root = recovery::load_keys(config, (&opened, &credential_files), root, (&store, &machine))?;
@@ -229,18 +229,13 @@ fn start_with(
     let pipeline = pipeline(config, (&store, &service, &replication), &live_settings, &machine);
     let pipeline = pipeline.allowing_origins(loaded.map(config::Loaded::cors_origins).unwrap_or_default());
     let pipeline = Arc::new(pipeline.tracing(traces.as_ref().map(|traces| traces.tracer("holdall"))));
-    open_files::check_room_for_listeners(config, addresses)?;
+    open_files::check_room_for_listeners(config, addresses, pages.webdav_address.is_some())?;
     let http = start_http(config, &pipeline, &machine, (s3_listener, tls.clone()))?;
     let access_logs = jobs::access_logs(&live_settings, &service, &store, &machine);
     let (registry, connect) = (jobs.registry(), migration::connect);
     let backend = Arc::new(ServerControl::new(&store, &service, registry, targets, replication, connect));
     let state = Arc::new(admin_state(&store, &is_stopping, authenticator, backend).with_pipeline(&pipeline));
-    let console = Console::new(Arc::clone(&pipeline), config.console.clone()).with_site(site);
-    let listeners = (
-        website,
-        console_listener.map(|listener| (listener, Arc::new(console.with_admin_api(state.clone())))),
-    );
-    let (websites, console) = start_pages(config, &pipeline, &machine, listeners, tls.as_ref())?;
+    let pages = pages.start(config, (&pipeline, state.clone()), &machine, tls.as_ref())?;
     let admin = admin::start(admin_listener, tls.filter(|_| config.tls.admin), state);
     let admin = admin.map_err(|error| Error::Listener { which: "admin", address: admin_address, error })?;
     let open_handles = opened.into_handles();
@@ -251,8 +246,7 @@ fn start_with(
         console_address,
         live_settings,
         http,
-        websites,
-        console,
+        pages,
         admin,
         jobs,
         access_logs,
@@ -282,15 +276,10 @@ impl RunningServer {
     pub async fn stop(self) {
         self.is_stopping.store(true, Ordering::Release);
         self.store.end_listening();
-        let stop = |server: Option<http::server::Server>| async {
-            match server {
-                Some(server) => server.stop().await,
-                None => Ok(()),
-            }
-        };
-        let (http, websites, console) =
-            tokio::join!(self.http.stop(), stop(self.websites), stop(self.console));
-        for (which, stopped) in [("S3", http), ("website", websites), ("console", console)] {
+        let servers = [("S3", self.http)].into_iter().chain(self.pages);
+        for (which, stopped) in
+            join_all(servers.map(async |(which, server)| (which, server.stop().await))).await
+        {
             if let Err(error) = stopped {
                 tracing::warn!(%error, "the {which} listener failed before the stop");
             }
@@ -467,33 +456,6 @@ fn start_http(
     started.map_err(|error| Error::Listener { which: "S3", address: config.listen.address, error })
 }
 
-/// Starts the listeners for people: websites and the console.
-fn start_pages(
-    config: &Config,
-    pipeline: &Arc<Pipeline>,
-    machine: &Machine,
-    (websites, console): (Option<TcpListener>, Option<(TcpListener, Arc<Console>)>),
-    tls: Option<&Arc<ListenerTls>>,
-) -> Result<(Option<http::server::Server>, Option<http::server::Server>), Error> {
-    let limits = http::limits::Limits::new(&config.listen, &config.limits);
-    let metrics = || Arc::clone(&machine.metrics);
-    let public = |listener| (listener, Acceptor::public(tls.cloned(), limits.header_timeout));
-    let start_websites = |listener: TcpListener| {
-        let address = local_address(&listener)?;
-        let websites = Arc::new(Websites::new(Arc::clone(pipeline), &config.website.domains));
-        let app = move || api::s3::website::app(Arc::clone(&websites));
-        let started = http::server::serve(public(listener), limits.clone(), metrics(), app);
-        started.map_err(|error| Error::Listener { which: "website", address, error })
-    };
-    let start_console = |(listener, console): (TcpListener, Arc<Console>)| {
-        let address = local_address(&listener)?;
-        let app = move || console::app(Arc::clone(&console));
-        let started = http::server::serve(public(listener), limits.clone(), metrics(), app);
-        started.map_err(|error| Error::Listener { which: "console", address, error })
-    };
-    Ok((websites.map(start_websites).transpose()?, console.map(start_console).transpose()?))
-}
-
 /// Creates the authenticator of the admin API, which accepts the root credentials.
 fn admin_authenticator(config: &Config, root: &LoadedCredentials, machine: &Machine) -> AdminAuthenticator {
     let (region, any_region) = (config.s3.region.clone(), config.s3.any_region);
@@ -538,11 +500,3 @@ fn readiness_check(
 mod growth_tests;
 #[cfg(test)]
 mod tests;
-
-/// Checks the settings of the site, and reads its logo.
-fn public_site(loaded: Option<&config::Loaded>) -> Result<console::PublicSite, Error> {
-    let settings = loaded.map(config::Loaded::site).transpose().map_err(str::to_owned);
-    settings
-        .and_then(|settings| console::PublicSite::load(settings.unwrap_or_default()))
-        .map_err(Error::Other)
-}

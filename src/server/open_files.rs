@@ -56,8 +56,9 @@ pub(super) fn limit_connections(mut config: Config, open_files_max: u64) -> Conf
 pub(super) fn check_room_for_listeners(
     config: &Config,
     (_, _, website, console): Addresses,
+    has_webdav: bool,
 ) -> Result<(), Error> {
-    let public_listeners = 1 + website.into_iter().chain(console).count() as u64;
+    let public_listeners = 1 + website.into_iter().chain(console).count() as u64 + u64::from(has_webdav);
     let Usage { open_files, open_files_max, .. } = Usage::observe();
     let listener = |workers: usize| LISTENER_FILES + WORKER_FILES * workers as u64;
     let needed =

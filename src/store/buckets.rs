@@ -247,6 +247,7 @@ impl<'a> BucketCatalog<'a> {
             transaction.delete(key.clone());
             transaction.drop_usage(row.record.id);
             transaction.delete(keys::bucket_usage_history(row.record.id));
+            transaction.delete(keys::files::locks(row.record.id));
             if self.store.try_commit(transaction).await? {
                 return Ok(DeleteBucketOutcome::Deleted);
             }

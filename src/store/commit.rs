@@ -22,6 +22,7 @@ use super::Error;
 use super::Store;
 use super::blobs::uncommitted_blobs::BlobGuard;
 use super::engines::TransactionOutcome;
+use super::folder_marks;
 use super::objects::versioned_key::VersionedKey;
 use crate::base::BucketId;
 use crate::meta::Expect;
@@ -185,6 +186,7 @@ pub(super) fn bucket_transaction(bucket: BucketId) -> Transaction {
 pub(super) fn versioned_transaction(versioned_key: &VersionedKey<'_>) -> Transaction {
     let mut transaction = Transaction::new();
     transaction.expect(Expect::Versioning(versioned_key.bucket, versioned_key.versioning));
+    folder_marks::touch(&mut transaction, versioned_key);
     transaction
 }
 

@@ -208,7 +208,7 @@ impl<'a> UploadTable<'a> {
         Ok((rows.into_iter().take(limit).map(|(_, row)| row.record).collect(), more))
     }
 
-    async fn part_rows(
+    pub(super) async fn part_rows(
         self,
         id: &UploadId,
         after: u16,
@@ -276,7 +276,7 @@ impl<'a> UploadTable<'a> {
     }
 
     /// Trims the rows of ended uploads after every 16th upload that had a charge, on average.
-    async fn limit_ended_uploads(self, bucket: BucketId, was_charged: bool) {
+    pub(super) async fn limit_ended_uploads(self, bucket: BucketId, was_charged: bool) {
         if was_charged
             && self.store.new_inline_id().as_bytes()[15].is_multiple_of(16)
             && let Err(error) = Box::pin(self.store.trim_ended_uploads(bucket)).await
@@ -310,7 +310,7 @@ impl<'a> UploadTable<'a> {
     }
 
     /// Replaces the row of the open upload with the row of the ended upload.
-    fn end_upload(
+    pub(super) fn end_upload(
         self,
         transaction: &mut Transaction,
         bucket: BucketId,
@@ -325,7 +325,12 @@ impl<'a> UploadTable<'a> {
         transaction.put(keys::ended_upload(bucket, key, id), &ended);
     }
 
-    fn pending_object(self, upload: &Upload, completion: Completion, cause: &ChangeOrigin) -> PendingObject {
+    pub(super) fn pending_object(
+        self,
+        upload: &Upload,
+        completion: Completion,
+        cause: &ChangeOrigin,
+    ) -> PendingObject {
         let mut inline = Vec::new();
         let size = completion.parts.iter().map(|part| part.size).sum();
         let layout = self.store.objects().layout_of(&completion.parts, &mut inline);
@@ -349,7 +354,7 @@ impl<'a> UploadTable<'a> {
 
     /// Deletes the part rows. The blobs of the chosen parts lose the reference of the part; the object
     /// references them in the same transaction. All other blobs are released.
-    fn consume_parts(
+    pub(super) fn consume_parts(
         self,
         transaction: &mut Transaction,
         rows: &[(RowKey, Stored<Part>)],
@@ -415,7 +420,7 @@ impl<'a> UploadTable<'a> {
 }
 
 /// Returns the outcome that is stored, so that a repeated completion gets the same reply.
-fn completed_outcome(committed: &CommittedObject) -> UploadOutcome {
+pub(super) fn completed_outcome(committed: &CommittedObject) -> UploadOutcome {
     UploadOutcome::Completed {
         etag: committed.etag,
         size: committed.size,

@@ -5,6 +5,9 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use actix_web::test::TestRequest;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
 use opentelemetry::trace::TracerProvider as _;
 use opentelemetry_sdk::trace::InMemorySpanExporter;
 use opentelemetry_sdk::trace::SdkTracerProvider;
@@ -27,6 +30,7 @@ use super::sharing::root;
 use super::thumbnails::picture;
 use super::website::PAGES;
 use super::website::website;
+use crate::api::webdav::WebDav;
 use crate::auth::sign::SignedPayload;
 use crate::auth::sign::encoded;
 use crate::config;
@@ -61,6 +65,7 @@ fn expected(entrance: Entrance) -> (Takes, &'static str, Option<&'static str>) {
         Entrance::Zip => (Takes::Key("s3"), "GetObject", Some("ZIP.GET.OBJECT")),
         Entrance::Thumbnail => (Takes::Key("s3"), "GetObject", Some("THUMBNAIL.GET.OBJECT")),
         Entrance::ShareLink => (Takes::Token, "GetObject", Some("REST.GET.OBJECT")),
+        Entrance::WebDav => (Takes::Key("s3"), "GetObject", Some("WEBDAV.GET.OBJECT")),
         Entrance::Website => (Takes::Nothing, "GetObject", Some("WEBSITE.GET.OBJECT")),
     }
 }
@@ -153,6 +158,15 @@ impl Visitor {
                 server.on_console(None, "GET", &format!("/-/s/{token}"), &[CURL], b"").await
             }
             Entrance::Website => server.get_page("/docs/a").await,
+            Entrance::WebDav => {
+                let basic = BASE64.encode(format!("{}:{}", user.0.access_key, user.0.secret.expose()));
+                let request = TestRequest::with_uri("/dav/bkt/docs/a");
+                let (head, body) =
+                    request.append_header(("authorization", format!("Basic {basic}"))).to_http_parts();
+                let pipeline = Arc::clone(&server.pipeline);
+                let webdav = WebDav { pipeline, addresses: Default::default(), fingerprint: String::new() };
+                Response::of("GET", webdav.serve(head, body).await).await
+            }
         }
     }
 
@@ -240,8 +254,10 @@ async fn every_entrance_counts_audits_and_limits_wrong_credentials() {
         let visitor = visitor.await;
         for attempt in 0..5 {
             let status = visitor.enter(entrance, false).await.status;
+            // Clients of WebDAV ask for a password only after a 401.
+            let refusals: &[u16] = if entrance == Entrance::WebDav { &[401] } else { &[403, 404] };
             assert!(
-                if attempt < 3 { matches!(status, 403 | 404) } else { status == 503 },
+                if attempt < 3 { refusals.contains(&status) } else { status == 503 },
                 "{entrance:?}: {status}"
             );
         }
@@ -255,6 +271,8 @@ async fn every_entrance_counts_audits_and_limits_wrong_credentials() {
         let (takes, _, in_access_log) = expected(entrance);
         if takes != Takes::Token {
             assert_eq!(refusals[0]["access_key"], visitor.user.0.access_key, "{entrance:?}");
+            // A path of WebDAV names a bucket only for a known sender.
+            let in_access_log = in_access_log.filter(|_| entrance != Entrance::WebDav);
             assert_eq!(visitor.server.log_lines().len(), in_access_log.map_or(0, |_| 5), "{entrance:?}");
         }
         assert!(visitor.enter(entrance, true).await.status < 300, "{entrance:?}: others share the address");

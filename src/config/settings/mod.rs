@@ -10,9 +10,10 @@ use super::outgoing::OUTGOING;
 use super::setting::PLAIN;
 use super::setting::Setting;
 use super::site::SITE;
+use super::webdav::WEBDAV;
 
-const TABLES: [&[Setting]; 7] =
-    [machine::MACHINE, service::SERVICE, background::BACKGROUND, &OUTGOING, &LDAP, &OPENID, &SITE];
+const TABLES: [&[Setting]; 8] =
+    [machine::MACHINE, service::SERVICE, background::BACKGROUND, &OUTGOING, &LDAP, &OPENID, &SITE, &WEBDAV];
 
 const COUNT: usize = machine::MACHINE.len()
     + service::SERVICE.len()
@@ -20,7 +21,8 @@ const COUNT: usize = machine::MACHINE.len()
     + OUTGOING.len()
     + LDAP.len()
     + OPENID.len()
-    + SITE.len();
+    + SITE.len()
+    + WEBDAV.len();
 
 /// All settings, in the order of [`Config`](super::Config).
 pub const SETTINGS: &[Setting] = &{

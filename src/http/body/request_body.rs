@@ -86,7 +86,8 @@ impl RequestBody {
         document::read(self.open(headers)?, document::LIST_BYTES_MAX).await
     }
 
-    fn open(&mut self, headers: BodyHeaders) -> Result<&mut DecodedBody, Error> {
+    /// Returns the decoded body that these headers describe.
+    pub(crate) fn open(&mut self, headers: BodyHeaders) -> Result<&mut DecodedBody, Error> {
         let body = DecodedBody::new(self.take_raw()?, headers).with_socket(self.socket.take());
         Ok(self.body.insert(body))
     }

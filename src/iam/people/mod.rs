@@ -1,9 +1,10 @@
-//! Accounts for the public: profiles, e-mail addresses, the second factor, resets of passwords, and lists of sessions.
+//! Accounts for the public: profiles, e-mail addresses, the second factor, resets of passwords, app passwords, and lists of sessions.
 //!
 //! Invariants:
 //! - Whatever could take an account over (its address, its second factor) changes only with its password or by an administrator.
 //! - The tokens in links are sealed and not stored. A token names the state that its use changes, so it works once.
 
+pub(crate) mod app_passwords;
 pub(crate) mod email;
 pub(crate) mod profile;
 pub(crate) mod reset;

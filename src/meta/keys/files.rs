@@ -1,4 +1,6 @@
-//! Keys of the system rows of the file layer: shares, the paths that they are bound to, and tasks.
+//! Keys of the system rows of the file layer: shares, the paths that they are bound to, tasks, locks, and the marks for sync clients.
+
+use twox_hash::XxHash3_64;
 
 use super::ColumnFamily;
 use super::RowKey;
@@ -47,4 +49,25 @@ pub(crate) fn tasks() -> RowKey {
 /// Returns the key of the row that shows that all homes and links have the rows of format 11.
 pub(crate) fn upgraded() -> RowKey {
     system("files-upgraded")
+}
+
+/// Returns the key of the WebDAV locks of a bucket.
+pub(crate) fn locks(bucket: BucketId) -> RowKey {
+    system(&format!("file-locks/{:016x}", bucket.0))
+}
+
+/// Returns the key of the mark of a folder. All folders share about a million marks, so no mark has to be deleted.
+pub(crate) fn folder_mark(bucket: BucketId, folder: &str) -> RowKey {
+    let slot = XxHash3_64::oneshot_with_seed(bucket.0, folder.as_bytes()) >> 44;
+    system(&format!("sync/mark/{slot:05x}"))
+}
+
+/// Returns the key of the row that a restore of the bucket with this name writes.
+pub(crate) fn restored(bucket: &str) -> RowKey {
+    system(&format!("sync/restored/{bucket}"))
+}
+
+/// Returns the key of the random number of this metadata. Neither a backup nor a migration copies it.
+pub(crate) fn sync_history() -> RowKey {
+    system("sync/history")
 }

@@ -263,6 +263,16 @@ pub(crate) fn sessions(account: AccountId, user_id: &str) -> RowKey {
     system(&format!("people/{account}/sessions/{user_id}"))
 }
 
+/// Returns the key of the app passwords of the user with this unique id.
+pub(crate) fn app_passwords(account: AccountId, user_id: &str) -> RowKey {
+    system(&format!("people/{account}/app-passwords/{user_id}"))
+}
+
+/// Returns the key of an app password that waits for its app. Without a digest, it is the prefix of all.
+pub(crate) fn app_grant(digest: &str) -> RowKey {
+    system(&format!("app-grant/{digest}"))
+}
+
 /// Returns the prefixes of all rows that belong to an account, except its own row, its names, and its access
 /// keys. [`all_keys_of`] returns the prefix of the rows with the ids of the access keys.
 pub fn belongings(account: AccountId) -> impl Iterator<Item = RowKey> {

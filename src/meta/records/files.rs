@@ -106,3 +106,25 @@ impl FileTask {
         self.position.0 >= self.items.len()
     }
 }
+
+/// A lock of WebDAV on a file or folder.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct DriveLock {
+    pub(crate) token: String,
+    /// Key of the file or folder, without a slash at its end.
+    pub(crate) path: String,
+    /// `true` if it also locks everything in its folder.
+    pub(crate) is_deep: bool,
+    pub(crate) is_shared: bool,
+    /// Unique id of the user who may use the token.
+    pub(crate) holder: String,
+    /// XML with which the client describes its user.
+    pub(crate) owner: String,
+    pub(crate) expires: Timestamp,
+}
+
+/// The locks of a bucket. They are one row, so one commit decides between locks that overlap.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct DriveLocks(pub(crate) Vec<DriveLock>);
+
+impl Record for DriveLocks {}

@@ -4,6 +4,7 @@ use serde::Deserialize;
 use serde::Serialize;
 
 use super::Record;
+use crate::base::Lineage;
 use crate::base::Timestamp;
 
 /// The data of a user beside name and password. Without this row, all fields have their defaults.
@@ -61,3 +62,34 @@ pub(crate) struct ListedSession {
     pub(crate) address: Option<String>,
     pub(crate) user_agent: String,
 }
+
+/// A password for one program or device.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct AppPassword {
+    pub(crate) id: String,
+    pub(crate) name: String,
+    /// Digest of the password. The password is random, so it needs no slow hash.
+    pub(crate) digest: String,
+    pub(crate) created: Timestamp,
+    pub(crate) used: Option<Timestamp>,
+    /// The credentials of the sign-in that has made it. It ends with them.
+    pub(crate) lineage: Lineage,
+}
+
+/// The app passwords of a user.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct AppPasswords(pub(crate) Vec<AppPassword>);
+
+impl Record for AppPasswords {}
+
+/// An app password that a person has granted in the browser, until the app fetches it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct AppGrant {
+    /// The name to sign in with.
+    pub(crate) login: String,
+    /// The password, sealed with the master key.
+    pub(crate) secret: Vec<u8>,
+    pub(crate) expires: Timestamp,
+}
+
+impl Record for AppGrant {}

@@ -67,16 +67,16 @@ pub(crate) struct FileChange {
 /// The state of a task.
 #[derive(Serialize)]
 pub(crate) struct TaskReport {
-    id: String,
+    pub(super) id: String,
     kind: FileTaskKind,
     bucket: String,
     keys: Vec<String>,
     started: String,
     total: u64,
     done: u64,
-    ended: bool,
-    failed: u64,
-    failures: Vec<String>,
+    pub(super) ended: bool,
+    pub(super) failed: u64,
+    pub(super) failures: Vec<String>,
 }
 
 /// The answer to a change.
@@ -152,7 +152,7 @@ impl FileLayer<'_> {
                 self.keep_folder(&source, folder).await?;
             }
         }
-        self.run(task).await.map(ChangeOutcome::Started)
+        self.run(task, CALL_TIME).await.map(ChangeOutcome::Started)
     }
 
     /// Gives the items their keys in the target folder. Returns the names that are taken.
@@ -206,7 +206,7 @@ impl FileLayer<'_> {
         Ok(taken)
     }
 
-    fn new_task(
+    pub(super) fn new_task(
         &self,
         kind: FileTaskKind,
         (source, target): (&OpenBucket, &OpenBucket),
@@ -236,7 +236,7 @@ impl FileLayer<'_> {
     }
 
     /// Checks permissions, names and quota for every file of a task, and counts the files.
-    async fn check_task(
+    pub(super) async fn check_task(
         &self,
         task: &mut FileTask,
         source: &OpenBucket,
@@ -295,7 +295,7 @@ impl FileLayer<'_> {
     }
 
     /// Refuses buckets whose objects can still be on the old server of an import. A task would miss those.
-    async fn check_arrived(&self, buckets: [&OpenBucket; 2], key: &str) -> Result<(), Error> {
+    pub(super) async fn check_arrived(&self, buckets: [&OpenBucket; 2], key: &str) -> Result<(), Error> {
         for bucket in buckets.into_iter().filter(|bucket| !bucket.files.is_net_disk) {
             let object = ObjectRef { bucket: bucket.name.clone(), key: object_key(key)?, version: None };
             if self.service.old_server_for(self.context, &object).await?.is_some() {
@@ -367,7 +367,8 @@ impl FileLayer<'_> {
         }
     }
 
-    async fn run(&self, mut task: FileTask) -> Result<TaskReport, Error> {
+    /// Stores a task, and works on it for some time.
+    pub(super) async fn run(&self, mut task: FileTask, time: Duration) -> Result<TaskReport, Error> {
         if self.tasks().await?.len() >= TASKS_MAX {
             return Err(Error::with(
                 ErrorCode::LimitExceeded,
@@ -382,7 +383,7 @@ impl FileLayer<'_> {
             address: self.context.source_ip,
             request: self.context.request_id,
         };
-        let end = task.advanced.plus(CALL_TIME);
+        let end = task.advanced.plus(time);
         while !task.has_ended() && self.store().now() < end {
             match tasks.advance(&row, &sender).await {
                 Ok(Some(next)) => task = next,

@@ -52,15 +52,20 @@ pub(super) struct FileFacts {
     etag: crate::s3::etag::ETag,
 }
 
+/// Returns the date that a file had before its upload, if its metadata has one.
+pub(super) fn date_in(metadata: &[(String, String)]) -> Option<Timestamp> {
+    parse_date(&metadata.iter().find(|(name, _)| name == FILE_DATE)?.1)
+}
+
+/// Parses the date of a file: seconds since 1970.
+pub(crate) fn parse_date(text: &str) -> Option<Timestamp> {
+    let seconds = text.parse::<f64>().ok().filter(|seconds| (0.0..DATE_MAX).contains(seconds))?;
+    Some(Timestamp::default().plus(std::time::Duration::from_secs_f64(seconds)))
+}
+
 impl FileFacts {
     pub(super) fn of(object: &records::Object) -> Self {
-        let own = object.body.user_metadata.iter().find(|(name, _)| name == FILE_DATE);
-        let seconds = own
-            .and_then(|(_, value)| value.parse::<f64>().ok())
-            .filter(|seconds| (0.0..DATE_MAX).contains(seconds));
-        let date = seconds.map_or(object.head.modified, |seconds| {
-            Timestamp::default().plus(std::time::Duration::from_secs_f64(seconds))
-        });
+        let date = date_in(&object.body.user_metadata).unwrap_or(object.head.modified);
         Self { size: object.head.size, date, uploaded: object.head.modified, etag: object.head.etag }
     }
 }

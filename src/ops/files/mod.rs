@@ -6,6 +6,7 @@
 //! - Folders are never merged, and a file is only replaced if the caller has named it.
 
 pub(crate) mod change;
+pub(crate) mod drive;
 pub(crate) mod list;
 pub(crate) mod names;
 mod net_disk;
@@ -20,6 +21,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::Error;
+use super::OperationContext;
 use super::OperationRequest;
 use super::RequestBuckets;
 use super::RequestContext;
@@ -60,7 +62,8 @@ pub(crate) struct FileLayer<'a> {
     service: &'a Service,
     context: &'a RequestContext<'a>,
     caller: &'a Caller,
-    _turn: BudgetUnits,
+    /// `None` for the transfers of a drive, which last as long as their clients want.
+    _turn: Option<BudgetUnits>,
 }
 
 /// A bucket that a call names.
@@ -90,7 +93,7 @@ struct AccessValues<'a> {
 
 impl RequestValues for AccessValues<'_> {
     fn header(&self, name: &str) -> Option<Cow<'_, str>> {
-        self.request.header(name).filter(|_| matches!(name, "user-agent" | "referer"))
+        self.request.header(name).filter(|_| matches!(name, "user-agent" | "referer" | "expect"))
     }
 
     fn parameter(&self, name: &str) -> Option<&str> {
@@ -107,7 +110,7 @@ impl Service {
     pub(crate) async fn files<'a>(&'a self, context: &'a RequestContext<'a>) -> Result<FileLayer<'a>, Error> {
         let caller = context.identity.caller().ok_or_else(|| Error::new(ErrorCode::AccessDenied))?;
         let turn = self.file_calls.reserve(&context.budget_holder(), 1).await?;
-        Ok(FileLayer { service: self, context, caller, _turn: turn })
+        Ok(FileLayer { service: self, context, caller, _turn: Some(turn) })
     }
 }
 
@@ -198,33 +201,55 @@ impl FileLayer<'_> {
     /// Gives a folder of a home or team folder its marker, if the caller may write one. The folder then stays without files,
     /// and its links end when it is deleted through S3.
     async fn keep_folder(&self, bucket: &OpenBucket, folder: &str) -> Result<(), Error> {
+        if bucket.files.is_net_disk { self.mark_folder(bucket, folder).await } else { Ok(()) }
+    }
+
+    /// The same in any bucket.
+    async fn mark_folder(&self, bucket: &OpenBucket, folder: &str) -> Result<(), Error> {
         let access = FileAccess::Object(Operation::PutObject, folder);
-        if !bucket.files.is_net_disk || !folder.ends_with('/') || !self.allows(bucket, access).await? {
+        if !folder.ends_with('/') || !self.allows(bucket, access).await? {
             return Ok(());
         }
         let first = self.store().current_objects((bucket.id(), folder), None, 1).await?;
         if first.iter().all(|(key, _)| key == folder) {
             return Ok(());
         }
-        let (key, values) = (object_key(folder)?, AccessValues { request: self.context.request, access });
-        let context =
-            RequestContext { request: &values, operation: Operation::PutObject.name(), ..*self.context };
-        let request = OperationRequest::new(Operation::PutObject, &bucket.name, Some(&key));
-        let call = self.service.call(&context, request, bucket.buckets.clone()).await?;
         let input = put::Input {
             bucket: bucket.name.clone(),
-            key: key.clone(),
+            key: object_key(folder)?,
             attributes: NewObjectAttributes::default(),
             conditions: WriteConditions { if_match: None, if_none_match: Some("*".to_owned()) },
             algorithm: None,
         };
-        match Box::pin(put::run(&call, input, &mut ObjectReader::from_bytes(bytes::Bytes::new()))).await {
+        let put = self.operate(bucket, Operation::PutObject, folder, async |call| {
+            Ok(put::run(call, input, &mut ObjectReader::from_bytes(bytes::Bytes::new())).await)
+        });
+        match put.await? {
             // People must be able to delete files when the quota or the disk is full.
             Err(error) if error.code.status() >= 500 && error.code != ErrorCode::InsufficientStorage => {
                 Err(error)
             }
             _ => Ok(()),
         }
+    }
+
+    /// Authorizes an operation of S3 on a key, and runs it.
+    async fn operate<T>(
+        &self,
+        bucket: &OpenBucket,
+        operation: Operation,
+        key: &str,
+        run: impl AsyncFnOnce(&OperationContext<'_>) -> Result<T, Error>,
+    ) -> Result<T, Error> {
+        let values =
+            AccessValues { request: self.context.request, access: FileAccess::Object(operation, key) };
+        let (key, context) = (
+            object_key(key)?,
+            RequestContext { request: &values, operation: operation.name(), ..*self.context },
+        );
+        let request = OperationRequest::new(operation, &bucket.name, Some(&key));
+        let call = self.service.call(&context, request, bucket.buckets.clone()).await?;
+        Box::pin(run(&call)).await
     }
 
     /// Prepares a file or folder for a link.

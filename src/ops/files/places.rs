@@ -7,6 +7,8 @@ use serde::Serialize;
 use super::FileAccess;
 use super::FileLayer;
 use super::OpenBucket;
+use super::drive::PlaceList;
+use super::names;
 use super::shares::ShareAccess;
 use crate::ops::Error;
 use crate::policy::RequiredPermission;
@@ -47,11 +49,32 @@ pub(crate) struct Places {
     teams: Vec<FileSpace>,
     buckets: Vec<String>,
     groups: Vec<String>,
-    lists_buckets: bool,
+    pub(super) lists_buckets: bool,
     manages_teams: bool,
 }
 
 impl Places {
+    /// Returns name, bucket and key of the places in one list of a drive.
+    pub(super) fn of_list(&self, list: PlaceList) -> Vec<(String, String, String)> {
+        let whole = |name: &str, bucket: &str| (name.to_owned(), bucket.to_owned(), String::new());
+        let team = |team: &FileSpace| whole(team.name.as_ref().unwrap_or(&team.bucket), &team.bucket);
+        let share = |share: &ReceivedShare| {
+            (
+                names::split(&share.key).1.trim_end_matches('/').to_owned(),
+                share.bucket.clone(),
+                share.key.clone(),
+            )
+        };
+        match list {
+            PlaceList::Shared => self.shared.iter().map(share).collect(),
+            PlaceList::Teams => self.teams.iter().map(team).collect(),
+            PlaceList::Buckets => self.buckets.iter().map(|bucket| whole(bucket, bucket)).collect(),
+            PlaceList::Top => {
+                self.home.iter().chain(&self.teams).map(|space| whole(&space.bucket, &space.bucket)).collect()
+            }
+        }
+    }
+
     /// Returns bucket and key of all places that are not inside another one.
     pub(super) fn roots(self) -> Vec<(String, String)> {
         let whole = self.home.into_iter().chain(self.teams).map(|space| space.bucket).chain(self.buckets);

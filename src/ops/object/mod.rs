@@ -381,7 +381,7 @@ impl OperationContext<'_> {
     /// Changes the metadata of an object; its content stays. If another request changes the object at the
     /// same time, `change` runs again with the new row. Returns the version id, unless the bucket was never
     /// versioned.
-    async fn update_metadata(
+    pub(super) async fn update_metadata(
         &self,
         name: &ObjectRef,
         change: impl AsyncFn(&Arc<Bucket>, &mut Object) -> Result<(), Error>,

@@ -116,7 +116,7 @@ fn append(open: &mut [Element], text: &str) -> Result<(), Malformed> {
 
 /// Resolves a numeric reference or one of the five predefined entities. Without a document type, there are no
 /// others.
-fn resolve(reference: &str) -> Result<char, Malformed> {
+pub(super) fn resolve(reference: &str) -> Result<char, Malformed> {
     let number = match reference {
         "amp" => return Ok('&'),
         "lt" => return Ok('<'),

@@ -30,6 +30,7 @@ use crate::s3::object_lock::Retention;
 use crate::s3::tagging::Tags;
 use crate::store::ObjectIndex;
 use crate::store::blobs::recode::enqueue_recodes;
+use crate::store::folder_marks;
 
 use super::current_row::CurrentRow;
 use super::versioned_key::VersionedKey;
@@ -198,6 +199,7 @@ impl<'a> ObjectIndex<'a> {
         self.store.check_room()?;
         let versioned_key = self.versioned_key(bucket, key).await?;
         let mut transaction = bucket_transaction(bucket.record.id);
+        folder_marks::touch(&mut transaction, &versioned_key);
         if !self.replace_metadata(&mut transaction, &versioned_key, updated, cause).await? {
             return Ok(false);
         }

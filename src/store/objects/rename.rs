@@ -19,6 +19,7 @@ use crate::store::buckets::Bucket;
 use crate::store::commit::CommitOutcome;
 use crate::store::commit::StagedBlobs;
 use crate::store::commit::versioned_transaction;
+use crate::store::folder_marks;
 use crate::store::sharing::is_folder;
 
 /// Input of [`ObjectIndex::rename`].
@@ -70,6 +71,7 @@ impl<'a> ObjectIndex<'a> {
             let mut transaction = versioned_transaction(&target);
             self.write_new_key(&mut transaction, (input.from, &target), &mut pending, &check).await?;
             let (old_key, to) = (target.with_key(input.from), input.to.as_str());
+            folder_marks::touch(&mut transaction, &old_key);
             self.remove_old_key(&mut transaction, &old_key, &input).await?;
             // The marker of a folder moves without its files.
             let follows = keeps_shares && !is_folder(input.from.as_str()) && !is_folder(to);

@@ -179,6 +179,7 @@ impl Restores<'_> {
             return Ok(None);
         };
         let mut task = row.record;
+        self.store.note_restore(&task.bucket).await?;
         let has_more = match &task.source {
             RestoreSource::History { .. } if task.error.is_some() => Ok(false),
             RestoreSource::History { .. } => self.advance_history(&mut task).await,
@@ -190,6 +191,7 @@ impl Restores<'_> {
             Err(RecoveryError::Store(error)) => return Err(error),
             Err(error) => task.error = Some(error.to_string()),
         }
+        self.store.note_restore(&task.bucket).await?;
         task.failures.truncate(FAILURES_MAX);
         failpoint!("store::restore::before_progress");
         // After a conflict, the restore was cancelled.

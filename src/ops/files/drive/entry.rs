@@ -1,0 +1,275 @@
+//! Describes one file or folder of a drive.
+
+use std::sync::Arc;
+
+use sha2::Digest as _;
+use sha2::Sha256;
+
+use super::BucketPath;
+use super::Drive;
+use super::DriveLocation;
+use super::Occupant;
+use super::PlaceList;
+use super::locks;
+use super::mounts::LISTS;
+use super::mounts::Mount;
+use super::not_found;
+use super::properties;
+use super::properties::CustomProperty;
+use crate::base::BucketId;
+use crate::base::Timestamp;
+use crate::ops::Error;
+use crate::ops::files::FileAccess;
+use crate::ops::files::OpenBucket;
+use crate::ops::files::list::FileFacts;
+use crate::ops::files::object_key;
+use crate::ops::files::places::Places;
+use crate::s3::checksum::ChecksumAlgorithm;
+use crate::s3::checksum::ChecksumType;
+use crate::s3::error_code::ErrorCode;
+use crate::s3::operation::Operation;
+use crate::store::Store;
+use crate::store::records;
+use crate::store::records::DriveLock;
+
+/// A file or folder of a drive.
+#[derive(Default)]
+pub(crate) struct DriveEntry {
+    /// Empty for the entry that a call names.
+    pub(crate) name: String,
+    /// A digest of its place, so it changes with a rename.
+    pub(crate) id: String,
+    pub(crate) is_folder: bool,
+    pub(crate) size: u64,
+    /// The date that the file had before its upload, or else the time of the upload.
+    pub(crate) date: Timestamp,
+    /// Without quotes. That of a folder changes with everything below it.
+    pub(crate) etag: String,
+    pub(crate) content_type: Option<String>,
+    /// Such as `SHA1:…`.
+    pub(crate) checksum: Option<String>,
+    pub(crate) properties: Vec<CustomProperty>,
+    pub(crate) may_change: bool,
+    /// `false` for a list and for the top of a place.
+    pub(crate) may_remove: bool,
+    /// The locks that cover it, each with the number of levels by which its root is higher.
+    pub(crate) locks: Vec<(usize, DriveLock)>,
+    /// Used bytes of its bucket, and the quota. Only for the folder that a call names, and for the top of a place.
+    pub(crate) space: Option<(u64, Option<u64>)>,
+    /// Changes when files may have gone back in time. Only for the entry that a sync client names.
+    pub(crate) fingerprint: Option<String>,
+}
+
+/// Returns a short digest of some texts.
+pub(super) fn digest(texts: &[&str]) -> String {
+    let add = |digest: Sha256, text: &&str| digest.chain_update(text.len().to_be_bytes()).chain_update(text);
+    hex::encode(&texts.iter().fold(Sha256::new(), add).finalize()[..12])
+}
+
+pub(super) fn file_id(bucket: BucketId, key: &str) -> String {
+    digest(&[&bucket.0.to_string(), key])
+}
+
+/// Describes the files and folders of one bucket. It can outlast its request.
+pub(super) struct EntryMaker {
+    pub(super) store: Arc<Store>,
+    pub(super) bucket: BucketId,
+    created: Timestamp,
+    /// The epoch of the marks of folders. A bucket without marks has a random one, so its folders always seem changed.
+    epoch: String,
+    has_marks: bool,
+    pub(super) locks: Vec<DriveLock>,
+    may_change: bool,
+}
+
+impl EntryMaker {
+    fn entry(&self, key: &str, object: Option<&records::Object>) -> DriveEntry {
+        DriveEntry {
+            id: file_id(self.bucket, key),
+            date: object.map_or(self.created, |object| FileFacts::of(object).date),
+            properties: object.map(|object| properties::read(&object.body.user_metadata)).unwrap_or_default(),
+            may_change: self.may_change,
+            may_remove: self.may_change,
+            locks: locks::covering(&self.locks, key.trim_end_matches('/')),
+            ..DriveEntry::default()
+        }
+    }
+
+    pub(super) fn file(&self, key: &str, object: &records::Object) -> DriveEntry {
+        let records::Object { head, body } = object;
+        let sha1 = body.checksum.as_ref().filter(|sum| {
+            sum.kind == ChecksumType::FullObject && sum.checksum.algorithm() == ChecksumAlgorithm::Sha1
+        });
+        let checksum = match sha1 {
+            _ if body.encryption.is_some() => None,
+            Some(sum) => Some(format!("SHA1:{}", hex::encode(sum.checksum.value()))),
+            None => (head.etag.parts() == 0).then(|| format!("MD5:{}", head.etag)),
+        };
+        let (etag, content_type) = (head.etag.to_string(), body.headers.content_type.clone());
+        DriveEntry { size: head.size, etag, content_type, checksum, ..self.entry(key, Some(object)) }
+    }
+
+    pub(super) async fn folder(
+        &self,
+        key: &str,
+        marker: Option<&records::Object>,
+    ) -> Result<DriveEntry, Error> {
+        let version = if self.has_marks { self.store.folder_version(self.bucket, key).await? } else { 0 };
+        let entry = self.entry(key, marker);
+        let etag = digest(&[&entry.id, &self.epoch, &format!("{version}/{}", self.may_change)]);
+        Ok(DriveEntry { is_folder: true, etag, ..entry })
+    }
+}
+
+impl Drive<'_> {
+    /// Returns the entry at a location, or `NoSuchKey`.
+    pub(crate) async fn entry(&self, at: &DriveLocation) -> Result<DriveEntry, Error> {
+        Ok(self.entry_with_places(at).await?.0)
+    }
+
+    /// Returns the entry at a location, the entries of the places that it lists, and the maker for the entries that it stores.
+    pub(super) async fn entry_with_places(
+        &self,
+        at: &DriveLocation,
+    ) -> Result<(DriveEntry, Vec<DriveEntry>, Option<EntryMaker>), Error> {
+        let (mut entry, maker) = match &at.stored {
+            Some(path) => self.stored_entry(path).await.map(|(entry, maker)| (entry, Some(maker)))?,
+            None => (list_entry(at.path.names.first().map_or("", String::as_str)), None),
+        };
+        entry.may_remove &= !at.is_mount;
+        let (mut buckets, mut listed) =
+            (Vec::from_iter(at.stored.iter().map(|path| path.bucket.clone())), Vec::new());
+        if let Some(list) = at.list {
+            let places = Box::pin(self.files.places()).await?;
+            listed = Box::pin(self.listed(at, &places, list)).await?;
+            entry.etag = etag_with(&entry.etag, &listed);
+            let all = [PlaceList::Shared, PlaceList::Teams].map(|list| places.of_list(list));
+            buckets.extend(all.into_iter().flatten().map(|(_, bucket, _)| bucket));
+        }
+        if at.path.is_sync {
+            buckets.sort();
+            buckets.dedup();
+            let buckets: Vec<&str> = buckets.iter().map(String::as_str).collect();
+            entry.fingerprint = Some(digest(&[&self.files.store().restore_fingerprint(&buckets).await?]));
+        }
+        Ok((entry, listed, maker))
+    }
+
+    async fn listed(
+        &self,
+        at: &DriveLocation,
+        places: &Places,
+        list: PlaceList,
+    ) -> Result<Vec<DriveEntry>, Error> {
+        if list != PlaceList::Top || !at.is_person {
+            return self.mount_entries(self.mounts(places, list).await?).await;
+        }
+        let mut lists = Vec::new();
+        for (name, list) in LISTS {
+            let etag = match list {
+                // To look into every bucket would make the top slow for administrators.
+                PlaceList::Buckets => {
+                    let has_some = places.lists_buckets || !places.of_list(list).is_empty();
+                    (has_some && !at.path.is_sync).then(|| self.random())
+                }
+                _ => {
+                    let entries = self.mount_entries(self.mounts(places, list).await?).await?;
+                    (!entries.is_empty()).then(|| etag_with("", &entries))
+                }
+            };
+            lists.extend(etag.map(|etag| DriveEntry { name: name.to_owned(), etag, ..list_entry(name) }));
+        }
+        Ok(lists)
+    }
+
+    async fn mount_entries(&self, mounts: Vec<Mount>) -> Result<Vec<DriveEntry>, Error> {
+        let mut entries = Vec::new();
+        for Mount { name, path } in mounts {
+            match self.stored_entry(&path).await {
+                Ok((entry, _)) => entries.push(DriveEntry { name, may_remove: false, ..entry }),
+                Err(error) if matches!(error.code, ErrorCode::NoSuchKey | ErrorCode::NoSuchBucket) => {}
+                // The place is there. The error comes when it is opened.
+                Err(error) if error.code.status() < 500 => {
+                    entries.push(DriveEntry { etag: self.random(), name, ..list_entry(&path.bucket) })
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(entries)
+    }
+
+    async fn stored_entry(&self, path: &BucketPath) -> Result<(DriveEntry, EntryMaker), Error> {
+        let (bucket, store) = (self.files.open(&path.bucket).await?, &self.files.service.store);
+        let occupant = self.visible(&bucket, path).await?.ok_or_else(not_found)?;
+        let probe =
+            if matches!(occupant, Occupant::File(_)) { path.stem.clone() } else { path.folder() + "_" };
+        let epoch = if bucket.files.is_net_disk { store.folder_epoch().await? } else { None };
+        let maker = EntryMaker {
+            store: Arc::clone(store),
+            bucket: bucket.id(),
+            created: bucket.row.record.created,
+            has_marks: epoch.is_some(),
+            epoch: epoch.unwrap_or_else(|| self.random()),
+            locks: store.file_locks(bucket.id()).await?,
+            may_change: object_key(&probe).is_ok()
+                && self.files.allows(&bucket, FileAccess::Object(Operation::PutObject, &probe)).await?,
+        };
+        let entry = match occupant {
+            Occupant::File(file) => maker.file(&path.stem, &file.record),
+            Occupant::Folder(marker) => {
+                let entry =
+                    maker.folder(&path.folder(), marker.as_ref().map(|marker| &marker.record)).await?;
+                // The size of a whole bucket is not for those who have a share in it.
+                let space = match self.files.allows(&bucket, FileAccess::List("")).await? {
+                    true => Some(store.buckets().usage(bucket.id()).await?),
+                    false => None,
+                };
+                let space = space.map(|usage| (usage.bytes.max(0).unsigned_abs(), usage.quota.bytes));
+                let size = space.filter(|_| path.stem.is_empty()).map_or(0, |(used, _)| used);
+                DriveEntry { space, size, ..entry }
+            }
+        };
+        Ok((entry, maker))
+    }
+
+    /// Returns what is at a path, if the caller may list its folder, or read it.
+    pub(super) async fn visible(
+        &self,
+        bucket: &OpenBucket,
+        path: &BucketPath,
+    ) -> Result<Option<Occupant>, Error> {
+        let occupant = self.occupant(bucket, path).await?;
+        if !self.files.allows(bucket, FileAccess::List(path.parent())).await? {
+            match occupant {
+                Some(Occupant::File(_)) => {
+                    self.files.require(bucket, FileAccess::Object(Operation::GetObject, &path.stem)).await?
+                }
+                _ => self.files.require(bucket, FileAccess::List(&path.folder())).await?,
+            }
+        }
+        Ok(occupant)
+    }
+
+    pub(super) fn random(&self) -> String {
+        let mut random = [0; 16];
+        self.files.service.entropy.fill(&mut random);
+        hex::encode(random)
+    }
+}
+
+/// Returns the entry of a list. Sync clients take a date of 0 for damage, so it has another one.
+fn list_entry(name: &str) -> DriveEntry {
+    DriveEntry {
+        id: digest(&[name]),
+        is_folder: true,
+        date: Timestamp::from_secs(1_000_000_000),
+        ..DriveEntry::default()
+    }
+}
+
+/// Returns an ETag that changes with another one and with each of these entries.
+fn etag_with(own: &str, listed: &[DriveEntry]) -> String {
+    let rights = |entry: &DriveEntry| if entry.may_change { "change" } else { "read" };
+    let texts = listed.iter().flat_map(|entry| [&entry.name, &entry.etag, rights(entry)]);
+    digest(&[own].into_iter().chain(texts).collect::<Vec<&str>>())
+}

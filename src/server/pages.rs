@@ -1,0 +1,96 @@
+//! Starts the listeners for people: websites, the console and WebDAV.
+
+use std::net::SocketAddr;
+use std::net::TcpListener;
+use std::sync::Arc;
+
+use super::Error;
+use super::listeners::local_address;
+use crate::api;
+use crate::api::s3::pipeline::Pipeline;
+use crate::api::s3::website::Websites;
+use crate::api::webdav::PublicAddresses;
+use crate::api::webdav::WebDav;
+use crate::config::Config;
+use crate::config::Loaded;
+use crate::console;
+use crate::console::AdminApi;
+use crate::console::Console;
+use crate::console::PublicSite;
+use crate::http;
+use crate::http::server::Server;
+use crate::store::Machine;
+use crate::tls::Acceptor;
+use crate::tls::ListenerTls;
+
+/// The bound listeners with their checked settings.
+pub(super) struct PageListeners {
+    websites: Option<TcpListener>,
+    console: Option<TcpListener>,
+    webdav: Option<TcpListener>,
+    pub(super) webdav_address: Option<SocketAddr>,
+    site: PublicSite,
+    addresses: PublicAddresses,
+    fingerprint: String,
+}
+
+impl PageListeners {
+    /// Checks the settings of the site, and reads its logo.
+    pub(super) fn new(
+        [websites, console, webdav]: [Option<TcpListener>; 3],
+        loaded: Option<&Loaded>,
+    ) -> Result<Self, Error> {
+        let settings = loaded.map(Loaded::site).transpose().map_err(str::to_owned);
+        let mut site = settings
+            .and_then(|settings| PublicSite::load(settings.unwrap_or_default()))
+            .map_err(Error::Other)?;
+        let (own, console_url) = loaded.map(Loaded::public_urls).unwrap_or_default();
+        let address = |listener: &Option<TcpListener>| listener.as_ref().map(local_address).transpose();
+        let (webdav_address, console_port) =
+            (address(&webdav)?, address(&console)?.map(|address| address.port()));
+        site.webdav = webdav_address.map(|address| (own.clone(), address.port()));
+        let addresses = PublicAddresses { own, console: console_url, console_port };
+        let fingerprint = loaded.map(Loaded::webdav_fingerprint).unwrap_or_default().to_owned();
+        Ok(Self { websites, console, webdav, webdav_address, site, addresses, fingerprint })
+    }
+
+    /// Starts the listeners, and returns them with their names.
+    pub(super) fn start(
+        self,
+        config: &Config,
+        (pipeline, admin): (&Arc<Pipeline>, Arc<dyn AdminApi>),
+        machine: &Machine,
+        tls: Option<&Arc<ListenerTls>>,
+    ) -> Result<Vec<(&'static str, Server)>, Error> {
+        let (limits, mut started) = (http::limits::Limits::new(&config.listen, &config.limits), Vec::new());
+        let mut start = |which, listener, serve: &dyn Fn(_, _, _) -> std::io::Result<Server>| {
+            let Some(listener) = listener else { return Ok(()) };
+            let (address, acceptor) =
+                (local_address(&listener)?, Acceptor::public(tls.cloned(), limits.header_timeout));
+            let server = serve((listener, acceptor), limits.clone(), Arc::clone(&machine.metrics));
+            started.push((which, server.map_err(|error| Error::Listener { which, address, error })?));
+            Ok::<_, Error>(())
+        };
+        let websites = Arc::new(Websites::new(Arc::clone(pipeline), &config.website.domains));
+        let app = move || api::s3::website::app(Arc::clone(&websites));
+        start("website", self.websites, &|listener, limits, metrics| {
+            http::server::serve(listener, limits, metrics, app.clone())
+        })?;
+        let console = Console::new(Arc::clone(pipeline), config.console.clone());
+        let console = Arc::new(console.with_site(self.site).with_admin_api(admin));
+        let app = move || console::app(Arc::clone(&console));
+        start("console", self.console, &|listener, limits, metrics| {
+            http::server::serve(listener, limits, metrics, app.clone())
+        })?;
+        let webdav = Arc::new(WebDav {
+            pipeline: Arc::clone(pipeline),
+            addresses: self.addresses,
+            fingerprint: self.fingerprint,
+        });
+        let app = move || api::webdav::app(Arc::clone(&webdav));
+        start("WebDAV", self.webdav, &|listener, limits, metrics| {
+            http::server::serve(listener, limits, metrics, app.clone())
+        })?;
+        Ok(started)
+    }
+}

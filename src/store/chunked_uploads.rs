@@ -1,0 +1,112 @@
+//! Uploads of sync clients, which name their chunks freely, and name their file only at the end. Each is a multipart upload whose
+//! row lists the names of its parts. So quotas, lifecycle rules, backups and the sweep treat it like any other upload.
+
+use super::Bucket;
+use super::CommittedObject;
+use super::Completion;
+use super::NewObject;
+use super::PARTS_MAX;
+use super::UpdateError;
+use super::UploadTable;
+use super::commit::CommitOutcome;
+use super::commit::StagedBlobs;
+use super::commit::versioned_transaction;
+use super::uploads::completed_outcome;
+use crate::base::BucketId;
+use crate::base::UploadId;
+use crate::meta::keys;
+use crate::meta::records::ObjectHead;
+use crate::meta::records::Part;
+use crate::meta::records::PartEntry;
+use crate::meta::records::Upload;
+use crate::s3::name::ObjectKey;
+use crate::sys::failpoint::failpoint;
+
+impl Upload {
+    /// Returns the names of the chunks, in the order of their part numbers. The name of a deleted chunk is empty.
+    pub(crate) fn chunk_names(&self) -> Vec<&str> {
+        self.tags.first().map(|(_, names)| names.split_terminator('/').collect()).unwrap_or_default()
+    }
+}
+
+impl UploadTable<'_> {
+    /// Changes the names of the chunks of an upload. Returns `None` if the upload has ended.
+    pub(crate) async fn name_chunks<T, R>(
+        self,
+        (bucket, key, id): (BucketId, &ObjectKey, &UploadId),
+        change: impl Fn(&mut Vec<String>) -> Result<T, R>,
+    ) -> Result<Option<T>, UpdateError<R>> {
+        let row = keys::open_upload(bucket, key.as_str(), id);
+        let mut retry = self.store.commit_retry(&row);
+        loop {
+            retry.next_attempt().await?;
+            let Some(mut upload) = self.get(bucket, key, id).await? else { return Ok(None) };
+            let mut names = upload.record.chunk_names().into_iter().map(str::to_owned).collect();
+            let outcome = change(&mut names).map_err(UpdateError::Refused)?;
+            // Metadata would be copied into each part file, and tags are not.
+            upload.record.tags =
+                vec![("chunks".to_owned(), names.iter().flat_map(|name| [name, "/"]).collect())];
+            if self.store.replace_row(row.clone(), Some(upload.revision), &upload.record).await? {
+                return Ok(Some(outcome));
+            }
+        }
+    }
+
+    /// Makes the parts of an upload the object of another key, also in another bucket, in one commit. `plan` puts the parts in
+    /// their order. The object has the attributes of `new`, and the encryption of the upload. Returns `None` if the upload has ended.
+    pub(crate) async fn complete_as<R>(
+        self,
+        (source, from, id): (BucketId, &ObjectKey, &UploadId),
+        (bucket, key): (&Bucket, &ObjectKey),
+        new: &NewObject,
+        plan: impl Fn(&Upload, &[Part]) -> Result<Completion, R>,
+        check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
+    ) -> Result<Option<CommittedObject>, UpdateError<R>> {
+        let objects = self.store.objects();
+        let mut retry = self.store.commit_retry(&(bucket.record.id, key));
+        loop {
+            retry.next_attempt().await?;
+            let Some(upload) = self.get(source, from, id).await? else { return Ok(None) };
+            let (target, rows) =
+                (objects.versioned_key(bucket, key).await?, self.part_rows(id, 0, PARTS_MAX).await?);
+            let parts: Vec<Part> = rows.iter().map(|(_, row)| row.record.clone()).collect();
+            let mut completion = plan(&upload.record, &parts).map_err(UpdateError::Refused)?;
+            let mut chosen: Vec<PartEntry> = completion.parts.clone();
+            chosen.sort_by_key(|part| part.number);
+            completion.parts.iter_mut().zip(1..).for_each(|(part, number)| part.number = number);
+            let mut pending =
+                self.pending_object(&with_attributes(&upload.record, new.clone()), completion, &new.cause);
+            let mut transaction = versioned_transaction(&target);
+            self.consume_parts(&mut transaction, &rows, &chosen);
+            let was_charged = self.store.discharge_upload(&mut transaction, source, id).await?;
+            objects.put_latest_within_quota(&mut transaction, &target, &mut pending, &check).await?;
+            let committed = CommittedObject::of(&target, &pending.object);
+            self.end_upload(&mut transaction, source, &upload, completed_outcome(&committed));
+            failpoint!("store::chunks::before_commit");
+            match self.store.commit_with_blobs(transaction, &mut StagedBlobs::default()).await? {
+                CommitOutcome::Committed => {
+                    self.limit_ended_uploads(source, was_charged).await;
+                    return Ok(Some(committed));
+                }
+                CommitOutcome::BucketChanged | CommitOutcome::Conflict => {}
+                CommitOutcome::OverQuota => return Err(UpdateError::OverQuota),
+            }
+        }
+    }
+}
+
+fn with_attributes(upload: &Upload, new: NewObject) -> Upload {
+    let NewObject { headers, user_metadata, storage_class, owner, acl, tags, retention, legal_hold, .. } =
+        new;
+    Upload {
+        headers,
+        user_metadata,
+        storage_class,
+        owner,
+        acl,
+        tags,
+        retention,
+        legal_hold,
+        ..upload.clone()
+    }
+}

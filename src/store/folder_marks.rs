@@ -1,0 +1,73 @@
+//! Tells sync clients which folders have changed, and when the data has gone back in time.
+//!
+//! In a home or team folder, the commit that changes an object also writes the mark of each folder above it. The revision of
+//! the mark is the version of the folder. A version that changes too often only costs a listing; one that misses a change
+//! makes a client skip files. So versions count only within one [epoch](Store::folder_epoch).
+
+use super::Error;
+use super::Store;
+use super::objects::versioned_key::VersionedKey;
+use crate::base::BucketId;
+use crate::meta::Transaction;
+use crate::meta::keys::files;
+use crate::meta::records::BucketFiles;
+use crate::meta::records::Cursor;
+use crate::meta::records::Empty;
+
+/// Adds the marks of the folders above a key to the transaction that changes it.
+pub(super) fn touch(transaction: &mut Transaction, changed: &VersionedKey<'_>) {
+    let files = changed.bucket().shared::<BucketFiles>();
+    if files.is_ok_and(|files| files.is_none_or(|files| !files.is_net_disk)) {
+        return;
+    }
+    let key = changed.key.as_str();
+    for end in [0].into_iter().chain(key.match_indices('/').map(|(slash, _)| slash + 1)) {
+        transaction.put_empty(files::folder_mark(changed.bucket, &key[..end]));
+    }
+}
+
+impl Store {
+    /// Returns a number that changes with everything below a folder of a home or team folder.
+    pub(crate) async fn folder_version(&self, bucket: BucketId, folder: &str) -> Result<u64, Error> {
+        let mark = self.metadata.get::<Empty>(&files::folder_mark(bucket, folder)).await?;
+        Ok(mark.map_or(0, |mark| mark.revision))
+    }
+
+    /// Returns a text that changes when objects may have changed without their marks: with the history, and while a server with
+    /// volumes was stopped. A standby writes no marks, so it has no epoch.
+    pub(crate) async fn folder_epoch(&self) -> Result<Option<String>, Error> {
+        match self.site_role().await?.is_primary() {
+            true => Ok(Some(format!("{}/{}", self.history().await?, self.run_id().await?))),
+            false => Ok(None),
+        }
+    }
+
+    /// Returns a text that changes when one of these buckets may have lost its newest files: after a restore of the bucket or of
+    /// a backup, and after a change of sites.
+    pub(crate) async fn restore_fingerprint(&self, buckets: &[&str]) -> Result<String, Error> {
+        let mut restored = 0;
+        for bucket in buckets {
+            let row = self.metadata.get::<Empty>(&files::restored(bucket)).await?;
+            restored = restored.max(row.map_or(0, |row| row.revision));
+        }
+        Ok(format!("{}/{restored}", self.history().await?))
+    }
+
+    /// Changes the fingerprint of a bucket. A restore does this before and after each step.
+    pub(super) async fn note_restore(&self, bucket: &str) -> Result<(), Error> {
+        self.put_row(files::restored(bucket), &Empty).await
+    }
+
+    /// Returns the name of the history of this metadata. The first call chooses its random part.
+    async fn history(&self) -> Result<String, Error> {
+        let term = self.site_role().await?.state.map_or(1, |state| state.term);
+        let adoption = if self.is_shared() { self.run_id().await? } else { 0 };
+        loop {
+            if let Some(row) = self.metadata.get::<Cursor>(&files::sync_history()).await? {
+                return Ok(format!("{}/{term}/{adoption}", hex::encode(row.record.position)));
+            }
+            let position = self.random_bytes().to_vec();
+            self.replace_row(files::sync_history(), None, &Cursor { position }).await?;
+        }
+    }
+}
