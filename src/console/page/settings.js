@@ -7,6 +7,7 @@ import { call, setRegion } from './client.js';
  * @property {string} name of the site
  * @property {boolean} logo whether the site has its own
  * @property {boolean} mail whether the server can send mail
+ * @property {{ url: string | null, port: number } | null} webdav the listener for WebDAV, if there is one
  * @property {boolean} approval whether people who register wait for an administrator
  * @property {boolean} registration whether people can create a user without an invitation
  * @property {number | null} home_quota bytes of a new home, or null for no limit

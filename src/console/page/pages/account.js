@@ -4,6 +4,7 @@ import { call } from '../client.js';
 import { session, setSession, toSession } from '../session.js';
 import { t } from '../text.js';
 import { Field, Form, notify, Page, Problem, useLoad } from '../ui.js';
+import { Drive } from '../people/drive.js';
 import { AccessKeys } from '../people/keys.js';
 import { DisplayName, Email } from '../people/profile.js';
 import { CodeField, confirmed, inWords, NewPassword, readCode } from '../people/public.js';
@@ -44,5 +45,6 @@ export default function Account() {
     ${account?.has_password && html`${(settings.mail || account.email) && html`<${Email} account=${account} onChange=${reload} />`}
       <${Password} person=${person} needsCode=${account.second_factor} />
       <${SecondFactor} account=${account} onChange=${reload} />`}
+    ${account && settings.webdav && html`<${Drive} key=${person.signIn} />`}
     ${!isRole && (account !== undefined || error) && html`<${Sessions} signIn=${person.signIn} /><${AccessKeys} />`}`;
 }
