@@ -43,6 +43,11 @@ fuse() { # rclone mounts with its help
     setup/install.sh fusermount3:fuse3 || say "going on without mounts"
 }
 
+webdav_clients() {
+    setup/install.sh litmus:litmus cadaver:cadaver mount.davfs:davfs2 nextcloudcmd:nextcloud-desktop-cmd owncloudcmd:owncloud-client-cmd ||
+        say "going on without some clients of WebDAV"
+}
+
 aws_cli_2() { # version 2 is not on the package index of Python; Debian has it
     [ -x /usr/local/bin/aws ] || setup/install.sh /usr/bin/aws:awscli || say "going on without aws-cli 2"
 }
@@ -168,6 +173,7 @@ need() { # need SUITE: what the suite of this name calls
     replication) python_clients; moto_server; minio_server ;;
     import) python_clients; moto_server; minio_server ;;
     permissions | bad-days) python_clients; minio_server ;;
+    webdav) python_clients; webdav_clients; [ -n "${CONFORMANCE_QUICK:-}" ] || minio_server ;;
     events | minio-client) python_clients; minio_client; minio_server ;;
     start) python_clients; minio_client; minio_server ;;
     directories) python_clients; minio_client; minio_server ;;
@@ -192,7 +198,7 @@ mkdir -p "$cache"
 exec 9>"$cache/lock"
 flock 9
 export PATH=$cache/go/bin:$cache/toolchain/bin:$PATH
-[ $# -gt 0 ] || set -- boto3 aws-cli features identity model s3cmd s5cmd rclone minio-py minio-client races events replication import tls console bad-days start permissions directories restic terraform sdk-js sdk-go sdk-java sdk-rust spark
+[ $# -gt 0 ] || set -- boto3 aws-cli features identity model s3cmd s5cmd rclone minio-py minio-client races events replication import tls console bad-days webdav start permissions directories restic terraform sdk-js sdk-go sdk-java sdk-rust spark
 for suite in "$@"; do
     need "$suite"
 done

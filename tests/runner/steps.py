@@ -88,6 +88,7 @@ STEPS = [
     clients("features", TEST),
     clients("boto3", TEST),
     clients("bad-days", TEST, suites="bad-days/table bad-days/corners", load=0.5),
+    clients("webdav", TEST, suites="webdav/clients webdav/rules webdav/desktops webdav/sync"),
     clients("identity", TEST, load=0.5),
     clients("model", TEST),
     clients("events", TEST, load=0.5),
@@ -101,6 +102,7 @@ STEPS = [
     # It has the sizes of the quick run, but also starts RabbitMQ and Kafka.
     clients("brokers", EXTRA, "EVENTS_CHANGES=600 EVENTS_KILLS=1 CONFORMANCE_JOBS=1", "events/amqp events/kafka", packages=JAVA),
     clients("bad-days-more", EXTRA, suites="bad-days/shared bad-days/stress bad-days/folders", load=2),
+    clients("webdav-more", EXTRA, "CONFORMANCE_JOBS=1", "webdav/sync webdav/shared"),
     clients("import", EXTRA),
     clients("permissions", EXTRA),
     clients("directories", EXTRA, "CONFORMANCE_JOBS=1", "directories/slapd directories/samba"),

@@ -1,0 +1,56 @@
+"""Two servers with one PostgreSQL and one part store."""
+
+import dav
+import dav_rules
+import dav_sync
+from checks import equal
+from checks import true
+from dav import CHECKS
+from dav import LOCK
+from dav import PASSWORD
+from dav import SYNC
+from dav import Dav
+from dav import Site
+from dav import check
+from dav import litmus
+
+import server as holdall
+from server import Server
+
+CHECKS.clear()  # Those of the imported parts.
+
+
+@check("litmus passes whole")
+def litmus_passes(site: Site) -> None:
+    litmus(f"{site.url}/dav/", site.person().name, PASSWORD)
+
+
+@check("locks, ETags of folders, chunks and revocations of one server hold on another")
+def two_servers(site: Site) -> None:
+    second, port = Server(holdall.binary(), [], str(site.folder / "site/second.log")), holdall.free_port()
+    second.settings = {**site.server.settings, "HOLDALL_WEBDAV_ADDRESS": f"127.0.0.1:{port}", "HOLDALL_CONSOLE_ADDRESS": "off"}
+    site.ends.callback(second.kill)
+    second.start(120)
+    person = site.person()
+    secret = person.app_password()
+    one, other = (Dav(number, person.name, secret, SYNC) for number in (site.port, port))
+    token = one("LOCK", "f", 201, LOCK).headers["lock-token"]
+    other("PUT", "f", 423, b"x")
+    other("UNLOCK", "f", 204, lock_token=token)
+    before = other.facts("")
+    equal(one.facts(""), before, "the top on the two servers")
+    for number, (method, path, body) in enumerate((("MKCOL", "u", b""), ("PUT", "u/1", b"a"), ("PUT", "u/2", b"b"))):
+        Dav((site.port, port)[number % 2], person.name, secret, "/remote.php/dav/uploads/me")(method, path, 201, body)
+    Dav(site.port, person.name, secret, "/remote.php/dav/uploads/me")("MOVE", "u/.file", 204, destination=f"{SYNC}/f")
+    true(other.facts("")["getetag"] != before["getetag"], "the other server sees the change")
+    equal(other("GET", "f", 200).body, b"ab")
+    person.call("DELETE", "account/app-passwords", id=person.call("GET", "account/app-passwords")["passwords"][0]["id"])
+    other("GET", "f", 401)
+    second.kill()
+
+
+for repeated in (dav_rules.credentials, dav_rules.places, dav_rules.conditions, dav_rules.locks, dav_rules.listing, dav_rules.chunks,
+                 dav_sync.folder_tags, dav_sync.restore_to_time, dav_sync.sign_in, dav_sync.random_changes):
+    check(f"as with volumes: {repeated.__name__}")(repeated)
+
+dav.main("shared", shared=True)

@@ -1,0 +1,237 @@
+"""The sync clients of Nextcloud and ownCloud. WEBDAV_SEED chooses the random changes."""
+
+import contextlib
+import datetime
+import functools
+import json
+import os
+import random
+import shutil
+import sqlite3
+import time
+from collections.abc import Callable
+
+import dav
+from checks import MIB
+from checks import equal
+from checks import true
+from dav import OC
+from dav import SYNC
+from dav import Dav
+from dav import Person
+from dav import Site
+from dav import check
+from place import QUICK
+from place import scratch
+from process import until
+from writers import Bucket
+from writers import Changes
+from writers import Folder
+
+CLIENTS = ("nextcloudcmd", "owncloudcmd")
+SEED = int(os.environ.get("WEBDAV_SEED", "1"))
+ROUNDS, LARGE_BYTES = (3, 25 * MIB) if QUICK else (10, 100 * 10**6)
+
+
+def requests(site: Site) -> int:
+    """Returns the number of requests that the server has answered."""
+    lines = Dav(site.server.admin_port, "", "").send("GET", "/metrics").body.decode().splitlines()
+    return sum(int(line.split()[-1]) for line in lines if line.startswith("holdall_requests_total{"))
+
+
+def forget_failures(folder: Folder) -> None:
+    """Does what the button "Sync now" does. Otherwise the client waits up to a day before it tries a file again."""
+    for journal in folder.top.glob(".*sync_*.db"):
+        with contextlib.closing(sqlite3.connect(journal)) as database, database:
+            database.execute("DELETE FROM blacklist")
+
+
+def sync_during_crash(site: Site, folder: Folder, choice: random.Random) -> None:
+    """Kills the server after some requests of a sync."""
+    target, client = requests(site) + choice.randrange(5, 20), folder.start()
+    until("the requests", lambda: client.poll() is not None or requests(site) >= target, 300, pause=0.005)
+    site.restart()
+    client.wait(300)
+    # The server finishes the moves and deletions of folders that it had begun.
+    until("the tasks", lambda: not folder.person.call("GET", "files/tasks")["tasks"])
+
+
+@check(f"two clients and an S3 writer change files at random while the server is killed (seed {SEED})")
+def random_changes(site: Site) -> None:
+    person, changes, choice = site.person(), Changes(SEED), random.Random(SEED)
+    folders, bucket = [Folder(client, person) for client in CLIENTS], Bucket(person)
+    writers: dict[str, Folder | Bucket] = {**dict(zip(CLIENTS, folders)), "S3": bucket}
+    for number in range(ROUNDS):
+        for name, writer in writers.items():
+            changes.make(writer, 8, functools.partial(print, number, name))
+        if number < len(writers):
+            changes.write(list(writers.values())[number], f"large {number}", LARGE_BYTES, {})
+        first, second = choice.sample(folders, 2)
+        sync_during_crash(site, first, choice)
+        second.start().wait(300)
+        for folder in folders:
+            forget_failures(folder)
+    for folder in folders * 3:
+        forget_failures(folder)
+        folder.start().wait(300)
+    stored = bucket.files()
+    equal({name: path for name, path in changes.kept.items() if name not in stored.values()}, {}, "lost contents")
+    for name, folder in zip(CLIENTS, folders):
+        folder.sync()
+        equal(sorted(folder.files().items() ^ stored.items()), [], f"the differences between {name} and the server")
+    true(any("conflict" in path for path in stored), "no conflict has happened")
+
+
+@check("changes through S3 and the console arrive, also in shares and team folders; a sync without any is short")
+def changes_arrive(site: Site) -> None:
+    for client in CLIENTS:
+        owner, person = site.person(), site.person()
+        team = site.team("Team", person)
+        owner.s3("PUT", "plans/deep/a", b"first")
+        owner.share("plans/", person, "change")
+        for number in range(30):
+            person.s3("PUT", f"d{number}/e/f", b"first")
+        folder = Folder(client, person)
+        folder.sync()
+        owner.s3("PUT", "plans/deep/a", b"other")
+        person.s3("PUT", "d1/e/f", b"other")
+        person.s3("DELETE", "d2/e/f")
+        person.call("POST", "files/move", bucket=person.home, keys=["d3/e/f"], to={"bucket": person.home, "folder": "d4/"})
+        folder.write("Team folders/Team/new", b"mine")
+        folder.sync()
+        read = [path.read_bytes() if path.exists() else None
+                for path in (folder.top / name for name in ("Shared with me/plans/deep/a", "d1/e/f", "d2/e/f", "d3/e/f", "d4/f"))]
+        equal((read, person.request("GET", f"/{team}/new")[1]), ([b"other", b"other", None, None, b"first"], b"mine"), client)
+        folder.sync()
+        before = requests(site)
+        folder.sync()
+        true(requests(site) - before <= 8, f"{client} has sent {requests(site) - before} requests")
+        shutil.rmtree(folder.top / "Shared with me/plans")
+        folder.start().wait(300)
+        # Nextcloud's client downloads the folder again. That of ownCloud deletes what is in it, as the guest may.
+        if client == "owncloudcmd":
+            owner.call("POST", "files/restore", bucket=owner.home, keys=["plans/deep/"])
+        equal(person.sync("GET", "Shared with me/plans/deep/a", 200).body, b"other", "after the guest has removed the share's folder")
+
+
+@check("each way to change a file gives the folders above it, and no others, a new ETag")
+def folder_tags(site: Site) -> None:
+    person = site.person()
+    person.s3("PUT", "beside/f")
+    person.s3("PUT", "a/b/")
+    date = b'<propertyupdate xmlns="DAV:"><set><prop><lastmodified>1600000000</lastmodified></prop></set></propertyupdate>'
+    ways: list[Callable[[], object]] = [
+        lambda: person.s3("PUT", "a/b/f", b"1"),
+        lambda: person.s3("PUT", "a/b/f", b"2", x_amz_write_offset_bytes="1"),
+        lambda: person.s3("PUT", "a/b/g", x_amz_copy_source=f"{person.home}/a/b/f"),
+        lambda: person.dav("PROPPATCH", "a/b/f", 207, date),
+        lambda: Bucket(person).rename("a/b/g", "g"),
+        lambda: Bucket(person).rename("g", "a/b/g"),
+        lambda: person.s3("DELETE", "a/b/f"),
+        lambda: person.call("POST", "files/restore", bucket=person.home, keys=["a/b/f"]),
+    ]
+    for number, change in enumerate(ways):
+        before = {path: person.sync.facts(path)["getetag"] for path in ("", "a", "a/b", "beside")}
+        change()
+        equal([path for path, etag in before.items() if person.sync.facts(path)["getetag"] == etag], ["beside"], f"way {number}")
+
+
+def with_newer_file(person: Person, between: Callable[[], object]) -> list[Folder]:
+    """Returns a folder for each client. Both have synced one file before `between`, and one after it."""
+    folders = [Folder(client, person) for client in CLIENTS]
+    person.s3("PUT", "docs/old", b"old")
+    between()
+    person.s3("PUT", "docs/newer", b"newer")
+    for folder in folders:
+        folder.sync()
+    return folders
+
+
+def assert_newer_file_returns(person: Person, folders: list[Folder]) -> None:
+    """Checks that each client sends the file that the server has lost."""
+    equal(person.keys(), ["docs/old"], "the keys after the restore")
+    for folder in folders:
+        folder.sync()
+        equal((sorted(folder.files()), person.s3("GET", "docs/newer")), (["docs/newer", "docs/old"], b"newer"))
+        person.s3("DELETE", "docs/newer")
+
+
+@check("after the restore of a home to an earlier time, clients keep their newer files")
+def restore_to_time(site: Site) -> None:
+    person, moments = site.person(), []
+
+    def note_time() -> None:
+        time.sleep(1.1)
+        moments.append(datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%dT%H:%M:%SZ"))
+        time.sleep(0.1)
+
+    folders = with_newer_file(person, note_time)
+    site.place.type(f"holdall restore {person.home} --to {moments[0]} --yes")
+    assert_newer_file_returns(person, folders)
+
+
+@check("after the restore of a backup, clients keep their newer files and their app passwords; a restart is no restore")
+def restore_of_backup(site: Site) -> None:
+    with scratch() as (top, ends):
+        site = Site(top, ends)
+        person = site.person()
+        folders = with_newer_file(person, lambda: site.place.type("holdall backup create $BACKUP"))
+        before = person.sync.facts("")[f"{OC}data-fingerprint"]
+        site.restart()
+        equal(person.sync.facts("")[f"{OC}data-fingerprint"], before)
+        site.server.kill()
+        shutil.rmtree(f"{site.server.log}.state")  # As on a new machine.
+        for volume in site.place.volumes:
+            shutil.rmtree(volume)
+            volume.mkdir()
+        site.place.type("holdall backup restore $BACKUP $VOLUMES")
+        site.restart()
+        assert_newer_file_returns(person, folders)
+
+
+@check("after a snapshot of the disks was put back, a new webdav.fingerprint makes clients keep their newer files")
+def restore_of_snapshot(site: Site) -> None:
+    with scratch() as (top, ends):
+        site = Site(top, ends)
+        person = site.person()
+        person.sync.facts("")
+
+        def take_snapshot() -> None:
+            site.server.stop()
+            shutil.copytree(site.place.folder, top / "snapshot")
+            site.restart()
+
+        folders = with_newer_file(person, take_snapshot)
+        site.server.kill()
+        shutil.rmtree(site.place.folder)
+        (top / "snapshot").rename(site.place.folder)
+        site.server.settings["HOLDALL_WEBDAV_FINGERPRINT"] = "snapshot"
+        site.restart()
+        assert_newer_file_returns(person, folders)
+
+
+@check("an app signs in through the browser, and gets its password once")
+def sign_in(site: Site) -> None:
+    person, app = site.person(), Dav(site.port, "", "", "")
+    flow = json.loads(app("POST", "index.php/login/v2", 200, user_agent="desk (Linux)").body)
+    page, digest, name = flow["login"].rsplit("/", 2)
+    equal((page, name), (f"http://127.0.0.1:{site.place.console_port}/#/connect", "desk%20%28Linux%29"))
+    poll, form = flow["poll"]["endpoint"].removeprefix(f"{site.url}/"), f"token={flow['poll']['token']}"
+    app("POST", poll, 404, form)
+    person.call("POST", "account/app-passwords", name="desk", grant=digest)
+    site.person().call("POST", "account/app-passwords", 409, name="desk", grant=digest)
+    app("POST", poll, 404, f"token={digest}")
+    given = json.loads(app("POST", poll, 200, form).body)
+    app("POST", poll, 404, form)
+    equal((given["server"], given["loginName"]), (site.url, person.name))
+    signed_in = Dav(site.port, given["loginName"], given["appPassword"], "")
+    user = json.loads(signed_in("GET", "ocs/v2.php/cloud/user", 200).body)["ocs"]["data"]
+    equal((user["id"], user["quota"]["total"]), (person.name, 10**10))
+    signed_in("HEAD", SYNC[1:], 200)
+    app("GET", "ocs/v2.php/cloud/user", 401)
+    app("GET", "index.php/204", 204)
+    true(app("GET", "index.php/login/flow", 302).headers["location"].startswith(f"{page}/app/"), "the page for Android")
+
+
+if __name__ == "__main__":
+    dav.main("sync")
