@@ -21,6 +21,7 @@ fn banner(origin: CredentialOrigin, secret_key: Option<&str>) -> StartupBanner {
         admin_address: "127.0.0.1:9001".parse().unwrap(),
         websites: None,
         console: None,
+        webdav: None,
         schemes: ("http", "http"),
         access_key: "ROOT".to_owned(),
         secret_key: secret_key.map(str::to_owned),

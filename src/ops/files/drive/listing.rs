@@ -80,7 +80,7 @@ impl DriveListing {
         let named = |key: &str, entry| {
             let name = key[self.folder.len()..].trim_end_matches('/');
             let name = if self.is_home { shown_in_home(name) } else { name.to_owned() };
-            names::is_valid(&name).then(|| DriveEntry { name, ..entry })
+            names::is_valid(&name).then_some(DriveEntry { name, ..entry })
         };
         for some in folders.chunks(PARALLEL) {
             let entries =

@@ -127,9 +127,8 @@ impl Drive<'_> {
             OperationRequest { operation: Operation::ListBuckets, bucket: None, key: None, source: None };
         loop {
             let page = async {
-                let call = service
-                    .call(self.files.context, request.clone(), service.request_buckets(None).await?)
-                    .await?;
+                let call =
+                    service.call(self.files.context, request, service.request_buckets(None).await?).await?;
                 list::run(&call, list::Input { token, ..list::Input::default() }).await
             };
             let page = match Box::pin(page).await {
