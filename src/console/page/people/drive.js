@@ -24,9 +24,11 @@ function Instructions({ login }) {
   const values = { server, address: `${server}/dav/`, login };
   return html`<section class="people narrow" aria-label=${t('drive.title')}><header><h2>${t('drive.title')}</h2></header>
     <p class="muted">${t('drive.hint', values)}</p>
-    <${Copyable} label=${t('drive.address')} text=${values.address} />
-    ${server.startsWith('http:') && html`<p class="caution">${t('drive.notEncrypted')}</p>`}
-    ${SYSTEMS.map(system => html`<details key=${system}><summary>${t(`drive.${system}`)}</summary><p>${t(`drive.${system}Steps`, values)}</p></details>`)}
+    <div class="field">
+      <${Copyable} label=${t('drive.address')} text=${values.address} />
+      ${server.startsWith('http:') && html`<p class="caution">${t('drive.notEncrypted')}</p>`}
+      ${SYSTEMS.map(system => html`<details key=${system}><summary>${t(`drive.${system}`)}</summary><p>${t(`drive.${system}Steps`, values)}</p></details>`)}
+    </div>
   </section>`;
 }
 
