@@ -24,7 +24,8 @@ WINDOWS_TIMES = (f'<?xml version="1.0" encoding="utf-8" ?><D:propertyupdate xmln
                  f"<Z:Win32LastModifiedTime>{DATE}</Z:Win32LastModifiedTime><Z:Win32FileAttributes>00000020</Z:Win32FileAttributes>"
                  "</D:prop></D:set></D:propertyupdate>").encode()
 FINDER_LOCK = (b'<?xml version="1.0" encoding="utf-8"?>\n<D:lockinfo xmlns:D="DAV:">\n<D:lockscope><D:exclusive/></D:lockscope>\n'
-               b"<D:locktype><D:write/></D:locktype>\n<D:owner>\n<D:href>http://www.apple.com/webdav_fs/</D:href>\n</D:owner>\n</D:lockinfo>")
+               b"<D:locktype><D:write/></D:locktype>\n<D:owner>\n"
+               b"<D:href>http://www.apple.com/webdav_fs/</D:href>\n</D:owner>\n</D:lockinfo>")
 FINDER_QUOTA = (b'<?xml version="1.0" encoding="utf-8"?>\n<D:propfind xmlns:D="DAV:">\n<D:prop>\n<D:quota-available-bytes/>\n'
                 b"<D:quota-used-bytes/>\n<D:quota/>\n<D:quotaused/>\n</D:prop>\n</D:propfind>")
 

@@ -8,6 +8,7 @@ import os
 import random
 import shutil
 import sqlite3
+import subprocess
 import time
 from collections.abc import Callable
 
@@ -51,7 +52,12 @@ def sync_during_crash(site: Site, folder: Folder, choice: random.Random) -> None
     target, client = requests(site) + choice.randrange(5, 20), folder.start()
     until("the requests", lambda: client.poll() is not None or requests(site) >= target, 300, pause=0.005)
     site.restart()
-    client.wait(300)
+    try:
+        client.wait(60)
+    except subprocess.TimeoutExpired:
+        # owncloudcmd sometimes waits for ever, without a connection, after its server has gone.
+        client.kill()
+        client.wait()
     # The server finishes the moves and deletions of folders that it had begun.
     until("the tasks", lambda: not folder.person.call("GET", "files/tasks")["tasks"])
 
@@ -64,6 +70,7 @@ def random_changes(site: Site) -> None:
     for number in range(ROUNDS):
         for name, writer in writers.items():
             changes.make(writer, 8, functools.partial(print, number, name))
+            changes.write(writer, f"contested {number}", 16, {})
         if number < len(writers):
             changes.write(list(writers.values())[number], f"large {number}", LARGE_BYTES, {})
         first, second = choice.sample(folders, 2)

@@ -14,7 +14,8 @@ from checks import equal
 from dav import Person
 from dav import program
 
-NAMES = ["a", "b.txt", "with space", "plus+plus", "per%20cent", "日本語", "ключ", "emoji-😀", "amp&;=", "hash#tag", "quote'[]", "é.pdf"]
+NAMES = ["a", "b.txt", "with space", "plus+plus", "per%20cent", "日本語", "ключ", "emoji-😀",
+         "amp&;=", "hash#tag", "quote'[]", "é.pdf"]
 FOLDERS = ["", "", "one/", "one/two/", "one/two/深/", "x y/", "100%/"]
 _dates = itertools.count(1_600_000_000, 10)
 
@@ -38,8 +39,11 @@ class Folder:
 
     def start(self) -> subprocess.Popen[bytes]:
         """Starts a sync."""
-        return subprocess.Popen([self.client.program, *self.arguments], env=self.client.environment, stdin=subprocess.DEVNULL,
-                                stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        with open(self.client.path("log"), "wb") as log:
+            process = subprocess.Popen([self.client.program, *self.arguments], env=self.client.environment,
+                                       stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self.person.site.ends.callback(process.kill)
+        return process
 
     def sync(self) -> None:
         """Runs a sync, which must succeed."""
@@ -118,13 +122,14 @@ class Changes:
         choose, seen = self.random.choice, writer.files()
         for _ in range(count):
             kind = choose(["write"] * 4 + ["edit", "edit", "remove", "rename", "rename", "rename folder", "remove folder"])
-            path = choose(sorted(seen)) if seen and kind != "write" else choose(FOLDERS) + choose(NAMES)
+            kind = kind if seen else "write"
+            path = choose(FOLDERS) + choose(NAMES) if kind == "write" else choose(sorted(seen))
             if kind.endswith("folder") and "/" in path:
                 path = path[:path.rindex("/") + 1]
             touched = [known for known in seen if known == path or path.endswith("/") and known.startswith(path)]
             new = f"{choose(['', 'x y/'])}moved {next(self.numbers)}{'/' if path.endswith('/') else ''}"
             note(f"{kind} {path!r} {new if kind.startswith('rename') else ''}")
-            if kind in ("write", "edit") or not touched:
+            if kind in ("write", "edit"):
                 self.write(writer, path, choose([16, 16, 5000, 200_000]), seen)
             elif kind.startswith("remove"):
                 writer.remove(path)
