@@ -70,6 +70,7 @@ async function photos(visitor) {
   console.log(`        the page and ${thumbnails} thumbnails have ${(bytes / 1e6).toFixed(1)} MB`);
   assert.ok(thumbnails >= 300 && bytes > 1e6 && bytes < 10e6, `${bytes} bytes`);
   await visitor.click(PHOTOS[299]);
+  await visitor.sees("300 / 300");
   await page.keyboard.press("ArrowLeft");
   await visitor.until(async () => assert.equal(await page.getByRole("img", { name: PHOTOS[298] }).evaluate((/** @type {any} */ image) => Math.max(image.naturalWidth, image.naturalHeight)), 2048), 60);
   await visitor.isAccessible();

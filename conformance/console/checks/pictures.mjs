@@ -59,7 +59,15 @@ async function grid(visitor) {
   await pictured(visitor, NAMES.slice(2));
   await visitor.click("Show as a grid");
   await page.reload();
-  await tileOf(visitor, "4.jpg").waitFor();
+
+  // A double click is over before a slow connection has brought the gallery.
+  /** @type {import("playwright-core").Route[]} */
+  const held = [];
+  await page.route(/files\/preview\.js/, (route) => held.push(route));
+  await tileOf(visitor, "4.jpg").dblclick();
+  await visitor.until(() => held[0].continue());
+  await page.getByRole("img", { name: "4.jpg" }).first().waitFor();
+  assert.equal(await page.locator("dialog").count(), 1);
 }
 
 /** @param {Visitor} visitor */

@@ -49,9 +49,17 @@ const mayChange = (entries, place) => isThere(entries) && Boolean(place.mayChang
 /** A part of the page that cannot be loaded looks like any other lost connection. @param {any} error */
 export const tell = error => notify(explain(error instanceof TypeError ? { code: 'Network' } : error));
 
-/** Opens a dialog whose code is loaded first. @param {Promise<any>} module @param {string} name @param {object} properties */
-export const openLoaded = (module, name, properties) =>
-  module.then(loaded => openDialog(close => html`<${loaded[name]} ...${properties} close=${close} />`), tell);
+/** The code of the dialog that was asked for last. @type {Promise<any> | undefined} */
+let wanted;
+
+/**
+ * Opens a dialog whose code is loaded first. Of several clicks in that time, such as a double click, the last one counts.
+ * @param {Promise<any>} module @param {string} name @param {object} properties
+ */
+export function openLoaded(module, name, properties) {
+  wanted = module;
+  return module.then(loaded => wanted === module && openDialog(close => html`<${loaded[name]} ...${properties} close=${close} />`), tell);
+}
 
 /** Opens a dialog that gets entries and place. @param {() => Promise<any>} load @param {string} name @param {object} [more] @returns {Action['run']} */
 const dialog = (load, name, more) => (entries, place) => openLoaded(load(), name, { entries, place, ...more });
