@@ -149,7 +149,7 @@ async function deletion(visitor) {
   await visitor.click("Select folder");
   await visitor.click("Select file");
   await page.keyboard.press("Delete");
-  await visitor.sees("Delete 2 entries?");
+  await visitor.sees("Delete 2 items?");
   await visitor.sees("deletions/folder/");
   await visitor.sees("1,205 files");
   await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
@@ -200,7 +200,7 @@ async function longFolder(visitor) {
   const names = Array.from({ length: 2500 }, (_, index) => `file ${String(index).padStart(4, "0")}`);
   await server.bucket("long", Object.fromEntries(names.map((name) => [name, "x".repeat(name === names[2400] ? 10 : Number(name.at(-1)))])));
   await visitor.go("files/long/");
-  await visitor.sees("1,000 entries loaded");
+  await visitor.sees("1,000 items loaded");
   const rows = () => page.locator(".rows tbody tr").count();
   assert.ok((await rows()) < 100, "only visible rows are in the document");
   await visitor.click("Size");
@@ -219,13 +219,13 @@ async function longFolder(visitor) {
   await page.evaluate(() => scrollTo(0, document.body.scrollHeight / 2));
   await visitor.until(async () => assert.ok((await visitor.names()).includes(names[1250])));
   assert.ok((await rows()) < 100);
-  await visitor.sees("2,500 entries");
+  await visitor.sees("2,500 items");
   await page.evaluate(() => scrollTo(0, 0));
   await page.getByLabel("Search in this folder").fill("file 2");
   await visitor.sees("The newest 200 of");
   await visitor.click("Show all names here that begin with “file 2”");
   await visitor.until(async () => assert.equal((await visitor.names())[0], "file 2000"));
-  await visitor.sees("500 entries");
+  await visitor.sees("500 items");
 }
 
 /** @param {Visitor} visitor */
@@ -235,7 +235,7 @@ async function manyKeys(visitor) {
   await server.bucket("many-keys", Object.fromEntries(Array.from({ length: number }, (_, index) => [`key ${String(index).padStart(7, "0")}`, ""])));
   const started = Date.now();
   await visitor.go("files/many-keys/");
-  await visitor.sees("1,000 entries loaded");
+  await visitor.sees("1,000 items loaded");
   const opened = Date.now() - started;
   await visitor.until(async () => {
     await page.evaluate(() => scrollTo(0, document.body.scrollHeight));

@@ -34,7 +34,7 @@ async function photos(visitor) {
     await visitor.isAccessible();
   }
 
-  await visitor.click("Select all loaded entries");
+  await visitor.click("Select all loaded items");
   const [archive] = await Promise.all([page.waitForEvent("download"), visitor.click("Download as ZIP")]);
   assert.deepEqual([archive.suggestedFilename(), new URL(archive.url()).searchParams.get("items")], ["Photos.zip", '["Photos/"]']);
   assert.ok(Buffer.concat(await (await archive.createReadStream()).toArray()).includes(`Photos/${names[299]}`));
@@ -137,9 +137,9 @@ async function largeSelection(visitor) {
   // Together, the names do not fit into one call.
   const files = Object.fromEntries(Array.from({ length: 120 }, (_, index) => [`${"长".repeat(200)} ${index}`, ""]));
   await visitor.has(files);
-  await visitor.click("Select all loaded entries");
+  await visitor.click("Select all loaded items");
   await page.keyboard.press("Delete");
-  await visitor.sees("Moved 120 entries to the trash");
+  await visitor.sees("Moved 120 items to the trash");
   assert.deepEqual(await server.keys(person.home), []);
   await visitor.click("Undo");
   await visitor.sees("Restored");

@@ -22,6 +22,12 @@ const chosen = (name, icon) => async (/** @type {Visitor} */ { page }) => {
   if (icon) await page.locator(`[role=menuitem]:has(.icon-${icon})`).click();
 };
 
+/** The PDF viewer of a browser does not tell the page when it has drawn. @param {Visitor} visitor */
+async function reading(visitor) {
+  await opened("Annual report 2026.pdf")(visitor);
+  await visitor.page.waitForTimeout(3000);
+}
+
 /** @param {Visitor} visitor */
 async function uploading({ page }) {
   await page.route(/\/VID_\d\.mp4$/, () => {});
@@ -58,7 +64,7 @@ async function stage(visitor) {
   const own = [
     ["home", home], ["photos", `${home}Photos/`], ["gallery", `${home}Photos/`, opened(PHOTOS[2])], ["selection", `${home}Photos/`, ({ page }) => page.locator(".tiles input").nth(1).click()],
     ["many", `${home}Invoices/`], ["odd-names", `${home}${encodeURIComponent("Odd 100% #名")}/`], ["menu", home, chosen("Lake.jpg", "")], ["share", home, chosen("Photos", "link")],
-    ["move", home, chosen("Lake.jpg", "move")], ["pdf", home, opened("Annual report 2026.pdf")], ["search", "search/0712_1015"], ...pages("shared teams recent shares deleted account"),
+    ["move", home, chosen("Lake.jpg", "move")], ["pdf", home, reading], ["search", "search/0712_1015"], ...pages("shared teams recent shares deleted account"),
     ["home-grid", home, ({ page }) => page.locator(".layout").click()], ["uploads", `${home}Photos/`, uploading],
   ];
   /** @type {Scene[]} */

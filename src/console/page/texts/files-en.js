@@ -6,7 +6,7 @@ const format = number => number.toLocaleString('en');
 const many = (number, one, several) => `${format(number)} ${number === 1 ? one : several}`;
 
 /** The name of one entry, or the number of several. @param {{ name?: string | false, number: number }} values */
-const what = ({ name, number }) => (name ? `“${name}”` : many(number, 'entry', 'entries'));
+const what = ({ name, number }) => (name ? `“${name}”` : many(number, 'item', 'items'));
 
 /** @type {Record<string, Record<string, string | ((values: any) => string)>>} */
 export default {
@@ -41,12 +41,12 @@ export default {
     dropHere: 'Drop files here to upload them.',
     dropTo: ({ name }) => `Drop the files to upload them to “${name}”`,
     nothingFound: 'Nothing was found. Try a shorter part of the name.',
-    entries: ({ number, size, hasFolders }) => `${many(number, 'entry', 'entries')}${size ? `, ${size}` : ''}${size && hasFolders ? ' without the folders' : ''}`,
-    loaded: ({ number }) => `${many(number, 'entry', 'entries')} loaded. More follow when you scroll.`,
-    loadedSorted: ({ number }) => `Only the ${format(number)} entries that are loaded are sorted. There are more.`,
+    entries: ({ number, size, hasFolders }) => `${many(number, 'item', 'items')}${size ? `, ${size}` : ''}${size && hasFolders ? ' without the folders' : ''}`,
+    loaded: ({ number }) => `${many(number, 'item', 'items')} loaded. More follow when you scroll.`,
+    loadedSorted: ({ number }) => `Only the ${format(number)} items that are loaded are sorted. There are more.`,
     more: 'Load more',
     select: ({ name }) => `Select ${name}`,
-    selectAll: 'Select all loaded entries',
+    selectAll: 'Select all loaded items',
     selected: ({ number }) => `${format(number)} selected`,
     clearSelection: 'Clear the selection',
     actions: 'Actions',
@@ -112,7 +112,7 @@ export default {
     showFolder: 'Open its folder',
     toStart: 'Go to my files',
     dropToMove: ({ name }) => `Move to “${name}”`,
-    tooLarge: ({ number }) => `This folder is very large: only ${format(number)} entries are listed. To find another one, search for how its name begins.`,
+    tooLarge: ({ number }) => `This folder is very large: only ${format(number)} items are listed. To find another one, search for how its name begins.`,
     byBeginning: ({ text }) => `Show all names here that begin with “${text}”`,
     choosePlace: 'Choose a place',
     noFolders: 'No folders here',
@@ -269,7 +269,7 @@ export default {
     none: 'The trash is empty.',
     place: 'Trash of',
     deleted: 'Deleted',
-    newest: ({ shown, number }) => `The newest ${format(shown)} of ${format(number)} entries.`,
+    newest: ({ shown, number }) => `The newest ${format(shown)} of ${format(number)} items.`,
     purge: 'Delete for good',
     purgeTitle: values => `Delete ${what(values)} for good?`,
     empty: 'Empty the trash',

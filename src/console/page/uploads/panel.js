@@ -47,7 +47,7 @@ export function Panel() {
       <div class="row">
         <button onClick=${renameExisting}>${t('files.keepBoth')}</button>
         <button onClick=${replaceExisting}>${t('uploads.replace')}</button>
-        <button class="plain" onClick=${skipExisting}>${t('uploads.skip')}</button>
+        <button onClick=${skipExisting}>${t('uploads.skip')}</button>
       </div>
     </section>`}
     ${failed.length > 0 && html`<${Failures} />`}

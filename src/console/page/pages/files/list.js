@@ -61,7 +61,7 @@ const sortHead = (by, sort, setSort) => html`<th class=${by === 'name' ? '' : by
  * @param {(sort: Sort) => void} [properties.setSort]
  * @param {(entry: Entry) => string} [properties.note] a line below the name
  * @param {(entry: Entry) => MenuItem[]} [properties.more] more actions
- * @param {string} [properties.dateTitle]
+ * @param {string} [properties.dateTitle] of a list in which the date matters, so phones show it too
  * @param {boolean} [properties.isGrid]
  * @param {() => void} [properties.onEnd]
  */
@@ -99,11 +99,12 @@ export function List({ entries, place, selection, sort, setSort, note, more, dat
   /** @param {Entry} entry */
   const row = entry => {
     const date = entry.modified && html`<${Time} date=${entry.modified} />`;
+    const when = dateTitle && html`<span class="on-phone">${date} · </span>`;
     const amount = entry.isFolder ? '' : entry.isDeleted ? t('files.wasDeleted') : size(entry.size);
     return html`${selection && checkCell(selection, entry)}
       <td class="name-cell">
         <div>${title(entry)}</div>
-        ${note ? html`<small class="note">${note(entry)}</small>` : !entry.isFolder && html`<small>${amount} · ${date}</small>`}
+        ${note ? html`<small class="note">${when}${note(entry)}</small>` : !entry.isFolder && html`<small>${amount} · ${date}</small>`}
       </td>
       <td class="size">${amount}</td>
       <td class="modified">${date}</td>

@@ -69,7 +69,7 @@ function Pdf({ bucket, file }) {
   }, []);
   useEffect(() => () => data && URL.revokeObjectURL(data), [data]);
   if (error) return html`<${Trouble} error=${error} />`;
-  return data ? html`<iframe src=${data} title=${file.name} />` : html`<p class="loading">${t('common.loading')}</p>`;
+  return data ? html`<iframe src=${`${data}#navpanes=0&view=FitH`} title=${file.name} />` : html`<p class="loading">${t('common.loading')}</p>`;
 }
 
 /** @param {{ text: string, isCut: boolean }} properties */

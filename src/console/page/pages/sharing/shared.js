@@ -25,7 +25,7 @@ export const titleOf = ({ bucket, key }) => nameOf(key, /^(home|team)-/.test(buc
  */
 export const Offer = ({ icon, title, notes, children }) => html`<header class="offer">
   <span class="emblem">${icon}</span>
-  <div><h1>${title}</h1><p class="muted">${notes.filter(Boolean).join(' · ')}</p></div>
+  <div><h1>${title}</h1><p class="muted">${notes.filter(Boolean).map((note, index) => html`${index > 0 && ' · '}<span>${note}</span>`)}</p></div>
   ${children}
 </header>`;
 

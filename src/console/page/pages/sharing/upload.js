@@ -30,7 +30,7 @@ export function Upload({ visit, token, password }) {
     setOver(false);
     if (event.dataTransfer) add(await collectFiles(event.dataTransfer));
   };
-  const choose = (/** @type {boolean} */ isFolder) => html`<label class="button">
+  const choose = (/** @type {boolean} */ isFolder) => html`<label class=${isFolder ? 'button' : 'button primary'}>
     <${Icon} name=${isFolder ? 'folder' : 'upload'} />${t(isFolder ? 'visit.chooseFolder' : 'visit.chooseFiles')}
     <input type="file" class="hidden" multiple webkitdirectory=${isFolder}
       onChange=${(/** @type {any} */ event) => {
