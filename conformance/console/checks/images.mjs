@@ -14,7 +14,7 @@ async function pictures(visitor) {
     "Holiday/": "", "Invoices/1": "", "Projects/1": "", "budget.xlsx": text(183_000), "interview.mp3": text(920_000), "minutes.txt": text(4200),
     "offer.pdf": text(88_000), "sunset.jpg": await photo(visitor, 1, 1200, 800), "website.zip": text(2_400_000), "报告.docx": text(52_000),
   });
-  await page.setViewportSize({ width: 1080, height: 620 });
+  await page.setViewportSize({ width: 1080, height: 660 });
   await page.locator(".thumb img").waitFor();
   await take("files");
   for (let seed = 0; seed < 8; seed++) await server.fill(visitor.person.home, { [`Holiday/IMG_${2041 + seed}.jpg`]: await photo(visitor, seed, 800, 600) });
@@ -40,6 +40,7 @@ async function pictures(visitor) {
   await visitor.signIn();
   await visitor.go("overview");
   await visitor.sees("Everything is fine");
+  await page.locator("dd").getByText("…").first().waitFor({ state: "detached" });
   await take("overview");
 }
 
