@@ -124,13 +124,13 @@ fn compose(kind: MailKind, (site, url): (&str, &str), mailed: &MailedToken) -> O
         (MailKind::Reset, "zh") => (
             "重置密码",
             format!(
-                "请在 1 小时内打开以下链接，为 {site} 的用户 {user} 设置新密码：\n\n{url}#/reset/{token}\n\n如果这不是您本人的操作，请忽略此邮件，您的密码不会改变。\n"
+                "请在 1 小时内打开以下链接，为 {site} 的用户 {user} 设置新密码：\n\n{url}#/reset/{token}\n\n设置新密码后，您的登录会话以及用旧密码创建的链接和访问密钥都会失效。\n\n如果这不是您本人的操作，请忽略此邮件，您的密码不会改变。\n"
             ),
         ),
         (MailKind::Reset, _) => (
             "Choose a new password",
             format!(
-                "Open this link within one hour to choose a new password for the user {user} of {site}:\n\n{url}#/reset/{token}\n\nIf you did not ask for this, ignore this mail. Your password stays as it is.\n"
+                "Open this link within one hour to choose a new password for the user {user} of {site}:\n\n{url}#/reset/{token}\n\nA new password ends your sessions, and the links and access keys that you made with the old one.\n\nIf you did not ask for this, ignore this mail. Your password stays as it is.\n"
             ),
         ),
         (MailKind::AddressChange, "zh") => (

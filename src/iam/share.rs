@@ -37,14 +37,9 @@ const SHARES_MAX: usize = 500;
 /// Attempts to commit a share while its file or folder changes.
 const ATTEMPTS_MAX: usize = 16;
 
-/// Actions on objects that a share with the right to change adds.
-const CHANGES: [&str; 5] = [
-    "s3:PutObject",
-    "s3:PutObjectTagging",
-    "s3:DeleteObject",
-    "s3:AbortMultipartUpload",
-    "s3:ListMultipartUploadParts",
-];
+/// Actions on objects that a share with the right to change adds, beside deleting.
+const CHANGES: [&str; 4] =
+    ["s3:PutObject", "s3:PutObjectTagging", "s3:AbortMultipartUpload", "s3:ListMultipartUploadParts"];
 
 /// Returns the policy that gives the access of these shares.
 fn policy(shares: &[(String, FileShare)]) -> String {
@@ -56,6 +51,10 @@ fn policy(shares: &[(String, FileShare)]) -> String {
         actions.extend(CHANGES.iter().filter(|_| *may_change));
         statements
             .push(json!({ "Effect": "Allow", "Action": actions, "Resource": format!("{bucket}/{pattern}") }));
+        // All links and shares of a folder end with its marker, so a recipient can only delete what is inside.
+        let inside = literal(key) + if is_folder(key) { "?*" } else { "" };
+        let deletion = json!({ "Effect": "Allow", "Action": "s3:DeleteObject", "Resource": format!("{bucket}/{inside}") });
+        statements.extend(may_change.then_some(deletion));
         let mut on_bucket = json!({ "Effect": "Allow", "Action": ["s3:ListBucket", "s3:GetBucketLocation"], "Resource": bucket });
         if !key.is_empty() {
             on_bucket["Condition"] = json!({ "StringLike": { "s3:prefix": pattern } });
@@ -86,7 +85,7 @@ impl IamService {
         // Each share can have a long key, and the size of a document is limited.
         self.shares_for(account, recipient)
             .await?
-            .chunks(10)
+            .chunks(6)
             .try_for_each(|shares| policies.add(&policy(shares)))
     }
 

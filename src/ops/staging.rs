@@ -86,6 +86,13 @@ impl OperationContext<'_> {
         place: BodyPlace<'_>,
         length: Option<u64>,
     ) -> Result<BodyRoom<'_>, Error> {
+        if let Some(bytes_max) = bucket.record.trash_bytes_for_uploads().map_err(crate::store::Error::from)?
+            && self.original.is_none()
+            && Box::pin(self.store().trash().size(bucket.record.id)).await?.bytes > bytes_max
+        {
+            let message = "The trash of this folder is full. Its owner can empty it in the console.";
+            return Err(Error::with(ErrorCode::QuotaExceeded, message).element("Reason", "TrashFull"));
+        }
         let is_large = length.is_none_or(|length| length > UNCHECKED_BYTES_MAX);
         // A copy from another server may exist here already.
         let quota =

@@ -229,6 +229,23 @@ async fn earlier_versions_follow_a_rename() {
 }
 
 #[actix_rt::test]
+async fn a_full_trash_stops_uploads_and_keeps_what_it_has() {
+    let server = Server::new();
+    let ada = server.registered("ada", 10).await;
+    ada.put(&["old"]).await;
+    ada.call("POST", "delete", json!({ "keys": ["old"] })).await;
+    ada.put(&["churn"; 3]).await;
+    let (status, refusal) = ada.s3("PUT", (&ada.home, "churn"), "more").await;
+    assert!(status == 403 && refusal.contains("<Reason>TrashFull</Reason>"), "{status} {refusal}");
+    let home = server.fixture.store.buckets().get_by_name(&ada.home).await.unwrap().unwrap();
+    assert_eq!(server.fixture.store.trash().expire(home.record.id, &ada.home).await.unwrap().entries, 0);
+    let trash = ada.call("POST", "trash", json!({})).await;
+    assert_eq!([&trash["total"], &trash["size"], &trash["limit"]], [1, 13, 10]);
+    ada.call("POST", "purge", json!({ "keys": [""] })).await;
+    ada.put(&["churn"]).await;
+}
+
+#[actix_rt::test]
 async fn a_search_finds_any_part_of_a_name_in_any_form() {
     let server = Server::new();
     let ada = server.registered("ada", 1000).await;

@@ -54,6 +54,9 @@ async fn a_share_follows_its_folder_and_ends_with_it() {
     assert_eq!(bob.s3("PUT", (&ada.home, "work/b"), "").await.0, 403);
     ada.call("PUT", "shares", share("change")).await;
     assert_eq!(bob.s3("PUT", (&ada.home, "work/b"), "").await.0, 200);
+    for (key, status) in [("work/b", 204), ("work/", 403)] {
+        assert_eq!(bob.s3("DELETE", (&ada.home, key), "").await.0, status, "{key}");
+    }
     for (method, name) in [("PUT", "shares"), ("POST", "trash"), ("POST", "versions")] {
         let document = json!({ "bucket": ada.home, "key": "work/", "name": "bob", "access": "read" });
         assert_eq!(bob.try_call(method, name, document).await.0, 403, "{name}");

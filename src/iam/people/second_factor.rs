@@ -185,7 +185,7 @@ async fn with_code(
     let (service, (_, id), code) = (call.service, own_user(call)?, normalized(code));
     profile::edit_own(call, async |_, profile| {
         let factor = profile.second_factor.as_mut().ok_or_else(wrong_code)?;
-        // Nobody can guess a recovery code, so it also works while wrong codes block those of the app.
+        // A recovery code is too long to be guessed, so it also works while wrong codes block those of the app.
         let is_right = use_recovery_code(factor, &code)
             || service
                 .password_attempts

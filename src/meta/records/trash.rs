@@ -17,12 +17,25 @@ use crate::base::Timestamp;
 pub(crate) struct BucketTrash {
     /// Time for which entries are kept. Zero turns the trash off; `None` follows the server.
     pub(crate) keep: Option<Duration>,
-    /// Size above which the oldest entries are deleted early.
+    /// Size above which the oldest entries are deleted early, or [uploads are refused](super::Bucket::trash_bytes_for_uploads).
     pub(crate) bytes_max: Option<u64>,
     /// `true` if the account that owns the bucket may empty the trash.
     pub(crate) owner_may_empty: bool,
     /// Time since which the trash has been on without a break, as far as this setting knows.
     pub(crate) since: Timestamp,
+}
+
+impl super::Bucket {
+    /// Returns the size of the trash above which the bucket takes no uploads. Homes and team folders have promised to keep
+    /// each entry for its whole time, so their people empty a full trash themselves.
+    pub(crate) fn trash_bytes_for_uploads(&self) -> Result<Option<u64>, crate::meta::Error> {
+        let trash = self.configuration::<BucketTrash>()?.filter(|trash| trash.owner_may_empty);
+        let Some(bytes_max) = trash.and_then(|trash| trash.bytes_max) else { return Ok(None) };
+        Ok(self
+            .configuration::<super::BucketFiles>()?
+            .is_some_and(|files| files.is_net_disk)
+            .then_some(bytes_max))
+    }
 }
 
 impl Record for BucketTrash {}

@@ -7,12 +7,16 @@ pub(super) fn split(key: &str) -> (&str, &str) {
     key.split_at(key.strip_suffix('/').unwrap_or(key).rfind('/').map_or(0, |slash| slash + 1))
 }
 
-/// Returns a name in lower case and in one Unicode form.
+/// Returns a name in lower case, in one Unicode form, and without the accents of Latin, Greek and Cyrillic letters.
 pub(crate) fn fold(name: &str) -> String {
     if name.is_ascii() {
         name.to_ascii_lowercase()
     } else {
-        name.nfkc().flat_map(char::to_lowercase).collect()
+        name.nfkd()
+            .flat_map(char::to_lowercase)
+            .filter(|char| !('\u{300}'..='\u{36f}').contains(char))
+            .nfc()
+            .collect()
     }
 }
 

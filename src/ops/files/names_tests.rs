@@ -9,6 +9,7 @@ fn names_sort_as_people_sort_them() {
 #[test]
 fn a_search_knows_one_form_of_each_name() {
     assert_eq!(fold("CAFE\u{301} ＡＢ"), fold("café ab"));
+    assert_eq!(fold("Café 한글"), "cafe 한글");
 }
 
 #[test]

@@ -43,6 +43,10 @@ pub(crate) struct DeletedFiles {
     total: u64,
     bytes: u64,
     days: u64,
+    /// Bytes of all entries, also of earlier versions.
+    size: u64,
+    /// Size above which uploads are refused.
+    limit: Option<u64>,
 }
 
 /// An earlier version of a file.
@@ -115,7 +119,10 @@ impl FileLayer<'_> {
         let bucket = self.open_trash(bucket).await?;
         let days =
             self.store().trash().keep_of(&bucket.row.record)?.unwrap_or_default().as_secs() / (24 * 60 * 60);
-        let (mut deleted, mut after) = (DeletedFiles { days, ..DeletedFiles::default() }, None::<String>);
+        let size = self.store().trash().size(bucket.id()).await?.bytes;
+        let limit = bucket.row.record.trash_bytes_for_uploads().map_err(crate::store::Error::from)?;
+        let (mut deleted, mut after) =
+            (DeletedFiles { days, size, limit, ..DeletedFiles::default() }, None::<String>);
         // The last folder that exists, and the last one that is gone.
         let (mut existing, mut gone) = (String::new(), None::<String>);
         loop {

@@ -44,7 +44,8 @@ impl Trash<'_> {
         let (keep, bytes_max) = match &bucket {
             Some(bucket) => {
                 let setting = bucket.record.configuration::<BucketTrash>()?.unwrap_or_default();
-                (self.keep_of(&bucket.record)?.unwrap_or_default(), setting.bytes_max)
+                let drops_early = bucket.record.trash_bytes_for_uploads()?.is_none();
+                (self.keep_of(&bucket.record)?.unwrap_or_default(), setting.bytes_max.filter(|_| drops_early))
             }
             None => (Duration::ZERO, None),
         };
