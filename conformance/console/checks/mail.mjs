@@ -76,6 +76,12 @@ async function forgotten(visitor, server, receive) {
   const email = "mei@example.com";
   const owner = await register(visitor, server, { name: "mei", displayName: "李梅", email });
   await owner.sees(`open the link in the mail to ${email}`);
+  await owner.go("files");
+  await owner.click("New folder");
+  await fillIn(owner, { name: "Trip" });
+  await owner.act("Trip", "Share");
+  await owner.answer("Create link");
+  await owner.sees("Everybody with this link");
   const confirmation = await receive(email, "confirm");
   const guest = await guestAt(visitor, confirmation.link);
   await guest.sees("Confirm your e-mail address");
@@ -98,19 +104,26 @@ async function forgotten(visitor, server, receive) {
   const { link } = await receive(email, "reset");
   await guest.page.goto(link);
   await guest.sees("For the account mei");
+  await guest.sees("and the links and access keys that you created");
   await guest.isAccessible();
   await submit(guest, { password: "Second-pass2", again: "Second-pass2" });
   await guest.sees("Your password is changed");
+  await guest.sees("Your links and access keys from the old password have ended.");
   await (await guestAt(visitor, link)).sees("This link was used");
   await owner.page.reload();
   await owner.page.waitForSelector("input[name=id]");
-  await signIn(visitor, server, { name: email, password: "Second-pass2" }).then((again) => takenOver(again, server, receive));
+  const again = await signIn(visitor, server, { name: email, password: "Second-pass2" });
+  await again.click("My links");
+  await again.sees("To use it again, choose “Change” and save.");
+  for (const name of ["Actions", "Change", "Save"]) await again.click(name);
+  await again.page.getByText("Ended").waitFor({ state: "detached" });
+  await takenOver(again, server, receive);
 }
 
 /** A stranger with the password asks for another address. @param {Visitor} stranger @param {Server} server @param {Receive} receive */
 async function takenOver(stranger, server, receive) {
   await stranger.go("account");
-  await stranger.page.getByRole("region", { name: "E-mail address" }).getByRole("button", { name: "Change" }).click();
+  await stranger.page.getByRole("region", { name: "E-mail address" }).getByRole("button", { name: "Edit" }).click();
   await fillIn(stranger, { email: "stranger@example.com", password: "Second-pass2" });
   const { link } = await receive("stranger@example.com", "confirm");
   assert.match((await receive("mei@example.com", "")).text, /replace or remove this address/);

@@ -19,6 +19,7 @@ async function setUp(visitor) {
   await fillIn(visitor, { password: person.password });
   const secret = new URL(await scan(visitor)).searchParams.get("secret") ?? "";
   assert.equal(await page.inputValue(".copyable input"), secret);
+  await visitor.sees("Access keys need no code");
   await visitor.picture("second-factor");
   await fillIn(visitor, { code: totp(secret, 100) });
   await visitor.sees("This code is wrong");

@@ -93,7 +93,7 @@ async function gallery(visitor) {
   await page.keyboard.press("ArrowRight");
   await shows("4.jpg");
   await page.keyboard.press("ArrowRight");
-  await guest.sees("There is no preview");
+  await guest.sees("It is damaged");
   assert.deepEqual(large.filter((name) => name !== "bad.jpg").sort(), NAMES, "each picture is loaded once");
 
   const small = asked(guest, "small");

@@ -137,6 +137,9 @@ async function encodings(visitor) {
     "b.txt": [utf16("\ufeff会议 😀"), "会议 😀"],
     "c.txt": [utf16("\ufeff纪要").swap16(), "纪要"],
     "d.txt": [utf16("no mark, 一 line"), "no mark, 一 line"],
+    "d1.txt": [Buffer.from("Jürgen;Größe;São", "latin1"), "Jürgen;Größe;São"],
+    "d2.txt": [Buffer.from("café 5 °C", "latin1"), "café 5 °C"],
+    "d3.txt": [Buffer.from("id,\xc4\xd0\n", "latin1"), "id,男\n"],
     // The beginning that is shown ends in the middle of a character.
     "e.txt": [Buffer.concat([Buffer.from("x"), Buffer.alloc(300_000, GBK)]), `x${"会议纪要".repeat(32_768).slice(0, -1)}`],
   };
@@ -213,7 +216,7 @@ async function pdfPages(visitor) {
 
 export const checks = [
   ["without a viewer in the browser, the pages of a PDF are drawn when they come near", pdfPages, { person: true, long: true }],
-  ["texts in GBK and UTF-16 are read, and CSV is a table", encodings, { person: true }],
+  ["texts in GBK, Windows-1252 and UTF-16 are read, and CSV is a table", encodings, { person: true }],
   ["Markdown is formatted, without its HTML, images and unsafe links", markdown, { person: true }],
   ["scripts in uploaded files never run", scriptsInFiles],
   ["images, sound, PDF and texts are shown", kinds],

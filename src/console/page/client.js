@@ -33,6 +33,8 @@ export class RequestError extends Error {
     this.status = status;
     /** Names that are taken, with the code `NameTaken`. @type {string[]} */
     this.names = [];
+    /** Tells errors with one code apart, such as `TrashFull`. */
+    this.reason = '';
   }
 }
 
@@ -134,14 +136,15 @@ function readError(status, text, date, options) {
 /** @param {number} status @param {string} text */
 function parseError(status, text) {
   if (text.startsWith('{')) {
-    const { code, message, names = [] } = JSON.parse(text);
-    return Object.assign(new RequestError(code, message, status), { names });
+    const { code, message, names = [], reason = '' } = JSON.parse(text);
+    return Object.assign(new RequestError(code, message, status), { names, reason });
   }
   const unexplained = new RequestError(String(status), `The server answered with status ${status}.`, status);
   // HEAD has no document, and a proxy answers with a page of its own.
   if (!text.startsWith('<?xml')) return unexplained;
   const document = parse(text);
-  return new RequestError(value(document, 'Code') || unexplained.code, value(document, 'Message') || unexplained.message, status);
+  const error = new RequestError(value(document, 'Code') || unexplained.code, value(document, 'Message') || unexplained.message, status);
+  return Object.assign(error, { reason: value(document, 'Reason') });
 }
 
 /**

@@ -36,6 +36,9 @@ const fileListeners = new Set();
 /** Root users, and everybody whose session says so. This only hides entries: the server decides what is allowed. */
 export const isAdministrator = () => Boolean(session()?.arn.endsWith(':root') || session()?.isAdministrator);
 
+/** People with a home who administer nothing. Names of permissions mean nothing to them. */
+export const isOrdinary = () => Boolean(session()?.home) && !isAdministrator();
+
 const isKnown = () => known.person === session()?.arn;
 
 export const places = () => (isKnown() ? known.places : NONE);
@@ -122,8 +125,13 @@ export function stepsTo(bucket, folder) {
 /** Name of a file or folder, also of one that is a whole place. @param {string} bucket @param {string} key */
 export const titleOf = (bucket, key) => (key ? nameOf(key) || '/' : topOf(bucket, key).name);
 
-/** A path as people read it, such as `My files/Photos/a.jpg`. @param {string} bucket @param {string} key */
+/** Whether a key is somebody else's, and in none of the person's places: behind a link, or in a share that has moved or ended. @param {string} bucket @param {string} key */
+export const isForeign = (bucket, key) =>
+  topOf(bucket, key).kind === 'bucket' && topOf(bucket, key).above.length === 0 && (bucket.startsWith('home-') || !isKnown());
+
+/** A path as people read it, such as `My files/Photos/a.jpg`. It never has the folders above a shared one. @param {string} bucket @param {string} key */
 export function pathText(bucket, key) {
+  if (isForeign(bucket, key)) return titleOf(bucket, key);
   const top = topOf(bucket, key);
   return key === top.key ? top.name : `${top.name}/${key.slice(top.key.length)}`;
 }

@@ -22,6 +22,7 @@
 import { html, useCallback, useEffect, useId, useLayoutEffect, useRef, useState } from './vendor/preact.js';
 import { dateTime } from './format.js';
 import { Icon } from './icons.js';
+import { isOrdinary } from './places.js';
 import { settings } from './settings.js';
 import { hasText, t } from './text.js';
 
@@ -53,6 +54,8 @@ export function useLoad(load, inputs) {
 function wordsFor(error) {
   // Other refusals say why, such as a wrong password.
   if (error?.code === 'AccessDenied' && /^Access Denied\.?$/.test(error.message)) return t('fileErrors.AccessDenied');
+  if (error?.code === 'AccessDenied' && isOrdinary() && /\barn:/.test(error.message)) return t('fileErrors.AccessDenied');
+  if (error?.reason === 'TrashFull') return t('trash.full');
   // The answer had no document: it is that of a HEAD request or of a proxy.
   if (/^\d+$/.test(error?.code)) return t(hasText(`errors.status${error.code}`) ? `errors.status${error.code}` : 'errors.other');
   return [`common.error${error?.code}`, `errors.${error?.code}`].filter(hasText).map(name => t(name))[0];

@@ -22,6 +22,7 @@ export default function Reset({ path: [given] }) {
   if (used === token) {
     return html`<${Gate} title=${t('signIn.resetDone')} icon="check">
       <p class="muted" role="status">${t('signIn.resetDoneHint', { name: data?.user })}</p>
+      <p class="muted">${t('signIn.resetEnded')}</p>
       <a class="button primary" href="#/sign-in">${t('signIn.title')}</a>
     <//>`;
   }
@@ -31,6 +32,7 @@ export default function Reset({ path: [given] }) {
       <${Form} key=${token} submit=${t('people.save')} onSubmit=${save}>
         <input type="text" name="username" autocomplete="username" value=${data.user} hidden readonly />
         <${NewPassword} label=${t('people.newPassword')} name="password" />
+        <p class="caution">${t('signIn.resetEnds')}</p>
       <//>`}
   <//>`;
 }

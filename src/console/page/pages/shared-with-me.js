@@ -2,7 +2,7 @@
 import { html } from '../vendor/preact.js';
 import { call, s3 } from '../client.js';
 import { personName } from '../format.js';
-import { isFolderKey, loadPlaces, usePlaces } from '../places.js';
+import { isFolderKey, loadPlaces, useFileChanges, usePlaces } from '../places.js';
 import { t } from '../text.js';
 import { confirm, Empty, Page, useLoad } from '../ui.js';
 import { tell } from './files/actions.js';
@@ -40,12 +40,13 @@ const more = ({ shares }) => shares.filter(share => !share.group).map(share => (
 
 export default function SharedWithMe() {
   const { shared } = usePlaces();
-  const { data } = useLoad(signal => {
+  const { data, reload } = useLoad(signal => {
     /** @type {Map<string, Share[]>} */
     const byPath = new Map();
     for (const share of shared) byPath.set(`${share.bucket}/${share.key}`, [...(byPath.get(`${share.bucket}/${share.key}`) ?? []), share]);
     return Promise.all([...byPath.values()].map(shares => entryOf(shares, signal)));
   }, [JSON.stringify(shared)]);
+  useFileChanges(reload);
   const entries = data?.toSorted((a, b) => Number(b.isFolder) - Number(a.isFolder) || a.name.localeCompare(b.name));
   return html`<${Page} title=${t('places.shared')} />
     ${!entries && html`<p class="loading">${t('common.loading')}</p>`}

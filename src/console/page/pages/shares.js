@@ -39,6 +39,12 @@ const actions = (link, reload) => [
 /** @param {ShareLink} link */
 const folderAddress = ({ bucket, key }) => `#/files/${[bucket, ...key.slice(0, key.lastIndexOf('/') + 1).split('/')].map(encodeURIComponent).join('/')}`;
 
+/** @param {ShareLink} link */
+function endOf(link) {
+  if (!hasEnded(link)) return link.expires ? html`<${Time} date=${link.expires} />` : t('sharing.never');
+  return html`<span class="badge">${t('sharing.ended')}</span>${link.revoked && link.token && html`<br /><small>${t('sharing.whyRevoked')}</small>`}`;
+}
+
 export default function Shares() {
   const [showsAll, setShowsAll] = useState(false);
   const { data, error, isLoading, reload } = useLoad(showsAll ? listAll : listOwn, [showsAll]);
@@ -53,8 +59,7 @@ export default function Shares() {
     ...(showsAll ? [{ title: t('sharing.owner'), cell: (/** @type {ShareLink} */ link) => link.owner }] : []),
     {
       title: t('sharing.ends'),
-      cell: (/** @type {ShareLink} */ link) =>
-        hasEnded(link) ? html`<span class="badge">${t('sharing.ended')}</span>` : link.expires ? html`<${Time} date=${link.expires} />` : t('sharing.never'),
+      cell: endOf,
     },
     {
       title: t('sharing.uses'),

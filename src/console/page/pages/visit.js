@@ -88,7 +88,10 @@ function Link({ token, folder }) {
   const { visit, needsPassword, password, error, open, fail } = useVisit(token);
   if (ENDED.includes(error?.code)) return html`<${Gate} icon="link" title=${t('visit.ended')}><p class="muted">${t('visit.endedHint')}</p><//>`;
   if (needsPassword) {
-    const submit = (/** @type {any} */ { code }) => open(code).catch(error => (error.code === 'NoSuchEntity' ? fail(error) : inWords(error)));
+    // Spaces come with pasting. Only a code that a program has set can have them at its ends.
+    const attempt = (/** @type {string} */ code) =>
+      open(code.trim() || code).catch(error => (error.code === 'AccessDenied' && code !== code.trim() ? open(code) : Promise.reject(error)));
+    const submit = (/** @type {any} */ { code }) => attempt(code).catch(error => (error.code === 'NoSuchEntity' ? fail(error) : inWords(error)));
     return html`<${Gate} icon="lock" title=${t('visit.title')}><p class="muted">${t('visit.needsCode')}</p><${Unencrypted} />
       <${Form} submit=${t('visit.open')} onSubmit=${submit}>
         <${Field} label=${t('visit.code')} name="code" autocomplete="off" autocapitalize="none" autocorrect="off" spellcheck=${false} required autofocus />

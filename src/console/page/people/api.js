@@ -50,8 +50,23 @@ export function useList(action, name, read, parameters = {}) {
   return { ...state, hasMore: state.marker !== '', more: () => load(state), reload: () => load(empty) };
 }
 
-/** Says which permission is missing, if IAM has refused a call. @param {any} error */
+/** Texts for the refusals of IAM, by code and a part of the message. The first that fits is used. @type {[string, RegExp, string][]} */
+const REFUSALS = [
+  ['ValidationError', /must match \[\\w.* at most (\d+) characters$/, 'people.badName'],
+  ['LimitExceeded', /AccessKeysPerUser: (\d+)/, 'people.tooManyKeys'],
+  ['LimitExceeded', /PolicySize: (\d+)/, 'people.longPolicy'],
+  ['LimitExceeded', /^Cannot exceed quota for \w+: (\d+)/, 'people.tooMany'],
+  ['EntityAlreadyExists', /with name .* already exists|is taken/, 'refusal.takenName'],
+  ['NoSuchEntity', /^The (?:user|group|role) with name (.*) cannot be found/, 'people.unknownName'],
+  ['DeleteConflict', /^Cannot delete/, 'people.inUse'],
+];
+
+/** Puts a refusal of IAM into words, or says which permission is missing. @param {any} error */
 export function explain(error) {
+  for (const [code, pattern, name] of REFUSALS) {
+    const match = error?.code === code && pattern.exec(error.message);
+    if (match) return new Error(t(name, { detail: match[1] }));
+  }
   const action = /is not authorized to perform: (\S+)/.exec(error?.message ?? '')?.[1];
   return action ? new Error(t('people.denied', { action })) : error;
 }

@@ -2,6 +2,8 @@
 import { html, useState } from '../vendor/preact.js';
 import { call, now } from '../client.js';
 import { dateTime } from '../format.js';
+import { usePlaces } from '../places.js';
+import { settings } from '../settings.js';
 import { t } from '../text.js';
 import { Choice, Copyable, Dialog, Field, useLoad } from '../ui.js';
 import { act } from './api.js';
@@ -31,8 +33,22 @@ function Summary({ entry: { access_key, name, created, expires, active, policy }
   </div>`;
 }
 
-/** @param {{ user?: string }} properties without a user, the keys are those of the caller */
-export function AccessKeys({ user }) {
+/** @param {{ label: string, text: string }} properties */
+const Value = ({ label, text }) => html`<p>${label}</p><${Copyable} label=${label} text=${text} />`;
+
+/** What a program needs beside a key. The address of the console also answers S3. @param {{ user?: string, home?: string }} properties */
+function Connection({ user, home }) {
+  const { home: own, teams } = usePlaces();
+  const first = user ? home : own?.bucket;
+  const buckets = [...(first ? [{ name: t(user ? 'people.home' : 'places.home'), bucket: first }] : []), ...(user ? [] : teams)];
+  return html`<${Value} label=${t('people.endpoint')} text=${new URL('.', document.baseURI).href.slice(0, -1)} />
+    <${Value} label=${t('people.region')} text=${settings.region} />
+    ${buckets.map(({ name, bucket }) => html`<${Value} label=${t('people.bucketOf', { name })} text=${bucket} />`)}
+    <p class="muted lines">${t('people.connectHint')} ${first && t('people.bucketHint', { bucket: first })}</p>`;
+}
+
+/** @param {{ user?: string, home?: string }} properties a user and their home. Without a user, the keys are those of the caller */
+export function AccessKeys({ user, home }) {
   const { data, ...list } = useLoad(signal => call('GET', 'keys', undefined, { query: user ? { user } : {}, signal }), [user]);
   const [created, setCreated] = useState(/** @type {{ access_key: string, secret_key: string } | null} */ (null));
   /** @param {string} action @param {Key} key @param {Record<string, string>} [parameters] */
@@ -51,9 +67,11 @@ export function AccessKeys({ user }) {
         <${Ask} isPlain isDangerous label=${t('people.delete')} title=${key.name || key.access_key} onSubmit=${() => change('DeleteAccessKey', key)}>
           <p>${t('people.deleteKeyHint')}</p><//></span>`}
     <//>
+    ${data?.keys.length > 0 && html`<details class="connection"><summary>${t('people.connect')}</summary><${Connection} user=${user} home=${home} /></details>`}
     ${created && html`<${Dialog} title=${t('people.newKey')} onClose=${() => setCreated(null)}>
       <p>${t('people.secretOnce')}</p>
-      <p>${t('signIn.accessKey')}</p><${Copyable} label=${t('signIn.accessKey')} text=${created.access_key} />
-      <p>${t('signIn.secretKey')}</p><${Copyable} label=${t('signIn.secretKey')} text=${created.secret_key} />
+      <${Value} label=${t('signIn.accessKey')} text=${created.access_key} />
+      <${Value} label=${t('signIn.secretKey')} text=${created.secret_key} />
+      <${Connection} user=${user} home=${home} />
     <//>`}`;
 }

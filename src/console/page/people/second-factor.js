@@ -33,6 +33,7 @@ function Setup({ offer: { secret, uri, token }, onDone, onClose }) {
       <small>${t('account.typeKey')}</small>
       <${Copyable} label=${t('account.setupKey')} text=${secret} />
       <${CodeField} hint=${t('account.firstCodeHint')} inputmode="numeric" />
+      <p class="caution">${t('account.keysNeedNoCode')}</p>
     <//>
   <//>`;
 }

@@ -92,7 +92,7 @@ function User({ name }) {
           <p>${t('people.leaveHint', { name, group })}</p><//>`}
     <//>
     <${Policies} kind="User" name=${name} />
-    <${AccessKeys} user=${name} />
+    <${AccessKeys} user=${name} home=${login.data?.home?.bucket} />
     <footer class="last-steps">${login.data && html`<${Ask} label=${t(login.data.disabled ? 'people.enableUser' : 'people.disableUser')} title=${name}
         onSubmit=${() => then(call('PUT', 'login', { user: name, disabled: !login.data.disabled }), login)}>
         ${!login.data.disabled && html`<p>${t('people.disableUserHint')}</p>`}<//>`}

@@ -33,6 +33,8 @@ export default {
     confirmed: 'Your address is confirmed',
     confirmedHint: ({ email }) => `You can now use ${email} to sign in, and to get a new password.`,
     toFiles: 'Go to my files',
+    resetEnds: 'A new password ends your sessions, and the links and access keys that you created with the old one.',
+    resetEnded: 'Your links and access keys from the old password have ended. To use one again, save the link under “My links”, or enable the key under “My account”.',
   },
   refusal: {
     wrongOwnPassword: 'The password is wrong.',
@@ -85,5 +87,6 @@ export default {
     used: ({ time }) => `last active ${time}`,
     endSession: 'End session',
     endSessionHint: 'This device has to sign in again.',
+    keysNeedNoCode: 'Access keys need no code, also those that you have now. Delete those that you do not use.',
   },
 };

@@ -33,6 +33,8 @@ export default {
     confirmed: '邮箱已验证',
     confirmedHint: ({ email }) => `现在可以用 ${email} 登录和找回密码。`,
     toFiles: '前往我的文件',
+    resetEnds: '设置新密码后，您的会话以及使用旧密码创建的链接和访问密钥都将失效。',
+    resetEnded: '使用旧密码创建的链接和访问密钥已失效。如需继续使用，请在“我的分享”中重新保存链接，或在“我的账号”中启用密钥。',
   },
   refusal: {
     wrongOwnPassword: '密码错误。',
@@ -85,5 +87,6 @@ export default {
     used: ({ time }) => `最近活动 ${time}`,
     endSession: '退出登录',
     endSessionHint: '该设备需要重新登录。',
+    keysNeedNoCode: '访问密钥（包括现有的）不需要验证码。请删除不再使用的密钥。',
   },
 };

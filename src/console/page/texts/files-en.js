@@ -124,6 +124,9 @@ export default {
     noVersions: 'There are none. When this file is replaced, the old one appears here.',
     versionsHint: 'If you restore one, the current file becomes an older version.',
     replacedAt: 'replaced',
+    newVersion: 'Upload a new version',
+    newVersionHint: ({ name }) => `It replaces “${name}”, and gets this name. The owner can bring the old one back.`,
+    superseded: ({ name, number }) => `A new file has the name “${name}”${number > 1 ? `, and ${format(number - 1)} more names are taken` : ''}. The deleted one is under “Older versions” in its menu.`,
   },
   uploads: {
     title: 'Uploads',
@@ -219,6 +222,8 @@ export default {
     withPeople: 'With people',
     denied: 'You may not share this by a link. Ask its owner or an administrator.',
     tooManyLinks: 'You have too many links. Delete some under “My links”.',
+    pathIsVisible: ({ path }) => `Those you share with can find the path “${path}” in the address or with a program. They cannot open these folders.`,
+    whyRevoked: 'A password, key or permission has changed. To use it again, choose “Change” and save.',
   },
   places: {
     home: 'My files',
@@ -241,6 +246,8 @@ export default {
     leave: 'Remove from my list',
     leaveTitle: ({ name }) => `Remove “${name}” from your list?`,
     leaveText: 'You cannot open it until it is shared with you again. The owner keeps it.',
+    mayHaveMoved: 'If this folder was shared with you, its owner may have renamed or moved it.',
+    toShared: 'Look in “Shared with me”.',
   },
   search: {
     field: 'Search in all places',
@@ -276,6 +283,10 @@ export default {
     emptyTitle: 'Empty the trash?',
     emptyText: 'All deleted files and all older versions are deleted for good. This cannot be undone.',
     denied: 'You may not delete for good. Sign in with your password, or ask an administrator.',
+    full: 'The trash is full. Empty it, or ask the owner of the folder.',
+    open: 'Open the trash',
+    overLimit: ({ size, limit }) => `The trash is full: it holds ${size} with older versions, and has room for ${limit}. Uploads fail until you delete some of it for good.`,
+    onlyVersions: ({ size }) => `Older versions of files take ${size}. Emptying the trash deletes them, too.`,
   },
   tasks: {
     title: 'Changes of files',
@@ -288,6 +299,8 @@ export default {
     failed_copy: ({ number }) => `${many(number, 'file was', 'files were')} not copied. Check the free space and the names, and try again.`,
     failed_delete: ({ number }) => `${many(number, 'file was', 'files were')} not deleted. Try again, or ask an administrator.`,
     failed_restore: ({ number }) => `${many(number, 'file was', 'files were')} not restored. Rename what has the same name now, or make room, and try again.`,
+    unanswered: 'The server cannot be reached. It may finish this all the same. The list shows the result as soon as it answers.',
+    answersAgain: 'The server answers again. If your change is not in the list, repeat it.',
   },
   members: {
     title: 'Members',
@@ -307,6 +320,7 @@ export default {
     noGroup: 'There is no such group. Check its name.',
     impossible: 'This is your own name. Enter that of another person.',
     tooMany: 'Too much is shared already. Remove somebody, or share with a group.',
+    fileHint: '“Can change” includes replacing the file with a new version.',
   },
   teams: {
     new: 'New team folder',

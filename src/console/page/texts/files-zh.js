@@ -121,6 +121,9 @@ export default {
     noVersions: '暂无历史版本。此文件被替换后，旧文件会出现在这里。',
     versionsHint: '恢复某个版本后，当前文件会成为历史版本。',
     replacedAt: '替换于',
+    newVersion: '上传新版本',
+    newVersionHint: ({ name }) => `它将替换“${name}”并沿用该名称。所有者可以恢复旧版本。`,
+    superseded: ({ name, number }) => `“${name}”${number > 1 ? `等 ${format(number)} 个名称` : ''}已被新文件使用。被删除的文件在其菜单的“历史版本”中。`,
   },
   uploads: {
     title: '上传',
@@ -216,6 +219,8 @@ export default {
     withPeople: '分享给他人',
     denied: '您无权通过链接分享此内容。请联系所有者或管理员。',
     tooManyLinks: '您的链接过多。请在“我的分享”中删除一些。',
+    pathIsVisible: ({ path }) => `对方可以在网址中或通过程序看到路径“${path}”，但无法打开这些上级文件夹。`,
+    whyRevoked: '密码、密钥或权限已变更。如需继续使用，请选择“修改”并保存。',
   },
   places: {
     home: '我的文件',
@@ -238,6 +243,8 @@ export default {
     leave: '从我的列表中移除',
     leaveTitle: ({ name }) => `要从列表中移除“${name}”吗？`,
     leaveText: '移除后您将无法打开，除非对方再次分享。所有者的文件不受影响。',
+    mayHaveMoved: '如果此文件夹曾分享给您，所有者可能已将其重命名或移动。',
+    toShared: '请到“分享给我的”中查找。',
   },
   search: {
     field: '搜索全部位置',
@@ -273,6 +280,10 @@ export default {
     emptyTitle: '要清空回收站吗？',
     emptyText: '所有已删除的文件和历史版本都将被彻底删除。此操作无法撤销。',
     denied: '您无法彻底删除。请使用密码登录，或联系管理员。',
+    full: '回收站已满。请清空回收站，或联系文件夹的所有者。',
+    open: '打开回收站',
+    overLimit: ({ size, limit }) => `回收站已满：连同历史版本共 ${size}，上限为 ${limit}。彻底删除部分内容后才能继续上传。`,
+    onlyVersions: ({ size }) => `文件的历史版本占用 ${size}。清空回收站也会删除它们。`,
   },
   tasks: {
     title: '文件操作',
@@ -285,6 +296,8 @@ export default {
     failed_copy: ({ number }) => `${format(number)} 个文件未能复制。请检查剩余空间和名称后重试。`,
     failed_delete: ({ number }) => `${format(number)} 个文件未能删除。请重试或联系管理员。`,
     failed_restore: ({ number }) => `${format(number)} 个文件未能恢复。请重命名现有的同名文件或腾出空间后重试。`,
+    unanswered: '无法连接服务器。此操作仍可能完成。连接恢复后，列表会显示结果。',
+    answersAgain: '连接已恢复。如果列表中没有您的更改，请重新操作。',
   },
   members: {
     title: '成员',
@@ -304,6 +317,7 @@ export default {
     noGroup: '没有这个用户组。请检查名称。',
     impossible: '这是您自己的用户名。请输入其他人的用户名。',
     tooMany: '分享数量已达上限。请移除一些人，或改为分享给用户组。',
+    fileHint: '“可编辑”包括用新版本替换此文件。',
   },
   teams: {
     new: '新建团队文件夹',

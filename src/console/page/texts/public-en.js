@@ -71,5 +71,6 @@ export default {
     none: 'There is no preview for this kind of file.',
     beginning: 'This is only the beginning of the file.',
     image: ({ name }) => (name ? `Image: ${name}` : 'Image'),
+    broken: 'This file cannot be shown. It is damaged, or this browser does not know its format.',
   },
 };

@@ -68,5 +68,6 @@ export default {
     none: '此类文件无法预览。',
     beginning: '这里只显示文件的开头部分。',
     image: ({ name }) => (name ? `图片：${name}` : '图片'),
+    broken: '无法显示此文件。文件已损坏，或此浏览器不支持其格式。',
   },
 };

@@ -1,7 +1,7 @@
 /** Progress of all uploads in one place, with what needs a decision. */
 import { html, useLayoutEffect, useRef, useState } from '../vendor/preact.js';
 import { count, duration, size } from '../format.js';
-import { filesChanged, pathText, usePlaces } from '../places.js';
+import { filesChanged, pathText, topOf, usePlaces } from '../places.js';
 import { session } from '../session.js';
 import { t } from '../text.js';
 import { confirm, explain, Icon, Lazy, Progress } from '../ui.js';
@@ -10,6 +10,9 @@ import { discard, dismiss, isActive, onChange, onUploaded, pause, renameExisting
 
 /** Failures that are listed. Others are only counted. */
 const LISTED = 50;
+
+/** @param {import('./queue.js').Task} task */
+const pathOf = ({ key, folder }) => key.slice(folder.length);
 
 export function Panel() {
   const [, setRound] = useState(0);
@@ -43,7 +46,7 @@ export function Panel() {
     </button>`}
     ${((isRunning && showsFiles) || held.length > 0) && html`<${Lazy} load=${() => import('./list.js')} />`}
     ${existing.length > 0 && html`<section>
-      <p>${t('uploads.existing', { number: existing.length, name: existing[0].key })}</p>
+      <p>${t('uploads.existing', { number: existing.length, name: pathOf(existing[0]) })}</p>
       <div class="row">
         <button onClick=${renameExisting}>${t('files.keepBoth')}</button>
         <button onClick=${replaceExisting}>${t('uploads.replace')}</button>
@@ -69,13 +72,17 @@ const reason = error => (error.code === 'QuotaExceeded' && uploads.owner.startsW
 
 function Failures() {
   const { failed } = uploads;
+  const full = failed.find(({ bucket, key, error }) => error.reason === 'TrashFull' && topOf(bucket, key).hasTrash);
   return html`<section>
     <p role="alert">${t('uploads.failed', { number: failed.length })}</p>
     <ul class="failures" tabindex="0" aria-label=${t('files.failures')}>
-      ${failed.slice(0, LISTED).map(({ key, error }) => html`<li><b>${key}</b> ${reason(error)}</li>`)}
+      ${failed.slice(0, LISTED).map(task => html`<li><b>${pathOf(task)}</b> ${reason(task.error)}</li>`)}
       ${failed.length > LISTED && html`<li>${t('files.andMore', { number: failed.length - LISTED })}</li>`}
     </ul>
-    <div class="row"><button onClick=${retry}>${t('uploads.retry')}</button><button class="plain" onClick=${dismiss}>${t('uploads.dismiss')}</button></div>
+    <div class="row">
+      ${full && html`<a class="button" href=${`#/deleted/${full.bucket}`}>${t('trash.open')}</a>`}
+      <button onClick=${retry}>${t('uploads.retry')}</button><button class="plain" onClick=${dismiss}>${t('uploads.dismiss')}</button>
+    </div>
   </section>`;
 }
 

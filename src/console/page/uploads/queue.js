@@ -7,6 +7,7 @@
  *   compared with the file instead of sent again.
  */
 import { objectPath, RequestError, s3, upload } from '../client.js';
+import { folderOf } from '../pages/files/listing.js';
 import { onSession, session, setSession } from '../session.js';
 import { checksum } from './checksum.js';
 import { combine, toBase64 } from './crc32.js';
@@ -28,6 +29,7 @@ const [LIST_INTERVAL, PANEL_INTERVAL, RECORD_INTERVAL] = [1500, 250, 20_000];
  * @property {number} [id] tells the order in which files were chosen
  * @property {string} bucket
  * @property {string} key
+ * @property {string} folder that the file was put into. Messages leave it out: it can name folders above a shared one
  * @property {Blob} file
  * @property {boolean} replaces
  * @property {boolean} [keepsBoth] it gets a number if its name is taken
@@ -106,11 +108,11 @@ const tellNews = throttle(() => uploadListeners.forEach(listener => listener()),
 /**
  * Uploads files into a folder.
  * @param {string} bucket @param {string} prefix @param {import('./collect.js').Picked[]} files
- * @param {{ keepsBoth?: boolean }} [options] `keepsBoth`: files whose names are taken get a number, and nobody is asked
+ * @param {{ keepsBoth?: boolean, replaces?: boolean }} [options] `keepsBoth`: files whose names are taken get a number, and nobody is asked
  */
-export function enqueue(bucket, prefix, files, { keepsBoth } = {}) {
+export function enqueue(bucket, prefix, files, { keepsBoth, replaces = false } = {}) {
   if (!isActive()) state.meter = new Meter();
-  add(files.map(({ path, file }) => ({ bucket, key: prefix + path, file: file ?? new Blob(), replaces: false, keepsBoth })));
+  add(files.map(({ path, file }) => ({ bucket, key: prefix + path, folder: prefix, file: file ?? new Blob(), replaces, keepsBoth })));
 }
 
 /** @param {Task[]} tasks */
@@ -218,7 +220,7 @@ export function resume(files) {
   const records = unfinished();
   const tasks = files.flatMap(file => {
     const record = records.find(record => isFileOf(record, file));
-    return record ? [{ bucket: record.bucket, key: record.key, file, replaces: false }] : [];
+    return record ? [{ bucket: record.bucket, key: record.key, folder: folderOf(record.key), file, replaces: false }] : [];
   });
   if (!isActive()) state.meter = new Meter();
   add(tasks);

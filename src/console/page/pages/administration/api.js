@@ -1,6 +1,7 @@
 /** Calls of the admin API, and parts that all pages of the administration use. */
 import { html, useEffect, useState } from '../../vendor/preact.js';
 import { send } from '../../client.js';
+import { isOrdinary } from '../../places.js';
 import { t } from '../../text.js';
 import { confirm, describe, Problem, Progress } from '../../ui.js';
 
@@ -41,7 +42,7 @@ export async function insist(change) {
 /** An error. A refusal also says what it means. @param {{ error: any }} properties */
 export const Refusal = ({ error }) =>
   error?.status === 403 && error.code === 'AccessDenied'
-    ? html`<p class="problem" role="alert">${words('denied')}<br /><small>${error.message}</small></p>`
+    ? html`<p class="problem" role="alert">${words('denied')}${!isOrdinary() && html`<br /><small>${error.message}</small>`}</p>`
     : html`<${Problem} error=${error} />`;
 
 /** Loads again every few seconds while somebody looks at the page. @param {() => void} reload */

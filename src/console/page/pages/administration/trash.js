@@ -1,6 +1,7 @@
 /** The trash: buckets that have one, deleted buckets, and the files in the trash of one bucket. */
-import { html, useState } from '../../vendor/preact.js';
+import { html, useEffect, useState } from '../../vendor/preact.js';
 import { count, dateTime, duration, size } from '../../format.js';
+import { isOrdinary } from '../../places.js';
 import { confirm, Dialog, Empty, Field, Form, notify, openDialog, Page, Table, Time, useLoad } from '../../ui.js';
 import { admin, each, Refusal, useChange, useRefresh, words } from './api.js';
 
@@ -47,6 +48,8 @@ const describeRestore = restore => html`<li class="entry" key=${restore.id}>
 
 function Buckets() {
   const { data, error, reload, buttons } = usePages('trash', {});
+  // Who guesses this address means the own trash.
+  useEffect(() => void (error?.code === 'AccessDenied' && isOrdinary() && location.replace('#/deleted')), [error]);
   const restores = useLoad(signal => admin('GET', 'restores', undefined, { signal }), []);
   useRefresh(restores.reload);
   /** @type {{ title: string, cell: (trash: any) => any, isNumber?: boolean }[]} */

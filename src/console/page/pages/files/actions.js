@@ -3,7 +3,7 @@
  * are loaded when they are first opened.
  */
 import { html } from '../../vendor/preact.js';
-import { topOf } from '../../places.js';
+import { places, topOf } from '../../places.js';
 import { t } from '../../text.js';
 import { explain, notify, openDialog } from '../../ui.js';
 import { downloadArchive } from '../sharing/links.js';
@@ -45,6 +45,10 @@ const isOneFile = entries => entries.length === 1 && !entries[0].isFolder;
 
 /** What somebody has shared can be changed inside, but stays where it is. @type {Action['isFor']} */
 const mayChange = (entries, place) => isThere(entries) && Boolean(place.mayChange) && entries.every(({ key }) => key !== topOf(place.bucket, key).key);
+
+/** A file that is shared by itself has no folder to upload into. @type {Action['isFor']} */
+const mayReplace = (entries, { bucket }) =>
+  isOneFile(entries) && places().shared.some(share => share.bucket === bucket && share.key === entries[0].key && share.access === 'change');
 
 /** A part of the page that cannot be loaded looks like any other lost connection. @param {any} error */
 export const tell = error => notify(explain(error instanceof TypeError ? { code: 'Network' } : error));
@@ -95,6 +99,7 @@ export const ACTIONS = [
     isFor: (entries, { bucket }) => isThere(entries) && entries.length === 1 && topOf(bucket, entries[0].key).kind !== 'shared',
     run: ([{ key }], { bucket }) => openLoaded(import('../sharing/dialog.js'), 'ShareDialog', { bucket, path: key }),
   },
+  { id: 'replace', title: 'files.newVersion', icon: 'upload', isFor: mayReplace, run: dialog(dialogs, 'Replacement') },
   { id: 'rename', title: 'files.rename', icon: 'edit', isFor: (entries, place) => entries.length === 1 && mayChange(entries, place), run: dialog(dialogs, 'Renaming') },
   { id: 'move', title: 'files.move', icon: 'move', isFor: mayChange, run: dialog(destination, 'Destination', { kind: 'move' }) },
   { id: 'copy', title: 'files.copy', icon: 'copy', isFor: isThere, run: dialog(destination, 'Destination', { kind: 'copy' }) },

@@ -1,6 +1,6 @@
 /** The dialog that chooses a folder for moved or copied files. */
 import { html, useState } from '../../vendor/preact.js';
-import { folderText, isFolderKey, places, titleOf, topOf } from '../../places.js';
+import { folderText, isFolderKey, loadPlaces, places, titleOf, topOf } from '../../places.js';
 import { t } from '../../text.js';
 import { Dialog, explained, Field, Form, Icon, openDialog, Trouble, useLoad } from '../../ui.js';
 import { listFolder } from './calls.js';
@@ -20,7 +20,7 @@ function split(path) {
 
 /** Paths of the places that the person may change. @param {AbortSignal} signal */
 async function tops(signal) {
-  const { home, teams, shared, buckets, lists_buckets } = places();
+  const { home, teams, shared, buckets, lists_buckets } = await loadPlaces();
   const listed = lists_buckets ? (await listBuckets(signal)).map(bucket => bucket.name) : [];
   const own = [...(home ? [home] : []), ...teams.filter(team => team.access === 'change')].map(({ bucket }) => `${bucket}/`);
   const given = shared.filter(share => share.access === 'change' && isFolderKey(share.key)).map(share => `${share.bucket}/${share.key}`);

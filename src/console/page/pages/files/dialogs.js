@@ -1,12 +1,13 @@
-/** Dialogs that create, rename and delete files and folders. */
+/** Dialogs that create, rename, replace and delete files and folders. */
 import { html, useEffect, useLayoutEffect, useRef, useState } from '../../vendor/preact.js';
 import { size } from '../../format.js';
 import { filesChanged, pathText, topOf } from '../../places.js';
 import { t } from '../../text.js';
 import { Dialog, explained, Field, Form, notify } from '../../ui.js';
+import { enqueue } from '../../uploads/queue.js';
 import { createFolder, removeVersions } from './changes.js';
 import { FileIcon } from './kinds.js';
-import { objectsOf } from './listing.js';
+import { folderOf, objectsOf } from './listing.js';
 import { remove, rename, subject } from './operations.js';
 import { useWork } from './work.js';
 
@@ -65,6 +66,20 @@ export function Renaming({ entries: [entry], place, close }) {
     <div ref=${form}><${Form} submit=${t('files.rename')} onSubmit=${explained(submit)} onCancel=${close}>
       <${Field} label=${t('files.newName')} name="name" value=${entry.name} required autocomplete="off" autofocus />
     <//></div>
+  <//>`;
+}
+
+/** Uploads a file in place of another one, under its name. @param {Properties} properties */
+export function Replacement({ entries: [{ key, name }], place, close }) {
+  /** @param {Record<string, any>} values */
+  const submit = async ({ file }) => {
+    enqueue(place.bucket, folderOf(key), [{ path: name, file }], { replaces: true });
+    close();
+  };
+  return html`<${Dialog} title=${t('files.newVersion')} onClose=${close}>
+    <${Form} submit=${t('uploads.replace')} onSubmit=${submit} onCancel=${close}>
+      <${Field} label=${t('uploads.chooseAgain')} name="file" type="file" required hint=${t('files.newVersionHint', { name })} />
+    <//>
   <//>`;
 }
 

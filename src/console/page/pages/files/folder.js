@@ -1,7 +1,7 @@
 /** A folder: its files and folders, and what people can do with them. */
 import { html, useLayoutEffect, useMemo, useRef, useState } from '../../vendor/preact.js';
 import { size } from '../../format.js';
-import { filesChanged, isAdministrator, places, startAddress, stepsTo, titleOf, topOf } from '../../places.js';
+import { filesChanged, isAdministrator, isForeign, places, startAddress, stepsTo, titleOf, topOf } from '../../places.js';
 import { t } from '../../text.js';
 import { Empty, Icon, Menu, Page, Trouble, useLoad } from '../../ui.js';
 import { filesOf } from '../../uploads/collect.js';
@@ -98,6 +98,9 @@ export default function Folder({ bucket, prefix }) {
     },
   };
   const drop = useDrop(place);
+  // A share follows its folder, but an address does not.
+  const isLost = error?.code === 'AccessDenied' && (top.kind === 'shared' || isForeign(bucket, folder));
+  const hasPath = !isForeign(bucket, folder) || (listing.isLoaded && !error);
   const items = () => [
     ...SORTS.map(by => ({ title: t(`files.by_${by}`), icon: sortIcon(sort, by), run: () => setSort(turned(sort, by)) })),
     ...(versioned ? [{ title: t('files.showDeleted'), icon: showsDeleted ? /** @type {const} */ ('check') : undefined, run: () => showDeleted(!showsDeleted) }] : []),
@@ -107,7 +110,7 @@ export default function Folder({ bucket, prefix }) {
   ];
 
   return html`<div class=${drop && !drop.isMove ? 'files over' : 'files'} onKeyDown=${(/** @type {KeyboardEvent} */ event) => shortcut(event, selection, place)}>
-    <${Page} title=${folder === top.key ? top.name : titleOf(bucket, folder)} path=${pathTo(bucket, folder)}>
+    <${Page} title=${folder === top.key ? top.name : titleOf(bucket, folder)} path=${hasPath ? pathTo(bucket, folder) : undefined}>
       ${place.mayChange ? html`<${Buttons} place=${place} />` : !error && html`<span class="badge">${t('places.access_read')}</span>`}
     <//>
     ${selection.chosen.length > 0
@@ -118,6 +121,7 @@ export default function Folder({ bucket, prefix }) {
           ${layout.button}
         </div>`}
     <${Trouble} error=${error} />
+    ${isLost && html`<p>${t('places.mayHaveMoved')} <a href="#/shared">${t('places.toShared')}</a></p>`}
     ${error && html`<p class="row"><button onClick=${listing.reload}>${t('uploads.retry')}</button><a class="button" href=${startAddress()}>${t('files.toStart')}</a></p>`}
     ${listing.isLoaded && !error && html`<${Notice} ...${{ mode, text, listing, sort }} onBeginning=${() => setByBeginning(true)} />`}
     ${!listing.isLoaded && html`<p class="loading">${t('common.loading')}</p>`}

@@ -1,8 +1,8 @@
 /** The people and groups that may use a file, a folder or a team folder. */
-import { html, useState } from '../../vendor/preact.js';
+import { html, useEffect, useState } from '../../vendor/preact.js';
 import { call } from '../../client.js';
 import { personName } from '../../format.js';
-import { filesChanged, isFolderKey, places } from '../../places.js';
+import { filesChanged, isFolderKey, loadPlaces, usePlaces } from '../../places.js';
 import { t } from '../../text.js';
 import { Choice, explained, Field, Form, Icon, Trouble, useLoad } from '../../ui.js';
 import { fileCall } from './calls.js';
@@ -38,7 +38,9 @@ export function Members({ bucket, path: key, isTeam }) {
 
 /** @param {{ isTeam?: boolean, isFolder: boolean, onAdd: (member: object) => Promise<void> }} properties */
 function NewMember({ isTeam, isFolder, onAdd }) {
-  const { groups } = places();
+  const { groups } = usePlaces();
+  // The person may have joined a group since the page was opened.
+  useEffect(() => void loadPlaces(), []);
   const [isGroup, setGroup] = useState(false);
   const [name, setName] = useState('');
   /** @param {Record<string, any>} values */
@@ -55,6 +57,6 @@ function NewMember({ isTeam, isFolder, onAdd }) {
       ? html`<${Choice} label=${t('members.groupName')} name="name" options=${groups.map(group => [group, group])} />`
       : html`<${Field} label=${t(isGroup ? 'members.groupName' : 'members.userName')} name="name" required autocomplete="off" autocapitalize="none" spellcheck=${false}
           value=${name} onInput=${(/** @type {any} */ event) => setName(event.target.value)} />`}
-    <${Choice} label=${t('members.access')} name="access" options=${accessOptions()} hint=${isFolder ? t('members.accessHint') : undefined} />
+    <${Choice} label=${t('members.access')} name="access" options=${accessOptions()} hint=${t(isFolder ? 'members.accessHint' : 'members.fileHint')} />
   <//>`;
 }

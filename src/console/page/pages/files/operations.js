@@ -1,11 +1,12 @@
 /** Moves, copies, deletes and restores a selection. Nothing is replaced but the files that the person has seen named, and agreed to. */
 import { html } from '../../vendor/preact.js';
+import { s3 } from '../../client.js';
 import { folderText } from '../../places.js';
 import { t } from '../../text.js';
 import { Dialog, explain, notify, openDialog } from '../../ui.js';
 import { portions } from './calls.js';
 import { FileIcon } from './kinds.js';
-import { folderOf } from './listing.js';
+import { folderOf, nameOf } from './listing.js';
 import { allDone, startTask } from './tasks.js';
 
 /** @typedef {import('./listing.js').Entry} Entry */
@@ -92,9 +93,29 @@ export async function remove({ bucket, hasTrash }, entries) {
 /** Brings entries back from the trash. @param {string} bucket @param {Entry[]} entries */
 export const restoreDeleted = (bucket, entries) => restoreLists(bucket, keysOf(entries), []);
 
-/** @param {string} bucket @param {string[][]} lists @param {string[]} times for each list: what was deleted earlier stays in the trash */
+/** @param {string} bucket @param {string[][]} lists @param {(string | undefined)[]} times for each list: what was deleted earlier stays in the trash */
 async function restoreLists(bucket, lists, times) {
   const started = [];
-  for (const [index, keys] of lists.entries()) started.push(await startTask('restore', { bucket, keys, since: times[index] }));
-  void allDone(started).then(isDone => isDone && notify(t('files.restored')));
+  /** @type {string[]} */
+  const taken = [];
+  for (const [index, keys] of lists.entries()) {
+    const start = (/** @type {string[]} */ keys) => startTask('restore', { bucket, keys, since: times[index] });
+    try {
+      started.push(await start(keys));
+    } catch (/** @type {any} */ error) {
+      // A new file with the name of a deleted one has turned that into its older version.
+      const found = error.code === 'NoSuchKey' ? await existing(bucket, keys) : [];
+      if (found.length === 0) throw error;
+      taken.push(...found);
+      if (found.length < keys.length) started.push(await start(keys.filter(key => !found.includes(key))));
+    }
+  }
+  if (taken.length > 0) notify(t('files.superseded', { name: nameOf(taken[0]), number: taken.length }));
+  else void allDone(started).then(isDone => isDone && notify(t('files.restored')));
+}
+
+/** The keys under which there is a file now. @param {string} bucket @param {string[]} keys */
+async function existing(bucket, keys) {
+  const found = await Promise.all(keys.map(key => (key.endsWith('/') ? [] : s3('HEAD', bucket, key).then(() => [key], () => []))));
+  return found.flat();
 }

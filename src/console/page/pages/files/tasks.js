@@ -2,7 +2,7 @@
 import { html, useLayoutEffect, useState } from '../../vendor/preact.js';
 import { call } from '../../client.js';
 import { count } from '../../format.js';
-import { filesChanged, titleOf } from '../../places.js';
+import { filesChanged, pathText, titleOf } from '../../places.js';
 import { t } from '../../text.js';
 import { explain, notify, Progress } from '../../ui.js';
 import { fileCall } from './calls.js';
@@ -28,6 +28,8 @@ const [INTERVAL, PATIENCE] = [1000, 400];
 let tasks = [];
 /** Calls that have not answered yet. @type {Set<Pick<Task, 'kind' | 'bucket' | 'keys'>>} */
 const starting = new Set();
+/** Calls whose answer was lost. The server may have started their tasks. @type {typeof starting} */
+const unanswered = new Set();
 /** Those who wait for the end of a task, and learn whether it has done everything. @type {Map<string, (isDone: boolean) => void>} */
 const waiting = new Map();
 let timer = 0;
@@ -37,7 +39,7 @@ let render;
 /**
  * Starts a task. `finished` tells at its end whether everything was done.
  * @param {Task['kind']} kind @param {{ bucket: string, keys: string[] } & Record<string, any>} body
- * @returns {Promise<Task & { finished: Promise<boolean> }>}
+ * @returns {Promise<{ started?: string, finished: Promise<boolean> }>}
  */
 export async function startTask(kind, body) {
   const early = { kind, bucket: body.bucket, keys: body.keys };
@@ -53,6 +55,11 @@ export async function startTask(kind, body) {
     if (task.ended) return { ...task, finished: Promise.resolve(task.failed === 0) };
     watch();
     return { ...task, finished: new Promise(resolve => waiting.set(task.id, resolve)) };
+  } catch (/** @type {any} */ error) {
+    if (!/^(Network|50[234])$/.test(error.code)) throw error;
+    unanswered.add(early);
+    watch();
+    return { finished: Promise.resolve(false) };
   } finally {
     clearTimeout(show);
     starting.delete(early);
@@ -65,7 +72,7 @@ export const allDone = async started => (await Promise.all(started.map(task => t
 
 function watch() {
   clearTimeout(timer);
-  if (render && tasks.some(task => !task.ended)) timer = setTimeout(refresh, INTERVAL);
+  if (render && (unanswered.size > 0 || tasks.some(task => !task.ended))) timer = setTimeout(refresh, INTERVAL);
 }
 
 async function refresh() {
@@ -79,7 +86,9 @@ async function refresh() {
       waiting.get(id)?.(!tasks.some(task => task.id === id));
       waiting.delete(id);
     }
-    if (ended.length > 0) filesChanged();
+    if (ended.length + unanswered.size > 0) filesChanged();
+    if (unanswered.size > 0) notify(t('tasks.answersAgain'));
+    unanswered.clear();
     render();
   }
   watch();
@@ -104,11 +113,13 @@ export function Panel() {
       if (render === own) render = undefined;
       tasks = [];
       waiting.clear();
+      unanswered.clear();
     };
   }, []);
-  if (tasks.length + starting.size === 0) return null;
+  if (tasks.length + starting.size + unanswered.size === 0) return null;
   return html`<aside class="uploads card" aria-label=${t('tasks.title')}>
     ${[...starting].map(task => html`<section><strong role="status">${titleOfTask(task)}</strong><progress aria-label=${t('files.progress')} /></section>`)}
+    ${[...unanswered].map(task => html`<section><strong>${titleOfTask(task)}</strong><p role="alert">${t('tasks.unanswered')}</p></section>`)}
     ${tasks.map(task => html`<section key=${task.id}><${task.ended ? Failed : Running} task=${task} /></section>`)}
   </aside>`;
 }
@@ -121,7 +132,7 @@ const Running = ({ task }) => html`<strong role="status">${titleOfTask(task)}</s
 /** @param {{ task: Task }} properties */
 const Failed = ({ task }) => html`<p role="alert">${t(`tasks.failed_${task.kind}`, { number: task.failed })}</p>
   <ul class="failures" tabindex="0" aria-label=${t('files.failures')}>
-    ${task.failures.map(key => html`<li>${key}</li>`)}
+    ${task.failures.map(key => html`<li>${pathText(task.bucket, key)}</li>`)}
     ${task.failed > task.failures.length && html`<li>${t('files.andMore', { number: task.failed - task.failures.length })}</li>`}
   </ul>
   <div class="row"><button onClick=${() => dismiss(task)}>${t('uploads.dismiss')}</button></div>`;

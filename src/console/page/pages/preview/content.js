@@ -43,6 +43,13 @@ export function Content({ bucket, file, neighbours = [] }) {
 
 const None = () => html`<${Empty} icon="file" title=${t('preview.none')} />`;
 
+/** The browser does not tell why it cannot show a file, so the server is asked whether it still gives it. @param {{ bucket: string, file: Entry, text: string }} properties */
+export function Unshown({ bucket, file, text }) {
+  const { error, isLoading } = useLoad(signal => s3('HEAD', bucket, file.key, { signal }), []);
+  if (isLoading) return html`<p class="loading">${t('common.loading')}</p>`;
+  return error ? html`<${Trouble} error=${error} />` : html`<${Empty} icon="file" title=${text} />`;
+}
+
 /** Images and films load their own data, films only the part that is played. @param {{ kind: string, bucket: string, file: Entry }} properties */
 function Media({ kind, bucket, file }) {
   const [isBroken, setBroken] = useState(false);
@@ -52,7 +59,7 @@ function Media({ kind, bucket, file }) {
     return link(bucket, file.key, { query, seconds: LINK_SECONDS });
   }, []);
   if (error) return html`<${Trouble} error=${error} />`;
-  if (isBroken) return html`<${None} />`;
+  if (isBroken) return html`<${Unshown} bucket=${bucket} file=${file} text=${t('preview.broken')} />`;
   const onError = () => setBroken(true);
   if (!source) return null;
   if (kind === 'image') return html`<img src=${source} alt=${file.name} onError=${onError} />`;

@@ -1,7 +1,17 @@
-/** Reads text whose encoding nobody has noted: UTF-8, UTF-16 as Windows saves it, or GBK as Chinese programs do. */
+/** Reads text whose encoding nobody has noted: UTF-8, UTF-16 as Windows saves it, GBK as Chinese programs do, or Windows-1252 as Western ones do. */
+import { language } from '../../text.js';
 
 /** Characters that no text has. */
 const BINARY = /[\0-\x08\x0e-\x1a]/;
+
+/** Most bytes are valid in both encodings. But Western accents stand alone within words, and Chinese characters in rows. @param {Uint8Array} bytes */
+function looksChinese(bytes) {
+  let lead = 0;
+  for (const [, before, run, after] of new TextDecoder('windows-1252').decode(bytes).matchAll(/([a-z]?)([^\0-\x7f]+)(?=([a-z]?))/gi)) {
+    lead += run.length >= 4 || (run.length === 2 && !before && !after) ? run.length : -run.length;
+  }
+  return lead > 0;
+}
 
 /** The encodings to try, the likeliest first. GB18030 includes GBK. @param {Uint8Array} bytes */
 function candidates(bytes) {
@@ -11,7 +21,8 @@ function candidates(bytes) {
   const zeros = [0, 0];
   bytes.forEach((byte, index) => byte === 0 && zeros[index % 2]++);
   const isMostly = (/** @type {number} */ side) => zeros[side] > bytes.length / 8 && zeros[side] > 8 * zeros[1 - side];
-  return isMostly(1) ? ['utf-16le'] : isMostly(0) ? ['utf-16be'] : ['utf-8', 'gb18030'];
+  if (isMostly(0) || isMostly(1)) return [isMostly(1) ? 'utf-16le' : 'utf-16be'];
+  return ['utf-8', ...(language === 'zh' || looksChinese(bytes) ? ['gb18030'] : []), 'windows-1252'];
 }
 
 /**

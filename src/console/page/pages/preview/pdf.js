@@ -5,6 +5,7 @@ import { link } from '../../client.js';
 import { t } from '../../text.js';
 import { Empty, useLoad } from '../../ui.js';
 import { useNear } from '../files/thumbnail.js';
+import { Unshown } from './content.js';
 
 /** @typedef {import('../../vendor/pdf.js').PdfDocument} PdfDocument */
 
@@ -70,7 +71,8 @@ export default function PdfPages({ bucket, file }) {
     const { width, height } = (await pdf.getPage(1)).getViewport({ scale: 1 });
     return { pdf, ratio: width / height };
   }, []);
-  if (error) return html`<${Empty} icon="pdf" title=${t(error.name === 'PasswordException' ? 'pictures.lockedPdf' : 'pictures.badPdf')} />`;
+  if (error?.name === 'PasswordException') return html`<${Empty} icon="pdf" title=${t('pictures.lockedPdf')} />`;
+  if (error) return html`<${Unshown} bucket=${bucket} file=${file} text=${t('pictures.badPdf')} />`;
   if (!data) return html`<p class="loading">${t('common.loading')}</p>`;
   return html`<div class="document sheets" tabindex="0" role="group" aria-label=${file.name}>
     ${Array.from({ length: Math.min(data.pdf.numPages, PAGES_MAX) }, (_, index) => html`<${Sheet} ...${data} number=${index + 1} />`)}

@@ -3,6 +3,7 @@ import { html, useState } from '../../vendor/preact.js';
 import { filesChanged, isFolderKey, titleOf, topOf } from '../../places.js';
 import { t } from '../../text.js';
 import { Choice, Copyable, Dialog, explained, Field, Form, Time, useLoad } from '../../ui.js';
+import { folderOf } from '../files/listing.js';
 import { Members } from '../files/members.js';
 import { addressOf, change, create, hasEnded, listOwn } from './links.js';
 
@@ -22,7 +23,7 @@ const ERRORS = { AccessDenied: 'sharing.denied', LimitExceeded: 'sharing.tooMany
 const settingsOf = ({ days, end, max, password }) => ({
   expires: days === 'date' ? new Date(end).toISOString() : days === 'never' ? null : new Date(Date.now() + days * DAY).toISOString(),
   downloads_max: max ? Number(max) : null,
-  ...(password && { password }),
+  ...(password.trim() && { password: password.trim() }),
 });
 
 /** A date for an input, in local time. @param {string | number} date */
@@ -63,6 +64,7 @@ export function ShareDialog({ bucket, path, close }) {
       ${['byLink', 'withPeople'].map(name => html`<button aria-pressed=${way === name} onClick=${() => setWay(name)}>${t(`sharing.${name}`)}</button>`)}
     </div>`}
     ${shown ? html`<${Created} ...${shown} />` : html`<${way === 'byLink' ? NewLink : Members} bucket=${bucket} path=${path} show=${show} />`}
+    ${folderOf(path) && html`<p class="muted above"><small>${t('sharing.pathIsVisible', { path: folderOf(path).slice(0, -1) })}</small></p>`}
   <//>`;
 }
 
@@ -72,7 +74,7 @@ function NewLink({ bucket, path, show }) {
   const { data = [] } = useLoad(listOwn, []);
   const links = data.filter(link => link.bucket === bucket && link.key === path && link.token && !hasEnded(link));
   const submit = async (/** @type {any} */ values) => {
-    show({ link: await create({ bucket, key: path, access, ...settingsOf(values) }), code: values.password });
+    show({ link: await create({ bucket, key: path, access, ...settingsOf(values) }), code: values.password.trim() });
     filesChanged();
   };
   return html`<${Form} submit=${t('sharing.create')} onSubmit=${explained(submit, ERRORS)}>
