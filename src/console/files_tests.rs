@@ -27,16 +27,11 @@ fn the_binary_contains_every_file_of_the_page() {
     assert_eq!(embedded, found);
 }
 
-/// Compressed, as browsers get them. A browser loads one language, and a library only for a file that needs it.
+/// As browsers get them. The PDF library is left out: only a browser without a viewer loads it, when it opens such a file.
+/// The browser suite has the limit of the first page.
 #[test]
-fn the_files_of_a_person_and_those_of_an_administrator_are_small() {
-    let is_library = |name: &str| name.starts_with("vendor/") && name != "vendor/preact.js";
-    let is_administration = |name: &str| name.contains("administration") || name.starts_with("people/");
-    let files = FILES.iter().filter(|(name, _)| !is_library(name) && !name.ends_with("en.js"));
-    let (of_administrators, of_people): (Vec<&File>, _) =
-        files.partition(|(name, _)| is_administration(name));
-    for files in [of_people, of_administrators] {
-        let bytes: usize = files.iter().map(|(_, content)| compressed(content).len()).sum();
-        assert!(bytes < 150_000, "{bytes} bytes");
-    }
+fn all_files_together_are_small() {
+    let files = FILES.iter().filter(|(name, _)| !name.starts_with("vendor/pdf"));
+    let bytes: usize = files.map(|(_, content)| compressed(content).len()).sum();
+    assert!(bytes < 300_000, "{bytes} bytes");
 }
