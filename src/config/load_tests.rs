@@ -343,8 +343,10 @@ fn the_defaults_of_the_table_match_the_code() {
         "audit.file",
         "setup.file",
     ];
-    // The settings of the sign-in have no fields in `Config`.
-    let has_field = |setting: &&crate::config::Setting| !crate::config::sign_in::is_setting(setting);
+    // The settings of the sign-in and of the site have no fields in `Config`.
+    let has_field = |setting: &&crate::config::Setting| {
+        !crate::config::sign_in::is_setting(setting) && !crate::config::site::SITE.contains(setting)
+    };
     for setting in
         SETTINGS.iter().filter(has_field).filter(|setting| !DESCRIBED_IN_WORDS.contains(&setting.key))
     {

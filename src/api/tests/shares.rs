@@ -125,7 +125,11 @@ async fn compare_with_model(shares: &[(usize, bool)], of_team: bool) {
     }
     let paths: Vec<&str> = FILES.iter().chain(&FOLDERS[1..]).copied().collect();
     let mut model = std::collections::BTreeMap::new();
-    for (path, may_change) in shares.iter().map(|(index, may_change)| (paths[*index], *may_change)) {
+    // Members get the whole of a team folder. In half of the cases, it has none.
+    let shared = |index: usize| if of_team { (shares[0].0 < 8).then_some("") } else { Some(paths[index]) };
+    for (path, may_change) in
+        shares.iter().filter_map(|(index, may_change)| Some((shared(*index)?, *may_change)))
+    {
         ada.call(
             "PUT",
             "shares",
@@ -136,7 +140,8 @@ async fn compare_with_model(shares: &[(usize, bool)], of_team: bool) {
     }
     let allows = |key: &str, changes: bool| {
         model.iter().any(|(path, may_change)| {
-            (*path == key || path.ends_with('/') && key.starts_with(path)) && *may_change >= changes
+            (*path == key || (path.is_empty() || path.ends_with('/')) && key.starts_with(path))
+                && *may_change >= changes
         })
     };
     let mut found = column(&bob.call("POST", "search", json!({})).await["entries"], "key");
