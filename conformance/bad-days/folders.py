@@ -1,9 +1,15 @@
-"""Folders of a home after a kill, on both engines and on a standby. FOLDER_FILES and SEARCH_FILES set the numbers of files."""
+"""Folders of a home after a kill, on both engines and on a standby, and huge pictures.
+
+FOLDER_FILES sets the number of files. SEARCH_FILES and SEARCH_USERS measure a search in so many files or users.
+"""
 
 import os
+import pathlib
+import struct
 import sys
 import threading
 import time
+import zlib
 from contextlib import suppress
 
 import checks
@@ -18,6 +24,7 @@ from record import Record
 from record import in_parallel
 
 import server as holdall
+from s3 import Client
 from s3 import Interrupted
 
 FILES = int(os.environ.get("FOLDER_FILES", "2500"))
@@ -93,6 +100,59 @@ def elsewhere(_: object) -> None:
 checks.check("a standby and a backup have the shares")(elsewhere)
 
 
+def black_png(side: int) -> bytes:
+    """Returns a square PNG with eight bytes for each pixel, in a small file."""
+    def chunk(content: bytes) -> bytes:
+        return struct.pack(">I", len(content) - 4) + content + struct.pack(">I", zlib.crc32(content))
+    packer, row = zlib.compressobj(1), bytes(1 + 8 * side)
+    rows = b"".join(packer.compress(row) for _ in range(side)) + packer.flush()
+    return b"\x89PNG\r\n\x1a\n" + chunk(b"IHDR" + struct.pack(">IIBBBBB", side, side, 16, 6, 0, 0, 0)) + chunk(b"IDAT" + rows) + chunk(b"IEND")
+
+
+def huge_pictures(_: object) -> None:
+    with scratch() as (folder, ends):
+        place = Place(folder / "first", ends)
+        place.server.start()
+        ada, home = person(place, "ada")
+        process, console = pathlib.Path(f"/proc/{place.server.process.pid}"), Client(place.console_port, *ada, timeout=120)
+
+        def thumbnail(side: int) -> int:
+            equal(place.client(ada).request("PUT", f"/{home}/{side}.png", None, black_png(side))[0], 200, "the status of an upload")
+            return int(console.request("GET", "/-/thumbnail", {"bucket": home, "key": f"{side}.png", "size": "small"})[0])
+
+        def peak_kib() -> int:
+            return int((process / "status").read_text().split("VmHWM:")[1].split()[0])
+
+        equal(thumbnail(10), 200, "the status for a small picture")
+        before = peak_kib()
+        equal(thumbnail(9000), 400, "the status for too many pixels")
+        # The limits of the child depend on the memory of the machine, and its CPU time on the build.
+        true(thumbnail(7900) in (200, 400), "the status for 500 MB of pixels")
+        true(peak_kib() - before < 100 << 10, f"the server has grown by {peak_kib() - before} KiB")
+        equal([path.read_text() for path in process.glob("task/*/children") if path.read_text()], [], "the children of the server")
+        equal(thumbnail(20), 200, "the status afterwards")
+
+
+checks.check("huge pictures take no memory of the server")(huge_pictures)
+
+
+def measure_users(_: object) -> None:
+    with scratch() as (folder, ends):
+        place, root = Place(folder / "first", ends), (holdall.ACCESS_KEY, holdall.SECRET_KEY)
+        place.server.start()
+
+        def create(client: Client, name: str) -> None:
+            client.service = "iam"
+            form = f"Action=CreateUser&UserName={name}".encode()
+            equal(client.request("POST", "/", None, form, {"content-type": "application/x-www-form-urlencoded"})[0], 200, "the status of CreateUser")
+
+        in_parallel(place.client, [f"user{number:07}" for number in range(int(os.environ["SEARCH_USERS"]))], create)
+        for method, name, document in [("POST", "users/search", {"text": text}) for text in ("", "99999", "nobody")] + [("GET", "totals", {})]:
+            cpu = place.cpu_seconds()
+            reply = call(place, root, method, name, document)
+            print(f"        {name} {document}: {place.cpu_seconds() - cpu:.2f} s of CPU time, {str(reply)[:70]}", file=sys.__stdout__, flush=True)
+
+
 def measure(_: object) -> None:
     with scratch() as (folder, ends):
         place = Place(folder / "first", ends)
@@ -116,6 +176,8 @@ def measure(_: object) -> None:
 
 if "SEARCH_FILES" in os.environ:
     checks.check("figures")(measure)
+if "SEARCH_USERS" in os.environ:
+    checks.check("figures of users")(measure_users)
 
 if __name__ == "__main__":
     checks.main("folders", None)

@@ -23,6 +23,7 @@ class Client:
         self.access_key = access_key
         self.secret_key = secret_key
         self.region = region
+        self.service = "s3"
         self.skew = lambda: 0  # seconds by which its clock is wrong
         self.connection = http.client.HTTPConnection(host, port, timeout=timeout)
 
@@ -76,10 +77,10 @@ class Client:
         lower = {name.lower(): value for name, value in headers.items()}
         canonical = "\n".join([method, path, query, *(f"{name}:{lower[name].strip()}" for name in names), "",
                                ";".join(names), digest])
-        scope = f"{day}/{self.region}/s3/aws4_request"
+        scope = f"{day}/{self.region}/{self.service}/aws4_request"
         text = f"AWS4-HMAC-SHA256\n{stamp}\n{scope}\n{hashlib.sha256(canonical.encode()).hexdigest()}"
         key = ("AWS4" + self.secret_key).encode()
-        for piece in (day, self.region, "s3", "aws4_request"):
+        for piece in (day, self.region, self.service, "aws4_request"):
             key = hmac.digest(key, piece.encode(), "sha256")
         headers["authorization"] = (
             f"AWS4-HMAC-SHA256 Credential={self.access_key}/{scope}, SignedHeaders={';'.join(names)}, "

@@ -168,8 +168,11 @@ async fn damaged_copies_are_passed_over(damage: impl Fn(&Path)) {
         }
         damage(&files[(first + 2) % 3].1);
         let object = ward.fixture.object(&ward.bucket, "key").await.unwrap();
-        let read = ward.fixture.read(&object, 0..LARGE as u64).await;
-        assert!(matches!(read, Err(OpenError::Store(Error::Damaged { .. }))), "no good copy, no bytes");
+        let read = ward.fixture.read(&object, 0..LARGE as u64).await.map(|bytes| bytes.len());
+        assert!(
+            matches!(read, Err(OpenError::Store(Error::Damaged { .. }))),
+            "no good copy, no bytes: {read:?}"
+        );
         assert_eq!(ward.missing().len(), 1);
     }
 }
