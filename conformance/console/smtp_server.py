@@ -10,7 +10,8 @@ import json
 import ssl
 import sys
 
-from aiosmtpd.smtp import SMTP, AuthResult
+from aiosmtpd.smtp import SMTP
+from aiosmtpd.smtp import AuthResult
 
 
 class Printer:
