@@ -6,7 +6,7 @@ const format = number => number.toLocaleString('en');
 const many = (number, one, several) => `${format(number)} ${number === 1 ? one : several}`;
 
 /** The name of one entry, or the number of several. @param {{ name?: string | false, number: number }} values */
-const what = ({ name, number }) => (name ? `“${name}”` : many(number, 'entry', 'entries'));
+const what = ({ name, number }) => (name ? `“${name}”` : many(number, 'item', 'items'));
 
 /** @type {Record<string, Record<string, string | ((values: any) => string)>>} */
 export default {
@@ -41,12 +41,12 @@ export default {
     dropHere: 'Drop files here to upload them.',
     dropTo: ({ name }) => `Drop the files to upload them to “${name}”`,
     nothingFound: 'Nothing was found. Try a shorter part of the name.',
-    entries: ({ number, size, hasFolders }) => `${many(number, 'entry', 'entries')}${size ? `, ${size}` : ''}${size && hasFolders ? ' without the folders' : ''}`,
-    loaded: ({ number }) => `${many(number, 'entry', 'entries')} loaded. More follow when you scroll.`,
-    loadedSorted: ({ number }) => `Only the ${format(number)} entries that are loaded are sorted. There are more.`,
+    entries: ({ number, size, hasFolders }) => `${many(number, 'item', 'items')}${size ? `, ${size}` : ''}${size && hasFolders ? ' without the folders' : ''}`,
+    loaded: ({ number }) => `${many(number, 'item', 'items')} loaded. More follow when you scroll.`,
+    loadedSorted: ({ number }) => `Only the ${format(number)} items that are loaded are sorted. There are more.`,
     more: 'Load more',
     select: ({ name }) => `Select ${name}`,
-    selectAll: 'Select all loaded entries',
+    selectAll: 'Select all loaded items',
     selected: ({ number }) => `${format(number)} selected`,
     clearSelection: 'Clear the selection',
     actions: 'Actions',
@@ -112,7 +112,7 @@ export default {
     showFolder: 'Open its folder',
     toStart: 'Go to my files',
     dropToMove: ({ name }) => `Move to “${name}”`,
-    tooLarge: ({ number }) => `This folder is very large: only ${format(number)} entries are listed. To find another one, search for how its name begins.`,
+    tooLarge: ({ number }) => `This folder is very large: only ${format(number)} items are listed. To find another one, search for how its name begins.`,
     byBeginning: ({ text }) => `Show all names here that begin with “${text}”`,
     choosePlace: 'Choose a place',
     noFolders: 'No folders here',
@@ -124,6 +124,9 @@ export default {
     noVersions: 'There are none. When this file is replaced, the old one appears here.',
     versionsHint: 'If you restore one, the current file becomes an older version.',
     replacedAt: 'replaced',
+    newVersion: 'Upload a new version',
+    newVersionHint: ({ name }) => `It replaces “${name}”, and gets this name. The owner can bring the old one back.`,
+    superseded: ({ name, number }) => `A new file has the name “${name}”${number > 1 ? `, and ${format(number - 1)} more names are taken` : ''}. The deleted one is under “Older versions” in its menu.`,
   },
   uploads: {
     title: 'Uploads',
@@ -219,6 +222,8 @@ export default {
     withPeople: 'With people',
     denied: 'You may not share this by a link. Ask its owner or an administrator.',
     tooManyLinks: 'You have too many links. Delete some under “My links”.',
+    pathIsVisible: ({ path }) => `Those you share with can find the path “${path}” in the address or with a program. They cannot open these folders.`,
+    whyRevoked: 'A password, key or permission has changed. To use it again, choose “Change” and save.',
   },
   places: {
     home: 'My files',
@@ -241,6 +246,8 @@ export default {
     leave: 'Remove from my list',
     leaveTitle: ({ name }) => `Remove “${name}” from your list?`,
     leaveText: 'You cannot open it until it is shared with you again. The owner keeps it.',
+    mayHaveMoved: 'If this folder was shared with you, its owner may have renamed or moved it.',
+    toShared: 'Look in “Shared with me”.',
   },
   search: {
     field: 'Search in all places',
@@ -269,13 +276,17 @@ export default {
     none: 'The trash is empty.',
     place: 'Trash of',
     deleted: 'Deleted',
-    newest: ({ shown, number }) => `The newest ${format(shown)} of ${format(number)} entries.`,
+    newest: ({ shown, number }) => `The newest ${format(shown)} of ${format(number)} items.`,
     purge: 'Delete for good',
     purgeTitle: values => `Delete ${what(values)} for good?`,
     empty: 'Empty the trash',
     emptyTitle: 'Empty the trash?',
     emptyText: 'All deleted files and all older versions are deleted for good. This cannot be undone.',
     denied: 'You may not delete for good. Sign in with your password, or ask an administrator.',
+    full: 'The trash is full. Empty it, or ask the owner of the folder.',
+    open: 'Open the trash',
+    overLimit: ({ size, limit }) => `The trash is full: it holds ${size} with older versions, and has room for ${limit}. Uploads fail until you delete some of it for good.`,
+    onlyVersions: ({ size }) => `Older versions of files take ${size}. Emptying the trash deletes them, too.`,
   },
   tasks: {
     title: 'Changes of files',
@@ -288,6 +299,8 @@ export default {
     failed_copy: ({ number }) => `${many(number, 'file was', 'files were')} not copied. Check the free space and the names, and try again.`,
     failed_delete: ({ number }) => `${many(number, 'file was', 'files were')} not deleted. Try again, or ask an administrator.`,
     failed_restore: ({ number }) => `${many(number, 'file was', 'files were')} not restored. Rename what has the same name now, or make room, and try again.`,
+    unanswered: 'The server cannot be reached. It may finish this all the same. The list shows the result as soon as it answers.',
+    answersAgain: 'The server answers again. If your change is not in the list, repeat it.',
   },
   members: {
     title: 'Members',
@@ -307,6 +320,7 @@ export default {
     noGroup: 'There is no such group. Check its name.',
     impossible: 'This is your own name. Enter that of another person.',
     tooMany: 'Too much is shared already. Remove somebody, or share with a group.',
+    fileHint: '“Can change” includes replacing the file with a new version.',
   },
   teams: {
     new: 'New team folder',
