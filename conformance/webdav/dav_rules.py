@@ -7,6 +7,7 @@ import hmac
 import http.client
 import json
 import socket
+import ssl
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -22,7 +23,9 @@ from dav import Dav
 from dav import Person
 from dav import Site
 from dav import check
+from dav import program
 from dav import status_on
+from place import scratch
 from process import until
 
 
@@ -301,6 +304,21 @@ def administrator(site: Site) -> None:
     equal((person.dav.names(), person.sync.names(), person.dav.names(f"Buckets/{other.home}/")), (["Buckets/"], [], ["f"]))
     true(f"{other.home}/" in person.dav.names("Buckets/"), "the list of buckets")
     true(f"{other.home}/" in Dav(site.port, *dav.ROOT).names(), "the buckets of the root key")
+
+
+@check("the listener uses the certificate of the server")
+def tls(site: Site) -> None:
+    with scratch() as (top, ends):
+        site, certificate, key = Site(top, ends), str(top / "certificate.pem"), str(top / "key.pem")
+        drive = site.person().dav
+        program("openssl")("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=drive", "-out", certificate, "-keyout", key,
+                           "-addext", "subjectAltName=IP:127.0.0.1")
+        site.server.settings |= {"HOLDALL_TLS_CERTIFICATE": certificate, "HOLDALL_TLS_KEY": key, "HOLDALL_TLS_ADMIN": "false"}
+        site.restart()
+        drive("PUT", "f", 400)
+        drive.connection = http.client.HTTPSConnection("127.0.0.1", site.port, context=ssl.create_default_context(cafile=certificate))
+        drive("PUT", "f", 201, b"x")
+        true(json.loads(drive.send("POST", "/index.php/login/v2").body)["login"].startswith("https://"), "the address of the console")
 
 
 @check("a browser runs nothing that was uploaded")

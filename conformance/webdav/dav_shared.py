@@ -1,5 +1,9 @@
 """Two servers with one PostgreSQL and one part store."""
 
+import http.client
+import os
+import signal
+
 import dav
 import dav_rules
 import dav_sync
@@ -13,6 +17,7 @@ from dav import Dav
 from dav import Site
 from dav import check
 from dav import litmus
+from process import until
 
 import server as holdall
 from server import Server
@@ -52,5 +57,27 @@ def two_servers(site: Site) -> None:
 for repeated in (dav_rules.credentials, dav_rules.places, dav_rules.conditions, dav_rules.locks, dav_rules.listing, dav_rules.chunks,
                  dav_sync.folder_tags, dav_sync.restore_to_time, dav_sync.sign_in, dav_sync.random_changes):
     check(f"as with volumes: {repeated.__name__}")(repeated)
+
+
+@check("a listing breaks off without its end if the database goes away")
+def broken_listing(site: Site) -> None:
+    person = site.person()
+    for number in range(600):
+        person.s3("PUT", str(number))
+    # Each entry repeats these names, so the reply is far larger than the buffers of the connection.
+    names = "".join(f'<{"n" * 200}{number} xmlns="urn:{"x" * 200}"/>' for number in range(128))
+    document = f'<propfind xmlns="DAV:"><prop>{names}</prop></propfind>'
+    person.dav.connection.request("PROPFIND", "/dav/", document, {**person.dav.headers, "depth": "1"})
+    reply = person.dav.connection.getresponse()
+    [pid_file] = site.place.folder.rglob("postmaster.pid")
+    os.kill(int(pid_file.read_text().split()[0]), signal.SIGINT)
+    until("the end of the database", lambda: not pid_file.exists())
+    try:
+        reply.read()
+    except http.client.IncompleteRead as cut:
+        true(reply.status == 207 and b"</d:multistatus>" not in cut.partial, "the reply has an end")
+    else:
+        raise AssertionError("the listing has ended normally")
+
 
 dav.main("shared", shared=True)

@@ -23,6 +23,7 @@ from dav import Person
 from dav import Site
 from dav import check
 from place import QUICK
+from place import Place
 from place import scratch
 from process import until
 from writers import Bucket
@@ -214,6 +215,28 @@ def restore_of_snapshot(site: Site) -> None:
         (top / "snapshot").rename(site.place.folder)
         site.server.settings["HOLDALL_WEBDAV_FINGERPRINT"] = "snapshot"
         site.restart()
+        assert_newer_file_returns(person, folders)
+
+
+@check("after a standby has taken over, clients keep the files that it had not got")
+def failover(site: Site) -> None:
+    with scratch() as (top, ends):
+        site, second = Site(top, ends), Place(top / "second", ends)
+        person = site.person()
+        second.server.start()
+
+        def copy_to_standby() -> None:
+            site.place.type(f"holdall site add {second.admin_url}")
+            site.place.await_standby()
+            second.server.kill()
+
+        folders = with_newer_file(person, copy_to_standby)
+        site.server.kill()
+        # The standby gets the addresses of the primary.
+        second.server.settings, site.server = site.server.settings, second.server
+        site.restart()
+        person.sync("PUT", "docs/refused", 403)
+        second.type("holdall site promote --force")
         assert_newer_file_returns(person, folders)
 
 
