@@ -232,8 +232,7 @@ async function fullTrash(visitor) {
   try {
     const person = await server.person("bo", { quota: 1000 });
     const owner = await signIn(visitor, server, person);
-    // The server notices it with a delay.
-    await owner.until(async () => assert.match(String((await server.send("PUT", person.home, "a.txt", { body: "x".repeat(600), credentials: person.credentials })).body), /TrashFull/), 30);
+    await owner.until(async () => assert.match(String((await server.send("PUT", person.home, "a.txt", { body: "x".repeat(400), credentials: person.credentials })).body), /TrashFull/));
     await upload(owner, "b.txt", "b");
     await owner.sees("The trash is full. Empty it");
     await owner.click("Open the trash");
