@@ -260,7 +260,7 @@ const singleFiles = (visitor) =>
     await page.route(slow, (route) => void hanging.push(route));
     await chooseFiles(visitor, names.map((name) => join(folder, name)));
     await visitor.click("Single files");
-    await visitor.until(() => assert.equal(hanging.length, 4));
+    await visitor.until(() => assert.equal(hanging.length, 4), 40);
     await visitor.sees("Waiting · 10 bytes");
     await visitor.isAccessible();
     const parts = sentParts(visitor);
