@@ -67,7 +67,8 @@ pub async fn redeem_code(call: &Call<'_>) -> Result<Reply, Error> {
 
 /// Starts or renews a session.
 pub async fn start(call: &Call<'_>) -> Result<Reply, Error> {
-    let KeySignIn { stay } = call.optional_document()?;
+    // Released programs can send any body, because this call had no document.
+    let KeySignIn { stay } = call.document().unwrap_or_default();
     let session = console_session::start_with(call.service.iam(), &call.context, stay).await?;
     reply(call, &session).await
 }

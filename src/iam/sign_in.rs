@@ -17,7 +17,6 @@ use super::external::directory;
 use super::load_caller::LoadedCaller;
 use super::login;
 use super::login_profile;
-use super::name::Name;
 use super::password_policy;
 use super::people::second_factor;
 use crate::auth::Secret;

@@ -82,7 +82,12 @@ impl Service {
             );
             return Error::with(error.code, message);
         }
-        let Some(bucket) = bucket.filter(|_| error.code == ErrorCode::QuotaExceeded) else { return error };
+        // An error with a reason of its own, such as a full trash, stays as it is.
+        let Some(bucket) = bucket
+            .filter(|_| error.code == ErrorCode::QuotaExceeded && error.element_value("Reason").is_none())
+        else {
+            return error;
+        };
         let Ok(usage) = self.store.buckets().usage(bucket.record.id).await else { return error };
         let limits = match (usage.quota.bytes, usage.quota.objects_max()) {
             (_, None) => return error,

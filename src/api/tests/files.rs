@@ -8,6 +8,7 @@ use super::sharing::Caller;
 use super::sharing::caller;
 use super::sharing::root;
 use crate::auth::sign::encoded;
+use crate::s3::name::BucketName;
 
 /// A person who has signed in, with the bucket of the home.
 pub(super) struct Person<'a> {
@@ -237,7 +238,8 @@ async fn a_full_trash_stops_uploads_and_keeps_what_it_has() {
     ada.put(&["churn"; 3]).await;
     let (status, refusal) = ada.s3("PUT", (&ada.home, "churn"), "more").await;
     assert!(status == 403 && refusal.contains("<Reason>TrashFull</Reason>"), "{status} {refusal}");
-    let home = server.fixture.store.buckets().get_by_name(&ada.home).await.unwrap().unwrap();
+    let home =
+        server.fixture.store.buckets().get(&BucketName::new(&ada.home).unwrap()).await.unwrap().unwrap();
     assert_eq!(server.fixture.store.trash().expire(home.record.id, &ada.home).await.unwrap().entries, 0);
     let trash = ada.call("POST", "trash", json!({})).await;
     assert_eq!([&trash["total"], &trash["size"], &trash["limit"]], [1, 13, 10]);
