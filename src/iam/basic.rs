@@ -67,9 +67,10 @@ impl PeopleCache {
     }
 }
 
-/// Returns the error for wrong credentials. Its code decides whether the audit log may show the name, and clients do not get it.
+/// Returns the error for wrong credentials, which the limit on failed sign-ins counts as a guess. Its code decides whether the audit
+/// log may show the name, and clients do not get it.
 fn wrong(login: &str, exists: bool) -> Error {
-    let code = if exists { ErrorCode::SignatureDoesNotMatch } else { ErrorCode::AccessDenied };
+    let code = if exists { ErrorCode::SignatureDoesNotMatch } else { ErrorCode::InvalidAccessKeyId };
     let message = "The name or the password is wrong. With a second factor, only an app password works here.";
     Error::with(code, message).element("AWSAccessKeyId", login)
 }
