@@ -343,9 +343,11 @@ fn the_defaults_of_the_table_match_the_code() {
         "audit.file",
         "setup.file",
     ];
-    // The settings of the sign-in and of the site have no fields in `Config`.
+    // The settings of the sign-in, of the site and of WebDAV have no fields in `Config`.
     let has_field = |setting: &&crate::config::Setting| {
-        !crate::config::sign_in::is_setting(setting) && !crate::config::site::SITE.contains(setting)
+        !crate::config::sign_in::is_setting(setting)
+            && !crate::config::site::SITE.contains(setting)
+            && !crate::config::webdav::WEBDAV.contains(setting)
     };
     for setting in
         SETTINGS.iter().filter(has_field).filter(|setting| !DESCRIBED_IN_WORDS.contains(&setting.key))
