@@ -77,6 +77,13 @@ pub(super) async fn answer(
         }
         // A link that is used up only continues downloads. Other replies would tell something about the file.
         _ if is_used_up => return Err(link_ended()),
+        // The message of a denial names the key, which may have changed since the owner lost the right to see it.
+        Err(error) if error.code == ErrorCode::AccessDenied => {
+            return Err(Error::with(
+                ErrorCode::AccessDenied,
+                "The owner of this link may not share the file.",
+            ));
+        }
         read => read?,
     };
     reply.set("cache-control", "private, no-cache");

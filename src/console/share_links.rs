@@ -170,6 +170,13 @@ async fn describe_all(call: &Call<'_>, links: &[ShareLinkInfo]) -> Result<Vec<Va
     for info in links {
         let mut link = describe(info);
         link["revoked"] = call.service.iam().is_link_revoked(&info.id).await?.into();
+        if Box::pin(call.service.is_link_out_of_reach(&call.context, &info.link)).await? {
+            (link["out_of_reach"], link["revoked"], link["token"]) = (true.into(), true.into(), Value::Null);
+            // Administrators still see the key.
+            if info.token.is_some() {
+                link["key"] = "".into();
+            }
+        }
         described.push(link);
     }
     Ok(described)
@@ -209,6 +216,9 @@ const fn access_name(access: SharedAccess) -> &'static str {
 async fn visited(call: &Call<'_>, visit: &Visit) -> Result<Option<ShareLinkInfo>, Error> {
     let service = call.service.iam();
     let info = service.open_share_link(&visit.token).await?.ok_or_else(link_ended)?;
+    if Box::pin(call.service.is_link_out_of_reach(&call.context, &info.link)).await? {
+        return Err(link_ended());
+    }
     let Some(hash) = &info.link.password else { return Ok(Some(info)) };
     let Some(password) = visit.password.clone().filter(|password| !password.is_empty()) else {
         return Ok(None);

@@ -78,6 +78,17 @@ impl BodyRoom<'_> {
     }
 }
 
+/// Refuses a change in a home or team folder whose trash is full.
+pub(super) async fn require_room_in_trash(store: &Store, bucket: &Bucket) -> Result<(), Error> {
+    if let Some(bytes_max) = bucket.record.trash_bytes_for_uploads().map_err(crate::store::Error::from)?
+        && Box::pin(store.trash().size(bucket.record.id)).await?.bytes > bytes_max
+    {
+        let message = "The trash of this folder is full. Its owner can empty it in the console.";
+        return Err(Error::with(ErrorCode::QuotaExceeded, message).element("Reason", "TrashFull"));
+    }
+    Ok(())
+}
+
 impl OperationContext<'_> {
     /// Finds room for a body of this length.
     pub(super) async fn room_for(
@@ -86,12 +97,8 @@ impl OperationContext<'_> {
         place: BodyPlace<'_>,
         length: Option<u64>,
     ) -> Result<BodyRoom<'_>, Error> {
-        if let Some(bytes_max) = bucket.record.trash_bytes_for_uploads().map_err(crate::store::Error::from)?
-            && self.original.is_none()
-            && Box::pin(self.store().trash().size(bucket.record.id)).await?.bytes > bytes_max
-        {
-            let message = "The trash of this folder is full. Its owner can empty it in the console.";
-            return Err(Error::with(ErrorCode::QuotaExceeded, message).element("Reason", "TrashFull"));
+        if self.original.is_none() {
+            require_room_in_trash(self.store(), bucket).await?;
         }
         let is_large = length.is_none_or(|length| length > UNCHECKED_BYTES_MAX);
         // A copy from another server may exist here already.

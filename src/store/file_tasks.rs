@@ -139,6 +139,27 @@ impl FileTasks<'_> {
         Ok((files, next))
     }
 
+    /// Counts the files as failures that a restore leaves in the trash, because other files have their keys now.
+    pub(crate) async fn report_taken_keys(self, task: &mut FileTask) -> Result<(), Error> {
+        for item in &task.items {
+            let mut after = None::<String>;
+            loop {
+                let (replaced, next) =
+                    self.store.trash().replaced(task.source.1, &item.from, after.as_deref()).await?;
+                for entry in replaced.into_iter().filter(|entry| entry.name.id.at >= task.since) {
+                    (task.total, task.failed) = (task.total + 1, task.failed + 1);
+                    task.failures.push(entry.name.key);
+                }
+                task.failures.truncate(FAILURES_MAX);
+                after = next;
+                if after.is_none() {
+                    break;
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// Stores a task that has been authorized.
     pub(crate) async fn add(self, row: RowKey, task: &FileTask) -> Result<(), Error> {
         self.store.check_primary().await?;

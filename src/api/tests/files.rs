@@ -165,7 +165,7 @@ async fn one_denied_file_refuses_the_whole_change() {
 #[actix_rt::test]
 async fn the_trash_costs_no_quota_and_has_no_renamed_files() {
     let server = Server::new();
-    let ada = server.registered("ada", 20).await;
+    let ada = server.registered("ada", 40).await;
     ada.put(&["d/early", "d/e/late"]).await;
     assert_eq!(ada.rename("d/", "f").await.0, 200);
     assert_eq!(ada.trash().await, Vec::<Value>::new());
@@ -180,13 +180,26 @@ async fn the_trash_costs_no_quota_and_has_no_renamed_files() {
         (ada.read("f/e/late").await.as_str(), ada.trash().await),
         ("d/e/late", vec!["f/early".into()])
     );
-    ada.put(&["full-to-20"]).await;
+    ada.put(&["these-32-bytes-fill-the-quota-up"]).await;
     assert_eq!(
         ada.try_call("POST", "restore", json!({ "keys": ["f/early"] })).await.1["code"],
         "QuotaExceeded"
     );
     ada.call("POST", "purge", json!({ "keys": ["f/early"] })).await;
     assert_eq!(ada.trash().await, Vec::<Value>::new());
+}
+
+#[actix_rt::test]
+async fn an_undo_names_the_files_whose_keys_are_taken() {
+    let server = Server::new();
+    let ada = server.registered("ada", 1000).await;
+    ada.put(&["w/u", "w/v"]).await;
+    let deleted = ada.call("POST", "delete", json!({ "keys": ["w/"] })).await;
+    assert_eq!(ada.s3("PUT", (&ada.home, "w/u"), "newer").await.0, 200);
+    let (_, undone) =
+        ada.try_call("POST", "restore", json!({ "keys": ["w/"], "since": deleted["started"] })).await;
+    assert_eq!((&undone["done"], &undone["failures"]), (&json!(1), &json!(["w/u"])));
+    assert_eq!([ada.read("w/u").await, ada.read("w/v").await], ["newer", "w/v"]);
 }
 
 #[actix_rt::test]
@@ -238,6 +251,7 @@ async fn a_full_trash_stops_uploads_and_keeps_what_it_has() {
     ada.put(&["churn"; 3]).await;
     let (status, refusal) = ada.s3("PUT", (&ada.home, "churn"), "more").await;
     assert!(status == 403 && refusal.contains("<Reason>TrashFull</Reason>"), "{status} {refusal}");
+    assert_eq!(ada.rename("churn", "other").await.1["code"], "QuotaExceeded");
     let home =
         server.fixture.store.buckets().get(&BucketName::new(&ada.home).unwrap()).await.unwrap().unwrap();
     assert_eq!(server.fixture.store.trash().expire(home.record.id, &ada.home).await.unwrap().entries, 0);

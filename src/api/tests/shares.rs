@@ -112,6 +112,33 @@ async fn a_team_folder_has_members_a_quota_and_a_trash() {
     );
 }
 
+#[actix_rt::test]
+async fn a_link_tells_a_former_recipient_no_new_names() {
+    let server = Server::new();
+    let (ada, bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);
+    ada.put(&["d/memo", "d/e/plan"]).await;
+    let share = ada.call("PUT", "shares", json!({ "key": "d/", "name": "bob", "access": "change" })).await;
+    let mut links = Vec::new();
+    for (key, access) in [("d/memo", "read"), ("d/e/", "read"), ("d/e/", "upload")] {
+        let link =
+            server.share(&bob.caller, json!({ "bucket": ada.home, "key": key, "access": access })).await;
+        assert_eq!(server.visit(&link).await.1["key"], key);
+        links.push(link);
+    }
+    ada.call("DELETE", "shares", json!({ "key": "d/", "id": share["id"] })).await;
+    ada.rename("d/memo", "secret").await;
+    ada.rename("d/e/", "secrets").await;
+    let listed = server.api(Some(&bob.caller), "GET", "share-links", &Value::Null).await.1;
+    assert_eq!(column(&listed["links"], "revoked"), [true; 3]);
+    assert!(!listed.to_string().contains("secret"), "{listed}");
+    for link in &links {
+        assert_eq!(server.visit(link).await.0, 404);
+        let address = format!("/-/s/{}", link["token"].as_str().unwrap());
+        let refusal = server.on_console(None, "GET", &address, &[super::sharing::CURL], b"").await;
+        assert!(refusal.status == 403 && !refusal.text().contains("secret"), "{}", refusal.text());
+    }
+}
+
 /// Names that are prefixes of each other, and that have the wildcards and variables of policies.
 const FILES: [&str; 9] = ["a", "ab", "b/c", "b/d/e", "bb/c", "*/f", "?", "${aws:username}/g", "bob/h"];
 const FOLDERS: [&str; 7] = ["", "b/", "b/d/", "bb/", "*/", "${aws:username}/", "bob/"];

@@ -1,11 +1,13 @@
 //! Visitors of share links: their credentials, and the number of downloads.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::ShareLinkInfo;
 use crate::auth::SessionSource;
 use crate::base::Caller;
 use crate::base::CredentialSource;
+use crate::base::Identity;
 use crate::base::Lineage;
 use crate::base::Timestamp;
 use crate::iam::Error;
@@ -16,6 +18,7 @@ use crate::iam::lineage::fingerprint;
 use crate::iam::session;
 use crate::iam::session::SessionPolicies;
 use crate::iam::session::TemporaryCredentials;
+use crate::policy::PrincipalPolicies;
 use crate::s3::error_code::ErrorCode;
 use crate::store::Expect;
 use crate::store::Transaction;
@@ -68,6 +71,17 @@ impl IamService {
             Err(LookupError::Credential(_)) => Ok(None),
             Err(LookupError::Store(error)) => Err(error),
         }
+    }
+
+    /// Returns the user who owns a link, with the user's own policies. `None` for other owners.
+    pub(crate) async fn user_of_link(
+        &self,
+        link: &ShareLink,
+    ) -> Result<Option<(Identity, PrincipalPolicies)>, Error> {
+        let ShareLinkOwner::User { name, .. } = &link.owner else { return Ok(None) };
+        let Some(canonical_id) = self.canonical_id(link.account).await? else { return Ok(None) };
+        let user = self.load_user(link.account, canonical_id, name).await?;
+        Ok(user.map(|user| (Identity::Authenticated(Arc::new(user.caller)), user.policies)))
     }
 
     /// Issues temporary credentials for a visitor who has given the password, if the link has one. `download` is the key or folder

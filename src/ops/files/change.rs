@@ -18,6 +18,7 @@ use crate::base::Timestamp;
 use crate::ops::Error;
 use crate::ops::bucket::configured;
 use crate::ops::object::ObjectRef;
+use crate::ops::staging::require_room_in_trash;
 use crate::s3::date::iso;
 use crate::s3::date::parse_iso;
 use crate::s3::error_code::ErrorCode;
@@ -147,6 +148,9 @@ impl FileLayer<'_> {
             task.since = parse_iso(since).ok_or_else(|| invalid("The date cannot be read."))?;
         }
         self.check_task(&mut task, &source, &target).await?;
+        if change.since.is_some() && kind == FileTaskKind::Restore {
+            self.store().file_tasks().report_taken_keys(&mut task).await?;
+        }
         if matches!(kind, FileTaskKind::Move | FileTaskKind::Delete) {
             for folder in task.items.iter().map(|item| names::split(&item.from).0).collect::<HashSet<_>>() {
                 self.keep_folder(&source, folder).await?;
@@ -287,6 +291,10 @@ impl FileLayer<'_> {
             }
         }
         (task.total, task.checked) = (total, checked);
+        // A small file is inside its row, so each move or replacement puts its bytes into the trash.
+        if matches!(task.kind, FileTaskKind::Move | FileTaskKind::Copy) {
+            require_room_in_trash(self.store(), &target.row).await?;
+        }
         match task.kind {
             FileTaskKind::Delete => Ok(()),
             FileTaskKind::Move if source.id() == target.id() => Ok(()),

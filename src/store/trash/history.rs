@@ -7,6 +7,7 @@ use crate::meta::keys::trash;
 use crate::meta::keys::trash::TrashId;
 use crate::meta::keys::trash::TrashKind;
 use crate::store::Error;
+use crate::store::Object;
 use crate::store::sharing::is_folder;
 use crate::store::trash::Trash;
 use crate::store::trash::entries::TrashEntry;
@@ -35,6 +36,29 @@ impl Trash<'_> {
         path: &str,
         after: Option<&str>,
     ) -> Result<(Vec<TrashEntry>, Option<String>), Error> {
+        self.removed((bucket, path), after, |_, current| current.is_none()).await
+    }
+
+    /// Like [`Self::deleted`], for the files whose key has another content now.
+    pub(crate) async fn replaced(
+        self,
+        bucket: BucketId,
+        path: &str,
+        after: Option<&str>,
+    ) -> Result<(Vec<TrashEntry>, Option<String>), Error> {
+        let differs = |entry: &TrashEntry, current: Option<&Object>| {
+            current.is_some_and(|current| current.record.head.etag != entry.version.record.head.etag)
+        };
+        self.removed((bucket, path), after, differs).await
+    }
+
+    /// Returns a page of the last removed object of each key. `is_wanted` also gets the current object of the key.
+    async fn removed(
+        self,
+        (bucket, path): (BucketId, &str),
+        after: Option<&str>,
+        is_wanted: impl Fn(&TrashEntry, Option<&Object>) -> bool,
+    ) -> Result<(Vec<TrashEntry>, Option<String>), Error> {
         let mut entries = match is_folder(path) {
             true => {
                 let after = after.map(|key| trash::behind(trash::entries_of(bucket, key)));
@@ -50,7 +74,9 @@ impl Trash<'_> {
         let mut deleted = Vec::new();
         for last in entries.chunk_by(|one, other| one.name.key == other.name.key).filter_map(<[_]>::last) {
             let current = crate::meta::keys::current(bucket, &last.name.key);
-            if last.is_removed_object() && self.store.objects().read_row(current).await?.is_none() {
+            if last.is_removed_object()
+                && is_wanted(last, self.store.objects().read_row(current).await?.as_ref())
+            {
                 deleted.push(last.clone());
             }
         }

@@ -120,6 +120,7 @@ export default {
     takenIn: ({ path }) => `Already in ${path}:`,
     keepBoth: 'Keep both',
     keepBothHint: '“Keep both” adds a number to the new name.',
+    linksStay: 'People with a link to a replaced file, or a share of it, get the new one.',
     foldersStay: 'Folders are never replaced or merged.',
     noVersions: 'There are none. When this file is replaced, the old one appears here.',
     versionsHint: 'If you restore one, the current file becomes an older version.',
@@ -223,6 +224,7 @@ export default {
     denied: 'You may not share this by a link. Ask its owner or an administrator.',
     tooManyLinks: 'You have too many links. Delete some under “My links”.',
     pathIsVisible: ({ path }) => `Those you share with can find the path “${path}” in the address or with a program. They cannot open these folders.`,
+    outOfReach: 'A file or folder that is no longer shared with you',
     whyRevoked: 'A password, key or permission has changed. To use it again, choose “Change” and save.',
   },
   places: {
@@ -285,7 +287,7 @@ export default {
     denied: 'You may not delete for good. Sign in with your password, or ask an administrator.',
     full: 'The trash is full. Empty it, or ask the owner of the folder.',
     open: 'Open the trash',
-    overLimit: ({ size, limit }) => `The trash is full: it holds ${size} with older versions, and has room for ${limit}. Uploads fail until you delete some of it for good.`,
+    overLimit: ({ size, limit }) => `The trash is full: it holds ${size} with older versions, and has room for ${limit}. Uploads, copies and moves fail until you delete some of it for good.`,
     onlyVersions: ({ size }) => `Older versions of files take ${size}. Emptying the trash deletes them, too.`,
   },
   tasks: {

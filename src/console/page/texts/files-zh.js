@@ -117,6 +117,7 @@ export default {
     takenIn: ({ path }) => `${path} 中已有：`,
     keepBoth: '保留两者',
     keepBothHint: '“保留两者”会在新名称后加上序号。',
+    linksStay: '被替换文件的链接和共享将指向新文件。',
     foldersStay: '文件夹不会被替换或合并。',
     noVersions: '暂无历史版本。此文件被替换后，旧文件会出现在这里。',
     versionsHint: '恢复某个版本后，当前文件会成为历史版本。',
@@ -220,6 +221,7 @@ export default {
     denied: '您无权通过链接分享此内容。请联系所有者或管理员。',
     tooManyLinks: '您的链接过多。请在“我的分享”中删除一些。',
     pathIsVisible: ({ path }) => `对方可以在网址中或通过程序看到路径“${path}”，但无法打开这些上级文件夹。`,
+    outOfReach: '已不再与你共享的文件或文件夹',
     whyRevoked: '密码、密钥或权限已变更。如需继续使用，请选择“修改”并保存。',
   },
   places: {
@@ -282,7 +284,7 @@ export default {
     denied: '您无法彻底删除。请使用密码登录，或联系管理员。',
     full: '回收站已满。请清空回收站，或联系文件夹的所有者。',
     open: '打开回收站',
-    overLimit: ({ size, limit }) => `回收站已满：连同历史版本共 ${size}，上限为 ${limit}。彻底删除部分内容后才能继续上传。`,
+    overLimit: ({ size, limit }) => `回收站已满：连同历史版本共 ${size}，上限为 ${limit}。彻底删除部分内容后才能继续上传、复制和移动。`,
     onlyVersions: ({ size }) => `文件的历史版本占用 ${size}。清空回收站也会删除它们。`,
   },
   tasks: {

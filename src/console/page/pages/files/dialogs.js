@@ -78,7 +78,7 @@ export function Replacement({ entries: [{ key, name }], place, close }) {
   };
   return html`<${Dialog} title=${t('files.newVersion')} onClose=${close}>
     <${Form} submit=${t('uploads.replace')} onSubmit=${submit} onCancel=${close}>
-      <${Field} label=${t('uploads.chooseAgain')} name="file" type="file" required hint=${t('files.newVersionHint', { name })} />
+      <${Field} label=${t('uploads.chooseAgain')} name="file" type="file" required hint=${`${t('files.newVersionHint', { name })} ${t('files.linksStay')}`} />
     <//>
   <//>`;
 }

@@ -30,7 +30,7 @@ function TakenNames({ names, to, close }) {
       <ul class="names" tabindex="0" aria-label=${t('files.takenTitle', { number: names.length })}>
         ${names.map(name => html`<li><${FileIcon} name=${name} isFolder=${name.endsWith('/')} /><span>${name.replace(/\/$/, '')}</span></li>`)}
       </ul>
-      <p class="muted">${t('files.keepBothHint')} ${hasFolders && t('files.foldersStay')}</p>
+      <p class="muted">${t('files.keepBothHint')} ${t(hasFolders ? 'files.foldersStay' : 'files.linksStay')}</p>
       <footer>
         <button onClick=${() => close()}>${t('common.cancel')}</button>
         ${!hasFolders && html`<button class="danger" onClick=${() => close('replace')}>${t('files.replace', { number: names.length })}</button>`}
