@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 
 use super::Diagnosis;
-use crate::config::Config;
+use crate::config::Loaded;
 
 /// Returns whether a program in `listening` accepts connections to `address`.
 pub fn answers_at(address: SocketAddr, listening: &[SocketAddr]) -> bool {
@@ -14,14 +14,15 @@ pub fn answers_at(address: SocketAddr, listening: &[SocketAddr]) -> bool {
     listening.iter().any(|other| is_same(&other))
 }
 
-pub(super) fn examine(config: &Config, listening: &[SocketAddr], is_running: bool) -> Vec<Diagnosis> {
-    let mut found = Vec::new();
+pub(super) fn examine(loaded: &Loaded, listening: &[SocketAddr], is_running: bool) -> Vec<Diagnosis> {
+    let (config, mut found) = (&loaded.config, Vec::new());
     let listen = &config.listen;
     let listeners = [
         ("listen.address", Some(listen.address)),
         ("listen.admin_address", Some(listen.admin_address)),
         ("website.address", config.website.address),
         ("console.address", config.console.address),
+        ("webdav.address", loaded.webdav_address()),
     ];
     for (key, address) in listeners.into_iter().filter_map(|(key, address)| Some((key, address?))) {
         if !is_running && answers_at(address, listening) {

@@ -12,7 +12,7 @@ fn of_network(settings: &[(&str, &str)], listening: &[&str], is_running: bool) -
     let environment = settings.iter().map(|(name, text)| ((*name).to_owned(), (*text).to_owned())).collect();
     let (loaded, _) = load_checked(&Sources { environment, ..Sources::default() }, &MACHINE).unwrap();
     let listening: Vec<SocketAddr> = listening.iter().map(|address| address.parse().unwrap()).collect();
-    let found = network::examine(&loaded.config, &listening, is_running);
+    let found = network::examine(&loaded, &listening, is_running);
     found.into_iter().map(|diagnosis| diagnosis.problem).collect()
 }
 
@@ -29,6 +29,8 @@ fn ports_of_other_programs_are_found() {
         let found = of_network(&[], &[listening], false);
         assert!(found.len() == 1 && found[0].contains("listen.address"), "{found:?}");
     }
+    let found = of_network(&[("HOLDALL_WEBDAV_ADDRESS", "127.0.0.1:9003")], &["0.0.0.0:9003"], false);
+    assert!(found.len() == 1 && found[0].contains("webdav.address"), "{found:?}");
 }
 
 #[test]
