@@ -44,7 +44,8 @@ fuse() { # rclone mounts with its help
 }
 
 webdav_clients() {
-    setup/install.sh litmus:litmus cadaver:cadaver mount.davfs:davfs2 nextcloudcmd:nextcloud-desktop-cmd owncloudcmd:owncloud-client-cmd ||
+    setup/install.sh litmus:litmus cadaver:cadaver mount.davfs:davfs2 nextcloudcmd:nextcloud-desktop-cmd owncloudcmd:owncloud-client-cmd \
+        wrk:wrk ||
         say "going on without some clients of WebDAV"
 }
 

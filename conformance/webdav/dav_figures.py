@@ -64,6 +64,23 @@ def by_dav(client: Dav, method: str, body: bytes, names: int) -> Transfer:
     return lambda number: equal(client.send(method, f"{client.base}/f{number % names}", body).status // 100, 2)
 
 
+def cpu_seconds(pid: int) -> float:
+    """Returns the CPU time that a process has used."""
+    fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def by_wrk(client: Dav, pid: int, method: str, clients: int, folder: pathlib.Path) -> tuple[float, float]:
+    """Writes or reads 1,000 small files for three seconds. Returns the requests each second, and the server's microseconds for each."""
+    script, body = folder / "wrk.lua", 'string.rep("x", 4096)' if method == "PUT" else "nil"
+    script.write_text(f'n = 0; request = function() n = n + 1; return wrk.format("{method}", "{client.base}/f" .. n % 1000, nil, {body}) end')
+    before, login = cpu_seconds(pid), f"authorization: {client.headers['authorization']}"
+    output = program("wrk")("-t1", f"-c{clients}", "-d3s", "-s", str(script), "-H", login, f"http://127.0.0.1:{client.port}/")
+    equal(re.findall("Non-2xx.*|Socket errors.*", output), [], "errors")
+    count, rate = int(re.findall(r"(\d+) requests in", output)[0]), float(re.findall(r"Requests/sec:\s*(\S+)", output)[0])
+    return rate, (cpu_seconds(pid) - before) * 1e6 / count
+
+
 @check("GET and PUT of 16 MiB, against S3")
 def large_files(site: Site) -> None:
     person, content = site.person(), random_bytes(16 * MIB)
@@ -96,7 +113,12 @@ def small_files(site: Site) -> None:
     until("rclone", answers)
     for method, body in (("PUT", random_bytes(4096)), ("GET", b"")):
         rate = rates({"Holdall": by_dav(person.dav, method, body, 1000), "rclone": by_dav(other, method, body, 1000)}, 200)
-        figure(f"{method}: Holdall {rate['Holdall']:.0f}/s, rclone {rate['rclone']:.0f}/s")
+        figure(f"{method}, one client: Holdall {rate['Holdall']:.0f}/s, rclone {rate['rclone']:.0f}/s")
+    servers = {"Holdall": (person.dav, site.server.process.pid), "rclone": (other, process.pid)}
+    for method, clients in itertools.product(("PUT", "GET"), (4, 16, 64)):
+        rounds = [{name: by_wrk(*server, method, clients, site.folder) for name, server in servers.items()} for _ in range(3)]
+        medians = {name: sorted(each[name] for each in rounds)[1] for name in servers}
+        figure(f"{method}, {clients} clients: " + ", ".join(f"{name} {rate:.0f}/s at {cpu:.0f} µs of CPU" for name, (rate, cpu) in medians.items()))
 
 
 @check("PROPFIND of 20,000 entries")
