@@ -51,7 +51,7 @@ export default {
   },
   account: {
     displayName: 'Display name',
-    displayNameHint: 'Others see it when you share files. Any script works.',
+    displayNameHint: 'Others see it when you share files. You can write it in any language.',
     noDisplayName: 'None yet. Others see the name that you sign in with.',
     email: 'E-mail address',
     emailHint: 'With an address, you can get a new password if you forget yours.',

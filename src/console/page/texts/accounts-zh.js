@@ -28,7 +28,7 @@ export default {
     resetDoneHint: ({ name }) => `请使用用户名 ${name} 和新密码登录。`,
     newLink: '获取新链接',
     confirmTitle: '验证邮箱',
-    confirmHint: '请仅在您为自己的账号填写过此邮箱时继续。',
+    confirmHint: '如果收到这封邮件的邮箱不是您为自己的账号填写的，请不要继续。',
     confirm: '确认验证',
     confirmed: '邮箱已验证',
     confirmedHint: ({ email }) => `现在可以用 ${email} 登录和找回密码。`,

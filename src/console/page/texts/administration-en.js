@@ -134,7 +134,7 @@ export default {
     schemeShards: ({ data, parity }) => `Large files are stored in ${data}+${parity} shards (data + parity).`,
     parityGain: ({ parity, size }) => `With --parity ${parity}, these disks would hold ${size}, and as many could fail.`,
     dataProtection: 'Protection',
-    mayFail: 'Disks that may fail',
+    mayFail: 'Disk failures that it survives',
     mayFailData: '… without loss of data',
     mayFailMetadata: '… while writes go on',
     partsWithCopies: 'Parts with copies',

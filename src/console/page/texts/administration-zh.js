@@ -289,7 +289,7 @@ export default {
     sent: '发送',
     anonymous: '匿名访问',
     anonymousHint: '适用于所有能连接到服务器的人，无需登录。',
-    anonymousMay: '允许所有人',
+    anonymousMay: '未登录用户',
     anonymous_none: '不能访问',
     anonymous_read: '下载已知名称的文件',
     anonymous_list: '列出并下载文件',

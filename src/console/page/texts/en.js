@@ -34,7 +34,7 @@ export default {
     signOut: 'Sign out',
     usePassword: 'Sign in with a password',
     useKey: 'Sign in with an access key',
-    otherAccount: 'Other account',
+    otherAccount: 'Another organisation',
     account: 'Name or number of the account',
     mustChange: 'Choose a new password.',
     with: (/** @type {any} */ { name }) => `Sign in with ${name}`,

@@ -42,7 +42,7 @@ export default {
     firstPasswordHint: '用户首次登录时需要更换密码。',
     changed: '更改时间',
     changePassword: '更改密码',
-    changePasswordHint: '更改密码后，使用旧密码创建的链接和访问密钥将失效。重新保存链接或重新启用密钥即可继续使用。',
+    changePasswordHint: '更改密码后，使用旧密码创建的链接和访问密钥将失效。如需继续使用，请在“我的分享”中修改并保存链接，或在本页启用密钥。',
     oldPassword: '当前密码',
     home: '个人文件夹',
     quota: '配额（GB）',

@@ -34,7 +34,7 @@ export default {
     signOut: '退出',
     usePassword: '使用密码登录',
     useKey: '使用访问密钥登录',
-    otherAccount: '指定租户',
+    otherAccount: '其他组织',
     account: '租户名称或编号',
     mustChange: '请设置新密码。',
     with: (/** @type {any} */ { name }) => `使用 ${name} 登录`,
@@ -52,7 +52,7 @@ export default {
     simulator: '策略模拟',
     save: '保存',
     newPassword: '新密码',
-    passwordHint: '至少 8 个字符，并包含以下三类：大写字母、小写字母、数字、符号。',
+    passwordHint: '至少 8 个字符，并包含以下四类中的至少三类：大写字母、小写字母、数字、符号。',
   },
   administration: {
     overview: '概览',

@@ -63,6 +63,7 @@ function Totals() {
   const isMoving = uploads.status === 'running' && !isPaused() && speed > 0;
   return html`<${Progress} label=${t('uploads.title')} value=${bytes.done} max=${bytes.total} />
     <p>${t('uploads.files', { done: count(files.done), total: count(files.total) })} · ${t('uploads.bytes', { done: size(bytes.done), total: size(bytes.total) })}
+      ${uploads.held.length > 0 && ` · ${t('uploads.held', { number: uploads.held.length })}`}
       ${isMoving && html`<br />${t('uploads.speed', { size: size(speed) })} · ${t('uploads.remaining', { time: duration(remaining) })}`}
     </p>`;
 }
