@@ -88,10 +88,19 @@ class Drill:
             self.load.running(self.random.uniform(0.2, 2))
             self.fault.mend(self.fleet)
             self.load.running(self.random.uniform(0.5, 2))
+        # The load balancer takes the servers back with its next check.
+        until("a server behind the load balancer", self.is_served)
         self.load.inspect()
         self.outcome.take(self.load)
         if self.fault.unnoticed:
             self.outcome.expect_no_errors()
+
+    def is_served(self) -> bool:
+        """Returns whether a request reaches a server."""
+        try:
+            return bool(self.connect().request("HEAD", f"/{BUCKET}")[0] == 200)
+        except Interrupted:
+            return False
 
     def expect_no_garbage(self, before: int) -> None:
         """Waits until the parts of deleted objects are gone, and reads the others. Then deletes everything."""
