@@ -258,6 +258,10 @@ def locks(site: Site) -> None:
     owner.dav("MOVE", "a", 423, to="b")
     owner.dav("LOCK", "a/f", 200, if_=f"({token})", timeout="Second-1")
     until("the end of the lock", lambda: owner.dav.send("PUT", "/dav/a/f", b"y").status == 204)
+    token = guest.dav("LOCK", "Shared with me/a/f", 200, LOCK).headers["lock-token"]
+    owner.dav("PUT", "a/f", 423, b"z")
+    owner.dav("UNLOCK", "a/f", 204, lock_token=token)
+    owner.dav("PUT", "a/f", 204, b"z")
 
 
 @check("object lock keeps every version, and its metadata")

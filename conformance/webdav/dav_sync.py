@@ -3,6 +3,7 @@
 import contextlib
 import datetime
 import functools
+import itertools
 import json
 import os
 import random
@@ -29,6 +30,7 @@ from process import until
 from writers import Bucket
 from writers import Changes
 from writers import Folder
+from writers import digest
 
 CLIENTS = ("nextcloudcmd", "owncloudcmd")
 SEED = int(os.environ.get("WEBDAV_SEED", "1"))
@@ -142,6 +144,48 @@ def folder_tags(site: Site) -> None:
         before = {path: person.sync.facts(path)["getetag"] for path in ("", "a", "a/b", "beside")}
         change()
         equal([path for path, etag in before.items() if person.sync.facts(path)["getetag"] == etag], ["beside"], f"way {number}")
+
+
+@check("changes that a client has not sent follow their folder when somebody else renames it")
+def renamed_folder(site: Site) -> None:
+    for client, by_console in itertools.product(CLIENTS, (False, True)):
+        person = site.person()
+        person.s3("PUT", "R/a/b/f", b"old")
+        folder = Folder(client, person)
+        folder.sync()
+        folder.write("R/a/b/f", b"edited")
+        folder.write("R/a/b/new", b"new")
+        if by_console:
+            person.call("POST", "files/move", bucket=person.home, keys=["R/"], to={"bucket": person.home, "folder": ""}, name="R2")
+        else:
+            person.dav("MOVE", "R", 201, to="R2")
+        folder.sync()
+        wanted = {"R2/a/b/f": digest(b"edited"), "R2/a/b/new": digest(b"new")}
+        equal((folder.files(), Bucket(person).files()), (wanted, wanted), client)
+
+
+@check("a file with the date 0 does not fail a sync")
+def date_zero(site: Site) -> None:
+    person = site.person()
+    person.s3("PUT", "f", b"f", x_amz_meta_mtime="0")
+    for client in CLIENTS:
+        folder = Folder(client, person)
+        folder.sync()
+        equal(list(folder.files()), ["f"])
+
+
+@check("to lose a share is no restore, even if its home was restored")
+def lost_share(site: Site) -> None:
+    owner, guest = site.person(), site.person()
+    owner.s3("PUT", "a/f")
+    share = owner.call("PUT", "files/shares", bucket=owner.home, key="a/", name=guest.name, access="read")
+    before = guest.sync.facts("")[f"{OC}data-fingerprint"]
+    time.sleep(2.1)
+    owner.s3("PUT", "a/g")
+    site.place.type(f"holdall restore {owner.home} --to 1s --yes")
+    after = guest.sync.facts("")[f"{OC}data-fingerprint"]
+    owner.call("DELETE", "files/shares", bucket=owner.home, key="a/", id=share["id"])
+    equal((after == before, guest.sync.facts("")[f"{OC}data-fingerprint"]), (False, after))
 
 
 def with_newer_file(person: Person, between: Callable[[], object]) -> list[Folder]:

@@ -4,11 +4,13 @@ use std::sync::Arc;
 
 use super::Error;
 use super::Service;
+use super::bucket::configured;
 use crate::base::Timestamp;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
 use crate::store::Bucket;
 use crate::store::records;
+use crate::store::records::BucketFiles;
 use crate::store::records::Quota;
 use crate::store::records::TrashSize;
 
@@ -59,7 +61,11 @@ impl Service {
     /// `NoSuchBucket`.
     pub async fn set_quota(&self, name: &str, quota: Quota) -> Result<BucketUsage, Error> {
         let bucket = self.bucket_by_name(name).await?;
+        let old = self.store.buckets().usage(bucket.record.id).await?.quota;
         self.store.buckets().set_quota(&bucket, quota).await?;
+        if configured::<BucketFiles>(&bucket.record)?.is_some_and(|files| files.is_net_disk) {
+            self.make_net_disk(&bucket, (old.bytes, quota.bytes)).await?;
+        }
         tracing::info!(
             bucket = name,
             objects = quota.objects,

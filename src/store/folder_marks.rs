@@ -10,14 +10,19 @@ use super::objects::versioned_key::VersionedKey;
 use crate::base::BucketId;
 use crate::meta::Transaction;
 use crate::meta::keys::files;
+use crate::meta::records::Bucket;
 use crate::meta::records::BucketFiles;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
 
+/// Returns whether a bucket is a home or team folder, or may be one.
+pub(super) fn has_marks(bucket: &Bucket) -> bool {
+    !bucket.shared::<BucketFiles>().is_ok_and(|files| files.is_none_or(|files| !files.is_net_disk))
+}
+
 /// Adds the marks of the folders above a key to the transaction that changes it.
 pub(super) fn touch(transaction: &mut Transaction, changed: &VersionedKey<'_>) {
-    let files = changed.bucket().shared::<BucketFiles>();
-    if files.is_ok_and(|files| files.is_none_or(|files| !files.is_net_disk)) {
+    if !has_marks(changed.bucket()) {
         return;
     }
     let key = changed.key.as_str();
@@ -43,14 +48,18 @@ impl Store {
     }
 
     /// Returns a text that changes when one of these buckets may have lost its newest files: after a restore of the bucket or of
-    /// a backup, and after a change of sites.
-    pub(crate) async fn restore_fingerprint(&self, buckets: &[&str]) -> Result<String, Error> {
-        let mut restored = 0;
+    /// a backup, and after a change of sites. It does not go back when the user loses one of the buckets.
+    pub(crate) async fn restore_fingerprint(&self, user: &str, buckets: &[&str]) -> Result<String, Error> {
+        let revision =
+            async |row| Ok::<_, Error>(self.metadata.get::<Empty>(&row).await?.map_or(0, |row| row.revision));
+        let mut told = revision(files::restore_told(user)).await?;
         for bucket in buckets {
-            let row = self.metadata.get::<Empty>(&files::restored(bucket)).await?;
-            restored = restored.max(row.map_or(0, |row| row.revision));
+            if revision(files::restored(bucket)).await? > told {
+                self.put_row(files::restore_told(user), &Empty).await?;
+                told = revision(files::restore_told(user)).await?;
+            }
         }
-        Ok(format!("{}/{restored}", self.history().await?))
+        Ok(format!("{}/{told}", self.history().await?))
     }
 
     /// Changes the fingerprint of a bucket. A restore does this before and after each step.

@@ -30,6 +30,7 @@ mod commit;
 mod engines;
 mod error;
 mod event_targets;
+pub(crate) mod file_ids;
 mod file_locks;
 pub(crate) mod file_tasks;
 mod folder_marks;

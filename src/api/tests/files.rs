@@ -9,6 +9,7 @@ use super::sharing::caller;
 use super::sharing::root;
 use crate::auth::sign::encoded;
 use crate::s3::name::BucketName;
+use crate::store::records::Quota;
 
 /// A person who has signed in, with the bucket of the home.
 pub(super) struct Person<'a> {
@@ -259,6 +260,8 @@ async fn a_full_trash_stops_uploads_and_keeps_what_it_has() {
     assert_eq!([&trash["total"], &trash["size"], &trash["limit"]], [1, 13, 10]);
     ada.call("POST", "purge", json!({ "keys": [""] })).await;
     ada.put(&["churn"]).await;
+    server.service.set_quota(&ada.home, Quota { objects: None, bytes: Some(99) }).await.unwrap();
+    assert_eq!(ada.call("POST", "trash", json!({})).await["limit"], 99);
 }
 
 #[actix_rt::test]

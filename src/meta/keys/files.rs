@@ -67,6 +67,11 @@ pub(crate) fn restored(bucket: &str) -> RowKey {
     system(&format!("sync/restored/{bucket}"))
 }
 
+/// Returns the key of the row that is written when the sync clients of a user learn of a restore.
+pub(crate) fn restore_told(user: &str) -> RowKey {
+    system(&format!("sync/told/{user}"))
+}
+
 /// Returns the key of the random number of this metadata. Neither a backup nor a migration copies it.
 pub(crate) fn sync_history() -> RowKey {
     system("sync/history")

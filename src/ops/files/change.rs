@@ -260,6 +260,10 @@ impl FileLayer<'_> {
             };
             self.require(source, access).await?;
             self.check_arrived([source, target], &item.from).await?;
+            if task.kind == FileTaskKind::Move && source.id() == target.id() {
+                // The marker carries the id of the folder.
+                self.keep_folder(source, &item.from).await?;
+            }
             let (before, mut after) = (total, None::<String>);
             loop {
                 let (files, next) =

@@ -19,6 +19,7 @@ use crate::store::buckets::Bucket;
 use crate::store::commit::CommitOutcome;
 use crate::store::commit::StagedBlobs;
 use crate::store::commit::versioned_transaction;
+use crate::store::file_ids::keep_folder_id;
 use crate::store::folder_marks;
 use crate::store::sharing::is_folder;
 
@@ -63,6 +64,9 @@ impl<'a> ObjectIndex<'a> {
         let Some(mut pending) = self.renamed_object(&input).await? else {
             return Ok(CopyOutcome::SourceChanged);
         };
+        if keeps_shares && is_folder(input.from.as_str()) && folder_marks::has_marks(&input.bucket.record) {
+            keep_folder_id(input.bucket.record.id, input.from.as_str(), &mut pending.object);
+        }
         let target = self.versioned_key::<R>(input.bucket, input.to).await?;
         let mut retry = self.store.commit_retry(&target.lock());
         loop {

@@ -15,7 +15,6 @@ use super::conditions::failed;
 use super::conditions::gone_as_failed;
 use super::conflict;
 use super::content::WrittenEntry;
-use super::entry::file_id;
 use super::is_inside;
 use super::listing::UndecidedFiles;
 use super::locks::PathChange;
@@ -32,6 +31,8 @@ use crate::s3::condition::Conditions;
 use crate::s3::condition::WriteConditions;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
+use crate::store::file_ids::file_id;
+use crate::store::file_ids::folder_id;
 use crate::store::records::FileTask;
 use crate::store::records::FileTaskItem;
 use crate::store::records::FileTaskKind;
@@ -133,11 +134,16 @@ impl Drive<'_> {
         }
         let etag =
             if let Some(Occupant::File(file)) = &from.occupant { Some(file.record.head.etag) } else { None };
-        Ok(WrittenEntry {
-            id: file_id(to.bucket.id(), &to.key(from.is_file())),
-            etag,
-            is_new: to.occupant.is_none(),
-        })
+        let id = match from.is_file() {
+            true => file_id(to.bucket.id(), &to.path.stem),
+            false => self.folder_id(&to.bucket, &to.path.folder()).await?,
+        };
+        Ok(WrittenEntry { id, etag, is_new: to.occupant.is_none() })
+    }
+
+    async fn folder_id(&self, bucket: &OpenBucket, folder: &str) -> Result<String, Error> {
+        let marker = self.files.store().objects().get(bucket.id(), &object_key(folder)?).await?;
+        Ok(folder_id(bucket.id(), folder, marker.as_ref().map(|marker| &marker.record)))
     }
 
     async fn side<'a>(&self, path: &'a BucketPath) -> Result<ChangeSide<'a>, Error> {

@@ -11,7 +11,6 @@ use super::Occupant;
 use super::conditions::MetConditions;
 use super::conditions::absent;
 use super::conditions::gone_as_failed;
-use super::entry::file_id;
 use super::locks::PathChange;
 use super::properties;
 use crate::base::Timestamp;
@@ -37,6 +36,7 @@ use crate::s3::operation::Operation;
 use crate::store::ByteSource;
 use crate::store::Object;
 use crate::store::ObjectReader;
+use crate::store::file_ids::file_id;
 use crate::store::file_tasks::FILE_DATE;
 
 /// Types by the ending of a name. Most clients of a drive send none, and phones choose their viewer by it.

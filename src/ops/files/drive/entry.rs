@@ -2,9 +2,6 @@
 
 use std::sync::Arc;
 
-use sha2::Digest as _;
-use sha2::Sha256;
-
 use super::BucketPath;
 use super::Drive;
 use super::DriveLocation;
@@ -29,6 +26,9 @@ use crate::s3::checksum::ChecksumType;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
 use crate::store::Store;
+use crate::store::file_ids::digest;
+use crate::store::file_ids::file_id;
+use crate::store::file_ids::folder_id;
 use crate::store::records;
 use crate::store::records::DriveLock;
 
@@ -37,7 +37,7 @@ use crate::store::records::DriveLock;
 pub(crate) struct DriveEntry {
     /// Empty for the entry that a call names.
     pub(crate) name: String,
-    /// A digest of its place, so it changes with a rename.
+    /// That of a folder stays when it moves.
     pub(crate) id: String,
     pub(crate) is_folder: bool,
     pub(crate) size: u64,
@@ -60,16 +60,6 @@ pub(crate) struct DriveEntry {
     pub(crate) fingerprint: Option<String>,
 }
 
-/// Returns a short digest of some texts.
-pub(super) fn digest(texts: &[&str]) -> String {
-    let add = |digest: Sha256, text: &&str| digest.chain_update(text.len().to_be_bytes()).chain_update(text);
-    hex::encode(&texts.iter().fold(Sha256::new(), add).finalize()[..12])
-}
-
-pub(super) fn file_id(bucket: BucketId, key: &str) -> String {
-    digest(&[&bucket.0.to_string(), key])
-}
-
 /// Describes the files and folders of one bucket. It can outlast its request.
 pub(super) struct EntryMaker {
     pub(super) store: Arc<Store>,
@@ -86,7 +76,10 @@ impl EntryMaker {
     fn entry(&self, key: &str, object: Option<&records::Object>) -> DriveEntry {
         DriveEntry {
             id: file_id(self.bucket, key),
-            date: object.map_or(self.created, |object| FileFacts::of(object).date),
+            // Sync clients take a date of 0 for damage.
+            date: object
+                .map_or(self.created, |object| FileFacts::of(object).date)
+                .max(Timestamp::from_secs(1)),
             properties: object.map(|object| properties::read(&object.body.user_metadata)).unwrap_or_default(),
             may_change: self.may_change,
             may_remove: self.may_change,
@@ -115,7 +108,7 @@ impl EntryMaker {
         marker: Option<&records::Object>,
     ) -> Result<DriveEntry, Error> {
         let version = if self.has_marks { self.store.folder_version(self.bucket, key).await? } else { 0 };
-        let entry = self.entry(key, marker);
+        let entry = DriveEntry { id: folder_id(self.bucket, key, marker), ..self.entry(key, marker) };
         let etag = digest(&[&entry.id, &self.epoch, &format!("{version}/{}", self.may_change)]);
         Ok(DriveEntry { is_folder: true, etag, ..entry })
     }
@@ -150,7 +143,9 @@ impl Drive<'_> {
             buckets.sort();
             buckets.dedup();
             let buckets: Vec<&str> = buckets.iter().map(String::as_str).collect();
-            entry.fingerprint = Some(digest(&[&self.files.store().restore_fingerprint(&buckets).await?]));
+            let fingerprint =
+                self.files.store().restore_fingerprint(&self.files.caller.user_id(), &buckets).await?;
+            entry.fingerprint = Some(digest(&[&fingerprint]));
         }
         Ok((entry, listed, maker))
     }

@@ -180,9 +180,11 @@ impl Drive<'_> {
         Ok(store.change_file_locks(bucket.id(), refresh).await?)
     }
 
-    /// Ends a lock of the caller.
+    /// Ends a lock of the caller. People who may change all of a home or team folder can end any lock in it.
     pub(crate) async fn unlock(&self, at: &DriveLocation, token: &str) -> Result<(), Error> {
         let path = at.stored()?;
+        let bucket = self.files.open(&path.bucket).await?;
+        let ends_any = self.files.has_trash(&bucket).await?;
         let unlock = |locks: &mut Vec<DriveLock>| {
             let unknown = || {
                 conflict("No lock has this token here.").element(CONDITION, "lock-token-matches-request-uri")
@@ -191,12 +193,11 @@ impl Drive<'_> {
                 .iter()
                 .position(|lock| lock.token == token && covers(lock, &path.stem))
                 .ok_or_else(unknown)?;
-            match locks.remove(index).holder == self.files.caller.user_id() {
+            match locks.remove(index).holder == self.files.caller.user_id() || ends_any {
                 true => Ok(()),
                 false => Err(Error::with(ErrorCode::AccessDenied, "The lock belongs to another user.")),
             }
         };
-        let bucket = self.files.open(&path.bucket).await?;
         Ok(self.files.store().change_file_locks(bucket.id(), unlock).await?)
     }
 }

@@ -7,7 +7,6 @@ use super::Drive;
 use super::DriveLocation;
 use super::DrivePath;
 use super::PlaceList;
-use super::entry::digest;
 use super::not_found;
 use crate::ops::Error;
 use crate::ops::OperationRequest;
@@ -17,6 +16,7 @@ use crate::ops::files::names;
 use crate::ops::files::places::Places;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
+use crate::store::file_ids::digest;
 
 /// The lists at the top of a person's drive.
 pub(super) const LISTS: [(&str, PlaceList); 3] = [
