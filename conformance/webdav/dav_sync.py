@@ -188,6 +188,27 @@ def lost_share(site: Site) -> None:
     equal((after == before, guest.sync.facts("")[f"{OC}data-fingerprint"]), (False, after))
 
 
+@check("a restore gives nobody a folder or file that only has the name of a shared one")
+def restore_under_share(site: Site) -> None:
+    owner, guest = site.person(), site.person()
+    for key in ("Photos/", "Photos/private", "Selection/ok", "Tax/", "Tax/private", "note", "public", "Stays/ok"):
+        owner.s3("PUT", key, b"" if key.endswith("/") else key.encode())
+    for key in ("Selection/", "public", "Stays/"):
+        owner.share(key, guest, "change")
+    time.sleep(1.1)
+    moment = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+    time.sleep(0.1)
+    for old, new in (("Photos", "Private"), ("Selection", "Photos"), ("note", "old"), ("public", "note")):
+        owner.dav("MOVE", old, 201, to=new)
+    owner.dav("DELETE", "Tax", 204)
+    owner.dav("MKCOL", "Tax", 201)
+    owner.share("Tax/", guest, "read")
+    equal(guest.dav.names("Shared with me/"), ["Photos/", "Stays/", "Tax/", "note"])
+    output = site.place.type(f"holdall restore {owner.home} --to {moment} --yes")
+    true('"Photos/", "Tax/", "note" end for good' in output, output)
+    equal((guest.dav.names("Shared with me/"), owner.s3("GET", "note")), (["Stays/"], b"note"))
+
+
 def with_newer_file(person: Person, between: Callable[[], object]) -> list[Folder]:
     """Returns a folder for each client. Both have synced one file before `between`, and one after it."""
     folders = [Folder(client, person) for client in CLIENTS]

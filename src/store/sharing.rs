@@ -166,18 +166,27 @@ impl SharedPaths<'_> {
         to: Option<&str>,
     ) -> Result<(), Error> {
         for key in self.keys(bucket, from).await?.into_iter().filter(|key| is_folder(key)) {
-            let new = to.map(|to| key.replacen(from, to, 1));
-            let mut retry = self.store.commit_retry(&key);
-            loop {
-                retry.next_attempt().await?;
-                let mut transaction = Transaction::new();
-                self.rebind(&mut transaction, (bucket, &key), new.as_deref()).await?;
-                if self.store.try_commit(transaction).await? {
-                    break;
-                }
-            }
+            self.follow_path(bucket, &key, to.map(|to| key.replacen(from, to, 1)).as_deref()).await?;
         }
         Ok(())
+    }
+
+    /// Moves the links and shares of one key to the key `to`, or ends them.
+    pub(in crate::store) async fn follow_path(
+        self,
+        bucket: BucketId,
+        from: &str,
+        to: Option<&str>,
+    ) -> Result<(), Error> {
+        let mut retry = self.store.commit_retry(&from);
+        loop {
+            retry.next_attempt().await?;
+            let mut transaction = Transaction::new();
+            self.rebind(&mut transaction, (bucket, from), to).await?;
+            if self.store.try_commit(transaction).await? {
+                return Ok(());
+            }
+        }
     }
 
     async fn rebind(

@@ -13,6 +13,7 @@ mod direct;
 pub(crate) mod keys;
 pub(crate) mod plan;
 pub(crate) mod request;
+mod shares;
 
 use crate::base::BucketId;
 use crate::base::Timestamp;

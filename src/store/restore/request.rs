@@ -80,6 +80,8 @@ pub(crate) struct CheckedRestore {
     pub(crate) notes: Vec<String>,
     /// The source with the settings of that time.
     past: records::Bucket,
+    /// Keys whose links and shares end first.
+    unshared: Vec<String>,
 }
 
 /// The bucket that had a name at a time.
@@ -140,20 +142,21 @@ impl Restores<'_> {
             notes.push("restored objects keep their dates, so the lifecycle rules of the bucket may delete them again".to_owned());
         }
         let target = Arc::new(Bucket { revision: 0, record: target });
-        Ok(CheckedRestore {
-            scope: RestoreScope { source: past.id, target, prefix: prefix.clone(), to: *to },
-            creates,
-            notes,
-            past,
-        })
+        let scope = RestoreScope { source: past.id, target, prefix: prefix.clone(), to: *to };
+        let shares = self.shares_in(&scope).await?;
+        notes.extend(shares.notes());
+        Ok(CheckedRestore { scope, creates, notes, past, unshared: shares.ending })
     }
 
     /// Creates the target or restores its settings, and stores the restore for the job.
     pub(crate) async fn start(self, request: &TimeRestore) -> Result<(String, RestoreTask), RecoveryError> {
         self.store.check_primary().await?;
-        let CheckedRestore { scope, creates, past, .. } = self.check(request).await?;
+        let CheckedRestore { scope, creates, past, unshared, .. } = self.check(request).await?;
         let target = &scope.target.record;
         self.check_idle(&target.name).await?;
+        for key in &unshared {
+            self.store.sharing().follow_path(target.id, key, None).await?;
+        }
         // Changes of this millisecond would count as earlier ones, and an undo would keep them.
         let started = self.store.clock.now();
         tokio::time::sleep(Duration::from_millis(1)).await;

@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 
 use crate::base::BucketId;
+use crate::base::Timestamp;
 use crate::meta::keys::trash;
 use crate::meta::keys::trash::TrashId;
 use crate::meta::keys::trash::TrashKind;
@@ -101,6 +102,25 @@ impl Trash<'_> {
         }
         versions.truncate(ENTRIES_MAX);
         Ok(versions)
+    }
+
+    /// Returns whether a key has had another file or folder after a time: by a rename, or by the deletion of a folder.
+    pub(in crate::store) async fn has_changed_hands(
+        self,
+        bucket: BucketId,
+        key: &str,
+        after: Timestamp,
+    ) -> Result<bool, Error> {
+        let is_other = |entry: &TrashEntry| {
+            entry.name.id.kind == TrashKind::Renamed
+                || entry.renamed_from().is_some()
+                || is_folder(key) && entry.is_removed_object()
+        };
+        Ok(self
+            .last_entries(bucket, key, None)
+            .await?
+            .iter()
+            .any(|entry| entry.name.id.at > after && is_other(entry)))
     }
 
     /// Returns the last entries of a key, oldest first.
