@@ -517,6 +517,7 @@ def changed_during_the_copy(_: object) -> None:
         one.copy_to(minio.port, key=minio.key_for_copies())
         for key, (headers, tags, hold) in changes.items():
             one.command("limit", "1MiB")
+            time.sleep(3)  # The job takes a new limit with its next step. Without it, the copy would end between two looks.
             one.upload_parts(key, [PART] * 3, headers)
             until("the copy begins", functools.partial(has_upload, minio, key))
             one.job("pause")
