@@ -174,18 +174,26 @@ def date_zero(site: Site) -> None:
         equal(list(folder.files()), ["f"])
 
 
-@check("to lose a share is no restore, even if its home was restored")
-def lost_share(site: Site) -> None:
-    owner, guest = site.person(), site.person()
+@check("a restore concerns those who may change the place then; to get or to lose a share is no restore")
+def reach_of_restore(site: Site) -> None:
+    owner, *guests = (site.person() for _ in range(4))
+    writer, reader, later = guests
+
+    def fingerprints() -> list[str]:
+        return [guest.sync.facts("")[f"{OC}data-fingerprint"] for guest in guests]
+
     owner.s3("PUT", "a/f")
-    share = owner.call("PUT", "files/shares", bucket=owner.home, key="a/", name=guest.name, access="read")
-    before = guest.sync.facts("")[f"{OC}data-fingerprint"]
+    share = owner.call("PUT", "files/shares", bucket=owner.home, key="a/", name=writer.name, access="change")
+    owner.share("a/", reader, "read")
+    before = fingerprints()
     time.sleep(2.1)
     owner.s3("PUT", "a/g")
     site.place.type(f"holdall restore {owner.home} --to 1s --yes")
-    after = guest.sync.facts("")[f"{OC}data-fingerprint"]
+    after = fingerprints()
+    equal([old == new for old, new in zip(before, after, strict=True)], [False, True, True])
     owner.call("DELETE", "files/shares", bucket=owner.home, key="a/", id=share["id"])
-    equal((after == before, guest.sync.facts("")[f"{OC}data-fingerprint"]), (False, after))
+    owner.share("a/", later, "change")
+    equal(fingerprints(), after)
 
 
 @check("a restore gives nobody a folder or file that only has the name of a shared one")

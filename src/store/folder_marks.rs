@@ -14,6 +14,10 @@ use crate::meta::records::Bucket;
 use crate::meta::records::BucketFiles;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
+use crate::meta::records::ToldRestores;
+
+/// Number of buckets in [`ToldRestores`] above which those are forgotten that the user no longer has.
+const TOLD_BUCKETS_MAX: usize = 10_000;
 
 /// Returns whether a bucket is a home or team folder, or may be one.
 pub(super) fn has_marks(bucket: &Bucket) -> bool {
@@ -48,18 +52,31 @@ impl Store {
     }
 
     /// Returns a text that changes when one of these buckets may have lost its newest files: after a restore of the bucket or of
-    /// a backup, and after a change of sites. It does not go back when the user loses one of the buckets.
+    /// a backup, and after a change of sites. It stays when the user gets or loses a bucket.
     pub(crate) async fn restore_fingerprint(&self, user: &str, buckets: &[&str]) -> Result<String, Error> {
-        let revision =
-            async |row| Ok::<_, Error>(self.metadata.get::<Empty>(&row).await?.map_or(0, |row| row.revision));
-        let mut told = revision(files::restore_told(user)).await?;
-        for bucket in buckets {
-            if revision(files::restored(bucket)).await? > told {
-                self.put_row(files::restore_told(user), &Empty).await?;
-                told = revision(files::restore_told(user)).await?;
+        loop {
+            let row = self.metadata.get::<ToldRestores>(&files::restore_told(user)).await?;
+            let (revision, before) = row.map(|row| (row.revision, row.record)).unzip();
+            let mut told = before.clone().unwrap_or_default();
+            for bucket in buckets {
+                let restored =
+                    self.metadata.get::<Empty>(&files::restored(bucket)).await?.map_or(0, |row| row.revision);
+                match told.buckets.iter_mut().find(|(name, _)| name == bucket) {
+                    Some((_, known)) => {
+                        told.count += u64::from(std::mem::replace(known, restored) != restored)
+                    }
+                    None => told.buckets.push(((*bucket).to_owned(), restored)),
+                }
+            }
+            if told.buckets.len() > TOLD_BUCKETS_MAX {
+                told.buckets.retain(|(name, _)| buckets.contains(&name.as_str()));
+            }
+            if before.as_ref() == Some(&told)
+                || self.replace_row(files::restore_told(user), revision, &told).await?
+            {
+                return Ok(format!("{}/{}", self.history().await?, told.count));
             }
         }
-        Ok(format!("{}/{told}", self.history().await?))
     }
 
     /// Changes the fingerprint of a bucket. A restore does this before and after each step.

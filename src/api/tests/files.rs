@@ -204,6 +204,20 @@ async fn an_undo_names_the_files_whose_keys_are_taken() {
 }
 
 #[actix_rt::test]
+async fn a_restore_puts_no_folder_beside_a_file_of_its_name() {
+    let server = Server::new();
+    let ada = server.registered("ada", 1000).await;
+    ada.put(&["m/a", "n"]).await;
+    ada.call("POST", "delete", json!({ "keys": ["m/", "n"] })).await;
+    ada.put(&["m", "n/b"]).await;
+    for key in ["m/", "m/a", "n"] {
+        assert_eq!(ada.try_call("POST", "restore", json!({ "keys": [key] })).await.0, 409, "{key}");
+    }
+    ada.rename("m", "other").await;
+    ada.call("POST", "restore", json!({ "keys": ["m/"] })).await;
+}
+
+#[actix_rt::test]
 async fn an_access_key_cannot_empty_the_trash() {
     let server = Server::new();
     let ada = server.registered("ada", 100).await;

@@ -67,7 +67,7 @@ pub(crate) fn restored(bucket: &str) -> RowKey {
     system(&format!("sync/restored/{bucket}"))
 }
 
-/// Returns the key of the row that is written when the sync clients of a user learn of a restore.
+/// Returns the key of the restores of which the sync clients of a user were told.
 pub(crate) fn restore_told(user: &str) -> RowKey {
     system(&format!("sync/told/{user}"))
 }

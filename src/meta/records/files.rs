@@ -128,3 +128,13 @@ pub(crate) struct DriveLock {
 pub(crate) struct DriveLocks(pub(crate) Vec<DriveLock>);
 
 impl Record for DriveLocks {}
+
+/// The restores of which the sync clients of a user were told.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ToldRestores {
+    pub(crate) count: u64,
+    /// Each bucket that a client has seen, with the revision of its last restore. The first one was seen first.
+    pub(crate) buckets: Vec<(String, u64)>,
+}
+
+impl Record for ToldRestores {}

@@ -74,6 +74,7 @@ pub(crate) use files::FileTask;
 pub(crate) use files::FileTaskItem;
 pub(crate) use files::FileTaskKind;
 pub(crate) use files::SharedPath;
+pub(crate) use files::ToldRestores;
 pub use identity::AccessKey;
 pub use identity::AccessKeyOwner;
 pub use identity::AccessKeyUse;

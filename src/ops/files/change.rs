@@ -1,5 +1,6 @@
 //! Checks a move, copy, deletion or restore as a whole, and starts its task.
 
+use std::collections::BTreeSet;
 use std::collections::HashSet;
 use std::time::Duration;
 
@@ -143,6 +144,12 @@ impl FileLayer<'_> {
                 return Ok(ChangeOutcome::NamesTaken(taken));
             }
         }
+        if kind == FileTaskKind::Restore {
+            let taken = self.names_of_other_kind(&source, &items).await?;
+            if !taken.is_empty() {
+                return Ok(ChangeOutcome::NamesTaken(taken));
+            }
+        }
         let mut task = self.new_task(kind, (&source, &target), items)?;
         if let Some(since) = &change.since {
             task.since = parse_iso(since).ok_or_else(|| invalid("The date cannot be read."))?;
@@ -157,6 +164,29 @@ impl FileLayer<'_> {
             }
         }
         self.run(task, CALL_TIME).await.map(ChangeOutcome::Started)
+    }
+
+    /// Returns the files that have the name of a folder which a restore needs, and the folders with the name of one of its files.
+    async fn names_of_other_kind(
+        &self,
+        bucket: &OpenBucket,
+        items: &[FileTaskItem],
+    ) -> Result<Vec<String>, Error> {
+        let (mut others, mut taken) = (BTreeSet::new(), Vec::new());
+        for FileTaskItem { from, .. } in items {
+            others.extend(
+                from.match_indices('/')
+                    .map(|(slash, _)| from[..slash].to_owned())
+                    .filter(|file| !is_folder(file)),
+            );
+            others.extend((!is_folder(from)).then(|| format!("{from}/")));
+        }
+        for other in others {
+            if self.exists(bucket, &other).await? {
+                taken.push(other);
+            }
+        }
+        Ok(taken)
     }
 
     /// Gives the items their keys in the target folder. Returns the names that are taken.

@@ -75,6 +75,13 @@ impl Places {
         }
     }
 
+    /// Returns the buckets of the shares and team folders that the person may change.
+    pub(super) fn changeable(&self) -> impl Iterator<Item = String> {
+        let shared = self.shared.iter().map(|share| (&share.bucket, share.access));
+        let all = shared.chain(self.teams.iter().map(|team| (&team.bucket, team.access)));
+        all.filter(|(_, access)| matches!(access, ShareAccess::Change)).map(|(bucket, _)| bucket.clone())
+    }
+
     /// Returns bucket and key of all places that are not inside another one.
     pub(super) fn roots(self) -> Vec<(String, String)> {
         let whole = self.home.into_iter().chain(self.teams).map(|space| space.bucket).chain(self.buckets);

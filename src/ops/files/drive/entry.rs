@@ -130,14 +130,16 @@ impl Drive<'_> {
             None => (list_entry(at.path.names.first().map_or("", String::as_str)), None),
         };
         entry.may_remove &= !at.is_mount;
-        let (mut buckets, mut listed) =
-            (Vec::from_iter(at.stored.iter().map(|path| path.bucket.clone())), Vec::new());
+        let (mut buckets, mut listed) = (
+            Vec::from_iter(at.stored.iter().filter(|_| entry.may_change).map(|path| path.bucket.clone())),
+            Vec::new(),
+        );
         if let Some(list) = at.list {
             let places = Box::pin(self.files.places()).await?;
             listed = Box::pin(self.listed(at, &places, list)).await?;
             entry.etag = etag_with(&entry.etag, &listed);
-            let all = [PlaceList::Shared, PlaceList::Teams].map(|list| places.of_list(list));
-            buckets.extend(all.into_iter().flatten().map(|(_, bucket, _)| bucket));
+            // A client that may only read would try for ever to upload its newer files.
+            buckets.extend(places.changeable());
         }
         if at.path.is_sync {
             buckets.sort();
