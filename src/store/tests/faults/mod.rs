@@ -151,7 +151,8 @@ fn change(path: &Path, change: impl FnOnce(&mut Vec<u8>)) {
 /// queue.
 async fn damaged_copies_are_passed_over(damage: impl Fn(&Path)) {
     for first in 0..3 {
-        let ward = Ward::new(3, 3).await;
+        // On a busy machine, the volumes would count as slow, and the last read would come from memory.
+        let ward = Ward::with(3, Settings { hot_memory_bytes: 0, ..settings(3) }).await;
         ward.put("key", &body_of("key")).await;
         let files = ward.fixture.files();
         assert_eq!(files.len(), 3);
