@@ -305,7 +305,8 @@ def administrator(site: Site) -> None:
     policy = json.dumps({"Version": "2012-10-17", "Statement": {"Effect": "Allow", "Action": ["s3:Get*", "s3:List*"], "Resource": "*"}})
     (site.place.folder / "user.toml").write_text(f"[[user]]\nname = '{person.name}'\n[user.inline_policies]\nall = '{policy}'\n")
     site.place.type("holdall apply user.toml")
-    equal((person.dav.names(), person.sync.names(), person.dav.names(f"Buckets/{other.home}/")), (["Buckets/"], [], ["f"]))
+    equal((person.dav.names(), person.sync.names(), person.dav.names(f"Buckets/{other.home}/")),
+          (["Buckets/"], ["Shared with me/", "Team folders/"], ["f"]))
     true(f"{other.home}/" in person.dav.names("Buckets/"), "the list of buckets")
     true(f"{other.home}/" in Dav(site.port, *dav.ROOT).names(), "the buckets of the root key")
 

@@ -164,6 +164,26 @@ def renamed_folder(site: Site) -> None:
         equal((folder.files(), Bucket(person).files()), (wanted, wanted), client)
 
 
+@check("nextcloudcmd keeps what it has not sent when the last share ends; it also keeps newer files if a restore ends the share")
+def last_share(site: Site) -> None:
+    for by_restore in (False, True):
+        owner, guest = site.person(), site.person()
+        time.sleep(1.1)
+        moment = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+        owner.s3("PUT", "a/f", b"f")
+        share = owner.call("PUT", "files/shares", bucket=owner.home, key="a/", name=guest.name, access="change")
+        folder = Folder("nextcloudcmd", guest)
+        folder.sync()
+        if by_restore:
+            site.place.type(f"holdall restore {owner.home} --to {moment} --yes")
+        else:
+            folder.write("Shared with me/a/unsent", b"unsent")
+            owner.call("DELETE", "files/shares", bucket=owner.home, key="a/", id=share["id"])
+        for _ in range(3):
+            folder.start().wait()
+        true(f"Shared with me/a/{'f' if by_restore else 'unsent'}" in folder.files(), str(folder.files()))
+
+
 @check("a file with the date 0 does not fail a sync")
 def date_zero(site: Site) -> None:
     person = site.person()

@@ -16,9 +16,6 @@ use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
 use crate::meta::records::ToldRestores;
 
-/// Number of buckets in [`ToldRestores`] above which those are forgotten that the user no longer has.
-const TOLD_BUCKETS_MAX: usize = 10_000;
-
 /// Returns whether a bucket is a home or team folder, or may be one.
 pub(super) fn has_marks(bucket: &Bucket) -> bool {
     !bucket.shared::<BucketFiles>().is_ok_and(|files| files.is_none_or(|files| !files.is_net_disk))
@@ -52,24 +49,34 @@ impl Store {
     }
 
     /// Returns a text that changes when one of these buckets may have lost its newest files: after a restore of the bucket or of
-    /// a backup, and after a change of sites. It stays when the user gets or loses a bucket.
-    pub(crate) async fn restore_fingerprint(&self, user: &str, buckets: &[&str]) -> Result<String, Error> {
+    /// a backup, and after a change of sites. It stays when the user gets or loses a bucket, unless the lost one was also restored:
+    /// a restore can end shares. With `are_all`, the user has no other buckets.
+    pub(crate) async fn restore_fingerprint(
+        &self,
+        user: &str,
+        buckets: &[&str],
+        are_all: bool,
+    ) -> Result<String, Error> {
+        let restored = async |bucket: &str| {
+            Ok::<_, Error>(
+                self.metadata.get::<Empty>(&files::restored(bucket)).await?.map_or(0, |row| row.revision),
+            )
+        };
         loop {
             let row = self.metadata.get::<ToldRestores>(&files::restore_told(user)).await?;
             let (revision, before) = row.map(|row| (row.revision, row.record)).unzip();
             let mut told = before.clone().unwrap_or_default();
-            for bucket in buckets {
-                let restored =
-                    self.metadata.get::<Empty>(&files::restored(bucket)).await?.map_or(0, |row| row.revision);
-                match told.buckets.iter_mut().find(|(name, _)| name == bucket) {
-                    Some((_, known)) => {
-                        told.count += u64::from(std::mem::replace(known, restored) != restored)
-                    }
-                    None => told.buckets.push(((*bucket).to_owned(), restored)),
-                }
+            for (bucket, known) in
+                told.buckets.iter_mut().filter(|(bucket, _)| are_all || buckets.contains(&bucket.as_str()))
+            {
+                let last = restored(bucket).await?;
+                told.count += u64::from(std::mem::replace(known, last) != last);
             }
-            if told.buckets.len() > TOLD_BUCKETS_MAX {
-                told.buckets.retain(|(name, _)| buckets.contains(&name.as_str()));
+            told.buckets.retain(|(bucket, _)| !are_all || buckets.contains(&bucket.as_str()));
+            for bucket in buckets {
+                if told.buckets.iter().all(|(known, _)| known != bucket) {
+                    told.buckets.push(((*bucket).to_owned(), restored(bucket).await?));
+                }
             }
             if before.as_ref() == Some(&told)
                 || self.replace_row(files::restore_told(user), revision, &told).await?

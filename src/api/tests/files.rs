@@ -266,7 +266,7 @@ async fn a_full_trash_stops_uploads_and_keeps_what_it_has() {
     ada.put(&["churn"; 3]).await;
     let (status, refusal) = ada.s3("PUT", (&ada.home, "churn"), "more").await;
     assert!(status == 403 && refusal.contains("<Reason>TrashFull</Reason>"), "{status} {refusal}");
-    assert_eq!(ada.rename("churn", "other").await.1["code"], "QuotaExceeded");
+    assert_eq!(ada.rename("churn", "other").await.1["code"], "TrashFull");
     let home =
         server.fixture.store.buckets().get(&BucketName::new(&ada.home).unwrap()).await.unwrap().unwrap();
     assert_eq!(server.fixture.store.trash().expire(home.record.id, &ada.home).await.unwrap().entries, 0);

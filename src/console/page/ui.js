@@ -55,7 +55,7 @@ function wordsFor(error) {
   // Other refusals say why, such as a wrong password.
   if (error?.code === 'AccessDenied' && /^Access Denied\.?$/.test(error.message)) return t('fileErrors.AccessDenied');
   if (error?.code === 'AccessDenied' && isOrdinary() && /\barn:/.test(error.message)) return t('fileErrors.AccessDenied');
-  if (error?.reason === 'TrashFull') return t('trash.full');
+  if ([error?.reason, error?.code].includes('TrashFull')) return t('trash.full');
   // The answer had no document: it is that of a HEAD request or of a proxy.
   if (/^\d+$/.test(error?.code)) return t(hasText(`errors.status${error.code}`) ? `errors.status${error.code}` : 'errors.other');
   return [`common.error${error?.code}`, `errors.${error?.code}`].filter(hasText).map(name => t(name))[0];

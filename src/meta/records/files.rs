@@ -133,7 +133,7 @@ impl Record for DriveLocks {}
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct ToldRestores {
     pub(crate) count: u64,
-    /// Each bucket that a client has seen, with the revision of its last restore. The first one was seen first.
+    /// The buckets that the user could change at the last sync, each with the revision of its last restore.
     pub(crate) buckets: Vec<(String, u64)>,
 }
 

@@ -145,8 +145,11 @@ impl Drive<'_> {
             buckets.sort();
             buckets.dedup();
             let buckets: Vec<&str> = buckets.iter().map(String::as_str).collect();
-            let fingerprint =
-                self.files.store().restore_fingerprint(&self.files.caller.user_id(), &buckets).await?;
+            let fingerprint = self
+                .files
+                .store()
+                .restore_fingerprint(&self.files.caller.user_id(), &buckets, at.list == Some(PlaceList::Top))
+                .await?;
             entry.fingerprint = Some(digest(&[&fingerprint]));
         }
         Ok((entry, listed, maker))
@@ -171,7 +174,8 @@ impl Drive<'_> {
                 }
                 _ => {
                     let entries = self.mount_entries(self.mounts(places, list).await?).await?;
-                    (!entries.is_empty()).then(|| etag_with("", &entries))
+                    // If the list vanished with its last place, a sync client would delete it with all changes that it has not sent.
+                    (at.path.is_sync || !entries.is_empty()).then(|| etag_with("", &entries))
                 }
             };
             lists.extend(etag.map(|etag| DriveEntry { name: name.to_owned(), etag, ..list_entry(name) }));
