@@ -56,6 +56,14 @@ impl Config {
     }
 }
 
+impl Config {
+    /// Returns the bytes for cached callers, which are also the bytes for cached buckets: an eighth of the budget, in addition to it.
+    /// With a shared database they are a quarter, which RocksDB does not need there.
+    pub(crate) fn account_cache_bytes(&self) -> u64 {
+        self.memory.budget_bytes / if self.storage.engines.are_distributed() { 4 } else { 8 }
+    }
+}
+
 impl Memory {
     pub(super) fn defaults(machine: &Machine) -> Self {
         let budget_bytes = (machine.memory_bytes / 48).clamp(*BUDGET_DEFAULT.start(), *BUDGET_DEFAULT.end());

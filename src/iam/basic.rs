@@ -28,6 +28,7 @@ use crate::auth::UnverifiedCredentials;
 use crate::base::AccountId;
 use crate::base::Identity;
 use crate::s3::error_code::ErrorCode;
+use crate::store::Dependencies;
 
 /// Time after which a person is loaded again, because passwords expire without a commit.
 const RELOAD: Duration = Duration::from_secs(5 * 60);
@@ -42,8 +43,8 @@ pub(crate) struct BasicCaller {
 
 #[derive(Clone)]
 struct KnownPerson {
-    /// Generation of IAM data that the caller was loaded from.
-    generation: u64,
+    /// The rows that the caller was loaded from.
+    dependencies: Arc<Dependencies>,
     /// Fingerprint of the stored hash that the password has matched.
     password: Option<u64>,
     caller: Arc<CachedCaller>,
@@ -65,6 +66,10 @@ impl PeopleCache {
     pub(super) fn new() -> Self {
         Self(Cache::with_weighter(4096, CACHE_BYTES, PersonWeight))
     }
+
+    pub(super) fn set_capacity(&self, weight: u64) {
+        self.0.set_capacity(weight);
+    }
 }
 
 /// Returns the error for wrong credentials, which the limit on failed sign-ins counts as a guess. Its code decides whether the audit
@@ -85,11 +90,10 @@ impl IamService {
     ) -> Result<BasicCaller, Error> {
         let salt = self.root.master_key.fingerprint(secret.expose());
         let digest = id::of_secret(&format!("{salt}/{login}:{}", secret.expose()));
-        // Read before the rows. If a commit comes in between, the entry is outdated at once.
-        let (generation, now) = (self.store.identities().generation(), self.clock.now());
+        let (invalidations, now) = (self.store.identities().invalidations(), self.clock.now());
         let known = self.people.0.get(&digest);
         let is_current = |known: &&KnownPerson| {
-            known.generation == generation && known.caller.ends.is_some_and(|ends| ends > now)
+            invalidations.is_valid(&known.dependencies) && known.caller.ends.is_some_and(|ends| ends > now)
         };
         if let Some(known) = known.as_ref().filter(is_current) {
             return Ok(person(Arc::clone(&known.caller)));
@@ -100,13 +104,17 @@ impl IamService {
             return Ok(BasicCaller { identity: key.identity, caller, is_person: false });
         }
         let verified = known.and_then(|known| known.password);
-        let loaded = Box::pin(self.load_person(login, secret, verified, address)).await;
+        let (loaded, dependencies) =
+            Box::pin(invalidations.track(self.load_person(login, secret, verified, address))).await;
         let (mut user, password) = loaded.inspect_err(|_| drop(self.people.0.remove(&digest)))?;
         user.ends = earliest(user.ends, Some(now.plus(RELOAD)));
         // Limits and logs tell callers apart by this field.
         user.caller.access_key = user.caller.user_id();
         let caller = Arc::new(user.cached(Secret::new(String::new()), None, None));
-        self.people.0.insert(digest, KnownPerson { generation, password, caller: Arc::clone(&caller) });
+        self.people.0.insert(
+            digest,
+            KnownPerson { dependencies: Arc::new(dependencies), password, caller: Arc::clone(&caller) },
+        );
         Ok(person(caller))
     }
 

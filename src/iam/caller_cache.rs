@@ -1,4 +1,4 @@
-//! Cache of access keys with their callers and policies. An entry is valid until the next change of IAM data.
+//! Cache of access keys with their callers and policies. An entry is valid until a row changes that it was loaded from.
 //!
 //! Every request is authorized by the rows that were committed when it arrived. If an access key or a role is deleted, or a
 //! user loses a policy, this takes effect with the commit.
@@ -26,13 +26,16 @@ use crate::base::Lineage;
 use crate::base::Timestamp;
 use crate::policy::PrincipalPolicies;
 use crate::store;
+use crate::store::Dependencies;
 use crate::store::Transaction;
 use crate::store::identity_keys;
 use crate::store::records;
 
-/// Size of the cache: policy texts in bytes, plus [`CALLER_BYTES`] for each caller. Compiled policies take a few times as much
-/// memory as their texts.
+/// Weight of the cache until the server sets its memory: policy texts in bytes, plus [`CALLER_BYTES`] for each caller.
 pub(super) const CACHE_BYTES: u64 = 4 << 20;
+
+/// Factor between the weight of a caller and its memory. Compiled policies are larger than their texts.
+const MEMORY_FACTOR: u64 = 3;
 
 /// Weight of a caller without policies, in bytes.
 pub(super) const CALLER_BYTES: u64 = 512;
@@ -94,16 +97,18 @@ impl CachedCaller {
 
 /// Callers by access key.
 pub(super) struct CallerCache {
-    /// With each caller, the generation of IAM data that it was loaded from.
-    callers: Cache<Box<str>, (u64, Arc<CachedCaller>), CallerWeighter>,
+    callers: Cache<Box<str>, CallerEntry, CallerWeighter>,
 }
+
+/// A caller, and the rows that it was loaded from.
+type CallerEntry = Arc<(Dependencies, Arc<CachedCaller>)>;
 
 #[derive(Clone)]
 struct CallerWeighter;
 
-impl Weighter<Box<str>, (u64, Arc<CachedCaller>)> for CallerWeighter {
-    fn weight(&self, _: &Box<str>, (_, caller): &(u64, Arc<CachedCaller>)) -> u64 {
-        CALLER_BYTES + caller.policy_bytes
+impl Weighter<Box<str>, CallerEntry> for CallerWeighter {
+    fn weight(&self, _: &Box<str>, entry: &CallerEntry) -> u64 {
+        CALLER_BYTES + entry.1.policy_bytes
     }
 }
 
@@ -254,11 +259,11 @@ impl IamService {
     pub(super) fn cached_lineage(&self, access_key: &str) -> Option<Lineage> {
         match access_key == self.root.access_key {
             true => Some(self.root_caller.lineage.clone()),
-            false => self.callers.callers.get(access_key).map(|(_, caller)| caller.lineage.clone()),
+            false => self.callers.callers.get(access_key).map(|entry| entry.1.lineage.clone()),
         }
     }
 
-    /// Returns the caller with these credentials, from the cache if IAM data has not changed since.
+    /// Returns the caller with these credentials, from the cache if its rows have not changed since.
     async fn find_caller(
         &self,
         access_key: &str,
@@ -270,22 +275,9 @@ impl IamService {
                 Some(_) => Err(CredentialError::InvalidToken.into()),
             };
         }
-        // Read before the rows. If a commit comes in between, the entry is outdated at once and the next request loads it again.
-        let generation = self.store.identities().generation();
         let caller = match self.callers.callers.get(access_key) {
-            Some((loaded_at, caller)) if loaded_at == generation => caller,
-            outdated => {
-                let mut caller = match token {
-                    Some(token) => Box::pin(self.load_session(access_key, token, false)).await?,
-                    None => Box::pin(self.load_access_key(access_key)).await?,
-                };
-                if let Some((_, outdated)) = outdated {
-                    caller.use_recorded_at = outdated.use_recorded_at.load(Ordering::Relaxed).into();
-                }
-                let caller = Arc::new(caller);
-                self.callers.callers.insert(access_key.into(), (generation, Arc::clone(&caller)));
-                caller
-            }
+            Some(entry) if self.store.identities().invalidations().is_valid(&entry.0) => Arc::clone(&entry.1),
+            outdated => Box::pin(self.load_into_cache(access_key, token, outdated)).await?,
         };
         caller.check(token, self.clock.now())?;
         // The deletion of a bucket is no change of IAM data.
@@ -297,5 +289,35 @@ impl IamService {
             }
         }
         Ok(caller)
+    }
+
+    /// Loads a caller, and replaces its outdated entry.
+    async fn load_into_cache(
+        &self,
+        access_key: &str,
+        token: Option<&str>,
+        outdated: Option<CallerEntry>,
+    ) -> Result<Arc<CachedCaller>, LookupError> {
+        let load = async {
+            match token {
+                Some(token) => Box::pin(self.load_session(access_key, token, false)).await,
+                None => Box::pin(self.load_access_key(access_key)).await,
+            }
+        };
+        let (caller, dependencies) = self.store.identities().invalidations().track(load).await;
+        let mut caller = caller?;
+        if let Some(outdated) = outdated {
+            caller.use_recorded_at = outdated.1.use_recorded_at.load(Ordering::Relaxed).into();
+        }
+        let caller = Arc::new(caller);
+        self.callers.callers.insert(access_key.into(), Arc::new((dependencies, Arc::clone(&caller))));
+        Ok(caller)
+    }
+
+    /// Sets the memory for callers. People who use WebDAV have a cache of their own, which gets a quarter.
+    pub(crate) fn set_caller_cache(&self, bytes: u64) {
+        let weight = bytes / MEMORY_FACTOR;
+        self.callers.callers.set_capacity(weight / 4 * 3);
+        self.people.set_capacity(weight / 4);
     }
 }

@@ -134,8 +134,7 @@ impl Sequencer {
         self.set.publish(self.last.number);
         self.set.lead(Some(Arc::clone(&database)));
         // Caches may contain rows of a group that the new leader does not have.
-        self.set.buckets_changed();
-        self.set.identities_changed();
+        self.set.anything_changed();
         self.leading = Some(CurrentLeader { slot, database, since: Instant::now() });
         let majority = self.members.iter().filter(|member| member.voter && member.takes_writes()).count();
         self.reason = self.below_majority(majority);

@@ -30,6 +30,7 @@ mod event;
 mod files;
 mod gathering;
 mod inline;
+pub(crate) mod invalidation;
 pub mod keys;
 mod list;
 mod logs;
@@ -348,6 +349,11 @@ impl MetadataStore {
     /// visible.
     pub fn identity_generation(&self) -> u64 {
         self.set.identity_generation()
+    }
+
+    /// Returns the last changes of the rows that are cached.
+    pub(crate) fn invalidations(&self) -> &invalidation::Invalidations {
+        &self.set.invalidations
     }
 
     /// Returns whether no commit can be acknowledged now: a write failed and the replicas have not recovered,

@@ -13,6 +13,7 @@ use super::Error;
 use super::changed_rows::ChangedRows;
 use super::db::Database;
 use super::event::ReplicaEvent;
+use super::invalidation::Invalidations;
 use super::replica::Replica;
 use super::row_cache::RowCache;
 
@@ -26,6 +27,7 @@ pub(super) struct ReplicaSet {
     newest: AtomicU64,
     bucket_generation: AtomicU64,
     identity_generation: AtomicU64,
+    pub(super) invalidations: Invalidations,
     /// `true` if no commit is acknowledged now.
     stopped: AtomicBool,
     closing: AtomicBool,
@@ -46,6 +48,7 @@ impl ReplicaSet {
             newest: AtomicU64::new(0),
             bucket_generation: AtomicU64::new(0),
             identity_generation: AtomicU64::new(0),
+            invalidations: Invalidations::default(),
             stopped: AtomicBool::new(true),
             closing: AtomicBool::new(false),
             paused: AtomicBool::new(false),
@@ -110,7 +113,7 @@ impl ReplicaSet {
         self.bucket_generation.load(Ordering::Acquire)
     }
 
-    /// Invalidates cached buckets.
+    /// Increases the generation of buckets.
     pub(super) fn buckets_changed(&self) {
         self.bucket_generation.fetch_add(1, Ordering::Release);
     }
@@ -119,7 +122,7 @@ impl ReplicaSet {
         self.identity_generation.load(Ordering::Acquire)
     }
 
-    /// Invalidates cached callers.
+    /// Increases the generation of identities.
     pub(super) fn identities_changed(&self) {
         self.identity_generation.fetch_add(1, Ordering::Release);
     }
@@ -141,6 +144,12 @@ impl ReplicaSet {
     pub(super) fn close_reads(&self, reason: Error) {
         // A second reason is the same one.
         let _ = self.closed.set(reason);
+        self.anything_changed();
+    }
+
+    /// Invalidates all cached buckets and callers.
+    pub(super) fn anything_changed(&self) {
+        self.invalidations.invalidate_all();
         self.buckets_changed();
         self.identities_changed();
     }

@@ -301,6 +301,9 @@ impl Sequencer {
                 None => self.usage.remove(&bucket),
             };
         }
+        if !group.cached.is_empty() {
+            self.set.invalidations.invalidate(&group.cached);
+        }
         if group.touches_buckets {
             self.set.buckets_changed();
         }

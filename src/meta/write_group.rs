@@ -12,6 +12,7 @@ use super::error::ReplicaFault;
 use super::event::ReplicaCommand;
 use super::event::ReplicaEvent;
 use super::event::RowRead;
+use super::invalidation;
 use super::keys;
 use super::keys::RowKey;
 use super::records::Record;
@@ -38,6 +39,8 @@ pub(super) struct WriteGroup {
     pub(super) touches_buckets: bool,
     /// `true` if the group changes rows from which cached callers were built.
     pub(super) touches_identities: bool,
+    /// Hashes of the changed rows on which cached data may depend.
+    pub(super) cached: Vec<u32>,
     /// Keys that are not in `rows`, if a migration needs all keys.
     pub(super) recorded: Option<Vec<RowKey>>,
 }
@@ -47,6 +50,7 @@ impl WriteGroup {
     fn note_cached(&mut self, key: &RowKey) {
         self.touches_buckets |= keys::recovery::is_cached_with_buckets(key);
         self.touches_identities |= keys::identity::decides(key);
+        self.cached.extend(invalidation::hashes_of(key));
     }
 
     /// Returns all keys of the group if a migration needs them.

@@ -395,6 +395,8 @@ fn service(
         .admitting(sources)
         .fetching(Arc::clone(&http_client) as _)
         .checking_event_targets(Box::new(move |target| events::check(target, &http_client_of_targets)));
+    store.set_bucket_cache(config.account_cache_bytes());
+    service.iam().set_caller_cache(config.account_cache_bytes());
     let service = match services::old_server(&config.import, machine) {
         Some(client) => service.importing_from(client, Arc::clone(&machine.metrics)),
         None => service,

@@ -1,11 +1,8 @@
-//! Buckets. There are few rows and every request reads one, so they are cached.
+//! Buckets. Every request reads the row of one, so rows are cached.
 
-use std::collections::HashMap;
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
-
-use parking_lot::RwLock;
 
 use super::Error;
 use super::Store;
@@ -31,56 +28,6 @@ pub struct BucketCatalog<'a> {
 /// Row of a bucket with its revision.
 pub type Bucket = Stored<records::Bucket>;
 
-/// Cache of bucket rows by name, all read at one generation of the column family. The committer increases the
-/// generation with every commit that changes a bucket row, so a cancelled request cannot leave an outdated
-/// row in the cache.
-#[derive(Default)]
-pub(super) struct BucketCache {
-    cached: RwLock<CachedBuckets>,
-}
-
-#[derive(Default)]
-struct CachedBuckets {
-    generation: u64,
-    rows: HashMap<String, Arc<Bucket>>,
-    /// Size of the configuration documents in `rows`, in bytes.
-    bytes: usize,
-}
-
-impl BucketCache {
-    fn get(&self, name: &str, generation: u64) -> Option<Arc<Bucket>> {
-        let cached = self.cached.read();
-        (cached.generation == generation).then(|| cached.rows.get(name).cloned())?
-    }
-
-    /// Returns a row that can be outdated.
-    fn last_known(&self, name: &str) -> Option<Arc<Bucket>> {
-        self.cached.read().rows.get(name).cloned()
-    }
-
-    fn insert(&self, row: &Arc<Bucket>, generation: u64) {
-        let mut cached = self.cached.write();
-        if cached.generation < generation {
-            *cached = CachedBuckets { generation, ..CachedBuckets::default() };
-        }
-        let bytes = cached.bytes + row.record.documents.values().map(Vec::len).sum::<usize>();
-        if cached.generation == generation
-            && cached.rows.len() < CACHED_BUCKETS_MAX
-            && bytes < CACHED_DOCUMENT_BYTES_MAX
-        {
-            cached.bytes = bytes;
-            cached.rows.insert(row.record.name.clone(), Arc::clone(row));
-        }
-    }
-}
-
-/// Maximum number of cached rows, which need about 30 MiB. Further buckets are read from the block cache.
-const CACHED_BUCKETS_MAX: usize = 100_000;
-
-/// Maximum size of the cached configuration documents. Documents can be large, and their parsed form is
-/// larger. The limit keeps clients that can create buckets from filling the memory.
-const CACHED_DOCUMENT_BYTES_MAX: usize = 32 << 20;
-
 /// Result of DeleteBucket.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DeleteBucketOutcome {
@@ -104,18 +51,17 @@ impl<'a> BucketCatalog<'a> {
     }
 
     pub(super) async fn get_by_name(self, name: &str) -> Result<Option<Arc<Bucket>>, Error> {
-        // Read the generation before the row. A commit in between increases it, and then the row is not
-        // cached.
-        let generation = self.store.metadata.bucket_generation();
-        if let Some(row) = self.store.buckets.get(name, generation) {
+        let (cache, invalidations) = (&self.store.buckets, self.store.metadata.invalidations());
+        if let Some(row) = cache.get(name, invalidations) {
             return Ok(Some(row));
         }
-        let Some(row) = self.store.metadata.get::<records::Bucket>(&keys::bucket(name)).await? else {
-            return Ok(None);
-        };
-        let row = Arc::new(row);
-        self.store.buckets.insert(&row, generation);
-        Ok(Some(row))
+        let key = keys::bucket(name);
+        // Its future would enlarge that of every request.
+        let (row, dependencies) =
+            Box::pin(invalidations.track(self.store.metadata.get::<records::Bucket>(&key))).await;
+        let row = row?.map(Arc::new);
+        cache.set(name, row.clone(), dependencies);
+        Ok(row)
     }
 
     /// Creates a bucket. The inner error is the existing bucket with the same name. `account` is the key of

@@ -6,6 +6,7 @@ use super::Store;
 use crate::meta::RowKey;
 use crate::meta::Stored;
 use crate::meta::Transaction;
+use crate::meta::invalidation::Invalidations;
 use crate::meta::keys::identity;
 use crate::meta::records::Record;
 
@@ -24,6 +25,11 @@ impl<'a> IdentityStore<'a> {
     /// visible. Cached data that was read at one generation is valid as long as the counter is unchanged.
     pub fn generation(self) -> u64 {
         self.store.metadata.identity_generation()
+    }
+
+    /// Returns the last changes of cached rows. Unlike [`Self::generation`], they tell which cached values are outdated.
+    pub(crate) fn invalidations(self) -> &'a Invalidations {
+        self.store.metadata.invalidations()
     }
 
     /// Reads an IAM row. Module [`super::identity_keys`] builds the keys.

@@ -6,6 +6,7 @@ mod accounts;
 mod actors;
 mod buckets;
 mod budgets;
+mod caches;
 mod checksums;
 mod compression;
 mod configurations;

@@ -328,6 +328,7 @@ pub(crate) fn decides(key: &RowKey) -> bool {
     key.family == ColumnFamily::Identity
         && !matches!(kind(&key.bytes), Some(Kind::AccessKeyUse | Kind::ShareLinkUse))
         || super::files::share_in(key).is_some()
+        || key.family == ColumnFamily::System && key.bytes.starts_with(b"credential/")
 }
 
 /// Returns the kind of a row. Returns `None` if this release writes no such key.

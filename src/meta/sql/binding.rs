@@ -350,7 +350,7 @@ impl Engine {
     /// Returns whether a new server waits for a mark.
     pub(super) async fn is_mark_requested(&self) -> Result<bool, Error> {
         let rows = self.read(&get(&request_key())).await?;
-        self.record_freshness(rows.first(), 1)?;
+        self.record_freshness(&rows).await?;
         Ok(rows.first().map_or(Ok(None), |row| column::<Option<&[u8]>>(row, 0))?.is_some())
     }
 

@@ -11,12 +11,14 @@ use std::collections::BTreeMap;
 
 use twox_hash::XxHash64;
 
+use super::freshness::encode_hashes;
 use super::link::Step;
 use super::statements::Param;
 use super::statements::Statement;
 use super::usage::Counted;
 use super::usage::Slots;
 use super::usage::UsageChanges;
+use crate::meta::invalidation;
 use crate::meta::keys;
 use crate::meta::keys::ColumnFamily;
 use crate::meta::keys::RowKey;
@@ -81,10 +83,11 @@ impl Changes {
             }
             row.expect = row.expect.or(Some((which, revision)));
         }
-        let (mut touches_buckets, mut touches_identities) = (false, false);
+        let (mut touches_buckets, mut touches_identities, mut cached) = (false, false, Vec::new());
         let mut write = |key: RowKey, value: Option<Vec<u8>>| {
             touches_buckets |= keys::recovery::is_cached_with_buckets(&key);
             touches_identities |= keys::identity::decides(&key);
+            cached.extend(invalidation::hashes_of(&key));
             rows.entry(place(key)).or_default().write = Some(value);
         };
         for change in transaction.writes {
@@ -99,7 +102,11 @@ impl Changes {
                 _ => {}
             }
         }
-        let outdates = [Param::Flag(touches_buckets), Param::Flag(touches_identities)];
+        let outdates = [
+            Param::Flag(touches_buckets),
+            Param::Flag(touches_identities),
+            Param::Bytes(encode_hashes(cached)),
+        ];
         let generations =
             (touches_buckets || touches_identities).then(|| Step::new(Statement::Outdate, outdates));
         let is_data =

@@ -29,6 +29,7 @@ use super::link::Unreached;
 use super::prefetched::Prefetched;
 use super::primary::Trust;
 use super::primary::Trusted;
+use super::statements::Param;
 use super::statements::Statement;
 use super::usage::Slots;
 use crate::meta::Error;
@@ -54,6 +55,13 @@ const PAUSE: Duration = Duration::from_millis(100);
 
 /// Interval between two checks of the database, if no request reaches it.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Returns the generations and the time in the columns of an answer, from `column` on.
+fn freshness_in(rows: &[Row], column: usize) -> Result<([i64; 2], u64), Error> {
+    let row = rows.first().ok_or_else(|| Error::corrupt("holdall.generation", "the row is missing"))?;
+    let number = |index| row.try_get::<_, i64>(column + index).map_err(|error| failure("read", &error));
+    Ok(([number(0)?, number(1)?], number(2)? as u64))
+}
 
 /// All connections, and what this server knows of the database.
 pub(super) struct Engine {
@@ -316,24 +324,48 @@ impl Engine {
     /// Reads the generations and the time with a statement that begins after this call. Calls that wait at the
     /// same time share a statement.
     pub(super) async fn refresh(&self) -> Result<(), Error> {
+        self.refresh_after(false).await
+    }
+
+    /// Refreshes. With `has_changed`, the caller has seen other generations already.
+    async fn refresh_after(&self, has_changed: bool) -> Result<(), Error> {
         let begun = self.refreshes.load(Ordering::Acquire);
         let mut refreshed = self.refreshed.lock().await;
         if refreshed.number <= begun {
             let number = self.refreshes.fetch_add(1, Ordering::AcqRel) + 1;
-            let rows = self.read(&Step::new(Statement::Generations, [])).await;
-            let recorded = rows.and_then(|rows| self.record_freshness(rows.first(), 0));
-            *refreshed = Refreshed { number, error: recorded.err() };
+            *refreshed = Refreshed { number, error: self.read_freshness(has_changed).await.err() };
         }
         refreshed.error.clone().map_or(Ok(()), Err)
     }
 
-    /// Takes over the generations and the time from these columns.
-    pub(super) fn record_freshness(&self, row: Option<&Row>, column: usize) -> Result<(), Error> {
-        let missing = || Error::corrupt("holdall.generation", "the row is missing");
-        let row = row.ok_or_else(missing)?;
-        let number = |index| row.try_get::<_, i64>(column + index).map_err(|error| failure("read", &error));
-        self.freshness.note([number(0)?, number(1)?], number(2)? as u64);
+    /// Reads the generations, and which rows have changed if they differ. Only one task at a time does this.
+    async fn read_freshness(&self, has_changed: bool) -> Result<(), Error> {
+        if !has_changed || self.is_read_only {
+            let (generations, now) =
+                freshness_in(&self.read(&Step::new(Statement::Generations, [])).await?, 0)?;
+            if self.is_read_only {
+                // The database of an earlier release has no table `invalidation`.
+                self.freshness.note(generations, now, &[]);
+            }
+            if self.freshness.note_unchanged(generations, now) {
+                return Ok(());
+            }
+        }
+        let rows = self.read(&Step::new(Statement::Outdated, [Param::Number(self.freshness.sum())])).await?;
+        let (generations, now) = freshness_in(&rows, 0)?;
+        let entries: Vec<Vec<u8>> = rows[0].try_get(3).map_err(|error| failure("read", &error))?;
+        self.freshness.note(generations, now, &entries);
         Ok(())
+    }
+
+    /// Makes the caches at least as new as an answer, which has the generations and the time after its first column.
+    pub(super) async fn record_freshness(&self, rows: &[Row]) -> Result<(), Error> {
+        let (generations, now) = freshness_in(rows, 1)?;
+        if self.freshness.note_unchanged(generations, now) {
+            Ok(())
+        } else {
+            Box::pin(self.refresh_after(true)).await
+        }
     }
 
     /// Reads with a new connection, while requests fail at once.

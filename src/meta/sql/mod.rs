@@ -279,6 +279,11 @@ impl SqlMetadataStore {
         self.engine.freshness.identities()
     }
 
+    /// Returns the last changes of the rows that are cached, as far as reads have seen them.
+    pub(crate) fn invalidations(&self) -> &crate::meta::invalidation::Invalidations {
+        &self.engine.freshness.invalidations
+    }
+
     /// Returns the time of the newest read in microseconds, by the clock of the database. All commits that were
     /// acknowledged before this time are visible, and their revisions are lower.
     pub fn newest_commit(&self) -> u64 {
@@ -322,7 +327,7 @@ impl SqlMetadataStore {
         let step = Step::new(statement, [Param::Bytes(key.bytes().to_vec())]);
         let read = |engine: Arc<Engine>| async move {
             let rows = engine.read(&step).await?;
-            engine.record_freshness(rows.first(), 1)?;
+            engine.record_freshness(&rows).await?;
             Ok(rows)
         };
         Ok(self.run(read).await?.into_iter().next())

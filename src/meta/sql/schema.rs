@@ -58,6 +58,9 @@ pub(super) async fn open(engine: &Engine) -> Result<(), Error> {
         }
         None => link.batch(&definition()).await.map_err(|error| failure("create the tables", &error))?,
     }
+    if !engine.is_read_only {
+        link.batch(&invalidation_table()).await.map_err(|error| failure("create the tables", &error))?;
+    }
     let mut found = unsafe_settings(&link).await?;
     if engine.is_read_only {
         // A server corrects this setting at its start.
@@ -171,6 +174,14 @@ fn definition() -> String {
     }
     // Bodies of clients are often compressed already.
     sql + "ALTER TABLE holdall.inline ALTER v SET STORAGE EXTERNAL; COMMIT"
+}
+
+/// Returns the SQL that creates the table `invalidation`, which the databases of earlier releases lack. It has no data of users.
+fn invalidation_table() -> String {
+    format!(
+        "BEGIN; SELECT pg_advisory_xact_lock({CREATING}); DO $$ BEGIN IF to_regclass('holdall.invalidation') IS NULL THEN \
+         CREATE TABLE holdall.invalidation (after bigint PRIMARY KEY, before bigint NOT NULL, hashes bytea NOT NULL); END IF; END $$; COMMIT"
+    )
 }
 
 /// Returns the SQL that sets what this role does not have yet in this database. A setting of a connection would be

@@ -48,8 +48,10 @@ pub(super) enum Statement {
     Generations,
     /// Changes a row that nothing depends on.
     Probe,
-    /// Marks cached data as outdated: `buckets, identities`.
+    /// Marks cached data as outdated: `buckets, identities, hashes`.
     Outdate,
+    /// Returns the generations, the time, and the entries of `invalidation` that follow a sum of the generations: `sum`.
+    Outdated,
     /// Returns a value, the generations and the time: `key`.
     Get(ColumnFamily),
     /// The same for a current object, with the key and the value of its inline body: `key`.
@@ -141,12 +143,8 @@ impl Statement {
                 format!("SELECT buckets, identities, {NOW} FROM holdall.generation WHERE id = 1")
             }
             Self::Probe => "UPDATE holdall.generation SET buckets = buckets + 1 WHERE id = 2".to_owned(),
-            Self::Outdate => format!(
-                "UPDATE holdall.generation SET \
-                 buckets = CASE WHEN $1::boolean THEN greatest(buckets + 1, {NOW}) ELSE buckets END, \
-                 identities = CASE WHEN $2::boolean THEN greatest(identities + 1, {NOW}) ELSE identities END \
-                 WHERE id = 1"
-            ),
+            Self::Outdate => outdate(),
+            Self::Outdated => outdated(),
             Self::Get(family) => format!(
                 "SELECT (SELECT v FROM {} WHERE k = $1::bytea), buckets, identities, {NOW} \
                  FROM holdall.generation WHERE id = 1",
@@ -308,6 +306,29 @@ impl Statement {
 /// Returns the table of a column family. Some names are also words of SQL.
 pub(super) fn table(family: ColumnFamily) -> String {
     format!("holdall.\"{}\"", family.name())
+}
+
+/// Returns the SQL that increases generations, and adds the entry of the commit to `invalidation`. Generations follow the time, so the
+/// entries that it deletes are about ten minutes old.
+fn outdate() -> String {
+    format!(
+        "WITH locked AS (SELECT buckets + identities AS before FROM holdall.generation WHERE id = 1 FOR UPDATE), \
+         changed AS (UPDATE holdall.generation SET \
+         buckets = CASE WHEN $1::boolean THEN greatest(buckets + 1, {NOW}) ELSE buckets END, \
+         identities = CASE WHEN $2::boolean THEN greatest(identities + 1, {NOW}) ELSE identities END \
+         FROM locked WHERE id = 1 RETURNING before, buckets + identities AS after), \
+         expired AS (DELETE FROM holdall.invalidation WHERE after < (SELECT before FROM changed) - 1200000000) \
+         INSERT INTO holdall.invalidation SELECT after, before, $3::bytea FROM changed \
+         ON CONFLICT (after) DO UPDATE SET before = excluded.before, hashes = ''"
+    )
+}
+
+/// Returns the SQL of [`Statement::Outdated`].
+fn outdated() -> String {
+    format!(
+        "SELECT buckets, identities, {NOW}, ARRAY(SELECT int8send(before) || int8send(after) || hashes FROM holdall.invalidation \
+         WHERE after > $1::bigint ORDER BY after LIMIT 2000) FROM holdall.generation WHERE id = 1"
+    )
 }
 
 /// Returns the SQL for a current object and its inline body.

@@ -1,19 +1,22 @@
 //! Public access blocks of accounts, which also apply to each bucket of the account. Most buckets block all public access
 //! themselves, and need no look here.
 
+use std::sync::Arc;
+
 use quick_cache::sync::Cache;
 
 use crate::ops::Error;
 use crate::ops::Service;
 use crate::s3::public_access::PublicAccessBlock;
+use crate::store::Dependencies;
 use crate::store::identity_keys;
 use crate::store::records::AccountPublicAccess;
 
 /// Accounts in the cache.
 const ACCOUNTS_MAX: usize = 1000;
 
-/// Public access blocks by the canonical id of the account. An entry is valid until the next change of IAM data.
-pub(in crate::ops) struct AccountAccessCache(Cache<Box<str>, (u64, PublicAccessBlock)>);
+/// Public access blocks by the canonical id of the account. An entry is valid until its row changes.
+pub(in crate::ops) struct AccountAccessCache(Cache<Box<str>, Arc<(Dependencies, PublicAccessBlock)>>);
 
 impl AccountAccessCache {
     pub(in crate::ops) fn new() -> Self {
@@ -24,17 +27,17 @@ impl AccountAccessCache {
 impl Service {
     /// Returns the public access block of an account, with all settings off if it has none.
     pub(in crate::ops) async fn account_block(&self, canonical_id: &str) -> Result<PublicAccessBlock, Error> {
-        // Read before the row. If a commit comes in between, the entry is outdated at once.
-        let generation = self.store.identities().generation();
-        if let Some((loaded_at, block)) = self.account_access_cache.0.get(canonical_id)
-            && loaded_at == generation
+        let invalidations = self.store.identities().invalidations();
+        if let Some(entry) = self.account_access_cache.0.get(canonical_id)
+            && invalidations.is_valid(&entry.0)
         {
-            return Ok(block);
+            return Ok(entry.1);
         }
         let key = identity_keys::public_access(canonical_id);
-        let row = self.store.identities().get::<AccountPublicAccess>(&key).await?;
-        let block = row.map(|row| row.record.0).unwrap_or_default();
-        self.account_access_cache.0.insert(canonical_id.into(), (generation, block));
+        let (row, dependencies) =
+            Box::pin(invalidations.track(self.store.identities().get::<AccountPublicAccess>(&key))).await;
+        let block = row?.map(|row| row.record.0).unwrap_or_default();
+        self.account_access_cache.0.insert(canonical_id.into(), Arc::new((dependencies, block)));
         Ok(block)
     }
 }

@@ -147,8 +147,8 @@ fn the_role_has_timeouts_even_if_the_tables_are_older() {
 #[test]
 fn the_time_follows_the_clock_of_a_new_primary() {
     let freshness = freshness::Freshness::default();
-    freshness.note([1, 1], 5_000_000);
-    freshness.note([1, 1], 4_900_000);
+    freshness.note([1, 1], 5_000_000, &[]);
+    freshness.note([1, 1], 4_900_000, &[]);
     assert_eq!(freshness.newest(), 4_900_000);
 }
 

@@ -3,6 +3,7 @@
 mod commits;
 mod counting;
 mod database;
+mod invalidation;
 mod outages;
 mod plans;
 mod races;

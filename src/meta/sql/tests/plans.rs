@@ -24,6 +24,7 @@ fn statements() -> Vec<Statement> {
         Statement::Generations,
         Statement::Probe,
         Statement::Outdate,
+        Statement::Outdated,
         Statement::GetWithBody,
         Statement::Events,
         Statement::Lock,

@@ -337,6 +337,10 @@ impl LocalMetadata {
         self.meta.bucket_generation()
     }
 
+    pub(in crate::store) fn invalidations(&self) -> &crate::meta::invalidation::Invalidations {
+        self.meta.invalidations()
+    }
+
     pub(in crate::store) fn identity_generation(&self) -> u64 {
         self.meta.identity_generation()
     }
