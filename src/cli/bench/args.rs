@@ -6,6 +6,7 @@ use std::time::Duration;
 use clap::Args;
 use clap::Subcommand;
 
+use crate::cli::bench::crowd::CrowdArgs;
 use crate::cli::bench::sizes::Sizes;
 use crate::cli::bench::units::parse_duration;
 use crate::cli::bench::units::parse_size;
@@ -37,6 +38,8 @@ enum BenchCommand {
     Multipart(SingleArgs),
     /// Measure several servers in turn, and print a table with ratios
     Compare(CompareArgs),
+    /// Fill a Holdall deployment with people, and play them at a fixed rate
+    Crowd(CrowdArgs),
 }
 
 /// Operation that each worker repeats.
@@ -94,6 +97,8 @@ pub enum Command {
     Single(Operation, SingleArgs),
     /// Runs a set of workloads against several servers.
     Compare(CompareArgs),
+    /// Plays many people against one deployment.
+    Crowd(CrowdArgs),
 }
 
 impl BenchArgs {
@@ -109,6 +114,7 @@ impl BenchArgs {
             BenchCommand::Versioned(args) => Command::Single(Operation::Versioned, args),
             BenchCommand::Multipart(args) => Command::Single(Operation::Multipart, args),
             BenchCommand::Compare(args) => Command::Compare(args),
+            BenchCommand::Crowd(args) => Command::Crowd(args),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! `holdall bench`: measures the performance of an S3 server from outside.
 //!
-//! It works with any server that supports the S3 API, and does not depend on Holdall. Invariants:
+//! It works with any server that supports the S3 API, and only `crowd` depends on Holdall. Invariants:
 //! - One thread, one keep-alive connection per worker, and reused buffers: the client shares the machine with the server, so its own cost must be low, and the report contains it.
 //! - Failed operations count as errors, never as throughput.
 //! - All bodies are different (`content`), so servers cannot deduplicate or compress them.
@@ -12,6 +12,7 @@ mod args;
 pub mod client;
 mod compare;
 mod content;
+mod crowd;
 #[cfg(test)]
 mod fake;
 mod prepare;
@@ -43,6 +44,7 @@ pub fn run(args: BenchArgs) -> anyhow::Result<()> {
     let local = tokio::task::LocalSet::new();
     match args.command() {
         Command::Compare(args) => runtime.block_on(local.run_until(compare::run(args))),
+        Command::Crowd(args) => runtime.block_on(local.run_until(crowd::run(args))),
         Command::Single(operation, args) => runtime.block_on(local.run_until(report::run(operation, args))),
     }
 }

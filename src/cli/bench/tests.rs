@@ -22,7 +22,7 @@ fn single(words: &[&str]) -> (Operation, SingleArgs) {
     let line = Line::try_parse_from([&["bench"], words].concat()).unwrap();
     match line.bench.command() {
         Command::Single(operation, args) => (operation, args),
-        Command::Compare(_) => panic!("not a single operation"),
+        Command::Compare(_) | Command::Crowd(_) => panic!("not a single operation"),
     }
 }
 

@@ -3,6 +3,7 @@
 mod api;
 mod command;
 mod compression;
+mod crowd;
 mod doctor;
 mod event_targets;
 mod parity;

@@ -152,6 +152,11 @@ impl Connection {
         }
     }
 
+    /// Sets the signer of the next requests. Without one, they are anonymous.
+    pub(crate) fn sign_with(&mut self, signer: Option<Signer>) {
+        self.signer = signer;
+    }
+
     /// Returns the last stored reply body.
     pub fn body(&self) -> &[u8] {
         &self.body

@@ -45,6 +45,7 @@ pub struct Signed<'a> {
 pub struct Signer {
     credentials: Credentials,
     region: String,
+    service: &'static str,
     second: u64,
     amz_date: String,
     scope: String,
@@ -58,12 +59,18 @@ impl Signer {
         Self {
             credentials,
             region: region.to_owned(),
+            service: "s3",
             second: u64::MAX,
             amz_date: String::new(),
             scope: String::new(),
             key: None,
             canonical: Vec::with_capacity(512),
         }
+    }
+
+    /// Returns the same signer for another service.
+    pub(crate) fn for_service(self, service: &'static str) -> Self {
+        Self { service, ..self }
     }
 
     /// Appends the three header lines of the signature to `head`.
@@ -130,10 +137,10 @@ impl Signer {
         self.amz_date = date::amz(now);
         let day = &self.amz_date[..8];
         if !self.scope.starts_with(day) {
-            self.scope = format!("{day}/{}/s3/aws4_request", self.region);
+            self.scope = format!("{day}/{}/{}/aws4_request", self.region, self.service);
             let first = format!("AWS4{}", self.credentials.secret_key);
             let mut key = mac(first.as_bytes());
-            for part in [day, &self.region, "s3", "aws4_request"] {
+            for part in [day, &self.region, self.service, "aws4_request"] {
                 key = key.and_then(|mut step| {
                     step.update(part.as_bytes());
                     mac(&step.finalize().into_bytes())

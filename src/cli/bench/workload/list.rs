@@ -84,7 +84,7 @@ async fn list_page(
 /// Returns the text of the first element with this name. A text search is used instead of an XML parser,
 /// because a page has thousands of elements, and the client must leave the CPU to the server on a shared
 /// machine.
-fn text_of(document: &[u8], name: &str) -> Option<String> {
+pub(in crate::cli::bench) fn text_of(document: &[u8], name: &str) -> Option<String> {
     let open = format!("<{name}>");
     let start = memmem::find(document, open.as_bytes())? + open.len();
     let length = memmem::find(&document[start..], b"</")?;

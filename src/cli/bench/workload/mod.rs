@@ -3,7 +3,7 @@
 //! Each worker has its own task. A step of a task is one operation as a user would count it. The runner
 //! measures the time of a step.
 
-mod list;
+pub(super) mod list;
 mod mixed;
 mod multipart;
 mod path;
