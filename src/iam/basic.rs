@@ -90,10 +90,10 @@ impl IamService {
     ) -> Result<BasicCaller, Error> {
         let salt = self.root.master_key.fingerprint(secret.expose());
         let digest = id::of_secret(&format!("{salt}/{login}:{}", secret.expose()));
-        let (invalidations, now) = (self.store.identities().invalidations(), self.clock.now());
+        let (tracker, now) = (self.store.identities().tracker(), self.clock.now());
         let known = self.people.0.get(&digest);
         let is_current = |known: &&KnownPerson| {
-            invalidations.is_valid(&known.dependencies) && known.caller.ends.is_some_and(|ends| ends > now)
+            tracker.is_valid(&known.dependencies) && known.caller.ends.is_some_and(|ends| ends > now)
         };
         if let Some(known) = known.as_ref().filter(is_current) {
             return Ok(person(Arc::clone(&known.caller)));
@@ -105,7 +105,7 @@ impl IamService {
         }
         let verified = known.and_then(|known| known.password);
         let (loaded, dependencies) =
-            Box::pin(invalidations.track(self.load_person(login, secret, verified, address))).await;
+            Box::pin(tracker.track(self.load_person(login, secret, verified, address))).await;
         let (mut user, password) = loaded.inspect_err(|_| drop(self.people.0.remove(&digest)))?;
         user.ends = earliest(user.ends, Some(now.plus(RELOAD)));
         // Limits and logs tell callers apart by this field.

@@ -276,7 +276,7 @@ impl IamService {
             };
         }
         let caller = match self.callers.callers.get(access_key) {
-            Some(entry) if self.store.identities().invalidations().is_valid(&entry.0) => Arc::clone(&entry.1),
+            Some(entry) if self.store.identities().tracker().is_valid(&entry.0) => Arc::clone(&entry.1),
             outdated => Box::pin(self.load_into_cache(access_key, token, outdated)).await?,
         };
         caller.check(token, self.clock.now())?;
@@ -304,7 +304,7 @@ impl IamService {
                 None => Box::pin(self.load_access_key(access_key)).await,
             }
         };
-        let (caller, dependencies) = self.store.identities().invalidations().track(load).await;
+        let (caller, dependencies) = self.store.identities().tracker().track(load).await;
         let mut caller = caller?;
         if let Some(outdated) = outdated {
             caller.use_recorded_at = outdated.1.use_recorded_at.load(Ordering::Relaxed).into();

@@ -6,7 +6,6 @@
 //!
 //! A commit also marks each prefix of its rows that ends with a separator. So a scan depends on one slot, and notices new rows.
 
-use std::cell::RefCell;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering;
 
@@ -18,11 +17,6 @@ use super::keys::RowKey;
 
 /// Number of slots. With 50 registrations each second, a caller is loaded again without need about once a minute.
 const SLOTS: usize = 1 << 18;
-
-tokio::task_local! {
-    /// Hashes of the rows that the running [`Invalidations::track`] has read. `None` stands for all rows.
-    static READ: RefCell<Option<Vec<u32>>>;
-}
 
 /// The numbers of the last changes of cached rows.
 pub(crate) struct Invalidations {
@@ -38,9 +32,9 @@ pub(crate) struct Invalidations {
 #[derive(Debug)]
 pub(crate) struct Dependencies {
     /// Number of the last change before the rows were read.
-    read_at: u64,
+    pub(crate) read_at: u64,
     /// `None` stands for all rows.
-    hashes: Option<Box<[u32]>>,
+    pub(crate) hashes: Option<Box<[u32]>>,
 }
 
 /// Servers that share a database exchange these hashes, so the function must not change.
@@ -60,34 +54,18 @@ fn is_cached(key: &RowKey) -> bool {
 }
 
 /// Returns the hashes that a commit must mark if it changes this row.
-pub(super) fn hashes_of(key: &RowKey) -> impl Iterator<Item = u32> {
+pub(crate) fn hashes_of(key: &RowKey) -> impl Iterator<Item = u32> {
     is_cached(key).then(|| prefixes(key).chain([key.bytes()]).map(hash)).into_iter().flatten()
 }
 
-/// Adds rows to the dependencies of the value that is being loaded, if there is one.
-fn depend_on<I: IntoIterator<Item = u32>>(hashes: impl FnOnce() -> Option<I>) {
-    let _ = READ.try_with(|read| {
-        let mut read = read.borrow_mut();
-        match (read.as_mut(), hashes()) {
-            (Some(read), Some(hashes)) => read.extend(hashes),
-            _ => *read = None,
-        }
-    });
+/// Returns the hash on which the read of a row depends. `None` if changes of the row are not numbered.
+pub(crate) fn hash_of_row(key: &RowKey) -> Option<u32> {
+    is_cached(key).then(|| hash(key.bytes()))
 }
 
-/// Records the read of a row. If changes of the row are not numbered, the value is only valid until any change.
-pub(crate) fn note_read(key: &RowKey) {
-    depend_on(|| is_cached(key).then(|| [hash(key.bytes())]));
-}
-
-/// Records a scan of the rows that begin with a prefix.
-pub(crate) fn note_scan(prefix: &RowKey) {
-    depend_on(|| prefixes(prefix).next_back().filter(|_| is_cached(prefix)).map(|prefix| [hash(prefix)]));
-}
-
-/// Records that the value which is being loaded may depend on any row.
-pub(crate) fn note_unknown_read() {
-    depend_on(|| None::<[u32; 0]>);
+/// Like [`hash_of_row`], for a scan of the rows that begin with a prefix.
+pub(crate) fn hash_of_scan(prefix: &RowKey) -> Option<u32> {
+    prefixes(prefix).next_back().filter(|_| is_cached(prefix)).map(hash)
 }
 
 impl Default for Invalidations {
@@ -103,12 +81,12 @@ impl Invalidations {
     }
 
     /// Invalidates the values that depend on these hashes. Their change must be visible, and not acknowledged yet.
-    pub(super) fn invalidate(&self, hashes: &[u32]) {
+    pub(crate) fn invalidate(&self, hashes: &[u32]) {
         self.advance(hashes.iter().map(|hash| self.slot(*hash)));
     }
 
     /// Invalidates all values.
-    pub(super) fn invalidate_all(&self) {
+    pub(crate) fn invalidate_all(&self) {
         self.advance([&self.last_of_all].into_iter());
     }
 
@@ -119,32 +97,15 @@ impl Invalidations {
         self.last.store(number, Ordering::Release);
     }
 
-    /// Loads a value, and returns it with the rows that were read for it.
-    pub(crate) async fn track<T>(&self, load: impl Future<Output = T>) -> (T, Dependencies) {
-        let read_at = self.last.load(Ordering::Acquire);
-        let tracked = async { (load.await, READ.with(RefCell::take)) };
-        let (value, mut hashes) = READ.scope(RefCell::new(Some(Vec::new())), tracked).await;
-        if let Some(hashes) = &mut hashes {
-            hashes.sort_unstable();
-            hashes.dedup();
-        }
-        depend_on(|| hashes.clone());
-        (value, Dependencies { read_at, hashes: hashes.map(Vec::into_boxed_slice) })
+    /// Returns the number of the last change. It must be read before the rows.
+    pub(crate) fn last(&self) -> u64 {
+        self.last.load(Ordering::Acquire)
     }
 
-    /// Returns whether a cached value is valid. If so, the value that is being loaded gets its dependencies.
+    /// Returns whether none of the rows of a value has changed.
     pub(crate) fn is_valid(&self, value: &Dependencies) -> bool {
         let is_older = |changed: &AtomicU64| changed.load(Ordering::Acquire) <= value.read_at;
         let are_older = |hashes: &[u32]| hashes.iter().all(|hash| is_older(self.slot(*hash)));
-        let is_valid = is_older(&self.last)
-            || is_older(&self.last_of_all) && value.hashes.as_deref().is_some_and(are_older);
-        if is_valid {
-            depend_on(|| value.hashes.as_deref().map(|hashes| hashes.iter().copied()));
-        }
-        is_valid
+        is_older(&self.last) || is_older(&self.last_of_all) && value.hashes.as_deref().is_some_and(are_older)
     }
 }
-
-#[cfg(test)]
-#[path = "invalidation_tests.rs"]
-mod tests;

@@ -7,8 +7,8 @@ use quick_cache::sync::Cache;
 
 use super::Bucket;
 use super::Store;
+use super::dependencies::ReadTracker;
 use crate::meta::invalidation::Dependencies;
-use crate::meta::invalidation::Invalidations;
 
 /// Size of the cache until the server sets one.
 const DEFAULT_BYTES: u64 = 16 << 20;
@@ -45,9 +45,9 @@ impl Default for BucketCache {
 
 impl BucketCache {
     /// Returns the cached row of a bucket, unless it has changed.
-    pub(super) fn get(&self, name: &str, invalidations: &Invalidations) -> Option<Arc<Bucket>> {
+    pub(super) fn get(&self, name: &str, tracker: ReadTracker<'_>) -> Option<Arc<Bucket>> {
         let cached = self.0.get(name)?;
-        invalidations.is_valid(&cached.dependencies).then(|| Arc::clone(&cached.row))
+        tracker.is_valid(&cached.dependencies).then(|| Arc::clone(&cached.row))
     }
 
     /// Returns a row that can be outdated.

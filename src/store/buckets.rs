@@ -51,14 +51,14 @@ impl<'a> BucketCatalog<'a> {
     }
 
     pub(super) async fn get_by_name(self, name: &str) -> Result<Option<Arc<Bucket>>, Error> {
-        let (cache, invalidations) = (&self.store.buckets, self.store.metadata.invalidations());
-        if let Some(row) = cache.get(name, invalidations) {
+        let (cache, tracker) = (&self.store.buckets, self.store.metadata.tracker());
+        if let Some(row) = cache.get(name, tracker) {
             return Ok(Some(row));
         }
         let key = keys::bucket(name);
         // Its future would enlarge that of every request.
         let (row, dependencies) =
-            Box::pin(invalidations.track(self.store.metadata.get::<records::Bucket>(&key))).await;
+            Box::pin(tracker.track(self.store.metadata.get::<records::Bucket>(&key))).await;
         let row = row?.map(Arc::new);
         cache.set(name, row.clone(), dependencies);
         Ok(row)

@@ -13,6 +13,8 @@ use super::Error;
 use super::blobs::read_cache::ReadCache;
 use super::blobs::upload_buffers::SharedBuffer;
 use super::commit::StagedBlobs;
+use super::dependencies;
+use super::dependencies::ReadTracker;
 use super::remote::RemotePart;
 use super::remote::RemotePartFiles;
 use super::remote::RemoteSink;
@@ -35,8 +37,6 @@ use crate::meta::Transaction;
 use crate::meta::UploadPage;
 use crate::meta::UploadQuery;
 use crate::meta::VersionPage;
-use crate::meta::invalidation;
-use crate::meta::invalidation::Invalidations;
 use crate::meta::records::Record;
 use crate::meta::records::Usage;
 use crate::sys::trace;
@@ -150,7 +150,7 @@ impl MetadataEngine {
     /// Reads one row.
     pub(super) async fn get<R: Record>(&self, key: &RowKey) -> Result<Option<Stored<R>>, Error> {
         let _span = trace::span("read metadata");
-        invalidation::note_read(key);
+        dependencies::note_read(key);
         match self {
             Self::Local(local) => local.get(key).await,
             Self::Shared(shared) => Ok(Box::pin(shared.get(key)).await?),
@@ -175,7 +175,7 @@ impl MetadataEngine {
         limit: usize,
     ) -> Result<Vec<(RowKey, Stored<R>)>, Error> {
         let _span = trace::span("list metadata");
-        invalidation::note_scan(&prefix);
+        dependencies::note_scan(&prefix);
         match self {
             Self::Local(local) => local.scan(prefix, after, limit).await,
             Self::Shared(shared) => Ok(Box::pin(shared.scan(prefix, after, limit)).await?),
@@ -282,7 +282,7 @@ impl MetadataEngine {
 
     /// Returns a counter that increases after each commit that changes a bucket row.
     pub(super) fn bucket_generation(&self) -> u64 {
-        invalidation::note_unknown_read();
+        dependencies::note_unknown_read();
         match self {
             Self::Local(local) => local.bucket_generation(),
             Self::Shared(shared) => shared.bucket_generation(),
@@ -292,19 +292,19 @@ impl MetadataEngine {
     /// Returns a counter that increases after each commit that changes accounts, users, access keys or
     /// policies.
     pub(super) fn identity_generation(&self) -> u64 {
-        invalidation::note_unknown_read();
+        dependencies::note_unknown_read();
         match self {
             Self::Local(local) => local.identity_generation(),
             Self::Shared(shared) => shared.identity_generation(),
         }
     }
 
-    /// Returns the last changes of the rows that are cached.
-    pub(super) fn invalidations(&self) -> &Invalidations {
-        match self {
+    /// Returns the tracker for values that are cached.
+    pub(super) fn tracker(&self) -> ReadTracker<'_> {
+        ReadTracker(match self {
             Self::Local(local) => local.invalidations(),
             Self::Shared(shared) => shared.invalidations(),
-        }
+        })
     }
 
     /// Returns whether no commit can be acknowledged now.

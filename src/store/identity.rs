@@ -3,10 +3,10 @@
 
 use super::Error;
 use super::Store;
+use super::dependencies::ReadTracker;
 use crate::meta::RowKey;
 use crate::meta::Stored;
 use crate::meta::Transaction;
-use crate::meta::invalidation::Invalidations;
 use crate::meta::keys::identity;
 use crate::meta::records::Record;
 
@@ -27,9 +27,9 @@ impl<'a> IdentityStore<'a> {
         self.store.metadata.identity_generation()
     }
 
-    /// Returns the last changes of cached rows. Unlike [`Self::generation`], they tell which cached values are outdated.
-    pub(crate) fn invalidations(self) -> &'a Invalidations {
-        self.store.metadata.invalidations()
+    /// Returns the tracker for cached values. Unlike [`Self::generation`], it tells which cached values are outdated.
+    pub(crate) fn tracker(self) -> ReadTracker<'a> {
+        self.store.metadata.tracker()
     }
 
     /// Reads an IAM row. Module [`super::identity_keys`] builds the keys.

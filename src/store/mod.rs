@@ -28,6 +28,7 @@ pub(crate) mod budget;
 mod charges;
 mod chunked_uploads;
 mod commit;
+mod dependencies;
 mod engines;
 mod error;
 mod event_targets;

@@ -27,15 +27,15 @@ impl AccountAccessCache {
 impl Service {
     /// Returns the public access block of an account, with all settings off if it has none.
     pub(in crate::ops) async fn account_block(&self, canonical_id: &str) -> Result<PublicAccessBlock, Error> {
-        let invalidations = self.store.identities().invalidations();
+        let tracker = self.store.identities().tracker();
         if let Some(entry) = self.account_access_cache.0.get(canonical_id)
-            && invalidations.is_valid(&entry.0)
+            && tracker.is_valid(&entry.0)
         {
             return Ok(entry.1);
         }
         let key = identity_keys::public_access(canonical_id);
         let (row, dependencies) =
-            Box::pin(invalidations.track(self.store.identities().get::<AccountPublicAccess>(&key))).await;
+            Box::pin(tracker.track(self.store.identities().get::<AccountPublicAccess>(&key))).await;
         let block = row?.map(|row| row.record.0).unwrap_or_default();
         self.account_access_cache.0.insert(canonical_id.into(), Arc::new((dependencies, block)));
         Ok(block)

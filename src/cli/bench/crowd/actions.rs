@@ -4,7 +4,7 @@ use serde::Serialize;
 use serde_json::Value;
 use serde_json::json;
 
-use super::Client;
+use super::CrowdClient;
 use super::people;
 use super::people::Person;
 use crate::cli::bench::client::Body;
@@ -19,7 +19,7 @@ const FILES: u64 = 16;
 /// One thing that a person does.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
-pub(super) enum Action {
+pub(super) enum CrowdAction {
     /// GetObject
     Download,
     /// HeadObject
@@ -39,17 +39,17 @@ pub(super) enum Action {
 }
 
 /// The actions among a thousand.
-const MIX: [(Action, u64); 7] = [
-    (Action::Download, 550),
-    (Action::Head, 150),
-    (Action::List, 150),
-    (Action::Browse, 44),
-    (Action::Upload, 100),
-    (Action::Share, 5),
-    (Action::SignIn, 1),
+const MIX: [(CrowdAction, u64); 7] = [
+    (CrowdAction::Download, 550),
+    (CrowdAction::Head, 150),
+    (CrowdAction::List, 150),
+    (CrowdAction::Browse, 44),
+    (CrowdAction::Upload, 100),
+    (CrowdAction::Share, 5),
+    (CrowdAction::SignIn, 1),
 ];
 
-impl Action {
+impl CrowdAction {
     /// Returns the action of the mix for a random number.
     pub(super) fn of_mix(random: u64) -> Self {
         let mut end = 0;
@@ -61,7 +61,7 @@ impl Action {
     }
 }
 
-impl Client {
+impl CrowdClient {
     /// Sends a call of the console.
     pub(super) async fn call(
         &mut self,
@@ -88,35 +88,40 @@ impl Client {
     }
 
     /// Does an action. `random` chooses the name and the content of an upload.
-    pub(super) async fn act(&mut self, action: Action, person: &Person, random: u64) -> Result<(), Failure> {
+    pub(super) async fn act(
+        &mut self,
+        action: CrowdAction,
+        person: &Person,
+        random: u64,
+    ) -> Result<(), Failure> {
         let signer = || self.site.signer(&person.access_key, &person.secret_key);
         let (home, file) = (&person.home, |number| format!("/{}/file-{number}", person.home));
         match action {
-            Action::Download => self.send(signer(), &Call::new("GET", &file(0), "")).await,
-            Action::Head => self.send(signer(), &Call::new("HEAD", &file(0), "")).await,
-            Action::List => {
+            CrowdAction::Download => self.send(signer(), &Call::new("GET", &file(0), "")).await,
+            CrowdAction::Head => self.send(signer(), &Call::new("HEAD", &file(0), "")).await,
+            CrowdAction::List => {
                 self.send(signer(), &Call::new("GET", &format!("/{home}"), "delimiter=%2F&list-type=2")).await
             }
-            Action::Upload => {
+            CrowdAction::Upload => {
                 let body = Body::Generated { body_id: random, length: self.site.args.size };
                 self.send(signer(), &Call { body, ..Call::new("PUT", &file(random % FILES), "") }).await
             }
-            Action::Browse => self
+            CrowdAction::Browse => self
                 .call(Some(signer()), "POST", "files/list", &json!({ "bucket": home, "folder": "" }))
                 .await
                 .map(drop),
-            Action::Share => {
+            CrowdAction::Share => {
                 let (creator, deleter) = (signer(), signer());
                 let link = json!({ "bucket": home, "key": "file-0", "access": "read" });
                 let link = self.call(Some(creator), "POST", "share-links", &link).await?;
                 let name = format!("share-links/{}", link["id"].as_str().ok_or(Failure::Wrong("no link"))?);
                 self.call(Some(deleter), "DELETE", &name, &json!({})).await.map(drop)
             }
-            Action::SignIn => self
+            CrowdAction::SignIn => self
                 .call(None, "POST", "sign-in", &json!({ "user": person.name, "password": person.password() }))
                 .await
                 .map(drop),
-            Action::Register => {
+            CrowdAction::Register => {
                 let invitation = json!({ "name": people::new_name(), "home": true, "quota": people::QUOTA });
                 let invitation =
                     self.call(Some(self.site.root()), "POST", "invitations", &invitation).await?;

@@ -14,7 +14,7 @@ use std::time::Duration;
 use anyhow::bail;
 use clap::Args;
 
-use self::actions::Action;
+use self::actions::CrowdAction;
 use self::people::Person;
 use super::client::Connection;
 use super::client::Credentials;
@@ -65,7 +65,7 @@ pub struct CrowdArgs {
     registrations: u32,
     /// Send only this action, instead of the mix
     #[arg(long)]
-    only: Option<Action>,
+    only: Option<CrowdAction>,
     /// Choose every person equally often, instead of the Nth person 1/N as often as the first
     #[arg(long)]
     uniform: bool,
@@ -100,7 +100,7 @@ struct Site {
 }
 
 /// The connections of one worker. Each opens with its first request.
-struct Client {
+struct CrowdClient {
     site: Rc<Site>,
     s3: Connection,
     console: Connection,
@@ -135,13 +135,13 @@ impl Site {
         )
     }
 
-    fn client(self: &Rc<Self>) -> Client {
+    fn client(self: &Rc<Self>) -> CrowdClient {
         let iam = Options {
             sign_payload: true,
             content_type: Some("application/x-www-form-urlencoded"),
             ..self.s3.clone()
         };
-        Client {
+        CrowdClient {
             site: Rc::clone(self),
             s3: Connection::new(self.s3.clone(), None, self.args.size),
             console: Connection::new(self.console.clone(), None, 0),

@@ -12,9 +12,9 @@ use anyhow::Context as _;
 use futures_util::future::try_join_all;
 use serde_json::json;
 
-use super::Client;
+use super::CrowdClient;
 use super::Site;
-use super::actions::Action;
+use super::actions::CrowdAction;
 use crate::cli::bench::client::Body;
 use crate::cli::bench::client::Call;
 use crate::cli::bench::client::Failure;
@@ -57,7 +57,7 @@ pub(super) fn new_name() -> String {
     format!("bench-{:016x}", crate::cli::bench::content::random_number())
 }
 
-impl Client {
+impl CrowdClient {
     async fn call_iam(&mut self, form: &str) -> Result<(), Failure> {
         let form = format!("{form}&Version=2010-05-08");
         let call =
@@ -84,7 +84,7 @@ impl Client {
             ))
             .await?;
         }
-        self.act(Action::Upload, &person, 0).await?;
+        self.act(CrowdAction::Upload, &person, 0).await?;
         Ok(person)
     }
 }

@@ -6,19 +6,19 @@ use clap::ValueEnum as _;
 use serde::Serialize;
 
 use super::CrowdArgs;
-use super::actions::Action;
-use super::schedule::Measured;
-use super::schedule::Tally;
+use super::actions::CrowdAction;
+use super::schedule::ActionTally;
+use super::schedule::CrowdResult;
 use crate::cli::terminal;
 use crate::cli::terminal::Lines;
 
 #[derive(Serialize)]
-struct Report<'a> {
+struct CrowdReport<'a> {
     users: u32,
     /// Successful actions each second.
     rate: f64,
     seconds: f64,
-    actions: BTreeMap<Action, ActionReport<'a>>,
+    actions: BTreeMap<CrowdAction, ActionReport<'a>>,
     /// CPU time of the server for each action, whether it has succeeded or not.
     server_cpu_micros: Option<f64>,
     client_cpu_micros: f64,
@@ -35,7 +35,7 @@ struct ActionReport<'a> {
 }
 
 impl<'a> ActionReport<'a> {
-    fn of(Tally { latency, errors }: &'a Tally) -> Self {
+    fn of(ActionTally { latency, errors }: &'a ActionTally) -> Self {
         let millis = |quantile| {
             latency.as_ref().map_or(0.0, |latency| latency.value_at_quantile(quantile) as f64 / 1000.0)
         };
@@ -44,7 +44,7 @@ impl<'a> ActionReport<'a> {
     }
 }
 
-impl Report<'_> {
+impl CrowdReport<'_> {
     fn lines(&self) -> Lines {
         let mut lines = Lines::default();
         lines
@@ -65,13 +65,13 @@ impl Report<'_> {
 }
 
 /// Prints the report.
-pub(super) fn print(args: &CrowdArgs, measured: &Measured) -> anyhow::Result<()> {
+pub(super) fn print(args: &CrowdArgs, measured: &CrowdResult) -> anyhow::Result<()> {
     let actions: BTreeMap<_, _> =
         measured.tallies.iter().map(|(action, tally)| (*action, ActionReport::of(tally))).collect();
     let done: u64 = actions.values().map(|action| action.done).sum();
     let sent = done + actions.values().flat_map(|action| action.errors.values()).sum::<u64>();
     let (for_each, has_server) = (|seconds: f64| seconds * 1e6 / sent.max(1) as f64, !args.pid.is_empty());
-    let report = Report {
+    let report = CrowdReport {
         users: args.users,
         rate: done as f64 / measured.seconds,
         seconds: measured.seconds,

@@ -14,7 +14,7 @@ use hdrhistogram::Histogram;
 use tokio::time::Instant;
 
 use super::Site;
-use super::actions::Action;
+use super::actions::CrowdAction;
 use super::people::PASSWORDS;
 use super::people::Person;
 use crate::cli::bench::client::Failure;
@@ -31,15 +31,15 @@ const REGISTRARS: u32 = 32;
 
 /// The results of one action.
 #[derive(Default)]
-pub(super) struct Tally {
+pub(super) struct ActionTally {
     /// Latencies of the successes in microseconds.
     pub(super) latency: Option<Histogram<u64>>,
     pub(super) errors: BTreeMap<String, u64>,
 }
 
 /// The results of the actions whose time was in the measurement.
-pub(super) struct Measured {
-    pub(super) tallies: BTreeMap<Action, Tally>,
+pub(super) struct CrowdResult {
+    pub(super) tallies: BTreeMap<CrowdAction, ActionTally>,
     /// Time until the last of them had ended.
     pub(super) seconds: f64,
     pub(super) cpu: CpuTimes,
@@ -48,10 +48,10 @@ pub(super) struct Measured {
 }
 
 /// Actions at one rate, which several workers share.
-struct Stream {
+struct ActionStream {
     rate: u32,
     /// `None` for the mix.
-    only: Option<Action>,
+    only: Option<CrowdAction>,
     next: Cell<u64>,
     seed: u64,
 }
@@ -60,7 +60,7 @@ struct Play<'a> {
     site: &'a Rc<Site>,
     people: &'a [Person],
     begun: Instant,
-    tallies: RefCell<BTreeMap<Action, Tally>>,
+    tallies: RefCell<BTreeMap<CrowdAction, ActionTally>>,
 }
 
 /// Chooses one of so many people. Unless the choice is uniform, the Nth one comes about 1/N as often as the first (Zipf's law).
@@ -71,7 +71,7 @@ fn choose(people: usize, is_uniform: bool, random: u64) -> usize {
     (chosen as usize).min(people - 1)
 }
 
-impl Tally {
+impl ActionTally {
     fn add(&mut self, result: Result<Duration, Failure>) {
         match result {
             Ok(took) => {
@@ -86,7 +86,7 @@ impl Tally {
 }
 
 impl Play<'_> {
-    async fn work(&self, stream: &Stream) {
+    async fn work(&self, stream: &ActionStream) {
         let (args, mut client) = (&self.site.args, self.site.client());
         let (start, end) = (self.begun + args.warm_up, self.begun + args.warm_up + args.duration);
         loop {
@@ -97,9 +97,12 @@ impl Play<'_> {
             }
             tokio::time::sleep_until(due).await;
             let random = mix(stream.seed.wrapping_add(number));
-            let action = stream.only.unwrap_or_else(|| Action::of_mix(random));
-            let among =
-                if action == Action::SignIn { self.people.len().min(PASSWORDS) } else { self.people.len() };
+            let action = stream.only.unwrap_or_else(|| CrowdAction::of_mix(random));
+            let among = if action == CrowdAction::SignIn {
+                self.people.len().min(PASSWORDS)
+            } else {
+                self.people.len()
+            };
             let act =
                 client.act(action, &self.people[choose(among, args.uniform, mix(random))], mix(!random));
             let late = || Err(Failure::Wrong("none within 30 s after the end"));
@@ -115,11 +118,11 @@ impl Play<'_> {
 }
 
 /// Plays the people for the warm-up and the measurement.
-pub(super) async fn play(site: &Rc<Site>, people: &[Person], processes: &Processes) -> Measured {
+pub(super) async fn play(site: &Rc<Site>, people: &[Person], processes: &Processes) -> CrowdResult {
     let args = &site.args;
-    let stream = |rate, only| Stream { rate, only, next: Cell::new(0), seed: random_number() };
+    let stream = |rate, only| ActionStream { rate, only, next: Cell::new(0), seed: random_number() };
     let (actions, registrations) =
-        (stream(args.rate, args.only), stream(args.registrations, Some(Action::Register)));
+        (stream(args.rate, args.only), stream(args.registrations, Some(CrowdAction::Register)));
     let registrars = if args.registrations > 0 { REGISTRARS } else { 0 };
     let streams = (0..args.concurrency).map(|_| &actions).chain((0..registrars).map(|_| &registrations));
     let play = Play { site, people, begun: Instant::now(), tallies: RefCell::default() };
@@ -129,7 +132,7 @@ pub(super) async fn play(site: &Rc<Site>, people: &[Person], processes: &Process
         processes.cpu()
     };
     let (_, before) = tokio::join!(join_all(streams.map(|stream| play.work(stream))), start);
-    Measured {
+    CrowdResult {
         seconds: (play.begun + args.warm_up).elapsed().max(args.duration).as_secs_f64(),
         cpu: processes.cpu().since(before),
         peak_kib: processes.resident_kib().0,

@@ -15,6 +15,6 @@ fn a_thousand_of_a_million_people_send_half_of_the_actions() {
 
 #[test]
 fn a_tenth_of_the_mix_are_uploads() {
-    assert!((95..105).contains(&among_thousand(|random| Action::of_mix(random) == Action::Upload)));
-    assert_eq!(Action::of_mix(999), Action::SignIn);
+    assert!((95..105).contains(&among_thousand(|random| CrowdAction::of_mix(random) == CrowdAction::Upload)));
+    assert_eq!(CrowdAction::of_mix(999), CrowdAction::SignIn);
 }

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::meta::invalidation::Dependencies;
-use crate::meta::invalidation::note_read;
+use crate::meta::invalidation::hash_of_row;
 
 async fn change(store: &SqlMetadataStore, bucket: &str) {
     let mut transaction = Transaction::new();
@@ -12,7 +12,10 @@ async fn change(store: &SqlMetadataStore, bucket: &str) {
 
 async fn cached(store: &SqlMetadataStore, bucket: &str) -> Dependencies {
     store.refresh().await.unwrap();
-    store.invalidations().track(async { note_read(&keys::bucket(bucket)) }).await.1
+    Dependencies {
+        read_at: store.invalidations().last(),
+        hashes: Some(hash_of_row(&keys::bucket(bucket)).into_iter().collect()),
+    }
 }
 
 #[test]

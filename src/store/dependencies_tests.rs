@@ -4,16 +4,17 @@ use futures_util::FutureExt as _;
 
 use super::*;
 use crate::base::AccountId;
+use crate::meta::keys;
 use crate::meta::keys::files;
 use crate::meta::keys::identity;
 
-impl Invalidations {
-    fn load(&self, read: impl FnOnce()) -> Dependencies {
+impl ReadTracker<'_> {
+    fn load(self, read: impl FnOnce()) -> Dependencies {
         self.track(async { read() }).now_or_never().unwrap().1
     }
 
-    fn change(&self, key: &RowKey) {
-        self.invalidate(&hashes_of(key).collect::<Vec<_>>());
+    fn change(self, key: &RowKey) {
+        self.0.invalidate(&invalidation::hashes_of(key).collect::<Vec<_>>());
     }
 }
 
@@ -23,18 +24,18 @@ fn user(name: &str) -> RowKey {
 
 #[test]
 fn a_change_invalidates_only_the_values_that_have_read_its_row() {
-    let changes = Invalidations::default();
+    let changes = ReadTracker(&Invalidations::default());
     let [ada, bob] = ["ada", "bob"].map(|name| changes.load(|| note_read(&user(name))));
     changes.change(&user("ada"));
     assert_eq!((changes.is_valid(&ada), changes.is_valid(&bob)), (false, true));
     assert!(changes.is_valid(&changes.load(|| note_read(&user("ada")))));
-    changes.invalidate_all();
+    changes.0.invalidate_all();
     assert!(!changes.is_valid(&bob));
 }
 
 #[test]
 fn a_change_during_the_load_invalidates_the_value() {
-    let changes = Invalidations::default();
+    let changes = ReadTracker(&Invalidations::default());
     let value = changes.load(|| {
         changes.change(&user("ada"));
         note_read(&user("ada"));
@@ -44,7 +45,7 @@ fn a_change_during_the_load_invalidates_the_value() {
 
 #[test]
 fn a_scan_notices_new_rows_with_its_prefix() {
-    let changes = Invalidations::default();
+    let changes = ReadTracker(&Invalidations::default());
     let account = AccountId::MAIN;
     let [ada, bob] = ["ada", "bob"].map(|id| changes.load(|| note_scan(&files::shares_for(account, id))));
     let all_buckets = changes.load(|| note_scan(&keys::bucket("team-")));
@@ -54,7 +55,7 @@ fn a_scan_notices_new_rows_with_its_prefix() {
 
 #[test]
 fn a_value_with_an_unnumbered_row_ends_with_any_change() {
-    let changes = Invalidations::default();
+    let changes = ReadTracker(&Invalidations::default());
     let value = changes.load(|| note_read(&keys::system("other")));
     assert!(changes.is_valid(&value));
     changes.change(&user("ada"));
@@ -63,7 +64,7 @@ fn a_value_with_an_unnumbered_row_ends_with_any_change() {
 
 #[test]
 fn a_value_depends_on_the_rows_of_the_values_that_it_uses() {
-    let changes = Invalidations::default();
+    let changes = ReadTracker(&Invalidations::default());
     let cached = changes.load(|| note_read(&user("ada")));
     let of_cached = changes.load(|| assert!(changes.is_valid(&cached)));
     let of_loaded = changes.load(|| drop(changes.load(|| note_read(&user("ada")))));
