@@ -323,12 +323,16 @@ pub(crate) fn id_in(key: &RowKey) -> String {
     String::from_utf8_lossy(key.bytes.get(1..).unwrap_or_default()).into_owned()
 }
 
+/// Beginnings of the system rows that are read when a caller is loaded.
+const OF_CALLERS: [&str; 3] = ["credential/", "external/", "people/"];
+
 /// Returns whether identities or permissions of callers depend on this row.
 pub(crate) fn decides(key: &RowKey) -> bool {
     key.family == ColumnFamily::Identity
         && !matches!(kind(&key.bytes), Some(Kind::AccessKeyUse | Kind::ShareLinkUse))
         || super::files::share_in(key).is_some()
-        || key.family == ColumnFamily::System && key.bytes.starts_with(b"credential/")
+        || key.family == ColumnFamily::System
+            && OF_CALLERS.iter().any(|prefix| key.bytes.starts_with(prefix.as_bytes()))
 }
 
 /// Returns the kind of a row. Returns `None` if this release writes no such key.
