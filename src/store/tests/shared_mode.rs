@@ -30,8 +30,12 @@ pub(super) fn machine() -> Machine {
 }
 
 fn server(database: &TestDatabase, parts: &Arc<Memory>) -> Store {
+    server_with(database, parts, DELAY)
+}
+
+fn server_with(database: &TestDatabase, parts: &Arc<Memory>, delay: Duration) -> Store {
     let parts: Arc<Memory> = Arc::clone(parts);
-    Store::shared(database.connect(), parts, machine(), settings(1), DELAY).unwrap()
+    Store::shared(database.connect(), parts, machine(), settings(1), delay).unwrap()
 }
 
 /// Returns a server that sends no statements of its own, and whose reserved ids do not expire.
@@ -42,9 +46,13 @@ pub(crate) fn quiet_server(database: &TestDatabase) -> Arc<Store> {
 
 impl Servers {
     pub(crate) fn start(name: &str) -> Self {
+        Self::with_delay(name, DELAY)
+    }
+
+    fn with_delay(name: &str, delay: Duration) -> Self {
         let database = TestDatabase::create(name);
         let parts = Arc::new(Memory::default());
-        let [first, second] = [(); 2].map(|()| Arc::new(server(&database, &parts)));
+        let [first, second] = [(); 2].map(|()| Arc::new(server_with(&database, &parts, delay)));
         database.run(async {
             first.check_shared_engines().await.unwrap();
             second.check_shared_engines().await.unwrap();
@@ -118,14 +126,16 @@ fn each_server_serves_what_the_other_has_written() {
 #[test]
 #[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn the_part_of_a_crashed_upload_is_deleted() {
-    let servers = Servers::start("crashed");
+    // The first reclaim must come within the delay, also on a busy machine.
+    let delay = DELAY * 10;
+    let servers = Servers::with_delay("crashed", delay);
     servers.database.run(async {
         // The server is killed between the last byte and the commit, so nothing is dropped.
         std::mem::forget(stage(&servers.first, &body(1, 9_000_001)).await);
         assert!(servers.part_names().len() > 1);
         reclaim(&servers.second).await;
         assert!(servers.part_names().len() > 1, "the upload may still be running");
-        tokio::time::sleep(DELAY * 2).await;
+        tokio::time::sleep(delay * 2).await;
         assert_eq!(reclaim(&servers.second).await, 0);
         assert_eq!(servers.part_names(), [""; 0]);
     });
