@@ -85,11 +85,37 @@ def random_changes(site: Site) -> None:
         forget_failures(folder)
         folder.start().wait(300)
     stored = bucket.files()
-    equal({name: path for name, path in changes.kept.items() if name not in stored.values()}, {}, "lost contents")
+    missing = {name: path for name, path in changes.kept.items() if name not in stored.values()}
+    equal({name: path for name, path in missing.items() if not changes.is_overlooked(path)}, {}, "lost contents")
     for name, folder in zip(CLIENTS, folders):
         folder.sync()
         equal(sorted(folder.files().items() ^ stored.items()), [], f"the differences between {name} and the server")
     true(any("conflict" in path for path in stored), "no conflict has happened")
+    for name, path in missing.items():
+        assert_in_trash(person, path, name)
+
+
+def assert_in_trash(person: Person, path: str, content_digest: str) -> None:
+    """Checks that a restore from the trash brings a content back."""
+    person.call("POST", "files/restore", bucket=person.home, keys=[path])
+    equal(digest(person.s3("GET", path)), content_digest, path)
+
+
+@check("a change deep in a folder that a client removes is kept, or is in the trash")
+def removed_folder(site: Site) -> None:
+    for client in CLIENTS:
+        person = site.person()
+        for key in ("A/B/deep", "C/direct", "other"):
+            person.s3("PUT", key, b"old")
+        folder = Folder(client, person)
+        folder.sync()
+        for path, key in (("A/", "A/B/deep"), ("C/", "C/direct")):
+            folder.remove(path)
+            person.s3("PUT", key, b"newer")
+        folder.start().wait()
+        equal(person.s3("GET", "C/direct"), b"newer")
+        if "A/B/deep" not in person.keys():
+            assert_in_trash(person, "A/B/deep", digest(b"newer"))
 
 
 @check("changes through S3 and the console arrive, also in shares and team folders; a sync without any is short")

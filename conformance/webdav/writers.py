@@ -108,6 +108,7 @@ class Changes:
         self.random = random.Random(seed)
         self.kept: dict[str, str] = {}
         self.numbers = itertools.count()
+        self.removed_by_clients: set[str] = set()
 
     def write(self, writer: Folder | Bucket, path: str, size: int, seen: dict[str, str]) -> None:
         """Writes a content that no other file has."""
@@ -116,6 +117,10 @@ class Changes:
         writer.write(path, content)
         seen[path] = digest(content)
         self.kept[seen[path]] = path
+
+    def is_overlooked(self, path: str) -> bool:
+        """Returns whether a file is in a subfolder of a folder that a client has removed. Both clients overlook changes there."""
+        return any(path.startswith(folder) and "/" in path.removeprefix(folder) for folder in self.removed_by_clients)
 
     def make(self, writer: Folder | Bucket, count: int, note: Callable[[str], object]) -> None:
         """Makes some changes. Writers choose from few names, so they often conflict."""
@@ -133,6 +138,8 @@ class Changes:
                 self.write(writer, path, choose([16, 16, 5000, 200_000]), seen)
             elif kind.startswith("remove"):
                 writer.remove(path)
+                if isinstance(writer, Folder) and path.endswith("/"):
+                    self.removed_by_clients.add(path)
                 for known in touched:
                     self.kept.pop(seen.pop(known), None)
             elif not new.startswith(path):
