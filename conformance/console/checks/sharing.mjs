@@ -78,7 +78,7 @@ async function folders(visitor) {
   await visitor.sees("trip");
   await visitor.until(async () => {
     await visitor.click("Links of all people");
-    await visitor.click("My links");
+    await visitor.page.getByRole("button", { name: "My links" }).click();
     assert.match(await visitor.page.locator("td.number").first().innerText(), /2/);
   });
   await visitor.isAccessible();
