@@ -9,9 +9,11 @@ use std::process::Stdio;
 use rustix::process::DumpableBehavior;
 use rustix::process::Resource;
 use rustix::process::Rlimit;
+#[cfg(feature = "select")]
 use rustix::process::Signal;
 
 /// A limit that has ended a process.
+#[cfg(feature = "select")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FatalLimit {
     /// An allocation failed, the stack was full, or the kernel needed the memory.
@@ -20,6 +22,7 @@ pub enum FatalLimit {
     CpuTime,
 }
 
+#[cfg(feature = "select")]
 impl FatalLimit {
     /// Returns the limit that ends a process with this signal.
     pub fn of_signal(signal: i32) -> Option<Self> {

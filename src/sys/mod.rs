@@ -7,7 +7,6 @@ pub(crate) mod account;
 pub mod allocator;
 pub(crate) mod backoff;
 pub mod clock;
-#[cfg(feature = "select")]
 pub(crate) mod confine;
 pub mod disk;
 pub mod entropy;
