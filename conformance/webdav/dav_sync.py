@@ -254,6 +254,8 @@ def restore_under_share(site: Site) -> None:
     time.sleep(0.1)
     for old, new in (("Photos", "Private"), ("Selection", "Photos"), ("note", "old"), ("public", "note")):
         owner.dav("MOVE", old, 201, to=new)
+    for _ in range(200):  # The rename is no longer among the last entries of the trash.
+        owner.s3("PUT", "note", b"edited")
     owner.dav("DELETE", "Tax", 204)
     owner.dav("MKCOL", "Tax", 201)
     owner.share("Tax/", guest, "read")

@@ -116,11 +116,10 @@ impl Trash<'_> {
                 || entry.renamed_from().is_some()
                 || is_folder(key) && entry.is_removed_object()
         };
-        Ok(self
-            .last_entries(bucket, key, None)
-            .await?
-            .iter()
-            .any(|entry| entry.name.id.at > after && is_other(entry)))
+        let mut entries = self.last_entries(bucket, key, None).await?;
+        entries.retain(|entry| entry.name.id.at > after);
+        // So many entries may have pushed out that of a rename.
+        Ok(entries.len() == ENTRIES_MAX || entries.iter().any(is_other))
     }
 
     /// Returns the last entries of a key, oldest first.
