@@ -15,7 +15,7 @@ use twox_hash::XxHash3_64;
 use super::keys;
 use super::keys::RowKey;
 
-/// Number of slots. With 50 registrations each second, a caller is loaded again without need about once a minute.
+/// Number of slots. With fewer, more values would be loaded again without need.
 const SLOTS: usize = 1 << 18;
 
 /// The numbers of the last changes of cached rows.
