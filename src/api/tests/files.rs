@@ -150,17 +150,17 @@ async fn nothing_is_merged_or_replaced_without_being_named() {
 async fn one_denied_file_refuses_the_whole_change() {
     let server = Server::new();
     let ada = server.registered("ada", 1 << 30).await;
-    ada.put(&["work/a", "work/z"]).await;
-    let deny = json!({ "Effect": "Deny", "Action": "s3:DeleteObject", "Resource": "arn:aws:s3:::*/work/z" });
+    ada.put(&["desk/a", "desk/z"]).await;
+    let deny = json!({ "Effect": "Deny", "Action": "s3:DeleteObject", "Resource": "arn:aws:s3:::*/desk/z" });
     let policy = encoded(&json!({ "Version": "2012-10-17", "Statement": deny }).to_string()).to_string();
     server
         .call("iam", &format!("Action=PutUserPolicy&UserName=ada&PolicyName=p&PolicyDocument={policy}"))
         .await;
-    assert_eq!(ada.rename("work/", "play").await.0, 403);
-    assert_eq!(ada.try_call("POST", "delete", json!({ "keys": ["work/"] })).await.0, 403);
-    let share = json!({ "key": "work/", "name": "ada", "access": "change" });
+    assert_eq!(ada.rename("desk/", "play").await.0, 403);
+    assert_eq!(ada.try_call("POST", "delete", json!({ "keys": ["desk/"] })).await.0, 403);
+    let share = json!({ "key": "desk/", "name": "ada", "access": "change" });
     assert_eq!(ada.try_call("PUT", "shares", share).await.0, 403);
-    assert_eq!(ada.keys("work/").await, ["work/a", "work/z"]);
+    assert_eq!(ada.keys("desk/").await, ["desk/a", "desk/z"]);
 }
 
 #[actix_rt::test]
