@@ -266,22 +266,28 @@ def restore_under_share(site: Site) -> None:
 
 
 def with_newer_file(person: Person, between: Callable[[], object]) -> list[Folder]:
-    """Returns a folder for each client. Both have synced one file before `between`, and one after it."""
+    """Returns a folder for each client. After `between`, they have synced a new file, and a folder that was moved and got a new file."""
     folders = [Folder(client, person) for client in CLIENTS]
     person.s3("PUT", "docs/old", b"old")
+    person.s3("PUT", "shared/moved/", b"")
+    person.s3("PUT", "shared/moved/f", b"f")
     between()
     person.s3("PUT", "docs/newer", b"newer")
+    person.dav("MOVE", "shared/moved", 201, to="private")
+    person.s3("PUT", "private/secret", b"secret")
     for folder in folders:
         folder.sync()
     return folders
 
 
 def assert_newer_file_returns(person: Person, folders: list[Folder]) -> None:
-    """Checks that each client sends the file that the server has lost."""
-    equal(person.keys(), ["docs/old"], "the keys after the restore")
+    """Checks that each client sends the file that the server has lost, and takes no newer file along to the old place of a moved folder."""
+    equal(person.keys(), ["docs/old", "shared/moved/", "shared/moved/f"], "the keys after the restore")
+    wanted = ["docs/newer", "docs/old", "private/f", "private/secret", "shared/moved/f"]
     for folder in folders:
         folder.sync()
-        equal((sorted(folder.files()), person.s3("GET", "docs/newer")), (["docs/newer", "docs/old"], b"newer"))
+        equal((sorted(folder.files()), person.s3("GET", "docs/newer")), (wanted, b"newer"))
+        equal(sorted(Bucket(person).files()), wanted, "the files on the server")
         person.s3("DELETE", "docs/newer")
 
 

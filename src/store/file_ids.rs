@@ -2,10 +2,14 @@
 //!
 //! An id is a digest of the key. A folder keeps its id when it moves, so that clients move their copy with the changes that they have not
 //! sent yet. Two folders can then have the same id, which clients bear: they only assume a move if the old name is gone.
+//!
+//! A restore changes the ids of all folders of its bucket. If it undoes a move, clients would otherwise move their copy back, and so put
+//! files that were added since into a place that may be shared.
 
 use sha2::Digest as _;
 use sha2::Sha256;
 
+use super::folder_marks::FolderEpoch;
 use crate::base::BucketId;
 use crate::meta::records::Object;
 
@@ -21,13 +25,23 @@ pub(crate) fn digest(texts: &[&str]) -> String {
     hex::encode(&texts.iter().fold(Sha256::new(), add).finalize()[..DIGEST_BYTES])
 }
 
-/// Returns the id of a file, or of a folder that has not moved.
+/// Returns the id of a file.
 pub(crate) fn file_id(bucket: BucketId, key: &str) -> String {
     digest(&[&bucket.0.to_string(), key])
 }
 
-/// Returns the id of a folder. Clients of S3 can write any metadata, so it is checked.
-pub(crate) fn folder_id(bucket: BucketId, key: &str, marker: Option<&Object>) -> String {
+/// Returns the id that clients get for a folder.
+pub(crate) fn folder_id(
+    (bucket, epoch): (BucketId, Option<&FolderEpoch>),
+    key: &str,
+    marker: Option<&Object>,
+) -> String {
+    digest(&[&stored_id(bucket, key, marker), epoch.map_or("", |epoch| &epoch.of_ids)])
+}
+
+/// Returns the id in the marker of a folder that has moved, or else the digest of its key. Clients of S3 can write any metadata, so the id is
+/// checked.
+fn stored_id(bucket: BucketId, key: &str, marker: Option<&Object>) -> String {
     let is_id = |text: &str| hex::decode_to_slice(text, &mut [0; DIGEST_BYTES]).is_ok();
     let mut metadata = marker.iter().flat_map(|marker| &marker.body.user_metadata);
     metadata
@@ -37,7 +51,7 @@ pub(crate) fn folder_id(bucket: BucketId, key: &str, marker: Option<&Object>) ->
 
 /// Writes the id of a folder into its marker, which is about to leave this key.
 pub(super) fn keep_folder_id(bucket: BucketId, key: &str, marker: &mut Object) {
-    let id = folder_id(bucket, key, Some(marker));
+    let id = stored_id(bucket, key, Some(marker));
     marker.body.user_metadata.retain(|(name, _)| name != FOLDER_ID);
     marker.body.user_metadata.push((FOLDER_ID.to_owned(), id));
 }

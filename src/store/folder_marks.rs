@@ -16,6 +16,14 @@ use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
 use crate::meta::records::ToldRestores;
 
+/// The period in which sync clients may compare the versions and the ids of the folders of a bucket.
+pub(crate) struct FolderEpoch {
+    /// Changes when objects may have changed without their marks: with the history, and while a server with volumes was stopped.
+    pub(crate) of_versions: String,
+    /// Changes when the bucket may have gone back in time.
+    pub(crate) of_ids: String,
+}
+
 /// Returns whether a bucket is a home or team folder, or may be one.
 pub(super) fn has_marks(bucket: &Bucket) -> bool {
     !bucket.shared::<BucketFiles>().is_ok_and(|files| files.is_none_or(|files| !files.is_net_disk))
@@ -39,13 +47,21 @@ impl Store {
         Ok(mark.map_or(0, |mark| mark.revision))
     }
 
-    /// Returns a text that changes when objects may have changed without their marks: with the history, and while a server with
-    /// volumes was stopped. A standby writes no marks, so it has no epoch.
-    pub(crate) async fn folder_epoch(&self) -> Result<Option<String>, Error> {
-        match self.site_role().await?.is_primary() {
-            true => Ok(Some(format!("{}/{}", self.history().await?, self.run_id().await?))),
-            false => Ok(None),
+    /// Returns the epoch of a home or team folder. A standby writes no marks, so it has no epoch.
+    pub(crate) async fn folder_epoch(&self, bucket: &str) -> Result<Option<FolderEpoch>, Error> {
+        if !self.site_role().await?.is_primary() {
+            return Ok(None);
         }
+        let history = self.history().await?;
+        Ok(Some(FolderEpoch {
+            of_versions: format!("{history}/{}", self.run_id().await?),
+            of_ids: format!("{history}/{}", self.last_restore(bucket).await?),
+        }))
+    }
+
+    /// Returns a number that changes with each restore of a bucket.
+    async fn last_restore(&self, bucket: &str) -> Result<u64, Error> {
+        Ok(self.metadata.get::<Empty>(&files::restored(bucket)).await?.map_or(0, |row| row.revision))
     }
 
     /// Returns a text that changes when one of these buckets may have lost its newest files: after a restore of the bucket or of
@@ -57,11 +73,6 @@ impl Store {
         buckets: &[&str],
         are_all: bool,
     ) -> Result<String, Error> {
-        let restored = async |bucket: &str| {
-            Ok::<_, Error>(
-                self.metadata.get::<Empty>(&files::restored(bucket)).await?.map_or(0, |row| row.revision),
-            )
-        };
         loop {
             let row = self.metadata.get::<ToldRestores>(&files::restore_told(user)).await?;
             let (revision, before) = row.map(|row| (row.revision, row.record)).unzip();
@@ -69,13 +80,13 @@ impl Store {
             for (bucket, known) in
                 told.buckets.iter_mut().filter(|(bucket, _)| are_all || buckets.contains(&bucket.as_str()))
             {
-                let last = restored(bucket).await?;
+                let last = self.last_restore(bucket).await?;
                 told.count += u64::from(std::mem::replace(known, last) != last);
             }
             told.buckets.retain(|(bucket, _)| !are_all || buckets.contains(&bucket.as_str()));
             for bucket in buckets {
                 if told.buckets.iter().all(|(known, _)| known != bucket) {
-                    told.buckets.push(((*bucket).to_owned(), restored(bucket).await?));
+                    told.buckets.push(((*bucket).to_owned(), self.last_restore(bucket).await?));
                 }
             }
             if before.as_ref() == Some(&told)

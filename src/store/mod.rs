@@ -35,7 +35,7 @@ mod event_targets;
 pub(crate) mod file_ids;
 mod file_locks;
 pub(crate) mod file_tasks;
-mod folder_marks;
+pub(crate) mod folder_marks;
 mod health;
 mod identity;
 mod ids;

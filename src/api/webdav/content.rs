@@ -19,6 +19,7 @@ use crate::ops::files::drive::change::DriveWork;
 use crate::ops::files::drive::content::FileContent;
 use crate::ops::files::drive::content::FileDetails;
 use crate::ops::files::drive::content::WrittenEntry;
+use crate::ops::files::drive::entry::client_id;
 use crate::ops::files::list::parse_date;
 use crate::ops::object::get::Selection;
 use crate::s3::checksum::Checksum;
@@ -163,7 +164,7 @@ impl DavCall<'_, '_> {
         reply.set_optional("etag", etag.as_deref());
         if self.is_sync {
             reply.set_optional("oc-etag", etag.as_deref());
-            reply.set("oc-fileid", &entry.id);
+            reply.set("oc-fileid", &client_id(&entry.id, self.fingerprint));
         }
         reply
     }

@@ -22,6 +22,7 @@ use crate::ops::Error;
 use crate::ops::files::drive::CONDITION;
 use crate::ops::files::drive::content::ANY_TYPE;
 use crate::ops::files::drive::entry::DriveEntry;
+use crate::ops::files::drive::entry::client_id;
 use crate::ops::files::drive::listing::DriveListing;
 use crate::s3::date;
 use crate::s3::error_code::ErrorCode;
@@ -144,15 +145,17 @@ impl EntryWriter {
                 // Sync clients read this number as "no limit".
                 (_, None) => self.is_sync.then(|| "-3".to_owned())?,
             },
-            "oc:id" => entry.id.clone(),
-            "oc:fileid" => u64::from_str_radix(entry.id.get(..13)?, 16).ok()?.to_string(),
+            "oc:id" => client_id(&entry.id, &self.fingerprint),
+            "oc:fileid" => {
+                u64::from_str_radix(client_id(&entry.id, &self.fingerprint).get(..13)?, 16).ok()?.to_string()
+            }
             "oc:permissions" => {
                 let changes = if entry.is_folder { "CK" } else { "W" };
                 ["G", if entry.may_remove { "DNV" } else { "" }, if entry.may_change { changes } else { "" }]
                     .concat()
             }
             "oc:checksums" => format!("<oc:checksum>{}</oc:checksum>", entry.checksum.as_ref()?),
-            _ => entry.fingerprint.clone()? + &self.fingerprint,
+            _ => entry.fingerprint.clone()? + &escaped(&self.fingerprint),
         })
     }
 }
@@ -204,7 +207,7 @@ impl DavCall<'_, '_> {
             href: self.href.clone(),
             is_sync: self.is_sync,
             now: self.drive.now(),
-            fingerprint: escaped(self.fingerprint),
+            fingerprint: self.fingerprint.to_owned(),
         })
     }
 

@@ -32,7 +32,6 @@ use crate::s3::condition::WriteConditions;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
 use crate::store::file_ids::file_id;
-use crate::store::file_ids::folder_id;
 use crate::store::records::FileTask;
 use crate::store::records::FileTaskItem;
 use crate::store::records::FileTaskKind;
@@ -139,11 +138,6 @@ impl Drive<'_> {
             false => self.folder_id(&to.bucket, &to.path.folder()).await?,
         };
         Ok(WrittenEntry { id, etag, is_new: to.occupant.is_none() })
-    }
-
-    async fn folder_id(&self, bucket: &OpenBucket, folder: &str) -> Result<String, Error> {
-        let marker = self.files.store().objects().get(bucket.id(), &object_key(folder)?).await?;
-        Ok(folder_id(bucket.id(), folder, marker.as_ref().map(|marker| &marker.record)))
     }
 
     async fn side<'a>(&self, path: &'a BucketPath) -> Result<ChangeSide<'a>, Error> {

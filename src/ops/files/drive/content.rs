@@ -232,9 +232,8 @@ impl Drive<'_> {
         self.require_unlocked((&bucket, path), PathChange::Existence, met).await?;
         match self.put_marker((&bucket, &key), Vec::new()).await {
             Err(error) if error.code == ErrorCode::PreconditionFailed => Err(taken()),
-            written => {
-                written.map(|()| WrittenEntry { id: file_id(bucket.id(), &key), etag: None, is_new: true })
-            }
+            Err(error) => Err(error),
+            Ok(()) => Ok(WrittenEntry { id: self.folder_id(&bucket, &key).await?, etag: None, is_new: true }),
         }
     }
 

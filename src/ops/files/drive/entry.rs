@@ -29,6 +29,7 @@ use crate::store::Store;
 use crate::store::file_ids::digest;
 use crate::store::file_ids::file_id;
 use crate::store::file_ids::folder_id;
+use crate::store::folder_marks::FolderEpoch;
 use crate::store::records;
 use crate::store::records::DriveLock;
 
@@ -65,9 +66,10 @@ pub(super) struct EntryMaker {
     pub(super) store: Arc<Store>,
     pub(super) bucket: BucketId,
     created: Timestamp,
-    /// The epoch of the marks of folders. A bucket without marks has a random one, so its folders always seem changed.
-    epoch: String,
-    has_marks: bool,
+    /// `None` if the bucket has no marks of folders.
+    epoch: Option<FolderEpoch>,
+    /// Stands for the version of a folder without a mark, so that the folder always seems changed.
+    random: String,
     pub(super) locks: Vec<DriveLock>,
     may_change: bool,
 }
@@ -107,10 +109,13 @@ impl EntryMaker {
         key: &str,
         marker: Option<&records::Object>,
     ) -> Result<DriveEntry, Error> {
-        let version = if self.has_marks { self.store.folder_version(self.bucket, key).await? } else { 0 };
-        let entry = DriveEntry { id: folder_id(self.bucket, key, marker), ..self.entry(key, marker) };
-        let etag = digest(&[&entry.id, &self.epoch, &format!("{version}/{}", self.may_change)]);
-        Ok(DriveEntry { is_folder: true, etag, ..entry })
+        let (epoch, version) = match &self.epoch {
+            Some(epoch) => (&epoch.of_versions, self.store.folder_version(self.bucket, key).await?),
+            None => (&self.random, 0),
+        };
+        let id = folder_id((self.bucket, self.epoch.as_ref()), key, marker);
+        let etag = digest(&[&id, epoch, &format!("{version}/{}", self.may_change)]);
+        Ok(DriveEntry { id, is_folder: true, etag, ..self.entry(key, marker) })
     }
 }
 
@@ -204,13 +209,12 @@ impl Drive<'_> {
         let occupant = self.visible(&bucket, path).await?.ok_or_else(not_found)?;
         let probe =
             if matches!(occupant, Occupant::File(_)) { path.stem.clone() } else { path.folder() + "_" };
-        let epoch = if bucket.files.is_net_disk { store.folder_epoch().await? } else { None };
         let maker = EntryMaker {
             store: Arc::clone(store),
             bucket: bucket.id(),
             created: bucket.row.record.created,
-            has_marks: epoch.is_some(),
-            epoch: epoch.unwrap_or_else(|| self.random()),
+            epoch: self.epoch(&bucket).await?,
+            random: self.random(),
             locks: store.file_locks(bucket.id()).await?,
             may_change: object_key(&probe).is_ok()
                 && self.files.allows(&bucket, FileAccess::Object(Operation::PutObject, &probe)).await?,
@@ -231,6 +235,20 @@ impl Drive<'_> {
             }
         };
         Ok((entry, maker))
+    }
+
+    async fn epoch(&self, bucket: &OpenBucket) -> Result<Option<FolderEpoch>, Error> {
+        match bucket.files.is_net_disk {
+            true => Ok(self.files.store().folder_epoch(&bucket.row.record.name).await?),
+            false => Ok(None),
+        }
+    }
+
+    /// Returns the id of a folder, as a listing has it.
+    pub(super) async fn folder_id(&self, bucket: &OpenBucket, folder: &str) -> Result<String, Error> {
+        let marker = self.files.store().objects().get(bucket.id(), &object_key(folder)?).await?;
+        let (epoch, marker) = (self.epoch(bucket).await?, marker.as_ref().map(|marker| &marker.record));
+        Ok(folder_id((bucket.id(), epoch.as_ref()), folder, marker))
     }
 
     /// Returns what is at a path, if the caller may list its folder, or read it.
@@ -256,6 +274,11 @@ impl Drive<'_> {
         self.files.service.entropy.fill(&mut random);
         hex::encode(random)
     }
+}
+
+/// Returns the id of an entry under the setting `webdav.fingerprint`. A new value stands for a restore, so it changes the ids too.
+pub(crate) fn client_id(id: &str, fingerprint: &str) -> String {
+    if fingerprint.is_empty() { id.to_owned() } else { digest(&[id, fingerprint]) }
 }
 
 /// Returns the entry of a list. Sync clients take a date of 0 for damage, so it has another one.
