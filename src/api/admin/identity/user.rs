@@ -16,6 +16,8 @@ use crate::iam::entity::Entity as _;
 use crate::iam::policy;
 use crate::iam::user;
 use crate::s3::date;
+use crate::s3::error::Error;
+use crate::s3::error_code::ErrorCode;
 use crate::store::records::User;
 
 impl IdentityRequest<'_> {
@@ -38,7 +40,7 @@ impl IdentityRequest<'_> {
                     Some(_) => return Err(AdminError::invalid("the parameter force must be true or false")),
                 };
                 let context = self.iam_context("iam:DeleteUser")?.about(account)?;
-                user::delete(&context, &name(&self.path_parameter()?)?, force).await?;
+                user::delete(&context, &name(&self.path_parameter()?)?, force).await.map_err(name_force)?;
                 Ok(HttpResponse::NoContent().finish())
             }
             _ => {
@@ -62,4 +64,12 @@ fn document(account: AccountId, user: User) -> wire::User {
         inline_policies: user.policies.inline.into_keys().collect(),
         disabled: user.is_disabled,
     }
+}
+
+/// Adds the way out to the error of a user who still has keys, a password, groups or policies.
+fn name_force(mut error: Error) -> Error {
+    if error.code == ErrorCode::DeleteConflict {
+        error.message = format!("{} With --force (force=true), the server does that.", error.message).into();
+    }
+    error
 }
