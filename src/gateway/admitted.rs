@@ -17,6 +17,7 @@ use super::rate_limit::ByteAccounts;
 use super::rate_limit::RETRY_AFTER;
 use super::refusal::denies_access;
 use super::request::latin1;
+use super::request_queue::RequestTurn;
 use crate::base::Identity;
 use crate::base::Lineage;
 use crate::ops::ClaimedCaller;
@@ -55,6 +56,7 @@ pub(crate) struct Admitted<'a> {
     pub buckets: RequestBuckets,
     /// `None` after the request was counted against the limits.
     byte_accounts: Cell<Option<&'a mut ByteAccounts>>,
+    pub(super) turn: Option<RequestTurn>,
 }
 
 /// An operation of S3 that waits for its authorization.
@@ -91,7 +93,7 @@ impl<'r> Admitted<'r> {
         buckets: RequestBuckets,
         byte_accounts: &'r mut ByteAccounts,
     ) -> Self {
-        Self { gateway, arrival, sender, buckets, byte_accounts: Cell::new(Some(byte_accounts)) }
+        Self { gateway, arrival, sender, buckets, byte_accounts: Cell::new(Some(byte_accounts)), turn: None }
     }
 
     /// Returns the sender of the request.

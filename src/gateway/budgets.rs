@@ -24,7 +24,7 @@ const DOCUMENTS: BudgetLimits = BudgetLimits {
 const LISTINGS: BudgetLimits = BudgetLimits {
     total: 48,
     share: 8,
-    requests: 1024,
+    requests: usize::MAX,
     wait: Duration::from_secs(30),
     refusal: "The server builds at most 8 listings at a time for one caller, and 48 for all. Send fewer requests at once.",
 };
@@ -59,17 +59,18 @@ impl Admitted<'_> {
 
     /// Reserves the memory for a document of this size.
     pub(crate) async fn reserve_bytes(&self, bytes: usize) -> Result<BudgetUnits, Error> {
-        self.reserve(&self.gateway.budgets.documents, u32::try_from(bytes).unwrap_or(u32::MAX)).await
+        let units = u32::try_from(bytes).unwrap_or(u32::MAX);
+        // Boxed, because its future would enlarge that of every request.
+        Box::pin(self.gateway.budgets.documents.reserve(&self.holder(), units)).await
     }
 
     /// Waits until a page of a listing may be built.
     pub(crate) async fn reserve_listing(&self) -> Result<BudgetUnits, Error> {
-        self.reserve(&self.gateway.budgets.listings, 1).await
+        Box::pin(self.gateway.budgets.listings.enqueue(&self.holder())).await
     }
 
-    async fn reserve(&self, budget: &Budget, units: u32) -> Result<BudgetUnits, Error> {
-        let holder = self.context("", self.arrival.request).budget_holder();
-        // Boxed, because its future would enlarge that of every request.
-        Box::pin(budget.reserve(&holder, units)).await
+    /// Returns the name under which budgets and queues count the request.
+    pub(super) fn holder(&self) -> String {
+        self.context("", self.arrival.request).budget_holder()
     }
 }

@@ -1,9 +1,9 @@
 //! The one way into the server. [`Gateway::admit`] admits every request, whatever its [`Entrance`]:
 //!
 //! ```text
-//!   limit by address ─▶ bucket row ─▶ authentication ─▶ access log ─▶ use of the key ─▶ Admitted
-//!          │                                │                                               │
-//!          └──▶ audit log ◀── count of failures                    limit by key ◀───────────┘
+//!   limit by address ─▶ bucket row ─▶ authentication ─▶ access log ─▶ use of the key ─▶ queue ─▶ Admitted
+//!          │                                │                                                        │
+//!          └──▶ audit log ◀── count of failures                             limit by key ◀───────────┘
 //! ```
 //! Invariants:
 //! - A request over the limit of its address causes no read of the database, and its body is not read.
@@ -28,6 +28,7 @@ pub(crate) mod redaction;
 mod refusal;
 pub mod request;
 pub mod request_log;
+mod request_queue;
 pub(crate) mod signed_host;
 
 use std::sync::Arc;
@@ -69,6 +70,7 @@ pub(crate) struct Gateway {
     pub tracer: Option<SdkTracer>,
     pub live_trace: Arc<LiveTrace>,
     budgets: budgets::RequestBudgets,
+    queue: request_queue::RequestQueue,
 }
 
 /// A request whose sender is not authenticated yet, as the audit log describes it.
@@ -123,6 +125,7 @@ impl Gateway {
             tracer: None,
             live_trace: Arc::default(),
             budgets: budgets::RequestBudgets::new(),
+            queue: request_queue::RequestQueue::new(),
         }
     }
 
@@ -148,7 +151,7 @@ impl Gateway {
     /// second result is what their verification has found.
     ///
     /// # Errors
-    /// The address is over its limit, the credentials are wrong, or the store failed.
+    /// The address is over its limit, the credentials are wrong, the server is overloaded, or the store failed.
     pub(crate) async fn admit<'a, P: Proof>(
         &'a self,
         entrance: Entrance,
@@ -185,7 +188,14 @@ impl Gateway {
         if sender.identity.caller().is_some() {
             self.service.record_key_use(&sender.caller, entrance.service(), self.service.region());
         }
-        Ok((Admitted::new(self, arrival, sender, buckets, &mut log.bill), verified))
+        let mut admitted = Admitted::new(self, arrival, sender, buckets, &mut log.bill);
+        if !request_queue::has_long_body(request) {
+            admitted.turn = Some(match self.queue.try_enter() {
+                Some(turn) => turn,
+                None => Box::pin(self.queue.enter(admitted.holder())).await?,
+            });
+        }
+        Ok((admitted, verified))
     }
 
     /// Reads the row of the target bucket, together with the object if the operation begins with it. In shared mode,

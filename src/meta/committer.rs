@@ -20,7 +20,7 @@ use super::sequencer::Sequencer;
 use super::transaction::Transaction;
 use crate::sys::metrics::Metrics;
 
-/// Maximum number of queued transactions. This is far more than there are connections, so a full queue means
+/// Maximum number of queued transactions. This is far more than the gateway lets requests be in progress, so a full queue means
 /// that the disk has stopped.
 const QUEUE_MAX: usize = 16_384;
 

@@ -59,6 +59,8 @@ pub(super) struct BodyRoom<'a> {
     /// Largest size that can fit, and the reservation for the body, if the bucket has a quota on bytes.
     quota: Option<Box<(u64, BudgetUnits)>>,
     may_be_inline: bool,
+    /// The caller of a long body.
+    holder: String,
 }
 
 impl BodyRoom<'_> {
@@ -71,10 +73,12 @@ impl BodyRoom<'_> {
     ) -> impl Future<Output = Result<Staged, Error>> {
         let room = self.quota.as_ref().map(|quota| quota.0).filter(|bytes| *bytes < options.max_bytes);
         options.max_bytes = room.unwrap_or(options.max_bytes);
-        self.store.blobs().stage_with(body, options, self.may_be_inline).map_err(move |error| match error {
-            StageError::TooLarge { .. } if room.is_some() => Error::new(ErrorCode::QuotaExceeded),
-            error => error.into(),
-        })
+        self.store.blobs().stage_with(body, options, (&self.holder, self.may_be_inline)).map_err(
+            move |error| match error {
+                StageError::TooLarge { .. } if room.is_some() => Error::new(ErrorCode::QuotaExceeded),
+                error => error.into(),
+            },
+        )
     }
 }
 
@@ -109,7 +113,8 @@ impl OperationContext<'_> {
             };
         let has_many_parts =
             matches!(place, BodyPlace::End(size, parts) if size > INLINE_APPENDS_BYTES_MAX && parts >= 16);
-        Ok(BodyRoom { store: self.store(), quota, may_be_inline: !has_many_parts })
+        let holder = if is_large { self.context.budget_holder() } else { String::new() };
+        Ok(BodyRoom { store: self.store(), quota, may_be_inline: !has_many_parts, holder })
     }
 
     /// Refuses a body that cannot fit. Returns the largest size that can, if the bucket has a quota on bytes.

@@ -1,13 +1,17 @@
 //! Budgets of memory and threads, which requests reserve before they work.
 
+use std::collections::BTreeSet;
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::sync::Weak;
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::sync::Semaphore;
+use tokio::time::Instant;
 
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
@@ -21,7 +25,7 @@ pub(crate) struct BudgetLimits {
     pub share: u32,
     /// Requests of one holder that have units or wait for them. More are refused at once.
     pub requests: usize,
-    /// Longest wait for units.
+    /// Longest wait for units. With [`Budget::enqueue`], the wait of earlier requests from which on new ones are refused.
     pub wait: Duration,
     /// Message of the refusal, which names the limit.
     pub refusal: &'static str,
@@ -33,6 +37,32 @@ pub(crate) struct Budget {
     limits: BudgetLimits,
     total: Arc<Semaphore>,
     shares: Shares,
+    waiters: WaitingRequests,
+}
+
+/// The times since which requests wait in a queue, each with a number that makes it unique.
+#[derive(Default)]
+struct WaitingRequests(Mutex<BTreeSet<(Instant, u64)>>, AtomicU64);
+
+/// A request in [`WaitingRequests`].
+struct WaitingRequest<'a>(&'a WaitingRequests, (Instant, u64));
+
+impl WaitingRequests {
+    fn enter(&self) -> WaitingRequest<'_> {
+        let entry = (Instant::now(), self.1.fetch_add(1, Ordering::Relaxed));
+        self.0.lock().insert(entry);
+        WaitingRequest(self, entry)
+    }
+
+    fn longest_wait(&self) -> Duration {
+        self.0.lock().first().map_or(Duration::ZERO, |(since, _)| since.elapsed())
+    }
+}
+
+impl Drop for WaitingRequest<'_> {
+    fn drop(&mut self) {
+        self.0.0.lock().remove(&self.1);
+    }
 }
 
 type Shares = Arc<Mutex<HashMap<String, Weak<HolderShare>>>>;
@@ -42,6 +72,7 @@ struct HolderShare {
     holder: String,
     units: Arc<Semaphore>,
     shares: Shares,
+    waiters: WaitingRequests,
 }
 
 impl Drop for HolderShare {
@@ -61,7 +92,8 @@ pub(crate) struct BudgetUnits {
 
 impl Budget {
     pub(crate) fn new(limits: BudgetLimits) -> Self {
-        Self { limits, total: Arc::new(Semaphore::new(limits.total as usize)), shares: Shares::default() }
+        let total = Arc::new(Semaphore::new(limits.total as usize));
+        Self { limits, total, shares: Shares::default(), waiters: WaitingRequests::default() }
     }
 
     /// Waits for units.
@@ -79,8 +111,30 @@ impl Budget {
             true => tokio::time::timeout(self.limits.wait, permits).await.ok().flatten(),
             false => None,
         };
-        let permits = permits.ok_or_else(|| Error::with(ErrorCode::SlowDown, self.limits.refusal))?;
-        Ok(BudgetUnits { _permits: permits, _share: share })
+        Ok(BudgetUnits { _permits: permits.ok_or_else(|| self.refusal())?, _share: share })
+    }
+
+    /// Waits for one unit, however long that takes. This is for units that their holders keep only for a short time.
+    ///
+    /// # Errors
+    /// `SlowDown` at once, if a request of this holder or one in the common queue already waits for too long.
+    pub(crate) async fn enqueue(&self, holder: &str) -> Result<BudgetUnits, Error> {
+        let share = self.share_of(holder);
+        if share.waiters.longest_wait().max(self.waiters.longest_wait()) > self.limits.wait
+            || Arc::strong_count(&share) > self.limits.requests
+        {
+            return Err(self.refusal());
+        }
+        let of_holder = share.waiters.enter();
+        let own = Arc::clone(&share.units).acquire_owned().await.map_err(|_| self.refusal())?;
+        let _of_all = self.waiters.enter();
+        let common = Arc::clone(&self.total).acquire_owned().await.map_err(|_| self.refusal())?;
+        drop(of_holder);
+        Ok(BudgetUnits { _permits: [own, common], _share: share })
+    }
+
+    fn refusal(&self) -> Error {
+        Error::with(ErrorCode::SlowDown, self.limits.refusal)
     }
 
     fn share_of(&self, holder: &str) -> Arc<HolderShare> {
@@ -89,8 +143,8 @@ impl Budget {
             return share;
         }
         let units = Arc::new(Semaphore::new(self.limits.share as usize));
-        let share =
-            Arc::new(HolderShare { holder: holder.to_owned(), units, shares: Arc::clone(&self.shares) });
+        let (all, waiters) = (Arc::clone(&self.shares), WaitingRequests::default());
+        let share = Arc::new(HolderShare { holder: holder.to_owned(), units, shares: all, waiters });
         shares.insert(holder.to_owned(), Arc::downgrade(&share));
         share
     }

@@ -36,7 +36,6 @@ use super::hashers::PendingDigests;
 use super::hashers::UploadGuard;
 use super::uncommitted_blobs::BlobGuard;
 use super::upload_buffers::Buffer;
-use super::upload_buffers::BufferReservation;
 use super::upload_buffers::SharedBuffer;
 use super::upload_compression::UploadCompression;
 use crate::base::BlobId;
@@ -132,15 +131,15 @@ impl<'a> BlobStore<'a> {
         source: &mut dyn ByteSource,
         options: StageOptions,
     ) -> Result<Staged, StageError> {
-        self.stage_with(source, options, true).await
+        self.stage_with(source, options, ("", true)).await
     }
 
-    /// The same. Unless `may_be_inline` is set, even a short body gets a part file.
+    /// The same for the caller `holder`, who takes turns with others when buffers are scarce. Unless `may_be_inline` is set, even a short body gets a part file.
     pub(crate) async fn stage_with(
         self,
         source: &mut dyn ByteSource,
         options: StageOptions,
-        may_be_inline: bool,
+        (holder, may_be_inline): (&str, bool),
     ) -> Result<Staged, StageError> {
         if let Some(length) = source.length()
             && length > options.max_bytes
@@ -159,7 +158,7 @@ impl<'a> BlobStore<'a> {
                 self.stage_inline(body, hasher, &source.expected_digests(), options.cipher).await
             }
             FirstChunks::Partial(chunks) => {
-                let reservation = self.store.upload_buffers.wait()?;
+                let buffer = self.store.upload_buffers.take_first(holder).await?;
                 // The blob is registered before its first byte is written, so that the sweep never treats it as an orphan.
                 let guard = self.register_new().await?;
                 let compression = UploadCompression::for_body(self.store, &options, source.length()).await?;
@@ -168,13 +167,14 @@ impl<'a> BlobStore<'a> {
                     true => None,
                     false => Some(self.store.parts.create_with(guard.id(), new).await?),
                 };
-                let upload = Upload::new(self.store, (guard, sink), compression, reservation, hasher);
+                let upload = Upload::new(self.store, (guard, sink), compression, buffer, hasher);
                 upload.run(chunks, source, options).await
             }
         }
     }
 
-    /// Reads a body until it ends or is longer than the inline limit.
+    /// Reads a body until it ends or is longer than the inline limit. Reads nothing of a body that is known to be longer, so an upload
+    /// that waits for a buffer needs no memory.
     async fn read_first_chunks(
         self,
         source: &mut dyn ByteSource,
@@ -182,6 +182,9 @@ impl<'a> BlobStore<'a> {
         limit: usize,
     ) -> Result<FirstChunks, StageError> {
         let mut chunks: Vec<Bytes> = Vec::new();
+        if source.length().is_some_and(|length| length > limit as u64) {
+            return Ok(FirstChunks::Partial(chunks));
+        }
         let mut length = 0;
         while let Some(chunk) = next_chunk(source).await {
             let chunk = chunk?;
@@ -260,8 +263,6 @@ pub(super) struct Upload<'a> {
     /// Encryption of the body, if it is encrypted. It is in a box because its keys are large and most bodies have none.
     encryption: Option<Box<UploadEncryption>>,
     pub(super) compression: Option<Box<UploadCompression>>,
-    /// Place in the queue for the first buffer; `None` after the upload got one.
-    reservation: Option<BufferReservation>,
     /// Buffer that is being filled.
     pub(super) buffer: Option<Buffer>,
     /// Time when the upload got its latest buffer.
@@ -286,7 +287,7 @@ impl<'a> Upload<'a> {
         store: &'a Store,
         (guard, sink): (BlobGuard, Option<Sink>),
         compression: Option<Box<UploadCompression>>,
-        reservation: BufferReservation,
+        buffer: Buffer,
         hasher: BodyHasher,
     ) -> Self {
         Self {
@@ -298,8 +299,7 @@ impl<'a> Upload<'a> {
             _hashing: store.hashers.enter(),
             encryption: None,
             compression,
-            reservation: Some(reservation),
-            buffer: None,
+            buffer: Some(buffer),
             buffer_since: Instant::now(),
             unwritten_rest: Box::default(),
             offset: 0,
@@ -393,7 +393,6 @@ impl<'a> Upload<'a> {
                 Some(free) => free,
                 None => Box::pin(self.wait_for_buffer()).await?,
             };
-            self.reservation = None;
             buffer.fill_from(&std::mem::take(&mut self.unwritten_rest));
             (self.buffer, self.buffer_since) = (Some(buffer), Instant::now());
         }

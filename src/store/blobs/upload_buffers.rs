@@ -10,31 +10,24 @@ use std::time::Duration;
 use bytes::Bytes;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::sync::Semaphore;
-use tokio::time::timeout;
 
 use crate::store::Error;
+use crate::store::budget::Budget;
+use crate::store::budget::BudgetLimits;
 use crate::volume;
 use crate::volume::BufferPool;
 
-/// Longest time that an upload waits for a buffer while other uploads use them all.
-const BUFFER_WAIT_MAX: Duration = Duration::from_secs(10);
-
-/// Number of uploads that can wait for their first buffer, as a multiple of the number of buffers. A waiting upload has filled
-/// the buffers of its connection, which are not part of the memory budget. So further uploads are refused at once.
-const WAITING_PER_BUFFER: usize = 4;
-
-/// Permission of an upload to wait for its first buffer.
-pub(in crate::store) struct BufferReservation {
-    _permit: OwnedSemaphorePermit,
-}
+/// Limits of the uploads that wait for their first buffer. Only a few of them compete with the uploads that have begun, so those end
+/// first. The others have read nothing and opened no file.
+const NEW_UPLOADS: BudgetLimits =
+    BudgetLimits { total: 16, share: 4, requests: usize::MAX, wait: Duration::from_secs(30), refusal: "" };
 
 /// Buffers of all uploads and repairs.
 pub(in crate::store) struct UploadBuffers {
     pool: Arc<BufferPool>,
     /// One permit for each buffer that uploads can use.
     permits: Arc<Semaphore>,
-    /// One permit for each upload that can wait for its first buffer.
-    waiting: Arc<Semaphore>,
+    new_uploads: Budget,
     count: AtomicUsize,
 }
 
@@ -45,7 +38,7 @@ impl UploadBuffers {
         Self {
             pool: BufferPool::new(volume::BUFFER_BYTES, count),
             permits: Arc::new(Semaphore::new(count)),
-            waiting: Arc::new(Semaphore::new(WAITING_PER_BUFFER * count)),
+            new_uploads: Budget::new(NEW_UPLOADS),
             count: count.into(),
         }
     }
@@ -77,17 +70,23 @@ impl UploadBuffers {
         Arc::clone(&self.pool)
     }
 
-    /// Lets an upload wait for its first buffer. Returns [`Error::Overloaded`] if too many uploads wait.
-    pub(in crate::store) fn wait(&self) -> Result<BufferReservation, Error> {
-        let permit = Arc::clone(&self.waiting).try_acquire_owned().map_err(|_| Error::Overloaded)?;
-        Ok(BufferReservation { _permit: permit })
+    /// Returns the first buffer for an upload of `holder`. If all are in use, the holders get theirs in turn. Returns
+    /// [`Error::Overloaded`] at once if earlier uploads already wait for too long.
+    pub(in crate::store) async fn take_first(&self, holder: &str) -> Result<Buffer, Error> {
+        if let Some(free) = self.try_take() {
+            return Ok(free);
+        }
+        Box::pin(async {
+            let _turn = self.new_uploads.enqueue(holder).await.map_err(|_| Error::Overloaded)?;
+            self.take().await
+        })
+        .await
     }
 
-    /// Returns a buffer for an upload. If all are in use, this waits up to [`BUFFER_WAIT_MAX`]. The caller must hold no
+    /// Waits for a buffer. The wait ends, because slow clients and hanging volumes must give theirs back. The caller must hold no
     /// other buffer, even if one was free a moment ago.
     pub(in crate::store) async fn take(&self) -> Result<Buffer, Error> {
-        let permit = timeout(BUFFER_WAIT_MAX, Arc::clone(&self.permits).acquire_owned()).await;
-        let permit = permit.map_err(|_| Error::Overloaded)?;
+        let permit = Arc::clone(&self.permits).acquire_owned().await;
         let permit = permit.map_err(|_| Error::internal("buffer", "the buffers are gone"))?;
         Ok(Buffer { memory: self.pool.take(), permit })
     }
@@ -107,12 +106,6 @@ impl UploadBuffers {
     #[cfg(test)]
     pub(in crate::store) fn free(&self) -> usize {
         self.permits.available_permits()
-    }
-
-    /// Returns whether another upload can wait for its first buffer.
-    #[cfg(test)]
-    pub(in crate::store) fn can_wait(&self) -> bool {
-        self.waiting.available_permits() > 0
     }
 
     /// Takes all buffers except `left`, as other uploads would.

@@ -117,40 +117,30 @@ async fn many_concurrent_downloads_read_in_small_chunks() {
     assert!(first.len() > 128 << 10, "{}", first.len());
 }
 
-/// Bodies that wait for a buffer use memory of their connections. So only a limited number of uploads may
-/// wait.
 #[tokio::test]
-async fn uploads_are_refused_at_once_when_too_many_wait() {
-    // With more buffers, a busy machine cannot write all uploads in the time that they may wait.
+async fn uploads_wait_in_turn_and_only_new_ones_are_refused() {
     let settings = Settings { upload_memory_bytes: 8 << 20, ..settings(1) };
     let fixture = Fixture::open_on(tempfile::tempdir().unwrap(), Arc::new(RealDisk), 1, settings);
-    let count = fixture.store.upload_buffers.free();
     let held = fixture.store.upload_buffers.hold_all_but(0);
-    let sent = body(3, 100_000);
-    let stage = || async {
-        let mut source = Body::new(&sent);
-        fixture.store.blobs().stage(&mut source, plan(ExpectedDigests::default())).await
+    let (sent, ended) = (body(3, 100_000), parking_lot::Mutex::new(Vec::new()));
+    let stage = async |holder: &'static str| {
+        let (mut source, options) = (Body::new(&sent), plan(ExpectedDigests::default()));
+        let staged = fixture.store.blobs().stage_with(&mut source, options, (holder, true)).await;
+        ended.lock().push(holder);
+        staged
     };
-    let mut waiting: Vec<_> = (0..4 * count).map(|_| Box::pin(stage())).collect();
-    let late = async {
-        while fixture.store.upload_buffers.can_wait() {
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-        let begun = Instant::now();
-        let refused = stage().await;
-        (refused, begun.elapsed())
-    };
-    let (refused, took) = tokio::select! {
-        _ = join_all(waiting.iter_mut()) => unreachable!("there is no buffer"),
-        late = late => late,
-    };
-    assert!(matches!(refused, Err(StageError::Store(Error::Overloaded))));
-    assert!(took < Duration::from_secs(2), "{took:?}");
-    // The waiting uploads continue when buffers are free.
+    tokio::time::pause();
+    let mut of_ann = Box::pin(join_all((0..200).map(|_| stage("ann"))));
+    assert!(tokio::time::timeout(Duration::from_secs(20), &mut of_ann).await.is_err());
+    let mut of_bob = Box::pin(stage("bob"));
+    assert!(tokio::time::timeout(Duration::from_secs(20), &mut of_bob).await.is_err());
+    assert!(matches!(stage("ann").await, Err(StageError::Store(Error::Overloaded))));
+    tokio::time::resume();
     drop(held);
-    for staged in join_all(waiting).await {
-        staged.unwrap();
-    }
+    let (of_ann, of_bob) = tokio::join!(of_ann, of_bob);
+    assert!(of_bob.is_ok() && of_ann.iter().all(Result::is_ok));
+    let place = ended.lock().iter().position(|holder| *holder == "bob");
+    assert!(place < Some(100), "{place:?}");
 }
 
 /// The third read finds all pieces in memory, for whatever range, also if the part file no longer exists.
