@@ -2,10 +2,12 @@
 
 use std::time::Duration;
 
+use crate::sys::machine::Machine;
+
 /// Limits for each client. No limit can be turned off, because each bounds memory or connections.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Limits {
-    /// Maximum number of connections to the S3 listener, 16 to 1,000,000; 10,000.
+    /// Maximum number of connections to the S3 listener, 16 to 1,000,000; one for each 100 KiB of memory.
     pub connections_max: usize,
     /// Maximum length of request line and headers together in bytes, 16 KiB to 128 KiB; 64 KiB. A presigned
     /// URL with a session token takes 3 KiB, user metadata 2 KiB.
@@ -20,6 +22,16 @@ pub struct Limits {
     /// Maximum idle time of a connection between two requests, 1 s to 1 hour; 75 s, which is longer than the
     /// default of common proxies.
     pub keep_alive: Duration,
+}
+
+/// Memory that a connection can need outside the budget: its buffers, its request, and a short body.
+const CONNECTION_BYTES: u64 = 100 << 10;
+
+impl Limits {
+    pub(crate) fn defaults(machine: &Machine) -> Self {
+        let connections_max = (machine.memory_bytes / CONNECTION_BYTES).clamp(16, 1_000_000) as usize;
+        Self { connections_max, ..Self::default() }
+    }
 }
 
 impl Default for Limits {

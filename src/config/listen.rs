@@ -16,6 +16,10 @@ use crate::sys::machine::Machine;
 /// Key of the setting for the file with the addresses. [`Listen`] has no field for it.
 pub(super) const ADDRESS_FILE: &str = "listen.address_file";
 
+/// Memory of the machine for each worker. A container can see all cores of a large machine, and each worker has threads and an allocator's
+/// caches of its own.
+const WORKER_BYTES: u64 = 64 << 20;
+
 /// Addresses of the listeners, and their threads.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Listen {
@@ -23,7 +27,7 @@ pub struct Listen {
     pub address: SocketAddr,
     /// Address of the admin listener: health, metrics and the admin API; 127.0.0.1:9001.
     pub admin_address: SocketAddr,
-    /// Number of threads that serve requests, 1 to 256; one per core.
+    /// Number of threads that serve requests, 1 to 256; one per core, and at most one for each 64 MiB of memory.
     pub workers: usize,
     /// Maximum time that running requests have to finish after SIGTERM, up to 10 minutes; 30 s.
     pub shutdown_grace: Duration,
@@ -36,7 +40,7 @@ impl Listen {
         Self {
             address: SocketAddr::from((Ipv4Addr::LOCALHOST, 9000)),
             admin_address: SocketAddr::from((Ipv4Addr::LOCALHOST, 9001)),
-            workers: machine.cores.clamp(1, 256),
+            workers: machine.cores.min((machine.memory_bytes / WORKER_BYTES) as usize).clamp(1, 256),
             shutdown_grace: Duration::from_secs(30),
             trusted_proxies: Vec::new(),
         }

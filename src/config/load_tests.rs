@@ -297,7 +297,8 @@ fn a_directory_with_quotation_marks_in_its_name_is_found_again() {
 #[test]
 fn the_defaults_of_the_table_match_the_code() {
     /// Settings whose default is described in words, because there is none, or it depends on the machine or on other settings.
-    const DESCRIBED_IN_WORDS: [&str; 44] = [
+    const DESCRIBED_IN_WORDS: [&str; 45] = [
+        "limits.connections_max",
         "listen.workers",
         "listen.trusted_proxies",
         "storage.replicas",

@@ -195,7 +195,7 @@ impl Config {
             storage: Storage::default(),
             memory: Memory::defaults(machine),
             read_cache: ReadCacheMemory::defaults(machine),
-            limits: Limits::default(),
+            limits: Limits::defaults(machine),
             rate: Rate::default(),
             s3: S3::default(),
             website: Website::default(),

@@ -27,8 +27,8 @@ use crate::sys::metrics::Metrics;
 use crate::sys::peer;
 use crate::tls::Acceptor;
 
-/// Connections that wait in the kernel until a worker accepts them.
-const BACKLOG: i32 = 2048;
+/// Connections that wait in the kernel until a worker accepts them. The kernel's `net.core.somaxconn` lowers it.
+const BACKLOG: i32 = 65_535;
 
 /// Maximum time for worker threads to end after their last request.
 const WORKER_SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);

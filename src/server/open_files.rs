@@ -3,6 +3,8 @@
 use super::Error;
 use super::listeners::Addresses;
 use crate::config::Config;
+use crate::config::Limits;
+use crate::sys::machine::Machine as Hardware;
 use crate::sys::machine::Usage;
 
 /// File descriptors reserved for part files and RocksDB's tables and logs.
@@ -13,6 +15,9 @@ const BASE_FILES: u64 = 96;
 
 /// Connections that even the lowest limit of open files allows.
 const CONNECTIONS_MIN: u64 = 8;
+
+/// Connections that most deployments never exceed.
+const USUAL_CONNECTIONS: usize = 10_000;
 
 /// Files of a listener without its workers: its runtime, and the poll of the thread that accepts connections.
 const LISTENER_FILES: u64 = 6;
@@ -36,17 +41,30 @@ pub(super) fn limit_of_connections(open_files_max: u64) -> usize {
     usize::try_from(spare).unwrap_or(usize::MAX)
 }
 
+/// Returns the number of connections that the limit of open files should allow: the one that the operator has chosen, or else as many
+/// as most deployments need.
+pub(super) fn wanted_connections(config: &Config, hardware: &Hardware) -> usize {
+    match config.limits.connections_max {
+        default if default == Limits::defaults(hardware).connections_max => default.min(USUAL_CONNECTIONS),
+        chosen => chosen,
+    }
+}
+
 /// Limits the number of connections so that enough file descriptors remain for part files and metadata, and
 /// logs the reduction.
-pub(super) fn limit_connections(mut config: Config, open_files_max: u64) -> Config {
-    let allowed = config.limits.connections_max.min(limit_of_connections(open_files_max));
-    if allowed < config.limits.connections_max {
+pub(super) fn limit_connections(mut config: Config, hardware: &Hardware, open_files_max: u64) -> Config {
+    let wanted = wanted_connections(&config, hardware);
+    // More connections than wanted leave a sixteenth of the files to the data, and half of those beyond 20,000.
+    let spare = (open_files_max / 16 * 15).min(open_files_max / 2 + USUAL_CONNECTIONS as u64);
+    let most = wanted.max(usize::try_from(spare).unwrap_or(usize::MAX));
+    let allowed = config.limits.connections_max.min(most).min(limit_of_connections(open_files_max));
+    config.limits.connections_max = allowed;
+    if allowed < wanted {
         tracing::warn!(
             open_files_max,
             connections_max = allowed,
             "reduced the number of connections: raise the limit of open files (ulimit -n, LimitNOFILE) to allow the configured number"
         );
-        config.limits.connections_max = allowed;
     }
     config
 }

@@ -58,7 +58,7 @@ pub(super) const MACHINE: &[Setting] = &[
         key: "listen.workers",
         variable: "HOLDALL_WORKERS",
         meaning: "Number of threads that serve requests",
-        default: "one per core",
+        default: "one per core, and at most one for each 64 MiB of memory",
         allowed: "a number from 1 to 256",
         apply: |config, given| given.number(1..=256).map(|workers| config.listen.workers = workers),
         ..PLAIN
@@ -334,7 +334,7 @@ pub(super) const MACHINE: &[Setting] = &[
         key: "limits.connections_max",
         variable: "HOLDALL_CONNECTIONS_MAX",
         meaning: "Largest number of open connections to the S3 listener",
-        default: "10000",
+        default: "one for each 100 KiB of memory, as far as open files allow",
         allowed: "a number from 16 to 1000000",
         apply: |config, given| {
             given.number(16..=1_000_000).map(|number| config.limits.connections_max = number)

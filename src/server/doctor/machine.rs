@@ -4,6 +4,7 @@ use super::Diagnosis;
 use crate::config::Config;
 use crate::server::open_files::OTHER_FILES;
 use crate::server::open_files::limit_of_connections;
+use crate::server::open_files::wanted_connections;
 use crate::sys::machine;
 
 /// `is_synchronized`: as the kernel says, if it does.
@@ -18,9 +19,13 @@ pub(super) fn examine_clock(is_synchronized: Option<bool>) -> Option<Diagnosis> 
 }
 
 /// `of_server`: number of files that the running server may open.
-pub(super) fn examine_open_files(config: &Config, of_server: Option<u64>) -> Option<Diagnosis> {
+pub(super) fn examine_open_files(
+    config: &Config,
+    hardware: &machine::Machine,
+    of_server: Option<u64>,
+) -> Option<Diagnosis> {
     let open_files_max = of_server.unwrap_or_else(machine::open_files_limit);
-    let (allowed, wanted) = (limit_of_connections(open_files_max), config.limits.connections_max);
+    let (allowed, wanted) = (limit_of_connections(open_files_max), wanted_connections(config, hardware));
     (allowed < wanted).then(|| {
         let problem = format!(
             "the limit of {open_files_max} open files allows only {allowed} of {wanted} connections (limits.connections_max)"

@@ -100,7 +100,11 @@ pub fn examine(
     }
     found.extend(machine::examine_clock(crate::sys::clock::is_synchronized()));
     let open_files_max = server.and_then(|server| server.open_files_max);
-    found.extend(machine::examine_open_files(config, open_files_max));
+    found.extend(machine::examine_open_files(
+        config,
+        &crate::sys::machine::Machine::observe(),
+        open_files_max,
+    ));
     found.extend(network::examine(loaded, listening, server.is_some()));
     found.extend(secrets::examine(loaded));
     match server {

@@ -57,8 +57,8 @@ fn only_a_clock_that_is_known_to_be_free_running_is_a_problem() {
 #[test]
 fn too_few_open_files_are_reported_with_the_needed_number() {
     let (loaded, _) = load_checked(&Sources::default(), &MACHINE).unwrap();
-    assert!(machine::examine_open_files(&loaded.config, Some(10_512)).is_none());
-    let found = machine::examine_open_files(&loaded.config, Some(4096)).unwrap();
+    assert!(machine::examine_open_files(&loaded.config, &MACHINE, Some(10_512)).is_none());
+    let found = machine::examine_open_files(&loaded.config, &MACHINE, Some(4096)).unwrap();
     assert!(
         found.problem.contains("3584 of 10000") && found.change.contains("LimitNOFILE=10512"),
         "{found:?}"
