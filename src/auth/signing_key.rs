@@ -18,8 +18,11 @@ use crate::base::Sha256Digest;
 /// Length of the input block of SHA-256. HMAC pads its key with zeros to this length (RFC 2104).
 const BLOCK_BYTES: usize = 64;
 
-/// Maximum number of cached signing keys. An access key needs one for each day and region.
+/// Number of cached signing keys until the server sets their memory. An access key needs one for each day and region.
 const CACHE_ENTRIES: usize = 1024;
+
+/// Memory of a cached signing key.
+const ENTRY_BYTES: u64 = 512;
 
 /// A signature as text: 64 lower-case hexadecimal digits.
 pub(super) type Signature = [u8; 64];
@@ -137,6 +140,10 @@ impl Equivalent<CacheKey> for SigningKeyLookup<'_> {
 impl SigningKeyCache {
     pub(super) fn new() -> Self {
         Self(Cache::new(CACHE_ENTRIES))
+    }
+
+    pub(super) fn set_memory(&self, bytes: u64) {
+        self.0.set_capacity(bytes / ENTRY_BYTES);
     }
 
     /// Returns the signing key for `scope`, and whether it was cached. A cached key of an older secret is

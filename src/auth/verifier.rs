@@ -115,6 +115,11 @@ impl Verifier {
         Self { settings, signing_keys: SigningKeyCache::new() }
     }
 
+    /// Sets the memory for signing keys.
+    pub(crate) fn set_cache_bytes(&self, bytes: u64) {
+        self.signing_keys.set_memory(bytes);
+    }
+
     pub(super) fn settings(&self) -> &Settings {
         &self.settings
     }

@@ -374,6 +374,7 @@ impl<'a> RowCheck<'a> {
         let Some(ParsedKey::System(name)) = parsed else { return Ok(()) };
         match name.split('/').next() {
             Some("usage-history") => drop(self.decode::<UsageHistory>(row)),
+            Some("daily-totals") => drop(self.decode::<crate::meta::records::DailyTotals>(row)),
             Some("credential") => drop(self.decode::<CredentialState>(row)),
             Some("imported") => drop(self.decode::<ImportOrigin>(row)),
             Some("external") => drop(self.decode::<ExternalUser>(row)),

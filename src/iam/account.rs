@@ -17,6 +17,7 @@ use crate::base::MAIN_CANONICAL_ID;
 use crate::base::Timestamp;
 use crate::s3::error_code::ErrorCode;
 use crate::store::Transaction;
+use crate::store::bucket_index::BucketTerm;
 use crate::store::identity_keys;
 use crate::store::records::Account;
 use crate::store::records::AccountName;
@@ -230,13 +231,14 @@ fn check_not_main(id: AccountId) -> Result<(), Error> {
 async fn check_no_buckets(call: &IamContext<'_>, account: &Account) -> Result<(), Error> {
     let mut after: Option<String> = None;
     loop {
-        let (buckets, more) = call.service.store.buckets().list(after.as_deref(), "", BATCH).await?;
-        if let Some(bucket) = buckets.iter().find(|bucket| bucket.owner == account.canonical_id) {
+        let owner = BucketTerm::Owner(&account.canonical_id);
+        let page = call.service.store.buckets().find(owner, ("", after.as_deref()), BATCH).await?;
+        if let Some(bucket) = page.buckets.first() {
             let message = format!("The account has buckets, such as {}. Delete them first.", bucket.name);
             return Err(Error::with(ErrorCode::DeleteConflict, message));
         }
-        after = buckets.into_iter().next_back().map(|bucket| bucket.name);
-        if !more {
+        after = page.next;
+        if after.is_none() {
             return Ok(());
         }
     }

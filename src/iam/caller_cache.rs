@@ -27,8 +27,6 @@ use crate::base::Timestamp;
 use crate::policy::PrincipalPolicies;
 use crate::store;
 use crate::store::Dependencies;
-use crate::store::Transaction;
-use crate::store::identity_keys;
 use crate::store::records;
 
 /// Weight of the cache until the server sets its memory: policy texts in bytes, plus [`CALLER_BYTES`] for each caller.
@@ -205,10 +203,8 @@ impl IamService {
         }
         caller.use_recorded_at.store(now.as_millis(), Ordering::Relaxed);
         let (service, region) = (service.to_owned(), region.to_owned());
-        let mut transaction = Transaction::new();
         let used = records::AccessKeyUse { at: now, service, region };
-        transaction.put(identity_keys::access_key_use(&claimed_caller.access_key), &used);
-        self.store.identities().write_later(transaction);
+        self.key_uses.record(&self.store, claimed_caller.access_key.clone(), used);
     }
 
     /// Loads the caller with the access key that a request names. The signature must be verified with the result before the

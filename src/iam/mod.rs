@@ -43,6 +43,7 @@ mod id;
 pub(crate) mod import;
 pub mod inline;
 pub mod invitation;
+mod key_uses;
 mod lineage;
 mod load_caller;
 mod load_session;
@@ -127,6 +128,7 @@ pub struct IamService {
     root: RootCredentials,
     root_caller: Arc<CachedCaller>,
     callers: CallerCache,
+    key_uses: key_uses::KeyUses,
     people: basic::PeopleCache,
     provider_keys: ProviderKeyCache,
     sources: IdentitySources,
@@ -147,6 +149,7 @@ impl IamService {
             root_caller: Arc::new(CachedCaller::root(&root)),
             root,
             callers: CallerCache::new(),
+            key_uses: key_uses::KeyUses::default(),
             people: basic::PeopleCache::new(),
             provider_keys: ProviderKeyCache::new(Arc::new(NoFetcher), Arc::clone(&clock)),
             sources: IdentitySources::default(),

@@ -9,6 +9,7 @@
 mod access_logs;
 mod archive;
 pub(crate) mod backup;
+mod bucket_index;
 mod consumer;
 mod control;
 mod events;
@@ -37,6 +38,7 @@ pub mod worker;
 
 pub use access_logs::AccessLogJob;
 pub use archive::ArchiveJob;
+pub(crate) use bucket_index::BucketIndexJob;
 pub use control::JobControl;
 pub use control::Progress;
 pub use events::Connect;

@@ -51,6 +51,9 @@ use crate::sys::metrics::Metrics;
 const GROUP_MAX: usize = 1024;
 const GROUP_BYTES_MAX: usize = 4 << 20;
 
+/// Maximum number of buckets whose counters the sequencer keeps in memory, which is about 4 MiB.
+const CACHED_COUNTERS_MAX: usize = 50_000;
+
 /// Time between two checks of deadlines while nothing else happens.
 const TICK: Duration = Duration::from_millis(250);
 
@@ -115,7 +118,7 @@ pub(super) struct Sequencer {
     pub(super) last: Commit,
     /// Numbers that the leader's batches use for column families.
     pub(super) layout: Vec<u8>,
-    /// Counters as of the last commit, for the buckets that were read since the leader was elected.
+    /// Counters as of the last commit, for some of the buckets that were read since the leader was elected.
     pub(super) usage: HashMap<BucketId, Usage>,
 }
 
@@ -295,6 +298,9 @@ impl Sequencer {
         self.set.rows.end_write(running);
         failpoint!("meta::commit::after_write");
         self.last = commit;
+        if self.usage.len() > CACHED_COUNTERS_MAX {
+            self.usage.clear();
+        }
         for (bucket, usage) in group.counted {
             match usage {
                 Some(usage) => self.usage.insert(bucket, usage),

@@ -13,6 +13,7 @@ use crate::s3::error_code::ErrorCode;
 use crate::store;
 use crate::store::EventTargetTable;
 use crate::store::Store;
+use crate::store::bucket_index::BucketTerm;
 use crate::store::records::AddedEventTarget;
 use crate::store::records::BucketNotifications;
 
@@ -223,15 +224,16 @@ impl Service {
     async fn check_unnamed(&self, arns: &[String]) -> Result<(), Error> {
         let (mut named, mut after) = (Vec::new(), None);
         while !arns.is_empty() && named.len() <= NAMED_MAX {
-            let (buckets, has_more) = self.store.buckets().list(after.as_deref(), "", PAGE).await?;
-            for bucket in &buckets {
+            let page =
+                self.store.buckets().find(BucketTerm::Notifications, ("", after.as_deref()), PAGE).await?;
+            for bucket in &page.buckets {
                 let rules = bucket.configuration::<BucketNotifications>().map_err(store::Error::from)?;
                 let rules = rules.iter().flat_map(|set| &set.0.rules);
                 if rules.into_iter().any(|rule| arns.iter().any(|arn| *arn == rule.target())) {
                     named.push(bucket.name.clone());
                 }
             }
-            after = buckets.into_iter().last().map(|bucket| bucket.name).filter(|_| has_more);
+            after = page.next;
             if after.is_none() {
                 break;
             }

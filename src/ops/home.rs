@@ -69,8 +69,14 @@ impl Service {
     }
 
     async fn create_home(&self, caller: &Caller, home: &HomeFolder) -> Result<(), Error> {
-        create::for_account(self, &bucket_name(home)?, caller).await?;
-        self.limit_home(&home.bucket, |_| home.quota).await?;
+        let configure = |row: &mut records::Bucket| {
+            self.configure_net_disk(row, (None, home.quota))?;
+            add_abort_rule(row)
+        };
+        let quota = Some(home_quota(home.quota));
+        if !create::for_account(self, &bucket_name(home)?, caller, quota, configure).await? {
+            self.limit_home(&home.bucket, |_| home.quota).await?;
+        }
         home::confirm(self.iam(), caller, home).await
     }
 

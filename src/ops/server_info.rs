@@ -12,6 +12,7 @@ use crate::store::PoolStatus;
 use crate::store::VersionItem;
 use crate::store::VolumeClass;
 use crate::store::VolumeStatus;
+use crate::store::records::TotalCounts;
 
 /// Volumes and contents of the server.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -29,27 +30,19 @@ pub struct ServerInfo {
 }
 
 impl Service {
-    /// Returns the volumes, and the size of all buckets.
+    /// Returns the volumes, and the size of all buckets. With more than 10,000 users or buckets, the size is that of the last daily count.
     ///
     /// # Errors
     /// The store failed.
     pub async fn server_info(&self) -> Result<ServerInfo, Error> {
-        let volumes = self.store.volumes().list();
-        let mut info =
-            ServerInfo { volumes, copies: self.store.replicas(), buckets: 0, objects: 0, bytes: 0 };
-        let mut after: Option<String> = None;
-        loop {
-            let (buckets, more) = self.list_bucket_usage(after.as_deref()).await?;
-            for bucket in &buckets {
-                info.buckets += 1;
-                info.objects += bucket.objects;
-                info.bytes += bucket.bytes;
-            }
-            match buckets.into_iter().next_back().filter(|_| more) {
-                Some(last) => after = Some(last.name),
-                None => return Ok(info),
-            }
-        }
+        let TotalCounts { buckets, objects, bytes, .. } = self.store.totals().await?.counts;
+        Ok(ServerInfo {
+            volumes: self.store.volumes().list(),
+            copies: self.store.replicas(),
+            buckets,
+            objects,
+            bytes,
+        })
     }
 
     /// Returns the pools of the volumes; none with shared engines.
@@ -83,14 +76,14 @@ const COUNTED_OF_BUCKET: u64 = 10_000;
 const COUNTED_MAX: u64 = 100_000;
 
 impl Service {
-    /// Returns the usage of all buckets.
-    pub(crate) async fn all_bucket_usage(&self) -> Result<Vec<BucketUsage>, Error> {
+    /// Returns the usage of the first buckets in the order of their names, and whether there are more.
+    pub(crate) async fn first_bucket_usage(&self, limit: usize) -> Result<(Vec<BucketUsage>, bool), Error> {
         let mut all: Vec<BucketUsage> = Vec::new();
         loop {
             let (buckets, more) = self.list_bucket_usage(all.last().map(|last| last.name.as_str())).await?;
             all.extend(buckets);
-            if !more {
-                return Ok(all);
+            if !more || all.len() >= limit {
+                return Ok((all, more));
             }
         }
     }
@@ -98,7 +91,7 @@ impl Service {
     /// Returns the usage of all buckets, with their keys. The counter of a bucket does not tell keys from versions.
     pub(crate) async fn count_keys(&self) -> Result<Vec<CountedBucket>, Error> {
         let (mut all, mut left) = (Vec::new(), COUNTED_MAX);
-        for usage in self.all_bucket_usage().await? {
+        for usage in self.first_bucket_usage(usize::MAX).await?.0 {
             let Ok(name) = BucketName::new(&usage.name) else { continue };
             let Some(bucket) = self.store.buckets().get(&name).await? else { continue };
             let has_versions = bucket.record.versioning().map_err(store::Error::from)? != Versioning::Never;

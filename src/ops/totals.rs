@@ -7,36 +7,30 @@ use super::RequestContext;
 use super::Service;
 use crate::base::MAIN_CANONICAL_ID;
 use crate::policy::RequiredPermission;
+use crate::s3::date;
+use crate::store::records::TotalCounts;
 use crate::sys::metrics_traffic::TrafficCounts;
 
-/// Totals of the whole deployment. Objects and bytes include all versions, and not the trash.
-#[derive(Default, Serialize)]
+/// Totals of the whole deployment.
+#[derive(Serialize)]
 pub(crate) struct DeploymentTotals {
-    users: u64,
-    buckets: u64,
-    objects: u64,
-    bytes: u64,
+    #[serde(flatten)]
+    counts: TotalCounts,
+    /// Time of the daily count, if the totals are from it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    counted: Option<String>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_partial: bool,
 }
 
 impl Service {
-    /// Counts users and buckets, and adds the counters of all buckets.
+    /// Returns the totals of the deployment.
     pub(crate) async fn totals(&self, context: &RequestContext<'_>) -> Result<DeploymentTotals, Error> {
         self.require_status(context)?;
         let _turn = self.file_calls.reserve(&context.budget_holder(), 1).await?;
-        let (mut totals, mut after) =
-            (DeploymentTotals { users: self.iam.count_users().await?, ..Default::default() }, None);
-        loop {
-            let (buckets, has_more) = self.list_bucket_usage(after.as_deref()).await?;
-            totals.buckets += buckets.len() as u64;
-            for bucket in buckets {
-                (totals.objects, totals.bytes) =
-                    (totals.objects + bucket.objects, totals.bytes + bucket.bytes);
-                after = Some(bucket.name);
-            }
-            if !has_more {
-                return Ok(totals);
-            }
-        }
+        let totals = self.store.totals().await?;
+        let counted = totals.counted.map(date::iso);
+        Ok(DeploymentTotals { counts: totals.counts, counted, is_partial: totals.is_partial })
     }
 
     /// Returns the counters of this server's requests.

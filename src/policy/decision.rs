@@ -97,6 +97,18 @@ pub(crate) fn may_deny_below(request: &AccessRequest<'_>) -> bool {
     documents.any(|document| document.may_deny_below(&context)) || context.is_exhausted()
 }
 
+/// Returns texts of which one begins the name of each bucket for which the caller's own policies may allow the action of a request.
+pub(crate) fn bucket_prefixes(request: &AccessRequest<'_>) -> Vec<String> {
+    if request.identity.caller().is_some_and(crate::base::Caller::is_root) {
+        return vec![String::new()];
+    }
+    let permission = action_and_arn(&request.permission);
+    let context = EvaluationContext::new(request, &permission);
+    let prefixes =
+        request.permissions.identity_policies.iter().flat_map(|policy| policy.allowed_prefixes(&context));
+    prefixes.map(|prefix| prefix.split('/').next().unwrap_or_default().to_owned()).collect()
+}
+
 /// Evaluates a permission that an operation of S3 needs. Returns `None` if the patterns take too many steps.
 pub(super) fn evaluate_within_limit<'a>(
     request: &AccessRequest<'a>,

@@ -42,6 +42,7 @@ pub use condition_context::RequestValues;
 pub use decision::Decision;
 pub use decision::PolicySource;
 pub use decision::Reason;
+pub(crate) use decision::bucket_prefixes;
 pub use decision::evaluate;
 pub(crate) use decision::is_not_denied;
 pub(crate) use decision::may_deny_below;

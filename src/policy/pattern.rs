@@ -106,6 +106,21 @@ impl Pattern {
         }
     }
 
+    /// Returns a text with which every match begins.
+    pub fn literal_prefix(&self) -> &str {
+        match self {
+            Self::Exact(text) | Self::Prefix(text) => text,
+            Self::General(pieces) => {
+                if let Some(Piece::Text(text)) = pieces.first() {
+                    text
+                } else {
+                    ""
+                }
+            }
+            Self::Any => "",
+        }
+    }
+
     /// Returns whether the pattern can match a text that begins with `prefix`.
     pub fn may_have_prefix(&self, prefix: &str) -> bool {
         match self {

@@ -86,6 +86,7 @@ pub(super) fn announce(
     let description = ServerDescription {
         name,
         version: env!("CARGO_PKG_VERSION").to_owned(),
+        format: ServerDescription::FORMAT,
         started: machine.clock.now().as_millis(),
         reclaim_delay_seconds: config.storage.engines.reclaim_delay.as_secs(),
         parts: parts_url(config).to_owned(),

@@ -13,6 +13,7 @@ use super::sign_in::DirectoryJob;
 use crate::api::admin::ReplicationControl;
 use crate::jobs::AccessLogJob;
 use crate::jobs::ArchiveJob;
+use crate::jobs::BucketIndexJob;
 use crate::jobs::EventTargets;
 use crate::jobs::HeartbeatJob;
 use crate::jobs::InventoryJob;
@@ -86,6 +87,7 @@ pub(super) fn start(
             Box::new(TrashJob::new(Arc::clone(&store_for_jobs))) as Box<dyn Job>,
             on_primary(Box::new(RestoreJob::new(Arc::clone(&store_for_jobs)))),
             on_primary(Box::new(FileTaskJob::new(Arc::clone(&store_for_jobs)))),
+            Box::new(BucketIndexJob::new(Arc::clone(&store_for_jobs))),
             Box::new(BackupJob::new(Arc::clone(&store_for_jobs))),
             Box::new(SiteJob::new(Arc::clone(&store_for_jobs))),
             Box::new(RecoveryMetricsJob(Arc::clone(&store_for_jobs))),

@@ -193,7 +193,11 @@ fn start_with(
     loaded: Option<&config::Loaded>,
 ) -> Result<(RunningServer, StartupBanner), Error> {
     let sources = sign_in::sources(loaded.map(|loaded| loaded.sign_in.clone()).unwrap_or_default())?;
-    let config = &open_files::limit_connections(config.clone(), machine::raise_open_files());
+    let config = &open_files::limit_connections(
+        config.clone(),
+        &machine::Machine::observe(),
+        machine::raise_open_files(),
+    );
     let tls = ListenerTls::load(&config.tls)?;
     let listeners = Listeners::bind(config, loaded.and_then(config::Loaded::webdav_address))?;
     let addresses @ (address, admin_address, website_address, console_address) = listeners.addresses()?;
@@ -395,8 +399,7 @@ fn service(
         .admitting(sources)
         .fetching(Arc::clone(&http_client) as _)
         .checking_event_targets(Box::new(move |target| events::check(target, &http_client_of_targets)));
-    store.set_bucket_cache(config.account_cache_bytes());
-    service.iam().set_caller_cache(config.account_cache_bytes());
+    service.set_account_caches(config.account_cache_bytes());
     let service = match services::old_server(&config.import, machine) {
         Some(client) => service.importing_from(client, Arc::clone(&machine.metrics)),
         None => service,
@@ -436,6 +439,7 @@ fn pipeline(
         region: config.s3.region.clone(),
         any_region: config.s3.any_region,
     });
+    verifier.set_cache_bytes(config.account_cache_bytes() / 8);
     let (metrics, entropy) = (Arc::clone(&machine.metrics), Arc::clone(&machine.entropy));
     let rate_limiter = Arc::clone(&live_settings.rate_limiter);
     let (service, store, control) = (Arc::clone(service), Arc::clone(store), replication.clone());

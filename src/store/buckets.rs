@@ -7,6 +7,7 @@ use std::time::Duration;
 use super::Error;
 use super::Store;
 use super::UpdateError;
+use super::bucket_index::write_bucket;
 use crate::base::BucketId;
 use crate::meta::Expect;
 use crate::meta::RowKey;
@@ -69,8 +70,18 @@ impl<'a> BucketCatalog<'a> {
     /// concurrent deletion of the account has a conflict.
     pub async fn create(
         self,
+        bucket: records::Bucket,
+        account: Option<&RowKey>,
+    ) -> Result<Result<(), Bucket>, Error> {
+        self.create_with_quota(bucket, account, None).await
+    }
+
+    /// Creates a bucket like [`Self::create`], and sets its quota in the same commit.
+    pub(crate) async fn create_with_quota(
+        self,
         mut bucket: records::Bucket,
         account: Option<&RowKey>,
+        quota: Option<Quota>,
     ) -> Result<Result<(), Bucket>, Error> {
         self.store.check_room()?;
         let key = keys::bucket(&bucket.name);
@@ -81,7 +92,7 @@ impl<'a> BucketCatalog<'a> {
             }
             let mut transaction = Transaction::new();
             transaction.expect(Expect::Absent(key.clone()));
-            transaction.put(key.clone(), &bucket);
+            write_bucket(&mut transaction, None, Some(&bucket));
             if let Some(account) = account {
                 let row = self.store.metadata.get::<records::Account>(account).await?;
                 let row = row
@@ -92,6 +103,7 @@ impl<'a> BucketCatalog<'a> {
             // Commits use the counters to check whether a bucket exists, so a new bucket needs them at once.
             transaction.count(bucket.id, UsageDelta::default());
             transaction.set_versioning(bucket.id, bucket.versioning()?);
+            quota.into_iter().for_each(|quota| transaction.set_quota(bucket.id, quota));
             if self.store.try_commit(transaction).await? {
                 return Ok(Ok(()));
             }
@@ -121,7 +133,7 @@ impl<'a> BucketCatalog<'a> {
             }
             let mut transaction = Transaction::new();
             transaction.expect(Expect::Revision(key.clone(), row.revision));
-            transaction.put(key.clone(), &row.record);
+            write_bucket(&mut transaction, Some(&before), Some(&row.record));
             let versioning = row.record.versioning().map_err(Error::from)?;
             if versioning != before.versioning().map_err(Error::from)? {
                 transaction.set_versioning(row.record.id, versioning);
@@ -190,7 +202,7 @@ impl<'a> BucketCatalog<'a> {
             self.store.trash().keep_bucket(&mut transaction, (&row.record, usage.quota), least).await?;
             transaction.expect(Expect::Revision(key.clone(), row.revision));
             transaction.expect(Expect::NoObjects(row.record.id));
-            transaction.delete(key.clone());
+            write_bucket(&mut transaction, Some(&row.record), None);
             transaction.drop_usage(row.record.id);
             transaction.delete(keys::bucket_usage_history(row.record.id));
             transaction.delete(keys::files::locks(row.record.id));

@@ -37,6 +37,7 @@ use crate::meta::Transaction;
 use crate::meta::UploadPage;
 use crate::meta::UploadQuery;
 use crate::meta::VersionPage;
+use crate::meta::keys;
 use crate::meta::records::Record;
 use crate::meta::records::Usage;
 use crate::sys::trace;
@@ -157,6 +158,19 @@ impl MetadataEngine {
         }
     }
 
+    /// Reads several rows at once. Caches cannot depend on this read.
+    pub(super) async fn get_all<R: Record>(
+        &self,
+        keys: Vec<RowKey>,
+    ) -> Result<Vec<Option<Stored<R>>>, Error> {
+        let _span = trace::span("read metadata");
+        dependencies::note_unknown_read();
+        match self {
+            Self::Local(local) => local.get_all(keys).await,
+            Self::Shared(shared) => Ok(Box::pin(shared.get_all(&keys)).await?),
+        }
+    }
+
     /// Reads the body of an inline blob.
     pub(super) async fn inline(&self, blob: BlobId) -> Result<Option<Bytes>, Error> {
         let _span = trace::span("read metadata");
@@ -230,9 +244,8 @@ impl MetadataEngine {
         let mut usages = Vec::with_capacity(buckets.len());
         match self {
             Self::Local(local) => {
-                for bucket in buckets {
-                    usages.push(local.usage(*bucket).await?.unwrap_or_default());
-                }
+                let rows = local.get_all::<Usage>(buckets.iter().copied().map(keys::usage).collect()).await?;
+                usages.extend(rows.into_iter().map(|row| row.map(|row| row.record).unwrap_or_default()));
             }
             Self::Shared(shared) => {
                 let mut found = Box::pin(shared.usages(buckets)).await?;

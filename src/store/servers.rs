@@ -36,6 +36,8 @@ pub(crate) struct ServerDescription {
     /// Name of the machine, and port of the S3 listener.
     pub(crate) name: String,
     pub(crate) version: String,
+    /// The format that it writes; 0 before format 12.
+    pub(crate) format: u32,
     /// Start in milliseconds since 1970.
     pub(crate) started: u64,
     pub(crate) reclaim_delay_seconds: u64,
@@ -43,6 +45,11 @@ pub(crate) struct ServerDescription {
     pub(crate) parts: String,
     /// Values of the settings that must be equal on all servers. Secrets are replaced by fingerprints.
     pub(crate) settings: BTreeMap<String, String>,
+}
+
+impl ServerDescription {
+    /// The format of this release (`docs/format.md`).
+    pub(crate) const FORMAT: u32 = 12;
 }
 
 /// A server that has a row.

@@ -15,6 +15,8 @@ use crate::meta::Stored;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records::Bucket;
+use crate::meta::records::DailyTotals;
+use crate::meta::records::TotalCounts;
 use crate::meta::records::UsageHistory;
 use crate::meta::records::UsagePoint;
 
@@ -98,12 +100,15 @@ impl UsageHistoryTable<'_> {
             let after = counted.after.as_deref().map(keys::bucket);
             let rows = self.store.metadata.scan::<Bucket>(prefix.clone(), after, BATCH).await?;
             let (mut sizes, mut transaction, mut is_changed) = (Vec::new(), Transaction::new(), false);
-            for (_, Stored { record: bucket, revision }) in &rows {
-                let usage = self.store.buckets().usage(bucket.id).await?;
+            let ids = Vec::from_iter(rows.iter().map(|(_, row)| row.record.id));
+            let history_keys = ids.iter().copied().map(keys::bucket_usage_history).collect();
+            let histories = self.store.metadata.get_all::<UsageHistory>(history_keys).await?;
+            let usages = self.store.buckets().usages(&ids).await?.into_iter().zip(histories);
+            for ((_, Stored { record: bucket, revision }), (usage, history)) in rows.iter().zip(usages) {
                 let [objects, bytes] = [usage.objects, usage.bytes].map(|count| count.max(0).unsigned_abs());
                 sizes.push((objects, bytes));
                 let key = keys::bucket_usage_history(bucket.id);
-                let mut history = self.read(key.clone()).await?;
+                let mut history = history.map(|row| row.record).unwrap_or_default();
                 if history.add_change(UsagePoint { day, objects, bytes }) {
                     // The bucket may be deleted meanwhile, together with its history.
                     transaction.expect(Expect::Revision(keys::bucket(&bucket.name), *revision));
@@ -125,7 +130,7 @@ impl UsageHistoryTable<'_> {
         }
     }
 
-    /// Ends a pass: writes the sizes of the accounts and of the deployment.
+    /// Ends a pass: writes the sizes of the accounts, and the size and the totals of the deployment.
     ///
     /// # Errors
     /// The store failed.
@@ -146,6 +151,11 @@ impl UsageHistoryTable<'_> {
                 changes = 0;
             }
         }
+        let users = self.store.count_users(u64::MAX).await?;
+        let counts =
+            TotalCounts { users, buckets: counted.buckets, objects: total.objects, bytes: total.bytes };
+        transaction
+            .put(keys::bucket_index::daily_totals(), &DailyTotals { at: self.store.clock.now(), counts });
         // Last, because this row says that the day is counted.
         let mut all = self.read(UsageOf::Deployment.key()).await?;
         all.add(total);

@@ -34,6 +34,9 @@ const PAGES: [(&str, &[&str], bool); 5] = [
 /// Root of the pages of version 3. The rest of a path is the beginning of the names on its page.
 const VERSION_3: &str = "metrics/v3";
 
+/// Number of buckets that have metrics of their own.
+const BUCKETS_MAX: usize = 10_000;
+
 /// A metric of MinIO: its names in both versions, without `minio_`, and its values by their labels.
 struct MinioMetric {
     names: (&'static str, &'static str),
@@ -58,13 +61,14 @@ pub(super) async fn page(
     let metrics = admitted.call("metrics", async |service, context| {
         let permission = RequiredPermission::new("admin:Prometheus", None, None);
         service.authorize_administration(&context, &permission, MAIN_CANONICAL_ID)?;
-        let (info, buckets) = (service.server_info().await?, service.all_bucket_usage().await?);
+        let info = service.server_info().await?;
+        let (buckets, has_more) = service.first_bucket_usage(BUCKETS_MAX).await?;
         let mut all = of_server(service, &info);
         all.extend(of_volumes(&info.volumes).into_iter().chain(of_buckets(&buckets)));
         all.extend(of_requests(&own, if version_2.is_some() { "api" } else { "name" }));
-        Ok(all)
+        Ok((all, has_more))
     });
-    let metrics = metrics.await?;
+    let (metrics, omits_buckets) = metrics.await?;
     let group = path.strip_prefix(VERSION_3).unwrap_or_default().trim_matches('/').replace('/', "_");
     let host = request.bytes("host").map(String::from_utf8_lossy).unwrap_or_default();
     let (mut text, mut is_known) = (String::new(), false);
@@ -90,6 +94,9 @@ pub(super) async fn page(
         let message =
             "Holdall does not have this group of MinIO's metrics. /minio/metrics/v3 has all metrics.";
         return Err(Error::with(ErrorCode::NotImplemented, message));
+    }
+    if omits_buckets {
+        let _ = writeln!(text, "# Only the first {BUCKETS_MAX} buckets have metrics of their own.");
     }
     if version_2.map_or(group.is_empty(), |(.., has_own)| *has_own) {
         text.push_str(&own);

@@ -127,13 +127,3 @@ async fn visible_login(call: &IamContext<'_>, user: &User) -> Result<Option<Logi
     }
     Ok(Some(call.service.record(&identity_keys::login(call.account, &user.id)).await?.unwrap_or_default()))
 }
-
-impl crate::iam::IamService {
-    /// Counts the users of all accounts.
-    pub(crate) async fn count_users(&self) -> Result<u64, Error> {
-        let mut count = 0;
-        self.for_each_row::<User>(identity_keys::all_of(identity_keys::Kind::User), |_, _| count += 1)
-            .await?;
-        Ok(count)
-    }
-}

@@ -28,6 +28,7 @@ use crate::s3::configuration::Kind;
 use crate::s3::inventory::Inventory;
 use crate::store::Error;
 use crate::store::Store;
+use crate::store::bucket_index::BucketTerm;
 use crate::sys::clock::Clock;
 use crate::sys::entropy::Entropy;
 
@@ -116,10 +117,11 @@ impl InventoryJob {
 impl Pass {
     /// Reads the next buckets and queues their due inventories.
     async fn queue_due(&mut self, store: &Store) -> Result<(), Error> {
-        let (buckets, more) = store.buckets().list(self.after.as_deref(), "", BATCH).await?;
-        self.after = buckets.last().map(|bucket| bucket.name.clone());
-        self.has_more = more;
-        for bucket in buckets {
+        let page =
+            store.buckets().find(BucketTerm::Configurations, ("", self.after.as_deref()), BATCH).await?;
+        self.has_more = page.next.is_some();
+        self.after = page.next;
+        for bucket in page.buckets {
             let Some(configurations) = bucket.configuration::<BucketConfigurations>()? else { continue };
             let bucket = Arc::new(bucket);
             let inventories = configurations.0.iter().filter(|((kind, _), _)| *kind == Kind::Inventory);

@@ -14,6 +14,7 @@ use crate::base::Timestamp;
 use crate::base::UploadId;
 use crate::base::VersionId;
 
+pub(crate) mod bucket_index;
 pub(crate) mod files;
 pub mod identity;
 mod location;
@@ -517,6 +518,7 @@ pub fn is_portable(key: &RowKey) -> bool {
                 "share/",
                 "shared-path/",
                 "people/",
+                "files-upgraded",
             ];
             let is_data = kinds.iter().any(|kind| key.bytes.starts_with(kind.as_bytes()));
             is_job || is_target || is_history || is_data || key.bytes == b"master-key"

@@ -172,6 +172,8 @@ pub use upload::EndedUpload;
 pub use upload::Part;
 pub use upload::Upload;
 pub use upload::UploadOutcome;
+pub(crate) use usage_history::DailyTotals;
+pub(crate) use usage_history::TotalCounts;
 pub use usage_history::UsageHistory;
 pub use usage_history::UsagePoint;
 

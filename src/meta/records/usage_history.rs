@@ -25,7 +25,25 @@ pub struct UsagePoint {
     pub bytes: u64,
 }
 
+/// Totals of a deployment. Objects and bytes include all versions, and not the trash.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub(crate) struct TotalCounts {
+    pub(crate) users: u64,
+    pub(crate) buckets: u64,
+    pub(crate) objects: u64,
+    pub(crate) bytes: u64,
+}
+
+/// The totals of the last daily count.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct DailyTotals {
+    pub(crate) at: Timestamp,
+    pub(crate) counts: TotalCounts,
+}
+
 impl Record for UsageHistory {}
+
+impl Record for DailyTotals {}
 
 impl UsagePoint {
     /// Milliseconds of a day.

@@ -30,6 +30,7 @@ mod snapshot;
 mod statements;
 mod usage;
 
+use std::collections::HashMap;
 use std::future::Future;
 use std::sync::Arc;
 
@@ -149,6 +150,15 @@ impl SqlMetadataStore {
         }
         let value: Option<Vec<u8>> = column(&row, 0)?;
         value.map(|value| codec::decode(key, &value)).transpose()
+    }
+
+    /// Reads several different rows, with one statement for each column family.
+    pub(crate) async fn get_all<R: Record>(&self, keys: &[RowKey]) -> Result<Vec<Option<Stored<R>>>, Error> {
+        let rows = self.existing_rows(keys).await?;
+        let mut values: HashMap<RowKey, Vec<u8>> = rows.into_iter().map(super::Row::into_parts).collect();
+        keys.iter()
+            .map(|key| values.remove(key).map(|value| codec::decode(key, &value)).transpose())
+            .collect()
     }
 
     /// Reads an inline body.

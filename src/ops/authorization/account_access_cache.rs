@@ -12,8 +12,11 @@ use crate::store::Dependencies;
 use crate::store::identity_keys;
 use crate::store::records::AccountPublicAccess;
 
-/// Accounts in the cache.
+/// Accounts in the cache until the server sets its memory.
 const ACCOUNTS_MAX: usize = 1000;
+
+/// Memory of an entry.
+const ENTRY_BYTES: u64 = 256;
 
 /// Public access blocks by the canonical id of the account. An entry is valid until its row changes.
 pub(in crate::ops) struct AccountAccessCache(Cache<Box<str>, Arc<(Dependencies, PublicAccessBlock)>>);
@@ -25,6 +28,14 @@ impl AccountAccessCache {
 }
 
 impl Service {
+    /// Sets the memory for cached callers, and the same for cached buckets with their access settings.
+    pub(crate) fn set_account_caches(&self, bytes: u64) {
+        self.iam().set_caller_cache(bytes);
+        self.store.set_bucket_cache(bytes / 16 * 11);
+        self.bucket_access_cache.set_memory(bytes / 4);
+        self.account_access_cache.0.set_capacity(bytes / 16 / ENTRY_BYTES);
+    }
+
     /// Returns the public access block of an account, with all settings off if it has none.
     pub(in crate::ops) async fn account_block(&self, canonical_id: &str) -> Result<PublicAccessBlock, Error> {
         let tracker = self.store.identities().tracker();

@@ -21,10 +21,22 @@ use crate::store::records::BucketAcl;
 use crate::store::records::BucketOwnership;
 use crate::store::records::BucketPolicy;
 use crate::store::records::BucketPublicAccess;
+use crate::store::records::Configuration as _;
 use crate::store::records::PrincipalIds;
 
-/// Maximum size of the cache: bytes of policy text. Parsed policies need several times as much memory.
+/// Weight of the cache until the server sets its memory: bytes of policy text.
 const CACHE_BYTES_MAX: u64 = 4 << 20;
+
+/// Factor between the text of a policy and the memory of its parsed form.
+const MEMORY_FACTOR: u64 = 3;
+
+/// The documents with access settings.
+const DOCUMENTS: [&str; 4] = [
+    BucketOwnership::SUB_RESOURCE,
+    BucketPublicAccess::SUB_RESOURCE,
+    BucketAcl::SUB_RESOURCE,
+    BucketPolicy::SUB_RESOURCE,
+];
 
 /// Size that the cache counts for a bucket without a policy.
 const ENTRY_BYTES: u64 = 512;
@@ -51,7 +63,7 @@ pub(in crate::ops) struct CompiledPolicy {
 /// Access settings of the most recently used buckets.
 pub(in crate::ops) struct BucketAccessCache {
     entries: Cache<BucketId, Arc<BucketAccessSettings>, SettingsWeighter>,
-    /// Settings of all buckets without configuration documents.
+    /// Settings of all buckets without such documents.
     default_settings: Arc<BucketAccessSettings>,
 }
 
@@ -74,8 +86,12 @@ impl BucketAccessCache {
         Self { entries: Cache::with_weighter(estimated, CACHE_BYTES_MAX, SettingsWeighter), default_settings }
     }
 
+    pub(in crate::ops) fn set_memory(&self, bytes: u64) {
+        self.entries.set_capacity(bytes / MEMORY_FACTOR);
+    }
+
     pub(in crate::ops) fn get(&self, bucket: &Bucket) -> Result<Arc<BucketAccessSettings>, Error> {
-        if bucket.record.documents.is_empty() {
+        if !bucket.record.documents.keys().any(|name| DOCUMENTS.contains(&name.as_str())) {
             return Ok(Arc::clone(&self.default_settings));
         }
         let id = bucket.record.id;

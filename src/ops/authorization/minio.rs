@@ -109,6 +109,26 @@ impl OperationContext<'_> {
         Ok(allows(Operation::ListObjects)? || allows(Operation::GetBucketLocation)?)
     }
 
+    /// Returns texts of which one begins the name of each bucket for which [`Self::may_see_bucket`] holds.
+    pub(in crate::ops) fn visible_bucket_prefixes(&self) -> Vec<String> {
+        let top = OtherParameter { request: self.context.request, name: "prefix", value: "" };
+        let top = OtherParameter { request: &top, name: "delimiter", value: "/" };
+        let context = RequestContext { request: &top, ..*self.context };
+        let (RequestContext { identity, permissions, .. }, conditions) =
+            (context, &context.conditions(self.service.clock.now()));
+        let prefixes = |operation: Operation| {
+            let permission = RequiredPermission::new(operation.action(), None, None);
+            policy::bucket_prefixes(&AccessRequest {
+                identity,
+                permissions,
+                permission,
+                resource_policies: None,
+                conditions,
+            })
+        };
+        [Operation::ListObjects, Operation::GetBucketLocation].into_iter().flat_map(prefixes).collect()
+    }
+
     /// Logs that ListBuckets is denied, and returns its error.
     pub(in crate::ops) fn deny_bucket_list(&self) -> Error {
         self.context.log_denial(&RequiredPermission::new(Operation::ListBuckets.action(), None, None));

@@ -110,20 +110,24 @@ fn expects_conflict(call: &OperationContext<'_>) -> bool {
         && header("x-minio-force-create").is_none_or(|value| value != "true")
 }
 
-/// Creates a bucket with the default settings for the account of `owner`, unless the account has it already.
+/// Creates a bucket for the account of `owner`, with a quota and with the settings that `configure` adds. Returns `false` and changes nothing
+/// if the account has the bucket already.
 pub(in crate::ops) async fn for_account(
     service: &Service,
     name: &BucketName,
     owner: &Caller,
-) -> Result<(), Error> {
-    let record =
+    quota: Option<records::Quota>,
+    configure: impl FnOnce(&mut records::Bucket) -> Result<(), Error>,
+) -> Result<bool, Error> {
+    let mut record =
         new_record(service, name, owner.canonical_id.to_string(), service.settings.region.clone(), None);
+    configure(&mut record)?;
     let account = Some(owner.account).filter(|id| *id != AccountId::MAIN).map(identity_keys::account);
-    match service.store.buckets().create(record, account.as_ref()).await? {
+    match service.store.buckets().create_with_quota(record, account.as_ref(), quota).await? {
         Err(existing) if *existing.record.owner != *owner.canonical_id => {
             Err(Error::new(ErrorCode::BucketAlreadyExists))
         }
-        _ => Ok(()),
+        created => Ok(created.is_ok()),
     }
 }
 

@@ -5,6 +5,7 @@ use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::s3::continuation_token;
 use crate::s3::error_code::ErrorCode;
+use crate::store::bucket_index::BucketTerm;
 
 /// Maximum number of buckets in one page, and the default.
 pub const MAX_BUCKETS: usize = 10_000;
@@ -46,46 +47,58 @@ pub struct Output {
     pub prefix: Option<String>,
 }
 
-/// Rows that are read at once. Buckets of other owners and regions are skipped.
-const BATCH: usize = 1000;
+/// Rows that are read at once. Buckets of other regions are skipped.
+const BATCH: usize = 1024;
 
 /// Lists the buckets that the caller owns. A caller with a policy from MinIO who may not list all of them gets those that it can use.
 pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<Output, Error> {
     let lists_all = call.may_list_all_buckets()?;
     let limit = input.max_buckets.unwrap_or(MAX_BUCKETS).min(MAX_BUCKETS);
     let invalid = || Error::with(ErrorCode::InvalidArgument, "The continuation token provided is incorrect");
-    let mut after = match &input.token {
-        Some(text) => Some(continuation_token::decode(text).ok_or_else(invalid)?),
-        None => None,
-    };
-    let prefix = input.prefix.as_deref().unwrap_or_default();
-    let mut buckets: Vec<Entry> = Vec::new();
-    loop {
-        let (rows, more) = call.store().buckets().list(after.as_deref(), prefix, BATCH).await?;
-        after = rows.last().map(|row| row.name.clone());
-        for row in rows {
-            let is_elsewhere = input.region.as_ref().is_some_and(|region| *region != row.region);
-            if is_elsewhere || row.owner != call.authorized.canonical_id() {
-                continue;
-            }
-            if !lists_all {
+    let start =
+        input.token.as_ref().map(|text| continuation_token::decode(text).ok_or_else(invalid)).transpose()?;
+    let visible = if lists_all { vec![String::new()] } else { call.visible_bucket_prefixes() };
+    let (owner, mut buckets) = (BucketTerm::Owner(call.authorized.canonical_id()), Vec::<Entry>::new());
+    for prefix in ranges(visible, input.prefix.as_deref().unwrap_or_default()) {
+        let mut after = start.clone();
+        loop {
+            let page = call.store().buckets().find(owner, (&prefix, after.as_deref()), BATCH).await?;
+            for row in page.buckets {
+                let is_elsewhere = input.region.as_ref().is_some_and(|region| *region != row.region);
                 // Thousands of decisions would hold the worker, because none of them waits for anything.
                 tokio::task::coop::consume_budget().await;
-                if !call.may_see_bucket(&row.name)? {
+                if is_elsewhere || !lists_all && !call.may_see_bucket(&row.name)? {
                     continue;
                 }
+                if buckets.len() == limit {
+                    let next_token = buckets.last().map(|last| continuation_token::encode(&last.name));
+                    return Ok(Output { owner: call.owner(), buckets, next_token, prefix: input.prefix });
+                }
+                buckets.push(Entry { name: row.name, created: row.created, region: row.region });
             }
-            if buckets.len() == limit {
-                let next_token = buckets.last().map(|last| continuation_token::encode(&last.name));
-                return Ok(Output { owner: call.owner(), buckets, next_token, prefix: input.prefix });
+            after = page.next;
+            if after.is_none() {
+                break;
             }
-            buckets.push(Entry { name: row.name, created: row.created, region: row.region });
-        }
-        if !more {
-            if !lists_all && buckets.is_empty() && input.prefix.is_none() && input.token.is_none() {
-                return Err(call.deny_bucket_list());
-            }
-            return Ok(Output { owner: call.owner(), buckets, next_token: None, prefix: input.prefix });
         }
     }
+    if !lists_all && buckets.is_empty() && input.prefix.is_none() && input.token.is_none() {
+        return Err(call.deny_bucket_list());
+    }
+    Ok(Output { owner: call.owner(), buckets, next_token: None, prefix: input.prefix })
 }
+
+/// Returns the prefixes of the names that begin with `wanted` and with one of `visible`. They are sorted, and none begins with another.
+fn ranges(mut visible: Vec<String>, wanted: &str) -> Vec<String> {
+    if visible.iter().any(|prefix| wanted.starts_with(prefix)) {
+        return vec![wanted.to_owned()];
+    }
+    visible.retain(|prefix| prefix.starts_with(wanted));
+    visible.sort();
+    visible.dedup_by(|longer, shorter| longer.starts_with(shorter.as_str()));
+    visible
+}
+
+#[cfg(test)]
+#[path = "list_tests.rs"]
+mod tests;

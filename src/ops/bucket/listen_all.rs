@@ -37,6 +37,7 @@ use crate::s3::notification::NotificationRule;
 use crate::s3::operation::Operation;
 use crate::store::ACCOUNT_LISTENERS_MAX;
 use crate::store::Store;
+use crate::store::bucket_index::BucketTerm;
 use crate::store::records;
 use crate::sys::peer::Peer;
 
@@ -118,9 +119,10 @@ async fn buckets_of(
 ) -> Result<BTreeMap<String, records::Bucket>, Error> {
     let (mut buckets, mut after) = (BTreeMap::new(), None);
     loop {
-        let (rows, more) = store.buckets().list(after.as_deref(), "", BUCKETS_MAX).await?;
-        after = rows.last().map(|row| row.name.clone());
-        for row in rows.into_iter().filter(|row| row.owner == owner) {
+        let page =
+            store.buckets().find(BucketTerm::Owner(owner), ("", after.as_deref()), BUCKETS_MAX).await?;
+        after = page.next;
+        for row in page.buckets {
             let documents = records::Documents::default();
             buckets.insert(row.name.clone(), records::Bucket { documents, ..row });
         }
@@ -128,7 +130,7 @@ async fn buckets_of(
             let message = format!("The account has more than {limit} buckets. Listen to single buckets.");
             return Err(Error::with(ErrorCode::InvalidRequest, message));
         }
-        if !more {
+        if after.is_none() {
             return Ok(buckets);
         }
     }

@@ -27,31 +27,35 @@ impl Service {
     pub(in crate::ops) async fn make_net_disk(
         &self,
         bucket: &Bucket,
+        quotas: (Option<u64>, Option<u64>),
+    ) -> Result<(), Error> {
+        Ok(self.store.buckets().change(bucket, |row| self.configure_net_disk(row, quotas)).await?)
+    }
+
+    /// Makes the changes of [`Self::make_net_disk`] in the row of a bucket.
+    pub(in crate::ops) fn configure_net_disk(
+        &self,
+        row: &mut records::Bucket,
         (old, new): (Option<u64>, Option<u64>),
     ) -> Result<(), Error> {
-        let change = |row: &mut records::Bucket| {
-            let files = configured::<BucketFiles>(row)?.unwrap_or_default();
-            let trash = match configured::<BucketTrash>(row)? {
-                None if !files.is_net_disk && self.store.trash().default_keep().is_none() => {
-                    Some(BucketTrash {
-                        keep: Some(KEEP),
-                        bytes_max: new,
-                        owner_may_empty: true,
-                        since: self.clock.now(),
-                    })
-                }
-                Some(trash) if trash.owner_may_empty && trash.bytes_max == old => {
-                    Some(BucketTrash { bytes_max: new, ..trash })
-                }
-                _ => None,
-            };
-            if let Some(trash) = trash {
-                row.configure(&trash);
+        let files = configured::<BucketFiles>(row)?.unwrap_or_default();
+        let trash = match configured::<BucketTrash>(row)? {
+            None if !files.is_net_disk && self.store.trash().default_keep().is_none() => Some(BucketTrash {
+                keep: Some(KEEP),
+                bytes_max: new,
+                owner_may_empty: true,
+                since: self.clock.now(),
+            }),
+            Some(trash) if trash.owner_may_empty && trash.bytes_max == old => {
+                Some(BucketTrash { bytes_max: new, ..trash })
             }
-            row.configure(&BucketFiles { is_net_disk: true, ..files });
-            Ok::<_, Error>(())
+            _ => None,
         };
-        Ok(self.store.buckets().change(bucket, change).await?)
+        if let Some(trash) = trash {
+            row.configure(&trash);
+        }
+        row.configure(&BucketFiles { is_net_disk: true, ..files });
+        Ok(())
     }
 
     /// Brings the homes and links of earlier formats to format 11. Each step can be repeated. A standby gets the results from

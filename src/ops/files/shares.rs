@@ -239,7 +239,7 @@ impl FileLayer<'_> {
                 self.service.entropy.fill(&mut random);
                 let name = format!("{TEAM_PREFIX}{}", hex::encode(random));
                 let checked = BucketName::new(&name).map_err(|_| Error::new(ErrorCode::InvalidBucketName))?;
-                create::for_account(self.service, &checked, self.caller).await?;
+                create::for_account(self.service, &checked, self.caller, None, |_| Ok(())).await?;
                 self.open(&name).await?
             }
         };

@@ -183,6 +183,17 @@ impl PolicyDocument {
             .flat_map(Statement::named_buckets)
     }
 
+    /// Returns texts of which one begins the name of each resource for which a statement may allow the action of a request.
+    pub(super) fn allowed_prefixes(&self, context: &EvaluationContext<'_>) -> Vec<String> {
+        if let Some(policy) = &self.minio {
+            return policy.allowed_prefixes(context);
+        }
+        let allows = |statement: &&Statement| {
+            statement.effect == Effect::Allow && statement.has_action(context.action)
+        };
+        self.statements.iter().filter(allows).flat_map(Statement::literal_prefixes).collect()
+    }
+
     /// Returns whether a statement may deny a request for a resource whose ARN begins with that of the request.
     pub(super) fn may_deny_below(&self, context: &EvaluationContext<'_>) -> bool {
         if let Some(policy) = &self.minio {

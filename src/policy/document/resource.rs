@@ -63,6 +63,14 @@ impl Resources {
         })
     }
 
+    /// Returns texts of which one begins the name of each resource that the element includes.
+    pub fn literal_prefixes(&self) -> Vec<String> {
+        match self.is_negated || self.has_wildcard {
+            true => vec![String::new()],
+            false => self.arns.iter().map(|arn| arn.fields()[4].literal_prefix().to_owned()).collect(),
+        }
+    }
+
     /// Returns whether the statement applies to the resource of a request.
     pub fn include(&self, context: &EvaluationContext<'_>) -> bool {
         let is_listed =

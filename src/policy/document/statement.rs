@@ -52,6 +52,11 @@ impl Statement {
         self.resources.iter().flat_map(Resources::named_buckets)
     }
 
+    /// Returns texts of which one begins the name of each resource of the statement.
+    pub(super) fn literal_prefixes(&self) -> Vec<String> {
+        self.resources.as_ref().map_or_else(|| vec![String::new()], Resources::literal_prefixes)
+    }
+
     /// Parses a statement and validates it for the type of the policy. `variables` enables `${…}`.
     pub(super) fn parse(
         statement: Json,

@@ -134,6 +134,8 @@ impl Store {
         match marked {
             Some(marked) if marked == deployment => {}
             None if self.metadata.scan::<Bucket>(keys::bucket(""), None, 1).await?.is_empty() => {
+                // The buckets arrive without their entries.
+                self.buckets().set_has_index(false).await?;
                 self.put_row(mark, &Cursor { position: deployment }).await?;
             }
             _ => return refused("the volumes have data of another deployment; use new directories"),

@@ -35,6 +35,7 @@ use crate::s3::name::ObjectKey;
 use crate::store::DeleteBucketOutcome;
 use crate::store::Error;
 use crate::store::Store;
+use crate::store::bucket_index::write_bucket;
 use crate::store::restore::RecoveryError;
 use crate::store::restore::refuse;
 use crate::store::transfer::versions::MissingContent;
@@ -239,7 +240,7 @@ impl Store {
                 // This site has not seen the earlier changes of the bucket.
                 None => transaction.put(keys::trash::horizon(new.id), &TrashSince(self.clock.now())),
             }
-            transaction.put(keys::bucket(&name), &new);
+            write_bucket(&mut transaction, old.as_ref().map(|old| &old.record), Some(&new));
             transaction.count(new.id, UsageDelta::default());
             transaction.set_versioning(new.id, new.versioning()?);
             transaction.set_quota(new.id, quota);

@@ -465,6 +465,12 @@ fn a_killed_server_of_format_6() {
 }
 
 #[test]
+fn a_killed_server_of_format_12() {
+    answers_stay("format-12", "killed");
+    work_goes_on("format-12", "killed");
+}
+
+#[test]
 fn a_killed_server_of_format_11() {
     answers_stay("format-11", "killed");
     work_goes_on("format-11", "killed");

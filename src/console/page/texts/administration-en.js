@@ -198,6 +198,7 @@ export default {
     job_metadata: 'Keeps copies of the metadata on several disks',
     job_migrate: 'Moves the deployment to another database',
     'job_read-protection': 'Keeps data that long downloads need',
+    'job_bucket-index': 'Builds the index of buckets after an upgrade or a restore',
     job_rebalance: 'Counts all copies and shards, and moves data between disks',
     job_reclaim: 'Frees the room of deleted files',
     job_recode: 'Converts stored data to the present parity and kinds of disks',
@@ -278,6 +279,8 @@ export default {
     state_absent: 'missing',
 
     totals: 'Stored now',
+    totalsDaily: ({ date }) => `From the daily count of ${date}.`,
+    totalsPartial: 'These figures are too low: there are more users or buckets than this page counts. The next daily count will have all.',
     users: 'Users',
     counting: 'Counting…',
     countAgain: 'Count again',

@@ -198,6 +198,7 @@ export default {
     job_metadata: '在多个磁盘上保留元数据副本',
     job_migrate: '将部署迁移到另一个数据库',
     'job_read-protection': '保留长时间下载所需的数据',
+    'job_bucket-index': '在升级或恢复之后建立存储桶索引',
     job_rebalance: '清点所有副本和分片，并在磁盘之间移动数据',
     job_reclaim: '释放已删除文件的空间',
     job_recode: '按当前的校验设置和磁盘类型转换已存储的数据',
@@ -278,6 +279,8 @@ export default {
     state_absent: '缺失',
 
     totals: '当前总量',
+    totalsDaily: ({ date }) => `来自 ${date} 的每日统计。`,
+    totalsPartial: '这些数字偏低：用户或存储桶的数量超出了本页面的统计上限。下一次每日统计将包含全部数据。',
     users: '用户',
     counting: '正在统计…',
     countAgain: '重新统计',

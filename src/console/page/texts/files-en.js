@@ -16,6 +16,7 @@ export default {
     noBuckets: 'There are no buckets yet. A bucket holds files and folders.',
     newBucket: 'New bucket',
     findBucket: 'Find a bucket',
+    moreBuckets: 'There are more buckets than this list shows. Type the beginning of a name to find one.',
     bucketRules: '3 to 63 lowercase letters, digits, dots and hyphens',
     keepVersions: 'Keep older versions of files',
     keepVersionsHint: 'Deleted and replaced files can be restored. They need space.',

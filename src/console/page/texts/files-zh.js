@@ -13,6 +13,7 @@ export default {
     noBuckets: '还没有存储桶。文件和文件夹都存放在存储桶中。',
     newBucket: '新建存储桶',
     findBucket: '查找存储桶',
+    moreBuckets: '存储桶数量超出此列表的显示范围。请输入名称的开头进行查找。',
     bucketRules: '3 到 63 个字符，可用小写字母、数字、点和连字符',
     keepVersions: '保留文件的旧版本',
     keepVersionsHint: '删除或覆盖的文件可以恢复，但会占用空间。',

@@ -145,6 +145,13 @@ impl MinioPolicy {
             || self.with(effect).any(|statement| statement.has_action(&question))
     }
 
+    /// Returns texts of which one begins the name of each resource for which a statement may allow the action of a request.
+    pub fn allowed_prefixes(&self, context: &EvaluationContext<'_>) -> Vec<String> {
+        let question = Question::new(context.action, "", false);
+        let statements = self.with(Effect::Allow).filter(|statement| statement.has_action(&question));
+        statements.flat_map(|statement| statement.literal_prefixes(context)).collect()
+    }
+
     fn with(&self, effect: Effect) -> impl Iterator<Item = &MinioStatement> {
         self.statements.iter().filter(move |statement| statement.effect == effect)
     }

@@ -113,6 +113,18 @@ impl MinioStatement {
         if in_doubt { hold(tags) || hold(real) } else { hold(tags) && hold(real) }
     }
 
+    /// Returns texts of which one begins the name of each resource of the statement.
+    pub fn literal_prefixes(&self, context: &EvaluationContext<'_>) -> Vec<String> {
+        let Some(PatternList { is_negated: false, patterns }) = &self.resources else {
+            return vec![String::new()];
+        };
+        let prefix = |pattern: &String| {
+            let pattern = key::expand(pattern, context).unwrap_or_default();
+            pattern.split(['*', '?']).next().unwrap_or_default().to_owned()
+        };
+        patterns.iter().map(prefix).collect()
+    }
+
     fn has_resource(
         &self,
         question: &Question<'_>,

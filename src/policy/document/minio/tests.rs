@@ -179,3 +179,30 @@ fn wildcards_match_bytes_within_a_limit() {
     }
     assert!(!wildcard::is_match("*b", "aab", |_| false));
 }
+
+#[test]
+fn only_buckets_with_certain_prefixes_can_be_listed() {
+    let prefixes = |of_minio: &[&str], resource: &str| {
+        let of_aws = format!(
+            r#"{{"Version":"2012-10-17","Statement":{{"Effect":"Allow","Action":"s3:List*",{resource}}}}}"#
+        );
+        let of_aws = PolicyDocument::parse(&of_aws, PolicyType::Identity).unwrap();
+        let identity_policies = [document(of_minio, PolicyType::Identity), of_aws].map(Arc::new).into();
+        let request = TestRequest::parse("user/ann", []);
+        crate::policy::bucket_prefixes(&AccessRequest {
+            identity: &request.identity,
+            permissions: &PrincipalPolicies { identity_policies, ..PrincipalPolicies::default() },
+            permission: RequiredPermission::new("s3:ListBucket", None, None),
+            resource_policies: None,
+            conditions: &request.conditions(),
+        })
+    };
+    let own = [
+        "Allow s3:* home-${aws:username}/*",
+        "Allow s3:ListBucket lo?s*",
+        "Allow s3:GetObject *",
+        "Deny s3:* x",
+    ];
+    assert_eq!(prefixes(&own, r#""Resource":"arn:aws:s3:::team-*-x""#), ["home-ann", "lo", "team-"]);
+    assert_eq!(prefixes(&["Allow s3:* *"], r#""NotResource":"arn:aws:s3:::x""#), ["", ""]);
+}

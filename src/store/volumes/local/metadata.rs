@@ -246,6 +246,16 @@ impl LocalMetadata {
         }
     }
 
+    pub(in crate::store) async fn get_all<R: Record>(
+        &self,
+        keys: Vec<RowKey>,
+    ) -> Result<Vec<Option<Stored<R>>>, Error> {
+        self.read(move |reader| {
+            keys.iter().map(|key| reader.get::<R>(key, ReadLevel::Any).map(Lookup::into_option)).collect()
+        })
+        .await
+    }
+
     pub(in crate::store) async fn inline(&self, blob: BlobId) -> Result<Option<Bytes>, Error> {
         match self.meta.get_inline(blob, ReadLevel::Cached)? {
             Lookup::Found(bytes) => Ok(Some(bytes)),

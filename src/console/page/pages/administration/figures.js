@@ -1,11 +1,11 @@
 /** Figures of the overview: what the deployment has now, and how busy the server is. */
 import { html, useEffect, useState } from '../../vendor/preact.js';
 import { call } from '../../client.js';
-import { count, size } from '../../format.js';
+import { count, dateTime, size } from '../../format.js';
 import { useLoad } from '../../ui.js';
 import { Facts, Refusal, useRefresh, words } from './api.js';
 
-/** Counting reads all users and buckets, so it is only repeated on request. */
+/** Counting reads up to 10,000 users and buckets, so it is only repeated on request. */
 export function Totals() {
   const { data, error, isLoading, reload } = useLoad(signal => call('GET', 'totals', undefined, { signal }), []);
   return html`<section class="card" aria-label=${words('totals')}>
@@ -17,7 +17,9 @@ export function Totals() {
       [words('objects'), count(data.objects)],
       [words('size'), size(data.bytes)],
     ]} />`}
-    <p><button aria-disabled=${isLoading} onClick=${() => isLoading || reload()}>${words(isLoading ? 'counting' : 'countAgain')}</button></p>
+    ${data?.is_partial && html`<p><small>${words('totalsPartial')}</small></p>`}
+    ${data?.counted ? html`<small>${words('totalsDaily', { date: dateTime(data.counted) })}</small>`
+      : html`<p><button aria-disabled=${isLoading} onClick=${() => isLoading || reload()}>${words(isLoading ? 'counting' : 'countAgain')}</button></p>`}
   </section>`;
 }
 

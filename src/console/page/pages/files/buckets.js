@@ -27,9 +27,13 @@ function NewBucket({ close }) {
 }
 
 export default function Buckets() {
-  const { data, error } = useLoad(listBuckets, []);
+  const first = useLoad(signal => listBuckets(signal), []);
   const [text, setText] = useState('');
-  const shown = useMemo(() => data?.filter(bucket => bucket.name.includes(text.toLowerCase())), [data, text]);
+  // If the list is not whole, the server searches. It can only do that by the beginning of a name.
+  const prefix = first.data?.hasMore ? text.toLowerCase() : '';
+  const found = useLoad(async signal => (prefix ? listBuckets(signal, prefix) : undefined), [prefix]);
+  const [data, error, listed] = [first.data?.buckets, first.error ?? found.error, prefix ? found.data : first.data];
+  const shown = useMemo(() => listed?.buckets.filter(bucket => bucket.name.includes(text.toLowerCase())), [listed, text]);
   const create = () => openDialog(close => html`<${NewBucket} close=${close} />`);
   return html`<${Page} title=${t('files.buckets')}>
       <button class="primary" onClick=${create}><${Icon} name="plus" />${t('files.newBucket')}</button>
@@ -37,6 +41,7 @@ export default function Buckets() {
     <${Problem} error=${error} />
     ${data && data.length >= MANY && html`<div class="tools"><input type="search" aria-label=${t('files.findBucket')} placeholder=${t('files.findBucket')}
       value=${text} onInput=${(/** @type {any} */ event) => setText(event.target.value)} /></div>`}
+    ${first.data?.hasMore && html`<p class="muted">${t('files.moreBuckets')}</p>`}
     ${data?.length === 0 && html`<${Empty} icon="bucket" title=${t('files.noBuckets')} />`}
     ${shown && shown.length > 0 && html`<${Rows} label=${t('files.buckets')} items=${shown} id=${(/** @type {any} */ bucket) => bucket.name}
       head=${html`<th class="wide">${t('files.name')}</th><th class="date">${t('files.created')}</th>`}

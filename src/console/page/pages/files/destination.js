@@ -21,7 +21,7 @@ function split(path) {
 /** Paths of the places that the person may change. @param {AbortSignal} signal */
 async function tops(signal) {
   const { home, teams, shared, buckets, lists_buckets } = await loadPlaces();
-  const listed = lists_buckets ? (await listBuckets(signal)).map(bucket => bucket.name) : [];
+  const listed = lists_buckets ? (await listBuckets(signal)).buckets.map(bucket => bucket.name) : [];
   const own = [...(home ? [home] : []), ...teams.filter(team => team.access === 'change')].map(({ bucket }) => `${bucket}/`);
   const given = shared.filter(share => share.access === 'change' && isFolderKey(share.key)).map(share => `${share.bucket}/${share.key}`);
   return [...new Set([...own, ...given, ...[...buckets, ...listed].map(bucket => `${bucket}/`)])];

@@ -115,19 +115,22 @@ export async function* objectsOf(bucket, entries, signal) {
 
 /** @typedef {{ name: string, created: string }} Bucket */
 
-/** All buckets that the person may see. @param {AbortSignal} [signal] */
-export async function listBuckets(signal) {
+/** Buckets that a page lists. */
+const BUCKETS_MAX = 5000;
+
+/** The first buckets that the person may see, and whether there are more. @param {AbortSignal} [signal] */
+export async function listBuckets(signal, prefix = '') {
   /** @type {Bucket[]} */
   const buckets = [];
   let token = '';
   do {
     /** @type {Record<string, string>} */
-    const query = { 'max-buckets': '1000', ...(token && { 'continuation-token': token }) };
+    const query = { 'max-buckets': '1000', ...(prefix && { prefix }), ...(token && { 'continuation-token': token }) };
     const document = await s3Document('GET', '', '', { query, signal });
     buckets.push(...elements(document, 'Bucket').map(bucket => ({ name: value(bucket, 'Name'), created: value(bucket, 'CreationDate') })));
     token = value(document, 'ContinuationToken');
-  } while (token);
-  return buckets;
+  } while (token && buckets.length < BUCKETS_MAX);
+  return { buckets, hasMore: Boolean(token) };
 }
 
 /** Whether the bucket keeps older versions. People without the permission to ask see the bucket as if it did not. @param {string} bucket */

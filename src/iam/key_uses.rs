@@ -1,0 +1,77 @@
+//! Writes the last uses of access keys. If many keys are used, one commit has all uses of a moment.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::sync::Weak;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+
+use crate::store::Store;
+use crate::store::Transaction;
+use crate::store::identity_keys;
+use crate::store::records::AccessKeyUse;
+
+/// Shortest time between two commits.
+const INTERVAL: Duration = Duration::from_millis(200);
+
+/// Uses by access key.
+type PendingUses = HashMap<String, AccessKeyUse>;
+
+/// The uses that wait for the next commit. `None` if the last commit is longer ago than [`INTERVAL`].
+#[derive(Default, Clone)]
+pub(super) struct KeyUses(Arc<Mutex<Option<PendingUses>>>);
+
+/// Commits the uses that still wait when their task ends, as it does with its runtime.
+struct UseWriter {
+    uses: KeyUses,
+    store: Weak<Store>,
+}
+
+impl KeyUses {
+    /// Records the use of a key. It may be lost.
+    pub(super) fn record(&self, store: &Arc<Store>, access_key: String, used: AccessKeyUse) {
+        let mut pending = self.0.lock();
+        if let Some(pending) = &mut *pending {
+            pending.insert(access_key, used);
+            return;
+        }
+        *pending = Some(PendingUses::new());
+        drop(pending);
+        write(store, [(access_key, used)]);
+        let writer = UseWriter { uses: self.clone(), store: Arc::downgrade(store) };
+        if let Ok(runtime) = tokio::runtime::Handle::try_current() {
+            runtime.spawn(writer.run());
+        }
+    }
+}
+
+impl UseWriter {
+    async fn run(self) {
+        loop {
+            tokio::time::sleep(INTERVAL).await;
+            let uses = self.uses.0.lock().replace(PendingUses::new()).unwrap_or_default();
+            let Some(store) = self.store.upgrade().filter(|_| !uses.is_empty()) else { return };
+            write(&store, uses);
+        }
+    }
+}
+
+impl Drop for UseWriter {
+    fn drop(&mut self) {
+        let uses = self.uses.0.lock().take().filter(|uses| !uses.is_empty());
+        if let (Some(uses), Some(store)) = (uses, self.store.upgrade()) {
+            write(&store, uses);
+        }
+    }
+}
+
+fn write(store: &Store, uses: impl IntoIterator<Item = (String, AccessKeyUse)>) {
+    let mut transaction = Transaction::new();
+    uses.into_iter().for_each(|(key, used)| transaction.put(identity_keys::access_key_use(&key), &used));
+    store.identities().write_later(transaction);
+}
+
+#[cfg(test)]
+#[path = "key_uses_tests.rs"]
+mod tests;
