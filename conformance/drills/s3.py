@@ -64,9 +64,9 @@ class Client:
         time.sleep(float(reply[1].get("Retry-After", 1)))
         return self.request("GET", f"/{bucket}", query)
 
-    def signed(self, method, path, body):
+    def signed(self, method, path, body, headers=None):
         """Returns the headers of a request that another client sends."""
-        return self._signed(method, path, "", body, {})
+        return self._signed(method, path, "", body, headers or {})
 
     def _signed(self, method, path, query, body, headers):
         now = datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=self.skew())

@@ -115,6 +115,7 @@ STEPS = [
     *map(fault, ("leader", "migration", "osd", "server", "upgrade", "parts")),
     Step("fleet-slips", "conformance/fleet/slips.py", (*EXTRA, "fleet"), load=0.5, needs=("server",), after=("build",)),
     Step("fleet-recovery", "conformance/fleet/recovery.py", (*EXTRA, "fleet"), load=0.5, needs=("server",), after=("build",)),
+    Step("overload", "conformance/fleet/overload.py", EXTRA, load=2, needs=("server",), after=("build",)),
     clients("races", EXTRA),
     clients("aws-cli", EXTRA),
     clients("rclone", EXTRA, packages=("fusermount3:fuse3",)),
