@@ -190,6 +190,27 @@ def renamed_folder(site: Site) -> None:
         equal((folder.files(), Bucket(person).files()), (wanted, wanted), client)
 
 
+@check("no other folder gets the id of a moved one, so changes that a client has not sent stay out of it")
+def id_of_moved_folder(site: Site) -> None:
+    for client in CLIENTS:
+        person = site.person()
+        person.s3("PUT", "shared/hr/f", b"f")
+        folder = Folder(client, person)
+        folder.sync()
+        before = person.sync.facts("shared/hr")[f"{OC}id"]
+        person.dav("MOVE", "shared/hr", 201, to="private")
+        folder.sync()
+        folder.write("private/secret", b"secret")
+        person.s3("PUT", "shared/hr/new", b"new")
+        person.dav("COPY", "private", 201, to="shared/copy")
+        person.s3("PUT", "shared/by-s3/", x_amz_copy_source=f"{person.home}/private/")
+        ids = [person.sync.facts(path)[f"{OC}id"] for path in ("private", "shared/hr", "shared/copy", "shared/by-s3")]
+        equal((ids[0], len(set(ids))), (before, 4), "the ids")
+        person.dav("DELETE", "private", 204)
+        folder.sync()
+        equal([key for key in person.keys() if key.startswith("shared/") and "secret" in key], [], client)
+
+
 @check("nextcloudcmd keeps what it has not sent when the last share ends; it also keeps newer files if a restore ends the share")
 def last_share(site: Site) -> None:
     for by_restore in (False, True):

@@ -7,7 +7,7 @@ use crate::sys::machine::Machine;
 /// Limits for each client. No limit can be turned off, because each bounds memory or connections.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Limits {
-    /// Maximum number of connections to the S3 listener, 16 to 1,000,000; one for each 100 KiB of memory.
+    /// Maximum number of connections to the S3 listener, 16 to 1,000,000; one for each 100 KiB of memory, and at least 10,000.
     pub connections_max: usize,
     /// Maximum length of request line and headers together in bytes, 16 KiB to 128 KiB; 64 KiB. A presigned
     /// URL with a session token takes 3 KiB, user metadata 2 KiB.
@@ -29,8 +29,9 @@ const CONNECTION_BYTES: u64 = 100 << 10;
 
 impl Limits {
     pub(crate) fn defaults(machine: &Machine) -> Self {
-        let connections_max = (machine.memory_bytes / CONNECTION_BYTES).clamp(16, 1_000_000) as usize;
-        Self { connections_max, ..Self::default() }
+        let connections_max = (machine.memory_bytes / CONNECTION_BYTES).min(1_000_000) as usize;
+        let least = Self::default();
+        Self { connections_max: connections_max.max(least.connections_max), ..least }
     }
 }
 

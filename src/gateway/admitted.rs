@@ -56,7 +56,7 @@ pub(crate) struct Admitted<'a> {
     pub buckets: RequestBuckets,
     /// `None` after the request was counted against the limits.
     byte_accounts: Cell<Option<&'a mut ByteAccounts>>,
-    pub(super) turn: Option<RequestTurn>,
+    _turn: Option<RequestTurn>,
 }
 
 /// An operation of S3 that waits for its authorization.
@@ -92,8 +92,9 @@ impl<'r> Admitted<'r> {
         sender: VerifiedSender,
         buckets: RequestBuckets,
         byte_accounts: &'r mut ByteAccounts,
+        turn: Option<RequestTurn>,
     ) -> Self {
-        Self { gateway, arrival, sender, buckets, byte_accounts: Cell::new(Some(byte_accounts)), turn: None }
+        Self { gateway, arrival, sender, buckets, byte_accounts: Cell::new(Some(byte_accounts)), _turn: turn }
     }
 
     /// Returns the sender of the request.

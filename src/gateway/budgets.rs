@@ -69,8 +69,7 @@ impl Admitted<'_> {
         Box::pin(self.gateway.budgets.listings.enqueue(&self.holder())).await
     }
 
-    /// Returns the name under which budgets and queues count the request.
-    pub(super) fn holder(&self) -> String {
+    fn holder(&self) -> String {
         self.context("", self.arrival.request).budget_holder()
     }
 }

@@ -38,6 +38,7 @@ use opentelemetry_sdk::trace::SdkTracer;
 
 use crate::auth::Verifier;
 use crate::base::RequestId;
+use crate::iam::budget_holder;
 use crate::ops::RequestBuckets;
 use crate::ops::Service;
 use crate::s3::error::Error;
@@ -188,14 +189,17 @@ impl Gateway {
         if sender.identity.caller().is_some() {
             self.service.record_key_use(&sender.caller, entrance.service(), self.service.region());
         }
-        let mut admitted = Admitted::new(self, arrival, sender, buckets, &mut log.bill);
+        let mut turn = None;
         if !request_queue::has_long_body(request) {
-            admitted.turn = Some(match self.queue.try_enter() {
+            turn = Some(match self.queue.try_enter() {
                 Some(turn) => turn,
-                None => Box::pin(self.queue.enter(admitted.holder())).await?,
+                None => {
+                    Box::pin(self.queue.enter(budget_holder(&sender.identity, arrival.client.address)))
+                        .await?
+                }
             });
         }
-        Ok((admitted, verified))
+        Ok((Admitted::new(self, arrival, sender, buckets, &mut log.bill, turn), verified))
     }
 
     /// Reads the row of the target bucket, together with the object if the operation begins with it. In shared mode,

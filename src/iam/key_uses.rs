@@ -12,13 +12,21 @@ use crate::store::Transaction;
 use crate::store::identity_keys;
 use crate::store::records::AccessKeyUse;
 
-/// Shortest time between two commits.
+/// Time for which uses are collected.
 const INTERVAL: Duration = Duration::from_millis(200);
 
-/// Uses by access key.
-type PendingUses = HashMap<String, AccessKeyUse>;
+/// Number of uses that get a commit of their own after a quiet interval. So a quiet server shows each use at once.
+const AT_ONCE: usize = 16;
 
-/// The uses that wait for the next commit. `None` if the last commit is longer ago than [`INTERVAL`].
+/// The uses since the last quiet interval.
+#[derive(Default)]
+struct PendingUses {
+    count: usize,
+    /// Those that wait for the next commit, by access key.
+    waiting: HashMap<String, AccessKeyUse>,
+}
+
+/// The uses that are being collected. `None` after an interval in which none had to wait.
 #[derive(Default, Clone)]
 pub(super) struct KeyUses(Arc<Mutex<Option<PendingUses>>>);
 
@@ -31,16 +39,18 @@ struct UseWriter {
 impl KeyUses {
     /// Records the use of a key. It may be lost.
     pub(super) fn record(&self, store: &Arc<Store>, access_key: String, used: AccessKeyUse) {
-        let mut pending = self.0.lock();
-        if let Some(pending) = &mut *pending {
-            pending.insert(access_key, used);
+        let mut state = self.0.lock();
+        let pending = state.get_or_insert_default();
+        pending.count += 1;
+        if pending.count > AT_ONCE {
+            pending.waiting.insert(access_key, used);
             return;
         }
-        *pending = Some(PendingUses::new());
-        drop(pending);
+        let is_first = pending.count == 1;
+        drop(state);
         write(store, [(access_key, used)]);
-        let writer = UseWriter { uses: self.clone(), store: Arc::downgrade(store) };
-        if let Ok(runtime) = tokio::runtime::Handle::try_current() {
+        let writer = is_first.then(|| UseWriter { uses: self.clone(), store: Arc::downgrade(store) });
+        if let (Some(writer), Ok(runtime)) = (writer, tokio::runtime::Handle::try_current()) {
             runtime.spawn(writer.run());
         }
     }
@@ -50,7 +60,13 @@ impl UseWriter {
     async fn run(self) {
         loop {
             tokio::time::sleep(INTERVAL).await;
-            let uses = self.uses.0.lock().replace(PendingUses::new()).unwrap_or_default();
+            let uses = self
+                .uses
+                .0
+                .lock()
+                .as_mut()
+                .map(|pending| std::mem::take(&mut pending.waiting))
+                .unwrap_or_default();
             let Some(store) = self.store.upgrade().filter(|_| !uses.is_empty()) else { return };
             write(&store, uses);
         }
@@ -59,7 +75,7 @@ impl UseWriter {
 
 impl Drop for UseWriter {
     fn drop(&mut self) {
-        let uses = self.uses.0.lock().take().filter(|uses| !uses.is_empty());
+        let uses = self.uses.0.lock().take().map(|pending| pending.waiting).filter(|uses| !uses.is_empty());
         if let (Some(uses), Some(store)) = (uses, self.store.upgrade()) {
             write(&store, uses);
         }

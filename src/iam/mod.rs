@@ -109,6 +109,7 @@ pub use page::Paging;
 pub use provider_keys::DocumentFetcher;
 pub use provider_keys::FetchFuture;
 pub use request_context::RequestContext;
+pub(crate) use request_context::budget_holder;
 
 /// Credentials of the operator: the access key of the main account's root user, and the key that encrypts stored secrets.
 pub struct RootCredentials {

@@ -39,6 +39,13 @@ pub struct RequestContext<'a> {
     pub operation: &'a str,
 }
 
+/// Returns the name under which budgets and queues count a request with this sender.
+pub(crate) fn budget_holder(identity: &Identity, address: Option<IpAddr>) -> String {
+    let Some(caller) = identity.caller() else { return subscriber_address(address).to_string() };
+    // The visitors of all links of a user share one budget, which is not that of the user.
+    format!("{}{}", caller.user_id(), if is_visitor(caller) { "/visitors" } else { "" })
+}
+
 impl<'a> RequestContext<'a> {
     /// Returns the caller of a request that must not be anonymous.
     pub(super) fn require_caller(&self) -> Result<&'a Caller, Error> {
@@ -53,11 +60,7 @@ impl<'a> RequestContext<'a> {
 
     /// Returns the name under which budgets count the request: that of a user, a role session or an address.
     pub(crate) fn budget_holder(&self) -> String {
-        let Some(caller) = self.identity.caller() else {
-            return subscriber_address(self.source_ip).to_string();
-        };
-        // The visitors of all links of a user share one budget, which is not that of the user.
-        format!("{}{}", caller.user_id(), if is_visitor(caller) { "/visitors" } else { "" })
+        budget_holder(self.identity, self.source_ip)
     }
 
     /// Returns the values of the condition keys that depend neither on the resource nor on the action.

@@ -19,8 +19,6 @@ pub(crate) struct DeploymentTotals {
     /// Time of the daily count, if the totals are from it.
     #[serde(skip_serializing_if = "Option::is_none")]
     counted: Option<String>,
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    is_partial: bool,
 }
 
 impl Service {
@@ -30,7 +28,7 @@ impl Service {
         let _turn = self.file_calls.reserve(&context.budget_holder(), 1).await?;
         let totals = self.store.totals().await?;
         let counted = totals.counted.map(date::iso);
-        Ok(DeploymentTotals { counts: totals.counts, counted, is_partial: totals.is_partial })
+        Ok(DeploymentTotals { counts: totals.counts, counted })
     }
 
     /// Returns the counters of this server's requests.

@@ -45,7 +45,7 @@ pub(super) fn limit_of_connections(open_files_max: u64) -> usize {
 /// as most deployments need.
 pub(super) fn wanted_connections(config: &Config, hardware: &Hardware) -> usize {
     match config.limits.connections_max {
-        default if default == Limits::defaults(hardware).connections_max => default.min(USUAL_CONNECTIONS),
+        default if default == Limits::defaults(hardware).connections_max => USUAL_CONNECTIONS,
         chosen => chosen,
     }
 }

@@ -32,7 +32,7 @@ fn the_default_follows_memory_and_files_and_a_chosen_number_stays() {
         let config = limit_connections(config, &hardware, files);
         (config.limits.connections_max, config.listen.workers)
     };
-    assert_eq!(allowed(256 << 20, 1 << 20, None), (2621, 4));
+    assert_eq!(allowed(256 << 20, 1 << 20, None), (10_000, 4));
     assert_eq!(allowed(16 << 30, 1 << 20, None), (167_772, 64));
     assert_eq!(allowed(16 << 30, 20_000, None).0, 18_750);
     assert_eq!(allowed(16 << 30, 65_536, None).0, 42_768);

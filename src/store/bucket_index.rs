@@ -17,6 +17,9 @@ use crate::meta::records::Empty;
 /// First format whose servers write entries.
 const FIRST_FORMAT: u32 = 12;
 
+/// Number of buckets up to which one scan of their rows costs less than the index.
+const FEW: usize = 32;
+
 /// Buckets that get their entries in one commit.
 const BATCH: usize = 1000;
 
@@ -85,7 +88,10 @@ impl BucketCatalog<'_> {
         (prefix, after): (&str, Option<&str>),
         limit: usize,
     ) -> Result<BucketPage, Error> {
-        let (mut buckets, next) = if self.has_index().await? {
+        let (first, has_more) = self.list(after, prefix, limit.min(FEW)).await?;
+        let (mut buckets, next) = if !has_more {
+            (first, None)
+        } else if self.has_index().await? {
             let (metadata, term) = (&self.store.metadata, term.text());
             let after = after.map(|name| bucket_index::entry(&term, name));
             let entries = metadata.scan::<Empty>(bucket_index::entry(&term, prefix), after, limit).await?;

@@ -62,7 +62,9 @@ async fn the_index_and_a_scan_find_the_same_buckets() {
 #[tokio::test]
 async fn an_outdated_entry_shows_no_bucket_of_another_owner() {
     let fixture = Fixture::new(1, 1);
-    fixture.bucket("aaa").await;
+    for name in ["aaa", "bbb", "ccc"] {
+        fixture.bucket(name).await;
+    }
     fixture.store.buckets().set_has_index(true).await.unwrap();
     for name in ["aaa", "gone"] {
         fixture.store.put_row(bucket_index::entry("owner/other", name), &Empty).await.unwrap();
@@ -75,8 +77,9 @@ async fn buckets_of_an_earlier_format_get_their_entries() {
     let fixture = Fixture::new(1, 1);
     let old = Bucket { name: "old".to_owned(), ..fixture.bucket("new").await.record.clone() };
     fixture.store.put_row(keys::bucket("old"), &old).await.unwrap();
-    assert_eq!(found(&fixture, BucketTerm::Owner("owner"), "").await, ["new", "old"]);
-    assert_eq!(fixture.store.buckets().add_entries(None).await.unwrap(), (2, None));
+    fixture.bucket("pad").await;
+    assert_eq!(found(&fixture, BucketTerm::Owner("owner"), "").await, ["new", "old", "pad"]);
+    assert_eq!(fixture.store.buckets().add_entries(None).await.unwrap(), (3, None));
     fixture.store.buckets().set_has_index(true).await.unwrap();
-    assert_eq!(found(&fixture, BucketTerm::Owner("owner"), "").await, ["new", "old"]);
+    assert_eq!(found(&fixture, BucketTerm::Owner("owner"), "").await, ["new", "old", "pad"]);
 }

@@ -1,16 +1,22 @@
 //! Ids by which sync clients know files and folders.
 //!
 //! An id is a digest of the key. A folder keeps its id when it moves, so that clients move their copy with the changes that they have not
-//! sent yet. Two folders can then have the same id, which clients bear: they only assume a move if the old name is gone.
+//! sent yet. These changes may be private, so no other folder may get that id:
 //!
-//! A restore changes the ids of all folders of its bucket. If it undoes a move, clients would otherwise move their copy back, and so put
-//! files that were added since into a place that may be shared.
+//! - A move writes a row for the old key, whose revision is part of the id of the next folder there.
+//! - The marker of a moved folder has its id with a digest of the new key, so a copy of the marker does not have the id.
+//! - A restore begins a new epoch, in which all ids are new. Otherwise clients would take a move that it undoes for a move back.
 
 use sha2::Digest as _;
 use sha2::Sha256;
 
+use super::Error;
+use super::Store;
 use super::folder_marks::FolderEpoch;
 use crate::base::BucketId;
+use crate::meta::keys::files;
+use crate::meta::records::Bucket;
+use crate::meta::records::Empty;
 use crate::meta::records::Object;
 
 /// Name of the user metadata in which the marker of a moved folder has its id.
@@ -30,28 +36,44 @@ pub(crate) fn file_id(bucket: BucketId, key: &str) -> String {
     digest(&[&bucket.0.to_string(), key])
 }
 
-/// Returns the id that clients get for a folder.
-pub(crate) fn folder_id(
-    (bucket, epoch): (BucketId, Option<&FolderEpoch>),
-    key: &str,
-    marker: Option<&Object>,
-) -> String {
-    digest(&[&stored_id(bucket, key, marker), epoch.map_or("", |epoch| &epoch.of_ids)])
+/// Returns the metadata that gives an id to the folder at a key.
+fn bound_id(id: &str, bucket: BucketId, key: &str, epoch: &FolderEpoch) -> String {
+    format!("{id}{}", digest(&[id, &file_id(bucket, key), &epoch.of_ids]))
 }
 
-/// Returns the id in the marker of a folder that has moved, or else the digest of its key. Clients of S3 can write any metadata, so the id is
-/// checked.
-fn stored_id(bucket: BucketId, key: &str, marker: Option<&Object>) -> String {
-    let is_id = |text: &str| hex::decode_to_slice(text, &mut [0; DIGEST_BYTES]).is_ok();
-    let mut metadata = marker.iter().flat_map(|marker| &marker.body.user_metadata);
-    metadata
-        .find(|(name, id)| name == FOLDER_ID && is_id(id))
-        .map_or_else(|| file_id(bucket, key), |(_, id)| id.clone())
-}
+impl Store {
+    /// Returns the id of a folder. Only in a bucket with an epoch does it stay when the folder moves.
+    pub(crate) async fn folder_id(
+        &self,
+        (bucket, epoch): (BucketId, Option<&FolderEpoch>),
+        key: &str,
+        marker: Option<&Object>,
+    ) -> Result<String, Error> {
+        let Some(epoch) = epoch else { return Ok(file_id(bucket, key)) };
+        // Clients of S3 can write any metadata.
+        let is_id = |text: &&str| hex::decode_to_slice(text, &mut [0; DIGEST_BYTES]).is_ok();
+        let mut metadata = marker.iter().flat_map(|marker| &marker.body.user_metadata);
+        if let Some((_, text)) = metadata.find(|(name, _)| name == FOLDER_ID)
+            && let Some(id) = text.get(..2 * DIGEST_BYTES).filter(is_id)
+            && *text == bound_id(id, bucket, key, epoch)
+        {
+            return Ok(id.to_owned());
+        }
+        let moved = self.metadata.get::<Empty>(&files::folder_moved(bucket, key)).await?;
+        Ok(digest(&[&file_id(bucket, key), &epoch.of_ids, &moved.map_or(0, |row| row.revision).to_string()]))
+    }
 
-/// Writes the id of a folder into its marker, which is about to leave this key.
-pub(super) fn keep_folder_id(bucket: BucketId, key: &str, marker: &mut Object) {
-    let id = stored_id(bucket, key, Some(marker));
-    marker.body.user_metadata.retain(|(name, _)| name != FOLDER_ID);
-    marker.body.user_metadata.push((FOLDER_ID.to_owned(), id));
+    /// Writes the id of a folder into its marker, which is about to move. The commit must write the row [`files::folder_moved`].
+    pub(super) async fn keep_folder_id(
+        &self,
+        bucket: &Bucket,
+        (from, to): (&str, &str),
+        marker: &mut Object,
+    ) -> Result<(), Error> {
+        let Some(epoch) = self.folder_epoch(&bucket.name).await? else { return Ok(()) };
+        let id = self.folder_id((bucket.id, Some(&epoch)), from, Some(marker)).await?;
+        marker.body.user_metadata.retain(|(name, _)| name != FOLDER_ID);
+        marker.body.user_metadata.push((FOLDER_ID.to_owned(), bound_id(&id, bucket.id, to, &epoch)));
+        Ok(())
+    }
 }

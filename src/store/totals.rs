@@ -10,7 +10,7 @@ use crate::meta::records::DailyTotals;
 use crate::meta::records::TotalCounts;
 use crate::meta::records::User;
 
-/// Number of users, and of buckets, that a request counts.
+/// Number of users, or of buckets, above which a deployment is large.
 const COUNTED_MAX: u64 = 10_000;
 
 /// Rows that are read at once.
@@ -22,8 +22,6 @@ pub(crate) struct KnownTotals {
     pub(crate) counts: TotalCounts,
     /// Time of the daily count that they are from; `None` if they were counted now.
     pub(crate) counted: Option<Timestamp>,
-    /// `true` if the deployment has outgrown a count on request since the last daily count. The totals are then too low.
-    pub(crate) is_partial: bool,
 }
 
 impl Store {
@@ -34,14 +32,26 @@ impl Store {
 
     async fn totals_within(&self, limit: u64) -> Result<KnownTotals, Error> {
         let is_large = |counts: &TotalCounts| counts.users.max(counts.buckets) > limit;
-        let daily = self.metadata.get::<DailyTotals>(&bucket_index::daily_totals()).await?;
-        if let Some(DailyTotals { at, counts }) =
-            daily.map(|row| row.record).filter(|it| is_large(&it.counts))
-        {
-            return Ok(KnownTotals { counts, counted: Some(at), is_partial: false });
+        let daily =
+            self.metadata.get::<DailyTotals>(&bucket_index::daily_totals()).await?.map(|row| row.record);
+        if let Some(DailyTotals { at, counts }) = daily.filter(|daily| is_large(&daily.counts)) {
+            return Ok(KnownTotals { counts, counted: Some(at) });
         }
+        let counts = self.count_all().await?;
+        // The deployment has become large since the last daily count, so this count stands for it.
+        if is_large(&counts)
+            && let Err(error) = self
+                .put_row(bucket_index::daily_totals(), &DailyTotals { at: self.clock.now(), counts })
+                .await
+        {
+            tracing::debug!(%error, "the totals cannot be stored, so the next request counts again");
+        }
+        Ok(KnownTotals { counts, counted: None })
+    }
+
+    async fn count_all(&self) -> Result<TotalCounts, Error> {
         let (mut counts, mut after) =
-            (TotalCounts { users: self.count_users(limit).await?, ..TotalCounts::default() }, None);
+            (TotalCounts { users: self.count_users().await?, ..TotalCounts::default() }, None);
         loop {
             let (mut buckets, has_more) = self.buckets().list(after.as_deref(), "", BATCH).await?;
             for usage in
@@ -51,21 +61,21 @@ impl Store {
                 counts.objects += usage.objects.max(0).unsigned_abs();
                 counts.bytes += usage.bytes.max(0).unsigned_abs();
             }
-            if !has_more || counts.buckets > limit {
-                return Ok(KnownTotals { counts, counted: None, is_partial: is_large(&counts) });
+            if !has_more {
+                return Ok(counts);
             }
             after = buckets.pop().map(|bucket| bucket.name);
         }
     }
 
-    /// Counts the users of all accounts, until they are more than `limit`.
-    pub(super) async fn count_users(&self, limit: u64) -> Result<u64, Error> {
+    /// Counts the users of all accounts.
+    pub(super) async fn count_users(&self) -> Result<u64, Error> {
         let (mut count, mut after) = (0, None);
         loop {
             let mut rows =
                 self.metadata.scan::<User>(identity::all_of(identity::Kind::User), after, BATCH).await?;
             count += rows.len() as u64;
-            if rows.len() < BATCH || count > limit {
+            if rows.len() < BATCH {
                 return Ok(count);
             }
             after = rows.pop().map(|(row, _)| row);

@@ -151,7 +151,7 @@ impl UsageHistoryTable<'_> {
                 changes = 0;
             }
         }
-        let users = self.store.count_users(u64::MAX).await?;
+        let users = self.store.count_users().await?;
         let counts =
             TotalCounts { users, buckets: counted.buckets, objects: total.objects, bytes: total.bytes };
         transaction

@@ -32,6 +32,25 @@ async function search(administrator, server) {
 }
 
 /** @param {Visitor} administrator @param {Server} server */
+async function crowd(administrator, server) {
+  const { page } = administrator;
+  const names = Array.from({ length: 10_010 }, (_, index) => `of-${10_000 + index}`).values();
+  await Promise.all(Array.from({ length: 16 }, async () => {
+    for (const name of names) await server.call("PUT", name);
+  }));
+  await administrator.go("files");
+  await administrator.sees("There are more buckets than this list shows");
+  await page.getByLabel("Find a bucket").fill("of-20009");
+  await administrator.until(async () => assert.deepEqual(await page.locator("#main tbody a").allTextContents(), ["of-20009"]));
+  await administrator.picture("many-buckets");
+  await administrator.go("overview");
+  await administrator.sees("10,01");
+  await administrator.click("Count again");
+  await administrator.sees("From the daily count of");
+  await administrator.picture("daily-totals");
+}
+
+/** @param {Visitor} administrator @param {Server} server */
 async function many(administrator, server) {
   const { page } = administrator;
   const [ada, bo] = [await server.person("ada"), await server.person("bo")];
@@ -242,6 +261,7 @@ async function invitedQuota(visitor, server) {
 export const checks = process.env.HOLDALL_CONSOLE ? [] : [
   ["users and buckets are found beyond the first page of the server", asAdministrator(search)],
   ["many users are changed at once, and each failure is named", asAdministrator(many)],
+  ["with ten thousand buckets, the list and the totals say what they leave out", asAdministrator(crowd), { long: true }],
   ["the search for users goes on after empty parts", asAdministrator(emptyParts), { long: true }],
   ["people who register wait until they are approved", asAdministrator(approval, { HOLDALL_REGISTRATION: "true", HOLDALL_REGISTRATION_APPROVAL: "true" }), { long: true }],
   ["without mail, an administrator's link sets a password once", asAdministrator(resetLink)],

@@ -334,7 +334,7 @@ pub(super) const MACHINE: &[Setting] = &[
         key: "limits.connections_max",
         variable: "HOLDALL_CONNECTIONS_MAX",
         meaning: "Largest number of open connections to the S3 listener",
-        default: "one for each 100 KiB of memory, as far as open files allow",
+        default: "one for each 100 KiB of memory and at least 10000, as far as open files allow",
         allowed: "a number from 16 to 1000000",
         apply: |config, given| {
             given.number(16..=1_000_000).map(|number| config.limits.connections_max = number)

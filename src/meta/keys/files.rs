@@ -58,8 +58,16 @@ pub(crate) fn locks(bucket: BucketId) -> RowKey {
 
 /// Returns the key of the mark of a folder. All folders share about a million marks, so no mark has to be deleted.
 pub(crate) fn folder_mark(bucket: BucketId, folder: &str) -> RowKey {
-    let slot = XxHash3_64::oneshot_with_seed(bucket.0, folder.as_bytes()) >> 44;
-    system(&format!("sync/mark/{slot:05x}"))
+    system(&format!("sync/mark/{:05x}", slot_of(bucket, folder)))
+}
+
+/// Returns the key of the row that a folder leaves behind when it moves. Folders share these rows as they share their marks.
+pub(crate) fn folder_moved(bucket: BucketId, folder: &str) -> RowKey {
+    system(&format!("sync/moved/{:05x}", slot_of(bucket, folder)))
+}
+
+fn slot_of(bucket: BucketId, folder: &str) -> u64 {
+    XxHash3_64::oneshot_with_seed(bucket.0, folder.as_bytes()) >> 44
 }
 
 /// Returns the key of the row that a restore of the bucket with this name writes.

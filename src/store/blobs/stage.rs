@@ -157,20 +157,32 @@ impl<'a> BlobStore<'a> {
             FirstChunks::Complete(body) => {
                 self.stage_inline(body, hasher, &source.expected_digests(), options.cipher).await
             }
+            // Boxed, because its future would enlarge that of every request.
             FirstChunks::Partial(chunks) => {
-                let buffer = self.store.upload_buffers.take_first(holder).await?;
-                // The blob is registered before its first byte is written, so that the sweep never treats it as an orphan.
-                let guard = self.register_new().await?;
-                let compression = UploadCompression::for_body(self.store, &options, source.length()).await?;
-                let new = self.store.new_blob(source.length(), &options.owner.storage_class);
-                let sink = match compression.is_some() {
-                    true => None,
-                    false => Some(self.store.parts.create_with(guard.id(), new).await?),
-                };
-                let upload = Upload::new(self.store, (guard, sink), compression, buffer, hasher);
-                upload.run(chunks, source, options).await
+                Box::pin(self.stage_long((chunks, source), options, hasher, holder)).await
             }
         }
+    }
+
+    /// Writes a body to the volumes. `chunks` have been read from its source already.
+    async fn stage_long(
+        self,
+        (chunks, source): (Vec<Bytes>, &mut dyn ByteSource),
+        options: StageOptions,
+        hasher: BodyHasher,
+        holder: &str,
+    ) -> Result<Staged, StageError> {
+        let buffer = self.store.upload_buffers.take_first(holder).await?;
+        // The blob is registered before its first byte is written, so that the sweep never treats it as an orphan.
+        let guard = self.register_new().await?;
+        let compression = UploadCompression::for_body(self.store, &options, source.length()).await?;
+        let new = self.store.new_blob(source.length(), &options.owner.storage_class);
+        let sink = match compression.is_some() {
+            true => None,
+            false => Some(self.store.parts.create_with(guard.id(), new).await?),
+        };
+        let upload = Upload::new(self.store, (guard, sink), compression, buffer, hasher);
+        upload.run(chunks, source, options).await
     }
 
     /// Reads a body until it ends or is longer than the inline limit. Reads nothing of a body that is known to be longer, so an upload
@@ -409,7 +421,7 @@ impl<'a> Upload<'a> {
         self.store.hashers.flush()?;
         // The previous buffer counts as used until then, and could be the one that this upload waits for.
         self.finish_writes().await?;
-        self.store.upload_buffers.take().await
+        self.store.upload_buffers.take_next().await
     }
 
     /// Copies a chunk into buffers, and writes each buffer that is full.

@@ -10,12 +10,16 @@ use std::time::Duration;
 use bytes::Bytes;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::sync::Semaphore;
+use tokio::time::timeout;
 
 use crate::store::Error;
 use crate::store::budget::Budget;
 use crate::store::budget::BudgetLimits;
 use crate::volume;
 use crate::volume::BufferPool;
+
+/// Longest time that a job waits for a buffer.
+const JOB_WAIT_MAX: Duration = Duration::from_secs(10);
 
 /// Limits of the uploads that wait for their first buffer. Only a few of them compete with the uploads that have begun, so those end
 /// first. The others have read nothing and opened no file.
@@ -76,16 +80,18 @@ impl UploadBuffers {
         if let Some(free) = self.try_take() {
             return Ok(free);
         }
-        Box::pin(async {
-            let _turn = self.new_uploads.enqueue(holder).await.map_err(|_| Error::Overloaded)?;
-            self.take().await
-        })
-        .await
+        let _turn = self.new_uploads.enqueue(holder).await.map_err(|_| Error::Overloaded)?;
+        self.take_next().await
     }
 
-    /// Waits for a buffer. The wait ends, because slow clients and hanging volumes must give theirs back. The caller must hold no
-    /// other buffer, even if one was free a moment ago.
+    /// Returns a buffer for a job, or [`Error::Overloaded`] after [`JOB_WAIT_MAX`].
     pub(in crate::store) async fn take(&self) -> Result<Buffer, Error> {
+        timeout(JOB_WAIT_MAX, self.take_next()).await.map_err(|_| Error::Overloaded)?
+    }
+
+    /// Waits for a buffer for an upload that has begun. The wait ends, because slow clients and hanging volumes must give theirs back. The caller must hold no
+    /// other buffer, even if one was free a moment ago.
+    pub(in crate::store) async fn take_next(&self) -> Result<Buffer, Error> {
         let permit = Arc::clone(&self.permits).acquire_owned().await;
         let permit = permit.map_err(|_| Error::internal("buffer", "the buffers are gone"))?;
         Ok(Buffer { memory: self.pool.take(), permit })

@@ -6,6 +6,7 @@ use super::object::PendingObject;
 use super::versioned_key::VersionedKey;
 use crate::meta::Expect;
 use crate::meta::Transaction;
+use crate::meta::keys::files;
 use crate::meta::records::ObjectHead;
 use crate::s3::name::ObjectKey;
 use crate::s3::object_lock::Retention;
@@ -19,7 +20,6 @@ use crate::store::buckets::Bucket;
 use crate::store::commit::CommitOutcome;
 use crate::store::commit::StagedBlobs;
 use crate::store::commit::versioned_transaction;
-use crate::store::file_ids::keep_folder_id;
 use crate::store::folder_marks;
 use crate::store::sharing::is_folder;
 
@@ -64,8 +64,10 @@ impl<'a> ObjectIndex<'a> {
         let Some(mut pending) = self.renamed_object(&input).await? else {
             return Ok(CopyOutcome::SourceChanged);
         };
-        if keeps_shares && is_folder(input.from.as_str()) && folder_marks::has_marks(&input.bucket.record) {
-            keep_folder_id(input.bucket.record.id, input.from.as_str(), &mut pending.object);
+        let (bucket, keys) = (&input.bucket.record, (input.from.as_str(), input.to.as_str()));
+        let keeps_id = keeps_shares && is_folder(keys.0) && folder_marks::has_marks(bucket);
+        if keeps_id {
+            Box::pin(self.store.keep_folder_id(bucket, keys, &mut pending.object)).await?;
         }
         let target = self.versioned_key::<R>(input.bucket, input.to).await?;
         let mut retry = self.store.commit_retry(&target.lock());
@@ -76,6 +78,9 @@ impl<'a> ObjectIndex<'a> {
             self.write_new_key(&mut transaction, (input.from, &target), &mut pending, &check).await?;
             let (old_key, to) = (target.with_key(input.from), input.to.as_str());
             folder_marks::touch(&mut transaction, &old_key);
+            if keeps_id {
+                transaction.put_empty(files::folder_moved(bucket.id, keys.0));
+            }
             self.remove_old_key(&mut transaction, &old_key, &input).await?;
             // The marker of a folder moves without its files.
             let follows = keeps_shares && !is_folder(input.from.as_str()) && !is_folder(to);

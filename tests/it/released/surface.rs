@@ -32,7 +32,11 @@ use crate::harness::client::Client;
 use crate::harness::raw::RawConnection;
 
 /// Lines of a release that no longer hold, each with the reason. A promise is broken for a defect of the release alone.
-const WITHDRAWN: [(&str, &str); 6] = [
+const WITHDRAWN: [(&str, &str); 7] = [
+    (
+        "setting: limits.connections_max has the default \"10000\"",
+        "large servers let clients wait although they had room; the default is never lower than before",
+    ),
     (
         "setting: s3.signature_v2 has the default \"false\"",
         "URLs that boto3 and aws-cli 1 presign with their defaults were refused; both values of the setting are unchanged",

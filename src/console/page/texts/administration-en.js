@@ -280,7 +280,6 @@ export default {
 
     totals: 'Stored now',
     totalsDaily: ({ date }) => `From the daily count of ${date}.`,
-    totalsPartial: 'These figures are too low: there are more users or buckets than this page counts. The next daily count will have all.',
     users: 'Users',
     counting: 'Counting…',
     countAgain: 'Count again',

@@ -280,7 +280,6 @@ export default {
 
     totals: '当前总量',
     totalsDaily: ({ date }) => `来自 ${date} 的每日统计。`,
-    totalsPartial: '这些数字偏低：用户或存储桶的数量超出了本页面的统计上限。下一次每日统计将包含全部数据。',
     users: '用户',
     counting: '正在统计…',
     countAgain: '重新统计',

@@ -28,7 +28,6 @@ use crate::s3::operation::Operation;
 use crate::store::Store;
 use crate::store::file_ids::digest;
 use crate::store::file_ids::file_id;
-use crate::store::file_ids::folder_id;
 use crate::store::folder_marks::FolderEpoch;
 use crate::store::records;
 use crate::store::records::DriveLock;
@@ -113,7 +112,7 @@ impl EntryMaker {
             Some(epoch) => (&epoch.of_versions, self.store.folder_version(self.bucket, key).await?),
             None => (&self.random, 0),
         };
-        let id = folder_id((self.bucket, self.epoch.as_ref()), key, marker);
+        let id = self.store.folder_id((self.bucket, self.epoch.as_ref()), key, marker).await?;
         let etag = digest(&[&id, epoch, &format!("{version}/{}", self.may_change)]);
         Ok(DriveEntry { id, is_folder: true, etag, ..self.entry(key, marker) })
     }
@@ -248,7 +247,7 @@ impl Drive<'_> {
     pub(super) async fn folder_id(&self, bucket: &OpenBucket, folder: &str) -> Result<String, Error> {
         let marker = self.files.store().objects().get(bucket.id(), &object_key(folder)?).await?;
         let (epoch, marker) = (self.epoch(bucket).await?, marker.as_ref().map(|marker| &marker.record));
-        Ok(folder_id((bucket.id(), epoch.as_ref()), folder, marker))
+        Ok(self.files.store().folder_id((bucket.id(), epoch.as_ref()), folder, marker).await?)
     }
 
     /// Returns what is at a path, if the caller may list its folder, or read it.

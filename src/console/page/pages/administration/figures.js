@@ -17,7 +17,6 @@ export function Totals() {
       [words('objects'), count(data.objects)],
       [words('size'), size(data.bytes)],
     ]} />`}
-    ${data?.is_partial && html`<p><small>${words('totalsPartial')}</small></p>`}
     ${data?.counted ? html`<small>${words('totalsDaily', { date: dateTime(data.counted) })}</small>`
       : html`<p><button aria-disabled=${isLoading} onClick=${() => isLoading || reload()}>${words(isLoading ? 'counting' : 'countAgain')}</button></p>`}
   </section>`;
