@@ -17,15 +17,17 @@ use crate::sys::disk::replace_private_file;
 /// Writes the file, if the settings name one. The server also works without it.
 pub(super) fn write(loaded: &Loaded, running: &RunningServer) {
     let Some(path) = loaded.address_file() else { return };
-    let url = |uses_tls, address: SocketAddr| {
-        format!("{}://{}", if uses_tls { "https" } else { "http" }, reachable(address))
-    };
     let tls = &loaded.config.tls;
     let (s3, admin) =
         (url(tls.is_used(), running.address), url(tls.is_used_by_admin(), running.admin_address));
     if let Err(error) = replace_private_file(path, format!("s3 {s3}\nadmin {admin}\n").as_bytes()) {
         tracing::warn!(%error, path = %path.display(), "listen.address_file cannot be written");
     }
+}
+
+/// Returns the URL at which a program on this machine reaches a listener.
+pub(super) fn url(uses_tls: bool, address: SocketAddr) -> String {
+    format!("{}://{}", if uses_tls { "https" } else { "http" }, reachable(address))
 }
 
 /// Returns the URL of the admin listener, if `HOLDALL_ADDRESS_FILE` names a file with it.

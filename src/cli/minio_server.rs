@@ -148,7 +148,7 @@ impl MinioServerArgs {
 /// # Errors
 /// As for `holdall serve`.
 pub(super) fn run(args: &MinioServerArgs) -> anyhow::Result<()> {
-    serve::run_with(args.sources()?, &args.others.warnings, false)
+    serve::run_with(args.sources()?, &args.others.warnings, serve::ServeMode::default())
 }
 
 /// Moves the word `server` before the options. MinIO also accepts some options before it, as in `minio --quiet server /data`.

@@ -39,6 +39,7 @@ mod serve;
 mod settings;
 mod site;
 mod status;
+mod temporary;
 mod terminal;
 mod trace;
 mod trash;

@@ -8,24 +8,34 @@ use std::time::Instant;
 
 use anyhow::Context as _;
 use clap::Args;
+use futures_util::future::OptionFuture;
+use tokio::runtime::Runtime;
 use tokio::signal::unix::Signal;
 use tokio::signal::unix::SignalKind;
 use tokio::signal::unix::signal;
 
 use super::address_file;
 use super::settings;
+use super::temporary;
 use super::terminal;
 use super::terminal::Lines;
 use crate::config;
 use crate::config::Loaded;
 use crate::config::Sources;
+use crate::s3::name::BucketName;
 use crate::server;
 use crate::server::SettingsReloader;
 use crate::server::telemetry;
 use crate::server::telemetry::LogFilters;
+use crate::sys::disk::remove_temporary_directory;
 use crate::sys::machine;
 use crate::sys::machine::Machine;
+use crate::sys::os;
+use crate::sys::parent::ParentProcess;
 use crate::sys::service_manager::ServiceManager;
+
+/// Time between two checks whether the parent process has ended.
+const PARENT_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Exit code if a second signal ends the process at once. It is the value that a shell reports for SIGTERM.
 const SECOND_SIGNAL: i32 = 128 + 15;
@@ -41,11 +51,27 @@ pub(super) struct ServeCommand {
     /// Open storage.engines read-only, to try a restored database or a standby: changes are refused, and no job runs
     #[arg(long)]
     trial: bool,
+    /// Start a server for tests: free ports, no syncs, and a directory in TMPDIR that is deleted at the end. When it is ready,
+    /// it prints one line of JSON with endpoint, access_key and secret_key
+    #[arg(long, conflicts_with_all = ["trial", "volumes"])]
+    temporary: bool,
+    /// Stop when the parent process ends, or the process with this id
+    #[arg(long, value_name = "PID", require_equals = true, value_parser = clap::value_parser!(i32).range(1..))]
+    end_with_parent: Option<Option<i32>>,
+}
+
+/// Options of `holdall serve` that are no settings.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct ServeMode {
+    is_trial: bool,
+    is_temporary: bool,
+    /// The process with which the server ends.
+    parent: Option<ParentProcess>,
 }
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Each option but --trial also exists as an environment variable and in the configuration file;
+Each option that names an environment variable also exists in the configuration file;
 docs/settings.md lists all settings. The command line overrides the environment, and the
 environment overrides the file.
 
@@ -63,6 +89,7 @@ settings.
 
 Examples:
   holdall serve
+  holdall serve --temporary --bucket photos
   holdall serve --address 0.0.0.0:9000 /mnt/disk{1...4}
   holdall serve --parity 2 --compression zstd /mnt/disk{1...6}
   HOLDALL_ACCESS_KEY=admin HOLDALL_SECRET_KEY=correct-horse holdall serve --config /etc/holdall.toml")]
@@ -125,6 +152,10 @@ pub(super) struct ServeArgs {
     /// repeated [default: none] [env: HOLDALL_DOMAIN]
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     domain: Vec<String>,
+    /// Bucket to create if it is missing; can be repeated. Without credentials, anyone can read a new NAME:download, and also
+    /// change a new NAME:public [default: none] [env: HOLDALL_BUCKETS]
+    #[arg(long, value_name = "NAME[:ACCESS]", value_delimiter = ',', value_parser = with_valid_bucket_name)]
+    bucket: Vec<String>,
     /// Configuration file in TOML [default: none] [env: HOLDALL_CONFIG]
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
@@ -135,6 +166,13 @@ pub(super) struct ServeArgs {
     /// Format of the log on standard error: text or json [default: text] [env: HOLDALL_LOG_FORMAT]
     #[arg(long, value_name = "FORM")]
     log_format: Option<String>,
+}
+
+/// Checks the name in a value of `--bucket`.
+fn with_valid_bucket_name(text: &str) -> Result<String, &'static str> {
+    let name = text.split(':').next().unwrap_or_default().trim();
+    let rule = "a bucket name has 3 to 63 lowercase letters, digits, dots and hyphens, and begins and ends with a letter or digit";
+    BucketName::new(name).map(|_| text.to_owned()).map_err(|_| rule)
 }
 
 impl ServeArgs {
@@ -158,6 +196,7 @@ impl ServeArgs {
             ("storage.new_deployment", switch(self.new_deployment)),
             ("s3.region", one(&self.region)),
             ("s3.domains", self.domain.clone()),
+            ("setup.buckets", self.bucket.clone()),
             ("log.level", one(&self.log_level)),
             ("log.format", one(&self.log_format)),
         ];
@@ -170,15 +209,38 @@ impl ServeArgs {
 /// # Errors
 /// The settings are not valid ([`config::Error`]), or the server cannot start.
 pub(super) fn run(args: &ServeCommand) -> anyhow::Result<()> {
-    run_with(args.settings.sources(), &[], args.trial)
+    if args.temporary {
+        // Before the first thread starts: a test server is short-lived, so a small start matters more than the last percent of speed.
+        os::avoid_huge_pages();
+    }
+    let no_parent = || config::Error::new(vec!["--end-with-parent: there is no such process".to_owned()]);
+    let parent = args.end_with_parent.map(|id| ParentProcess::find(id).ok_or_else(no_parent)).transpose()?;
+    run_with(
+        args.settings.sources(),
+        &[],
+        ServeMode { is_trial: args.trial, is_temporary: args.temporary, parent },
+    )
 }
 
 /// Like [`run`], for the settings in `sources`. It logs the `warnings` about the command line.
-pub(super) fn run_with(sources: Sources, warnings: &[String], is_trial: bool) -> anyhow::Result<()> {
+pub(super) fn run_with(mut sources: Sources, warnings: &[String], mode: ServeMode) -> anyhow::Result<()> {
+    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
+    let runtime = runtime.context("the runtime cannot be started")?;
+    // Signals are handled before the start begins, so a signal during the start stops the server after it has
+    // started.
+    let signals = {
+        let _context = runtime.enter();
+        Signals::new(mode.parent).context("signals cannot be received")?
+    };
+    let directory = mode.is_temporary.then(|| temporary::prepare(&mut sources)).transpose()?;
     let machine = Machine::observe();
     let (mut loaded, report) = config::load_checked(&sources, &machine)?;
     let state_directories = config::default_state_directories(|name| std::env::var(name).ok());
-    loaded.config.storage.state_directories.extend(state_directories);
+    match directory {
+        // No later start looks for this volume.
+        Some(_) => loaded.config.storage.state_directories.clear(),
+        None => loaded.config.storage.state_directories.extend(state_directories),
+    }
     let log = telemetry::start(&loaded.config.log, &loaded.config.audit);
     let log = log.map_err(anyhow::Error::msg).context("the log cannot be started")?;
     report.calibrated.iter().chain(&loaded.notes).for_each(|line| tracing::info!("{line}"));
@@ -188,7 +250,11 @@ pub(super) fn run_with(sources: Sources, warnings: &[String], is_trial: bool) ->
     #[cfg(feature = "select")]
     crate::select::child::enable(machine.memory_bytes);
     crate::thumbnail::child::enable(machine.memory_bytes);
-    if serve((sources, machine, loaded), &log.filters, is_trial)? == Ending::Restart {
+    if serve((sources, machine, loaded), &log.filters, mode, (runtime, signals))? == Ending::Restart {
+        anyhow::ensure!(
+            directory.is_none(),
+            "a temporary server cannot become a standby, because it cannot start again"
+        );
         drop(log);
         let program = std::env::current_exe().context("the server could not start again")?;
         let error = std::process::Command::new(program).args(std::env::args_os().skip(1)).exec();
@@ -198,16 +264,13 @@ pub(super) fn run_with(sources: Sources, warnings: &[String], is_trial: bool) ->
 }
 
 /// Runs the server. `settings` are the sources of the settings, the machine for which they were checked, and the settings.
-fn serve(settings: (Sources, Machine, Loaded), log: &LogFilters, is_trial: bool) -> anyhow::Result<Ending> {
+fn serve(
+    settings: (Sources, Machine, Loaded),
+    log: &LogFilters,
+    ServeMode { is_trial, is_temporary, .. }: ServeMode,
+    (runtime, mut signals): (Runtime, Signals),
+) -> anyhow::Result<Ending> {
     let config = &settings.2.config.clone();
-    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
-    let runtime = runtime.context("the runtime cannot be started")?;
-    // Signals are handled before the start begins, so a signal during the start stops the server after it has
-    // started.
-    let mut signals = {
-        let _context = runtime.enter();
-        Signals::new().context("signals cannot be received")?
-    };
     let waited = runtime.block_on(async {
         if is_trial {
             return Some(Ok(()));
@@ -224,8 +287,11 @@ fn serve(settings: (Sources, Machine, Loaded), log: &LogFilters, is_trial: bool)
     address_file::write(&settings.2, &running);
     tracing::info!("{}", startup_message.copies());
     startup_message.warnings().iter().for_each(|line| tracing::warn!("{line}"));
-    // The parent process may have closed standard output.
-    terminal::print_if_open(Lines::of_own_text(&startup_message.to_string()));
+    match is_temporary {
+        true => temporary::print_ready(config, &running, &startup_message),
+        // The parent process may have closed standard output.
+        false => terminal::print_if_open(Lines::of_own_text(&startup_message.to_string())),
+    }
     drop(startup_message);
     let websites = running.website_address.map(tracing::field::display);
     tracing::info!(address = %running.address, admin = %running.admin_address, websites, "ready");
@@ -254,12 +320,15 @@ fn serve(settings: (Sources, Machine, Loaded), log: &LogFilters, is_trial: bool)
     };
     tracing::info!(signal = name, "stopping after running requests have finished");
     let stopping_since = Instant::now();
+    // A parent that sends a signal and then ends has asked for one stop.
+    signals.parent = None;
     runtime.spawn(async move {
         let mut name = signals.stop().await;
         while stopping_since.elapsed() < SAME_SIGNAL {
             name = signals.stop().await;
         }
         tracing::warn!(signal = name, "second signal: ending at once");
+        remove_temporary_directory();
         std::process::exit(SECOND_SIGNAL);
     });
     runtime.block_on(running.stop());
@@ -286,6 +355,13 @@ fn notify_service_manager() {
     }
 }
 
+/// Waits until a process has ended.
+async fn wait_for_end(process: ParentProcess) {
+    while !process.has_ended() {
+        tokio::time::sleep(PARENT_CHECK_INTERVAL).await;
+    }
+}
+
 /// Meaning of a signal.
 enum Request {
     Reload,
@@ -300,15 +376,18 @@ struct Signals {
     hang_up: Signal,
     /// `true` if the server was started in a terminal.
     has_terminal: bool,
+    /// The process whose end counts as a signal.
+    parent: Option<ParentProcess>,
 }
 
 impl Signals {
-    fn new() -> std::io::Result<Self> {
+    fn new(parent: Option<ParentProcess>) -> std::io::Result<Self> {
         Ok(Self {
             terminate: signal(SignalKind::terminate())?,
             interrupt: signal(SignalKind::interrupt())?,
             hang_up: signal(SignalKind::hangup())?,
             has_terminal: is_in_terminal(),
+            parent,
         })
     }
 
@@ -317,6 +396,9 @@ impl Signals {
         tokio::select! {
             _ = self.terminate.recv() => Request::Stop("SIGTERM"),
             _ = self.interrupt.recv() => Request::Stop("SIGINT"),
+            Some(()) = OptionFuture::from(self.parent.map(wait_for_end)) => {
+                Request::Stop("none: the parent process has ended")
+            }
             // The kernel also sends this signal when the terminal is closed.
             _ = self.hang_up.recv() => match self.has_terminal && !is_in_terminal() {
                 true => Request::Stop("SIGHUP"),

@@ -51,6 +51,7 @@ fn every_option_sets_its_setting() {
         "--region=eu",
         "--domain=a.example,b.example",
         "--domain=c.example",
+        "--bucket=photos,assets:download",
         "--log-level=debug",
         "--log-format=json",
         "/d{1...3}",

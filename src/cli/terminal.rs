@@ -127,6 +127,11 @@ pub(super) fn print_json_line(document: &impl Serialize) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// Like [`print_json_line`], but ignores errors of the pipe.
+pub(super) fn print_json_line_if_open(document: &serde_json::Value) {
+    write_if_open(&format!("{document}\n"));
+}
+
 const NO_JSON: &str = "the document cannot be written as JSON";
 
 fn pretty_json(document: &impl Serialize) -> anyhow::Result<String> {

@@ -11,6 +11,7 @@ use super::Error;
 use super::Provider;
 use super::units::show_size;
 use crate::base::Network;
+use crate::sys::disk::is_temporary;
 use crate::sys::machine::Machine;
 
 /// Notes for the operator about valid settings.
@@ -157,7 +158,7 @@ impl Config {
                  then lose acknowledged writes; use this only for data that you can lose"
                     .to_owned(),
             );
-        } else if !self.storage.strict {
+        } else if !self.storage.strict && !self.storage.volumes.iter().any(|volume| is_temporary(volume)) {
             warnings.push(
                 "durability is relaxed: writes are acknowledged before they are on disk, so a power cut loses the \
                  writes of the last seconds; use this only for data that you can lose"

@@ -35,7 +35,7 @@ impl Loaded {
     }
 
     /// Returns whether the defaults are those of a container.
-    pub(super) fn has_container_defaults(&self) -> bool {
+    pub(crate) fn has_container_defaults(&self) -> bool {
         self.turned_on_by(CONTAINER).is_some()
     }
 }

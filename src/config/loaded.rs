@@ -92,6 +92,11 @@ impl Loaded {
         self.origin("storage.volumes").is_some() || self.config.storage.engines.are_distributed()
     }
 
+    /// Returns whether a source has a value for a setting.
+    pub(crate) fn is_set(&self, key: &str) -> bool {
+        self.origin(key).is_some()
+    }
+
     /// Returns the source that has set a setting.
     pub(super) fn origin(&self, key: &str) -> Option<&Origin> {
         self.values.get(key).map(|value| &value.origin)

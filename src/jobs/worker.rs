@@ -113,6 +113,16 @@ impl JobRunner {
         clock: Arc<dyn Clock>,
         make: impl FnOnce() -> Vec<Box<dyn Job>> + Send + 'static,
     ) -> std::io::Result<Self> {
+        Self::start_after(Duration::ZERO, store, clock, make)
+    }
+
+    /// Like [`Self::start`], but the first steps wait for `delay`. The registry has the jobs at once.
+    pub(crate) fn start_after(
+        delay: Duration,
+        store: Arc<Store>,
+        clock: Arc<dyn Clock>,
+        make: impl FnOnce() -> Vec<Box<dyn Job>> + Send + 'static,
+    ) -> std::io::Result<Self> {
         let (stop, stopped) = watch::channel(false);
         let registry = Arc::new(JobRegistry::default());
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
@@ -132,7 +142,14 @@ impl JobRunner {
                     Sharing::Shards => store.shard_lease(job.name()),
                 };
                 let state_writer = JobStateWriter::new(Arc::clone(&store), lease.is_some());
-                running.push(tasks.spawn_local(run(job, control, state_writer, lease, stopped.clone())));
+                running.push(tasks.spawn_local(run(
+                    job,
+                    control,
+                    state_writer,
+                    lease,
+                    stopped.clone(),
+                    delay,
+                )));
             }
             drop(store);
             // `start` waits for this message, so the receiver exists.
@@ -171,9 +188,10 @@ async fn run(
     mut state_writer: JobStateWriter,
     mut lease: Option<LeaseHolder>,
     mut stopped: watch::Receiver<bool>,
+    delay: Duration,
 ) {
     tokio::select! {
-        () = state_writer.resume(job.as_mut(), &control) => {}
+        () = prepare(job.as_mut(), &control, &mut state_writer, delay) => {}
         _ = stopped.changed() => return,
     }
     while !*stopped.borrow() {
@@ -244,6 +262,19 @@ async fn run(
     }
     if let Some(lease) = &mut lease {
         lease.release().await;
+    }
+}
+
+/// Restores the saved state of a job, and waits for the time of its first step.
+async fn prepare(
+    job: &mut dyn Job,
+    control: &JobControl,
+    state_writer: &mut JobStateWriter,
+    delay: Duration,
+) {
+    state_writer.resume(job, control).await;
+    if !delay.is_zero() {
+        tokio::time::sleep(delay).await;
     }
 }
 

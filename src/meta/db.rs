@@ -40,6 +40,7 @@ use super::wal;
 use crate::base::Timestamp;
 use crate::sys::disk::Disk as _;
 use crate::sys::disk::RealDisk;
+use crate::sys::disk::is_temporary;
 
 /// Durability of acknowledged commits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -161,6 +162,9 @@ impl Database {
         if !has_room {
             options = without_flush(options, path)?;
         }
+        if is_temporary(path) {
+            options = for_temporary_data(options, path)?;
+        }
         // Data from background threads is not read again soon, and filling the page cache costs more than the
         // writes. (Tables and bodies that are read go to RocksDB's own cache.)
         options.set_use_direct_io_for_flush_and_compaction(files::supports_direct_io(&RealDisk, path)?);
@@ -174,7 +178,10 @@ impl Database {
             retentions: AtomicUsize::new(0),
             rows_in_memory: Mutex::new(rows_in_memory),
         };
-        database.keep_new_bodies()?;
+        // A change of an option writes and parses the file with all options, which is a large part of a start.
+        if !is_temporary(path) {
+            database.keep_new_bodies()?;
+        }
         database.check_format(setup.created)?;
         redo::finish_last_write(&database)?;
         // RocksDB syncs its directory, but not the entry of this directory. Without it, a crash after the
@@ -343,7 +350,7 @@ impl Database {
         let created = created.as_millis().to_be_bytes();
         let marker = Cursor { position: [&[FORMAT][..], &created].concat() };
         let mut write = rocksdb::WriteOptions::default();
-        write.set_sync(true);
+        write.set_sync(!is_temporary(&self.path));
         self.db
             .put_cf_opt(self.family(ColumnFamily::System)?, key.bytes(), codec::encode(&marker), &write)
             .map_err(|error| Error::rocksdb("write", key.describe(), &error))
@@ -388,6 +395,13 @@ fn without_flush(mut options: rocksdb::Options, path: &Path) -> Result<rocksdb::
     );
     // A preallocated log would take the rest of the disk.
     let changed = options.get_options_from_string("avoid_flush_during_recovery=true;allow_fallocate=false");
+    changed.map_err(|error| Error::rocksdb("open", path.display().to_string(), &error))
+}
+
+/// Changes the options for the database of a temporary server: it preallocates nothing, and does not log its options.
+fn for_temporary_data(mut options: rocksdb::Options, path: &Path) -> Result<rocksdb::Options, Error> {
+    let changed =
+        options.get_options_from_string("allow_fallocate=false;bytes_per_sync=0;info_log_level=WARN_LEVEL");
     changed.map_err(|error| Error::rocksdb("open", path.display().to_string(), &error))
 }
 

@@ -20,6 +20,7 @@ use rocksdb::WriteBufferManager;
 
 use crate::sys::disk::Disk;
 use crate::sys::disk::NewFile;
+use crate::sys::disk::is_temporary;
 
 /// Maximum size of the rows that stay in memory: those of all logs.
 pub(super) const ROWS_IN_MEMORY_MAX_BYTES: usize = 512 << 20;
@@ -100,7 +101,11 @@ fn portion(replica: &Path, name: &str) -> impl Iterator<Item = (PathBuf, u64)> {
 }
 
 /// Creates the missing files of the reserve if the disk has enough free space. Returns whether it is complete.
+/// A temporary server keeps no reserve.
 pub(super) fn keep_reserve(disk: &dyn Disk, replica: &Path) -> io::Result<bool> {
+    if is_temporary(replica) {
+        return Ok(true);
+    }
     let files = PORTIONS.iter().flat_map(|name| portion(replica, name));
     let missing: Vec<_> = files.filter(|(path, _)| disk.stat(path).is_err()).collect();
     if missing.is_empty() {

@@ -110,6 +110,11 @@ impl StartupBanner {
         Ok(Self { copies, layout, pools, ..self })
     }
 
+    /// Returns the access key of root, and its secret key if this start has generated it.
+    pub(crate) fn root_keys(&self) -> (&str, Option<&str>) {
+        (&self.access_key, self.secret_key.as_deref())
+    }
+
     fn write_layout(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let copies = if self.copies == 1 { "1 copy" } else { &format!("{} copies", self.copies) };
         match self.layout.parity {

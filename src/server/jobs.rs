@@ -1,6 +1,7 @@
 //! Chooses the background jobs of a server, and starts them.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use super::Error;
 use super::events;
@@ -41,7 +42,11 @@ use crate::jobs::worker::JobRunner;
 use crate::ops::Service;
 use crate::store::Machine;
 use crate::store::Store;
+use crate::sys::disk::has_temporary_directory;
 use crate::tls::ListenerTls;
+
+/// Time for which the jobs of a temporary server wait. Their first passes find nothing in a new directory, but cost as much as the start.
+const TEMPORARY_DELAY: Duration = Duration::from_secs(1);
 
 /// Starts all jobs of a server. A trial has none. `heartbeat` is `None` on volumes.
 pub(super) fn start(
@@ -120,7 +125,8 @@ fn run(
     machine: &Machine,
     make: impl FnOnce() -> Vec<Box<dyn Job>> + Send + 'static,
 ) -> Result<JobRunner, Error> {
-    let jobs = JobRunner::start(Arc::clone(store), Arc::clone(&machine.clock), make);
+    let delay = if has_temporary_directory() { TEMPORARY_DELAY } else { Duration::ZERO };
+    let jobs = JobRunner::start_after(delay, Arc::clone(store), Arc::clone(&machine.clock), make);
     jobs.map_err(|error| Error::Other(format!("the jobs cannot be started: {error}")))
 }
 

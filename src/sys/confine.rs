@@ -6,11 +6,12 @@ use std::process::Child;
 use std::process::Command;
 use std::process::Stdio;
 
-use rustix::process::DumpableBehavior;
 use rustix::process::Resource;
 use rustix::process::Rlimit;
 #[cfg(feature = "select")]
 use rustix::process::Signal;
+
+use super::os;
 
 /// A limit that has ended a process.
 #[cfg(feature = "select")]
@@ -37,8 +38,7 @@ impl FatalLimit {
 /// Starts a subcommand of the running program, with pipes as standard input and output. The child gets none of the
 /// secrets in the environment.
 pub fn start_child(subcommand: &str) -> io::Result<Child> {
-    // This path names the running program even after an upgrade has replaced its file.
-    Command::new("/proc/self/exe")
+    Command::new(os::own_program()?)
         .arg0("holdall")
         .arg(subcommand)
         .env_clear()
@@ -56,12 +56,11 @@ pub fn start_child(subcommand: &str) -> io::Result<Child> {
 /// Limits the heap and the stacks of new threads to `memory_bytes` together, and the CPU time. Lower limits stay.
 pub fn limit_this_process(memory_bytes: u64, cpu_seconds: u64) -> io::Result<()> {
     // A process that ends at a limit leaves no core dump.
-    rustix::process::set_dumpable_behavior(DumpableBehavior::NotDumpable)?;
+    os::forbid_core_dumps()?;
     for (resource, limit) in [(Resource::Data, memory_bytes), (Resource::Cpu, cpu_seconds)] {
         let Rlimit { current, maximum } = rustix::process::getrlimit(resource);
         let current = Some(current.map_or(limit, |current| current.min(limit)));
-        // The system call filter of the systemd unit allows prlimit, but not setrlimit.
-        rustix::process::prlimit(None, resource, Rlimit { current, maximum })?;
+        os::set_limit(resource, Rlimit { current, maximum })?;
     }
     Ok(())
 }

@@ -1,6 +1,7 @@
 //! Size of the machine, and resource usage of this process.
 
 use std::io;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -23,6 +24,9 @@ pub struct Machine {
 
 /// Assumed memory if the kernel does not report it.
 const MEMORY_UNKNOWN_BYTES: u64 = 1 << 30;
+
+/// macOS reports no maximum of open files, but refuses more than this (`OPEN_MAX`).
+const OPEN_FILES_IF_UNLIMITED: u64 = 10_240;
 
 /// Directories of the control groups, and their files with the memory limit: of version 2, and of version 1.
 const GROUPS: [(&str, &str); 2] =
@@ -131,9 +135,9 @@ fn cpu_time(stat: &str) -> Option<Duration> {
 /// connections and volumes soon exceeds the usual limit of 1,024.
 pub fn raise_open_files() -> u64 {
     let limit = getrlimit(Resource::Nofile);
-    let raised = Rlimit { current: limit.maximum, maximum: limit.maximum };
-    match setrlimit(Resource::Nofile, raised) {
-        Ok(()) => limit.maximum.unwrap_or(u64::MAX),
+    let most = limit.maximum.unwrap_or(OPEN_FILES_IF_UNLIMITED).max(open_files_max());
+    match setrlimit(Resource::Nofile, Rlimit { current: Some(most), maximum: limit.maximum }) {
+        Ok(()) => most,
         Err(_) => limit.current.unwrap_or(u64::MAX),
     }
 }
@@ -150,13 +154,13 @@ pub fn keep_files_private() {
 
 /// Returns the device id of the file system of a path, to compare two paths.
 pub fn file_system_of(path: &Path) -> io::Result<u64> {
-    Ok(rustix::fs::stat(path)?.st_dev)
+    Ok(std::fs::metadata(path)?.dev())
 }
 
 /// Returns the device of a path's file system as `MAJOR:MINOR`; `None` if the path cannot be read.
 pub(crate) fn device_number(path: &Path) -> Option<String> {
     let device = file_system_of(path).ok()?;
-    Some(format!("{}:{}", rustix::fs::major(device), rustix::fs::minor(device)))
+    Some(format!("{}:{}", rustix::fs::major(device as _), rustix::fs::minor(device as _)))
 }
 
 #[cfg(test)]

@@ -17,6 +17,8 @@ mod metrics_protection;
 mod metrics_recovery;
 pub(crate) mod metrics_traffic;
 pub mod network;
+pub(crate) mod os;
+pub(crate) mod parent;
 pub(crate) mod peer;
 pub mod rados;
 pub mod service_manager;

@@ -128,6 +128,32 @@ pub(crate) fn unacknowledged_bytes(socket: &impl AsRawFd) -> usize {
     kernel::unacknowledged_bytes(socket.as_raw_fd())
 }
 
+/// Other systems tell nothing, so a request counts as new, and its client as connected.
+#[cfg(not(target_os = "linux"))]
+mod kernel {
+    use std::io;
+    use std::os::fd::RawFd;
+
+    use crate::base::Timestamp;
+
+    pub(super) fn record_receive_times(_: RawFd) -> io::Result<()> {
+        Ok(())
+    }
+
+    pub(super) fn receive_time(_: RawFd) -> Option<Timestamp> {
+        None
+    }
+
+    pub(super) fn closed_and_reset(_: RawFd) -> (bool, bool) {
+        (false, false)
+    }
+
+    pub(super) fn unacknowledged_bytes(_: RawFd) -> usize {
+        0
+    }
+}
+
+#[cfg(target_os = "linux")]
 #[expect(
     unsafe_code,
     reason = "no dependency has these calls; each gets pointers to local values with their sizes"

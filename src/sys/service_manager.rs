@@ -6,7 +6,6 @@ use std::io::IoSlice;
 use std::mem::MaybeUninit;
 use std::net::TcpListener;
 use std::os::fd::AsFd as _;
-use std::os::linux::net::SocketAddrExt as _;
 use std::os::unix::ffi::OsStrExt as _;
 use std::os::unix::net::SocketAddr;
 use std::os::unix::net::UnixDatagram;
@@ -14,6 +13,8 @@ use std::os::unix::net::UnixDatagram;
 use rustix::net::SendAncillaryBuffer;
 use rustix::net::SendAncillaryMessage;
 use rustix::net::SendFlags;
+
+use super::os;
 
 /// Environment variable with the address of the service manager.
 const SOCKET_VARIABLE: &str = "NOTIFY_SOCKET";
@@ -32,7 +33,7 @@ impl ServiceManager {
 
     fn at(socket: &OsStr) -> io::Result<Self> {
         let address = match socket.as_bytes().strip_prefix(b"@") {
-            Some(name) => SocketAddr::from_abstract_name(name)?,
+            Some(name) => os::abstract_address(name)?,
             None => SocketAddr::from_pathname(socket)?,
         };
         let connection = UnixDatagram::unbound()?;

@@ -12,7 +12,7 @@ fn a_service_manager_hears_that_the_server_is_ready() {
     let path = directory.path().join("notify");
     let name = format!("holdall-test-{}", std::process::id());
     let manager = UnixDatagram::bind(&path).unwrap();
-    let abstract_manager = UnixDatagram::bind_addr(&SocketAddr::from_abstract_name(&name).unwrap()).unwrap();
+    let abstract_manager = UnixDatagram::bind_addr(&os::abstract_address(name.as_bytes()).unwrap()).unwrap();
     for address in [path.as_os_str(), OsStr::new(&format!("@{name}"))] {
         ServiceManager::at(address).unwrap().notify_ready().unwrap();
     }

@@ -50,6 +50,7 @@ use crate::sys::disk::FileLock;
 use crate::sys::disk::FileStat;
 use crate::sys::disk::NewFile;
 use crate::sys::disk::Space;
+use crate::sys::disk::is_temporary;
 use crate::sys::disk::minio_data_around;
 use crate::sys::machine::device_number;
 use flushes::SlowFlushes;
@@ -135,7 +136,9 @@ impl Volume {
         if names.iter().any(|name| identity::is_foreign(name)) {
             return Err(Error::new("format", root, VolumeErrorKind::Foreign));
         }
-        for number in 0..=u8::MAX {
+        // These directories take 1 MiB, so a temporary volume creates them when it needs them.
+        let last = if is_temporary(root) { 0 } else { u8::MAX };
+        for number in 0..=last {
             let directory = root.join("blobs").join(format!("{number:02x}"));
             disk.create_dirs(&directory).map_err(|error| Error::io("format", &directory, error))?;
         }
@@ -239,7 +242,7 @@ impl Volume {
         if !self.writing.lock().insert(name) {
             return Err(Error::io("create", &path, std::io::ErrorKind::AlreadyExists.into()));
         }
-        match self.disk.create(&path, new) {
+        match self.ensure_shard(&path).and_then(|()| self.disk.create(&path, new)) {
             Ok(file) => {
                 let writing =
                     (Arc::clone(&self.writing), Arc::clone(&self.has_slow_syncs), length_hint.is_none());
@@ -346,7 +349,7 @@ impl Volume {
     /// and may be names of other files.
     pub fn names(&self, first: u8) -> Result<Vec<String>, Error> {
         let directory = self.shard(first);
-        self.disk.list(&directory).map_err(|error| Error::io("list", &directory, error))
+        self.names_in_shard(&directory).map_err(|error| Error::io("list", &directory, error))
     }
 
     /// Returns the size and the free space of the volume's disk.

@@ -306,6 +306,7 @@ pub(super) const BACKGROUND: &[Setting] = &[
     Setting {
         key: crate::config::default_buckets::KEY,
         variable: "HOLDALL_BUCKETS",
+        flag: Some("--bucket"),
         meaning: "Buckets that every start creates if they are missing; :download, :upload or :public after a name allows anonymous requests to the new bucket",
         default: "",
         allowed: "up to 1,000 names, such as backups or assets:download",

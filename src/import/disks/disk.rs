@@ -13,10 +13,10 @@ use rustix::fs::Dir;
 use rustix::fs::FileType;
 use rustix::fs::Mode;
 use rustix::fs::OFlags;
-use rustix::fs::ResolveFlags;
 use rustix::io::Errno;
 
 use super::error::DiskError;
+use crate::sys::os;
 
 /// An open folder.
 #[derive(Debug)]
@@ -65,12 +65,7 @@ impl Disk {
 
     fn resolve(&self, path: &str, flags: OFlags) -> io::Result<OwnedFd> {
         let flags = flags | OFlags::RDONLY | OFlags::CLOEXEC | OFlags::NONBLOCK;
-        let inside = ResolveFlags::BENEATH | ResolveFlags::NO_SYMLINKS;
-        match rustix::fs::openat2(&self.root, path, flags, Mode::empty(), inside) {
-            // Kernels before 5.6, and some containers, do not have this call.
-            Err(Errno::NOSYS | Errno::PERM) => self.resolve_stepwise(path, flags),
-            opened => Ok(opened?),
-        }
+        os::open_beneath(&self.root, path, flags).unwrap_or_else(|| self.resolve_stepwise(path, flags))
     }
 
     /// Opens each folder of the path in turn.

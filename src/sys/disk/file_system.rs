@@ -7,8 +7,9 @@ use std::path::Path;
 use std::path::PathBuf;
 
 use rustix::fs::Access;
-use rustix::fs::OFlags;
 use rustix::io::Errno;
+
+use crate::sys::os;
 
 /// Type of the file systems that keep files in memory only (`statfs(2)`): tmpfs and ramfs.
 const IN_MEMORY: [u64; 2] = [0x0102_1994, 0x8584_58f6];
@@ -53,7 +54,7 @@ impl FileSystem {
 
 /// Returns the name of the disk with this device number. A partition belongs to the disk above it.
 fn disk_of(device: u64) -> String {
-    let (major, minor) = (rustix::fs::major(device), rustix::fs::minor(device));
+    let (major, minor) = (rustix::fs::major(device as _), rustix::fs::minor(device as _));
     let number = format!("{major}:{minor}");
     let Ok(path) = std::fs::canonicalize(Path::new("/sys/dev/block").join(&number)) else { return number };
     let disk = if path.join("partition").exists() { path.parent() } else { Some(path.as_path()) };
@@ -68,7 +69,7 @@ pub(super) fn journals_new_entries(directory: &Path) -> std::io::Result<bool> {
         return Ok(true);
     }
     let device = std::fs::metadata(directory)?.dev();
-    let (major, minor) = (rustix::fs::major(device), rustix::fs::minor(device));
+    let (major, minor) = (rustix::fs::major(device as _), rustix::fs::minor(device as _));
     let device = std::fs::read_link(format!("/sys/dev/block/{major}:{minor}"))?;
     let properties = Path::new("/sys/fs/ext4").join(device.file_name().unwrap_or_default());
     // The file has a process id, or "<none>".
@@ -77,7 +78,7 @@ pub(super) fn journals_new_entries(directory: &Path) -> std::io::Result<bool> {
 
 /// Opens a file of the directory for reading without the page cache.
 fn has_direct_io(directory: &Path) -> Option<bool> {
-    let flags = i32::try_from(OFlags::DIRECT.bits()).unwrap_or(0);
+    let flags = os::DIRECT_IO?.bits().cast_signed();
     let mut files = std::fs::read_dir(directory).ok()?.flatten();
     let file: PathBuf = files.find(|entry| entry.file_type().is_ok_and(|kind| kind.is_file()))?.path();
     match OpenOptions::new().read(true).custom_flags(flags).open(file) {

@@ -13,6 +13,7 @@ mod private;
 mod real;
 mod root;
 mod sim;
+mod temporary;
 mod text;
 mod tree;
 
@@ -37,6 +38,10 @@ pub use real::RealDisk;
 pub use root::is_on_root;
 pub use sim::Lasts;
 pub use sim::SimDisk;
+pub(crate) use temporary::TemporaryDirectory;
+pub(crate) use temporary::has_temporary_directory;
+pub(crate) use temporary::is_temporary;
+pub(crate) use temporary::remove_temporary_directory;
 pub(crate) use text::read_short_file;
 pub(crate) use text::read_short_text_file;
 pub use text::read_text_file;

@@ -13,6 +13,9 @@ use std::path::PathBuf;
 
 use zeroize::Zeroizing;
 
+use super::Disk as _;
+use super::RealDisk;
+use super::is_temporary;
 use super::text::text_of_file;
 
 /// Creates a durable file that only its owner can read. After a crash, the file is complete or does not
@@ -44,12 +47,14 @@ fn write_temporary(path: &Path, bytes: &[u8]) -> io::Result<PathBuf> {
     }
     let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&temporary)?;
     file.write_all(bytes)?;
-    file.sync_all()?;
+    if !is_temporary(path) {
+        file.sync_all()?;
+    }
     Ok(temporary)
 }
 
 fn sync_parent(path: &Path) -> io::Result<()> {
-    File::open(path.parent().unwrap_or_else(|| Path::new(".")))?.sync_all()
+    RealDisk.sync_dir(path.parent().unwrap_or_else(|| Path::new(".")))
 }
 
 /// Returns whether users other than its owner can read or change a file. The group of a file that belongs to root can read it:

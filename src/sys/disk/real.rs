@@ -3,7 +3,6 @@
 use std::fs::File;
 use std::fs::OpenOptions;
 use std::io;
-use std::io::IoSliceMut;
 use std::num::NonZero;
 use std::os::unix::fs::FileExt as _;
 use std::os::unix::fs::OpenOptionsExt as _;
@@ -12,15 +11,10 @@ use std::time::Duration;
 use std::time::UNIX_EPOCH;
 
 use parking_lot::RwLock;
-use rustix::fs::Advice;
-use rustix::fs::AtFlags;
-use rustix::fs::FallocateFlags;
 use rustix::fs::OFlags;
-use rustix::fs::StatxFlags;
 use rustix::fs::fcntl_getfl;
 use rustix::fs::fcntl_setfl;
 use rustix::io::Errno;
-use rustix::io::ReadWriteFlags;
 
 use super::ALIGNMENT;
 use super::Disk;
@@ -29,8 +23,10 @@ use super::FileLock;
 use super::FileStat;
 use super::NewFile;
 use super::Space;
+use super::is_temporary;
 use super::lock::lock_file;
 use crate::base::Timestamp;
+use crate::sys::os;
 
 /// A file system with fewer free inodes counts as full. The rest is for the metadata, which needs a new file now
 /// and then, also for deletions.
@@ -49,6 +45,8 @@ struct RealFile {
     /// `None` if writes pass through the page cache. Direct writes hold the lock, because a write through the page cache
     /// beside them could read a part of their page from the disk and write it back later.
     direct: RwLock<Option<DirectAlignment>>,
+    /// `true` if the file is deleted at the end of the process, so it needs no sync.
+    is_temporary: bool,
 }
 
 /// Multiples of bytes that direct I/O on a file requires.
@@ -63,15 +61,10 @@ struct DirectAlignment {
 impl DirectAlignment {
     /// Asks the kernel. Returns `None` if the file has no direct I/O, although it was opened with it.
     fn of(file: &File) -> Option<Self> {
-        match rustix::fs::statx(file, "", AtFlags::EMPTY_PATH, StatxFlags::DIOALIGN) {
-            Ok(stat) if stat.stx_mask & StatxFlags::DIOALIGN.bits() != 0 => {
-                let (memory, block) = (stat.stx_dio_mem_align as usize, stat.stx_dio_offset_align as usize);
-                // Smaller writes are allowed on many disks, but the file system must then fill the rest of its block.
-                (memory > 0 && block > 0).then_some(Self { memory, block: block.max(ALIGNMENT) })
-            }
-            // Linux before 6.1 and some file systems do not say it. If they need more, a write gets EINVAL.
-            _ => Some(Self { memory: ALIGNMENT, block: ALIGNMENT }),
-        }
+        // If a file system that does not say its alignment needs more, a write gets EINVAL.
+        let (memory, block) = os::direct_io_alignment(file).unwrap_or((ALIGNMENT, ALIGNMENT));
+        // Smaller writes are allowed on many disks, but the file system must then fill the rest of its block.
+        (memory > 0 && block > 0).then_some(Self { memory, block: block.max(ALIGNMENT) })
     }
 
     fn fits(self, bytes: &[u8], offset: u64) -> bool {
@@ -85,7 +78,7 @@ impl RealFile {
     /// Lets all further writes pass through the page cache.
     fn end_direct(&self) -> io::Result<()> {
         let mut direct = self.direct.write();
-        fcntl_setfl(&self.file, fcntl_getfl(&self.file)? - OFlags::DIRECT)?;
+        fcntl_setfl(&self.file, fcntl_getfl(&self.file)? - os::DIRECT_IO.unwrap_or(OFlags::empty()))?;
         *direct = None;
         Ok(())
     }
@@ -114,7 +107,7 @@ impl RealDisk {
     /// Creates a file with direct I/O; `None` if the file system does not support it (tmpfs and some network
     /// file systems).
     fn create_direct(path: &Path) -> io::Result<Option<File>> {
-        let flags = i32::try_from(OFlags::DIRECT.bits()).unwrap_or(0);
+        let Some(flags) = os::DIRECT_IO.map(|flag| flag.bits().cast_signed()) else { return Ok(None) };
         let open = || OpenOptions::new().write(true).create_new(true).custom_flags(flags).open(path);
         match open_patiently(open) {
             Ok(file) => Ok(Some(file)),
@@ -132,6 +125,8 @@ impl RealDisk {
 #[expect(clippy::disallowed_methods, reason = "this is the only module that calls the file system")]
 impl Disk for RealDisk {
     fn create(&self, path: &Path, new: NewFile) -> io::Result<Box<dyn DiskFile>> {
+        let is_temporary = is_temporary(path);
+        let new = if is_temporary { NewFile::default() } else { new };
         let direct = if new.direct { Self::create_direct(path)? } else { None };
         let is_direct = direct.is_some();
         let file = match direct {
@@ -140,18 +135,14 @@ impl Disk for RealDisk {
                 open_patiently(|| OpenOptions::new().write(true).create_new(true).mode(0o640).open(path))?
             }
         };
-        if new.reserve_bytes > 0 {
-            match rustix::fs::fallocate(&file, FallocateFlags::KEEP_SIZE, 0, new.reserve_bytes) {
-                // Preallocation is optional: without it, the file grows with each write.
-                Ok(()) | Err(Errno::OPNOTSUPP | Errno::NOSYS) => {}
-                Err(error) => {
-                    let _ = std::fs::remove_file(path);
-                    return Err(error.into());
-                }
-            }
+        if new.reserve_bytes > 0
+            && let Err(error) = os::preallocate(&file, new.reserve_bytes)
+        {
+            let _ = std::fs::remove_file(path);
+            return Err(error);
         }
         let alignment = if is_direct { DirectAlignment::of(&file) } else { None };
-        let file = RealFile { file, direct: RwLock::new(alignment) };
+        let file = RealFile { file, direct: RwLock::new(alignment), is_temporary };
         if is_direct && alignment.is_none() {
             file.end_direct()?;
         }
@@ -159,7 +150,8 @@ impl Disk for RealDisk {
     }
 
     fn open(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
-        Ok(Box::new(RealFile { file: open_patiently(|| File::open(path))?, direct: RwLock::new(None) }))
+        let file = open_patiently(|| File::open(path))?;
+        Ok(Box::new(RealFile { file, direct: RwLock::new(None), is_temporary: is_temporary(path) }))
     }
 
     fn remove(&self, path: &Path) -> io::Result<()> {
@@ -175,7 +167,7 @@ impl Disk for RealDisk {
     }
 
     fn sync_dir(&self, path: &Path) -> io::Result<()> {
-        open_patiently(|| File::open(path))?.sync_all()
+        if is_temporary(path) { Ok(()) } else { open_patiently(|| File::open(path))?.sync_all() }
     }
 
     fn list(&self, path: &Path) -> io::Result<Vec<String>> {
@@ -217,10 +209,7 @@ impl DiskFile for RealFile {
     }
 
     fn read_at_once(&self, out: &mut [u8], offset: u64) -> bool {
-        let length = out.len();
-        let mut out = [IoSliceMut::new(out)];
-        let read = rustix::io::preadv2(&self.file, &mut out, offset, ReadWriteFlags::NOWAIT);
-        read.is_ok_and(|read| read == length)
+        os::read_from_page_cache(&self.file, out, offset)
     }
 
     /// A write that direct I/O cannot do ends it for this file.
@@ -261,7 +250,7 @@ impl DiskFile for RealFile {
     }
 
     fn sync(&self) -> io::Result<()> {
-        self.file.sync_data()
+        if self.is_temporary { Ok(()) } else { self.file.sync_data() }
     }
 
     fn is_direct(&self) -> bool {
@@ -270,8 +259,7 @@ impl DiskFile for RealFile {
 
     fn forget(&self, offset: u64, length: u64) {
         if let Some(length) = NonZero::new(length) {
-            // The call is only a hint, so errors can be ignored.
-            let _ = rustix::fs::fadvise(&self.file, offset, Some(length), Advice::DontNeed);
+            os::drop_from_page_cache(&self.file, offset, length);
         }
     }
 }

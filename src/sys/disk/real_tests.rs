@@ -37,7 +37,11 @@ struct AlignedBytes([u8; 96 << 10]);
 /// Returns a file that believes in this alignment; `None` if the file system has no direct I/O.
 fn direct_file(path: &Path, block: usize) -> Option<RealFile> {
     let file = RealDisk::create_direct(path).unwrap()?;
-    Some(RealFile { file, direct: RwLock::new(Some(DirectAlignment { memory: 1, block })) })
+    Some(RealFile {
+        file,
+        direct: RwLock::new(Some(DirectAlignment { memory: 1, block })),
+        is_temporary: false,
+    })
 }
 
 #[test]

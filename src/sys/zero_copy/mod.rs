@@ -4,10 +4,22 @@
 //! could contain another client's data by then. So only immutable pages are sent like this: [`copy_to_pages`] writes them once,
 //! and they go back to the kernel, which keeps them for as long as a socket needs them.
 
-#![expect(unsafe_code, reason = "memory can only be mapped and spliced in unsafe code")]
+#![cfg_attr(
+    target_os = "linux",
+    expect(unsafe_code, reason = "memory can only be mapped and spliced in unsafe code")
+)]
 
+#[cfg(target_os = "linux")]
 mod pages;
+#[cfg(not(target_os = "linux"))]
+mod portable;
+#[cfg(target_os = "linux")]
 mod splice;
+
+#[cfg(not(target_os = "linux"))]
+use portable as pages;
+#[cfg(not(target_os = "linux"))]
+use portable as splice;
 
 pub use pages::copy_to_pages;
 pub use pages::is_immutable;
@@ -22,5 +34,5 @@ pub fn is_worthwhile(bytes: &[u8]) -> bool {
     bytes.len() >= LENGTH_MIN && is_immutable(bytes)
 }
 
-#[cfg(test)]
+#[cfg(all(test, target_os = "linux"))]
 mod tests;

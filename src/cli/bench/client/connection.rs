@@ -2,7 +2,6 @@
 
 use std::rc::Rc;
 
-use rustix::net::RecvFlags;
 use tokio::io::AsyncReadExt as _;
 use tokio::io::AsyncWriteExt as _;
 use tokio::io::Interest;
@@ -19,6 +18,7 @@ use crate::cli::bench::content::Content;
 use crate::cli::bench::content::SEGMENT_BYTES;
 use crate::sys::clock::Clock as _;
 use crate::sys::clock::SystemClock;
+use crate::sys::os;
 use crate::tls::Connector;
 use crate::tls::Socket;
 
@@ -324,7 +324,7 @@ impl Connection {
         if self.options.quickack {
             // The kernel returns to delayed acknowledgements by itself, so the option is set before each
             // read.
-            rustix::net::sockopt::set_tcp_quickack(stream.tcp(), true).map_err(std::io::Error::from)?;
+            os::acknowledge_at_once(stream.tcp())?;
         }
         match stream.read(&mut self.buffer[self.filled..]).await? {
             0 => Err(Failure::Connection(std::io::ErrorKind::UnexpectedEof)),
@@ -355,7 +355,7 @@ impl Connection {
                 self.filled = 0;
                 self.at = 0;
                 if self.options.quickack {
-                    rustix::net::sockopt::set_tcp_quickack(stream, true).map_err(std::io::Error::from)?;
+                    os::acknowledge_at_once(stream)?;
                 }
                 remaining -= drop_unread(stream, remaining, &mut self.spare).await?;
                 if remaining == 0 {
@@ -447,19 +447,14 @@ impl Connection {
     }
 }
 
-/// Discards up to `remaining` bytes of the socket without copying them to user space: TCP drops received bytes
-/// with MSG_TRUNC (tcp(7)). The buffer is required by the call, but never written.
+/// Discards up to `remaining` bytes of the socket without copying them to user space.
 async fn drop_unread(stream: &TcpStream, remaining: u64, spare: &mut Vec<u8>) -> Result<u64, Failure> {
     if spare.len() < SEGMENT_BYTES {
         spare.resize(SEGMENT_BYTES, 0);
     }
     let most = spare.len().min(usize::try_from(remaining).unwrap_or(usize::MAX));
-    let dropped = stream
-        .async_io(Interest::READABLE, || {
-            let (_, dropped) = rustix::net::recv(stream, &mut spare[..most], RecvFlags::TRUNC)?;
-            Ok(dropped)
-        })
-        .await?;
+    let dropped =
+        stream.async_io(Interest::READABLE, || os::discard_received(stream, &mut spare[..most])).await?;
     if dropped == 0 {
         return Err(Failure::Connection(std::io::ErrorKind::UnexpectedEof));
     }
