@@ -31,7 +31,7 @@ help:
 	@echo "make profile      CPU time of the five main workloads (ARGS=\"--only get:4KiB\")"
 	@echo "make instructions instructions of frequent operations, compared with the recorded ones (ARGS=--record)"
 	@echo "make image        a container image"
-	@echo "make package      a .deb, an .rpm, a tarball and a bill of materials; prints their folder"
+	@echo "make package      .deb, .rpm, tarball, wheel and npm package; prints their folder (ARCHITECTURES=\"x86_64 aarch64\")"
 
 run:
 	@$(quick) && exec env -u HOLDALL_BIN -u HOLDALL_CACHE "$$HOLDALL_BIN" serve $(ARGS)
@@ -87,5 +87,8 @@ instructions:
 image:
 	docker build --file docker/Dockerfile --tag holdall:$(shell sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml | head -1) --tag holdall:latest .
 
+ARCHITECTURES ?= $(shell uname -m)
+packages := $${CARGO_TARGET_DIR:-$${HOLDALL_CACHE:-$$HOME/.cache/holdall}/target}/packages
 package:
-	@$(release) && deploy/packages/build.sh "$$HOLDALL_BIN" "$$CARGO_TARGET_DIR/packages" && echo "$$CARGO_TARGET_DIR/packages"
+	@setup/system.sh && programs=() && for name in $(ARCHITECTURES); do programs+=("$$(setup/portable.sh $$name)") || exit; done && \
+	    PATH=$$PATH:$$HOME/.cargo/bin deploy/packages/build.sh "$${programs[@]}" "$(packages)" && echo "$(packages)"

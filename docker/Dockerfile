@@ -1,4 +1,5 @@
 # A small image with the one binary. Build from the root of the repository: `make image`.
+# With `--build-context build=FOLDER`, it takes the finished FOLDER/programs/amd64/holdall or FOLDER/programs/arm64/holdall.
 ARG RUST_VERSION=1.95
 FROM docker.io/library/rust:${RUST_VERSION}-bookworm AS build
 
@@ -14,8 +15,9 @@ RUN mkdir -p src tests/crash && touch src/lib.rs && echo 'fn main() {}' | tee sr
     && HOLDALL_CACHE=/cache setup/rocksdb.sh > /rocksdb.env
 COPY src ./src
 COPY docs/openapi.json ./docs/
+ARG TARGETARCH
 RUN . /rocksdb.env && cargo build --release --locked --features select,hdfs \
-    && strip --strip-debug target/release/holdall
+    && mkdir -p /programs/$TARGETARCH && strip --strip-debug -o /programs/$TARGETARCH/holdall target/release/holdall
 
 FROM docker.io/library/debian:bookworm-slim
 RUN apt-get update \
@@ -28,7 +30,8 @@ RUN install -d -o holdall -g holdall /export /bitnami/minio/data \
     && chmod 711 /root \
     && ln -s /usr/local/bin/entrypoint.sh /usr/bin/minio \
     && ln -s /usr/local/bin/entrypoint.sh /usr/bin/docker-entrypoint.sh
-COPY --from=build /source/target/release/holdall /usr/local/bin/holdall
+ARG TARGETARCH
+COPY --from=build /programs/$TARGETARCH/holdall /usr/local/bin/holdall
 COPY docker/entrypoint.sh /usr/local/bin/entrypoint.sh
 COPY docker/health.sh /usr/local/bin/holdall-health
 COPY docker/mc.sh /usr/bin/mc

@@ -176,6 +176,8 @@ need() { # need SUITE: what the suite of this name calls
     permissions | bad-days) python_clients; minio_server ;;
     webdav) python_clients; webdav_clients; [ -n "${CONFORMANCE_QUICK:-}" ] || minio_server ;;
     events | minio-client) python_clients; minio_client; minio_server ;;
+    temporary) python_clients; venv temporary conformance/temporary/requirements.txt; node_packages sdk-js conformance/sdk-js
+        [ -n "${CONFORMANCE_QUICK:-}" ] || { moto_server; minio_server; } ;;
     start) python_clients; minio_client; minio_server ;;
     directories) python_clients; minio_client; minio_server ;;
     restic) python_clients; go_toolchain; restic_client ;;
@@ -199,7 +201,7 @@ mkdir -p "$cache"
 exec 9>"$cache/lock"
 flock 9
 export PATH=$cache/go/bin:$cache/toolchain/bin:$PATH
-[ $# -gt 0 ] || set -- boto3 aws-cli features identity model s3cmd s5cmd rclone minio-py minio-client races events replication import tls console bad-days webdav start permissions directories restic terraform sdk-js sdk-go sdk-java sdk-rust spark
+[ $# -gt 0 ] || set -- boto3 aws-cli features identity model s3cmd s5cmd rclone minio-py minio-client races events replication import tls console bad-days webdav start temporary permissions directories restic terraform sdk-js sdk-go sdk-java sdk-rust spark
 for suite in "$@"; do
     need "$suite"
 done

@@ -31,8 +31,12 @@ flags=(-std=c++20 -O2 -g0 -DNDEBUG -fPIC -ffunction-sections -fdata-sections -in
     -DOS_LINUX -DROCKSDB_PLATFORM_POSIX -DROCKSDB_LIB_IO_POSIX
     -DROCKSDB_SCHED_GETCPU_PRESENT -DROCKSDB_AUXV_GETAUXVAL_PRESENT
     -DROCKSDB_FALLOCATE_PRESENT -DROCKSDB_RANGESYNC_PRESENT)
-# CRC32C of every block and log record in hardware; every x86-64 server CPU since 2010 has both.
-[ "$(uname -m)" = x86_64 ] && flags+=(-msse4.2 -mpclmul)
+# CRC32C of every block and log record in hardware. Every x86-64 server CPU since 2010 has the instructions; on arm64, RocksDB
+# asks the kernel before it uses them.
+case $("$cxx" -dumpmachine) in
+    x86_64-*) flags+=(-msse4.2 -mpclmul) ;;
+    aarch64-*) flags+=(-march=armv8-a+crc+crypto) ;;
+esac
 
 key=$(printf '%s\n' "$(basename "$rocksdb")" "$lines_per_unit" "$("$cxx" --version | head -1)" "${flags[@]}" | sha256sum | cut -c1-12)
 archive_dir=$cache/rocksdb/$(basename "$rocksdb" | tr '+' '_')-$key
@@ -56,7 +60,7 @@ build() {
     ls "$work"/unit-*.cc | xargs -P "$jobs" -I{} sh -c '
         "$0" "$@" -c {} -o {}.o && echo "  compiled $(ls "$(dirname {})"/*.o | wc -l) of '"$total"' units" >&2' \
         "$cxx" "${flags[@]}" -I"$rocksdb" -I"$rocksdb/rocksdb" -I"$rocksdb/rocksdb/include" -I"$lz4/liblz4/lib" -I"$zstd/zstd/lib"
-    ar crs "$work/librocksdb.a" "$work"/*.o
+    "${AR:-ar}" crs "$work/librocksdb.a" "$work"/*.o
     rm "$work"/*.o "$work"/*.cc
     # Another build may have been faster.
     mv -T "$work" "$archive_dir" 2>/dev/null || [ -f "$archive_dir/librocksdb.a" ]

@@ -22,6 +22,7 @@ command -v rpm >/dev/null || rpm_environment=$("$setup/programs.sh" rpm)
 cd "$work/packages"
 sha256sum --check --quiet SHA256SUMS
 deb=$(echo holdall_*.deb) rpm=$(echo holdall-*.rpm) tarball=$(echo holdall-*.tar.gz)
+ls holdall-*-manylinux_*.whl holdall-*.tgz >/dev/null || fail "the wheel or the npm package is missing"
 tree=$work/tree
 dpkg-deb --extract "$deb" "$tree"
 dpkg-deb --control "$deb" "$work/control"

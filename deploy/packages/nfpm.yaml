@@ -23,8 +23,9 @@ scripts:
   postinstall: postinstall.sh
   preremove: preremove.sh
   postremove: postremove.sh
+# Debian 11 cannot unpack zstd.
 deb:
-  compression: zstd
+  compression: gzip
 rpm:
   compression: zstd
   buildhost: localhost
@@ -33,13 +34,13 @@ overrides:
     depends:
       - ca-certificates
       - libc6 (>= ${GLIBC})
-      - libgcc-s1
-      - libstdc++6 (>= ${GCC})
+      - libgcc-s1 | libgcc1
+      - ${CXX_FOR_DEB}
       - systemd | systemd-standalone-sysusers | systemd-sysusers
   rpm:
     depends:
       - ca-certificates
       - libc.so.6(GLIBC_${GLIBC})(64bit)
       - libgcc_s.so.1()(64bit)
-      - libstdc++.so.6(GLIBCXX_${GLIBCXX})(64bit)
+      - ${CXX_FOR_RPM}
       - systemd

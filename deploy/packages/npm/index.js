@@ -1,0 +1,84 @@
+// Starts and stops `holdall serve --temporary`. This is CommonJS, so that both `import` and `require` work.
+"use strict";
+
+const { spawn } = require("node:child_process");
+const { join } = require("node:path");
+
+/** @typedef {import("node:child_process").ChildProcessByStdio<null, import("node:net").Socket, import("node:net").Socket>} Child */
+
+const program = join(__dirname, "programs", process.arch, "holdall");
+
+// Variables with these prefixes are settings of the server. Those of the caller are meant for another server.
+const SETTINGS = /^(HOLDALL|MINIO|OTEL)_/;
+// Characters of the log that are kept.
+const LOG_LIMIT = 1 << 20;
+// Milliseconds that a server has to stop before it is killed.
+const STOP_LIMIT = 30_000;
+
+/** @type {typeof import("holdall").start} */
+async function start({ buckets = [], args = [], env = {}, timeout = 60_000, ...unknown } = {}) {
+  if (Object.keys(unknown).length > 0) throw new TypeError(`unknown options: ${Object.keys(unknown).join(", ")}`);
+  if (!Array.isArray(buckets) || !Array.isArray(args)) throw new TypeError("buckets and args are arrays of strings");
+  const options = ["--temporary", `--end-with-parent=${process.pid}`, ...buckets.map((bucket) => `--bucket=${bucket}`), ...args];
+  const inherited = Object.fromEntries(Object.entries(process.env).filter(([name]) => !SETTINGS.test(name)));
+  // In a session of its own, the server survives a signal to this process group, and can then delete its data.
+  const child = /** @type {Child} */ (spawn(program, ["serve", ...options], { env: { ...inherited, ...env }, stdio: ["ignore", "pipe", "pipe"], detached: true }));
+  let log = "";
+  child.stderr.setEncoding("utf8").on("data", (text) => (log = (log + text).slice(-LOG_LIMIT)));
+  const closed = new Promise((resolve) => child.once("close", resolve));
+  const stop = async () => {
+    // The timer also keeps this process alive until the server has ended.
+    const timer = setTimeout(() => child.kill("SIGKILL"), STOP_LIMIT);
+    child.kill();
+    await closed;
+    clearTimeout(timer);
+  };
+  try {
+    const ready = JSON.parse(await readyLine(child, timeout));
+    // A server that nobody stops must not keep this process alive.
+    for (const handle of [child, child.stdout, child.stderr]) handle.unref();
+    return { ...describe(ready), log: () => log, stop };
+  } catch (cause) {
+    await stop();
+    throw new Error(`holdall did not start: ${/** @type {Error} */ (cause).message}\n${log}`, { cause });
+  }
+}
+
+/**
+ * @param {Child} child
+ * @param {number} timeout
+ * @returns {Promise<string>}
+ */
+function readyLine(child, timeout) {
+  /** @type {NodeJS.Timeout} */
+  let timer;
+  return new Promise((resolve, reject) => {
+    timer = setTimeout(() => reject(new Error(`it was not ready within ${timeout} ms`)), timeout);
+    child.on("error", reject).once("close", (code, signal) => reject(new Error(`it ended with ${signal ?? `exit code ${code}`}`)));
+    let line = "";
+    child.stdout.setEncoding("utf8").on("data", (text) => {
+      line += text;
+      if (line.endsWith("\n")) resolve(line);
+    });
+  }).finally(() => clearTimeout(timer));
+}
+
+/**
+ * @param {Record<string, any>} ready the line that the server prints
+ * @returns {Omit<import("holdall").Server, "log" | "stop">}
+ */
+function describe(ready) {
+  const { endpoint, region, console, directory, pid, access_key: accessKey, secret_key: secretKey, admin_endpoint: adminEndpoint } = ready;
+  const clientConfig = { endpoint, region, forcePathStyle: true, credentials: { accessKeyId: accessKey, secretAccessKey: secretKey } };
+  const environment = {
+    AWS_ENDPOINT_URL: endpoint,
+    AWS_ENDPOINT_URL_S3: endpoint,
+    AWS_ACCESS_KEY_ID: accessKey,
+    AWS_SECRET_ACCESS_KEY: secretKey,
+    AWS_REGION: region,
+    AWS_DEFAULT_REGION: region,
+  };
+  return { endpoint, accessKey, secretKey, region, adminEndpoint, console, directory, pid, clientConfig, environment };
+}
+
+module.exports = { program, start };
