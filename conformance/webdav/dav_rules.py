@@ -200,6 +200,17 @@ def quota(site: Site) -> None:
     drive("DELETE", "g", 204)
 
 
+@check("a full trash leaves no available bytes")
+def full_trash(site: Site) -> None:
+    drive, query = site.person(quota=MIB).dav, b'<propfind xmlns="DAV:"><prop><quota-available-bytes/></prop></propfind>'
+    for status in (201, 204, 204):
+        drive("PUT", "f", status, bytes(400_000))
+    equal(drive.facts("", query), {"quota-available-bytes": str(MIB - 400_000)})
+    drive("PUT", "f", 204, bytes(400_000))
+    drive("PUT", "g", 507, b"x")
+    equal(drive.facts("", query), {"quota-available-bytes": "0"})
+
+
 @check("XML has limits and no entities, and a PROPPATCH makes all changes or none")
 def documents(site: Site) -> None:
     person = site.person()

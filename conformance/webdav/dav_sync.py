@@ -231,14 +231,15 @@ def last_share(site: Site) -> None:
         true(f"Shared with me/a/{'f' if by_restore else 'unsent'}" in folder.files(), str(folder.files()))
 
 
-@check("a file with the date 0 does not fail a sync")
-def date_zero(site: Site) -> None:
+@check("dates at 0 and after 2106 do not fail a sync")
+def extreme_dates(site: Site) -> None:
     person = site.person()
     person.s3("PUT", "f", b"f", x_amz_meta_mtime="0")
+    person.s3("PUT", "g", b"g", x_amz_meta_mtime=str(2**32 + 1))
     for client in CLIENTS:
         folder = Folder(client, person)
         folder.sync()
-        equal(list(folder.files()), ["f"])
+        equal(sorted(folder.files()), ["f", "g"])
 
 
 @check("a restore concerns those who may change the place then; to get or to lose a share is no restore")

@@ -82,12 +82,18 @@ impl BodyRoom<'_> {
     }
 }
 
+/// Returns whether a home or team folder has a trash that is full.
+pub(super) async fn is_trash_full(store: &Store, bucket: &Bucket) -> Result<bool, Error> {
+    match bucket.record.trash_bytes_for_uploads().map_err(crate::store::Error::from)? {
+        Some(bytes_max) => Ok(Box::pin(store.trash().size(bucket.record.id)).await?.bytes > bytes_max),
+        None => Ok(false),
+    }
+}
+
 /// Refuses a change in a home or team folder whose trash is full.
 pub(super) async fn require_room_in_trash(store: &Store, bucket: &Bucket) -> Result<(), Error> {
-    if let Some(bytes_max) = bucket.record.trash_bytes_for_uploads().map_err(crate::store::Error::from)?
-        && Box::pin(store.trash().size(bucket.record.id)).await?.bytes > bytes_max
-    {
-        let message = "The trash of this folder is full. Its owner can empty it in the console.";
+    if is_trash_full(store, bucket).await? {
+        let message = "The trash of this folder is full. It can be emptied in the console.";
         return Err(Error::with(ErrorCode::QuotaExceeded, message).element("Reason", "TrashFull"));
     }
     Ok(())

@@ -30,6 +30,9 @@ use crate::s3::xml::namespaced::XmlName;
 use crate::s3::xml::namespaced::XmlTree;
 use crate::s3::xml::namespaced::escaped;
 
+/// Nextcloud's client takes a later date, from February 2106 on, for damage and never downloads the file.
+const LAST_DATE_FOR_SYNC: Timestamp = Timestamp::from_secs(0xFFFF_FFFE);
+
 /// Namespace of the properties of sync clients.
 const OWNCLOUD: &str = "http://owncloud.org/ns";
 
@@ -133,6 +136,7 @@ impl EntryWriter {
             "d:getcontentlength" | "oc:size" => entry.size.to_string(),
             "d:getcontenttype" => escaped(file?.content_type.as_deref().unwrap_or(ANY_TYPE)),
             "d:getetag" => format!("\"{}\"", entry.etag),
+            "d:getlastmodified" if self.is_sync => date::http(entry.date.min(LAST_DATE_FOR_SYNC)),
             "d:getlastmodified" => date::http(entry.date),
             "d:creationdate" => date::iso(entry.date).replace(".000Z", "Z"),
             "d:supportedlock" => lock::SUPPORTED.to_owned(),

@@ -21,6 +21,7 @@ use crate::ops::files::OpenBucket;
 use crate::ops::files::list::FileFacts;
 use crate::ops::files::object_key;
 use crate::ops::files::places::Places;
+use crate::ops::staging::is_trash_full;
 use crate::s3::checksum::ChecksumAlgorithm;
 use crate::s3::checksum::ChecksumType;
 use crate::s3::error_code::ErrorCode;
@@ -116,6 +117,13 @@ impl EntryMaker {
         let etag = digest(&[&id, epoch, &format!("{version}/{}", self.may_change)]);
         Ok(DriveEntry { id, is_folder: true, etag, ..self.entry(key, marker) })
     }
+}
+
+/// Returns the used bytes of a bucket, and the bytes that it may have. A full trash leaves no room, whatever the quota is.
+async fn space_of(store: &Store, bucket: &OpenBucket) -> Result<(u64, Option<u64>), Error> {
+    let usage = store.buckets().usage(bucket.id()).await?;
+    let used = usage.bytes.max(0).unsigned_abs();
+    Ok((used, if is_trash_full(store, &bucket.row).await? { Some(used) } else { usage.quota.bytes }))
 }
 
 impl Drive<'_> {
@@ -225,10 +233,9 @@ impl Drive<'_> {
                     maker.folder(&path.folder(), marker.as_ref().map(|marker| &marker.record)).await?;
                 // The size of a whole bucket is not for those who have a share in it.
                 let space = match self.files.allows(&bucket, FileAccess::List("")).await? {
-                    true => Some(store.buckets().usage(bucket.id()).await?),
+                    true => Some(space_of(store, &bucket).await?),
                     false => None,
                 };
-                let space = space.map(|usage| (usage.bytes.max(0).unsigned_abs(), usage.quota.bytes));
                 let size = space.filter(|_| path.stem.is_empty()).map_or(0, |(used, _)| used);
                 DriveEntry { space, size, ..entry }
             }
