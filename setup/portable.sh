@@ -35,9 +35,13 @@ eval "$rocksdb"
 name=${target//-/_}
 export "CC_$name=${prefix}gcc" "CXX_$name=${prefix}g++" "AR_$name=${prefix}ar" "CARGO_TARGET_${name^^}_LINKER=${prefix}gcc"
 [ -z "$prefix" ] || export "BINDGEN_EXTRA_CLANG_ARGS_$name=--sysroot=$("${prefix}gcc" -print-sysroot)"
-export CXXSTDLIB=static:-bundle=stdc++
 # Backtraces keep the names of functions.
 export CARGO_PROFILE_RELEASE_DEBUG=false CARGO_TARGET_DIR=$cache/portable/$architecture
+# The crate of RocksDB asks for the shared C++ library. But the linker looks beside RocksDB first, and takes the static one from there.
+libraries=$CARGO_TARGET_DIR/libraries/$(basename "$ROCKSDB_LIB_DIR")
+mkdir -p "$libraries"
+ln -sf "$ROCKSDB_LIB_DIR/librocksdb.a" "$("${prefix}g++" -print-file-name=libstdc++.a)" "$libraries"
+export ROCKSDB_LIB_DIR=$libraries
 
 cargo build --release --locked --features select,hdfs --target "$target" "${@:2}" >&2
 echo "$CARGO_TARGET_DIR/$target/release/holdall"
