@@ -82,12 +82,14 @@ fn errors_set_the_status_until_the_reply_has_begun() {
     let server = Server::start();
     let client = server.client_with_bucket("bkt");
     client.put("/bkt/key", squares(300_000) + "x,\n");
+    // A query that takes long begins its reply with a keep-alive message.
+    client.put("/bkt/short", squares(3_000) + "x,\n");
     for (key, sql, input, status, code) in [
         ("none", "select * from s3object", CSV, 404, "NoSuchKey"),
         ("key", "select * from", CSV, 400, "ParseUnexpectedToken"),
         ("key", "select * from s3object", "", 400, "InvalidDataSource"),
         ("key", "select * from s3object", "<Parquet/>", 400, "ParquetParsingError"),
-        ("key", "select sum(cast(_1 as int)) from s3object", CSV, 400, "CastFailed"),
+        ("short", "select sum(cast(_1 as int)) from s3object", CSV, 400, "CastFailed"),
     ] {
         let reply = select(&client, key, sql, input);
         assert_eq!((reply.status, reply.code().as_str()), (status, code), "{sql}");
