@@ -44,4 +44,8 @@ ln -sf "$ROCKSDB_LIB_DIR/librocksdb.a" "$("${prefix}g++" -print-file-name=libstd
 export ROCKSDB_LIB_DIR=$libraries
 
 cargo build --release --locked --features select,hdfs --target "$target" "${@:2}" >&2
-echo "$CARGO_TARGET_DIR/$target/release/holdall"
+# The compilers of conda-forge make a program look for libraries in their own folder first, which could be anybody's on another machine.
+setup/install.sh patchelf:patchelf >&2
+cp --remove-destination "$CARGO_TARGET_DIR/$target/release/holdall" "$CARGO_TARGET_DIR/holdall"
+patchelf --remove-rpath "$CARGO_TARGET_DIR/holdall"
+echo "$CARGO_TARGET_DIR/holdall"

@@ -71,6 +71,10 @@ packages_of() { # packages_of PROGRAM
 native=
 for program in "${programs[@]}"; do
     [ "$(machine_of "$program")" != "$(uname -m)" ] || native=$program
+    if [[ $(readelf --dynamic "$program") =~ \((RPATH|RUNPATH)\) ]]; then
+        echo "holdall: $program looks for libraries in a folder of this machine" >&2
+        exit 1
+    fi
 done
 [ -n "$native" ] || { echo "holdall: one of the programs must be for $(uname -m)" >&2; exit 2; }
 
