@@ -47,7 +47,9 @@ pub(super) fn prepare(sources: &mut Sources) -> anyhow::Result<TemporaryDirector
         )
     })?;
     directory.make_current();
-    let volume = directory.path().to_str().context("the path in TMPDIR is not UTF-8")?;
+    // In the path of a volume, braces stand for several paths.
+    let volume = directory.path().to_str().filter(|path| !path.contains('{'));
+    let volume = volume.context("the path in TMPDIR must be UTF-8 and have no braces")?;
     let ports = FREE_PORTS.into_iter().filter(|_| !given.has_container_defaults());
     let defaults = ports.chain(DEFAULTS).filter(|(key, _)| !given.is_set(key));
     let flags = defaults.chain([("storage.volumes", volume)]);
@@ -69,5 +71,8 @@ pub(super) fn print_ready(config: &Config, running: &RunningServer, banner: &Sta
         "directory": config.storage.volumes.first(),
         "pid": std::process::id(),
     });
-    terminal::print_json_line_if_open(&line);
+    // With fixed ports and keys, the server is of use without the line.
+    if let Err(error) = terminal::try_print_json_line(&line) {
+        tracing::error!(%error, "the line with the endpoint and the keys cannot be written to standard output");
+    }
 }

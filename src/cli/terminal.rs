@@ -127,9 +127,9 @@ pub(super) fn print_json_line(document: &impl Serialize) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Like [`print_json_line`], but ignores errors of the pipe.
-pub(super) fn print_json_line_if_open(document: &serde_json::Value) {
-    write_if_open(&format!("{document}\n"));
+/// Like [`print_json_line`], but returns errors of the pipe.
+pub(super) fn try_print_json_line(document: &serde_json::Value) -> io::Result<()> {
+    write_out(&format!("{document}\n"))
 }
 
 const NO_JSON: &str = "the document cannot be written as JSON";

@@ -1,5 +1,7 @@
 //! Creates the buckets of the setting `setup.buckets`, before the listeners start.
 
+use std::collections::HashMap;
+
 use super::Error;
 use super::storage;
 use crate::config::AnonymousAccess;
@@ -12,7 +14,14 @@ use crate::ops::bucket::at_start;
 /// its users can delete objects.
 pub(super) fn create(loaded: &Loaded, service: &Service) -> Result<(), Error> {
     let runtime = storage::runtime()?;
+    let mut first_access = HashMap::new();
     for DefaultBucket { name: bucket, access: wanted } in loaded.default_buckets() {
+        if *first_access.entry(bucket.clone()).or_insert(wanted) != wanted {
+            tracing::warn!(
+                bucket,
+                "setup.buckets names a bucket twice with different access; the first counts"
+            );
+        }
         let access = if loaded.insists_on_private_buckets() { AnonymousAccess::Private } else { wanted };
         match runtime.block_on(at_start::create(service, &bucket, access)) {
             Ok(false) => {}
