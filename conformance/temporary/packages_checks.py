@@ -46,6 +46,20 @@ def test_each_test_has_an_empty_server(holdall_server, round):
     assert s3.meta.endpoint_url == holdall_server.endpoint and s3.list_buckets()["Buckets"] == []
     s3.create_bucket(Bucket="photos")
 
+@pytest.fixture
+def s3():
+    return boto3.client("s3")
+
+def test_the_server_starts_before_other_fixtures(s3, holdall_server):
+    assert s3.meta.endpoint_url == holdall_server.endpoint
+
+@pytest.mark.holdall
+def test_the_marker_is_enough(s3):
+    assert s3.meta.endpoint_url.startswith("http://127.0.0.1:") and s3.list_buckets()["Buckets"] == []
+
+def test_other_tests_keep_their_environment():
+    assert os.environ["AWS_PROFILE"] == "missing" and "AWS_ENDPOINT_URL" not in os.environ and boto3.DEFAULT_SESSION is None
+
 def test_a_failed_start_has_the_log():
     with pytest.raises(holdall.StartError, match="lowercase"):
         holdall.start(buckets=["Photos"])
@@ -70,11 +84,27 @@ test("a stop deletes the data", async () => {
   await server.stop();
   assert(!existsSync(server.directory));
 });
+test("a stop ends although the timers are mocks", async (t) => {
+  const server = await start({ timeout: Infinity });
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  await server.stop();
+});
+test("a patched environment hides a real account", async (t) => {
+  const { ListBucketsCommand, S3Client } = require("@aws-sdk/client-s3");
+  const server = await start(), restore = server.patchEnvironment();
+  t.after(server.stop);
+  assert.equal(process.env.AWS_ENDPOINT_URL, server.endpoint);
+  await new S3Client({}).send(new ListBucketsCommand());
+  restore();
+  assert.deepEqual([process.env.AWS_PROFILE, process.env.AWS_ENDPOINT_URL], ["missing", undefined]);
+});
 test("a server that is not stopped does not hold the process", () => start());
 """
 
-# Settings of another server, and credentials of another account.
-FOREIGN = {"HOLDALL_VOLUMES": "/nonexistent", "MINIO_ROOT_USER": "x", "AWS_SESSION_TOKEN": "expired", "AWS_PROFILE": "missing"}
+# Settings of another server and of another account. The proxy does not exist, so a request for AWS fails on this machine.
+FOREIGN = {"HOLDALL_VOLUMES": "/nonexistent", "MINIO_ROOT_USER": "x", "AWS_SESSION_TOKEN": "expired", "AWS_PROFILE": "missing",
+           "AWS_USE_FIPS_ENDPOINT": "true", "HTTP_PROXY": "http://127.0.0.1:1", "HTTPS_PROXY": "http://127.0.0.1:1"}
+FOREIGN_CONFIG = "[default]\nignore_configured_endpoint_urls = true\ns3 =\n  use_accelerate_endpoint = true\n"
 
 
 @functools.cache
@@ -141,12 +171,15 @@ def commands(folder: Path) -> None:
 
 @scenario("the examples for Python work, and the fixture isolates tests")
 def python_examples(folder: Path) -> None:
-    for name in ("test_photos.py", "upload.py"):
-        (folder / name).write_text(example(name))
+    for name in ("test_photos.py", "upload.py", "shared/conftest.py", ".aws/config"):
+        (folder / name).parent.mkdir(exist_ok=True)
+        (folder / name).write_text(FOREIGN_CONFIG if name == ".aws/config" else example(name))
+    (folder / "shared" / "test_shared.py").write_text(example("test_photos.py"))
     (folder / "test_more.py").write_text(MORE_TESTS)
-    output = run([python_with_wheel(), "-m", "pytest", "--strict-markers", "-Werror"], folder, bare(folder, **FOREIGN))
-    true("5 passed" in output, output)
-    run([python_with_wheel(), "upload.py"], folder, bare(folder))
+    for selection, passed in (("--ignore=shared", 8), ("shared", 1)):
+        output = run([python_with_wheel(), "-m", "pytest", "--strict-markers", "-Werror", selection], folder, bare(folder, **FOREIGN))
+        true(f"{passed} passed" in output, output)
+    run([python_with_wheel(), "upload.py"], folder, bare(folder, **FOREIGN))
     no_server_is_left(folder)
 
 
@@ -154,8 +187,8 @@ def python_examples(folder: Path) -> None:
 def node_example(folder: Path) -> None:
     (node_project() / "photos.test.mjs").write_text(example("photos.test.mjs"))
     (node_project() / "more.test.cjs").write_text(MORE_NODE_TESTS)
-    output = run(["node", "--test", "--test-reporter=tap"], node_project(), bare(folder, HOLDALL_VOLUMES="/nonexistent"))
-    true("# pass 5" in output, output)
+    output = run(["node", "--test", "--test-reporter=tap"], node_project(), bare(folder, **FOREIGN))
+    true("# pass 7" in output, output)
     no_server_is_left(folder)
 
 
@@ -176,6 +209,14 @@ def actions_example(folder: Path) -> None:
         equal(step.wait(), 0, "exit code")
         variables = dict(line.split("=", 1) for line in (folder / "env").read_text().splitlines())
         true("s3://photos/README.md" in run(["bash", "-ec", use["run"]], folder, bare(folder, **variables)), "the upload")
+
+
+@scenario("the shell script works, and its server ends with it")
+def shell_example(folder: Path) -> None:
+    (folder / "README.md").write_text("text")
+    path = f"{python_with_wheel().parent}:{os.environ['PATH']}"
+    true("s3://photos/README.md" in run(["bash", "-c", example("test.bash")], folder, bare(folder, PATH=path)), "the upload")
+    no_server_is_left(folder)
 
 
 @scenario("actionlint accepts the example and the workflows of this repository")

@@ -102,6 +102,17 @@ def refusals(folder: Path) -> None:
         equal(os.listdir(folder), [], f"files after {options} {variables}")
 
 
+@scenario("braces in TMPDIR are refused; a lost line of JSON and a bucket that is named twice are logged")
+def odd_starts(folder: Path) -> None:
+    (odd := folder / "a{1...2}").mkdir()
+    done = subprocess.run(TEMPORARY, env=bare(odd), capture_output=True, text=True, timeout=LIMIT, check=False)
+    true(done.returncode == 1 and "braces" in done.stderr, str(done))
+    equal(list(folder.rglob("*")), [odd], "files")
+    with started(["sh", "-c", 'exec "$@" >/dev/full', "sh", *TEMPORARY, "--bucket=twice,twice:public"], bare(folder)) as server:
+        assert server.stderr is not None
+        true(b"names a bucket twice" in server.stderr.readline() and b"standard output" in server.stderr.readline(), "the log")
+
+
 @scenario("the next server deletes the folder of a killed one, and not that of a running one")
 def killed(folder: Path) -> None:
     with started(TEMPORARY, bare(folder)) as running, started(TEMPORARY, bare(folder)) as victim:

@@ -22,9 +22,19 @@ export interface Server {
   directory: string;
   pid: number;
   /** The argument of `new S3Client(...)` for this server. */
-  clientConfig: { endpoint: string; region: string; forcePathStyle: boolean; credentials: { accessKeyId: string; secretAccessKey: string } };
+  clientConfig: {
+    endpoint: string;
+    region: string;
+    credentials: { accessKeyId: string; secretAccessKey: string };
+    forcePathStyle: boolean;
+    useAccelerateEndpoint: boolean;
+    useDualstackEndpoint: boolean;
+    useFipsEndpoint: boolean;
+  };
   /** The variables that connect the SDKs of AWS and aws-cli to this server. */
   environment: Record<string, string>;
+  /** Sets these variables in this process, and removes the token and the profile of a real account. The returned function undoes it. */
+  patchEnvironment(): () => void;
   /** Returns the end of what the server has logged: by default, warnings and errors. */
   log(): string;
   /** Stops the server, and waits until its data is deleted. The end of this process does the same. */

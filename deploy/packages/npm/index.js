@@ -2,7 +2,10 @@
 "use strict";
 
 const { spawn } = require("node:child_process");
+const { devNull } = require("node:os");
 const { join } = require("node:path");
+// Tests may replace the global timers with mocks.
+const { clearTimeout, setTimeout } = require("node:timers");
 
 /** @typedef {import("node:child_process").ChildProcessByStdio<null, import("node:net").Socket, import("node:net").Socket>} Child */
 
@@ -10,13 +13,27 @@ const program = join(__dirname, "programs", process.arch, "holdall");
 
 // Variables with these prefixes are settings of the server. Those of the caller are meant for another server.
 const SETTINGS = /^(HOLDALL|MINIO|OTEL)_/;
+// These variables keep the settings of a real account from sending requests to AWS.
+const ISOLATION = {
+  AWS_CONFIG_FILE: devNull,
+  AWS_SHARED_CREDENTIALS_FILE: devNull,
+  AWS_IGNORE_CONFIGURED_ENDPOINT_URLS: "false",
+  AWS_USE_FIPS_ENDPOINT: "false",
+  AWS_USE_DUALSTACK_ENDPOINT: "false",
+};
+// These variables of a real account have no harmless value, so they must be removed.
+const ACCOUNT = { AWS_SESSION_TOKEN: undefined, AWS_SECURITY_TOKEN: undefined, AWS_PROFILE: undefined, AWS_DEFAULT_PROFILE: undefined };
+// A timer with a longer delay fires at once.
+const DELAY_LIMIT = 2 ** 31 - 1;
 // Characters of the log that are kept.
 const LOG_LIMIT = 1 << 20;
 // Milliseconds that a server has to stop before it is killed.
 const STOP_LIMIT = 30_000;
 
 /** @type {typeof import("holdall").start} */
-async function start({ buckets = [], args = [], env = {}, timeout = 60_000, ...unknown } = {}) {
+async function start(given = {}) {
+  if (typeof given !== "object" || Array.isArray(given)) throw new TypeError('the options are an object, such as { buckets: ["photos"] }');
+  const { buckets = [], args = [], env = {}, timeout = 60_000, ...unknown } = given;
   if (Object.keys(unknown).length > 0) throw new TypeError(`unknown options: ${Object.keys(unknown).join(", ")}`);
   if (!Array.isArray(buckets) || !Array.isArray(args)) throw new TypeError("buckets and args are arrays of strings");
   const options = ["--temporary", `--end-with-parent=${process.pid}`, ...buckets.map((bucket) => `--bucket=${bucket}`), ...args];
@@ -27,7 +44,7 @@ async function start({ buckets = [], args = [], env = {}, timeout = 60_000, ...u
   child.stderr.setEncoding("utf8").on("data", (text) => (log = (log + text).slice(-LOG_LIMIT)));
   const closed = new Promise((resolve) => child.once("close", resolve));
   const stop = async () => {
-    // The timer also keeps this process alive until the server has ended.
+    for (const handle of [child, child.stdout, child.stderr]) handle.ref();
     const timer = setTimeout(() => child.kill("SIGKILL"), STOP_LIMIT);
     child.kill();
     await closed;
@@ -37,7 +54,8 @@ async function start({ buckets = [], args = [], env = {}, timeout = 60_000, ...u
     const ready = JSON.parse(await readyLine(child, timeout));
     // A server that nobody stops must not keep this process alive.
     for (const handle of [child, child.stdout, child.stderr]) handle.unref();
-    return { ...describe(ready), log: () => log, stop };
+    const server = describe(ready);
+    return { ...server, patchEnvironment: () => setVariables({ ...server.environment, ...ACCOUNT }), log: () => log, stop };
   } catch (cause) {
     await stop();
     throw new Error(`holdall did not start: ${/** @type {Error} */ (cause).message}\n${log}`, { cause });
@@ -53,7 +71,7 @@ function readyLine(child, timeout) {
   /** @type {NodeJS.Timeout} */
   let timer;
   return new Promise((resolve, reject) => {
-    timer = setTimeout(() => reject(new Error(`it was not ready within ${timeout} ms`)), timeout);
+    timer = setTimeout(() => reject(new Error(`it was not ready within ${timeout} ms`)), Math.min(timeout, DELAY_LIMIT));
     child.on("error", reject).once("close", (code, signal) => reject(new Error(`it ended with ${signal ?? `exit code ${code}`}`)));
     let line = "";
     child.stdout.setEncoding("utf8").on("data", (text) => {
@@ -65,12 +83,18 @@ function readyLine(child, timeout) {
 
 /**
  * @param {Record<string, any>} ready the line that the server prints
- * @returns {Omit<import("holdall").Server, "log" | "stop">}
+ * @returns {Omit<import("holdall").Server, "patchEnvironment" | "log" | "stop">}
  */
 function describe(ready) {
   const { endpoint, region, console, directory, pid, access_key: accessKey, secret_key: secretKey, admin_endpoint: adminEndpoint } = ready;
-  const clientConfig = { endpoint, region, forcePathStyle: true, credentials: { accessKeyId: accessKey, secretAccessKey: secretKey } };
+  const credentials = { accessKeyId: accessKey, secretAccessKey: secretKey };
+  const clientConfig = { endpoint, region, credentials, forcePathStyle: true, useAccelerateEndpoint: false, useDualstackEndpoint: false, useFipsEndpoint: false };
+  const before = process.env.no_proxy || process.env.NO_PROXY;
+  const direct = before === "*" ? before : [before, "127.0.0.1"].filter(Boolean).join(",");
   const environment = {
+    ...ISOLATION,
+    no_proxy: direct,
+    NO_PROXY: direct,
     AWS_ENDPOINT_URL: endpoint,
     AWS_ENDPOINT_URL_S3: endpoint,
     AWS_ACCESS_KEY_ID: accessKey,
@@ -79,6 +103,20 @@ function describe(ready) {
     AWS_DEFAULT_REGION: region,
   };
   return { endpoint, accessKey, secretKey, region, adminEndpoint, console, directory, pid, clientConfig, environment };
+}
+
+/**
+ * Sets or removes variables of this process, and returns a function that restores them.
+ * @param {Record<string, string | undefined>} variables
+ * @returns {() => void}
+ */
+function setVariables(variables) {
+  const before = Object.fromEntries(Object.keys(variables).map((name) => [name, process.env[name]]));
+  for (const [name, value] of Object.entries(variables)) {
+    if (value === undefined) delete process.env[name];
+    else process.env[name] = value;
+  }
+  return () => void setVariables(before);
 }
 
 module.exports = { program, start };
