@@ -200,6 +200,29 @@ def quota(site: Site) -> None:
     drive("DELETE", "g", 204)
 
 
+@check("an object with a content encoding is sent as it is stored")
+def content_encoding(site: Site) -> None:
+    person = site.person()
+    person.s3("PUT", "f", b"packed", content_encoding="gzip")
+    reply = person.dav("GET", "f", 200)
+    equal((reply.body, reply.headers.get("content-encoding")), (b"packed", None))
+
+
+@check("the trash separates the deletion of a folder from that of an earlier file")
+def earlier_deletions(site: Site) -> None:
+    person = site.person()
+    for key in ("a/earlier", "a/f", "b/f", "b/g"):
+        person.s3("PUT", key, b"x")
+    person.dav("DELETE", "a/earlier", 204)
+    time.sleep(20)
+    for folder in "ab":
+        person.dav("DELETE", folder, 204)
+    entries = {entry["key"]: entry for entry in person.call("POST", "files/trash", bucket=person.home)["entries"]}
+    true("since" not in entries["b/"], str(entries))
+    person.call("POST", "files/restore", bucket=person.home, keys=["a/"], since=entries["a/"]["since"])
+    equal(person.dav.names("a/"), ["f"])
+
+
 @check("a full trash leaves no available bytes")
 def full_trash(site: Site) -> None:
     drive, query = site.person(quota=MIB).dav, b'<propfind xmlns="DAV:"><prop><quota-available-bytes/></prop></propfind>'

@@ -116,6 +116,20 @@ async function trash(visitor) {
 }
 
 /** @param {Visitor} visitor */
+async function earlierDeletion(visitor) {
+  const { page, server, person } = visitor;
+  await server.fill(person.home, { "offer/margins.txt": "private", "offer/offer.txt": "public" });
+  await server.call("DELETE", person.home, "offer/margins.txt");
+  await page.waitForTimeout(20_000);
+  await server.call("DELETE", person.home, "offer/offer.txt");
+  await visitor.click("Trash");
+  await visitor.act("offer", "Restore");
+  await visitor.sees("Restored. Files that were deleted before the folder are still in the trash.");
+  await visitor.lists("margins.txt");
+  assert.deepEqual(await server.keys(person.home), ["offer/offer.txt"]);
+}
+
+/** @param {Visitor} visitor */
 async function earlierVersions(visitor) {
   const { page, server, person } = visitor;
   await server.fill(person.home, { "plan.txt": "first" });
@@ -204,6 +218,7 @@ export const checks = [
   ["300 photos have their whole names on a desktop and a phone, and are one archive", photos, { person: true }],
   ["only the files that a question has named are replaced", takenNames, { person: true }],
   ["a deletion is undone, restored from the trash, or made final", trash, { person: true }],
+  ["a restored folder lacks the files that were deleted before it", earlierDeletion, { person: true }],
   ["an earlier version follows a rename, and is restored", earlierVersions, { person: true }],
   ["a selection that is too large for one call is deleted and brought back", largeSelection, { person: true }],
   ["a task from before a reload shows its progress and its failures", longTask, { person: true }],

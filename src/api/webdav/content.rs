@@ -73,6 +73,8 @@ impl DavCall<'_, '_> {
         };
         reply.set_optional("last-modified", date.map(date::http).as_deref());
         reply.set("content-disposition", "attachment");
+        // Clients would decompress the file, and get other bytes than the listing describes.
+        reply.headers.remove("content-encoding");
         Ok(reply)
     }
 

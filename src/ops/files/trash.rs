@@ -1,5 +1,7 @@
 //! The trash and the earlier versions of a home or team folder, for the people who may change all of it.
 
+use std::collections::BTreeMap;
+
 use serde::Serialize;
 
 use super::FileAccess;
@@ -26,6 +28,9 @@ use crate::store::trash::entries::TrashEntry;
 /// Deleted files and folders of a reply, and entries that are read at once.
 const PAGE: usize = 1000;
 
+/// Sync clients and S3 delete a folder file by file. A whole interval of this length without a deleted file separates two deletions.
+const INTERVAL_SECONDS: u64 = 10;
+
 /// A deleted file, or a deleted folder with all of its files.
 #[derive(Serialize)]
 struct DeletedEntry {
@@ -34,7 +39,14 @@ struct DeletedEntry {
     files: u64,
     #[serde(serialize_with = "as_iso")]
     deleted: Timestamp,
+    /// Beginning of the last deletion, if some files of the folder were deleted earlier. A restore leaves those in the trash.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    since: Option<String>,
 }
+
+/// The first time of a deleted file in each interval of [`INTERVAL_SECONDS`].
+#[derive(Default)]
+struct DeletionTimes(BTreeMap<u64, Timestamp>);
 
 /// The newest entries of a trash.
 #[derive(Default, Serialize)]
@@ -47,6 +59,9 @@ pub(crate) struct DeletedFiles {
     size: u64,
     /// Size above which uploads are refused.
     limit: Option<u64>,
+    /// The times of the entry that files are added to.
+    #[serde(skip)]
+    times: DeletionTimes,
 }
 
 /// An earlier version of a file.
@@ -63,10 +78,24 @@ fn as_iso<S: serde::Serializer>(time: &Timestamp, serializer: S) -> Result<S::Ok
     serializer.serialize_str(&iso(*time))
 }
 
+impl DeletionTimes {
+    fn add(&mut self, at: Timestamp) {
+        let first = self.0.entry(at.as_secs() / INTERVAL_SECONDS).or_insert(at);
+        *first = at.min(*first);
+    }
+
+    /// Returns the beginning of the last deletion, or `None` if there was only one.
+    fn last_deletion(&self) -> Option<Timestamp> {
+        let mut pairs = self.0.iter().rev().zip(self.0.keys().rev().skip(1));
+        pairs.find(|((later, _), earlier)| **later > **earlier + 1).map(|((_, first), _)| *first)
+    }
+}
+
 impl DeletedFiles {
     /// Adds a file as part of the entry `key`. Files come in the order of their keys.
     fn add(&mut self, key: &str, file: &TrashEntry) {
         if self.entries.last().is_none_or(|last| last.key != key) {
+            self.finish_entry();
             if self.entries.len() >= PAGE * 4 {
                 self.cut();
             }
@@ -75,6 +104,7 @@ impl DeletedFiles {
                 size: 0,
                 files: 0,
                 deleted: file.name.id.at,
+                since: None,
             });
             self.total += 1;
         }
@@ -83,6 +113,14 @@ impl DeletedFiles {
         entry.files += u64::from(!is_folder(&file.name.key));
         entry.deleted = entry.deleted.max(file.name.id.at);
         self.bytes += file.version.record.head.size;
+        self.times.add(file.name.id.at);
+    }
+
+    fn finish_entry(&mut self) {
+        let since = std::mem::take(&mut self.times).last_deletion();
+        if let Some(entry) = self.entries.last_mut() {
+            entry.since = since.map(iso);
+        }
     }
 
     fn cut(&mut self) {
@@ -143,6 +181,7 @@ impl FileLayer<'_> {
             }
             after = next;
             if after.is_none() {
+                deleted.finish_entry();
                 deleted.cut();
                 return Ok(deleted);
             }

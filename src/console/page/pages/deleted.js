@@ -47,7 +47,7 @@ function Trash({ bucket, choices }) {
   const { data, error, reload } = useLoad(signal => fileCall('trash', { bucket }, signal), []);
   useFileChanges(reload);
   /** @type {Entry[]} */
-  const entries = useMemo(() => data?.entries.map((/** @type {any} */ entry) => toEntry({ ...entry, bucket, date: entry.deleted })) ?? [], [data]);
+  const entries = useMemo(() => data?.entries.map((/** @type {any} */ entry) => ({ ...toEntry({ ...entry, bucket, date: entry.deleted }), since: entry.since })) ?? [], [data]);
   const selection = useSelection(entries, []);
   const head = html`${checkHead(selection)}<th>${t('files.name')}</th><th class="size">${t('files.size')}</th><th class="modified">${t('trash.deleted')}</th>
     <th class="actions"><span class="hidden">${t('files.actions')}</span></th>`;

@@ -93,6 +93,7 @@ export default {
     deleted: values => `Deleted ${what(values)}`,
     wasDeleted: 'Deleted',
     restored: 'Restored',
+    restoredLast: 'Restored. Files that were deleted before the folder are still in the trash.',
     restoreFile: 'The last version becomes the current one.',
     restoreFolder: 'All deleted files in the folder are restored with their last version.',
     path: 'Path',

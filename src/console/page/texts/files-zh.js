@@ -90,6 +90,7 @@ export default {
     deleted: values => `已删除${what(values)}`,
     wasDeleted: '已删除',
     restored: '已恢复',
+    restoredLast: '已恢复。在该文件夹之前删除的文件仍在回收站中。',
     restoreFile: '最后一个版本将成为当前版本。',
     restoreFolder: '文件夹中所有已删除的文件都将恢复为最后一个版本。',
     path: '路径',

@@ -90,11 +90,19 @@ export async function remove({ bucket, hasTrash }, entries) {
   void allDone(started).then(isDone => isDone && tell());
 }
 
-/** Brings entries back from the trash. @param {string} bucket @param {Entry[]} entries */
-export const restoreDeleted = (bucket, entries) => restoreLists(bucket, keysOf(entries), []);
+/** Brings entries back from the trash. A folder returns as it was at its deletion. @param {string} bucket @param {Entry[]} entries */
+export function restoreDeleted(bucket, entries) {
+  const partial = entries.filter(entry => entry.since);
+  const lists = [...partial.map(entry => [entry.key]), ...keysOf(entries.filter(entry => !entry.since))];
+  return restoreLists(bucket, lists, partial.map(entry => entry.since), t(partial.length > 0 ? 'files.restoredLast' : 'files.restored'));
+}
 
-/** @param {string} bucket @param {string[][]} lists @param {(string | undefined)[]} times for each list: what was deleted earlier stays in the trash */
-async function restoreLists(bucket, lists, times) {
+/**
+ * @param {string} bucket @param {string[][]} lists
+ * @param {(string | undefined)[]} times for each list: what was deleted earlier stays in the trash
+ * @param {string} success the message at the end
+ */
+async function restoreLists(bucket, lists, times, success = t('files.restored')) {
   const started = [];
   /** @type {string[]} */
   const taken = [];
@@ -111,7 +119,7 @@ async function restoreLists(bucket, lists, times) {
     }
   }
   if (taken.length > 0) notify(t('files.superseded', { name: nameOf(taken[0]), number: taken.length }));
-  else void allDone(started).then(isDone => isDone && notify(t('files.restored')));
+  else void allDone(started).then(isDone => isDone && notify(success));
 }
 
 /** The keys under which there is a file now. @param {string} bucket @param {string[]} keys */
