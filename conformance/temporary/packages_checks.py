@@ -57,7 +57,22 @@ def test_the_server_starts_before_other_fixtures(s3, holdall_server):
 def test_the_marker_is_enough(s3):
     assert s3.meta.endpoint_url.startswith("http://127.0.0.1:") and s3.list_buckets()["Buckets"] == []
 
+@pytest.mark.holdall(buckets=["photos"])
+class TestWiderScope:
+    @pytest.fixture(scope="class")
+    @classmethod
+    def outside(cls):
+        assert "no-holdall-server" in boto3.client("s3").meta.endpoint_url
+        yield
+        assert "no-holdall-server" in boto3.client("s3").meta.endpoint_url
+
+    @pytest.mark.holdall(timeout=100)
+    def test_wider_fixtures_reach_no_server_and_markers_add_up(self, outside, s3):
+        os.environ["OF_THE_APPLICATION"] = "kept"
+        s3.head_bucket(Bucket="photos")
+
 def test_other_tests_keep_their_environment():
+    assert os.environ["OF_THE_APPLICATION"] == "kept"
     assert os.environ["AWS_PROFILE"] == "missing" and "AWS_ENDPOINT_URL" not in os.environ and boto3.DEFAULT_SESSION is None
 
 def test_a_failed_start_has_the_log():
@@ -91,19 +106,23 @@ test("a stop ends although the timers are mocks", async (t) => {
 });
 test("a patched environment hides a real account", async (t) => {
   const { ListBucketsCommand, S3Client } = require("@aws-sdk/client-s3");
-  const server = await start(), restore = server.patchEnvironment();
-  t.after(server.stop);
+  const server = await start(), other = await start();
+  t.after(other.stop);
+  server.patchEnvironment();
+  assert.throws(other.patchEnvironment, /another server/);
   assert.equal(process.env.AWS_ENDPOINT_URL, server.endpoint);
   await new S3Client({}).send(new ListBucketsCommand());
-  restore();
-  assert.deepEqual([process.env.AWS_PROFILE, process.env.AWS_ENDPOINT_URL], ["missing", undefined]);
+  await server.stop();
+  assert.equal(process.env.AWS_ENDPOINT_URL, server.endpoint);
+  other.patchEnvironment();
 });
 test("a server that is not stopped does not hold the process", () => start());
 """
 
 # Settings of another server and of another account. The proxy does not exist, so a request for AWS fails on this machine.
 FOREIGN = {"HOLDALL_VOLUMES": "/nonexistent", "MINIO_ROOT_USER": "x", "AWS_SESSION_TOKEN": "expired", "AWS_PROFILE": "missing",
-           "AWS_USE_FIPS_ENDPOINT": "true", "HTTP_PROXY": "http://127.0.0.1:1", "HTTPS_PROXY": "http://127.0.0.1:1"}
+           "AWS_USE_FIPS_ENDPOINT": "true", "AWS_CREDENTIAL_EXPIRATION": "2020-01-01T00:00:00Z",
+           "HTTP_PROXY": "http://127.0.0.1:1", "HTTPS_PROXY": "http://127.0.0.1:1"}
 FOREIGN_CONFIG = "[default]\nignore_configured_endpoint_urls = true\ns3 =\n  use_accelerate_endpoint = true\n"
 
 
@@ -174,9 +193,9 @@ def python_examples(folder: Path) -> None:
     for name in ("test_photos.py", "upload.py", "shared/conftest.py", ".aws/config"):
         (folder / name).parent.mkdir(exist_ok=True)
         (folder / name).write_text(FOREIGN_CONFIG if name == ".aws/config" else example(name))
-    (folder / "shared" / "test_shared.py").write_text(example("test_photos.py"))
+    (folder / "shared" / "test_shared.py").write_text(example("test_photos.py") + "test_again = test_upload\n")
     (folder / "test_more.py").write_text(MORE_TESTS)
-    for selection, passed in (("--ignore=shared", 8), ("shared", 1)):
+    for selection, passed in (("--ignore=shared", 9), ("shared", 2)):
         output = run([python_with_wheel(), "-m", "pytest", "--strict-markers", "-Werror", selection], folder, bare(folder, **FOREIGN))
         true(f"{passed} passed" in output, output)
     run([python_with_wheel(), "upload.py"], folder, bare(folder, **FOREIGN))
@@ -215,7 +234,7 @@ def actions_example(folder: Path) -> None:
 def shell_example(folder: Path) -> None:
     (folder / "README.md").write_text("text")
     path = f"{python_with_wheel().parent}:{os.environ['PATH']}"
-    true("s3://photos/README.md" in run(["bash", "-c", example("test.bash")], folder, bare(folder, PATH=path)), "the upload")
+    true("s3://photos/README.md" in run(["bash", "-c", example("test.bash")], folder, bare(folder, PATH=path, AWS_PROFILE="missing")), "the upload")
     no_server_is_left(folder)
 
 

@@ -33,8 +33,8 @@ export interface Server {
   };
   /** The variables that connect the SDKs of AWS and aws-cli to this server. */
   environment: Record<string, string>;
-  /** Sets these variables in this process, and removes the token and the profile of a real account. The returned function undoes it. */
-  patchEnvironment(): () => void;
+  /** Sets these variables in this process, and removes the token and the profile of a real account. They stay so after the stop. */
+  patchEnvironment(): void;
   /** Returns the end of what the server has logged: by default, warnings and errors. */
   log(): string;
   /** Stops the server, and waits until its data is deleted. The end of this process does the same. */

@@ -22,13 +22,16 @@ const ISOLATION = {
   AWS_USE_DUALSTACK_ENDPOINT: "false",
 };
 // These variables of a real account have no harmless value, so they must be removed.
-const ACCOUNT = { AWS_SESSION_TOKEN: undefined, AWS_SECURITY_TOKEN: undefined, AWS_PROFILE: undefined, AWS_DEFAULT_PROFILE: undefined };
+const ACCOUNT = ["AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN", "AWS_CREDENTIAL_EXPIRATION", "AWS_PROFILE", "AWS_DEFAULT_PROFILE"];
 // A timer with a longer delay fires at once.
 const DELAY_LIMIT = 2 ** 31 - 1;
 // Characters of the log that are kept.
 const LOG_LIMIT = 1 << 20;
 // Milliseconds that a server has to stop before it is killed.
 const STOP_LIMIT = 30_000;
+
+/** @type {Child | undefined} The server that the variables of this process point to. */
+let patched;
 
 /** @type {typeof import("holdall").start} */
 async function start(given = {}) {
@@ -55,7 +58,7 @@ async function start(given = {}) {
     // A server that nobody stops must not keep this process alive.
     for (const handle of [child, child.stdout, child.stderr]) handle.unref();
     const server = describe(ready);
-    return { ...server, patchEnvironment: () => setVariables({ ...server.environment, ...ACCOUNT }), log: () => log, stop };
+    return { ...server, patchEnvironment: () => patchEnvironment(child, server.environment), log: () => log, stop };
   } catch (cause) {
     await stop();
     throw new Error(`holdall did not start: ${/** @type {Error} */ (cause).message}\n${log}`, { cause });
@@ -89,8 +92,8 @@ function describe(ready) {
   const { endpoint, region, console, directory, pid, access_key: accessKey, secret_key: secretKey, admin_endpoint: adminEndpoint } = ready;
   const credentials = { accessKeyId: accessKey, secretAccessKey: secretKey };
   const clientConfig = { endpoint, region, credentials, forcePathStyle: true, useAccelerateEndpoint: false, useDualstackEndpoint: false, useFipsEndpoint: false };
-  const before = process.env.no_proxy || process.env.NO_PROXY;
-  const direct = before === "*" ? before : [before, "127.0.0.1"].filter(Boolean).join(",");
+  const hosts = process.env.no_proxy || process.env.NO_PROXY || "";
+  const direct = hosts === "*" ? hosts : [...new Set([...hosts.split(","), "127.0.0.1"])].filter(Boolean).join(",");
   const environment = {
     ...ISOLATION,
     no_proxy: direct,
@@ -106,17 +109,17 @@ function describe(ready) {
 }
 
 /**
- * Sets or removes variables of this process, and returns a function that restores them.
- * @param {Record<string, string | undefined>} variables
- * @returns {() => void}
+ * Points this process to a server. Nothing restores the variables, so a request after the stop fails, and does not reach AWS.
+ * @param {Child} child
+ * @param {Record<string, string>} environment
  */
-function setVariables(variables) {
-  const before = Object.fromEntries(Object.keys(variables).map((name) => [name, process.env[name]]));
-  for (const [name, value] of Object.entries(variables)) {
-    if (value === undefined) delete process.env[name];
-    else process.env[name] = value;
+function patchEnvironment(child, environment) {
+  if (patched && patched !== child && !patched.killed) {
+    throw new Error("the environment points to another server that still runs; concurrent tests share one server, or use clientConfig");
   }
-  return () => void setVariables(before);
+  patched = child;
+  Object.assign(process.env, environment);
+  for (const name of ACCOUNT) delete process.env[name];
 }
 
 module.exports = { program, start };

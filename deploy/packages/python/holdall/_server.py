@@ -2,37 +2,24 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 import os
 import selectors
 import subprocess
-import sys
 import tempfile
 from collections.abc import Iterable
-from collections.abc import Iterator
 from collections.abc import Mapping
+from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import IO
 from typing import TypedDict
-from unittest import mock
+
+from holdall import _environment
 
 PROGRAM = Path(__file__).with_name("holdall")
 
 # Variables with these prefixes are settings of the server. Those of the caller are meant for another server.
 SETTINGS = ("HOLDALL_", "MINIO_", "OTEL_")
-
-# These variables keep the settings of a real account from sending requests to AWS.
-ISOLATION = {
-    "AWS_CONFIG_FILE": os.devnull,
-    "AWS_SHARED_CREDENTIALS_FILE": os.devnull,
-    "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS": "false",
-    "AWS_USE_FIPS_ENDPOINT": "false",
-    "AWS_USE_DUALSTACK_ENDPOINT": "false",
-}
-
-# These variables of a real account have no harmless value, so they must be removed.
-ACCOUNT = ("AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN", "AWS_PROFILE", "AWS_DEFAULT_PROFILE")
 
 # Seconds that a server has to stop before it is killed.
 STOP_LIMIT = 30
@@ -80,29 +67,11 @@ class Server:
     @property
     def environment(self) -> dict[str, str]:
         """The variables that connect the SDKs of AWS and aws-cli to this server. `patch_environment` also removes those of a real account."""
-        direct = ",".join(filter(None, [os.environ.get("no_proxy") or os.environ.get("NO_PROXY"), "127.0.0.1"]))
-        return {
-            **ISOLATION,
-            **dict.fromkeys(["no_proxy", "NO_PROXY"], "*" if direct.startswith("*,") else direct),
-            "AWS_ENDPOINT_URL": self.endpoint,
-            "AWS_ENDPOINT_URL_S3": self.endpoint,
-            "AWS_ACCESS_KEY_ID": self.access_key,
-            "AWS_SECRET_ACCESS_KEY": self.secret_key,
-            "AWS_REGION": self.region,
-            "AWS_DEFAULT_REGION": self.region,
-        }
+        return _environment.variables(self.endpoint, self.access_key, self.secret_key, self.region)
 
-    @contextlib.contextmanager
-    def patch_environment(self) -> Iterator[None]:
-        """Points this process and its new children to the server until the end of the block."""
-        with mock.patch.dict(os.environ, self.environment):
-            for name in ACCOUNT:
-                os.environ.pop(name, None)
-            _forget_default_session()
-            try:
-                yield
-            finally:
-                _forget_default_session()
+    def patch_environment(self) -> AbstractContextManager[None]:
+        """Points this process and its new children to the server until the end of a `with` block."""
+        return _environment.patch(self.environment)
 
     def log(self) -> str:
         """Returns what the server has logged: by default, warnings and errors."""
@@ -138,6 +107,8 @@ def start(
     """
     if isinstance(buckets, str) or isinstance(arguments, str):
         raise TypeError("buckets and arguments are lists of strings")
+    if wrong := [name for name, value in (env or {}).items() if not isinstance(value, str)]:
+        raise TypeError(f"the value of {wrong[0]} in env is no string")
     command = [str(PROGRAM), "serve", "--temporary", f"--end-with-parent={os.getpid()}"]
     command += [*(f"--bucket={bucket}" for bucket in buckets), *arguments]
     inherited = {name: value for name, value in os.environ.items() if not name.startswith(SETTINGS)}
@@ -153,12 +124,6 @@ def start(
         _stop(process)
         log.close()
         raise
-
-
-def _forget_default_session() -> None:
-    """boto3 keeps the first credentials that it reads."""
-    if boto3 := sys.modules.get("boto3"):
-        vars(boto3)["DEFAULT_SESSION"] = None
 
 
 def _ready_line(process: subprocess.Popen[bytes], log: IO[bytes], timeout: float) -> bytes:
