@@ -54,6 +54,7 @@ use clap::Subcommand;
 
 use crate::config;
 use crate::sys::allocator;
+use crate::sys::os;
 
 /// Exit code if the command line or the settings are not valid.
 const USAGE: u8 = 2;
@@ -134,6 +135,10 @@ enum Command {
 /// Runs the command of this process.
 pub fn main() -> ExitCode {
     allocator::share_one_arena();
+    // For a temporary server, a small start matters more than speed. Parsing the arguments would already fill four huge pages.
+    if std::env::args_os().any(|argument| argument == "--temporary") {
+        os::avoid_huge_pages();
+    }
     // `parse` ends the process with exit code 2 if the arguments are not valid.
     let arguments = minio_server::with_command_first(std::env::args_os().collect());
     let outcome = match Cli::parse_from(arguments).command {

@@ -30,7 +30,6 @@ use crate::server::telemetry::LogFilters;
 use crate::sys::disk::remove_temporary_directory;
 use crate::sys::machine;
 use crate::sys::machine::Machine;
-use crate::sys::os;
 use crate::sys::parent::ParentProcess;
 use crate::sys::service_manager::ServiceManager;
 
@@ -209,10 +208,6 @@ impl ServeArgs {
 /// # Errors
 /// The settings are not valid ([`config::Error`]), or the server cannot start.
 pub(super) fn run(args: &ServeCommand) -> anyhow::Result<()> {
-    if args.temporary {
-        // Before the first thread starts: a test server is short-lived, so a small start matters more than the last percent of speed.
-        os::avoid_huge_pages();
-    }
     let no_parent = || config::Error::new(vec!["--end-with-parent: there is no such process".to_owned()]);
     let parent = args.end_with_parent.map(|id| ParentProcess::find(id).ok_or_else(no_parent)).transpose()?;
     run_with(
