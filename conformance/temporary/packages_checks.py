@@ -86,12 +86,23 @@ def test_a_stop_deletes_the_data_and_keeps_the_log():
     assert not os.path.exists(server.directory) and "stopped" in server.log()
 """
 
+SHARED_TEST = """
+import boto3
+
+s3 = boto3.client("s3")
+
+def test_a_client_from_the_import_uses_the_server():
+    assert s3.meta.endpoint_url.startswith("http://127.0.0.1:")
+    s3.head_bucket(Bucket="photos")
+"""
+
 MORE_NODE_TESTS = """
 const assert = require("node:assert"), { existsSync } = require("node:fs"), test = require("node:test");
 const { start } = require("holdall");
 
 test("a failed start has the log", () => assert.rejects(start({ buckets: ["Photos"] }), /lowercase/));
 test("an unknown option is refused", () => assert.rejects(start({ bucket: "photos" }), /unknown options: bucket/));
+test("a bucket is a string", () => assert.rejects(start({ buckets: [undefined] }), /arrays of strings/));
 test("a stop deletes the data", async () => {
   const server = await start();
   assert(existsSync(server.directory));
@@ -193,9 +204,9 @@ def python_examples(folder: Path) -> None:
     for name in ("test_photos.py", "upload.py", "shared/conftest.py", ".aws/config"):
         (folder / name).parent.mkdir(exist_ok=True)
         (folder / name).write_text(FOREIGN_CONFIG if name == ".aws/config" else example(name))
-    (folder / "shared" / "test_shared.py").write_text(example("test_photos.py") + "test_again = test_upload\n")
+    (folder / "shared" / "test_shared.py").write_text(SHARED_TEST)
     (folder / "test_more.py").write_text(MORE_TESTS)
-    for selection, passed in (("--ignore=shared", 9), ("shared", 2)):
+    for selection, passed in (("--ignore=shared", 9), ("shared", 1)):
         output = run([python_with_wheel(), "-m", "pytest", "--strict-markers", "-Werror", selection], folder, bare(folder, **FOREIGN))
         true(f"{passed} passed" in output, output)
     run([python_with_wheel(), "upload.py"], folder, bare(folder, **FOREIGN))
@@ -207,7 +218,7 @@ def node_example(folder: Path) -> None:
     (node_project() / "photos.test.mjs").write_text(example("photos.test.mjs"))
     (node_project() / "more.test.cjs").write_text(MORE_NODE_TESTS)
     output = run(["node", "--test", "--test-reporter=tap"], node_project(), bare(folder, **FOREIGN))
-    true("# pass 7" in output, output)
+    true("# pass 8" in output, output)
     no_server_is_left(folder)
 
 
@@ -234,7 +245,7 @@ def actions_example(folder: Path) -> None:
 def shell_example(folder: Path) -> None:
     (folder / "README.md").write_text("text")
     path = f"{python_with_wheel().parent}:{os.environ['PATH']}"
-    true("s3://photos/README.md" in run(["bash", "-c", example("test.bash")], folder, bare(folder, PATH=path, AWS_PROFILE="missing")), "the upload")
+    true("s3://photos/README.md" in run(["bash", "-c", example("test.bash")], folder, bare(folder, PATH=path, AWS_PROFILE="missing", http_proxy=FOREIGN["HTTP_PROXY"])), "the upload")
     no_server_is_left(folder)
 
 

@@ -132,7 +132,7 @@ def exchange(folder: Path) -> None:
             server.terminate()
             equal(server.wait(LIMIT), 0, "exit code")
         other = "arm64" if architecture == "amd64" else "amd64"
-        run([program(other, folder), "check", "--deep", *volumes], folder, environment)
+        run([program(other, folder), "check", "--deep", "--parity=1", *volumes], folder, environment)
 
 
 @scenario("the arm64 program passes the client suites under QEMU")

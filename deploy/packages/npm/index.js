@@ -38,7 +38,8 @@ async function start(given = {}) {
   if (typeof given !== "object" || Array.isArray(given)) throw new TypeError('the options are an object, such as { buckets: ["photos"] }');
   const { buckets = [], args = [], env = {}, timeout = 60_000, ...unknown } = given;
   if (Object.keys(unknown).length > 0) throw new TypeError(`unknown options: ${Object.keys(unknown).join(", ")}`);
-  if (!Array.isArray(buckets) || !Array.isArray(args)) throw new TypeError("buckets and args are arrays of strings");
+  const isTexts = (/** @type {unknown} */ list) => Array.isArray(list) && list.every((item) => typeof item === "string");
+  if (!isTexts(buckets) || !isTexts(args)) throw new TypeError("buckets and args are arrays of strings");
   const options = ["--temporary", `--end-with-parent=${process.pid}`, ...buckets.map((bucket) => `--bucket=${bucket}`), ...args];
   const inherited = Object.fromEntries(Object.entries(process.env).filter(([name]) => !SETTINGS.test(name)));
   // In a session of its own, the server survives a signal to this process group, and can then delete its data.
