@@ -116,7 +116,12 @@ def main() -> int:
             serves_all = asyncio.run(check_connections(server, ann))
             server.stop()
             server.start()
-            return int(not (asyncio.run(check_uploads(server, ann, bob)) and serves_all))
+            verdicts = {"all connections are served": serves_all, "uploads wait in turn": asyncio.run(check_uploads(server, ann, bob))}
+            for title, is_good in verdicts.items():
+                print(f"{'ok' if is_good else 'FAILED':<8}overload: {title}")
+            passed = sum(verdicts.values())
+            print(f"{passed} passed, {len(verdicts) - passed} failed, 0 skipped")
+            return int(passed < len(verdicts))
         finally:
             server.kill()
 
