@@ -108,7 +108,8 @@ STEPS = [
     clients("permissions", EXTRA),
     clients("directories", EXTRA, "CONFORMANCE_JOBS=1", "directories/slapd directories/samba"),
     clients("webhooks", EXTRA, "CONFORMANCE_JOBS=1", "events/hooks events/like_minio"),
-    clients("console", EXTRA, load=1.5, packages=("chromium:chromium",)),
+    # Its checks run one after the other, which takes half an hour beside other steps.
+    replace(clients("console", EXTRA, load=1.5, packages=("chromium:chromium",)), limit=3600),
     # Its timeouts are those of a real deployment, which a build beside it would trigger.
     Step("fleet-machines", "conformance/fleet/machines.py --short", (*EXTRA, "fleet"), load=2, needs=("server",), after=("build",)),
     # On a new machine it first builds the earlier release.
