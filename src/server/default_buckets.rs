@@ -9,9 +9,10 @@ use crate::config::DefaultBucket;
 use crate::config::Loaded;
 use crate::ops::Service;
 use crate::ops::bucket::at_start;
+use crate::sys::disk::has_temporary_directory;
 
 /// Creates the missing buckets. A bucket that cannot be created does not stop the start: a server with full disks must start, so that
-/// its users can delete objects.
+/// its users can delete objects. Only a temporary server fails, because it has none.
 pub(super) fn create(loaded: &Loaded, service: &Service) -> Result<(), Error> {
     let runtime = storage::runtime()?;
     let mut first_access = HashMap::new();
@@ -32,6 +33,9 @@ pub(super) fn create(loaded: &Loaded, service: &Service) -> Result<(), Error> {
                 bucket,
                 "created a bucket of setup.buckets without anonymous access, because s3.block_public_access is set"
             ),
+            Err(error) if has_temporary_directory() => {
+                return Err(Error::Other(format!("the bucket {bucket} cannot be created: {error}")));
+            }
             Err(error) => tracing::error!(bucket, %error, "a bucket of setup.buckets cannot be created"),
         }
     }
