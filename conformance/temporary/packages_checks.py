@@ -87,13 +87,26 @@ def test_a_stop_deletes_the_data_and_keeps_the_log():
 """
 
 SHARED_TEST = """
-import boto3
+import atexit, os
+from conftest import s3
 
-s3 = boto3.client("s3")
+atexit.register(lambda: "AWS_PROFILE" in os.environ and os._exit(1))
 
 def test_a_client_from_the_import_uses_the_server():
     assert s3.meta.endpoint_url.startswith("http://127.0.0.1:")
     s3.head_bucket(Bucket="photos")
+"""
+
+INTERRUPTED_TEST = """
+import os, pathlib, pytest
+
+@pytest.fixture(scope="session", autouse=True)
+def cleanup():
+    yield
+    pathlib.Path("endpoint").write_text(os.environ.get("AWS_ENDPOINT_URL", "AWS"))
+
+def test_interrupted(holdall_server):
+    raise KeyboardInterrupt
 """
 
 MORE_NODE_TESTS = """
@@ -201,15 +214,44 @@ def commands(folder: Path) -> None:
 
 @scenario("the examples for Python work, and the fixture isolates tests")
 def python_examples(folder: Path) -> None:
-    for name in ("test_photos.py", "upload.py", "shared/conftest.py", ".aws/config"):
+    for name in ("test_photos.py", "upload.py", "shared/pytest.ini", ".aws/config"):
         (folder / name).parent.mkdir(exist_ok=True)
-        (folder / name).write_text(FOREIGN_CONFIG if name == ".aws/config" else example(name))
+        (folder / name).write_text(FOREIGN_CONFIG if name == ".aws/config" else example(Path(name).name))
+    (folder / "shared" / "conftest.py").write_text("import boto3\ns3 = boto3.client('s3')\n")
     (folder / "shared" / "test_shared.py").write_text(SHARED_TEST)
     (folder / "test_more.py").write_text(MORE_TESTS)
     for selection, passed in (("--ignore=shared", 9), ("shared", 1)):
         output = run([python_with_wheel(), "-m", "pytest", "--strict-markers", "-Werror", selection], folder, bare(folder, **FOREIGN))
         true(f"{passed} passed" in output, output)
     run([python_with_wheel(), "upload.py"], folder, bare(folder, **FOREIGN))
+    no_server_is_left(folder)
+
+
+@scenario("after Ctrl-C, the end of a fixture does not reach AWS")
+def interrupted(folder: Path) -> None:
+    (folder / "test_interrupted.py").write_text(INTERRUPTED_TEST)
+    run(["sh", "-c", '"$0" -m pytest; test $? = 2', python_with_wheel()], folder, bare(folder, **FOREIGN))
+    true("no-holdall-server" in (folder / "endpoint").read_text(), "the cleanup had the variables of the real account")
+    no_server_is_left(folder)
+
+
+@scenario("--holdall takes settings, and fails for an earlier client or a changed endpoint")
+def whole_run(folder: Path) -> None:
+    test = "import os\ndef test_key(): assert os.environ['AWS_ACCESS_KEY_ID'] == 'fixed'\n"
+    command = '"$0" -m pytest $2 --holdall-env=HOLDALL_ACCESS_KEY=fixed --holdall-env=HOLDALL_SECRET_KEY=a=secret-key 2>&1; test $? = $1'
+    change = "os.environ['AWS_ENDPOINT_URL_S3'] = 'other'"
+    cases = [
+        ("", "", "0", "1 passed"),
+        ("key = os.environ['AWS_ACCESS_KEY_ID']\nclass Own(Warning): pass", "-W error::test_key.Own", "0", "1 passed"),
+        (change, "", "4", "changed AWS_ENDPOINT_URL_S3"),
+        (f"def test_late(): {change}", "", "1", "changed AWS_ENDPOINT_URL_S3"),
+        ("def test_undone(monkeypatch):\n monkeypatch.delenv('AWS_ENDPOINT_URL_S3')\n __import__('boto3').client('s3')", "", "1", "has changed"),
+        ("import botocore.session\nearly = botocore.session.Session()", "-p test_key", "4", "already created"),
+    ]
+    for more, options, code, saying in cases:
+        (folder / "test_key.py").write_text(test + more)
+        output = run(["sh", "-c", command, python_with_wheel(), code, options], folder, bare(folder, **FOREIGN))
+        true(saying in output, output)
     no_server_is_left(folder)
 
 

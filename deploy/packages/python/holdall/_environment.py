@@ -54,6 +54,17 @@ def patch(values: Mapping[str, str], *, is_fallback: bool = False) -> Iterator[N
         _apply()
 
 
+def patch_for_good(values: Mapping[str, str]) -> None:
+    """Sets the result of `variables` until the process ends, except while a later patch applies."""
+    _patches.append({**values, **ACCOUNT})
+    _apply()
+
+
+def overridden() -> list[str]:
+    """Returns the variables of the current patch that somebody else has changed, except those for the region and for proxies."""
+    return [name for name, value in _applied.items() if os.environ.get(name) != value and not name.upper().endswith(("REGION", "PROXY"))]
+
+
 def _apply() -> None:
     global _applied
     for name in _patches[-1] if _patches else _applied:

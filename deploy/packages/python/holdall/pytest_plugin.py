@@ -1,7 +1,12 @@
-"""The fixture `holdall_server`. pytest finds it as soon as this package is installed."""
+"""The fixture `holdall_server` and the option `--holdall`. pytest finds them as soon as this package is installed."""
 
+import argparse
 import contextlib
+import gc
+import sys
+from collections.abc import Generator
 from collections.abc import Iterator
+from typing import Any
 
 import pytest
 
@@ -11,28 +16,117 @@ from holdall import _environment
 # Nothing listens on this port.
 NO_SERVER = "http://127.0.0.1:1/no-holdall-server-runs-in-this-scope"
 
+WHOLE_RUN = pytest.StashKey[holdall.Server]()
+# `True` from the first test with a server until the last test has ended all fixtures.
+IS_UNFINISHED = pytest.StashKey[bool]()
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--holdall", action="store_true", help="start one S3 server for the whole run, before any conftest.py is imported")
+    parser.addoption("--holdall-bucket", action="append", default=[], metavar="NAME", help="a bucket of that server; implies --holdall")
+    parser.addoption("--holdall-env", action="append", default=[], metavar="NAME=VALUE", help="a setting of that server; implies --holdall")
+
+
+def _wants_whole_run(options: argparse.Namespace) -> bool:
+    return bool(options.holdall or options.holdall_bucket or options.holdall_env)
+
+
+@pytest.hookimpl(hookwrapper=True, tryfirst=True)
+def pytest_load_initial_conftests(early_config: pytest.Config) -> Iterator[None]:
+    """As a wrapper, this also runs before pytest imports the classes that filters of warnings name."""
+    if _wants_whole_run(early_config.known_args_namespace):
+        _start_whole_run(early_config)
+    yield
+
+
+def _has_aws_session() -> bool:
+    """Returns whether a session or a client of botocore exists. It keeps the settings that it has read."""
+    names = {"botocore.session": "Session", "botocore.client": "BaseClient"}
+    classes = tuple(getattr(sys.modules[module], name) for module, name in names.items() if module in sys.modules)
+    return bool(classes) and any(issubclass(type(found), classes) for found in gc.get_objects())
+
+
+def _start_whole_run(early_config: pytest.Config) -> None:
+    """Starts the server of the whole run. The variables stay afterwards, so that a late request fails and does not reach AWS."""
+    options = early_config.known_args_namespace
+    if _has_aws_session():
+        raise pytest.UsageError("--holdall: a plugin or the program that runs pytest has already created a client of AWS; create it later")
+    if not all("=" in setting for setting in options.holdall_env):
+        raise pytest.UsageError("--holdall-env takes NAME=VALUE")
+    try:
+        server = holdall.start(buckets=options.holdall_bucket, env=dict(setting.split("=", 1) for setting in options.holdall_env))
+    except holdall.StartError as error:
+        raise pytest.UsageError(str(error)) from None
+    early_config.add_cleanup(server.stop)
+    early_config.stash[WHOLE_RUN] = server
+    _environment.patch_for_good(server.environment)
+    _check_new_clients(early_config)
+
+
+def _check_new_clients(config: pytest.Config) -> None:
+    """Makes the creation of a client fail while the variables are changed. The client would keep them after the change has ended."""
+    with contextlib.suppress(ImportError):
+        import botocore
+
+        botocore.register_initializer(lambda session: session.register("creating-client-class", lambda **_: _refuse_overrides(config)))
+
 
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "holdall(buckets=[], arguments=[], env={}): uses the fixture holdall_server with these options")
+    if _wants_whole_run(config.option) and WHOLE_RUN not in config.stash:
+        raise pytest.UsageError("--holdall needs its plugin before any conftest.py: use `-p holdall` instead of pytest_plugins")
+    _refuse_overrides(config)
+
+
+def pytest_collection_finish(session: pytest.Session) -> None:
+    _refuse_overrides(session.config)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_call(item: pytest.Item) -> None:
+    _refuse_overrides(item.config)
+
+
+def _refuse_overrides(config: pytest.Config) -> None:
+    """Clients that were created since such a change do not use the server of the run, so no test may begin."""
+    if WHOLE_RUN in config.stash and (names := _environment.overridden()):
+        raise pytest.UsageError(f"--holdall: a plugin, a .env file or your code has changed {', '.join(names)}, so tests could reach another server")
 
 
 def _uses_holdall(item: pytest.Item) -> bool:
     return item.get_closest_marker("holdall") is not None or "holdall_server" in getattr(item, "fixturenames", ())
 
 
+def _nowhere(applies: bool) -> contextlib.AbstractContextManager[None]:
+    variables = _environment.variables(NO_SERVER, "none", "none", "us-east-1")
+    return _environment.patch(variables, is_fallback=True) if applies else contextlib.nullcontext()
+
+
 @pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_protocol(item: pytest.Item) -> Iterator[None]:
+def pytest_runtest_protocol(item: pytest.Item, nextitem: object) -> Generator[None, Any, None]:
     """Fixtures with a wider scope run before and after the server of a test. Their requests must fail, and not reach AWS."""
-    nowhere = _environment.variables(NO_SERVER, "none", "none", "us-east-1")
-    with _environment.patch(nowhere, is_fallback=True) if _uses_holdall(item) else contextlib.nullcontext():
+    if _uses_holdall(item):
+        item.session.stash[IS_UNFINISHED] = True
+    with _nowhere(_uses_holdall(item)):
+        outcome = yield
+    if nextitem is None and outcome.excinfo is None:
+        item.session.stash[IS_UNFINISHED] = False
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_sessionfinish(session: pytest.Session) -> Iterator[None]:
+    """After Ctrl-C or `pytest.exit`, fixtures end here and not with their test."""
+    with _nowhere(session.stash.get(IS_UNFINISHED, False)):
         yield
 
 
 @pytest.fixture(autouse=True)
-def _holdall_server_first(request: pytest.FixtureRequest) -> None:
+def _holdall_server_first(request: pytest.FixtureRequest) -> Iterator[None]:
     """Starts the server before the other fixtures of a test. So their clients use the server."""
     if _uses_holdall(request.node):
         request.getfixturevalue("holdall_server")
+    yield
+    _refuse_overrides(request.config)
 
 
 @pytest.fixture
