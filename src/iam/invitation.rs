@@ -287,7 +287,11 @@ pub(crate) async fn register_with(
         // Only to learn the id, for which the hash is sealed.
         principal_ids::take_awaited::<User>(&mut call.begin(), ("/", &name), &mut new.id).await?;
     }
-    let turn = service.passwords.turn_of_stranger(context.source_ip).await?;
+    let turn = match input.code {
+        // The people of one office share their address, and each has proved to have an invitation.
+        Some(code) => service.passwords.turn_of(&id::of_secret(code)).await?,
+        None => service.passwords.turn_of_stranger(context.source_ip).await?,
+    };
     let hash = service.hash_password(&turn, input.password, &new.id).await?;
     drop(turn);
     call.change(async |transaction| {

@@ -66,7 +66,7 @@ impl PasswordHasher {
         Ok(HashTurn { threads: &self.threads, _units: units })
     }
 
-    /// Waits for the turn of an authenticated caller, or of a person who has signed in from the same address before.
+    /// Waits for the turn of an authenticated caller, of an invitation, or of a person who has signed in from the same address before.
     pub(super) async fn turn_of(&self, holder: &str) -> Result<HashTurn<'_>, Error> {
         Ok(HashTurn { threads: &self.threads, _units: self.known.reserve(holder, 1).await? })
     }

@@ -35,7 +35,7 @@ use crate::store::sharing::is_folder;
 const SHARES_MAX: usize = 500;
 
 /// Attempts to commit a share while its file or folder changes.
-const ATTEMPTS_MAX: usize = 16;
+pub(super) const ATTEMPTS_MAX: usize = 16;
 
 /// Actions on objects that a share with the right to change adds, beside deleting.
 const CHANGES: [&str; 4] =

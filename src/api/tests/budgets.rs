@@ -57,6 +57,27 @@ async fn simultaneous_guesses_are_counted_before_the_next_one_is_tried() {
 }
 
 #[actix_rt::test]
+async fn invited_people_do_not_share_the_queue_of_their_address() {
+    let (server, mut registrations) = (Server::new(), Vec::new());
+    for number in 0..70 {
+        let (_, invitation) = server
+            .api(
+                Some(&root()),
+                "POST",
+                "invitations",
+                &json!({ "name": format!("ann{number}"), "home": false }),
+            )
+            .await;
+        registrations.push(json!({ "code": invitation["code"], "password": PASSWORD }));
+    }
+    for (status, reply) in
+        join_all(registrations.iter().map(|document| server.api(None, "POST", "register", document))).await
+    {
+        assert_eq!(status, 200, "{reply}");
+    }
+}
+
+#[actix_rt::test]
 async fn the_password_of_a_link_is_not_looked_at_before_the_caller_is_known() {
     let server = Server::new();
     let (status, error) =
@@ -104,4 +125,18 @@ async fn a_page_with_much_metadata_ends_early_and_the_next_one_follows() {
         .send("GET", &format!("/bkt?list-type=2&metadata=true&continuation-token={token}"), &[], b"")
         .await;
     assert_eq!([first.element("KeyCount"), second.element("KeyCount")], ["66", "34"]);
+}
+
+#[actix_rt::test]
+async fn a_link_is_created_while_its_file_is_replaced() {
+    let (server, root) = (Server::with_bucket().await, root());
+    let link = json!({ "bucket": "bkt", "key": "file", "access": "read" });
+    server.send("PUT", "/bkt/file", &[], b"old").await;
+    for _ in 0..20 {
+        let (_, (status, reply)) = tokio::join!(
+            server.send("PUT", "/bkt/file", &[], b"new"),
+            server.api(Some(&root), "POST", "share-links", &link)
+        );
+        assert_eq!(status, 200, "{reply}");
+    }
 }

@@ -184,21 +184,24 @@ pub async fn create(
         password: settings.password.flatten(),
         downloads_max: settings.downloads_max,
     };
-    let mut transaction = Transaction::new();
-    transaction.expect(Expect::Absent(identity_keys::share_link(&id)));
-    transaction.put(identity_keys::share_link(&id), &link);
-    transaction.put_empty(identity_keys::share_link_of(owner.account, &owner.id, &id));
     let state =
         CredentialState { lineage: lineage(service, context, &link).await?, ..CredentialState::default() };
-    transaction.put(identity_keys::share_link_state(&id), &state);
-    if !service.bind_link(&mut transaction, &id, &link).await? && !link.is_folder() {
-        return Err(Error::new(ErrorCode::NoSuchKey));
+    // The file and its other links can change at the same moment.
+    for _ in 0..super::share::ATTEMPTS_MAX {
+        let mut transaction = Transaction::new();
+        transaction.expect(Expect::Absent(identity_keys::share_link(&id)));
+        transaction.put(identity_keys::share_link(&id), &link);
+        transaction.put_empty(identity_keys::share_link_of(owner.account, &owner.id, &id));
+        transaction.put(identity_keys::share_link_state(&id), &state);
+        if !service.bind_link(&mut transaction, &id, &link).await? && !link.is_folder() {
+            return Err(Error::new(ErrorCode::NoSuchKey));
+        }
+        if identities.commit(transaction).await? {
+            context.entry("holdall:CreateShareLink", &link.arn(&id)).changed();
+            return Ok(ShareLinkInfo { id, token: Some(token), link, used: ShareLinkUse::default() });
+        }
     }
-    if !identities.commit(transaction).await? {
-        return Err(Error::new(ErrorCode::SlowDown));
-    }
-    context.entry("holdall:CreateShareLink", &link.arn(&id)).changed();
-    Ok(ShareLinkInfo { id, token: Some(token), link, used: ShareLinkUse::default() })
+    Err(Error::new(ErrorCode::SlowDown))
 }
 
 /// Returns the lineage of a link that the caller creates.
