@@ -61,7 +61,7 @@ drill:
 	@$(release) && conformance/drills/torture.py $(ARGS)
 
 # ARGS are for one program: without DRILL, for drill.py.
-DRILL ?= $(if $(ARGS),drill,slips recovery drill machines)
+DRILL ?= $(if $(ARGS),drill,slips databases recovery drill machines)
 fleet:
 	@$(quick) && failed=0 && for drill in $(DRILL); do conformance/fleet/$$drill.py $(ARGS) || failed=1; done && exit $$failed
 

@@ -63,6 +63,7 @@ listen_addresses = '127.0.0.1'
 port = $port
 unix_socket_directories = ''
 max_connections = 300
+max_prepared_transactions = 300
 synchronous_commit = off
 jit = off
 END

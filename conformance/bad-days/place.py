@@ -21,6 +21,10 @@ from others import Minio
 from postgres import Postgres
 from process import ROOT
 from process import until
+from several import add_further
+from several import command
+from several import further_nodes
+from several import start_further
 from versions import ask
 
 import server as holdall
@@ -28,6 +32,7 @@ from s3 import Client
 from server import Server
 
 QUICK = bool(os.environ.get("CONFORMANCE_QUICK"))
+HAS_THREE_DATABASES = bool(os.environ.get("CONFORMANCE_THREE_DATABASES"))
 MASTER_KEY = "5f" * 32
 JSON = {"content-type": "application/json"}
 
@@ -40,7 +45,21 @@ def commands_of_rows() -> dict[str, list[str]]:
     """Returns the commands in each row of the table of bad days."""
     page = (ROOT / "docs" / "backup.md").read_text(encoding="utf-8")
     rows = re.findall(r"^\| (.+?) \|.*\| (`holdall .+`) \|$", page, re.MULTILINE)
-    return {day: [command.strip("`") for command in commands.split("<br>")] for day, commands in rows}
+    return {day: [line.strip("`") for line in commands.split("<br>")] for day, commands in rows}
+
+
+class SpreadServer(Server):
+    """A server whose buckets leave the first database after its first start."""
+
+    is_spread = False
+
+    def start(self, *arguments: Any, **options: Any) -> Any:
+        seconds = Server.start(self, *arguments, **options)
+        if not self.is_spread:
+            add_further(self.settings)
+            command(self.settings, "drain", "first")
+            self.is_spread = True
+        return seconds
 
 
 class Place:
@@ -50,7 +69,8 @@ class Place:
         folder.mkdir(mode=0o755)
         self.folder, self.shared = folder, shared
         self.volumes = [] if shared else [folder / "disk1", folder / "disk2"]
-        self.server = Server(holdall.binary(), [str(volume) for volume in self.volumes], str(folder / "server.log"))
+        kind: Callable[..., Server] = SpreadServer if shared and HAS_THREE_DATABASES else Server
+        self.server = kind(holdall.binary(), [str(volume) for volume in self.volumes], str(folder / "server.log"))
         self.console_port: int = holdall.free_port()
         self.server.settings = {"HOLDALL_MASTER_KEY": MASTER_KEY, "HOLDALL_LIFECYCLE_DAY": "1s",
                                 "HOLDALL_CONSOLE_ADDRESS": f"127.0.0.1:{self.console_port}"}
@@ -61,6 +81,11 @@ class Place:
             database, parts = Postgres(folder), ends.enter_context(Minio(folder))
             ends.callback(database.primary.process.kill)
             database.start()
+            if HAS_THREE_DATABASES:
+                further = further_nodes(folder, database.primary)
+                for node in further.values():
+                    ends.callback(node.process.kill)
+                self.server.settings |= start_further(further)
             ask(parts.client(), "PUT", "/parts")
             self.server.settings |= {
                 "HOLDALL_ENGINES_METADATA": database.url, "HOLDALL_ENGINES_PARTS": f"s3+http://parts@127.0.0.1:{parts.port}",

@@ -141,11 +141,9 @@ def on_postgres(folder: pathlib.Path, people: pathlib.Path, budget: str) -> Iter
         for end in (database.stop, parts.stop, source.server.kill, site.server.kill):
             ends.callback(end)
         database.start()
-        for setting in ("shared_preload_libraries = pg_stat_statements", "shared_buffers = '4GB'", "max_wal_size = '4GB'"):
+        for setting in ("shared_buffers = '4GB'", "max_wal_size = '4GB'"):
             database.primary.sql(f"ALTER SYSTEM SET {setting}")
-        database.primary.stop()
-        database.primary.start()
-        database.primary.sql("CREATE EXTENSION pg_stat_statements")
+        database.primary.count_statements()
         parts.start()
         source.server.start(300)
         engines, begun = {"HOLDALL_ENGINES_METADATA": database.url, **parts.settings()}, time.monotonic()

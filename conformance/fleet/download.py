@@ -31,7 +31,7 @@ from collections.abc import Callable
 
 from postgres import Postgres
 from process import Process
-from process import Unavailable  # type: ignore[attr-defined]
+from process import Unavailable
 from process import die_with_parent
 from process import exit_with
 from process import run

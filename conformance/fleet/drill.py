@@ -15,6 +15,8 @@ import sys
 import time
 import traceback
 
+from bucket_move import MOVE
+from bucket_move import MoveDrill
 from cycles import Drill
 from cycles import Fault
 from ground import Unavailable
@@ -38,10 +40,11 @@ FAULTS = [
     Fault("parts", "`kill -9` of the S3 endpoint with the part files", "postgres", "s3",
           lambda fleet, _: fleet.parts.strike(), lambda fleet: fleet.parts.mend()),
     MIGRATION,
+    MOVE,
     RELEASE,
 ]
 # The faults that need more than a strike and a repair.
-DRILLS = {MIGRATION.name: MigrationDrill, RELEASE.name: ReleaseDrill}
+DRILLS = {MIGRATION.name: MigrationDrill, MOVE.name: MoveDrill, RELEASE.name: ReleaseDrill}
 
 
 def attempt(fault: Fault, seed: int, cycles: int) -> Outcome:

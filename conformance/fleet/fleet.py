@@ -19,6 +19,8 @@ from patroni import Patroni
 from patroni import kill_postmaster
 from postgres import Postgres
 from process import die_with_parent
+from several import ThreeDatabases
+from several import add_further
 
 import server as holdall
 from server import Server
@@ -61,6 +63,7 @@ METADATA: dict[str, Callable[[pathlib.Path], Metadata]] = {
     "postgres": Postgres,
     "standby": lambda folder: Postgres(folder, standby=True),
     "patroni": Patroni,
+    "three": ThreeDatabases,
 }
 PARTS: dict[str, Callable[[pathlib.Path, str], PartStore]] = {"s3": S3Store, "ceph": Ceph, "hdfs": Hdfs}
 
@@ -104,13 +107,16 @@ class Fleet:
         """Starts everything in the order in which it is needed."""
         self.metadata.start()
         self.parts.start()
+        further = self.metadata.settings if isinstance(self.metadata, ThreeDatabases) else {}
         self.start_servers({
             "HOLDALL_MASTER_KEY": secrets.token_hex(32),
             "HOLDALL_DOMAIN": DOMAIN,
             "HOLDALL_TRUSTED_PROXIES": "127.0.0.1",
             "HOLDALL_CUSTOMER_KEYS_WITHOUT_TLS": "true",
             **self.settings,
-        }, {"HOLDALL_ENGINES_METADATA": self.metadata.url, **self.parts.settings()})
+        }, {"HOLDALL_ENGINES_METADATA": self.metadata.url, **further, **self.parts.settings()})
+        if further:
+            add_further(self.servers[0].settings)
         self.balancer.start()
 
     def start_servers(self, common: dict[str, str], engines: dict[str, str], health: str = "ready") -> None:

@@ -168,7 +168,7 @@ class Lab:
 
     def part_paths(self) -> set[str]:
         """Returns the paths of the parts in the part store."""
-        return {path for path in self.stored() if not path.endswith("/deployment")}
+        return {path for path in self.stored() if "/deployment" not in path}
 
     def store(self, objects: dict[str, bytes | None]) -> None:
         """Writes objects of the part store, or deletes those without a content."""

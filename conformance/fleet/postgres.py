@@ -43,13 +43,13 @@ class Node:
         """Address of the database, with the password."""
         return f"postgresql://{USER}:{self.password}@127.0.0.1:{self.port}/{DATABASE}"
 
-    def create(self) -> None:
-        """Creates an empty cluster of databases."""
+    def create(self, settings: str = "") -> None:
+        """Creates an empty cluster of databases, with further lines for its configuration."""
         secret = self.home / "password"
         self._run("bash", "-c", 'umask 077; echo "$PGPASSWORD" > "$0"', str(secret))
         self._run("initdb", "-D", str(self.data), "-U", USER, f"--pwfile={secret}", "-A", "scram-sha-256", "-E", "UTF8",
                   "--locale=C", "--no-sync")
-        self._configure(SETTINGS.format(port=self.port))
+        self._configure(SETTINGS.format(port=self.port) + settings)
 
     def copy(self, primary: "Node") -> None:
         """Becomes a standby of another server."""
@@ -61,6 +61,13 @@ class Node:
         """Starts the server and waits until it answers."""
         self.process.start()
         self.process.until("PostgreSQL answers", self.answers)
+
+    def count_statements(self) -> None:
+        """Restarts the server with the view pg_stat_statements."""
+        self.sql("ALTER SYSTEM SET shared_preload_libraries = pg_stat_statements")
+        self.stop()
+        self.start()
+        self.sql("CREATE EXTENSION pg_stat_statements")
 
     def answers(self) -> bool:
         """Returns whether the server accepts connections."""

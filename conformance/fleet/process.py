@@ -15,7 +15,7 @@ from collections.abc import Sequence
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(1, str(ROOT / "conformance/drills"))
 
-from ground import Unavailable
+from ground import Unavailable as Unavailable  # noqa: PLC0414
 from ground import die_with_parent as die_with_parent  # noqa: PLC0414
 
 # Exit code of a script that cannot get its programs on this machine.

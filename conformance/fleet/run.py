@@ -11,6 +11,7 @@ AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. The server is $HOLDALL_BIN, or the 
 """
 
 import argparse
+import contextlib
 import os
 import pathlib
 import signal
@@ -20,6 +21,7 @@ from fleet import METADATA
 from fleet import PARTS
 from fleet import Fleet
 from process import exit_with
+from several import moving
 
 
 def options() -> argparse.Namespace:
@@ -27,6 +29,7 @@ def options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--servers", type=int, default=3, help="number of Holdall servers (default 3)")
     parser.add_argument("--metadata", choices=METADATA, default="postgres", help="database (default postgres)")
+    parser.add_argument("--moving", action="store_true", help="with --metadata three: move buckets while the command runs")
     parser.add_argument("--parts", choices=PARTS, default="s3", help="store for part files (default s3)")
     parser.add_argument("--set", action="append", default=[], metavar="VARIABLE=VALUE", help="a setting of the servers")
     parser.add_argument("--settings", metavar="FILE", help="a file with settings of the servers, one VARIABLE=VALUE on each line")
@@ -43,7 +46,8 @@ def main() -> int:
         found = fleet.environment()
         print("".join(f"{name}={value}\n" for name, value in found.items()), end="", flush=True)
         if chosen.command:
-            return subprocess.run(chosen.command, env={**os.environ, **found}, check=False).returncode
+            with moving(fleet.servers[0].settings) if chosen.moving else contextlib.nullcontext():
+                return subprocess.run(chosen.command, env={**os.environ, **found}, check=False).returncode
         print("Press Ctrl-C to end the fleet.", flush=True)
         try:
             signal.pause()

@@ -17,6 +17,7 @@ from dav import Dav
 from dav import Site
 from dav import check
 from dav import litmus
+from place import HAS_THREE_DATABASES
 from process import until
 
 import server as holdall
@@ -54,6 +55,31 @@ def two_servers(site: Site) -> None:
     second.kill()
 
 
+def moved_home(site: Site) -> None:
+    person, reader = site.person(), site.person()
+    team, pieces = site.team("Team", person), (b"inline", os.urandom(100_000))
+    for bucket, database in ((person.home, "second"), (team, "third")):
+        site.place.type(f"holdall database move {bucket} {database}")
+    uploads = Dav(site.port, person.name, PASSWORD, "/remote.php/dav/uploads/me")
+    uploads("MKCOL", "u", 201)
+    for number, piece in enumerate(pieces, 1):
+        uploads("PUT", f"u/{number}", 201, piece)
+    uploads("MOVE", "u/.file", 201, destination=f"{SYNC}/Team%20folders/Team/f")
+    person.s3("PUT", "plans/a", b"first")
+    person.share("plans/", reader, "read")
+    tags = {person.sync.facts("plans/")["getetag"]}
+    for database in ("third", "second"):
+        person.s3("PUT", "plans/a", database.encode())
+        site.place.type(f"holdall database move {person.home} {database}")
+        tags.add(person.sync.facts("plans/")["getetag"])
+    equal((len(tags), reader.sync("GET", "Shared with me/plans/a", 200).body), (3, b"second"))
+    true(person.sync("GET", "Team folders/Team/f", 200).body == b"".join(pieces), "the content")
+    site.place.type("holdall check")
+
+
+if HAS_THREE_DATABASES:
+    check("chunks reach a team folder in another database; after a move, shares work and no folder has an earlier ETag")(moved_home)
+
 for repeated in (dav_rules.credentials, dav_rules.places, dav_rules.conditions, dav_rules.locks, dav_rules.listing, dav_rules.chunks,
                  dav_sync.folder_tags, dav_sync.restore_to_time, dav_sync.sign_in, dav_sync.random_changes):
     check(f"as with volumes: {repeated.__name__}")(repeated)
@@ -69,9 +95,10 @@ def broken_listing(site: Site) -> None:
     document = f'<propfind xmlns="DAV:"><prop>{names}</prop></propfind>'
     person.dav.connection.request("PROPFIND", "/dav/", document, {**person.dav.headers, "depth": "1"})
     reply = person.dav.connection.getresponse()
-    [pid_file] = site.place.folder.rglob("postmaster.pid")
-    os.kill(int(pid_file.read_text().split()[0]), signal.SIGINT)
-    until("the end of the database", lambda: not pid_file.exists())
+    pid_files = list(site.place.folder.rglob("postmaster.pid"))
+    for pid_file in pid_files:
+        os.kill(int(pid_file.read_text().split()[0]), signal.SIGINT)
+    until("the end of the database", lambda: not any(pid_file.exists() for pid_file in pid_files))
     try:
         reply.read()
     except http.client.IncompleteRead as cut:

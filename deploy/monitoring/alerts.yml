@@ -179,6 +179,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has found a second primary or a second part store"
           runbook: docs/alerts.md#holdallenginesindoubt
+      - alert: HoldallMoveUnfinished
+        expr: max by (job) (holdall_engine_problems{kind="unfinished_move"}) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: Buckets have been moving between databases for an hour
+          runbook: docs/alerts.md#holdallmoveunfinished
       - alert: HoldallDatabaseNotDurable
         expr: holdall_engine_problems{kind="unsafe_setting"} > 0
         for: 5m

@@ -596,7 +596,18 @@ tests:
         values: 2x60
       - series: holdall_engine_problems{job="holdall", instance="b:9001", kind="differing_setting"}
         values: 0x60
+      - series: holdall_engine_problems{job="holdall", instance="a:9001", kind="unfinished_move"}
+        values: 1x70
     alert_rule_test:
+      - alertname: HoldallMoveUnfinished
+        eval_time: 59m
+      - alertname: HoldallMoveUnfinished
+        eval_time: 62m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: holdall}
+            exp_annotations:
+              summary: Buckets have been moving between databases for an hour
+              runbook: docs/alerts.md#holdallmoveunfinished
       - alertname: HoldallEngineDown
         eval_time: 1m
       - alertname: HoldallEngineDown

@@ -8,7 +8,7 @@ use futures_util::stream;
 use serde::Serialize;
 
 use super::ProgressReporter;
-use crate::config::Config;
+use crate::config::Loaded;
 use crate::server::Error;
 use crate::server::engines;
 use crate::store;
@@ -66,18 +66,30 @@ impl Throttle for CheckProgress<'_> {
 /// # Errors
 /// An engine does not answer, or has no data of this deployment.
 pub(crate) fn run(
-    config: &Config,
+    loaded: &Loaded,
     examples_max: usize,
     progress: &dyn ProgressReporter,
 ) -> Result<SharedReport, Error> {
-    let engines = engines::inspect(config)?;
+    let engines = engines::inspect(loaded)?;
     if !engines.has_deployment {
         return Err(Error::Other("the database is empty: is this the right database?".to_owned()));
     }
     let mut report = SharedReport { refusal: engines.mismatch, ..SharedReport::default() };
     crate::server::runtime()?.block_on(async {
         progress.stage("rows", 1);
+        // The copies of a move would look like rows without their objects.
+        let at_rest = async || match engines.store.several_databases() {
+            Some(databases) => {
+                let version = databases.check_at_rest().await?;
+                databases.check_same_map().await.map(|()| version)
+            }
+            None => Ok(0),
+        };
+        let before = at_rest().await?;
         report.rows = engines.store.maintenance().check_rows(usize::MAX, examples_max).await?;
+        if at_rest().await? != before {
+            return Err(Error::Other("buckets have moved during the check; run it again".to_owned()));
+        }
         verify_parts(&engines.store, &mut report, examples_max, progress).await?;
         progress.stage("orphans", 1);
         match count_orphans(&engines.store).await {

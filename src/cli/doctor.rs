@@ -103,8 +103,7 @@ fn examine(args: &ServeArgs) -> Document {
     let pools = pools.flatten().unwrap_or_else(|| doctor::pool_of_copies(&loaded).into_iter().collect());
     let advice = pools.iter().filter_map(|pool| pool.advice(human::size)).collect();
     let found = doctor::examine((&loaded, &report), &listening, server.as_ref());
-    let findings =
-        outgoing.into_iter().chain(doctor::engines::examine(&loaded.config)).chain(found).collect();
+    let findings = outgoing.into_iter().chain(doctor::engines::examine(&loaded)).chain(found).collect();
     Document { server_is_running: server.is_some(), findings, advice }
 }
 

@@ -133,25 +133,32 @@ pub(super) fn table(servers: &[ListedServer], now: Timestamp) -> Lines {
     )
 }
 
-fn load(file: Option<&PathBuf>) -> anyhow::Result<config::Config> {
+/// Reads the settings of a server.
+pub(super) fn load(file: Option<&PathBuf>) -> anyhow::Result<config::Loaded> {
     let (loaded, _) =
         config::load_checked(&settings::without_listener(file, Vec::new()), &Machine::observe())?;
     settings::apply_outgoing(&loaded)?;
-    Ok(loaded.config)
+    Ok(loaded)
 }
 
 fn adopt(args: &AdoptArgs) -> anyhow::Result<()> {
-    let (config, hold) = (
+    let (loaded, hold) = (
         &load(args.config.as_ref())?,
         args.hold.map_or_else(|| "at least 24h".to_owned(), config::show_duration),
     );
-    let found = engines::inspect(config).context("nothing was adopted")?;
+    let found = engines::inspect(loaded).context("nothing was adopted")?;
     anyhow::ensure!(found.has_deployment, "nothing was adopted: the database is empty");
     say!("database    {}", found.store.primary_name().unwrap_or_default());
-    say!("part store  {}", config.storage.engines.parts.as_deref().unwrap_or_default());
+    say!("part store  {}", loaded.config.storage.engines.parts.as_deref().unwrap_or_default());
     match &found.mismatch {
         Some(mismatch) => say!("Servers refuse them now: {mismatch}."),
         None => say!("Servers accept them already."),
+    }
+    if let Some(databases) = found.store.several_databases() {
+        say!(
+            "This also adopts {}. Each bucket has the objects and the quota that its own database knows.",
+            databases.configured().join(", ")
+        );
     }
     drop(found);
     say!(
@@ -159,7 +166,9 @@ fn adopt(args: &AdoptArgs) -> anyhow::Result<()> {
     );
     say!("After a hold of {hold}, they delete all parts that this database does not reference.");
     anyhow::ensure!(args.yes || is_confirmed("adopt"), "nothing was adopted; use --yes to confirm");
-    engines::adopt(config, args.hold).context("the adoption has failed")?;
+    for change in engines::adopt(loaded, args.hold).context("the adoption has failed")? {
+        say!("warning: {change}");
+    }
     say!(
         "Adopted. Start the servers. They verify all parts, and `holdall status` names objects whose parts are gone."
     );

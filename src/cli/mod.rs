@@ -18,6 +18,7 @@ mod bucket;
 mod check;
 mod children;
 mod config_file;
+mod database;
 mod doctor;
 mod engines;
 mod event_target;
@@ -110,6 +111,8 @@ enum Command {
     Migrate(migrate::MigrateArgs),
     /// List the servers that share a database and a part store, adopt a restore, or hold deletions
     Engines(engines::EnginesArgs),
+    /// Spread the buckets of shared engines over several databases
+    Database(database::DatabaseArgs),
     /// Check the data of a stopped server or of shared engines, or rebuild lost metadata
     Check(check::CheckArgs),
     /// Check a configuration file, or show the settings in force
@@ -163,6 +166,7 @@ pub fn main() -> ExitCode {
         Command::Import(args) => import::run(&args),
         Command::Migrate(args) => migrate::run(&args),
         Command::Engines(args) => engines::run(&args),
+        Command::Database(args) => database::run(&args),
         Command::Check(args) => return check::run(&args),
         Command::Config(args) => return config_file::run(&args),
         Command::Doctor(args) => return doctor::run(&args),

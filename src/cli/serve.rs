@@ -277,7 +277,7 @@ fn serve(
     });
     let Some(waited) = waited else { return Ok(Ending::Stop) };
     waited.context("the server could not start")?;
-    let started = if is_trial { server::start_trial(config) } else { server::start_loaded(&settings.2) };
+    let started = if is_trial { server::start_trial(&settings.2) } else { server::start_loaded(&settings.2) };
     let (running, startup_message) = started.context("the server could not start")?;
     address_file::write(&settings.2, &running);
     tracing::info!("{}", startup_message.copies());

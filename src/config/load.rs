@@ -66,7 +66,13 @@ pub fn load_checked(sources: &Sources, machine: &Machine) -> Result<(Loaded, Rep
             .filter(|problem| !loaded.follows_from_invalid(problem))
             .map(|problem| loaded.with_positions(problem)),
     );
-    problems.extend(loaded.parity_problem().map(|problem| loaded.with_positions(&problem)));
+    problems.extend(
+        loaded
+            .parity_problem()
+            .into_iter()
+            .chain(loaded.databases_problem())
+            .map(|problem| loaded.with_positions(&problem)),
+    );
     match checked {
         Ok(report) if problems.is_empty() => Ok((loaded, report)),
         _ => Err(Error::new(problems)),

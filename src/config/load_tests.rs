@@ -297,7 +297,7 @@ fn a_directory_with_quotation_marks_in_its_name_is_found_again() {
 #[test]
 fn the_defaults_of_the_table_match_the_code() {
     /// Settings whose default is described in words, because there is none, or it depends on the machine or on other settings.
-    const DESCRIBED_IN_WORDS: [&str; 45] = [
+    const DESCRIBED_IN_WORDS: [&str; 46] = [
         "limits.connections_max",
         "listen.workers",
         "listen.trusted_proxies",
@@ -306,6 +306,7 @@ fn the_defaults_of_the_table_match_the_code() {
         "storage.hdd_classes",
         "storage.state_directory",
         "storage.engines.metadata",
+        "storage.engines.databases",
         "storage.engines.parts",
         "storage.engines.access_key",
         "storage.engines.secret_key",

@@ -23,7 +23,8 @@ use super::wire;
 use crate::sys::machine::Machine;
 
 /// Settings that neither have a field in [`Config`] nor change one.
-const ONLY_TEXTS: [&str; 8] = [
+const ONLY_TEXTS: [&str; 9] = [
+    super::DATABASES,
     listen::ADDRESS_FILE,
     wire::CORS_ORIGINS,
     default_buckets::KEY,

@@ -41,6 +41,8 @@ impl HeartbeatJob {
     async fn beat(&mut self) -> Result<(), Error> {
         self.last_beat = Some(Instant::now());
         let known = differing_settings(&self.servers);
+        self.description.databases =
+            self.store.databases().map(|databases| databases.usable()).unwrap_or_default();
         self.servers = self.store.announce(&self.description).await?;
         for difference in differing_settings(&self.servers).iter().filter(|it| !known.contains(it)) {
             tracing::warn!("{difference}");

@@ -284,6 +284,31 @@ pub enum CommitError {
     Unavailable(Error),
 }
 
+impl Error {
+    /// Adds the name of one of several databases.
+    pub(super) fn in_database(self, name: &str) -> Self {
+        match &self.kind {
+            MetadataErrorKind::Refused(why) => {
+                Self::refused(format!("the database {name} is refused: {why}"))
+            }
+            MetadataErrorKind::Database(_) if self.what.ends_with("the database") => {
+                Self { what: format!("{} {name}", self.what), ..self }
+            }
+            _ => self,
+        }
+    }
+}
+
+impl CommitError {
+    /// Converts the error for a caller that cannot act on a conflict.
+    pub(super) fn into_error(self) -> Error {
+        match self {
+            Self::Unavailable(error) => error,
+            other => Error::database("commit", "to the database", &other.to_string()),
+        }
+    }
+}
+
 #[cfg(test)]
 #[path = "error_tests.rs"]
 mod tests;

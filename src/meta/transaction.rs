@@ -51,7 +51,18 @@ impl UsageDelta {
     }
 }
 
-#[derive(Debug)]
+/// With several databases: the place of the rows whose keys do not name their bucket.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub(crate) enum RowScope {
+    /// They belong to the only bucket that the transaction changes.
+    #[default]
+    Transaction,
+    Bucket(BucketId),
+    /// They are tasks in the database with this number.
+    Database(u8),
+}
+
+#[derive(Debug, Clone)]
 pub(super) enum Write {
     /// A row. Its revision is set when the number of the commit is known.
     Row(RowKey, Vec<u8>),
@@ -74,6 +85,8 @@ pub struct Transaction {
     pub(super) expects: Vec<Expect>,
     pub(super) writes: Vec<Write>,
     pub(super) bytes: usize,
+    /// Each scope with the indexes of its first expectation and of its first write.
+    scopes: Vec<(RowScope, usize, usize)>,
     /// `true` if it is committed although a migration has paused all commits.
     pub(super) ends_migration: bool,
     /// `true` if it makes a standby equal to its primary.
@@ -89,6 +102,23 @@ impl Transaction {
     /// Creates an empty transaction that is committed even after [`pause_commits`](super::MetadataStore::pause_commits).
     pub fn end_migration() -> Self {
         Self { ends_migration: true, ..Self::default() }
+    }
+
+    /// Sets the scope of the expectations and writes that are added from now on.
+    pub(crate) fn set_scope(&mut self, scope: RowScope) {
+        self.scopes.push((scope, self.expects.len(), self.writes.len()));
+    }
+
+    pub(super) fn scope_of_expectation(&self, index: usize) -> RowScope {
+        self.scopes
+            .iter()
+            .rfind(|(_, first, _)| *first <= index)
+            .map(|(scope, ..)| *scope)
+            .unwrap_or_default()
+    }
+
+    pub(super) fn scope_of_write(&self, index: usize) -> RowScope {
+        self.scopes.iter().rfind(|(.., first)| *first <= index).map(|(scope, ..)| *scope).unwrap_or_default()
     }
 
     /// Adds an expectation.

@@ -174,7 +174,7 @@ impl OperationContext<'_> {
                 null.map_or_else(UsageDelta::default, |null| freed(null.record.head.size))
             }
             BodyPlace::Part(upload, number) => {
-                freed(self.store().uploads().part_size(upload, number).await?.unwrap_or(0))
+                freed(self.store().uploads().part_size(bucket.record.id, upload, number).await?.unwrap_or(0))
             }
             BodyPlace::End(..) => freed(0),
         })

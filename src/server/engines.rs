@@ -12,8 +12,11 @@ use super::storage::EngineAccess;
 use super::storage::SharedEngines;
 use super::storage::runtime;
 use crate::config::Config;
+use crate::config::DATABASES;
+use crate::config::Loaded;
 use crate::config::show_duration;
 use crate::jobs::HeartbeatJob;
+use crate::meta::Databases;
 use crate::ops::RootCredentials;
 use crate::store::Machine;
 use crate::store::ServerDescription;
@@ -26,11 +29,7 @@ pub(super) fn parts_url(config: &Config) -> &str {
 }
 
 /// Returns the settings that decide what a client gets, and therefore must be equal on all servers.
-fn shared_settings(
-    config: &Config,
-    root: &RootCredentials,
-    trash: Option<Duration>,
-) -> BTreeMap<String, String> {
+fn shared_settings(config: &Config, root: &RootCredentials, store: &Store) -> BTreeMap<String, String> {
     let Config { s3, encryption, console, events, import, .. } = config;
     let secret = |text: &str| format!("#{:08x}", root.master_key.fingerprint(text) as u32);
     let optional = |text: Option<&String>| text.map_or_else(|| "none".to_owned(), Clone::clone);
@@ -43,7 +42,8 @@ fn shared_settings(
         ("credentials.access_key", secret(&root.access_key)),
         ("credentials.secret_key", secret(root.secret_key.expose())),
         ("storage.engines.reclaim_delay", show_duration(config.storage.engines.reclaim_delay)),
-        ("storage.trash", trash.map_or_else(|| "off".to_owned(), show_duration)),
+        (DATABASES, list(store.databases().map(Databases::configured).unwrap_or_default())),
+        ("storage.trash", store.trash().default_keep().map_or_else(|| "off".to_owned(), show_duration)),
         ("s3.region", s3.region.clone()),
         ("s3.any_region", s3.any_region.to_string()),
         ("s3.domains", list(s3.domains.clone())),
@@ -90,7 +90,8 @@ pub(super) fn announce(
         started: machine.clock.now().as_millis(),
         reclaim_delay_seconds: config.storage.engines.reclaim_delay.as_secs(),
         parts: parts_url(config).to_owned(),
-        settings: shared_settings(config, root, store.trash().default_keep()),
+        databases: BTreeMap::new(),
+        settings: shared_settings(config, root, store),
     };
     let mut job = HeartbeatJob::new(Arc::clone(store), description);
     runtime()?.block_on(async {
@@ -102,16 +103,17 @@ pub(super) fn announce(
 }
 
 /// Opens the shared engines of the configuration without a server. The store is not bound, so it must not take part in requests.
-fn open_unbound(config: &Config, access: EngineAccess) -> Result<Store, Error> {
-    let machine = super::system_machine()?;
-    let engines = storage::connect(&config.storage.engines, Arc::clone(&machine.clock), access)?;
+fn open_unbound(loaded: &Loaded, access: EngineAccess) -> Result<Store, Error> {
+    let (config, machine) = (&loaded.config, super::system_machine()?);
+    let engines =
+        storage::connect(&config.storage.engines, &loaded.databases(), Arc::clone(&machine.clock), access)?;
     let Some(SharedEngines { metadata, parts }) = engines else {
         return Err(Error::Other(
             "storage.engines is not set; give this command the configuration file and the variables of a server".to_owned(),
         ));
     };
     let delay = config.storage.engines.reclaim_delay;
-    Ok(Store::shared(metadata, parts, machine, super::store_settings(config), delay)?)
+    Ok(Store::on_databases(metadata, parts, (machine, super::store_settings(config)), delay)?)
 }
 
 /// Shared engines that were opened read-only.
@@ -127,27 +129,44 @@ pub(crate) struct InspectedEngines {
 ///
 /// # Errors
 /// An engine does not answer, or the engines are of different deployments.
-pub(crate) fn inspect(config: &Config) -> Result<InspectedEngines, Error> {
-    let (store, runtime) = (open_unbound(config, EngineAccess::ReadOnly)?, runtime()?);
+pub(crate) fn inspect(loaded: &Loaded) -> Result<InspectedEngines, Error> {
+    let (store, runtime) = (open_unbound(loaded, EngineAccess::ReadOnly)?, runtime()?);
     let mismatch =
-        runtime.block_on(store.inspect_engines(parts_url(config))).map_err(storage::start_error)?;
+        runtime.block_on(store.inspect_engines(parts_url(&loaded.config))).map_err(storage::start_error)?;
     Ok(InspectedEngines { has_deployment: runtime.block_on(store.has_deployment())?, store, mismatch })
 }
 
-/// Makes the database and the part store of the configuration belong to each other. Blocks the thread.
+/// Makes the database and the part store of the configuration belong to each other. Blocks the thread. Returns a sentence for each
+/// bucket about which several databases disagreed.
 ///
 /// # Errors
 /// An engine does not answer or accepts no writes, or the engines are of different deployments.
-pub(crate) fn adopt(config: &Config, hold: Option<Duration>) -> Result<(), Error> {
-    let store = open_unbound(config, EngineAccess::of(config))?;
-    runtime()?.block_on(store.adopt_engines(parts_url(config), hold)).map_err(storage::start_error)
+pub(crate) fn adopt(loaded: &Loaded, hold: Option<Duration>) -> Result<Vec<String>, Error> {
+    let store = open_unbound(loaded, EngineAccess::of(&loaded.config))?;
+    runtime()?.block_on(store.adopt_engines(parts_url(&loaded.config), hold)).map_err(storage::start_error)
 }
 
 /// Keeps all parts for this time from now on. Blocks the thread.
 ///
 /// # Errors
 /// A server with this configuration would not start.
-pub(crate) fn hold(config: &Config, time: Duration) -> Result<(), Error> {
-    let store = open_unbound(config, EngineAccess::of(config))?;
-    runtime()?.block_on(store.hold_parts(parts_url(config), time)).map_err(storage::start_error)
+pub(crate) fn hold(loaded: &Loaded, time: Duration) -> Result<(), Error> {
+    let store = open_unbound(loaded, EngineAccess::of(&loaded.config))?;
+    runtime()?.block_on(store.hold_parts(parts_url(&loaded.config), time)).map_err(storage::start_error)
+}
+
+/// Opens the shared engines of an existing deployment with the checks of a server. Blocks the thread.
+///
+/// # Errors
+/// A server with this configuration would not start, or none has started yet.
+pub(crate) fn join(loaded: &Loaded) -> Result<Store, Error> {
+    let (store, runtime) = (open_unbound(loaded, EngineAccess::of(&loaded.config))?, runtime()?);
+    if !runtime.block_on(store.has_deployment())? {
+        return Err(Error::Other(
+            "the first database is empty: start a server on it, or correct storage.engines.metadata"
+                .to_owned(),
+        ));
+    }
+    runtime.block_on(store.bind_engines(parts_url(&loaded.config))).map_err(storage::start_error)?;
+    Ok(store)
 }

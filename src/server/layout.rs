@@ -11,6 +11,7 @@ use super::store_settings;
 use crate::config::Config;
 use crate::config::DataLayout;
 use crate::config::MINIO_PARITY;
+use crate::config::NamedDatabase;
 use crate::store::Machine;
 use crate::store::Store;
 use crate::store::VolumeRole;
@@ -23,14 +24,14 @@ pub(super) const MORE_VOLUMES: &str = "lower --parity, or add volumes first";
 /// Opens the storage. With too few volumes for the parity, nothing is formatted.
 pub(super) fn open_storage(
     config: &Config,
-    layout: &DataLayout,
+    (layout, further): (&DataLayout, &[NamedDatabase]),
     machine: &Machine,
     access: EngineAccess,
 ) -> Result<OpenedStorage, Error> {
     if layout.is_parity_optional {
-        return storage::open(config, machine, access);
+        return storage::open(config, further, machine, access);
     }
-    storage::open(&layout.applied_to(config), machine, access).map_err(|error| {
+    storage::open(&layout.applied_to(config), further, machine, access).map_err(|error| {
         let Error::Volumes(PlanError::TooFewVolumes { volumes, .. }) = &error else { return error };
         layout.shortage(*volumes).map_or(error, |shortage| refusal(&shortage))
     })

@@ -42,8 +42,10 @@ pub(super) fn connect(engines: wire::Engines) -> Result<MigrationTarget, AdminEr
     }
     let name =
         format!("postgresql://{} and {}", engines.database(), engines.parts.as_deref().unwrap_or_default());
-    match storage::connect(&engines, Arc::new(SystemClock), EngineAccess::Durable) {
-        Ok(Some(SharedEngines { metadata, parts })) => Ok(MigrationTarget { name, metadata, parts }),
+    match storage::connect(&engines, &[], Arc::new(SystemClock), EngineAccess::Durable) {
+        Ok(Some(SharedEngines { metadata, parts })) => {
+            Ok(MigrationTarget { name, metadata: metadata.first().clone(), parts })
+        }
         Ok(None) => {
             Err(AdminError::new(AdminErrorKind::Invalid, "the database or the part store is missing"))
         }
@@ -95,17 +97,17 @@ pub(crate) fn migrate_with_layout(
     let machine = super::system_machine()?;
     // The data leaves this database, so its settings do not matter.
     let engines =
-        storage::connect(&config.storage.engines, Arc::clone(&machine.clock), EngineAccess::Relaxed)?;
+        storage::connect(&config.storage.engines, &[], Arc::clone(&machine.clock), EngineAccess::Relaxed)?;
     let Some(SharedEngines { metadata, parts }) = engines else {
         return Err(Error::Other("storage.engines is not set, so there is nothing to copy".to_owned()));
     };
     let mut config = config.clone();
     (config.storage.engines, config.storage.volumes) = (Engines::default(), volumes);
-    let opened = open_storage(&config, &layout, &machine, EngineAccess::of(&config))?;
+    let opened = open_storage(&config, (&layout, &[]), &machine, EngineAccess::of(&config))?;
     let files = opened.credential_files();
     let root = credentials::load_or_generate(&config.credentials, &files, machine.entropy.as_ref())?;
     let store = open_store(&config, &opened, &root, &machine, (&mut layout, None))?;
-    let copied = storage::runtime()?.block_on(store.copy_from_shared(metadata, parts));
+    let copied = storage::runtime()?.block_on(store.copy_from_shared(metadata.first().clone(), parts));
     drop(store);
     if let Some(handles) = opened.into_handles() {
         handles.close();

@@ -163,22 +163,22 @@ pub struct RunningServer {
 /// # Errors
 /// The message tells the operator why the server cannot start. Nothing runs in that case.
 pub fn start(config: &Config) -> Result<(RunningServer, StartupBanner), Error> {
-    start_with(config, EngineAccess::of(config), None)
+    start_with(config, (EngineAccess::of(config), &[]), None)
 }
 
 /// Like [`start`], also with the settings that [`Config`] has no field for.
 pub(crate) fn start_loaded(loaded: &config::Loaded) -> Result<(RunningServer, StartupBanner), Error> {
-    start_with(&loaded.config, EngineAccess::of(&loaded.config), Some(loaded))
+    start_with(&loaded.config, (EngineAccess::of(&loaded.config), &loaded.databases()), Some(loaded))
 }
 
 /// Starts a server that changes nothing in its shared engines, and that accepts a copy of the database.
-pub(crate) fn start_trial(config: &Config) -> Result<(RunningServer, StartupBanner), Error> {
-    if !config.storage.engines.are_distributed() {
+pub(crate) fn start_trial(loaded: &config::Loaded) -> Result<(RunningServer, StartupBanner), Error> {
+    if !loaded.config.storage.engines.are_distributed() {
         return Err(Error::Other(
             "--trial needs storage.engines; to try a copy of volumes, start a server on the copy".to_owned(),
         ));
     }
-    start_with(config, EngineAccess::ReadOnly, None)
+    start_with(&loaded.config, (EngineAccess::ReadOnly, &loaded.databases()), None)
 }
 
 /// Returns the real clock and entropy, and new metrics.
@@ -189,7 +189,7 @@ pub(crate) fn system_machine() -> Result<Machine, Error> {
 
 fn start_with(
     config: &Config,
-    access: EngineAccess,
+    (access, databases): (EngineAccess, &[config::NamedDatabase]),
     loaded: Option<&config::Loaded>,
 ) -> Result<(RunningServer, StartupBanner), Error> {
     let sources = sign_in::sources(loaded.map(|loaded| loaded.sign_in.clone()).unwrap_or_default())?;
@@ -204,7 +204,7 @@ fn start_with(
     let Listeners { s3: s3_listener, admin: admin_listener, website, console, webdav } = listeners;
     let (machine, pages) = (system_machine()?, PageListeners::new([website, console, webdav], loaded)?);
     let mut layout = loaded.map(config::Loaded::data_layout).unwrap_or_default();
-    let opened = layout::open_storage(config, &layout, &machine, access)?;
+    let opened = layout::open_storage(config, (&layout, databases), &machine, access)?;
     let is_moving = opened.check_moved()?;
     let credential_files = opened.credential_files();
     let root =

@@ -158,7 +158,8 @@ fn with_store(
     work: impl FnOnce(&Store, &OpenedStorage) -> Result<(), Error>,
 ) -> Result<(), Error> {
     let (config, mut data_layout) = (&loaded.config, loaded.data_layout());
-    let opened = layout::open_storage(config, &data_layout, machine, EngineAccess::of(config))?;
+    let opened =
+        layout::open_storage(config, (&data_layout, &loaded.databases()), machine, EngineAccess::of(config))?;
     opened.check_moved()?;
     let root = LoadedCredentials {
         access_key: String::new(),

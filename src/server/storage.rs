@@ -14,8 +14,9 @@ use super::volumes::OpenedDeployment;
 use crate::client::configured_credentials;
 use crate::config::Config;
 use crate::config::Engines;
+use crate::config::NamedDatabase;
 use crate::crypto::MasterKey;
-use crate::meta::SqlMetadataStore;
+use crate::meta::Databases;
 use crate::store;
 use crate::store::Machine;
 use crate::store::RemoteStorage;
@@ -34,7 +35,7 @@ pub(super) enum OpenedStorage {
 
 /// Database and part store that several servers share.
 pub(super) struct SharedEngines {
-    pub(super) metadata: SqlMetadataStore,
+    pub(super) metadata: Databases,
     pub(super) parts: Arc<dyn RemoteStorage>,
 }
 
@@ -57,8 +58,13 @@ impl EngineAccess {
 }
 
 /// Opens the storage of the configuration.
-pub(super) fn open(config: &Config, machine: &Machine, access: EngineAccess) -> Result<OpenedStorage, Error> {
-    match connect(&config.storage.engines, Arc::clone(&machine.clock), access)? {
+pub(super) fn open(
+    config: &Config,
+    further: &[NamedDatabase],
+    machine: &Machine,
+    access: EngineAccess,
+) -> Result<OpenedStorage, Error> {
+    match connect(&config.storage.engines, further, Arc::clone(&machine.clock), access)? {
         Some(engines) => Ok(OpenedStorage::Shared(engines)),
         None => volumes::open(config, Arc::new(RealDisk), machine).map(OpenedStorage::Volumes),
     }
@@ -67,6 +73,7 @@ pub(super) fn open(config: &Config, machine: &Machine, access: EngineAccess) -> 
 /// Connects to shared engines. Returns `None` if they are not configured. Blocks the thread.
 pub(super) fn connect(
     engines: &Engines,
+    further: &[NamedDatabase],
     clock: Arc<dyn Clock>,
     access: EngineAccess,
 ) -> Result<Option<SharedEngines>, Error> {
@@ -78,11 +85,13 @@ pub(super) fn connect(
     );
     let parts = part_store::parse(parts, credentials, clock)
         .map_err(|reason| Error::Other(format!("storage.engines.parts cannot be used: {reason}")))?;
-    let metadata = match access {
-        EngineAccess::ReadOnly => SqlMetadataStore::connect_read_only(metadata)?,
-        _ => SqlMetadataStore::connect(metadata)?,
-    };
-    let settings = metadata.state().unsafe_settings.join(" and ");
+    let metadata = Databases::connect(
+        metadata,
+        further,
+        access == EngineAccess::ReadOnly,
+        access == EngineAccess::Durable,
+    )?;
+    let settings = metadata.first().state().unsafe_settings.join(" and ");
     if access == EngineAccess::Durable && !settings.is_empty() {
         return Err(Error::Other(format!(
             "the database has {settings}, so a power failure can lose acknowledged writes or damage it. Turn this on in \
@@ -145,11 +154,12 @@ impl OpenedStorage {
         };
         let (metadata, parts) = (engines.metadata.clone(), Arc::clone(&engines.parts));
         let delay = config.storage.engines.reclaim_delay;
-        let store = Store::shared(metadata, parts, machine, settings, delay)?;
+        let store = Store::on_databases(metadata, parts, (machine, settings), delay)?;
         let url = super::engines::parts_url(config);
         let checked = runtime()?.block_on(async {
-            if !engines.metadata.is_read_only() {
-                return store.bind_engines(url).await;
+            if !engines.metadata.first().is_read_only() {
+                store.bind_engines(url).await?;
+                return Ok(engines.metadata.check_refusals()?);
             }
             tracing::warn!("this server is a read-only trial: it refuses all changes, and runs no job");
             store
@@ -182,7 +192,7 @@ impl OpenedStorage {
                 Ok(key)
             }
             Self::Shared(engines) => {
-                master_key::load_or_generate(&engines.metadata, files, credentials, entropy)
+                master_key::load_or_generate(engines.metadata.first(), files, credentials, entropy)
             }
         }
     }
@@ -195,7 +205,7 @@ impl OpenedStorage {
     ) -> Result<bool, Error> {
         match self {
             Self::Volumes(opened) => master_key::is_lost(opened.meta.as_ref(), files, credentials),
-            Self::Shared(engines) => master_key::is_lost(&engines.metadata, files, credentials),
+            Self::Shared(engines) => master_key::is_lost(engines.metadata.first(), files, credentials),
         }
     }
 
@@ -209,7 +219,9 @@ impl OpenedStorage {
         let (credentials, entropy) = (&config.credentials, machine.entropy.as_ref());
         match self {
             Self::Volumes(opened) => master_key::replace(opened.meta.as_ref(), files, credentials, entropy),
-            Self::Shared(engines) => master_key::replace(&engines.metadata, files, credentials, entropy),
+            Self::Shared(engines) => {
+                master_key::replace(engines.metadata.first(), files, credentials, entropy)
+            }
         }
     }
 

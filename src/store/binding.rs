@@ -24,10 +24,10 @@ const EMPTY_DATABASE: &str =
     "the database is empty, but the part store belongs to a deployment: is this the right database?";
 
 impl Store {
-    /// Returns the engines of shared mode.
+    /// Returns the first database and the part store of shared mode.
     pub(crate) fn shared_engines(&self) -> Option<(&SqlMetadataStore, &RemotePartFiles)> {
         match (&self.metadata, self.parts.as_ref()) {
-            (MetadataEngine::Shared(database), PartEngine::Remote(parts)) => Some((database, parts)),
+            (MetadataEngine::Shared(database), PartEngine::Remote(parts)) => Some((database.first(), parts)),
             _ => None,
         }
     }
@@ -69,7 +69,7 @@ impl Store {
         // Read before the part store, because another new server writes it after the part store.
         let note = keys::system("part-store");
         let has_part_store = self.metadata.get::<Empty>(&note).await?.is_some();
-        let has_parts = self.first_reference().await?.is_some();
+        let has_parts = !database.scan::<Empty>(keys::all(ColumnFamily::BlobRef), None, 1).await?.is_empty();
         match parts.deployment().await? {
             Some(bound) if bound == deployment => {}
             Some(_) => return Err(Error::unavailable(OTHER_DEPLOYMENT)),
@@ -82,6 +82,9 @@ impl Store {
             None => parts.bind(deployment).await?,
         }
         database.bind(parts.mark_object(url), has_parts, || servers::is_any_running(database)).await?;
+        if let Some(databases) = self.databases() {
+            databases.bind(parts.further_marks(url)).await?;
+        }
         if has_part_store { Ok(()) } else { self.put_row(note, &Empty).await }
     }
 
@@ -109,7 +112,10 @@ impl Store {
                 }
             }
         }
-        Ok(database.mismatch(parts.mark_object(url)).await?)
+        match (database.mismatch(parts.mark_object(url)).await?, self.several_databases()) {
+            (None, Some(databases)) => Ok(databases.further_mismatch(&parts.further_marks(url)).await?),
+            (mismatch, _) => Ok(mismatch),
+        }
     }
 
     /// Returns whether the database has a deployment.
@@ -119,19 +125,37 @@ impl Store {
     }
 
     /// Makes the engines belong to each other, although a server would refuse them. No part is deleted during `hold`,
-    /// which has a default.
-    pub(crate) async fn adopt_engines(&self, url: &str, hold: Option<Duration>) -> Result<(), Error> {
-        let Some((database, parts)) = self.shared_engines() else { return Ok(()) };
+    /// which has a default. Returns a sentence for each bucket about which several databases disagreed.
+    pub(crate) async fn adopt_engines(
+        &self,
+        url: &str,
+        hold: Option<Duration>,
+    ) -> Result<Vec<String>, Error> {
+        let (Some((database, parts)), Some(databases)) = (self.shared_engines(), self.databases()) else {
+            return Ok(Vec::new());
+        };
         self.inspect_engines(url).await?;
         if is_incoming(database).await? {
             return Err(Error::unavailable("a migration to this database has not ended"));
         }
-        if let Some(example) = self.maintenance().check_rows(1, 1).await?.examples.first() {
+        let mut reconciled = Vec::new();
+        if !databases.is_single() {
+            databases.resolve().await?;
+            databases.check_same_map().await?;
+            reconciled = self.reconcile_buckets(databases).await?;
+        }
+        // The copies of a move would look like rows without their objects.
+        if databases.unfinished_move().is_none()
+            && let Some(example) = self.maintenance().check_rows(1, 1).await?.examples.first()
+        {
             return Err(Error::unavailable(format!(
                 "the database is incomplete, as after a restore that broke off: {example}. Restore it again"
             )));
         }
-        Ok(database.adopt(parts.mark_object(url), hold).await?)
+        // The hold of the first database begins before servers accept any other.
+        database.adopt(parts.mark_object(url), hold).await?;
+        databases.adopt_further(&parts.further_marks(url)).await?;
+        Ok(reconciled)
     }
 
     /// Keeps all parts for this time from now on. The engines must belong to each other.
@@ -143,8 +167,8 @@ impl Store {
 
     /// Returns whether parts may be deleted now. On volumes, they always may.
     pub(super) async fn may_delete(&self, garbage: Garbage) -> Result<bool, Error> {
-        match self.shared_engines() {
-            Some((database, _)) => Ok(database.may_delete(garbage).await?),
+        match self.databases() {
+            Some(databases) => Ok(databases.may_delete(garbage).await?),
             None => Ok(true),
         }
     }

@@ -144,7 +144,7 @@ impl Store {
             Some(old) => (old.record.parts, old.record.part_bytes),
             None if quota.is_none() => return Ok(()),
             None => {
-                let parts = self.metadata.scan::<Part>(keys::parts(&upload.id), None, PARTS_MAX).await?;
+                let parts = self.uploads().part_rows(Some(bucket), &upload.id, 0, PARTS_MAX).await?;
                 (parts.len() as u64, parts.iter().map(|(_, part)| part.record.size).sum())
             }
         };

@@ -14,7 +14,9 @@ use super::commit::versioned_transaction;
 use super::uploads::completed_outcome;
 use crate::base::BucketId;
 use crate::base::UploadId;
+use crate::meta::RowScope;
 use crate::meta::keys;
+use crate::meta::records::Layout;
 use crate::meta::records::ObjectHead;
 use crate::meta::records::Part;
 use crate::meta::records::PartEntry;
@@ -67,8 +69,10 @@ impl UploadTable<'_> {
         loop {
             retry.next_attempt().await?;
             let Some(upload) = self.get(source, from, id).await? else { return Ok(None) };
-            let (target, rows) =
-                (objects.versioned_key(bucket, key).await?, self.part_rows(id, 0, PARTS_MAX).await?);
+            let (target, rows) = (
+                objects.versioned_key(bucket, key).await?,
+                self.part_rows(Some(source), id, 0, PARTS_MAX).await?,
+            );
             let parts: Vec<Part> = rows.iter().map(|(_, row)| row.record.clone()).collect();
             let mut completion = plan(&upload.record, &parts).map_err(UpdateError::Refused)?;
             let mut chosen: Vec<PartEntry> = completion.parts.clone();
@@ -76,12 +80,25 @@ impl UploadTable<'_> {
             completion.parts.iter_mut().zip(1..).for_each(|(part, number)| part.number = number);
             let mut pending =
                 self.pending_object(&with_attributes(&upload.record, new.clone()), completion, &new.cause);
+            // The buckets can be in different databases, so the object gets inline bodies of its own, as a copy does.
+            let scope =
+                if source == target.bucket { RowScope::Transaction } else { RowScope::Bucket(source) };
+            if scope != RowScope::Transaction && self.store.several_databases().is_some() {
+                pending.object.body.layout = Layout::Parts(pending.parts);
+                let Some(copy) = objects.shared_layout(&pending.object).await? else { continue };
+                (pending.object.body.layout, pending.parts, pending.inline) = copy;
+                chosen.clear();
+            }
             let mut transaction = versioned_transaction(&target);
+            transaction.set_scope(scope);
             self.consume_parts(&mut transaction, &rows, &chosen);
             let was_charged = self.store.discharge_upload(&mut transaction, source, id).await?;
+            transaction.set_scope(RowScope::Transaction);
             objects.put_latest_within_quota(&mut transaction, &target, &mut pending, &check).await?;
             let committed = CommittedObject::of(&target, &pending.object);
+            transaction.set_scope(scope);
             self.end_upload(&mut transaction, source, &upload, completed_outcome(&committed));
+            transaction.set_scope(RowScope::Transaction);
             failpoint!("store::chunks::before_commit");
             match self.store.commit_with_blobs(transaction, &mut StagedBlobs::default()).await? {
                 CommitOutcome::Committed => {

@@ -27,6 +27,8 @@ use crate::base::BlobId;
 use crate::base::BucketId;
 use crate::base::ErasureCode;
 use crate::base::VolumeClass;
+use crate::meta::Coverage;
+use crate::meta::Databases;
 use crate::meta::ListPage;
 use crate::meta::ListQuery;
 use crate::meta::ListVersionsQuery;
@@ -62,8 +64,8 @@ pub(super) enum TransactionOutcome {
 pub(super) enum MetadataEngine {
     /// RocksDB on the volumes of this machine.
     Local(LocalMetadata),
-    /// Shared database.
-    Shared(SqlMetadataStore),
+    /// Shared databases.
+    Shared(Databases),
 }
 
 /// Part files of the deployment: immutable blobs, which are stored redundantly.
@@ -139,22 +141,39 @@ impl MetadataEngine {
         }
     }
 
-    /// Reads the row of a current object whose body is read next. A shared database returns both at once.
-    pub(super) async fn get_with_body<R: Record>(&self, key: &RowKey) -> Result<Option<Stored<R>>, Error> {
+    /// Reads the row of a current object and does the work of [`Self::refresh`]. With `reads_body`, a shared database also
+    /// returns the body that is read next.
+    pub(super) async fn refresh_with<R: Record>(
+        &self,
+        key: &RowKey,
+        reads_body: bool,
+    ) -> Result<Option<Stored<R>>, Error> {
         let _span = trace::span("read metadata");
         match self {
             Self::Local(local) => local.get(key).await,
-            Self::Shared(shared) => Ok(Box::pin(shared.get_with_body(key)).await?),
+            Self::Shared(shared) => Ok(Box::pin(shared.refresh_with(key, reads_body)).await?),
         }
     }
 
     /// Reads one row.
-    pub(super) async fn get<R: Record>(&self, key: &RowKey) -> Result<Option<Stored<R>>, Error> {
+    pub(super) fn get<R: Record>(
+        &self,
+        key: &RowKey,
+    ) -> impl Future<Output = Result<Option<Stored<R>>, Error>> {
+        self.get_in(None, key)
+    }
+
+    /// Reads a row whose key does not name its bucket. Without the bucket, this asks all databases.
+    pub(super) async fn get_in<R: Record>(
+        &self,
+        bucket: Option<BucketId>,
+        key: &RowKey,
+    ) -> Result<Option<Stored<R>>, Error> {
         let _span = trace::span("read metadata");
         dependencies::note_read(key);
         match self {
             Self::Local(local) => local.get(key).await,
-            Self::Shared(shared) => Ok(Box::pin(shared.get(key)).await?),
+            Self::Shared(shared) => Ok(Box::pin(shared.get(bucket, key)).await?),
         }
     }
 
@@ -171,19 +190,34 @@ impl MetadataEngine {
         }
     }
 
-    /// Reads the body of an inline blob.
-    pub(super) async fn inline(&self, blob: BlobId) -> Result<Option<Bytes>, Error> {
+    /// Reads the body of an inline blob. Without its bucket, this asks all databases.
+    pub(super) async fn inline(
+        &self,
+        bucket: Option<BucketId>,
+        blob: BlobId,
+    ) -> Result<Option<Bytes>, Error> {
         let _span = trace::span("read metadata");
         match self {
             Self::Local(local) => local.inline(blob).await,
-            Self::Shared(shared) => Ok(Box::pin(shared.inline(blob)).await?),
+            Self::Shared(shared) => Ok(Box::pin(shared.inline(bucket, blob)).await?),
         }
     }
 
     /// Reads up to `limit` rows whose keys begin with `prefix` and follow `after`, in the order of their
     /// keys.
-    pub(super) async fn scan<R: Record>(
+    pub(super) fn scan<R: Record>(
         &self,
+        prefix: RowKey,
+        after: Option<RowKey>,
+        limit: usize,
+    ) -> impl Future<Output = Result<Vec<(RowKey, Stored<R>)>, Error>> {
+        self.scan_in(Coverage::Complete, prefix, after, limit)
+    }
+
+    /// Like [`Self::scan`], with a choice among several databases.
+    pub(super) async fn scan_in<R: Record>(
+        &self,
+        coverage: Coverage,
         prefix: RowKey,
         after: Option<RowKey>,
         limit: usize,
@@ -192,7 +226,7 @@ impl MetadataEngine {
         dependencies::note_scan(&prefix);
         match self {
             Self::Local(local) => local.scan(prefix, after, limit).await,
-            Self::Shared(shared) => Ok(Box::pin(shared.scan(prefix, after, limit)).await?),
+            Self::Shared(shared) => Ok(Box::pin(shared.scan(coverage, &prefix, after, limit)).await?),
         }
     }
 
@@ -201,7 +235,12 @@ impl MetadataEngine {
         let _span = trace::span("list metadata");
         match self {
             Self::Local(local) => local.list(bucket, query).await,
-            Self::Shared(shared) => Ok(Box::pin(shared.list(bucket, query)).await?),
+            Self::Shared(shared) => {
+                let query = &query;
+                let list =
+                    |database: SqlMetadataStore| async move { database.list(bucket, query.clone()).await };
+                Ok(Box::pin(shared.read_bucket(bucket, list)).await?)
+            }
         }
     }
 
@@ -214,7 +253,13 @@ impl MetadataEngine {
         let _span = trace::span("list metadata");
         match self {
             Self::Local(local) => local.list_versions(bucket, query).await,
-            Self::Shared(shared) => Ok(Box::pin(shared.list_versions(bucket, query)).await?),
+            Self::Shared(shared) => {
+                let query = &query;
+                let list = |database: SqlMetadataStore| async move {
+                    database.list_versions(bucket, query.clone()).await
+                };
+                Ok(Box::pin(shared.read_bucket(bucket, list)).await?)
+            }
         }
     }
 
@@ -227,7 +272,13 @@ impl MetadataEngine {
         let _span = trace::span("list metadata");
         match self {
             Self::Local(local) => local.list_uploads(bucket, query).await,
-            Self::Shared(shared) => Ok(Box::pin(shared.list_uploads(bucket, query)).await?),
+            Self::Shared(shared) => {
+                let query = &query;
+                let list = |database: SqlMetadataStore| async move {
+                    database.list_uploads(bucket, query.clone()).await
+                };
+                Ok(Box::pin(shared.read_bucket(bucket, list)).await?)
+            }
         }
     }
 
@@ -235,7 +286,10 @@ impl MetadataEngine {
     pub(super) async fn usage(&self, bucket: BucketId) -> Result<Option<Usage>, Error> {
         match self {
             Self::Local(local) => local.usage(bucket).await,
-            Self::Shared(shared) => Ok(Box::pin(shared.usage(bucket)).await?),
+            Self::Shared(shared) => Ok(Box::pin(
+                shared.read_bucket(bucket, |database| async move { database.usage(bucket).await }),
+            )
+            .await?),
         }
     }
 
@@ -289,7 +343,7 @@ impl MetadataEngine {
     pub(super) fn newest_commit(&self) -> u64 {
         match self {
             Self::Local(local) => local.newest_commit(),
-            Self::Shared(shared) => shared.newest_commit(),
+            Self::Shared(shared) => shared.first().newest_commit(),
         }
     }
 
@@ -298,7 +352,7 @@ impl MetadataEngine {
         dependencies::note_unknown_read();
         match self {
             Self::Local(local) => local.bucket_generation(),
-            Self::Shared(shared) => shared.bucket_generation(),
+            Self::Shared(shared) => shared.first().bucket_generation(),
         }
     }
 
@@ -308,7 +362,7 @@ impl MetadataEngine {
         dependencies::note_unknown_read();
         match self {
             Self::Local(local) => local.identity_generation(),
-            Self::Shared(shared) => shared.identity_generation(),
+            Self::Shared(shared) => shared.first().identity_generation(),
         }
     }
 
@@ -316,7 +370,7 @@ impl MetadataEngine {
     pub(super) fn tracker(&self) -> ReadTracker<'_> {
         ReadTracker(match self {
             Self::Local(local) => local.invalidations(),
-            Self::Shared(shared) => shared.invalidations(),
+            Self::Shared(shared) => shared.first().invalidations(),
         })
     }
 
@@ -324,7 +378,7 @@ impl MetadataEngine {
     pub(super) fn has_stopped(&self) -> bool {
         match self {
             Self::Local(local) => local.has_stopped(),
-            Self::Shared(shared) => shared.has_stopped(),
+            Self::Shared(shared) => shared.first().has_stopped(),
         }
     }
 }

@@ -43,8 +43,10 @@ pub(super) fn touch(transaction: &mut Transaction, changed: &VersionedKey<'_>) {
 impl Store {
     /// Returns a number that changes with everything below a folder of a home or team folder.
     pub(crate) async fn folder_version(&self, bucket: BucketId, folder: &str) -> Result<u64, Error> {
-        let mark = self.metadata.get::<Empty>(&files::folder_mark(bucket, folder)).await?;
-        Ok(mark.map_or(0, |mark| mark.revision))
+        let mark = self.metadata.get_in::<Empty>(Some(bucket), &files::folder_mark(bucket, folder)).await?;
+        // Marks do not move with their bucket.
+        let arrival = self.databases().map_or(0, |databases| databases.arrival_of(bucket));
+        Ok(mark.map_or(0, |mark| mark.revision).max(arrival))
     }
 
     /// Returns the epoch of a home or team folder. A standby writes no marks, so it has no epoch.

@@ -5,7 +5,9 @@ use super::Store;
 use super::blobs::damaged::DamagedPart;
 use super::servers::KnownServer;
 use super::servers::differing_settings;
+use super::servers::unusable_databases;
 use crate::meta::DatabaseState;
+use crate::meta::DatabaseSummary;
 use crate::sys::metrics::EngineFigures;
 
 /// Number of damaged parts that a status names.
@@ -20,6 +22,9 @@ const COMMITS_WAIT: &str = "the database acknowledges no commits: it waits for a
 pub(crate) struct EngineHealth {
     pub(crate) is_trial: bool,
     pub(crate) database: DatabaseState,
+    /// The databases besides the first one, and the mistakes in their setup.
+    pub(crate) further: Vec<DatabaseSummary>,
+    pub(crate) setup_mistakes: Vec<String>,
     /// Reason why the part store does not answer.
     pub(crate) part_store_failure: Option<String>,
     /// Reason why the part store has refused the last write, although it answers.
@@ -31,7 +36,27 @@ pub(crate) struct EngineHealth {
     pub(crate) damaged: Vec<DamagedPart>,
 }
 
+/// Returns the promises that do not hold in a further database.
+fn problems_of(DatabaseSummary { name, state, .. }: &DatabaseSummary) -> impl Iterator<Item = String> {
+    let failure =
+        state.failure.iter().map(|why| format!("its buckets are unavailable, and no part is deleted: {why}"));
+    let waits = (state.failure.is_none() && state.commits_wait).then(|| COMMITS_WAIT.to_owned());
+    failure.chain(waits).chain(dangers_of(state)).map(move |problem| format!("database {name}: {problem}"))
+}
+
+/// Returns the doubts about a database, and its unsafe settings.
+fn dangers_of(database: &DatabaseState) -> impl Iterator<Item = String> {
+    let unsafe_setting = |setting| format!("the database has {setting}, so it can lose acknowledged writes");
+    let doubts = database.doubts.iter().map(|doubt| format!("{doubt}; no part is deleted until then"));
+    doubts.chain(database.unsafe_settings.iter().map(unsafe_setting))
+}
+
 impl EngineHealth {
+    /// Returns whether all databases can be read.
+    pub(crate) fn is_readable(&self) -> bool {
+        self.database.failure.is_none() && self.further.iter().all(|further| further.state.failure.is_none())
+    }
+
     /// Returns the promises that do not hold now, one sentence each.
     pub(crate) fn problems(&self) -> Vec<String> {
         let database = &self.database;
@@ -43,13 +68,11 @@ impl EngineHealth {
         problems.extend(
             self.write_failure.iter().map(|why| format!("the part store has refused the last write: {why}")),
         );
-        problems
-            .extend(database.doubts.iter().map(|doubt| format!("{doubt}; no part is deleted until then")));
-        let unsafe_setting =
-            |setting| format!("the database has {setting}, so it can lose acknowledged writes");
-        problems.extend(database.unsafe_settings.iter().map(unsafe_setting));
+        problems.extend(dangers_of(database).chain(self.further.iter().flat_map(problems_of)));
+        problems.extend(self.setup_mistakes.clone());
         problems.extend(self.is_unverified.then(|| UNVERIFIED.to_owned()));
         problems.extend(differing_settings(&self.servers));
+        problems.extend(unusable_databases(&self.servers).filter(|_| self.is_readable()));
         problems.extend(self.damaged.iter().map(ToString::to_string));
         problems
     }
@@ -129,17 +152,24 @@ impl Store {
 
     /// Asks both engines whether they answer, and returns their state. `None` on volumes.
     pub(crate) async fn engine_health(&self) -> Option<EngineHealth> {
-        let (database, parts) = self.shared_engines()?;
+        let ((database, parts), databases) = (self.shared_engines()?, self.databases()?);
         let is_trial = database.is_read_only();
         let rows = async {
             database.refresh_mark().await?;
             // The rows of a trial describe the servers of the original.
             let servers = if is_trial { Vec::new() } else { self.servers().await? };
-            Ok::<_, Error>((servers, self.maintenance().damaged_parts(DAMAGED_SHOWN).await?))
+            let (mut further, mistakes) = databases.probe().await?;
+            further.remove(0);
+            let damaged = match further.iter().all(|further| further.state.failure.is_none()) {
+                true => self.maintenance().damaged_parts(DAMAGED_SHOWN).await?,
+                false => Vec::new(),
+            };
+            Ok::<_, Error>((servers, damaged, further, mistakes))
         };
         let (probed, rows) = tokio::join!(parts.probe(), rows);
         let mut state = database.state();
-        let (servers, damaged) = rows.unwrap_or_else(|error| {
+        state.doubts.extend(databases.unfinished_move());
+        let (servers, damaged, further, setup_mistakes) = rows.unwrap_or_else(|error| {
             state.failure.get_or_insert_with(|| format!("the database does not answer: {error}"));
             Default::default()
         });
@@ -151,6 +181,8 @@ impl Store {
             is_unverified,
             is_trial,
             database: state,
+            further,
+            setup_mistakes,
             part_store_failure,
             write_failure,
             servers,
@@ -160,13 +192,16 @@ impl Store {
 
     /// Updates the metrics of the shared engines from the results of recent requests.
     pub(crate) fn update_engine_metrics(&self, servers: &[KnownServer]) {
-        let Some((database, parts)) = self.shared_engines() else { return };
-        let (state, part_store_answers) = (database.state(), parts.check().is_ok());
+        let (Some((_, parts)), Some(databases)) = (self.shared_engines(), self.databases()) else { return };
+        let (summaries, part_store_answers) = (databases.summaries(), parts.check().is_ok());
+        let states = || summaries.iter().map(|summary| &summary.state);
+        let all_answer = states().all(|state| state.failure.is_none());
         self.metrics.engines(&EngineFigures {
-            database: [state.failure.is_none(), state.failure.is_none() && !state.commits_wait],
+            database: [all_answer, all_answer && states().all(|state| !state.commits_wait)],
             part_store: [part_store_answers, part_store_answers && parts.write_failure().is_none()],
-            doubts: state.doubts.len(),
-            unsafe_settings: state.unsafe_settings.len(),
+            doubts: states().flat_map(|state| &state.doubts).count(),
+            is_moving: databases.unfinished_move().is_some(),
+            unsafe_settings: states().flat_map(|state| &state.unsafe_settings).count(),
             differing_settings: differing_settings(servers).len(),
             servers: servers.iter().filter(|server| server.is_running).count(),
         });

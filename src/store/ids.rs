@@ -6,11 +6,17 @@ use crate::base::UploadId;
 use crate::store::Store;
 
 impl Store {
-    /// Returns a new, random bucket id.
+    /// Returns a new, random bucket id. The id decides the database of the bucket, so it avoids those that are away.
     pub fn new_bucket_id(&self) -> BucketId {
-        let mut bytes = [0; 8];
-        self.entropy.fill(&mut bytes);
-        BucketId(u64::from_be_bytes(bytes))
+        const ATTEMPTS: usize = 100;
+        let random = || {
+            let mut bytes = [0; 8];
+            self.entropy.fill(&mut bytes);
+            BucketId(u64::from_be_bytes(bytes))
+        };
+        let is_usable =
+            |id: &BucketId| self.several_databases().is_none_or(|databases| databases.accepts_commits(*id));
+        std::iter::repeat_with(random).take(ATTEMPTS).find(is_usable).unwrap_or_else(random)
     }
 
     /// Returns a new, random upload id.

@@ -29,6 +29,7 @@ pub(crate) mod budget;
 mod charges;
 mod chunked_uploads;
 mod commit;
+mod databases;
 mod dependencies;
 mod engines;
 mod error;
@@ -45,6 +46,7 @@ mod late_write;
 pub(crate) mod lost_key;
 pub mod migration;
 mod objects;
+mod reconcile;
 pub(crate) mod recovery;
 mod remote;
 pub(crate) mod restore;
@@ -71,6 +73,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use parking_lot::RwLock;
 
+use crate::meta::Databases;
 use crate::meta::MetadataStore;
 use crate::meta::SqlMetadataStore;
 use crate::s3::lifecycle::Calendar;
@@ -432,10 +435,20 @@ impl Store {
         settings: Settings,
         reclaim_delay: Duration,
     ) -> Result<Self, Error> {
+        Self::on_databases(metadata.into(), parts, (machine, settings), reclaim_delay)
+    }
+
+    /// The same with any number of databases.
+    pub(crate) fn on_databases(
+        metadata: Databases,
+        parts: Arc<dyn RemoteStorage>,
+        (machine, settings): (Machine, Settings),
+        reclaim_delay: Duration,
+    ) -> Result<Self, Error> {
         let upload_buffers = Arc::new(UploadBuffers::new(settings.upload_memory_bytes));
         let (buffers, metrics) = (Arc::clone(&upload_buffers), Arc::clone(&machine.metrics));
         let no_volumes = DiscoveredVolumes { is_fixed: false, ..Vec::new().into() };
-        metadata.report_to(&metrics);
+        metadata.first().report_to(&metrics);
         let mut server = [0; 16];
         machine.entropy.fill(&mut server);
         let engines = Engines {

@@ -45,11 +45,14 @@ pub(crate) struct ServerDescription {
     pub(crate) parts: String,
     /// Values of the settings that must be equal on all servers. Secrets are replaced by fingerprints.
     pub(crate) settings: BTreeMap<String, String>,
+    /// The further databases by name, with `true` for those that it can use.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) databases: BTreeMap<String, bool>,
 }
 
 impl ServerDescription {
     /// The format of this release (`docs/format.md`).
-    pub(crate) const FORMAT: u32 = 12;
+    pub(crate) const FORMAT: u32 = 13;
 }
 
 /// A server that has a row.
@@ -115,6 +118,16 @@ pub(crate) fn differing_settings(servers: &[KnownServer]) -> Vec<String> {
     values.into_iter().filter_map(sentence).collect()
 }
 
+/// Returns one sentence for each further database that a running server cannot use.
+pub(super) fn unusable_databases(servers: &[KnownServer]) -> impl Iterator<Item = String> {
+    running(servers).flat_map(|server| {
+        let unusable = server.databases.iter().filter(|(_, is_usable)| !**is_usable);
+        unusable.map(|(name, _)| {
+            format!("the server {} cannot use the database {name}; its own status says why", server.name)
+        })
+    })
+}
+
 impl Store {
     /// Returns all servers of the deployment by their names, also those of earlier releases.
     pub(crate) async fn servers(&self) -> Result<Vec<KnownServer>, Error> {
@@ -164,7 +177,7 @@ impl Store {
 
     /// Gives back what this server has in the shared engines, and marks its last changes. Called when the server stops.
     pub(crate) async fn leave(&self) {
-        let (Some((database, _)), Some(shared_mode)) = (self.shared_engines(), &self.shared_mode) else {
+        let (Some(databases), Some(shared_mode)) = (self.databases(), &self.shared_mode) else {
             return;
         };
         let mut transaction = Transaction::new();
@@ -174,7 +187,7 @@ impl Store {
             let _ = tokio::join!(
                 self.release_reserved_blobs(),
                 self.try_commit(transaction),
-                database.mark_last_changes()
+                databases.mark_last_changes()
             );
         };
         let _ = tokio::time::timeout(LEAVE_MAX, left).await;

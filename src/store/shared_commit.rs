@@ -5,12 +5,12 @@ use super::commit::CommitterBlobs;
 use super::commit::StagedBlobs;
 use super::engines::TransactionOutcome;
 use crate::meta::CommitError;
-use crate::meta::SqlMetadataStore;
+use crate::meta::Databases;
 use crate::meta::Transaction;
 
 /// Commits a transaction like [`super::engines::MetadataEngine::commit`].
 pub(super) async fn commit(
-    database: &SqlMetadataStore,
+    database: &Databases,
     transaction: Transaction,
     staged_blobs: StagedBlobs,
 ) -> Result<TransactionOutcome, Error> {

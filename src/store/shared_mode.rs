@@ -25,10 +25,13 @@ use super::Store;
 use super::blobs::uncommitted_blobs::BlobGuard;
 use super::engines::TransactionOutcome;
 use crate::base::BlobId;
+use crate::base::BucketId;
 use crate::base::Timestamp;
+use crate::meta::Databases;
 use crate::meta::Expect;
 use crate::meta::Garbage;
 use crate::meta::RowKey;
+use crate::meta::RowScope;
 use crate::meta::Stored;
 use crate::meta::Transaction;
 use crate::meta::keys;
@@ -47,7 +50,8 @@ pub(super) struct SharedMode {
     reclaim_delay: Duration,
     /// The longest such time of the other servers, in seconds.
     delay_of_others: AtomicU64,
-    reserved: Mutex<ReservedIds>,
+    /// The ids of each database, by its number. The reclaim row of an upload is in the database of its bucket.
+    reserved: Vec<Mutex<ReservedIds>>,
 }
 
 /// Ids for the next uploads. Each commit reserves twice as many as the one before, so a quiet server has few unused ones.
@@ -71,6 +75,8 @@ impl ReservedIds {
 /// Right to create a part: its reclaim row exists.
 pub(super) struct Reservation {
     pub(super) blob: BlobId,
+    /// Database of the reclaim row.
+    scope: RowScope,
     /// Revision of the reclaim row.
     revision: u64,
     /// Time when the row was written.
@@ -80,14 +86,17 @@ pub(super) struct Reservation {
 impl Reservation {
     /// Adds the withdrawal of the reclaim row to the transaction that references the part.
     pub(super) fn redeem(&self, transaction: &mut Transaction) {
+        transaction.set_scope(self.scope);
         transaction.expect(Expect::Revision(keys::reclaim(self.blob), self.revision));
         transaction.delete(keys::reclaim(self.blob));
+        transaction.set_scope(RowScope::Transaction);
     }
 }
 
 impl SharedMode {
     pub(super) fn new(server: [u8; 16], reclaim_delay: Duration) -> Self {
-        Self { server, reclaim_delay, delay_of_others: AtomicU64::new(0), reserved: Mutex::default() }
+        let reserved = (0..=u8::MAX).map(|_| Mutex::default()).collect();
+        Self { server, reclaim_delay, delay_of_others: AtomicU64::new(0), reserved }
     }
 
     /// Keeps parts at least this long. Another server relies on its delay for its uploads and downloads, or a backup does.
@@ -133,14 +142,18 @@ impl Store {
     }
 
     /// Returns the right to create a part in shared engines. On one machine, there is none.
-    pub(super) async fn reserve_blob(&self) -> Result<Option<Reservation>, Error> {
-        let Some(shared_mode) = &self.shared_mode else { return Ok(None) };
+    pub(super) async fn reserve_blob(&self, bucket: BucketId) -> Result<Option<Reservation>, Error> {
+        let (Some(shared_mode), Some(databases)) = (&self.shared_mode, self.databases()) else {
+            return Ok(None);
+        };
         // Otherwise the upload would wait for a reservation that waits for the database.
-        if self.metadata.has_stopped() {
+        if !databases.accepts_commits(bucket) {
             return Err(Error::unavailable("the database acknowledges no commits"));
         }
-        let mut reserved = shared_mode.reserved.lock().await;
-        let mut transaction = Transaction::new();
+        let database = databases.database_of(bucket);
+        let mut reserved = shared_mode.reserved[usize::from(database)].lock().await;
+        let (mut transaction, scope) = (Transaction::new(), RowScope::Database(database));
+        transaction.set_scope(scope);
         if reserved.unused.iter().any(|reservation| shared_mode.is_due(reservation.since)) {
             reserved.give_back(&mut transaction);
         }
@@ -152,7 +165,7 @@ impl Store {
             }
             let revision = self.commit_for_revision(transaction).await?;
             let revision = revision.ok_or_else(|| Error::unavailable("no part could be reserved"))?;
-            let unused = blobs.into_iter().map(|blob| Reservation { blob, revision, since }).collect();
+            let unused = blobs.into_iter().map(|blob| Reservation { blob, scope, revision, since }).collect();
             *reserved = ReservedIds { unused, last_count: count };
         }
         Ok(reserved.unused.pop())
@@ -170,17 +183,21 @@ impl Store {
 
     async fn release_reserved(&self, is_due: impl Fn(Instant) -> bool) {
         let Some(shared_mode) = &self.shared_mode else { return };
-        let mut transaction = Transaction::new();
-        {
-            let mut reserved = shared_mode.reserved.lock().await;
-            if !reserved.unused.iter().any(|reservation| is_due(reservation.since)) {
-                return;
+        for (database, reserved) in (0..=u8::MAX).zip(&shared_mode.reserved) {
+            let mut transaction = Transaction::new();
+            {
+                // An upload that has the lock gives old ids back itself, and may wait for a database that is away.
+                let Ok(mut reserved) = reserved.try_lock() else { continue };
+                if !reserved.unused.iter().any(|reservation| is_due(reservation.since)) {
+                    continue;
+                }
+                transaction.set_scope(RowScope::Database(database));
+                reserved.give_back(&mut transaction);
             }
-            reserved.give_back(&mut transaction);
-        }
-        // After an error, the reclaim job finds the rows.
-        if let Err(error) = self.try_commit(transaction).await {
-            tracing::debug!(%error, "reserved parts are left to the reclaim job");
+            // After an error, the reclaim job finds the rows.
+            if let Err(error) = self.try_commit(transaction).await {
+                tracing::debug!(%error, "reserved parts are left to the reclaim job");
+            }
         }
     }
 
@@ -193,7 +210,7 @@ impl Store {
             return Ok(());
         }
         let since = Instant::now();
-        match self.postpone(reservation.blob, reservation.revision).await? {
+        match self.postpone(reservation.blob, reservation.revision, reservation.scope).await? {
             Some(revision) => {
                 (reservation.revision, reservation.since) = (revision, since);
                 Ok(())
@@ -216,8 +233,9 @@ impl Store {
     }
 
     /// Writes a reclaim row again. Returns its new revision, or `None` if the row has changed.
-    async fn postpone(&self, blob: BlobId, revision: u64) -> Result<Option<u64>, Error> {
+    async fn postpone(&self, blob: BlobId, revision: u64, scope: RowScope) -> Result<Option<u64>, Error> {
         let mut transaction = Transaction::new();
+        transaction.set_scope(scope);
         transaction.expect(Expect::Revision(keys::reclaim(blob), revision));
         transaction.put(keys::reclaim(blob), &ReclaimTask { blob, at: self.shared_time() });
         self.commit_for_revision(transaction).await
@@ -261,7 +279,7 @@ impl<'a> BlobMaintenance<'a> {
         for blob in self.store.active_reads.pinned_blobs() {
             let row = self.store.metadata.get::<ReclaimTask>(&keys::reclaim(blob)).await?;
             if let Some(row) = row {
-                self.store.postpone(blob, row.revision).await?;
+                self.store.postpone(blob, row.revision, RowScope::Transaction).await?;
             }
         }
         Ok(())
@@ -275,7 +293,7 @@ impl<'a> BlobMaintenance<'a> {
         row: &Stored<ReclaimTask>,
     ) -> Result<bool, Error> {
         let blob = row.record.blob;
-        if row.revision > shared_mode.cutoff(self.store.metadata.newest_commit()) {
+        if row.revision > shared_mode.cutoff(self.store.databases().map_or(0, Databases::settled_time)) {
             return Ok(false);
         }
         let mut revision = row.revision;
@@ -284,7 +302,13 @@ impl<'a> BlobMaintenance<'a> {
                 return Ok(false);
             }
             // From here on, no upload can reference the part.
-            let Some(claimed) = self.store.postpone(blob, revision).await? else { return Ok(false) };
+            let Some(claimed) = self.store.postpone(blob, revision, RowScope::Transaction).await? else {
+                return Ok(false);
+            };
+            // An upload only withdraws the copy of the row that its own database has.
+            if self.store.several_databases().is_some() && self.is_referenced(blob).await? {
+                return Ok(false);
+            }
             revision = claimed;
             failpoint!("store::reclaim::before_unlink");
             self.store.parts.remove(blob).await?;

@@ -7,11 +7,11 @@ use tokio::sync::oneshot;
 
 use super::engines::MetadataEngine;
 use crate::meta::ColumnFamily;
+use crate::meta::DatabasesSnapshot;
 use crate::meta::ReplicaSnapshot;
 use crate::meta::Row;
 use crate::meta::RowKey;
 use crate::meta::RowPage;
-use crate::meta::SqlSnapshot;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::blocking::PendingTask;
@@ -32,7 +32,7 @@ pub(super) enum Snapshot {
         reads: mpsc::Sender<SnapshotRead>,
         _thread: PendingTask<()>,
     },
-    Shared(SqlSnapshot),
+    Shared(DatabasesSnapshot),
 }
 
 impl Store {
@@ -63,7 +63,7 @@ impl Snapshot {
             }
             Self::Shared(snapshot) => {
                 let is_long = matches!(family, ColumnFamily::Inline | ColumnFamily::Bucket);
-                Ok(snapshot.rows(family, Some(&after), if is_long { LONG_ROWS } else { PAGE.0 }).await?)
+                Ok(snapshot.rows(after, if is_long { LONG_ROWS } else { PAGE.0 }).await?)
             }
         }
     }

@@ -31,6 +31,7 @@ use super::objects::object::PendingObject;
 use crate::base::BucketId;
 use crate::base::Timestamp;
 use crate::base::UploadId;
+use crate::meta::Coverage;
 use crate::meta::Expect;
 use crate::meta::RowKey;
 use crate::meta::Stored;
@@ -169,7 +170,7 @@ impl<'a> UploadTable<'a> {
             let mut transaction = bucket_transaction(bucket);
             transaction
                 .expect(Expect::Revision(keys::open_upload(bucket, key.as_str(), id), upload.revision));
-            let old = self.store.metadata.get::<Part>(&row).await?;
+            let old = self.store.metadata.get_in::<Part>(Some(bucket), &row).await?;
             transaction.expect_unchanged(row.clone(), old.as_ref().map(|old| old.revision));
             let old = old.map(|old| old.record);
             if let Some(old) = &old {
@@ -197,25 +198,55 @@ impl<'a> UploadTable<'a> {
     }
 
     /// Returns the size of a part, or `None` if it does not exist.
-    pub(crate) async fn part_size(self, id: &UploadId, number: u16) -> Result<Option<u64>, Error> {
-        Ok(self.store.metadata.get::<Part>(&keys::part(id, number)).await?.map(|part| part.record.size))
+    pub(crate) async fn part_size(
+        self,
+        bucket: BucketId,
+        id: &UploadId,
+        number: u16,
+    ) -> Result<Option<u64>, Error> {
+        Ok(self
+            .store
+            .metadata
+            .get_in::<Part>(Some(bucket), &keys::part(id, number))
+            .await?
+            .map(|part| part.record.size))
     }
 
     /// Lists the parts with numbers above `after`, in order. The boolean is `true` if there are more.
     pub async fn parts(self, id: &UploadId, after: u16, limit: usize) -> Result<(Vec<Part>, bool), Error> {
-        let rows = self.part_rows(id, after, limit + 1).await?;
+        self.parts_in(None, id, after, limit).await
+    }
+
+    /// The same. With the bucket of the upload, only its database is asked.
+    pub(crate) async fn parts_in(
+        self,
+        bucket: Option<BucketId>,
+        id: &UploadId,
+        after: u16,
+        limit: usize,
+    ) -> Result<(Vec<Part>, bool), Error> {
+        let rows = self.part_rows(bucket, id, after, limit + 1).await?;
         let more = rows.len() > limit;
         Ok((rows.into_iter().take(limit).map(|(_, row)| row.record).collect(), more))
     }
 
     pub(super) async fn part_rows(
         self,
+        bucket: Option<BucketId>,
         id: &UploadId,
         after: u16,
         limit: usize,
     ) -> Result<Vec<(RowKey, Stored<Part>)>, Error> {
         let after = (after > 0).then(|| keys::part(id, after));
-        self.store.metadata.scan::<Part>(keys::parts(id), after, limit).await
+        self.store
+            .metadata
+            .scan_in::<Part>(
+                bucket.map_or(Coverage::Complete, Coverage::Bucket),
+                keys::parts(id),
+                after,
+                limit,
+            )
+            .await
     }
 
     /// Lists a page of the open uploads.
@@ -240,7 +271,7 @@ impl<'a> UploadTable<'a> {
             let Some(upload) = self.get(bucket.record.id, key, id).await? else {
                 return self.earlier_completion(bucket.record.id, key, id).await;
             };
-            let rows = self.part_rows(id, 0, PARTS_MAX).await?;
+            let rows = self.part_rows(Some(bucket.record.id), id, 0, PARTS_MAX).await?;
             let parts: Vec<Part> = rows.iter().map(|(_, row)| row.record.clone()).collect();
             let completion = plan(&upload.record, &parts).map_err(UpdateError::Refused)?;
             let mut pending = self.pending_object(&upload.record, completion, cause);
@@ -380,7 +411,7 @@ impl<'a> UploadTable<'a> {
             let Some(upload) = self.get(bucket, key, id).await? else {
                 return Ok(false);
             };
-            let rows = self.part_rows(id, 0, PARTS_MAX).await?;
+            let rows = self.part_rows(Some(bucket), id, 0, PARTS_MAX).await?;
             let mut transaction = Transaction::new();
             self.consume_parts(&mut transaction, &rows, &[]);
             self.end_upload(&mut transaction, bucket, &upload, UploadOutcome::Aborted);
@@ -395,7 +426,7 @@ impl<'a> UploadTable<'a> {
     /// Deletes the row `key` of an upload that accepts no more parts, with all its parts. Does nothing if the
     /// row no longer has this revision. Used by the sweep.
     pub async fn forget(self, key: &RowKey, id: UploadId, revision: u64) -> Result<(), Error> {
-        let rows = self.part_rows(&id, 0, PARTS_MAX).await?;
+        let rows = self.part_rows(keys::bucket_of_upload(key), &id, 0, PARTS_MAX).await?;
         let mut transaction = Transaction::new();
         transaction.expect(Expect::Revision(key.clone(), revision));
         self.consume_parts(&mut transaction, &rows, &[]);

@@ -121,6 +121,8 @@ pub(crate) struct EngineFigures {
     pub(crate) unsafe_settings: usize,
     /// Number of settings in which running servers differ.
     pub(crate) differing_settings: usize,
+    /// `true` while buckets move between databases.
+    pub(crate) is_moving: bool,
     /// Number of running servers.
     pub(crate) servers: usize,
 }
@@ -529,6 +531,7 @@ impl Metrics {
             ("doubt", figures.doubts),
             ("unsafe_setting", figures.unsafe_settings),
             ("differing_setting", figures.differing_settings),
+            ("unfinished_move", figures.is_moving.into()),
         ];
         for (kind, count) in problems {
             self.engine_problems.with_label_values(&[kind]).set(clamp(count as u64));

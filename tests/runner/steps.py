@@ -75,6 +75,11 @@ def fault(name: str, limit: float = Step.limit) -> Step:
                 limit=limit)
 
 
+def with_three(name: str, command: str) -> Step:
+    """Returns a step whose metadata is in three databases."""
+    return Step(f"three-{name}", command, (*EXTRA, "fleet", "three"), load=1.5, needs=("server",), after=("build",), limit=3600)
+
+
 STEPS = [
     # Any integration test needs the server. `cargo build` would give some dependencies other features than the tests do.
     Step("server", f"cargo test {FEATURES} --no-run --test tidy", kind=Kind.BUILD, limit=BUILD_LIMIT),
@@ -98,6 +103,8 @@ STEPS = [
     clients("openid", TEST, suites="directories/openid", load=0.5),
     part_store("ceph", "HOLDALL_TEST_RADOS", TEST),
     Step("fleet-races", "RACES_SECONDS=5 conformance/fleet/run.py conformance/run.sh races", (*TEST, "fleet"), needs=("server",)),
+    Step("databases", "conformance/fleet/databases.py --only round-trip --only copies --only killed-commit", (*TEST, "fleet"), load=0.5,
+         needs=("server",)),
     # It copies every kind of object to six targets, among them Ceph's gateway, and runs all random histories.
     replace(clients("replication", EXTRA, "REPLICATION_CHANGES=400 REPLICATION_KILLS=1 CONFORMANCE_CHECK_LIMIT=1800"), limit=7200),
     # It has the sizes of the quick run, but also starts RabbitMQ and Kafka.
@@ -114,8 +121,12 @@ STEPS = [
     Step("fleet-machines", "conformance/fleet/machines.py --short", (*EXTRA, "fleet"), load=2, needs=("server",), after=("build",)),
     # On a new machine it first builds the earlier release.
     fault("release", BUILD_LIMIT),
-    *map(fault, ("leader", "migration", "osd", "server", "upgrade", "parts")),
+    *map(fault, ("leader", "migration", "move", "osd", "server", "upgrade", "parts")),
     Step("fleet-slips", "conformance/fleet/slips.py", (*EXTRA, "fleet"), load=0.5, needs=("server",), after=("build",)),
+    with_three("drills", "conformance/fleet/databases.py --only={killed-move,two-commands,away,slips,bad-target,spread}"),
+    with_three("races", "RACES_SECONDS=60 conformance/fleet/run.py --metadata three --moving conformance/run.sh races"),
+    with_three("s3-tests", "conformance/fleet/run.py --metadata three --settings s3-tests/server.env s3-tests/run.sh"),
+    with_three("suites", f"CONFORMANCE_THREE_DATABASES=1 {QUICK} conformance/run.sh bad-days/shared bad-days/stress webdav/shared"),
     Step("fleet-recovery", "conformance/fleet/recovery.py", (*EXTRA, "fleet"), load=0.5, needs=("server",), after=("build",)),
     Step("overload", "conformance/fleet/overload.py", EXTRA, load=2, needs=("server",), after=("build",)),
     clients("races", EXTRA),

@@ -43,7 +43,7 @@ class Steps(unittest.TestCase):
         quick = re.search(r"^quick=\((.*)\)", (ROOT / "conformance/run.sh").read_text(), re.MULTILINE)[1].split()
         self.assertLessEqual(set(quick), {step.name for step in EVERYTHING})
         faults = [name for path in (ROOT / "conformance/fleet").glob("*.py") for name in re.findall(r'Fault\("(\w+)"', path.read_text())]
-        self.assertCountEqual(faults, re.findall(r"--only (\w+)", COMMANDS))
+        self.assertCountEqual(faults, re.findall(r"drill\.py --short --only (\w+)", COMMANDS))
 
     def test_a_step_provides_what_each_ignored_test_needs(self):
         provided = {"HOLDALL_TEST_POSTGRES", "HOLDALL_TEST_ON_ROOT", *rust.VARIABLE.findall(COMMANDS)}

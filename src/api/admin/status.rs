@@ -39,7 +39,7 @@ pub(super) async fn status(request: &AdminRequest<'_>) -> Result<FullStatus, Adm
     };
     let (mut protection, mut recovery) = (None, None);
     // Everything else is in the database.
-    if engines.as_ref().is_none_or(|engines| engines.database.failure.is_none()) {
+    if engines.as_ref().is_none_or(|engines| engines.is_readable()) {
         protection = add_rows(request, &mut status, engines.is_some()).await?;
         if let Some(store) = request.state.store.upgrade() {
             recovery = Some(super::recovery::report(&store, &mut status.reasons).await?);

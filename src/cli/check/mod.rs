@@ -111,8 +111,8 @@ pub(super) fn run(args: &CheckArgs) -> ExitCode {
             Err(error) => fail(&error, UNCHECKED),
         };
     }
-    let outcome = config_of(args).and_then(|config| match &args.metadata_from {
-        _ if config.storage.engines.are_distributed() => check_shared(args, &config),
+    let outcome = config_of(args).and_then(|(config, loaded)| match &args.metadata_from {
+        _ if config.storage.engines.are_distributed() => check_shared(args, &loaded),
         Some(volume) => keep_replica(args, &config, volume),
         None if args.rebuild_metadata => rebuild(args, &config),
         None => check(args, &config),
@@ -120,7 +120,7 @@ pub(super) fn run(args: &CheckArgs) -> ExitCode {
     outcome.unwrap_or_else(|error| fail(&error, UNCHECKED))
 }
 
-fn config_of(args: &CheckArgs) -> anyhow::Result<Config> {
+fn config_of(args: &CheckArgs) -> anyhow::Result<(Config, config::Loaded)> {
     let machine = Machine::observe();
     let loaded = config::load(&settings::without_listener(args.config.as_ref(), flags_of(args)), &machine)?;
     loaded.config.check(&machine)?;
@@ -135,7 +135,7 @@ fn config_of(args: &CheckArgs) -> anyhow::Result<Config> {
     let layout = loaded.data_layout();
     let keeps_copies =
         layout.is_parity_optional && layout.shortage(loaded.config.storage.volumes.len()).is_some();
-    Ok(if keeps_copies { loaded.config } else { layout.applied_to(&loaded.config) })
+    Ok((if keeps_copies { loaded.config.clone() } else { layout.applied_to(&loaded.config) }, loaded))
 }
 
 fn flags_of(args: &CheckArgs) -> Vec<(&'static str, Vec<String>)> {
@@ -159,14 +159,14 @@ fn check(args: &CheckArgs, config: &Config) -> anyhow::Result<ExitCode> {
     Ok(if report.is_clean() { ExitCode::SUCCESS } else { ExitCode::from(FINDINGS) })
 }
 
-fn check_shared(args: &CheckArgs, config: &Config) -> anyhow::Result<ExitCode> {
+fn check_shared(args: &CheckArgs, loaded: &config::Loaded) -> anyhow::Result<ExitCode> {
     let changes = args.rebuild_metadata || args.metadata_from.is_some();
     anyhow::ensure!(
         !changes,
         "--rebuild-metadata and --metadata-from need volumes, but storage.engines is set"
     );
     let bar = Bar::new();
-    let report = check::engines::run(config, args.examples, &bar);
+    let report = check::engines::run(loaded, args.examples, &bar);
     bar.finish();
     let report = report?;
     match args.json {

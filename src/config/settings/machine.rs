@@ -262,6 +262,17 @@ pub(super) const MACHINE: &[Setting] = &[
         ..PLAIN
     },
     Setting {
+        key: crate::config::DATABASES,
+        variable: "HOLDALL_ENGINES_DATABASES",
+        meaning: "Further databases for the metadata, which get buckets with holdall database add",
+        default: "none: all metadata is in storage.engines.metadata",
+        allowed: "up to 31 entries such as second=postgresql://holdall@db2/holdall, with different names of up to 32 lowercase letters, digits and hyphens, but not first",
+        many: true,
+        is_secret: true,
+        apply: crate::config::databases::check,
+        ..PLAIN
+    },
+    Setting {
         key: "storage.engines.parts",
         variable: "HOLDALL_ENGINES_PARTS",
         meaning: "Store for the part files, which several servers share",

@@ -122,7 +122,7 @@ impl<'a> Queue<'a> {
     /// again, its later row stays.
     async fn prune_skipped(&self, after: &mut Option<RowKey>) -> Result<(), PassError> {
         let jobs = self.copier.store.job_state();
-        let rows = jobs.events_for(&skipped_queue(&self.copier.arn), after.take(), WINDOW).await?;
+        let rows = jobs.queued::<Event>(&skipped_queue(&self.copier.arn), after.take(), WINDOW).await?;
         *after = rows.get(WINDOW - 1).map(|(row, _)| row.clone());
         let (mut outdated, mut listed) = (Vec::new(), HashSet::new());
         for (row, event) in rows.into_iter().rev() {

@@ -16,6 +16,7 @@ use crate::base::VersionId;
 
 pub(crate) mod bucket_index;
 pub(crate) mod files;
+pub(super) mod home;
 pub mod identity;
 mod location;
 mod parsed;

@@ -89,9 +89,9 @@ pub(super) fn parse(family: ColumnFamily, bytes: &[u8]) -> Option<ParsedKey> {
             }
             (&QUEUED_EVENT, rest) => {
                 let (queue, place) = rest.split_first_chunk()?;
-                let (number, commit) = place.split_last()?;
-                let commit = u64::from_be_bytes(commit.try_into().ok()?);
-                Some(ParsedKey::Event(u64::from_be_bytes(*queue), commit, *number))
+                // The number of a further database can follow.
+                let (commit, [number] | [number, _]) = place.split_first_chunk()? else { return None };
+                Some(ParsedKey::Event(u64::from_be_bytes(*queue), u64::from_be_bytes(*commit), *number))
             }
             (&MOVE, rest) => {
                 let (at, owner) = rest.split_first_chunk()?;

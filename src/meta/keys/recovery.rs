@@ -58,9 +58,12 @@ pub(crate) fn site_request() -> RowKey {
     system("site/request")
 }
 
-/// Returns whether a change of this row outdates the cached rows of buckets. The role of the site is cached with them.
+/// Returns whether a change of this row outdates the cached rows of buckets. The role of the site and the map of buckets are
+/// cached with them.
 pub(in crate::meta) fn is_cached_with_buckets(row: &RowKey) -> bool {
-    row.family == ColumnFamily::Bucket || row.family == ColumnFamily::System && row.bytes == SITE.as_bytes()
+    row.family == ColumnFamily::Bucket
+        || row.family == ColumnFamily::System
+            && [SITE, super::home::BUCKET_MAP].iter().any(|name| row.bytes == name.as_bytes())
 }
 
 /// Returns whether a standby gets this row from its primary. It derives all other rows itself.

@@ -21,7 +21,7 @@ use crate::meta::records::Object;
 const ENTRY: [u8; 8] = [0xff; 8];
 
 /// Kind of the rows in the column family `outbox` that list the entries by time.
-const BY_TIME: u8 = 7;
+pub(super) const BY_TIME: u8 = 7;
 
 const ID_BYTES: usize = 13;
 

@@ -220,7 +220,7 @@ impl Engine {
         let refused = |mismatch: Mismatch| Error::refused(format!("{host}: {}", mismatch.with_advice()));
         let (own, revision) = read_own(link).await?.map_err(refused)?;
         own.judge(stored, &link.instance, &host).map_err(refused)?;
-        schema::check_format(link).await?;
+        schema::check_format(self, link).await?;
         if let Some(binding) = self.binding.get() {
             if binding.has_joined.load(Ordering::Acquire) && own.has_left(stored, binding.store.url()) {
                 return Err(Error::refused(Mismatch::SecondStore.with_advice()));
@@ -415,7 +415,7 @@ impl Engine {
     pub(super) async fn patrol(self: Arc<Self>) {
         loop {
             let inspect = async |link: &Link| {
-                schema::check_format(link).await?;
+                schema::check_format(&self, link).await?;
                 schema::unsafe_settings(link).await
             };
             match tokio::join!(self.on_primary(inspect), self.survey()).0 {

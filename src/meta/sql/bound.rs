@@ -85,10 +85,7 @@ impl SqlMetadataStore {
         has_parts: bool,
         others_run: impl Fn() -> F,
     ) -> Result<(), Error> {
-        let stored = read_stored(store.as_ref()).await?.map_err(|mismatch| refused(&mismatch))?;
-        let is_first_call = self.engine.binding.set(EngineBinding::new(store, stored)).is_ok();
-        // Of several primaries, the connection may lead to the wrong one.
-        self.engine.distrust();
+        let is_first_call = self.begin_binding(store).await?;
         loop {
             let is_known = self.run(|engine| async move { engine.is_store_known().await }).await?;
             let is_confirmed = others_run().await? && self.confirm_store(is_known, &others_run).await?;
@@ -96,11 +93,32 @@ impl SqlMetadataStore {
                 break;
             }
         }
-        if let Some(runtime) = self.runtime.0.as_ref().filter(|_| is_first_call) {
-            runtime.spawn(Arc::clone(&self.engine).keep_marking());
-            runtime.spawn(Arc::clone(&self.engine).patrol());
+        if is_first_call {
+            self.stay_bound();
         }
         Ok(())
+    }
+
+    /// Binds a further database. The first one has confirmed the part store.
+    pub(super) async fn bind_further(&self, store: Box<dyn MarkStore>) -> Result<(), Error> {
+        self.begin_binding(store).await?;
+        while !self.run(|engine| async move { engine.join(true, false).await }).await? {}
+        self.stay_bound();
+        Ok(())
+    }
+
+    /// Makes every new connection compare the marks. Returns `false` if this was done before.
+    async fn begin_binding(&self, store: Box<dyn MarkStore>) -> Result<bool, Error> {
+        let stored = read_stored(store.as_ref()).await?.map_err(|mismatch| refused(&mismatch))?;
+        let is_first_call = self.engine.binding.set(EngineBinding::new(store, stored)).is_ok();
+        // Of several primaries, the connection may lead to the wrong one.
+        self.engine.distrust();
+        Ok(is_first_call)
+    }
+
+    fn stay_bound(&self) {
+        self.spawn(Arc::clone(&self.engine).keep_marking());
+        self.spawn(Arc::clone(&self.engine).patrol());
     }
 
     /// Checks that the running servers use the same part store: a mark that they write only reaches theirs. Returns `false` if

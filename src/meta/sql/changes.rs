@@ -26,8 +26,42 @@ use crate::meta::transaction::Expect;
 use crate::meta::transaction::Transaction;
 use crate::meta::transaction::Write;
 
+/// The options of a transaction in one of several databases.
+#[derive(Default)]
+pub(super) struct BranchOptions {
+    pub(super) fence: Option<MapFence>,
+    /// Number of the database. It keeps the keys of its events apart from those of the others.
+    pub(super) database: u8,
+    /// Statements that run before those of the rows.
+    pub(super) steps: Vec<Step>,
+    /// Name under which the transaction is prepared instead of committed.
+    pub(super) prepare_as: Option<String>,
+}
+
+/// The condition that the map of buckets stays as it was read. Its conflict has an index that no expectation has.
+pub(super) struct MapFence {
+    pub(super) revision: Option<u64>,
+    pub(super) is_exclusive: bool,
+}
+
+impl MapFence {
+    /// Returns two statements, because only the second sees the change that the lock has waited for.
+    fn steps(self) -> [CheckedStep; 2] {
+        let revision = self.revision.into_iter().flat_map(u64::to_be_bytes).collect();
+        let check = Step::new(
+            Statement::CheckMap,
+            [keys::home::bucket_map().into_bytes(), revision].map(Param::Bytes),
+        );
+        let lock = Step::new(Statement::LockMap { is_exclusive: self.is_exclusive }, []);
+        [CheckedStep { step: lock, which: None }, CheckedStep { step: check, which: Some(usize::MAX) }]
+    }
+}
+
 /// A transaction as statements.
 pub(super) struct Changes {
+    fence: Option<[CheckedStep; 2]>,
+    /// The statement that ends the transaction.
+    pub(super) end: Step,
     locks: Option<Step>,
     rows: Vec<CheckedStep>,
     usage: UsageChanges,
@@ -65,7 +99,7 @@ type Rows = BTreeMap<(usize, Vec<u8>), RowChange>;
 impl Changes {
     /// Returns the statements of a transaction. The error is the index of an expectation that contradicts another
     /// one.
-    pub(super) fn new(transaction: Transaction) -> Result<Self, usize> {
+    pub(super) fn new(transaction: Transaction, options: BranchOptions) -> Result<Self, usize> {
         let (mut rows, mut usage, mut events) =
             (Rows::new(), UsageChanges::default(), (Vec::new(), Vec::new(), Vec::new()));
         for (which, expect) in transaction.expects.into_iter().enumerate() {
@@ -96,7 +130,11 @@ impl Changes {
                 Some(Write::Delete(key)) => write(key, None),
                 Some(Write::Event(queue, number, value)) => {
                     events.0.push(keys::event_queue(queue).into_bytes());
-                    events.1.push(vec![number]);
+                    events.1.push(if options.database == 0 {
+                        vec![number]
+                    } else {
+                        vec![number, options.database]
+                    });
                     events.2.push(value);
                 }
                 _ => {}
@@ -115,14 +153,30 @@ impl Changes {
             || rows
                 .iter()
                 .any(|((family, _), row)| row.write.is_some() && is_data(ColumnFamily::ALL[*family]));
-        let mut changes =
-            Self { locks: None, rows: Vec::new(), usage, generations, missing: Vec::new(), changes_data };
+        let mut changes = Self { usage, generations, ..Self::without_rows(options) };
+        changes.changes_data |= changes_data;
         changes.add_rows(rows);
         if !events.0.is_empty() {
             let params = [Param::List(events.0), Param::List(events.1), Param::List(events.2)];
             changes.rows.push(CheckedStep { step: Step::new(Statement::Events, params), which: None });
         }
         Ok(changes)
+    }
+
+    fn without_rows(BranchOptions { fence, steps, prepare_as, .. }: BranchOptions) -> Self {
+        Self {
+            fence: fence.map(MapFence::steps),
+            end: prepare_as.map_or_else(
+                || Step::new(Statement::Commit, []),
+                |name| Step::new(Statement::Prepare, [Param::Name(name)]),
+            ),
+            locks: None,
+            changes_data: !steps.is_empty(),
+            rows: steps.into_iter().map(|step| CheckedStep { step, which: None }).collect(),
+            usage: UsageChanges::default(),
+            generations: None,
+            missing: Vec::new(),
+        }
     }
 
     /// Returns the statements that update usage counters. Each attempt builds them again.
@@ -139,7 +193,7 @@ impl Changes {
         let counted = |(step, counted): &'a (Step, Option<Counted>)| {
             (step, counted.map_or(Check::Nothing, Check::Bucket))
         };
-        let locks = self.locks.iter().map(unchecked);
+        let locks = self.fence.iter().flatten().map(checked).chain(self.locks.iter().map(unchecked));
         let rows = self.rows.iter().map(checked);
         let ends = self.generations.iter().map(unchecked).chain(self.missing.iter().map(checked));
         locks.chain(rows).chain(usage.iter().map(counted)).chain(ends).collect()

@@ -12,6 +12,7 @@ use tokio::time::timeout;
 use tokio::time::timeout_at;
 use tokio_postgres::error::SqlState;
 
+use super::changes::BranchOptions;
 use super::changes::Changes;
 use super::changes::Check;
 use super::engine::Engine;
@@ -57,10 +58,19 @@ enum Refusal {
 impl Engine {
     /// Commits a transaction and returns its revision.
     pub(super) async fn commit(&self, transaction: Transaction) -> Result<u64, CommitError> {
+        self.commit_branch(transaction, BranchOptions::default()).await
+    }
+
+    /// Commits or prepares the share of this database in a transaction.
+    pub(super) async fn commit_branch(
+        &self,
+        transaction: Transaction,
+        options: BranchOptions,
+    ) -> Result<u64, CommitError> {
         if self.is_read_only {
             return Err(CommitError::Unavailable(Error::trial()));
         }
-        let changes = Changes::new(transaction).map_err(|which| CommitError::Conflict { which })?;
+        let changes = Changes::new(transaction, options).map_err(|which| CommitError::Conflict { which })?;
         // Each commit would wait for its time limit. A probe finds out when they work again.
         if self.health.is_refusing() && !self.health.is_away() {
             let reason = "it acknowledges no commits: it waits for a standby, is read-only, or is overloaded";
@@ -147,15 +157,14 @@ impl Engine {
         usage: &[(Step, Option<Counted>)],
         deadline: Instant,
     ) -> Result<u64, Refusal> {
-        let [begin, time, commit] =
-            [Statement::Begin, Statement::Time, Statement::Commit].map(|statement| Step::new(statement, []));
+        let [begin, time] = [Statement::Begin, Statement::Time].map(|statement| Step::new(statement, []));
         let checked = changes.steps(usage);
         // A statement that checks something also returns the time.
         let needs_time = checked.iter().all(|(_, check)| matches!(check, Check::Nothing));
         let mut steps = vec![&begin];
         steps.extend(checked.iter().map(|(step, _)| *step));
         steps.extend(needs_time.then_some(&time));
-        steps.push(&commit);
+        steps.push(&changes.end);
         let warnings = link.warnings();
         let results = match timeout_at(deadline, link.pipeline(&steps)).await {
             Ok(Ok(results)) => results,

@@ -68,6 +68,8 @@ pub(super) struct Engine {
     pub(super) address: Address,
     /// `true` if the engine changes nothing. It then also uses a standby.
     pub(super) is_read_only: bool,
+    /// `true` if the settings name further databases. Otherwise one of several databases is refused.
+    pub(super) knows_others: bool,
     pub(super) trust: Trust,
     /// It is set when the server has checked its part store.
     pub(super) binding: OnceLock<EngineBinding>,
@@ -172,6 +174,7 @@ impl Engine {
         Self {
             address,
             is_read_only,
+            knows_others: false,
             trust: Trust::default(),
             binding: OnceLock::new(),
             has_changes: AtomicBool::new(false),
@@ -188,6 +191,13 @@ impl Engine {
             health: Health::new(),
             slots: Slots::new(),
         }
+    }
+
+    /// Creates or checks the tables, and starts to watch the database.
+    pub(super) async fn open(self: Arc<Self>) -> Result<(), Error> {
+        super::schema::open(&self).await?;
+        tokio::spawn(self.watch());
+        Ok(())
     }
 
     /// Opens a connection. Tries again for some time, unless the database has been away for longer.
@@ -378,7 +388,7 @@ impl Engine {
     }
 
     /// Checks the database while no request reaches it, so that the health is known.
-    pub(super) async fn watch(self: Arc<Self>) {
+    async fn watch(self: Arc<Self>) {
         let mut probe: Option<WriteProbe> = None;
         loop {
             sleep(CHECK_INTERVAL).await;

@@ -218,7 +218,11 @@ impl Link {
     ) -> Result<Vec<Row>, SqlError> {
         use futures_util::TryStreamExt;
         let Some(statement) = statement else {
-            return self.batch(&step.statement.text()).await.map(|()| Vec::new());
+            let sql = match step.params.as_slice() {
+                [Param::Name(name)] => format!("{} '{name}'", step.statement.text()),
+                _ => step.statement.text(),
+            };
+            return self.batch(&sql).await.map(|()| Vec::new());
         };
         self.client.query_raw(statement, &step.params).await?.try_collect().await
     }

@@ -7,7 +7,7 @@
 //!   in a cache is as fresh as the read.
 //!
 //! `changes` and `usage` turn a transaction into `statements`, and `commit` sends them. `primary` chooses the host, and
-//! `binding` makes sure that its database belongs to the part store.
+//! `binding` makes sure that its database belongs to the part store. `databases` joins several such engines.
 
 mod address;
 mod binding;
@@ -16,6 +16,7 @@ mod capture;
 mod changes;
 mod commit;
 mod copying;
+pub(super) mod databases;
 mod engine;
 mod freshness;
 mod health;
@@ -48,6 +49,7 @@ use super::ListPage;
 use super::ListQuery;
 use super::ListVersionsQuery;
 use super::RowKey;
+use super::RowPage;
 use super::Stored;
 use super::Transaction;
 use super::UploadPage;
@@ -63,6 +65,7 @@ use super::uploads;
 use super::versions;
 
 use address::Address;
+use changes::BranchOptions;
 use engine::Engine;
 use engine::failure;
 use link::Step;
@@ -75,7 +78,6 @@ pub(crate) use bound::DatabaseState;
 pub(crate) use bound::Garbage;
 pub(crate) use mark::adoption_of;
 pub(crate) use mark::deployment_of;
-pub(crate) use snapshot::SqlSnapshot;
 
 /// The metadata of a deployment in shared mode.
 #[derive(Clone)]
@@ -105,12 +107,20 @@ impl SqlMetadataStore {
     }
 
     /// Connects like [`Self::connect`], also to a standby, and changes nothing in the database. Every commit fails.
+    #[cfg(test)]
     pub(crate) fn connect_read_only(url: &str) -> Result<Self, Error> {
         Self::open(Engine::new(Address::parse(url)?, true))
     }
 
     fn open(engine: Engine) -> Result<Self, Error> {
-        let engine = Arc::new(engine);
+        let (store, (answer, opened)) = (Self::start(engine)?, std::sync::mpsc::channel());
+        let engine = Arc::clone(&store.engine);
+        store.spawn(async move { drop(answer.send(engine.open().await)) });
+        opened.recv().unwrap_or_else(|_| Err(stopped())).map(|()| store)
+    }
+
+    /// Starts the runtime of an engine, without a connection.
+    fn start(engine: Engine) -> Result<Self, Error> {
         let threads = std::thread::available_parallelism().map_or(1, |cores| cores.get().div_ceil(8));
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(threads)
@@ -118,18 +128,14 @@ impl SqlMetadataStore {
             .enable_all()
             .build()
             .map_err(|error| Error::database("open", "the runtime", &error.to_string()))?;
-        let (answer, opened) = std::sync::mpsc::channel();
-        let opening = Arc::clone(&engine);
-        runtime.spawn(async move {
-            let _ = answer.send(schema::open(&opening).await);
-        });
-        let opened = opened.recv();
-        let store = Self { engine, runtime: Arc::new(OwnRuntime(Some(runtime))) };
-        opened.unwrap_or_else(|_| Err(stopped()))?;
-        if let Some(runtime) = &store.runtime.0 {
-            runtime.spawn(Arc::clone(&store.engine).watch());
+        Ok(Self { engine: Arc::new(engine), runtime: Arc::new(OwnRuntime(Some(runtime))) })
+    }
+
+    /// Starts a task that ends with the engine at the latest.
+    fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
+        if let Some(runtime) = &self.runtime.0 {
+            runtime.spawn(task);
         }
-        Ok(store)
     }
 
     /// Reads a row. Afterwards the generations are those of this read or newer.
@@ -178,23 +184,17 @@ impl SqlMetadataStore {
         after: Option<RowKey>,
         limit: usize,
     ) -> Result<Vec<(RowKey, Stored<R>)>, Error> {
-        let from = match after.filter(|after| after.bytes() >= prefix.bytes()) {
-            Some(after) => [after.bytes(), &[0]].concat(),
-            None => prefix.bytes().to_vec(),
-        };
-        let limit = Param::Number(i64::try_from(limit).unwrap_or(i64::MAX));
-        let family = prefix.family();
-        let step = match keys::successor(prefix.bytes()) {
-            Some(end) => Step::new(Statement::Scan(family), [Param::Bytes(from), Param::Bytes(end), limit]),
-            None => Step::new(Statement::ScanToEnd(family), [Param::Bytes(from), limit]),
-        };
+        decoded(self.page(&prefix, after.as_ref(), limit).await?.rows)
+    }
+
+    /// Like [`Self::scan`], but does not decode the rows.
+    async fn page(&self, prefix: &RowKey, after: Option<&RowKey>, limit: usize) -> Result<RowPage, Error> {
+        let from = after
+            .filter(|after| after.bytes() >= prefix.bytes())
+            .map_or_else(|| prefix.clone(), RowKey::next);
+        let step = copying::range_step(&from, prefix, limit);
         let rows = self.run(|engine| async move { engine.scan(&step).await }).await?;
-        let row = |row: &Row| {
-            let key = RowKey::from_parts(family, column(row, 0)?);
-            let stored = codec::decode(&key, &column::<Vec<u8>>(row, 1)?)?;
-            Ok((key, stored))
-        };
-        rows.iter().map(row).collect()
+        Ok(RowPage { is_last: rows.len() < limit, rows: copying::rows_in(prefix.family(), &rows)? })
     }
 
     /// Returns those of the blobs that no row references.
@@ -259,23 +259,37 @@ impl SqlMetadataStore {
 
     /// Commits a transaction and returns its revision. It runs to its end even if the caller stops waiting.
     pub async fn commit(&self, transaction: Transaction) -> Result<u64, CommitError> {
+        self.commit_branch(transaction, BranchOptions::default()).await
+    }
+
+    /// Commits or prepares the share of this database in a transaction.
+    async fn commit_branch(
+        &self,
+        transaction: Transaction,
+        options: BranchOptions,
+    ) -> Result<u64, CommitError> {
         let engine = Arc::clone(&self.engine);
         let Some(runtime) = &self.runtime.0 else { return Err(CommitError::Unavailable(stopped())) };
-        let committed = runtime.spawn(async move { engine.commit(transaction).await }).await;
+        let committed = runtime.spawn(async move { engine.commit_branch(transaction, options).await }).await;
         committed.unwrap_or_else(|_| Err(CommitError::Unavailable(stopped())))
     }
 
     /// Starts a commit whose result nobody needs. It may be lost.
     pub fn start_commit(&self, transaction: Transaction) {
         let engine = Arc::clone(&self.engine);
-        if let Some(runtime) = &self.runtime.0 {
-            runtime.spawn(async move { engine.commit(transaction).await });
-        }
+        self.spawn(async move { drop(engine.commit(transaction).await) });
     }
 
     /// Reads the generations and the time of the database, as they are at this call or later.
     pub async fn refresh(&self) -> Result<(), Error> {
         self.run(|engine| async move { engine.refresh().await }).await
+    }
+
+    /// Reads the time of the database in microseconds.
+    async fn time(&self) -> Result<u64, Error> {
+        let rows =
+            self.run(|engine| async move { engine.read(&Step::new(Statement::Time, [])).await }).await?;
+        rows.first().map_or_else(|| Err(stopped()), |row| column::<i64>(row, 0).map(i64::unsigned_abs))
     }
 
     /// Returns a counter that is greater after a commit to bucket rows, as far as reads have seen it.
@@ -352,6 +366,10 @@ impl SqlMetadataStore {
         let Some(runtime) = &self.runtime.0 else { return Err(stopped()) };
         runtime.spawn(task(Arc::clone(&self.engine))).await.unwrap_or_else(|_| Err(stopped()))
     }
+}
+
+fn decoded<R: Record>(rows: Vec<super::Row>) -> Result<Vec<(RowKey, Stored<R>)>, Error> {
+    rows.into_iter().map(|row| row.decode().map(|stored| (row.key, stored))).collect()
 }
 
 /// Returns a column of a row.

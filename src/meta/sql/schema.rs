@@ -5,6 +5,7 @@ use super::engine::Engine;
 use super::engine::failure;
 use super::link::Link;
 use super::link::Step;
+use super::statements::Param;
 use super::statements::Statement;
 use super::statements::table;
 use crate::meta::Error;
@@ -14,6 +15,9 @@ use tokio_postgres::error::SqlState;
 
 /// Format of the tables. Servers refuse newer ones.
 const FORMAT: i32 = 1;
+
+/// Format of a database that is one of several. A server that saw only this one would delete the parts of the others.
+const FORMAT_OF_SEVERAL: i32 = 2;
 
 /// Settings of the role in this database.
 ///
@@ -49,7 +53,7 @@ pub(super) async fn open(engine: &Engine) -> Result<(), Error> {
     first.rows(&Step::new(Statement::Time, [])).await.map_err(|error| failure("open", &error))?;
     let link = engine.connect().await?;
     match format(&link).await? {
-        Some(_) => check_format(&link).await.and(check_keys(&link).await)?,
+        Some(_) => check_format(engine, &link).await.and(check_keys(&link).await)?,
         None if engine.is_read_only => {}
         // New tables would be an empty deployment for servers that still run.
         None if is_retired(&link).await? => {
@@ -93,14 +97,24 @@ async fn check_keys(link: &Link) -> Result<(), Error> {
     if missing.is_empty() { Ok(()) } else { Err(Error::database("open", "the database", &reason)) }
 }
 
-/// Refuses tables that a later release has changed.
-pub(super) async fn check_format(link: &Link) -> Result<(), Error> {
-    match format(link).await?.filter(|format| *format > FORMAT) {
-        Some(format) => {
+/// Refuses tables that a later release has changed, and one of several databases without the others.
+pub(super) async fn check_format(engine: &Engine, link: &Link) -> Result<(), Error> {
+    match format(link).await? {
+        Some(FORMAT_OF_SEVERAL) if !engine.knows_others => Err(Error::refused(
+            "the metadata is in several databases: name the others in storage.engines.databases. `holdall migrate` needs a single \
+             database; see `holdall database remove`"
+                .to_owned(),
+        )),
+        Some(format) if format > FORMAT_OF_SEVERAL => {
             Err(Error::new("open", "the schema holdall", MetadataErrorKind::Newer(format as u16)))
         }
-        None => Ok(()),
+        _ => Ok(()),
     }
+}
+
+/// Returns the statement that records whether a database is one of several.
+pub(super) fn format_step(has_others: bool) -> Step {
+    Step::new(Statement::SetFormat, [Param::Small(Some(if has_others { FORMAT_OF_SEVERAL } else { FORMAT }))])
 }
 
 /// Returns the settings of a session with which a crash or a failover loses acknowledged writes, as `name = value`.

@@ -1,5 +1,6 @@
 //! Reads the rows of one moment, in a transaction on a connection of its own.
 
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -7,9 +8,10 @@ use tokio::time::timeout;
 use tokio_postgres::Row as SqlRow;
 
 use super::SqlMetadataStore;
-use super::column;
 use super::copying::counters_in;
 use super::copying::page_step;
+use super::copying::range_step;
+use super::copying::rows_in;
 use super::engine::failure;
 use super::link::Link;
 use super::link::Step;
@@ -40,17 +42,48 @@ pub(crate) struct SqlSnapshot {
 impl SqlMetadataStore {
     /// Returns a snapshot with all commits that have ended.
     pub(crate) async fn snapshot(&self) -> Result<SqlSnapshot, Error> {
-        let link = self.run(|engine| async move {
-            let link = engine.connect().await?;
-            let begun = timeout(STATEMENT_MAX, link.batch(BEGIN)).await.map_err(|_| silent())?;
-            begun.map_err(|error| failure("read", &error))?;
-            Ok(Arc::new(link))
-        });
-        Ok(SqlSnapshot { link: link.await?, store: self.clone() })
+        let snapshot = SqlSnapshot::connect(self).await?;
+        snapshot.begin().await.map(|()| snapshot)
     }
 }
 
 impl SqlSnapshot {
+    /// Opens the connection. Until [`Self::begin`], each read sees the newest rows.
+    pub(super) async fn connect(store: &SqlMetadataStore) -> Result<Self, Error> {
+        let link = store.run(|engine| async move { engine.connect().await }).await?;
+        Ok(Self { link: Arc::new(link), store: store.clone() })
+    }
+
+    pub(super) async fn begin(&self) -> Result<(), Error> {
+        self.batch(BEGIN.to_owned()).await
+    }
+
+    /// Runs SQL without parameters.
+    pub(super) async fn batch(&self, sql: String) -> Result<(), Error> {
+        let link = Arc::clone(&self.link);
+        let batch = |_| async move {
+            timeout(STATEMENT_MAX, link.batch(&sql))
+                .await
+                .map_err(|_| silent())?
+                .map_err(|error| failure("read", &error))
+        };
+        self.store.run(batch).await
+    }
+
+    /// Returns up to `limit` rows from `from` on, up to the last one that begins with `last`.
+    pub(super) async fn range(&self, from: &RowKey, last: &RowKey, limit: usize) -> Result<Vec<Row>, Error> {
+        self.read(last.family(), range_step(from, last, limit)).await
+    }
+
+    /// Returns the counters of a range of buckets whose ids have the same highest bit.
+    pub(super) async fn counters_between(&self, ids: &RangeInclusive<u64>) -> Result<Vec<Row>, Error> {
+        self.counters(Step::new(
+            Statement::UsagesBetween,
+            [ids.start(), ids.end()].map(|id| Param::Number(*id as i64)),
+        ))
+        .await
+    }
+
     /// Returns up to `limit` rows of a column family after `after`. The counters have the rows that RocksDB would have, and
     /// come all at once.
     pub(crate) async fn rows(
@@ -93,8 +126,7 @@ impl SqlSnapshot {
     }
 
     async fn read(&self, family: ColumnFamily, step: Step) -> Result<Vec<Row>, Error> {
-        let row = |row: &SqlRow| Ok(Row::new(RowKey::from_parts(family, column(row, 0)?), column(row, 1)?));
-        self.query(step).await?.iter().map(row).collect()
+        rows_in(family, &self.query(step).await?)
     }
 
     async fn query(&self, step: Step) -> Result<Vec<SqlRow>, Error> {

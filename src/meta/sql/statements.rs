@@ -22,6 +22,9 @@ pub(super) const REFUSED: &str = "holdall: ";
 /// `Bind` has taken the snapshot.
 const NOW: &str = "(extract(epoch FROM transaction_timestamp()) * 1000000)::bigint";
 
+/// Advisory lock that a commit in a bucket shares, and that a change of the map of buckets takes alone.
+pub(super) const MAP_LOCK: i64 = 0x0068_6f6c_646d_6170;
+
 /// The revision in the value `v`.
 const REVISION: &str = "substring(v FROM 2 FOR 8)";
 
@@ -116,13 +119,25 @@ pub(super) enum Statement {
     DropUsages,
     /// Creates the counters of several buckets: `buckets, versioning, objects, bytes, objects max, bytes max`.
     CopyUsage,
+    /// Returns the counters of a range of buckets: `first, last`.
+    UsagesBetween,
+    /// Ends a transaction, and keeps it for a two-phase commit: `name`.
+    Prepare,
+    /// Returns the names and the ages of the prepared transactions.
+    Prepared,
+    /// Takes [`MAP_LOCK`] until the end of the transaction.
+    LockMap { is_exclusive: bool },
+    /// Expects the revision of a system row, without a lock: `key, revision`, which is empty for no row.
+    CheckMap,
+    /// Sets the format of the tables: `format`.
+    SetFormat,
 }
 
 impl Statement {
     /// Returns whether it begins or ends a transaction. Such a statement is never prepared: it must not fail because
     /// the database does not know its name.
     pub(super) const fn is_boundary(self) -> bool {
-        matches!(self, Self::Begin | Self::BeginSnapshot | Self::Commit)
+        matches!(self, Self::Begin | Self::BeginSnapshot | Self::Commit | Self::Prepare)
     }
 
     /// Returns whether a scan can run it again when its connection was lost. The rows of the first attempt may be deleted
@@ -198,6 +213,30 @@ impl Statement {
             | Self::CheckBucket
             | Self::SetUsage
             | Self::DropUsage => self.usage_text(),
+            _ => self.text_for_several(),
+        }
+    }
+
+    /// Returns the SQL of a statement that only several databases need.
+    fn text_for_several(self) -> String {
+        match self {
+            Self::UsagesBetween => {
+                format!("{SUMS} WHERE bucket BETWEEN $1::bigint AND $2::bigint GROUP BY bucket")
+            }
+            Self::Prepare => "PREPARE TRANSACTION".to_owned(),
+            Self::Prepared => format!(
+                "SELECT gid, {NOW} - (extract(epoch FROM prepared) * 1000000)::bigint FROM pg_prepared_xacts \
+                 WHERE database = current_database()"
+            ),
+            Self::LockMap { is_exclusive: true } => format!("SELECT pg_advisory_xact_lock({MAP_LOCK})"),
+            Self::LockMap { is_exclusive: false } => {
+                format!("SELECT pg_advisory_xact_lock_shared({MAP_LOCK})")
+            }
+            Self::CheckMap => checked(
+                &format!("SELECT {REVISION} AS r FROM holdall.system WHERE k = $1::bytea"),
+                "coalesce(string_agg(r, ''::bytea), ''::bytea) = $2::bytea",
+            ),
+            _ => "UPDATE holdall.generation SET format = $1::int WHERE id = 1".to_owned(),
         }
     }
 
@@ -414,6 +453,8 @@ pub(super) enum Param {
     Small(Option<i32>),
     Limit(Option<i64>),
     Flag(bool),
+    /// Letters, digits and hyphens, which become part of the SQL.
+    Name(String),
 }
 
 impl ToSql for Param {
@@ -429,6 +470,7 @@ impl ToSql for Param {
             Self::Number(number) => number.to_sql(kind, out),
             Self::Small(number) => number.to_sql(kind, out),
             Self::Limit(number) => number.to_sql(kind, out),
+            Self::Name(name) => name.to_sql(kind, out),
             Self::Flag(flag) => flag.to_sql(kind, out),
         }
     }

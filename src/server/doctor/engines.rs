@@ -2,17 +2,18 @@
 
 use super::Diagnosis;
 use super::of_warning;
-use crate::config::Config;
+use crate::config::Loaded;
 use crate::server::engines;
 use crate::server::master_key;
 use crate::server::storage::runtime;
 
 /// Opens both engines read-only, and returns their problems. A running server reports its own in its status.
-pub(crate) fn examine(config: &Config) -> Vec<Diagnosis> {
+pub(crate) fn examine(loaded: &Loaded) -> Vec<Diagnosis> {
+    let config = &loaded.config;
     if !config.storage.engines.are_distributed() {
         return Vec::new();
     }
-    let engines = match engines::inspect(config) {
+    let engines = match engines::inspect(loaded) {
         Ok(engines) => engines,
         Err(error) => {
             let change = "correct storage.engines, or start the engine (docs/scale-out.md)";

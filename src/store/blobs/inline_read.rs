@@ -7,6 +7,7 @@ use bytes::Bytes;
 use super::encryption;
 use super::read_cache::PIECE_BYTES;
 use crate::base::BlobId;
+use crate::base::BucketId;
 use crate::crypto::DataKey;
 use crate::store::BlobStore;
 use crate::store::Error;
@@ -14,12 +15,12 @@ use crate::store::OpenError;
 
 impl BlobStore<'_> {
     /// Returns a complete inline body, as it is stored.
-    async fn inline_body(self, id: BlobId) -> Result<Bytes, OpenError> {
+    async fn inline_body(self, bucket: Option<BucketId>, id: BlobId) -> Result<Bytes, OpenError> {
         let cache = &self.store.read_cache;
         if let Some(bytes) = cache.get(id, &(0..PIECE_BYTES), PIECE_BYTES) {
             return Ok(bytes);
         }
-        let bytes = self.store.metadata.inline(id).await?.ok_or(OpenError::Changed)?;
+        let bytes = self.store.metadata.inline(bucket, id).await?.ok_or(OpenError::Changed)?;
         if cache.record(id, 0) {
             cache.insert(id, 0, &bytes);
         }
@@ -29,12 +30,12 @@ impl BlobStore<'_> {
     /// Reads a range of an inline body. `size` is the length of the complete body before encryption.
     pub(super) async fn read_inline(
         self,
-        id: BlobId,
+        (bucket, id): (Option<BucketId>, BlobId),
         size: u64,
         range: &Range<u64>,
         data_key: Option<&DataKey>,
     ) -> Result<Bytes, OpenError> {
-        let bytes = self.inline_body(id).await?;
+        let bytes = self.inline_body(bucket, id).await?;
         if let Some(data_key) = data_key {
             return Ok(encryption::decrypt_inline((id, &bytes), data_key, size, range.clone())?);
         }

@@ -34,7 +34,7 @@ impl BlobMaintenance<'_> {
 
     /// Returns the orphans among some objects of the part store. Objects with other names are left alone.
     pub(crate) async fn orphans_among(self, names: Vec<String>) -> Result<Vec<Orphan>, Error> {
-        let Some((database, _)) = self.store.shared_engines() else { return Ok(Vec::new()) };
+        let Some(database) = self.store.databases() else { return Ok(Vec::new()) };
         let mut listed: BTreeMap<BlobId, Vec<String>> = BTreeMap::new();
         for name in names {
             if let Some(blob) = blob_of_name(&name) {

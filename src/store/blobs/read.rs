@@ -181,7 +181,8 @@ impl<'a> BlobStore<'a> {
             );
         }
         if let Layout::Inline(id) = object.record.body.layout {
-            let bytes = self.read_inline(id, object.record.head.size, &range, data_key).await?;
+            let owner = keys::bucket_of_object(&object.row).filter(|_| !keys::trash::is_entry(&object.row));
+            let bytes = self.read_inline((owner, id), object.record.head.size, &range, data_key).await?;
             return Ok(ObjectReader::from_bytes(bytes));
         }
         let mut read_guard = self.store.active_reads.enter(self.store.metadata.newest_commit());
@@ -298,7 +299,7 @@ impl<'a> BlobStore<'a> {
                 match part.body {
                     PartBody::Blob(id) => plan.add_blob(id, part.size, range, data_key),
                     PartBody::Inline(id) => {
-                        let bytes = self.read_inline(id, part.size, &range, data_key).await?;
+                        let bytes = self.read_inline((None, id), part.size, &range, data_key).await?;
                         plan.inline_bytes += bytes.len() as u64;
                         plan.segments.push_back(Segment { body: SegmentBody::Inline(bytes), range });
                     }

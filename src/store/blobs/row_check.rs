@@ -115,7 +115,7 @@ impl BlobMaintenance<'_> {
         let metadata = &self.store.metadata;
         Ok(match body {
             PartBody::Empty => None,
-            PartBody::Inline(id) => metadata.inline(id).await?.is_none().then_some("its content"),
+            PartBody::Inline(id) => metadata.inline(None, id).await?.is_none().then_some("its content"),
             PartBody::Blob(id) => metadata
                 .get::<Empty>(&keys::blobref(id, owner))
                 .await?

@@ -174,7 +174,7 @@ impl<'a> BlobStore<'a> {
     ) -> Result<Staged, StageError> {
         let buffer = self.store.upload_buffers.take_first(holder).await?;
         // The blob is registered before its first byte is written, so that the sweep never treats it as an orphan.
-        let guard = self.register_new().await?;
+        let guard = self.register_new(options.owner.bucket).await?;
         let compression = UploadCompression::for_body(self.store, &options, source.length()).await?;
         let new = self.store.new_blob(source.length(), &options.owner.storage_class);
         let sink = match compression.is_some() {

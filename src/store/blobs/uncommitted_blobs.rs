@@ -7,6 +7,7 @@ use parking_lot::Mutex;
 
 use super::redundancy::BlobCounters;
 use crate::base::BlobId;
+use crate::base::BucketId;
 use crate::base::ErasureCode;
 use crate::meta::Transaction;
 use crate::meta::keys;
@@ -152,8 +153,8 @@ impl<'a> BlobStore<'a> {
     }
 
     /// Registers a new blob with a random id.
-    pub(in crate::store) async fn register_new(self) -> Result<BlobGuard, Error> {
-        let reservation = self.store.reserve_blob().await?;
+    pub(in crate::store) async fn register_new(self, bucket: BucketId) -> Result<BlobGuard, Error> {
+        let reservation = self.store.reserve_blob(bucket).await?;
         let id =
             reservation.as_ref().map_or_else(|| self.store.new_blob_id(), |reservation| reservation.blob);
         let mut guard = self.register(id);

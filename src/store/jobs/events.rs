@@ -16,6 +16,7 @@ use crate::base::Identity;
 use crate::base::RequestId;
 use crate::base::Timestamp;
 use crate::base::VersionId;
+use crate::meta::Coverage;
 use crate::meta::Expect;
 use crate::meta::ParsedKey;
 use crate::meta::RowKey;
@@ -39,6 +40,7 @@ use crate::store::Original;
 use crate::store::Outbox;
 use crate::store::Store;
 use crate::store::objects::versioned_key::VersionedKey;
+use crate::store::standby::STANDBY_QUEUE;
 
 /// Number of events that are written at once. Each commit numbers its events with a byte.
 pub(in crate::store) const EVENTS_OF_COMMIT: usize = 200;
@@ -213,7 +215,7 @@ impl<'a> JobState<'a> {
         after: Option<RowKey>,
         limit: usize,
     ) -> Result<Vec<(RowKey, Stored<Event>)>, Error> {
-        self.queued(arn, after, limit).await
+        self.scan_events(Coverage::Complete, keys::event_queue(keys::event_queue_of(arn)), after, limit).await
     }
 
     /// Returns up to `limit` events of all queues after `after`, queue by queue.
@@ -222,26 +224,29 @@ impl<'a> JobState<'a> {
         after: Option<RowKey>,
         limit: usize,
     ) -> Result<Vec<(RowKey, Stored<Event>)>, Error> {
-        self.scan_events(keys::events(), after, limit).await
+        self.scan_events(Coverage::Complete, keys::events(), after, limit).await
     }
 
-    /// Like [`Self::events_for`], with the choice of the record: [`Event`] or [`DetailedEvent`].
+    /// Like [`Self::events_for`], with the choice of the record: [`Event`] or [`DetailedEvent`]. It leaves out the events of
+    /// a database that is away, but not for the standby, to which an empty queue means that it has everything.
     pub(crate) async fn queued<R: Record>(
         self,
         arn: &str,
         after: Option<RowKey>,
         limit: usize,
     ) -> Result<Vec<(RowKey, Stored<R>)>, Error> {
-        self.scan_events(keys::event_queue(keys::event_queue_of(arn)), after, limit).await
+        let coverage = if arn == STANDBY_QUEUE { Coverage::Complete } else { Coverage::Reachable };
+        self.scan_events(coverage, keys::event_queue(keys::event_queue_of(arn)), after, limit).await
     }
 
     async fn scan_events<R: Record>(
         self,
+        coverage: Coverage,
         prefix: RowKey,
         after: Option<RowKey>,
         limit: usize,
     ) -> Result<Vec<(RowKey, Stored<R>)>, Error> {
-        let mut events = self.store.metadata.scan::<R>(prefix, after, limit).await?;
+        let mut events = self.store.metadata.scan_in::<R>(coverage, prefix, after, limit).await?;
         // A replica can return commits that are not acknowledged yet and may be lost.
         let newest = self.store.metadata.newest_commit();
         events.retain(|(_, event)| event.revision <= newest);
@@ -347,9 +352,14 @@ impl<'a> JobState<'a> {
     pub async fn waiting_events(self, arns: &[String]) -> Result<(usize, Option<Timestamp>), Error> {
         let (mut waiting, mut oldest) = (0, None);
         for arn in arns {
-            let Some((_, first)) = self.events_for(arn, None, 1).await?.pop() else { continue };
+            let Some((_, first)) = self.queued::<Event>(arn, None, 1).await?.pop() else { continue };
             let queue = keys::event_queue(keys::event_queue_of(arn));
-            waiting += self.store.metadata.scan::<CountedEvent>(queue, None, WAITING_MAX).await?.len();
+            waiting += self
+                .store
+                .metadata
+                .scan_in::<CountedEvent>(Coverage::Reachable, queue, None, WAITING_MAX)
+                .await?
+                .len();
             oldest = oldest.into_iter().chain([first.record.at]).min();
         }
         Ok((waiting, oldest))

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use crate::base::BucketId;
 use crate::base::Timestamp;
+use crate::meta::Coverage;
 use crate::meta::Expect;
 use crate::meta::ParsedKey;
 use crate::meta::RowKey;
@@ -131,7 +132,7 @@ impl<'a> JobState<'a> {
         let rows = self
             .store
             .metadata
-            .scan::<LifecycleTask>(keys::all(keys::ColumnFamily::Due), after, limit)
+            .scan_in::<LifecycleTask>(Coverage::Reachable, keys::all(keys::ColumnFamily::Due), after, limit)
             .await?;
         let due = rows.into_iter().filter_map(|(row, task)| match row.parse()? {
             ParsedKey::Due(since, bucket, key) if since <= now => {

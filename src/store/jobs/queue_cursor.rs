@@ -9,6 +9,7 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
+use crate::meta::Databases;
 use crate::meta::ParsedKey;
 use crate::meta::RowKey;
 use crate::meta::records::Record;
@@ -103,9 +104,9 @@ impl JobState<'_> {
         // Reads leave out rows that are newer than the last known time of the database.
         self.store.refresh().await?;
         loop {
+            let is_complete = self.store.databases().is_none_or(Databases::are_reachable);
             let settled = self.store.newest_commit().saturating_sub(REORDERING_MICROS);
-            let is_settled =
-                |row: &RowKey| matches!(row.parse(), Some(ParsedKey::Event(_, time, _)) if time <= settled);
+            let is_settled = |row: &RowKey| matches!(row.parse(), Some(ParsedKey::Event(_, time, _)) if time <= settled && is_complete);
             let page = limit + cursor.returned.len().min(limit);
             let mut rows = self.rows_after::<R>(cursor, page).await?;
             let end = rows.get(page - 1).map(|(row, _)| row.clone()).filter(is_settled);

@@ -61,10 +61,7 @@ impl<'a> ObjectIndex<'a> {
             return Ok(CurrentRow::default());
         };
         let (row, generations) = (keys::current(bucket.record.id, key.as_str()), generations(self.store));
-        let found = match reads_body {
-            true => self.store.metadata.get_with_body::<records::Object>(&row).await?,
-            false => self.store.metadata.get::<records::Object>(&row).await?,
-        };
+        let found = self.store.metadata.refresh_with::<records::Object>(&row, reads_body).await?;
         let object =
             found.map(|found| Object { row: row.clone(), revision: found.revision, record: found.record });
         Ok(CurrentRow { read: Some(Arc::new(Mutex::new(Some(ReadRow { row, object, generations })))) })

@@ -65,7 +65,7 @@ impl<'a> ObjectIndex<'a> {
         id: BlobId,
         inline: &mut Vec<(BlobId, Bytes)>,
     ) -> Result<Option<BlobId>, Error> {
-        let Some(bytes) = self.store.metadata.inline(id).await? else {
+        let Some(bytes) = self.store.metadata.inline(None, id).await? else {
             return Ok(None);
         };
         let id = self.store.new_inline_id();
@@ -96,7 +96,7 @@ impl<'a> ObjectIndex<'a> {
     ) -> Result<Option<Vec<PartEntry>>, Error> {
         match layout {
             Layout::Parts(parts) => Ok(Some(parts.clone())),
-            Layout::Manifest { id, .. } => match self.store.metadata.inline(*id).await? {
+            Layout::Manifest { id, .. } => match self.store.metadata.inline(None, *id).await? {
                 Some(manifest) => Ok(Some(records::decode_manifest(&manifest)?)),
                 None => Ok(None),
             },

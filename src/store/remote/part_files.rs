@@ -22,6 +22,7 @@ use super::mark_object::MarkObject;
 use super::opening::PartOpener;
 use crate::base::BlobId;
 use crate::meta::MarkStore;
+use crate::meta::MarkStores;
 use crate::meta::deployment_of;
 use crate::store::Error;
 use crate::store::Settings;
@@ -53,18 +54,34 @@ impl RemotePartFiles {
 
     /// Returns the id of the deployment that the storage belongs to, if it belongs to one.
     pub async fn deployment(&self) -> Result<Option<Vec<u8>>, Error> {
-        let mark = mark_object::read(&self.connection).wait().await?;
+        let mark = mark_object::read(&self.connection, DEPLOYMENT.to_owned()).wait().await?;
         Ok(mark.map(|mark| deployment_of(&mark).to_vec()))
     }
 
     /// Binds the storage to a deployment.
     pub async fn bind(&self, deployment: Vec<u8>) -> Result<(), Error> {
-        mark_object::write(&self.connection, deployment).wait().await
+        mark_object::write(&self.connection, DEPLOYMENT.to_owned(), deployment).wait().await
     }
 
     /// Returns the object that binds the storage to a database. `url` is that of the storage.
     pub(in crate::store) fn mark_object(&self, url: &str) -> Box<dyn MarkStore> {
-        Box::new(MarkObject { connection: Arc::downgrade(&self.connection), url: url.to_owned() })
+        Box::new(MarkObject {
+            connection: Arc::downgrade(&self.connection),
+            url: url.to_owned(),
+            name: DEPLOYMENT.to_owned(),
+        })
+    }
+
+    /// The same for the further databases.
+    pub(in crate::store) fn further_marks(&self, url: &str) -> MarkStores {
+        let (connection, url) = (Arc::downgrade(&self.connection), url.to_owned());
+        Box::new(move |name| {
+            Box::new(MarkObject {
+                connection: connection.clone(),
+                url: url.clone(),
+                name: format!("{DEPLOYMENT}-{name}"),
+            })
+        })
     }
 
     /// Returns whether the storage keeps the objects that are deleted, as a bucket with versioning does.

@@ -157,7 +157,7 @@ fn a_copy_of_the_database_is_refused_and_can_be_tried() {
         let trial = unbound(SqlMetadataStore::connect_read_only(&copy.url).unwrap(), parts);
         assert!(trial.inspect_engines("s3://parts").await.unwrap().unwrap().contains("is a copy"));
         assert!(read(&trial, bucket, "old").await.is_some() && read(&trial, bucket, "new").await.is_none());
-        let refused = trial.blobs().register_new().await.err().unwrap();
+        let refused = trial.blobs().register_new(BucketId(1)).await.err().unwrap();
         assert_eq!(crate::s3::error::Error::from(refused).code, ErrorCode::AccessDenied);
         assert!(trial.check_serving().is_ok() && trial.check_ready().is_err());
         tokio::time::sleep(DELAY * 2).await;
@@ -328,7 +328,9 @@ fn a_server_starts_on_a_read_only_database_and_serves_reads() {
     database.sql(&format!("ALTER DATABASE {name} SET default_transaction_read_only TO on"));
     database.run(async {
         let server = start(&database, &parts).await.unwrap();
-        assert!(server.blobs().register_new().await.err().unwrap().to_string().contains("read-only"));
+        assert!(
+            server.blobs().register_new(BucketId(1)).await.err().unwrap().to_string().contains("read-only")
+        );
         for _ in 0..30 {
             let _ = server.try_commit(crate::meta::Transaction::new()).await;
             tokio::time::sleep(Duration::from_millis(100)).await;
@@ -425,7 +427,7 @@ fn the_longest_reclaim_delay_of_all_servers_counts() {
 fn a_running_server_stops_at_a_newer_format() {
     let (database, parts) = (TestDatabase::create("format"), Arc::default());
     let server = database.run(start(&database, &parts)).unwrap();
-    database.sql("UPDATE holdall.generation SET format = 2 WHERE id = 1");
+    database.sql("UPDATE holdall.generation SET format = 3 WHERE id = 1");
     assert!(database.run(server.may_delete(crate::meta::Garbage::Reclaimed)).is_err());
-    assert!(server.check_readable().unwrap_err().to_string().contains("format 2 is newer"));
+    assert!(server.check_readable().unwrap_err().to_string().contains("format 3 is newer"));
 }

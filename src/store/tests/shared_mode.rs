@@ -170,7 +170,7 @@ fn slow_uploads_and_downloads_keep_their_parts() {
         first.objects().put(&bucket, &name("a"), NewObject::default(), staged, always).await.unwrap();
         let object = first.objects().get(bucket.record.id, &name("a")).await.unwrap().unwrap();
         let mut reader = first.blobs().open(&object, 0..bytes.len() as u64).await.unwrap();
-        let mut upload = first.blobs().register_new().await.unwrap();
+        let mut upload = first.blobs().register_new(BucketId(1)).await.unwrap();
         let server = crate::store::ChangeOrigin::Server;
         second.objects().delete(&bucket, &name("a"), ("owner", &server), always).await.unwrap();
         for _ in 0..8 {
@@ -304,7 +304,7 @@ fn the_damage_of_a_deleted_part_is_forgotten() {
     let servers = Servers::start("forgotten");
     let first = &servers.first;
     servers.database.run(async {
-        let upload = first.blobs().register_new().await.unwrap();
+        let upload = first.blobs().register_new(BucketId(1)).await.unwrap();
         let (row, mut transaction) = (keys::repair(upload.id()), crate::meta::Transaction::new());
         first.outbox().enqueue_repair(&mut transaction, upload.id(), 1);
         assert!(first.try_commit(transaction).await.unwrap());

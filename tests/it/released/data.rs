@@ -459,6 +459,13 @@ fn postgresql_of_format_5() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
+fn two_databases_of_format_13() {
+    answers_stay("format-13", "postgres");
+    work_goes_on("format-13", "postgres");
+}
+
+#[test]
 fn a_killed_server_of_format_6() {
     answers_stay("format-6", "killed");
     work_goes_on("format-6", "killed");

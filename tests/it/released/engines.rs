@@ -1,4 +1,4 @@
-//! A database and a part store with the content of a fixture: `dump.sql`, and the files in `parts`.
+//! Databases and a part store with the content of a fixture: `dump.sql`, maybe `second.sql`, and the files in `parts`.
 
 use std::path::Path;
 
@@ -9,19 +9,23 @@ use crate::harness::server::ACCESS_KEY;
 use crate::harness::server::SECRET_KEY;
 use crate::harness::server::Server;
 
-/// Both are deleted when this is dropped.
+/// All are deleted when this is dropped.
 pub struct Engines {
+    first: RestoredDatabase,
+    second: Option<RestoredDatabase>,
+    store: Server,
+}
+
+struct RestoredDatabase {
     /// URL of the PostgreSQL server for tests.
     server: String,
     /// Name and URL of the database on it.
     name: String,
     url: String,
-    store: Server,
 }
 
-impl Engines {
-    /// Restores the unpacked fixture in `directory`.
-    pub fn restore(directory: &Path) -> Self {
+impl RestoredDatabase {
+    fn new(dump: &Path) -> Self {
         let server =
             std::env::var("HOLDALL_TEST_POSTGRES").expect("setup/postgres.sh sets HOLDALL_TEST_POSTGRES");
         let mut random = [0; 8];
@@ -30,8 +34,22 @@ impl Engines {
         let (head, options) = server.split_at(server.find('?').unwrap_or(server.len()));
         let url = format!("{}/{name}{options}", head.rsplit_once('/').unwrap().0);
         execute(&server, &format!("CREATE DATABASE {name}"));
-        let engines = Self { server, name, url, store: Server::start() };
-        engines.execute(&std::fs::read_to_string(directory.join("dump.sql")).unwrap());
+        execute(&url, &std::fs::read_to_string(dump).unwrap());
+        Self { server, name, url }
+    }
+}
+
+impl Engines {
+    /// Restores the unpacked fixture in `directory`.
+    pub fn restore(directory: &Path) -> Self {
+        let second = Some(directory.join("second.sql"))
+            .filter(|dump| dump.exists())
+            .map(|dump| RestoredDatabase::new(&dump));
+        let engines = Self {
+            first: RestoredDatabase::new(&directory.join("dump.sql")),
+            second,
+            store: Server::start(),
+        };
         let client = engines.store.client_with_bucket("parts");
         for file in std::fs::read_dir(directory.join("parts")).unwrap().map(Result::unwrap) {
             let target = format!("/parts/{}", file.file_name().display());
@@ -41,9 +59,13 @@ impl Engines {
     }
 
     /// Returns the environment variables of a server that uses them.
-    pub fn settings(&self) -> [(String, String); 4] {
+    pub fn settings(&self) -> [(String, String); 5] {
         [
-            ("HOLDALL_ENGINES_METADATA", self.url.clone()),
+            ("HOLDALL_ENGINES_METADATA", self.first.url.clone()),
+            (
+                "HOLDALL_ENGINES_DATABASES",
+                self.second.iter().map(|second| format!("second={}", second.url)).collect(),
+            ),
             ("HOLDALL_ENGINES_PARTS", format!("s3+http://parts@{}", self.store.address())),
             ("HOLDALL_ENGINES_ACCESS_KEY", ACCESS_KEY.to_owned()),
             ("HOLDALL_ENGINES_SECRET_KEY", SECRET_KEY.to_owned()),
@@ -51,13 +73,13 @@ impl Engines {
         .map(|(name, value)| (name.to_owned(), value))
     }
 
-    /// Runs SQL in the database.
+    /// Runs SQL in the first database.
     pub fn execute(&self, sql: &str) {
-        execute(&self.url, sql);
+        execute(&self.first.url, sql);
     }
 }
 
-impl Drop for Engines {
+impl Drop for RestoredDatabase {
     fn drop(&mut self) {
         if !std::thread::panicking() {
             execute(&self.server, &format!("DROP DATABASE {} WITH (FORCE)", self.name));

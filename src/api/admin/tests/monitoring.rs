@@ -61,6 +61,7 @@ fn all_metrics() -> String {
         doubts: 0,
         unsafe_settings: 0,
         differing_settings: 0,
+        is_moving: false,
         servers: 1,
     });
     let mut text = metrics.render();

@@ -188,7 +188,13 @@ impl Drive<'_> {
         let folder = self.chunk_folder(id).await?;
         let listed =
             self.files.operate(&folder.home, Operation::ListParts, folder.key.as_str(), async |_| {
-                Ok(self.files.store().uploads().parts(&folder.upload()?.id, 0, PARTS_MAX).await?.0)
+                Ok(self
+                    .files
+                    .store()
+                    .uploads()
+                    .parts_in(Some(folder.home.id()), &folder.upload()?.id, 0, PARTS_MAX)
+                    .await?
+                    .0)
             });
         let (parts, upload) = (listed.await?, folder.upload()?);
         let chunk = |(name, part): (&str, &Part)| DriveEntry {

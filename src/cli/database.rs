@@ -1,0 +1,268 @@
+//! `holdall database`: spreads the buckets of a deployment over several PostgreSQL databases.
+
+use std::path::PathBuf;
+
+use anyhow::Context as _;
+use clap::Args;
+use clap::Subcommand;
+use serde::Serialize;
+
+use super::engines::load;
+use super::human;
+use super::terminal;
+use super::terminal::say;
+use crate::base::BucketId;
+use crate::meta::Databases;
+use crate::meta::MoveReport;
+use crate::s3::name::BucketName;
+use crate::server;
+use crate::store::Store;
+
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Give these commands the configuration file and the environment variables of a server. The servers keep
+running. The database of storage.engines.metadata is called first, and storage.engines.databases names the
+others (docs/databases.md). After an interruption, run the same command again.
+
+Examples:
+  holdall database add second
+  holdall database list")]
+pub(super) struct DatabaseArgs {
+    #[command(subcommand)]
+    command: DatabaseCommand,
+    /// Configuration file in TOML [default: none] [env: HOLDALL_CONFIG]
+    #[arg(long, value_name = "FILE", global = true)]
+    config: Option<PathBuf>,
+}
+
+#[derive(Debug, Subcommand)]
+enum DatabaseCommand {
+    /// List the databases, and count their buckets and objects
+    #[command(after_help = "Examples:\n  holdall database list\n  holdall database list --json")]
+    List {
+        /// Print JSON
+        #[arg(long)]
+        json: bool,
+    },
+    /// Print the name of the database that has a bucket
+    #[command(after_help = "Examples:\n  holdall database find photos")]
+    Find {
+        /// Name of the bucket
+        bucket: String,
+    },
+    /// Start to use a database of storage.engines.databases, and move its share of the buckets to it
+    #[command(
+        after_help = "Examples:\n  holdall database add second\n  holdall database add large --reserved"
+    )]
+    Add {
+        /// Name of the database
+        name: String,
+        /// Give it no share: it only gets the buckets of `holdall database move`
+        #[arg(long)]
+        reserved: bool,
+    },
+    /// Move one bucket, and pin it to its new database
+    #[command(after_help = "Examples:\n  holdall database move photos large")]
+    Move {
+        /// Name of the bucket
+        bucket: String,
+        /// Name of the database
+        name: String,
+    },
+    /// End an interrupted move, and move buckets until the databases have their shares
+    #[command(after_help = "Examples:\n  holdall database balance")]
+    Balance,
+    /// Undo an interrupted move, unless its target has the buckets already
+    #[command(after_help = "Examples:\n  holdall database cancel")]
+    Cancel,
+    /// Move all buckets out of a database; `add` gives it a share again
+    #[command(after_help = "Examples:\n  holdall database drain first")]
+    Drain {
+        /// Name of the database
+        name: String,
+    },
+    /// Drain a database, and end its use
+    #[command(after_help = "Examples:\n  holdall database remove second")]
+    Remove {
+        /// Name of the database
+        name: String,
+        /// The database is gone and has no buckets; give up its waiting events and tasks
+        #[arg(long)]
+        lost: bool,
+    },
+}
+
+/// A database in the output of `list`.
+#[derive(Serialize)]
+struct ListedDatabase {
+    name: String,
+    primary: Option<String>,
+    failure: Option<String>,
+    reserved: bool,
+    share: f64,
+    pinned: usize,
+    buckets: u64,
+    objects: Option<u64>,
+    bytes: Option<u64>,
+}
+
+/// Runs `holdall database`.
+///
+/// # Errors
+/// A database cannot be reached, or the change is refused.
+pub(super) fn run(args: &DatabaseArgs) -> anyhow::Result<()> {
+    let store = server::engines::join(&load(args.config.as_ref())?)?;
+    let databases = store.databases().context("storage.engines is not set")?;
+    let reads = matches!(args.command, DatabaseCommand::List { .. } | DatabaseCommand::Find { .. });
+    anyhow::ensure!(
+        reads || !databases.is_single(),
+        "storage.engines.databases names no further database (docs/databases.md)"
+    );
+    server::runtime()?.block_on(async {
+        let result = execute(&args.command, &store, databases).await;
+        match databases.unfinished_move().filter(|_| !reads) {
+            Some(_) => {
+                result.context("a move has not ended; run the command again when both databases answer (docs/databases.md#moves)")
+            }
+            None => result.and(
+                databases
+                    .mark_last_changes()
+                    .await
+                    .or_else(|error| if reads { Ok(()) } else { Err(error.into()) }),
+            ),
+        }
+    })
+}
+
+async fn execute(command: &DatabaseCommand, store: &Store, databases: &Databases) -> anyhow::Result<()> {
+    use DatabaseCommand as C;
+    if matches!(command, C::Move { .. } | C::Balance | C::Drain { .. } | C::Remove { lost: false, .. }) {
+        check_servers(store, databases).await?;
+    }
+    match command {
+        DatabaseCommand::List { json } => list(store, databases, *json).await?,
+        DatabaseCommand::Find { bucket } => {
+            let number = databases.database_of(id_of(store, bucket).await?);
+            databases
+                .summaries()
+                .iter()
+                .filter(|found| found.number == number)
+                .for_each(|found| say!("{}", found.name));
+        }
+        DatabaseCommand::Add { name, reserved } => add(store, databases, name, *reserved).await?,
+        DatabaseCommand::Move { bucket, name } => {
+            databases.pin(id_of(store, bucket).await?, name, &report).await?;
+            say!("The bucket {bucket} is pinned to the database {name}.");
+        }
+        DatabaseCommand::Balance => {
+            databases.balance(&report).await?;
+            say!("The databases have their shares.");
+        }
+        DatabaseCommand::Cancel => match databases.cancel_move().await? {
+            Some(true) => say!("The move is cancelled, and its buckets stay where they were."),
+            Some(false) => say!("The target had the buckets already, so the move was completed."),
+            None => say!("No buckets are moving."),
+        },
+        DatabaseCommand::Drain { name } => {
+            databases.drain(name, &report).await?;
+            say!("The database {name} has no buckets, and gets no new ones.");
+        }
+        DatabaseCommand::Remove { name, lost } => {
+            if *lost { databases.remove_lost(name).await } else { databases.remove(name, &report).await }?;
+            say!(
+                "The database {name} is no longer in use. Remove it from storage.engines.databases, and drop it."
+            );
+        }
+    }
+    Ok(())
+}
+
+async fn add(store: &Store, databases: &Databases, name: &str, is_reserved: bool) -> anyhow::Result<()> {
+    if databases.configured().iter().any(|known| known == name) {
+        let lacking = store.servers_without(name).await?.join(", ");
+        anyhow::ensure!(
+            lacking.is_empty(),
+            "storage.engines.databases lacks {name} on these servers; restart them with it: {lacking}"
+        );
+    }
+    databases.add(name).await?;
+    check_servers(store, databases).await?;
+    databases.set_balanced(name, !is_reserved).await?;
+    databases.balance(&report).await?;
+    say!("The database {name} is in use.");
+    Ok(())
+}
+
+/// Refuses to move buckets to where a server could not follow them.
+async fn check_servers(store: &Store, databases: &Databases) -> anyhow::Result<()> {
+    for name in databases.summaries().iter().skip(1).map(|summary| &summary.name) {
+        let failing = store.await_servers(name).await?.join(", ");
+        anyhow::ensure!(
+            failing.is_empty(),
+            "these servers cannot use the database {name}, and their `holdall status` says why: {failing}"
+        );
+    }
+    Ok(())
+}
+
+fn report(MoveReport { from, to, rows, pause }: MoveReport) {
+    say!(
+        "{from} to {to}: copied {}; writes paused for {} ms",
+        human::count(rows, "row", "rows"),
+        pause.as_millis()
+    );
+}
+
+async fn id_of(store: &Store, bucket: &str) -> anyhow::Result<BucketId> {
+    let missing = || format!("there is no bucket {bucket}");
+    let name = BucketName::new(bucket).ok().with_context(missing)?;
+    Ok(store.buckets().get(&name).await?.with_context(missing)?.record.id)
+}
+
+async fn list(store: &Store, databases: &Databases, json: bool) -> anyhow::Result<()> {
+    let (summaries, mut warnings) = databases.probe().await?;
+    let contents = store.database_contents(&summaries).await?;
+    warnings.extend(databases.unfinished_move());
+    let unused =
+        databases.configured().into_iter().filter(|name| summaries.iter().all(|used| used.name != *name));
+    warnings.extend(unused.map(|name| format!("{name} is in storage.engines.databases, but not in use")));
+    let listed = Vec::from_iter(summaries.into_iter().map(|summary| {
+        let (content, answers) =
+            (contents.get(&summary.number).copied().unwrap_or_default(), summary.state.failure.is_none());
+        ListedDatabase {
+            name: summary.name,
+            primary: summary.state.primary.map(|(host, _)| host),
+            failure: summary.state.failure,
+            reserved: !summary.is_balanced,
+            share: summary.share,
+            pinned: summary.pinned,
+            buckets: content.buckets,
+            objects: answers.then_some(content.objects),
+            bytes: answers.then_some(content.bytes),
+        }
+    }));
+    if json {
+        terminal::print_json(&serde_json::json!({ "databases": listed, "warnings": warnings }))?;
+    } else {
+        let titles = ["DATABASE", "PRIMARY", "SHARE", "BUCKETS", "PINNED", "OBJECTS", "SIZE"];
+        let mut text = human::table(&titles, &Vec::from_iter(listed.iter().map(row)));
+        warnings.iter().for_each(|warning| text.push(format_args!("warning: {warning}")));
+        terminal::print(text);
+    }
+    let failures = Vec::from_iter(listed.into_iter().filter_map(|database| database.failure)).join("; ");
+    anyhow::ensure!(failures.is_empty(), failures);
+    Ok(())
+}
+
+fn row(database: &ListedDatabase) -> Vec<String> {
+    let or_dash = |text: Option<String>| text.unwrap_or_else(|| "-".to_owned());
+    vec![
+        database.name.clone(),
+        or_dash(database.primary.clone()),
+        format!("{:.0} %{}", database.share * 100.0, if database.reserved { ", reserved" } else { "" }),
+        database.buckets.to_string(),
+        database.pinned.to_string(),
+        or_dash(database.objects.map(|objects| objects.to_string())),
+        or_dash(database.bytes.map(human::size)),
+    ]
+}
