@@ -242,7 +242,7 @@ def whole_run(folder: Path) -> None:
     change = "os.environ['AWS_ENDPOINT_URL_S3'] = 'other'"
     cases = [
         ("", "", "0", "1 passed"),
-        ("key = os.environ['AWS_ACCESS_KEY_ID']\nclass Own(Warning): pass", "-W error::test_key.Own", "0", "1 passed"),
+        ("import botocore.session\nearly = botocore.session.Session()\nclass Own(Warning): pass", "-W error::test_key.Own", "4", "already created"),
         (change, "", "4", "changed AWS_ENDPOINT_URL_S3"),
         (f"def test_late(): {change}", "", "1", "changed AWS_ENDPOINT_URL_S3"),
         ("def test_undone(monkeypatch):\n monkeypatch.delenv('AWS_ENDPOINT_URL_S3')\n __import__('boto3').client('s3')", "", "1", "has changed"),

@@ -33,7 +33,7 @@ def _wants_whole_run(options: argparse.Namespace) -> bool:
 
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
 def pytest_load_initial_conftests(early_config: pytest.Config) -> Iterator[None]:
-    """As a wrapper, this also runs before pytest imports the classes that filters of warnings name."""
+    """As a wrapper, this runs before the same hook of other plugins, which may import the application."""
     if _wants_whole_run(early_config.known_args_namespace):
         _start_whole_run(early_config)
     yield
@@ -50,7 +50,7 @@ def _start_whole_run(early_config: pytest.Config) -> None:
     """Starts the server of the whole run. The variables stay afterwards, so that a late request fails and does not reach AWS."""
     options = early_config.known_args_namespace
     if _has_aws_session():
-        raise pytest.UsageError("--holdall: a plugin or the program that runs pytest has already created a client of AWS; create it later")
+        raise pytest.UsageError("--holdall: a plugin, or a module that a filter of warnings names, has already created a client of AWS; create it later")
     if not all("=" in setting for setting in options.holdall_env):
         raise pytest.UsageError("--holdall-env takes NAME=VALUE")
     try:
