@@ -59,14 +59,18 @@ async fn uploads_on_a_hung_volume_share_one_delay_and_return_their_buffers() {
 async fn another_volume_takes_the_copy_of_a_hung_one() {
     let ward = Ward::new(3, 2).await;
     ward.break_volume(1, On::Creates, Fault::Hang);
-    for key in ["a", "b", "c", "d", "e", "f", "g", "h"] {
+    // Blobs are placed at random, so a third of the writes do not meet the hung volume.
+    for key in (0..40).map(|number| format!("k{number}")) {
         let is_first = ward.hits() == 0;
-        ward.put(key, &body_of(key)).await;
-        // After the longest time that a call may take, the volume would have failed at once.
-        assert!(!is_first || ward.health(1) != VolumeHealth::ReadOnly);
+        ward.put(&key, &body_of(&key)).await;
+        assert!(ward.missing().is_empty());
+        if ward.health(1) == VolumeHealth::ReadOnly {
+            // After the longest time that a call may take, the volume would have failed at once.
+            assert!(!is_first);
+            return;
+        }
     }
-    assert!(ward.missing().is_empty());
-    assert_eq!(ward.health(1), VolumeHealth::ReadOnly);
+    panic!("the hung volume is {:?}", ward.health(1));
 }
 
 #[tokio::test]

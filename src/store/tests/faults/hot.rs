@@ -71,7 +71,7 @@ async fn blocks_of_a_hedged_read_are_cached() {
         for (key, body) in &bodies {
             ward.put(key, body).await;
         }
-        ward.break_volume(1, On::Reads, Fault::Slow(SLOW));
+        ward.break_volume(ward.first_volume(), On::Reads, Fault::Slow(SLOW));
         let mut hedged = Vec::new();
         for _ in 0..2 {
             for (key, body) in &bodies {

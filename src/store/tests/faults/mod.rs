@@ -125,6 +125,14 @@ impl Ward {
         self.fixture.repairs().iter().map(|row| row.missing).collect()
     }
 
+    /// Returns the number of the volume from which one of the blobs is read first. Blobs are placed at random, so any other
+    /// volume may get no read.
+    fn first_volume(&self) -> usize {
+        let blob: BlobId = self.fixture.files()[0].1.file_name().unwrap().to_str().unwrap().parse().unwrap();
+        let first = self.fixture.store.local_volumes.members().order(blob).next().unwrap().id();
+        self.fixture.volumes.iter().position(|volume| volume.id() == first).unwrap()
+    }
+
     fn hedged(&self) -> u64 {
         self.fixture.store.local_volumes.metrics().reads_hedged.get()
     }

@@ -16,13 +16,6 @@ impl Ward {
         )
     }
 
-    /// Returns the number of the volume from which the only blob is read first.
-    fn first_volume(&self) -> usize {
-        let blob: BlobId = self.fixture.files()[0].1.file_name().unwrap().to_str().unwrap().parse().unwrap();
-        let first = self.fixture.store.local_volumes.members().order(blob).next().unwrap().id();
-        self.fixture.volumes.iter().position(|volume| volume.id() == first).unwrap()
-    }
-
     fn copies_dropped(&self) -> u64 {
         self.fixture.store.local_volumes.metrics().copies_dropped.get()
     }
@@ -36,14 +29,9 @@ fn tries_max(since: Instant) -> usize {
 #[tokio::test]
 async fn a_slow_read_is_overtaken_by_another_copy() {
     let ward = Ward::new(2, 2).await;
-    for number in 0..8 {
-        let key = format!("k{number}");
-        ward.put(&key, &body_of(&key)).await;
-    }
-    ward.break_volume(1, On::Reads, Fault::Hang);
-    for number in 0..8 {
-        ward.get(&format!("k{number}")).await;
-    }
+    ward.put("key", &body_of("key")).await;
+    ward.break_volume(ward.first_volume(), On::Reads, Fault::Hang);
+    ward.get("key").await;
     assert!(ward.hedged() > 0);
     assert!(ward.missing().is_empty(), "a slow copy is not a bad copy");
 }
@@ -90,9 +78,10 @@ async fn a_volume_whose_reads_hang_is_not_read_any_more() {
     for key in &keys {
         ward.put(key, &body_of(key)).await;
     }
-    ward.break_volume(1, On::Reads, Fault::Hang);
+    let first = ward.first_volume();
+    ward.break_volume(first, On::Reads, Fault::Hang);
     let begun = Instant::now();
-    while matches!(ward.health(1), VolumeHealth::Healthy | VolumeHealth::Suspect) {
+    while matches!(ward.health(first), VolumeHealth::Healthy | VolumeHealth::Suspect) {
         assert!(begun.elapsed() < MAX_WAIT);
         for key in &keys {
             ward.get(key).await;
