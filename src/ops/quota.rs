@@ -116,7 +116,7 @@ impl Service {
     }
 }
 
-fn described(row: &records::Bucket, usage: &records::Usage) -> BucketUsage {
+pub(super) fn described(row: &records::Bucket, usage: &records::Usage) -> BucketUsage {
     BucketUsage {
         name: row.name.clone(),
         owner: row.owner.clone(),

@@ -1,14 +1,18 @@
 //! Volumes and contents of the server, for `mc admin info`, `mc stat` and the metrics with the names of MinIO.
 
+use std::sync::Arc;
+
 use super::Error;
 use super::Service;
+use super::quota::BUCKETS_MAX;
 use super::quota::BucketUsage;
+use super::quota::described;
 use crate::base::BucketId;
-use crate::s3::name::BucketName;
 use crate::s3::versioning::Versioning;
 use crate::store;
 use crate::store::ListVersionsQuery;
 use crate::store::PoolStatus;
+use crate::store::Store;
 use crate::store::VersionItem;
 use crate::store::VolumeClass;
 use crate::store::VolumeStatus;
@@ -88,21 +92,37 @@ impl Service {
         }
     }
 
-    /// Returns the usage of all buckets, with their keys. The counter of a bucket does not tell keys from versions.
-    pub(crate) async fn count_keys(&self) -> Result<Vec<CountedBucket>, Error> {
-        let (mut all, mut left) = (Vec::new(), COUNTED_MAX);
-        for usage in self.first_bucket_usage(usize::MAX).await?.0 {
-            let Ok(name) = BucketName::new(&usage.name) else { continue };
-            let Some(bucket) = self.store.buckets().get(&name).await? else { continue };
-            let has_versions = bucket.record.versioning().map_err(store::Error::from)? != Versioning::Never;
+    /// Begins to count the keys of all buckets.
+    pub(crate) fn count_keys(&self) -> KeyCounter {
+        KeyCounter { store: Arc::clone(&self.store), after: None, versions_left: COUNTED_MAX }
+    }
+}
+
+/// Counts the keys of all buckets, a page at a time. The counter of a bucket does not tell keys from versions.
+pub(crate) struct KeyCounter {
+    store: Arc<Store>,
+    after: Option<String>,
+    versions_left: u64,
+}
+
+impl KeyCounter {
+    /// Returns the next buckets, and whether there are more.
+    pub(crate) async fn next_page(&mut self) -> Result<(Vec<CountedBucket>, bool), Error> {
+        let (rows, has_more) = self.store.buckets().list(self.after.as_deref(), "", BUCKETS_MAX).await?;
+        let usages = self.store.buckets().usages(&Vec::from_iter(rows.iter().map(|row| row.id))).await?;
+        let mut page = Vec::with_capacity(rows.len());
+        for (row, usage) in rows.iter().zip(&usages) {
+            let usage = described(row, usage);
+            let has_versions = row.versioning().map_err(store::Error::from)? != Versioning::Never;
             let mut keys = usage.objects;
-            if has_versions && (2..=COUNTED_OF_BUCKET.min(left)).contains(&usage.objects) {
-                left -= usage.objects;
-                keys = self.keys_of(bucket.record.id, usage.objects).await?;
+            if has_versions && (2..=COUNTED_OF_BUCKET.min(self.versions_left)).contains(&usage.objects) {
+                self.versions_left -= usage.objects;
+                keys = self.keys_of(row.id, usage.objects).await?;
             }
-            all.push(CountedBucket { usage, has_versions, keys });
+            page.push(CountedBucket { usage, has_versions, keys });
         }
-        Ok(all)
+        self.after = rows.last().map(|row| row.name.clone());
+        Ok((page, has_more))
     }
 
     /// Counts the keys among the first `versions` versions of a bucket.

@@ -210,6 +210,21 @@ async fn usage_tells_keys_from_versions() {
 }
 
 #[actix_rt::test]
+async fn usage_has_the_buckets_of_all_pages() {
+    let server = Server::with_bucket().await;
+    for number in 0..crate::ops::quota::BUCKETS_MAX {
+        assert_eq!(server.send("PUT", &format!("/more-{number}"), &[], b"").await.status, 200);
+    }
+    for path in ["/bkt/a", "/more-999/a"] {
+        assert_eq!(server.send("PUT", path, &[], b"12345").await.status, 200);
+    }
+    let body = server.follow(&credentials(), "/minio/admin/v3/datausageinfo").await.body;
+    let usage: Value = serde_json::from_slice(&actix_web::body::to_bytes(body).await.unwrap()).unwrap();
+    assert_eq!(usage["bucketsUsageInfo"].as_object().unwrap().len(), 1001);
+    assert_eq!([&usage["bucketsCount"], &usage["objectsCount"], &usage["objectsTotalSize"]], [1001, 2, 10]);
+}
+
+#[actix_rt::test]
 async fn metrics_need_a_valid_token_and_a_permission() {
     let (server, later) = (Server::with_bucket().await, SystemClock.now().as_secs() + 3600);
     server.send("PUT", "/bkt/k", &[], b"12345").await;
