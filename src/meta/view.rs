@@ -20,6 +20,9 @@ use super::records::Usage;
 use crate::base::BlobId;
 use crate::base::BucketId;
 
+/// Number of deleted rows that a read may skip if it must not block.
+const TOMBSTONES_MAX: u64 = 64;
+
 /// Data sources that a read may use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ReadLevel {
@@ -103,6 +106,18 @@ impl ReplicaReader {
         }
         cursor.status().map_err(|error| Error::rocksdb("scan", prefix.describe(), &error))?;
         Ok(rows)
+    }
+
+    /// Returns `true` if the data in memory proves that no key begins with `prefix`. This never blocks the thread.
+    pub(crate) fn is_known_empty(&self, prefix: &RowKey) -> bool {
+        let Ok(family) = self.database.family(prefix.family()) else { return false };
+        let mut options = up_to_the_end(prefix);
+        options.set_read_tier(ReadTier::BlockCache);
+        options.set_max_skippable_internal_keys(TOMBSTONES_MAX);
+        options.set_background_purge_on_iterator_cleanup(true);
+        let mut cursor = self.database.db.raw_iterator_cf_opt(family, options);
+        cursor.seek(prefix.bytes());
+        !cursor.valid() && cursor.status().is_ok()
     }
 
     /// Returns an iterator over the keys that begin with `prefix`.

@@ -60,13 +60,14 @@ impl Pattern {
                 rest = after;
                 continue;
             }
-            let (one, after) = rest.split_at(next.len_utf8());
+            let literal = rest.bytes().position(|byte| b"*?$".contains(&byte)).unwrap_or(rest.len());
+            let (piece, after) = rest.split_at(literal.max(1));
             match (next, pieces.last_mut()) {
                 ('*', Some(Piece::Wildcard)) if syntax.wildcards => {}
                 ('*', _) if syntax.wildcards => pieces.push(Piece::Wildcard),
                 ('?', Some(Piece::AnyCharacters(count))) if syntax.wildcards => *count += 1,
                 ('?', _) if syntax.wildcards => pieces.push(Piece::AnyCharacters(1)),
-                _ => push_text(&mut pieces, one),
+                _ => push_text(&mut pieces, piece),
             }
             rest = after;
         }

@@ -78,3 +78,22 @@ fn pages_cost_the_same_everywhere() {
         assert!(costs.iter().max().unwrap() <= &(2 * costs.iter().min().unwrap() + 8), "{costs:?}");
     }
 }
+
+#[test]
+fn a_range_is_only_known_to_be_empty_if_memory_proves_it() {
+    let directory = tempfile::tempdir().unwrap();
+    let meta = open(&directory);
+    let is_empty = |prefix| meta.reader().unwrap().is_known_empty(&keys::current(FLAT, prefix));
+    let rows = || (0..100).map(|number| keys::current(FLAT, &name(number)));
+    fill(&meta, rows());
+    assert!(is_empty("other") && !is_empty("key"));
+
+    let mut transaction = Transaction::new();
+    rows().take(99).for_each(|row| transaction.delete(row));
+    meta.commit(transaction).unwrap();
+    assert!(!is_empty("key"), "the last row is behind too many deleted ones");
+
+    let database = database(&meta);
+    database.db.flush_cf(database.family(keys::ColumnFamily::Current).unwrap()).unwrap();
+    assert!(!is_empty("key-000000099"), "the row is on the disk");
+}

@@ -273,6 +273,10 @@ impl LocalMetadata {
         after: Option<RowKey>,
         limit: usize,
     ) -> Result<Vec<(RowKey, Stored<R>)>, Error> {
+        // Most callers have no shares, and a change of thread would be a large part of the time to load one.
+        if keys::files::share_in(&prefix).is_some() && self.meta.reader()?.is_known_empty(&prefix) {
+            return Ok(Vec::new());
+        }
         self.read(move |reader| reader.scan::<R>(&prefix, after.as_ref(), limit)).await
     }
 
