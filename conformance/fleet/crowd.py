@@ -1,198 +1,165 @@
 #!/usr/bin/env python3
-"""Measures a deployment with many people, for docs/crowd.md.
+"""Measures deployments with many people, for docs/crowd.md.
 
-    conformance/fleet/crowd.py FOLDER --users 10000,100000              on a volume in this folder
-    conformance/fleet/crowd.py FOLDER --users 10000,100000 --postgres   also on PostgreSQL, after a migration of a copy
+    conformance/fleet/crowd.py FOLDER --users 10000,100000              on volumes in this folder
+    conformance/fleet/crowd.py FOLDER --users 10000,100000 --postgres   also on PostgreSQL, after a migration of copies
 
-The people stay in the folder, so a later run only adds those that are missing. Give the sizes in rising order. Everything
-shares one machine, so compare the sizes of one run.
+The volumes stay in the folder for later runs. The servers of all sizes run at once and get their load in turn, so that a busy
+machine slows them alike.
 """
 
 import argparse
 import contextlib
-import json
 import pathlib
-import shutil
-import subprocess
+import statistics
 import time
-import typing
-from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 
-from parts import S3Store
-from postgres import Node
-from postgres import Postgres
-from process import die_with_parent
-from process import until
+from crowd_site import Report
+from crowd_site import Site
+from crowd_site import fill
+from crowd_site import on_postgres
+from crowd_site import on_volume
 from usage import cpu_seconds
 from usage import resident_mib
 
-import server as holdall
-from s3 import Client
-
 IDLE_SECONDS = 15
+ROUNDS, ROUND_SECONDS = 3, 2
+LATENCY_SECONDS = 15
 # Rates at which CPU time is measured, on a volume; PostgreSQL gets a quarter. At a low rate, it would mostly be that of waking a core.
-RATES = {"head": 12_000, "download": 12_000, "list": 6000, "browse": 4000, "upload": 4000, "share": 400, "mix": 4000}
-STATEMENTS = "SELECT sum(calls) FROM pg_stat_statements"
-
-Report = dict[str, typing.Any]
+RATES = {"head": 12_000, "download": 12_000, "list": 6000, "browse": 4000, "upload": 4000, "share": 400, "sign-in": 20, "mix": 4000}
 
 
-class Site:
-    """A server with a console, and the file of its people."""
+def rate_of(site: Site, action: str) -> int:
+    """Returns the rate at which the cost of an action is measured."""
+    return RATES[action] // (4 if site.database else 1)
 
-    def __init__(self, folder: pathlib.Path, volumes: list[str], people: pathlib.Path, budget: str):
-        self.server = holdall.Server(holdall.binary(), volumes, str(folder / "server.log"))
-        self.console, self.people = holdall.free_port(), people
-        self.server.settings = {"HOLDALL_CONSOLE_ADDRESS": f"127.0.0.1:{self.console}", "HOLDALL_LOG_LEVEL": "warn"}
-        self.server.settings.update({"HOLDALL_MEMORY_BUDGET": budget} if budget else {})
-        self.server.before = die_with_parent
-        self.database: Node | None = None
 
-    def processes(self) -> list[int]:
-        """Returns the ids of the server and of its database."""
-        database = self.database.process.process if self.database else None
-        return [self.server.process.pid, *([database.pid] if database else [])]
-
-    def statements(self) -> int:
-        """Returns the number of statements that the database has run."""
-        return int(self.database.sql(STATEMENTS)) if self.database else 0
-
-    def command(self, *words: str, settings: dict[str, str] | None = None) -> str:
-        """Runs a command of an operator."""
-        environment = {**holdall.environment(), "HOLDALL_ADMIN_ADDRESS": f"127.0.0.1:{self.server.admin_port}", **(settings or {})}
-        return subprocess.run([self.server.program, *words], env=environment, stdout=subprocess.PIPE, text=True, check=True).stdout
-
-    def play(self, users: int, rate: int, seconds: int, *options: str) -> Report:
-        """Fills the deployment, plays its people, and returns the report."""
-        report: Report = json.loads(self.command(
-            "bench", "crowd", "--json", "--quiet", "--size=1KiB", f"--people={self.people}", f"--users={users}", f"--rate={rate}",
-            f"--duration={seconds}s", f"--pid={','.join(map(str, self.processes()))}", *options,
-            f"--endpoint=http://127.0.0.1:{self.server.port}", f"--console=http://127.0.0.1:{self.console}",
-            settings={"AWS_ACCESS_KEY_ID": holdall.ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": holdall.SECRET_KEY}))
-        return report
-
-    def run_job(self, name: str) -> None:
-        """Starts a pass of a job, and waits for its end."""
-        def has_ended() -> bool:
-            return any(job["name"] == name and job["state"] == "idle" for job in json.loads(self.command("job", "list", "--json"))["jobs"])
-
-        self.command("job", "start", name)
-        time.sleep(2)
-        until(f"the job {name}", has_ended, patience=3600, pause=1)
+def errors_of(report: Report) -> dict[str, int]:
+    """Returns the number of failed actions for each reason."""
+    return {f"{name}: {reason}": count for name, action in report["actions"].items() for reason, count in action["errors"].items()}
 
 
 def summary(report: Report) -> str:
     """Returns the rate of a run, the p99 of each action and all errors."""
-    actions = report["actions"]
-    errors = {f"{name}: {reason}": count for name, action in actions.items() for reason, count in action["errors"].items()}
-    latencies = ", ".join(f"{name} {action['p99_millis']:.0f}" for name, action in actions.items())
-    return f"{report['rate']:.0f} actions/s, {report['server_peak_mib']} MiB; p99 in ms: {latencies}; errors: {errors or 'none'}"
+    latencies = ", ".join(f"{name} {action['p99_millis']:.0f}" for name, action in report["actions"].items())
+    return f"{report['rate']:.0f} actions/s; p99 in ms: {latencies}; errors: {errors_of(report) or 'none'}"
 
 
-def measure_start(site: Site) -> None:
-    """Restarts the server, and prints the time of the start and the load of the idle server."""
-    site.server.stop(300)
-    seconds, pid = site.server.start(300), site.server.process.pid
-    print(f"start: {seconds:.2f} s, {cpu_seconds([pid]):.2f} s of CPU time", flush=True)
+def print_row(name: str, values: list[float], digits: int = 0) -> None:
+    """Prints a figure of each size, and the ratio of the last to the first."""
+    ratio = f"{values[-1] / values[0]:8.2f} times" if values[0] else ""
+    print(f"{name:32}" + "".join(f"{value:10.{digits}f}" for value in values) + ratio, flush=True)
+
+
+def measure_start(sites: list[Site]) -> None:
+    """Starts the servers, and prints the time of the start and the load of the idle servers."""
+    starts = [(site.server.start(300), cpu_seconds([site.server.process.pid])) for site in sites]
+    print_row("start, s", [seconds for seconds, _ in starts], 2)
+    print_row("start, s of CPU time", [cpu for _, cpu in starts], 2)
     time.sleep(5)
-    cpu, statements = cpu_seconds(site.processes()), site.statements()
+    statements = {site: site.statements() for site in sites}
+    cpu = {site: cpu_seconds(site.processes()) for site in sites}
     time.sleep(IDLE_SECONDS)
-    cpu, statements = cpu_seconds(site.processes()) - cpu, site.statements() - statements
-    print(f"idle: {cpu / IDLE_SECONDS:.2%} of a core, {statements / IDLE_SECONDS:.0f} statements/s, {resident_mib(pid):.0f} MiB", flush=True)
+    print_row("idle, % of a core", [(cpu_seconds(site.processes()) - cpu[site]) * 100 / IDLE_SECONDS for site in sites], 1)
+    print_row("idle, statements each second", [(site.statements() - statements[site]) / IDLE_SECONDS for site in sites])
+    print_row("idle, MiB", [resident_mib(site.server.process.pid) for site in sites])
 
 
-def measure_requests(site: Site, users: int) -> None:
-    """Prints CPU time and statements for each action, after downloads have filled the caches for 20 seconds."""
-    rates = {action: rate // (4 if site.database else 1) for action, rate in RATES.items()}
-    site.play(users, rates["download"], 20, "--only=download")
-    for action, rate in rates.items():
-        before = site.statements()
-        report = site.play(users, rate, 5, "--warm-up=0s", *([] if action == "mix" else [f"--only={action}"]))
-        statements = (site.statements() - before) / (5 * rate)
-        print(f"{action}: {report['server_cpu_micros']:.0f} µs, {statements:.1f} statements; {summary(report)}", flush=True)
-    client = Client(site.server.port, holdall.ACCESS_KEY, holdall.SECRET_KEY)
-    cpu = cpu_seconds(site.processes())
+def warm(site: Site, downloads: int) -> None:
+    """Fills the caches. Twenty downloads for each person reach nearly all people."""
+    rate = 4 * rate_of(site, "download")
+    for _ in range(0, min(downloads, 20 * site.users), 5 * rate):
+        site.play(rate, 5, "--only=download", "--warm-up=0s")
+
+
+def cost(site: Site, action: str) -> tuple[float, float]:
+    """Returns the microseconds of CPU time and the statements for an action."""
+    before, rate = site.statements(), rate_of(site, action)
+    report = site.play(rate, ROUND_SECONDS, "--warm-up=0s", *([] if action == "mix" else [f"--only={action}"]))
+    assert not errors_of(report), summary(report)
+    return report["server_cpu_micros"], (site.statements() - before) / (ROUND_SECONDS * rate)
+
+
+def cost_of_bucket_page(site: Site) -> float:
+    """Returns the milliseconds of CPU time for a page of ListBuckets."""
+    client, cpu = site.client(), cpu_seconds(site.processes())
     statuses = {client.request("GET", "/", {"max-buckets": "1000"})[0] for _ in range(50)}
-    print(f"a page of 1,000 buckets: {(cpu_seconds(site.processes()) - cpu) * 20:.1f} ms, status {statuses}", flush=True)
+    assert statuses == {200}, statuses
+    return (cpu_seconds(site.processes()) - cpu) * 20
 
 
-def measure_latency(site: Site, users: int) -> None:
-    """Finds the highest rate of the mix, and prints the latencies at 70 % of it."""
-    rate = RATES["mix"] // (4 if site.database else 1)
-    while (report := site.play(users, rate, 3))["rate"] > rate * 0.95:
+def measure_requests(sites: list[Site]) -> None:
+    """Prints the medians of CPU time and statements for each action."""
+    for action in RATES:
+        costs = list(zip(*([cost(site, action) for site in sites] for _ in range(ROUNDS)), strict=True))
+        print_row(f"{action}, µs", [statistics.median(micros for micros, _ in rounds) for rounds in costs])
+        if sites[0].database:
+            print_row(f"{action}, statements", [statistics.median(count for _, count in rounds) for rounds in costs], 1)
+    print_row("a page of 1,000 buckets, ms", [cost_of_bucket_page(site) for site in sites], 1)
+    print_row("after the load, MiB", [resident_mib(site.server.process.pid) for site in sites])
+
+
+def play_with_scrub(site: Site, rate: int, seconds: int, *options: str) -> Report:
+    """Plays the mix, and requests a scrub at full speed each second."""
+    with ThreadPoolExecutor(1) as pool:
+        report = pool.submit(site.play, rate, seconds, *options)
+        while not report.done():
+            site.command("job", "start", "scrub")
+            time.sleep(1)
+        return report.result()
+
+
+def highest_rate(site: Site, *options: str) -> float:
+    """Raises the rate of the mix until the server falls behind, and returns the rate that it reaches then."""
+    rate = rate_of(site, "mix")
+    while (reached := float(site.play(rate, 4, "--warm-up=0s", *options)["rate"])) > rate * 0.9:
         rate = rate * 3 // 2
-    print(f"highest rate: {summary(report)}", flush=True)
-    rate = int(report["rate"] * 0.7)
-    print(f"70 %: {summary(site.play(users, rate, 10))}", flush=True)
-    site.command("job", "start", "scrub")
-    print(f"70 % with a scrub: {summary(site.play(users, rate, 10))}", flush=True)
-    print(f"70 % with a scrub and 50 registrations/s: {summary(site.play(users, rate, 10, '--registrations=50'))}", flush=True)
+    return reached
 
 
-@contextlib.contextmanager
-def on_postgres(folder: pathlib.Path, people: pathlib.Path, budget: str) -> Iterator[Site]:
-    """Migrates a copy of the volume to PostgreSQL, and yields a server on that."""
-    copy = folder / "postgres"
-    with contextlib.ExitStack() as ends:
-        shutil.copytree(folder / "volume", copy / "volume")
-        ends.callback(shutil.rmtree, copy)
-        database, parts = Postgres(copy), S3Store(copy, holdall.binary())
-        source, site = Site(copy, [str(copy / "volume")], people, budget), Site(copy, [], people, budget)
-        for end in (database.stop, parts.stop, source.server.kill, site.server.kill):
-            ends.callback(end)
-        database.start()
-        for setting in ("shared_buffers = '4GB'", "max_wal_size = '4GB'"):
-            database.primary.sql(f"ALTER SYSTEM SET {setting}")
-        database.primary.count_statements()
-        parts.start()
-        source.server.start(300)
-        engines, begun = {"HOLDALL_ENGINES_METADATA": database.url, **parts.settings()}, time.monotonic()
-        source.command("migrate", settings=engines)
-        site.server.settings.update(engines)
-        site.server.start(3 * 3600)
-        source.server.stop()
-        print(f"migration: {time.monotonic() - begun:.0f} s", flush=True)
-        site.database = database.primary
-        site.run_job("bucket-index")
-        site.run_job("usage-history")
-        database.primary.sql("VACUUM ANALYZE", patience=3600)
-        yield site
+def measure_latency(site: Site) -> None:
+    """Prints the latencies at 70 % of the highest rate of the mix."""
+    highest, registrations = highest_rate(site), "--registrations=50"
+    rate = int(highest * 0.7)
+    print(f"{site.users} people: at most {highest:.0f} actions/s", flush=True)
+    print(f"70 %: {summary(site.play(rate, LATENCY_SECONDS))}", flush=True)
+    print(f"70 %, scrub: {summary(play_with_scrub(site, rate, LATENCY_SECONDS))}", flush=True)
+    for percent in (70, 50, 35):
+        report = play_with_scrub(site, int(highest * percent / 100), LATENCY_SECONDS, registrations)
+        print(f"{percent} %, scrub, 50 registrations/s: {summary(report)}", flush=True)
 
 
-def measure(site: Site, users: int, with_latency: bool) -> None:
-    """Prints all figures of one size on one engine."""
-    measure_start(site)
-    measure_requests(site, users)
-    if with_latency:
-        measure_latency(site, users)
+def measure(sites: list[Site], budget: str, downloads: int) -> None:
+    """Starts the servers of one engine, and prints the costs of each size."""
+    print_row("people on PostgreSQL" if sites[0].database else "people on a volume", [site.users for site in sites])
+    for site in sites:
+        site.server.settings.update({"HOLDALL_MEMORY_BUDGET": budget} if budget else {})
+    measure_start(sites)
+    for site in sites:
+        warm(site, downloads)
+    measure_requests(sites)
 
 
 def main() -> None:
-    """Measures each size."""
+    """Fills and measures each size."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("folder", type=pathlib.Path, help="folder for the volume and the file of the people")
+    parser.add_argument("folder", type=pathlib.Path, help="folder for the volumes and the files of the people")
     parser.add_argument("--users", default="10000,100000,1000000", help="numbers of people (default %(default)s)")
-    parser.add_argument("--budget", default="", help="memory.budget of the server (default: that of the server)")
+    parser.add_argument("--budget", default="", help="memory.budget of the servers (default: that of the server)")
+    parser.add_argument("--warm-up", type=int, default=1_000_000, help="downloads before the measurement (default %(default)s)")
     parser.add_argument("--postgres", action="store_true", help="also measure on PostgreSQL")
-    parser.add_argument("--latency", action="store_true", help="also find the highest rate, and measure latencies")
+    parser.add_argument("--latency", action="store_true", help="also measure the highest rate and the latencies of the largest size")
     chosen = parser.parse_args()
-    folder = chosen.folder.resolve()
-    (folder / "volume").mkdir(parents=True, exist_ok=True)
-    site = Site(folder, [str(folder / "volume")], folder / "people.txt", chosen.budget)
-    for users in map(int, chosen.users.split(",")):
-        try:
-            site.server.start(300)
-            begun = time.monotonic()
-            site.play(users, 1, 1)
-            site.run_job("usage-history")
-            print(f"== {users} people on a volume, filled in {time.monotonic() - begun:.0f} s", flush=True)
-            measure(site, users, chosen.latency)
-        finally:
-            site.server.stop(300)
-        if chosen.postgres:
-            print(f"== {users} people on PostgreSQL", flush=True)
-            with on_postgres(folder, site.people, chosen.budget) as shared:
-                measure(shared, users, chosen.latency)
+    folders = {users: chosen.folder.resolve() / str(users) for users in sorted(map(int, chosen.users.split(",")))}
+    for (users, folder), smaller in zip(folders.items(), [None, *folders.values()], strict=False):
+        fill(folder, users, smaller)
+    for engine in (on_volume, on_postgres) if chosen.postgres else (on_volume,):
+        with contextlib.ExitStack() as ends:
+            sites = [ends.enter_context(engine(folder, users)) for users, folder in folders.items()]
+            measure(sites, chosen.budget, chosen.warm_up)
+            if chosen.latency:
+                measure_latency(sites[-1])
 
 
 if __name__ == "__main__":
