@@ -169,7 +169,7 @@ pub async fn register(call: &Call<'_>) -> Result<Reply, Error> {
     if profile.pending_email.is_some() {
         call.site.mail()?;
     }
-    let (account, user) =
+    let (account, user, hash) =
         Box::pin(invitation::register_with(iam, &call.context, &registration, &profile)).await?;
     // The user exists now. "My account" shows that the address waits, and sends the mail again.
     match iam.confirmation(&call.context, (account, &user)).await {
@@ -179,10 +179,8 @@ pub async fn register(call: &Call<'_>) -> Result<Reply, Error> {
     if profile.awaits_approval {
         return Ok(reply(&json!({ "awaits_approval": true })));
     }
-    let (account, user) = (Some(account.to_string()), user.to_string());
-    let credentials = sign_in::Credentials { account, user, password, new_password: None };
-    let options = sign_in::SignInOptions { code: None, stays: stay };
-    sessions::reply(call, &sign_in::sign_in_with(iam, &call.context, &credentials, options).await?).await
+    let session = sign_in::after_registration(iam, &call.context, (account, &user), &hash, stay).await?;
+    sessions::reply(call, &session).await
 }
 
 /// Returns the state, the password and the home folder of the user that the query names.

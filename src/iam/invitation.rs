@@ -251,16 +251,17 @@ pub async fn register(
     context: &RequestContext<'_>,
     input: &Registration<'_>,
 ) -> Result<(AccountId, Name), Error> {
-    register_with(service, context, input, &UserProfile::default()).await
+    let (account, name, _) = register_with(service, context, input, &UserProfile::default()).await?;
+    Ok((account, name))
 }
 
-/// Like [`register`], with the profile of the new user.
+/// Like [`register`], with the profile of the new user. Also returns the sealed hash of the password.
 pub(crate) async fn register_with(
     service: &IamService,
     context: &RequestContext<'_>,
     input: &Registration<'_>,
     profile: &UserProfile,
-) -> Result<(AccountId, Name), Error> {
+) -> Result<(AccountId, Name, Vec<u8>), Error> {
     let invitation = match input.code {
         Some(code) => Some((code, read(service, code).await?)),
         None => None,
@@ -324,7 +325,7 @@ pub(crate) async fn register_with(
         Ok(())
     })
     .await?;
-    Ok((account, name))
+    Ok((account, name, hash))
 }
 
 /// Returns the name in the invitation, or else the name that the person has chosen.

@@ -96,6 +96,24 @@ pub(crate) async fn sign_in_with(
         .await
 }
 
+/// Signs in a person who has registered in this request, if the user still has the hash of that registration. A check of the
+/// password would double the CPU time of a registration, and would wait in the queue of the address.
+pub(crate) async fn after_registration(
+    service: &IamService,
+    context: &RequestContext<'_>,
+    (account, name): (AccountId, &Name),
+    hash: &[u8],
+    stays: bool,
+) -> Result<ConsoleSession, Error> {
+    let user = service.load_user_with_password(account, name).await?;
+    let Some(user) = user.filter(|(_, password)| password.hash == hash) else {
+        context.entry(ACTION, "*").refused(ErrorCode::AccessDenied.as_str(), None);
+        return Err(Error::with(ErrorCode::AccessDenied, "An administrator has changed the new user."));
+    };
+    service.password_attempts.succeeded(&login::subject(Some(account), name), context.source_ip);
+    Box::pin(start_session(service, context, user, None, SignInOptions { code: None, stays })).await
+}
+
 /// Action of a sign-in in the audit log.
 pub(super) const ACTION: &str = "console:SignIn";
 

@@ -57,6 +57,19 @@ async fn simultaneous_guesses_are_counted_before_the_next_one_is_tried() {
 }
 
 #[actix_rt::test]
+async fn a_registration_signs_in_without_a_check_of_its_own_password() {
+    let server = Server::new();
+    let guess = json!({ "user": "ann", "password": "wrong" });
+    let replies = join_all((0..14).map(|_| server.api(None, "POST", "sign-in", &guess))).await;
+    assert!(replies.iter().any(|(status, _)| *status != 403), "the server refuses further checks");
+    let invitation = json!({ "name": "ann", "home": false });
+    let (_, invitation) = server.api(Some(&root()), "POST", "invitations", &invitation).await;
+    let registration = json!({ "code": invitation["code"], "password": PASSWORD });
+    let (status, reply) = server.api(None, "POST", "register", &registration).await;
+    assert_eq!(status, 200, "{reply}");
+}
+
+#[actix_rt::test]
 async fn invited_people_do_not_share_the_queue_of_their_address() {
     let (server, mut registrations) = (Server::new(), Vec::new());
     for number in 0..70 {
