@@ -67,7 +67,7 @@ def measure_start(sites: list[Site]) -> None:
 
 
 def warm(site: Site, downloads: int) -> None:
-    """Fills the caches. Twenty downloads for each person reach nearly all people."""
+    """Fills the caches. A small deployment gets about twenty downloads for each person."""
     rate = 4 * rate_of(site, "download")
     for _ in range(0, min(downloads, 20 * site.users), 5 * rate):
         site.play(rate, 5, "--only=download", "--warm-up=0s")
