@@ -57,6 +57,7 @@ impl WriteGroup {
     pub(super) fn take_recorded(&mut self) -> Option<Vec<RowKey>> {
         let mut recorded = self.recorded.take()?;
         recorded.extend(self.rows.keys().cloned());
+        recorded.extend(self.usage.keys().copied().map(keys::usage));
         Some(recorded)
     }
 

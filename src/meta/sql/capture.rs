@@ -3,8 +3,6 @@
 
 use std::sync::Arc;
 
-use tokio_postgres::Row as SqlRow;
-
 use super::SqlMetadataStore;
 use super::column;
 use super::engine::failure;
@@ -16,14 +14,15 @@ use super::statements::Param;
 use super::statements::Statement;
 use super::statements::table;
 use crate::meta::Error;
-use crate::meta::Row;
 use crate::meta::keys::ColumnFamily;
 use crate::meta::keys::RowKey;
 
 /// Function of the triggers.
 const FUNCTION: &str = "CREATE TABLE IF NOT EXISTS holdall.changed (f text NOT NULL, k bytea NOT NULL); \
      CREATE OR REPLACE FUNCTION holdall.record_change() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN \
-     IF TG_OP = 'DELETE' THEN INSERT INTO holdall.changed VALUES (TG_TABLE_NAME, OLD.k); \
+     IF TG_TABLE_NAME = 'usage' THEN \
+     INSERT INTO holdall.changed VALUES (TG_TABLE_NAME, int8send(coalesce(NEW.bucket, OLD.bucket))); \
+     ELSIF TG_OP = 'DELETE' THEN INSERT INTO holdall.changed VALUES (TG_TABLE_NAME, OLD.k); \
      ELSE INSERT INTO holdall.changed VALUES (TG_TABLE_NAME, NEW.k); END IF; RETURN NULL; END $$";
 
 /// Pause of all writes to the database. It ends when this is dropped, or when the process ends.
@@ -32,9 +31,13 @@ pub struct PausedWrites {
     link: Arc<Link>,
 }
 
-/// Returns the column families that have a table of rows.
+/// Returns the column families. Commits change the counters last, so they are locked last.
 fn families() -> impl Iterator<Item = ColumnFamily> {
-    ColumnFamily::ALL.iter().copied().filter(|family| *family != ColumnFamily::Usage)
+    ColumnFamily::ALL
+        .iter()
+        .copied()
+        .filter(|family| *family != ColumnFamily::Usage)
+        .chain([ColumnFamily::Usage])
 }
 
 impl SqlMetadataStore {
@@ -75,24 +78,6 @@ impl SqlMetadataStore {
         Ok(changed)
     }
 
-    /// Returns those of the rows that exist.
-    pub async fn existing_rows(&self, keys: &[RowKey]) -> Result<Vec<Row>, Error> {
-        let mut found = Vec::new();
-        for family in families() {
-            let wanted = keys.iter().filter(|key| key.family() == family).map(|key| key.bytes().to_vec());
-            let wanted: Vec<Vec<u8>> = wanted.collect();
-            if wanted.is_empty() {
-                continue;
-            }
-            let step = Step::new(Statement::GetRows(family), [Param::List(wanted)]);
-            let rows = self.run(|engine| async move { engine.scan(&step).await }).await?;
-            let row =
-                |row: &SqlRow| Ok(Row::new(RowKey::from_parts(family, column(row, 0)?), column(row, 1)?));
-            found.extend(rows.iter().map(row).collect::<Result<Vec<Row>, Error>>()?);
-        }
-        Ok(found)
-    }
-
     /// Returns the number of changes that [`Self::take_changes`] has not returned yet.
     pub async fn count_changes(&self) -> Result<usize, Error> {
         let count = self.run(|engine| async move {
@@ -105,8 +90,7 @@ impl SqlMetadataStore {
 
     /// Waits for the running commits of all servers, and lets no other begin.
     pub async fn pause_writes(&self) -> Result<PausedWrites, Error> {
-        // Commits change the counters last, so they are locked last.
-        let tables: Vec<String> = families().map(table).chain(["holdall.usage".to_owned()]).collect();
+        let tables: Vec<String> = families().map(table).collect();
         let lock =
             format!("BEGIN; SET LOCAL lock_timeout = '5s'; LOCK TABLE {} IN SHARE MODE", tables.join(", "));
         let link = self.run(|engine| async move {

@@ -8,23 +8,19 @@ use tokio::time::timeout;
 use tokio_postgres::Row as SqlRow;
 
 use super::SqlMetadataStore;
-use super::copying::counters_in;
-use super::copying::page_step;
+use super::copying::counters_step;
+use super::copying::lookup_steps;
+use super::copying::page_steps;
 use super::copying::range_step;
 use super::copying::rows_in;
 use super::engine::failure;
 use super::link::Link;
 use super::link::Step;
-use super::statements::Param;
-use super::statements::Statement;
-use crate::base::BucketId;
 use crate::meta::ColumnFamily;
 use crate::meta::Error;
 use crate::meta::Row;
 use crate::meta::RowKey;
 use crate::meta::RowPage;
-use crate::meta::keys;
-use crate::meta::records::Usage;
 
 /// A backup copies parts between two reads, so the usual limit for an idle transaction is too short.
 const BEGIN: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; \
@@ -77,52 +73,31 @@ impl SqlSnapshot {
 
     /// Returns the counters of a range of buckets whose ids have the same highest bit.
     pub(super) async fn counters_between(&self, ids: &RangeInclusive<u64>) -> Result<Vec<Row>, Error> {
-        self.counters(Step::new(
-            Statement::UsagesBetween,
-            [ids.start(), ids.end()].map(|id| Param::Number(*id as i64)),
-        ))
-        .await
+        self.read(ColumnFamily::Usage, counters_step(ids, usize::MAX)).await
     }
 
-    /// Returns up to `limit` rows of a column family after `after`. The counters have the rows that RocksDB would have, and
-    /// come all at once.
+    /// Returns up to `limit` rows of a column family after `after`.
     pub(crate) async fn rows(
         &self,
         family: ColumnFamily,
         after: Option<&RowKey>,
         limit: usize,
     ) -> Result<RowPage, Error> {
-        if family == ColumnFamily::Usage {
-            let mut rows = self.counters(Step::new(Statement::AllUsage, [])).await?;
-            rows.retain(|row| after.is_none_or(|after| row.key.order(after).is_gt()));
-            return Ok(RowPage { rows, is_last: true });
+        let mut rows = Vec::new();
+        for step in page_steps(family, after, None, limit) {
+            rows.extend(self.read(family, step).await?);
         }
-        let rows = self.read(family, page_step(family, after, None, limit)).await?;
+        rows.truncate(limit);
         Ok(RowPage { is_last: rows.len() < limit, rows })
     }
 
     /// Returns those of the rows that exist, in any order.
     pub(crate) async fn existing_rows(&self, keys: &[RowKey]) -> Result<Vec<Row>, Error> {
         let mut found = Vec::new();
-        for family in ColumnFamily::ALL.iter().copied() {
-            let wanted = keys.iter().filter(|key| key.family() == family).map(|key| key.bytes().to_vec());
-            let wanted: Vec<Vec<u8>> = wanted.collect();
-            if wanted.is_empty() {
-                continue;
-            }
-            found.extend(if family == ColumnFamily::Usage {
-                let ids = wanted.iter().filter_map(|id| id.first_chunk().copied().map(i64::from_be_bytes));
-                self.counters(Step::new(Statement::Usages, [Param::Numbers(ids.collect())])).await?
-            } else {
-                self.read(family, Step::new(Statement::GetRows(family), [Param::List(wanted)])).await?
-            });
+        for (family, step) in lookup_steps(keys) {
+            found.extend(self.read(family, step).await?);
         }
         Ok(found)
-    }
-
-    async fn counters(&self, step: Step) -> Result<Vec<Row>, Error> {
-        let row = |(bucket, usage): (u64, Usage)| Row::of(keys::usage(BucketId(bucket)), &usage);
-        Ok(counters_in(&self.query(step).await?)?.into_iter().map(row).collect())
     }
 
     async fn read(&self, family: ColumnFamily, step: Step) -> Result<Vec<Row>, Error> {

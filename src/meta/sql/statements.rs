@@ -119,7 +119,7 @@ pub(super) enum Statement {
     DropUsages,
     /// Creates the counters of several buckets: `buckets, versioning, objects, bytes, objects max, bytes max`.
     CopyUsage,
-    /// Returns the counters of a range of buckets: `first, last`.
+    /// Returns the counters of a range of buckets: `first, last, limit`.
     UsagesBetween,
     /// Ends a transaction, and keeps it for a two-phase commit: `name`.
     Prepare,
@@ -221,7 +221,9 @@ impl Statement {
     fn text_for_several(self) -> String {
         match self {
             Self::UsagesBetween => {
-                format!("{SUMS} WHERE bucket BETWEEN $1::bigint AND $2::bigint GROUP BY bucket")
+                format!(
+                    "{SUMS} WHERE bucket BETWEEN $1::bigint AND $2::bigint GROUP BY bucket ORDER BY bucket LIMIT $3::bigint"
+                )
             }
             Self::Prepare => "PREPARE TRANSACTION".to_owned(),
             Self::Prepared => format!(

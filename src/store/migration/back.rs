@@ -19,18 +19,18 @@ use super::INCOMING;
 use super::MigrationError;
 use super::RETIRED;
 use super::compare::differences;
-use super::end::all_usage;
 use super::is_incoming;
 use super::pass::EXTRA_ROWS;
 use super::pass::families;
 use super::pass::is_copied;
+use super::pass::is_moved;
 use super::pass::local;
 use super::pass::referenced_part;
 use super::refused;
 use super::slowdown::Slowdown;
 use crate::base::BlobId;
-use crate::base::BucketId;
 use crate::meta::ColumnFamily;
+use crate::meta::ParsedKey;
 use crate::meta::Row;
 use crate::meta::RowKey;
 use crate::meta::SqlMetadataStore;
@@ -42,6 +42,7 @@ use crate::meta::records::Bucket;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
 use crate::meta::records::Event;
+use crate::meta::records::Usage;
 use crate::meta::transfer::Difference;
 use crate::s3::event::DetailedEvent;
 use crate::store::Error;
@@ -201,7 +202,7 @@ impl Source<'_> {
             left = left.saturating_sub(changed.len());
             let is_last = changed.len() < CHANGES_AT_ONCE || left == 0;
             // Events get new places at the end.
-            let is_copied = |key: &RowKey| keys::is_portable(key) && !keys::is_event(key);
+            let is_copied = |key: &RowKey| is_moved(key) && !keys::is_event(key);
             let changed: HashSet<RowKey> = changed.into_iter().filter(is_copied).collect();
             let changed: Vec<RowKey> = changed.into_iter().collect();
             let rows = self.metadata.existing_rows(&changed).await?;
@@ -232,7 +233,6 @@ impl Source<'_> {
                 copied = self.copy_changes(count) => copied?,
                 never = slowdown.run(pause) => match never {},
             }
-            self.copy_usage().await?;
             if begun.elapsed() < ROUND_MAX {
                 break;
             }
@@ -248,12 +248,7 @@ impl Source<'_> {
         let paused = self.metadata.pause_writes().await?;
         let rest = async {
             self.copy_changes(usize::MAX).await?;
-            self.copy_events().await?;
-            self.copy_usage().await?;
-            match self.copy_usage().await? {
-                0 => Ok(()),
-                _ => Err(Error::unavailable("the counters of the buckets are still different")),
-            }
+            self.copy_events().await
         };
         let slow = || Error::unavailable("the last changes took too long; run the command again");
         timeout(PAUSE_MAX, rest).await.map_err(|_| slow())??;
@@ -311,6 +306,9 @@ impl Source<'_> {
         }
         for difference in differences {
             match difference {
+                counters if counters.key().family() == ColumnFamily::Usage => {
+                    self.set_counters(counters, &mut transaction).await?;
+                }
                 Difference::Write(row)
                     if referenced_part(&row.key).is_some_and(|blob| gone.contains(&blob)) => {}
                 Difference::Write(row) => {
@@ -348,26 +346,22 @@ impl Source<'_> {
         Ok(Fetched::Part(writer.finish(self.store).await?, length))
     }
 
-    /// Makes the counters of all buckets equal to those of the database. Returns the number of buckets that were different.
-    async fn copy_usage(&self) -> Result<usize, Error> {
-        let (wanted, mut there) = (self.metadata.all_usage().await?, all_usage(self.store).await?);
-        let (mut transaction, mut count) = (Transaction::new(), 0);
-        for (bucket, usage) in wanted {
-            let before = there.remove(&bucket);
-            if before == Some(usage) {
-                continue;
-            }
-            let (bucket, before) = (BucketId(bucket), before.unwrap_or_default());
-            let delta = UsageDelta::new(usage.objects - before.objects, usage.bytes - before.bytes);
-            transaction.count(bucket, delta);
-            transaction.set_versioning(bucket, usage.versioning);
-            transaction.set_quota(bucket, usage.quota);
-            count += 1;
-        }
-        count += there.len();
-        there.into_keys().for_each(|bucket| transaction.drop_usage(BucketId(bucket)));
-        self.store.try_commit(transaction).await?;
-        Ok(count)
+    /// Adds the writes that give a bucket its counters. The committer only accepts changes of counters.
+    async fn set_counters(&self, counters: Difference, transaction: &mut Transaction) -> Result<(), Error> {
+        let Some(ParsedKey::Usage(bucket)) = counters.key().parse() else {
+            return Err(Error::internal("copy rows", "counters name no bucket"));
+        };
+        let Difference::Write(row) = counters else {
+            transaction.drop_usage(bucket);
+            return Ok(());
+        };
+        let usage = row.decode::<Usage>()?.record;
+        let before = local(self.store)?.usage(bucket).await?.unwrap_or_default();
+        transaction
+            .count(bucket, UsageDelta::new(usage.objects - before.objects, usage.bytes - before.bytes));
+        transaction.set_versioning(bucket, usage.versioning);
+        transaction.set_quota(bucket, usage.quota);
+        Ok(())
     }
 }
 

@@ -2,7 +2,9 @@
 
 use std::cmp::Ordering;
 
+use crate::meta::ColumnFamily;
 use crate::meta::Row;
+use crate::meta::records::Usage;
 use crate::meta::transfer::Difference;
 
 /// Returns the differences in the order of the keys. Both lists are from the same range of one column family.
@@ -11,6 +13,10 @@ pub(super) fn differences(
     new: Vec<Row>,
     is_same: impl Fn(&Row, &Row) -> bool,
 ) -> Vec<Difference> {
+    let is_same = |old: &Row, new: &Row| match old.key.family() {
+        ColumnFamily::Usage => counters(old).is_some_and(|old| counters(new) == Some(old)),
+        _ => is_same(old, new),
+    };
     let (mut old, mut new) = (old.into_iter().peekable(), new.into_iter().peekable());
     let mut differences = Vec::new();
     loop {
@@ -33,4 +39,13 @@ pub(super) fn differences(
             _ => {}
         }
     }
+}
+
+/// Returns counters as a database keeps them: without revision and format, and with quotas that fit into a signed number.
+fn counters(row: &Row) -> Option<Usage> {
+    let mut usage = row.decode::<Usage>().ok()?.record;
+    for max in [&mut usage.quota.objects, &mut usage.quota.bytes].into_iter().flatten() {
+        *max = (*max).min(i64::MAX.unsigned_abs());
+    }
+    Some(usage)
 }

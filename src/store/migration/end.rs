@@ -1,6 +1,5 @@
 //! The end of a migration: a short pause of all commits, the decision, and the opening of the new engines.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 use std::time::Instant;
 
@@ -14,13 +13,9 @@ use super::pass::Migration;
 use super::pass::MigrationProgress;
 use super::pass::Phase;
 use super::pass::local;
-use crate::base::BucketId;
-use crate::meta::ColumnFamily;
-use crate::meta::ParsedKey;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records::Cursor;
-use crate::meta::records::Usage;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::Throttle;
@@ -31,9 +26,6 @@ const ROUND_MAX: Duration = Duration::from_secs(1);
 
 /// Maximum length of the pause. If it is over, clients can write again, and the pause is repeated later.
 const PAUSE_MAX: Duration = Duration::from_secs(8);
-
-/// Number of counters that are read at once.
-const BATCH: usize = 10_000;
 
 impl Migration {
     /// Sends changes until few are left. Then pauses commits and sends the rest.
@@ -58,7 +50,6 @@ impl Migration {
         self.slowdown = slowdown;
         metadata.resume_commits();
         let bytes = sent?;
-        copy_usage(store, target).await?;
         let progress = MigrationProgress { bytes, ..MigrationProgress::default() };
         if self.misses_changes {
             self.phase = Phase::Begin;
@@ -86,7 +77,7 @@ impl Migration {
         }
     }
 
-    /// Sends the last changes while commits are paused, and compares the counters.
+    /// Sends the last changes while commits are paused.
     async fn send_rest<P: Throttle>(
         &mut self,
         store: &Store,
@@ -96,8 +87,7 @@ impl Migration {
         // When this is committed, all other commits have ended.
         store.try_commit(Transaction::end_migration()).await?;
         self.send_changes(store, target, throttle, Duration::MAX).await?;
-        copy_usage(store, target).await?;
-        match self.misses_changes || copy_usage(store, target).await? > 0 {
+        match self.misses_changes {
             true => Err(Error::unavailable("the engines are still different, so they are compared again")),
             false => Ok(()),
         }
@@ -141,40 +131,4 @@ impl Migration {
         (self.phase, self.target) = (Phase::Idle, None);
         Ok(())
     }
-}
-
-/// Returns the counters of all buckets on the volumes.
-pub(super) async fn all_usage(store: &Store) -> Result<BTreeMap<u64, Usage>, Error> {
-    let (mut counters, mut after) = (BTreeMap::new(), None);
-    loop {
-        let rows = store.metadata.scan::<Usage>(keys::all(ColumnFamily::Usage), after, BATCH).await?;
-        let is_last = rows.len() < BATCH;
-        after = rows.last().map(|(key, _)| key.clone());
-        for (key, usage) in rows {
-            if let Some(ParsedKey::Usage(bucket)) = key.parse() {
-                counters.insert(bucket.0, usage.record);
-            }
-        }
-        if is_last {
-            return Ok(counters);
-        }
-    }
-}
-
-/// Copies the counters that differ. Returns their number.
-async fn copy_usage(store: &Store, target: &BoundTarget) -> Result<usize, Error> {
-    let mut there = target.metadata.all_usage().await?;
-    let mut different: BTreeMap<u64, Option<Usage>> = BTreeMap::new();
-    for (bucket, usage) in all_usage(store).await? {
-        if there.remove(&bucket) != Some(usage) {
-            different.insert(bucket, Some(usage));
-        }
-    }
-    different.extend(there.into_keys().map(|bucket| (bucket, None)));
-    let count = different.len();
-    let different = different.into_iter().map(|(bucket, usage)| (BucketId(bucket), usage)).collect();
-    if count > 0 {
-        target.metadata.copy_usage(different).await?;
-    }
-    Ok(count)
 }

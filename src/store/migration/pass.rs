@@ -108,7 +108,7 @@ struct Position {
 /// Returns the column families in the order in which they are compared. References are first, because they need the parts.
 pub(super) fn families() -> impl Iterator<Item = ColumnFamily> {
     let others = ColumnFamily::ALL.iter().copied();
-    let others = others.filter(|family| !matches!(family, ColumnFamily::BlobRef | ColumnFamily::Usage));
+    let others = others.filter(|family| *family != ColumnFamily::BlobRef);
     std::iter::once(ColumnFamily::BlobRef).chain(others)
 }
 
@@ -283,7 +283,7 @@ impl Migration {
         let (metadata, begun) = (local(store)?, Instant::now());
         let changes = metadata.store().changed_rows().take();
         self.misses_changes |= changes.are_incomplete;
-        self.unsent.extend(changes.keys.into_iter().filter(keys::is_portable));
+        self.unsent.extend(changes.keys.into_iter().filter(is_moved));
         if self.unsent.len() > UNSENT_MAX {
             tracing::info!(
                 "clients write faster than their changes are copied, so all rows are compared again"
@@ -314,12 +314,17 @@ impl Migration {
     }
 }
 
+/// Returns whether a migration moves this row.
+pub(super) fn is_moved(key: &RowKey) -> bool {
+    keys::is_portable(key) || key.family() == ColumnFamily::Usage
+}
+
 /// Returns whether the new engine needs this change. It keeps reclaim rows that the old one has processed, because it may have
 /// its own copy of the part.
 pub(super) fn is_copied(difference: &Difference) -> bool {
     match difference {
-        Difference::Write(row) => keys::is_portable(&row.key),
-        Difference::Delete(key) => keys::is_portable(key) && !keys::is_reclaim(key),
+        Difference::Write(row) => is_moved(&row.key),
+        Difference::Delete(key) => is_moved(key) && !keys::is_reclaim(key),
     }
 }
 

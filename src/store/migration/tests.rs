@@ -562,3 +562,6 @@ fn an_interrupted_copy_continues_with_the_same_engines_only() {
         assert!(read_all(&engines.open()).await == contents);
     });
 }
+
+#[path = "counters_tests.rs"]
+mod counters;
