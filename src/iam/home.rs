@@ -7,6 +7,7 @@ use super::Error;
 use super::IamService;
 use super::context::IamContext;
 use super::entity::Entity as _;
+use super::home_policy;
 use super::login;
 use super::name::Name;
 use super::transaction::no_such;
@@ -31,7 +32,7 @@ const ID_CHARS: usize = 10;
 /// Gives a user a home folder. The caller writes the rows of the user and of the login.
 pub(super) fn give(user: &mut User, quota: Option<u64>) -> HomeFolder {
     let bucket = bucket_name(user);
-    user.policies.inline.insert(POLICY.to_owned(), policy(&bucket));
+    user.policies.inline.insert(POLICY.to_owned(), home_policy::text(&bucket));
     HomeFolder { bucket, quota, is_created: false }
 }
 
@@ -40,32 +41,6 @@ fn bucket_name(user: &User) -> String {
     let name: String = user.name.chars().take(NAME_CHARS_MAX).map(letter).collect();
     let id = &user.id[user.id.len().saturating_sub(ID_CHARS)..];
     format!("home-{name}-{}", id.to_ascii_lowercase())
-}
-
-/// Returns the policy for a home folder: all work with objects, and nothing that changes the bucket itself. Users can also
-/// manage their own access keys, for programs.
-fn policy(bucket: &str) -> String {
-    serde_json::json!({
-        "Version": "2012-10-17",
-        "Statement": [
-            {
-                "Sid": "Home",
-                "Effect": "Allow",
-                "Action": [
-                    "s3:GetObject*", "s3:PutObject*", "s3:DeleteObject*", "s3:AbortMultipartUpload", "s3:ListMultipartUploadParts",
-                    "s3:ListBucket*", "s3:GetBucket*", "s3:GetLifecycleConfiguration",
-                ],
-                "Resource": [format!("arn:aws:s3:::{bucket}"), format!("arn:aws:s3:::{bucket}/*")],
-            },
-            {
-                "Sid": "OwnKeys",
-                "Effect": "Allow",
-                "Action": ["iam:GetUser", "iam:*AccessKey*"],
-                "Resource": "arn:aws:iam::*:user/${aws:username}",
-            },
-        ],
-    })
-    .to_string()
 }
 
 /// Gives a user a home folder, or sets the quota of the one that the user has. Returns the user. The bucket follows with

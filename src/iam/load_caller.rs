@@ -10,6 +10,7 @@ use super::caller_cache::CachedCaller;
 use super::caller_cache::LookupError;
 use super::entity::Entity as _;
 use super::external::is_external;
+use super::home_policy;
 use super::lineage::earliest;
 use super::lineage::fingerprint;
 use super::policy::name_in_arn;
@@ -70,11 +71,12 @@ impl LoadedCaller {
 
     /// Returns the caller for the cache.
     pub(super) fn cached(
-        self,
+        mut self,
         secret: Secret,
         token: Option<&str>,
         expires: Option<Timestamp>,
     ) -> CachedCaller {
+        self.lineage.sources.shrink_to_fit();
         CachedCaller {
             secret,
             identity: Identity::Authenticated(Arc::new(self.caller)),
@@ -113,6 +115,11 @@ impl PolicySet {
     /// Parses a stored policy. It was valid when it was stored. If it cannot be parsed now, this is an error, because the policy
     /// could contain a Deny that must not be ignored.
     pub(super) fn add(&mut self, text: &str) -> Result<(), Error> {
+        if let Some(document) = home_policy::compiled(text) {
+            self.documents.push(Arc::new(document));
+            self.bytes += home_policy::WEIGHT_BYTES;
+            return Ok(());
+        }
         let document = PolicyDocument::parse(text, PolicyType::Identity).map_err(|error| {
             tracing::error!(%error, "a stored policy cannot be read");
             Error::new(ErrorCode::InternalError)

@@ -39,6 +39,7 @@ pub(crate) mod external;
 pub mod federation_token;
 pub mod group;
 pub mod home;
+mod home_policy;
 mod id;
 pub(crate) mod import;
 pub mod inline;

@@ -60,6 +60,12 @@ impl ArnPattern {
         Ok(Some(Self { fields }))
     }
 
+    /// Returns the pattern `arn:aws:s3:::resource`.
+    pub fn of_s3(resource: Pattern) -> Self {
+        let exact = |text: &str| Pattern::Exact(text.into());
+        Self { fields: [exact("aws"), exact("s3"), exact(""), exact(""), resource] }
+    }
+
     /// Returns whether the pattern matches `arn`. A pattern without an account also matches resources of the
     /// caller's account.
     pub fn matches(&self, arn: &Arn<'_>, context: &EvaluationContext<'_>) -> bool {

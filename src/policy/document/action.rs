@@ -1,6 +1,8 @@
 //! The `Action` element of a statement
 //! (<https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_elements_action.html>).
 
+use std::sync::Arc;
+
 use super::PolicyError;
 use super::elements::NegatableElement;
 use super::elements::strings;
@@ -12,7 +14,7 @@ use crate::policy::pattern::Syntax;
 pub(super) struct Actions {
     is_negated: bool,
     /// Patterns in lower case, because case does not matter in the names of actions.
-    patterns: Vec<Pattern>,
+    patterns: Arc<[Pattern]>,
     minio: MinioActions,
 }
 

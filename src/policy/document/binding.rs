@@ -2,6 +2,7 @@
 //! (<https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_elements_principal.html#principal-users>).
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use serde_json::Value;
 
@@ -32,7 +33,8 @@ impl PolicyDocument {
     /// Binds the principals to these unique ids. Principals without an id are compared by name.
     #[must_use]
     pub(crate) fn bound(mut self, ids: &BTreeMap<String, String>) -> Self {
-        let principals = self.statements.iter_mut().filter_map(|statement| statement.principals.as_mut());
+        let principals =
+            self.statements.iter_mut().filter_map(|statement| Arc::make_mut(statement).principals.as_mut());
         principals.for_each(|principals| principals.bind(ids));
         self
     }

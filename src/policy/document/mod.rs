@@ -15,10 +15,12 @@ mod s3_condition_keys;
 mod statement;
 
 use std::collections::HashSet;
+use std::sync::Arc;
 
 use elements::Elements;
 use json::Json;
 use minio::MinioPolicy;
+use resource::Resources;
 
 use super::EvaluationContext;
 use super::condition::ConditionKey;
@@ -33,7 +35,7 @@ pub(super) use statement::Statement;
 /// A policy document, validated and ready to be evaluated.
 #[derive(Debug, Clone)]
 pub struct PolicyDocument {
-    statements: Vec<Statement>,
+    statements: Vec<Arc<Statement>>,
     /// The statements of a document that came from MinIO. It has no others.
     minio: Option<MinioPolicy>,
     is_trust: bool,
@@ -120,12 +122,26 @@ impl PolicyDocument {
         let is_public = statements.iter().any(Statement::is_public);
         let uses_existing_tags =
             statements.iter().any(|statement| statement.keys().any(ConditionKey::is_existing_tag));
+        let statements = statements.into_iter().map(Arc::new).collect();
         Ok(Self { statements, minio: None, is_trust, is_public, uses_existing_tags })
     }
 
     fn of_minio(policy: MinioPolicy) -> Self {
         let (is_public, uses_existing_tags) = (policy.is_public(), policy.uses_tags());
         Self { statements: Vec::new(), minio: Some(policy), is_trust: false, is_public, uses_existing_tags }
+    }
+
+    fn statements(&self) -> impl Iterator<Item = &Statement> {
+        self.statements.iter().map(Arc::as_ref)
+    }
+
+    /// Returns a copy whose first statement applies to this bucket and its objects. Both documents share the memory of the rest.
+    pub(crate) fn for_bucket(&self, bucket: &BucketName) -> Self {
+        let mut document = self.clone();
+        if let Some(first) = document.statements.first_mut() {
+            Arc::make_mut(first).resources = Some(Resources::of_bucket(bucket));
+        }
+        document
     }
 
     /// Returns whether the document has the meaning that MinIO gives it.
@@ -139,12 +155,12 @@ impl PolicyDocument {
     /// No action of a statement has one of its condition keys.
     pub fn check_new(&self, bucket: &BucketName) -> Result<(), InvalidPolicy> {
         let check = |statement: &Statement| statement.check_new(bucket);
-        self.statements.iter().try_for_each(check).map_err(|error| InvalidPolicy { message: error.s3 })
+        self.statements().try_for_each(check).map_err(|error| InvalidPolicy { message: error.s3 })
     }
 
     /// Returns the identities that the policy names.
     pub fn identities(&self) -> impl Iterator<Item = IdentityReference<'_>> {
-        self.statements.iter().flat_map(Statement::identities)
+        self.statements().flat_map(Statement::identities)
     }
 
     /// Returns whether a bucket policy allows callers that it does not name
@@ -170,15 +186,12 @@ impl PolicyDocument {
         if let Some(policy) = &self.minio {
             return policy.mentions(Effect::Allow, &action);
         }
-        self.statements
-            .iter()
-            .any(|statement| statement.effect == Effect::Allow && statement.has_action(&action))
+        self.statements().any(|statement| statement.effect == Effect::Allow && statement.has_action(&action))
     }
 
     /// Returns the buckets that statements with an Allow name without wildcards.
     pub(crate) fn named_buckets(&self) -> impl Iterator<Item = &str> {
-        self.statements
-            .iter()
+        self.statements()
             .filter(|statement| statement.effect == Effect::Allow)
             .flat_map(Statement::named_buckets)
     }
@@ -191,7 +204,7 @@ impl PolicyDocument {
         let allows = |statement: &&Statement| {
             statement.effect == Effect::Allow && statement.has_action(context.action)
         };
-        self.statements.iter().filter(allows).flat_map(Statement::literal_prefixes).collect()
+        self.statements().filter(allows).flat_map(Statement::literal_prefixes).collect()
     }
 
     /// Returns whether a statement may deny a request for a resource whose ARN begins with that of the request.
@@ -199,14 +212,13 @@ impl PolicyDocument {
         if let Some(policy) = &self.minio {
             return policy.mentions(Effect::Deny, context.action);
         }
-        self.statements
-            .iter()
+        self.statements()
             .any(|statement| statement.effect == Effect::Deny && statement.may_apply_below(context))
     }
 
     /// Returns the condition keys that have no value in a request.
     pub(super) fn missing_keys<'a>(&'a self, context: &EvaluationContext<'_>) -> Vec<&'a str> {
-        let keys = self.statements.iter().flat_map(Statement::keys);
+        let keys = self.statements().flat_map(Statement::keys);
         keys.filter(|key| !key.has_value(context)).map(ConditionKey::name).collect()
     }
 
@@ -216,7 +228,7 @@ impl PolicyDocument {
             return policy.evaluate(context);
         }
         let mut allowed: Option<MatchedStatement<'_>> = None;
-        for (index, statement) in self.statements.iter().enumerate() {
+        for (index, statement) in self.statements().enumerate() {
             // After an `Allow` that names the caller itself, further `Allow` statements change nothing.
             let is_settled =
                 allowed.as_ref().is_some_and(|allowed| allowed.principal_match == PrincipalMatch::Caller);

@@ -53,6 +53,18 @@ impl Resources {
         Ok(Self { is_negated, has_wildcard, names_iam, arns })
     }
 
+    /// Returns the element that lists a bucket and all of its objects.
+    pub fn of_bucket(bucket: &BucketName) -> Self {
+        let names =
+            [Pattern::Exact(bucket.as_str().into()), Pattern::Prefix([bucket.as_str(), "/"].concat().into())];
+        Self {
+            is_negated: false,
+            has_wildcard: false,
+            names_iam: false,
+            arns: names.map(ArnPattern::of_s3).into(),
+        }
+    }
+
     /// Returns the buckets that the element names without wildcards.
     pub fn named_buckets(&self) -> impl Iterator<Item = &str> {
         self.arns.iter().filter(|_| !self.is_negated).filter_map(|arn| match arn.fields() {

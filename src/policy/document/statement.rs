@@ -40,7 +40,7 @@ pub(in crate::policy) struct Statement {
     pub(super) principals: Option<Principals>,
     actions: Actions,
     /// Absent in trust policies, which apply to their role.
-    resources: Option<Resources>,
+    pub(super) resources: Option<Resources>,
     conditions: Vec<Condition>,
     /// `true` if a condition allows only callers that the policy names.
     is_restricted: bool,
