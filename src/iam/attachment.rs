@@ -132,6 +132,12 @@ pub(super) async fn usage(call: &IamContext<'_>, policy: &AttachablePolicy) -> R
     Ok(usage)
 }
 
+/// Returns whether any entity uses a policy.
+pub(super) async fn is_used(call: &IamContext<'_>, policy: &AttachablePolicy) -> Result<bool, Error> {
+    let prefix = identity_keys::attachments(call.account, &policy.row_name());
+    Ok(!call.service.store.identities().scan::<Empty>(prefix, None, 1).await?.is_empty())
+}
+
 /// An entity that uses a policy.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PolicyEntity {

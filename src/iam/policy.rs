@@ -133,8 +133,7 @@ pub async fn delete(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
                            versions. The default version is deleted with the policy.";
             return Err(Error::with(ErrorCode::DeleteConflict, message));
         }
-        let usage = attachment::usage(call, &AttachablePolicy::own(call.account, policy)).await?;
-        if usage.is_used() {
+        if attachment::is_used(call, &AttachablePolicy::own(call.account, policy)).await? {
             let message = "Cannot delete a policy attached to entities.";
             return Err(Error::with(ErrorCode::DeleteConflict, message));
         }
@@ -152,7 +151,7 @@ pub(crate) async fn delete_with_versions(call: &IamContext<'_>, name: &Name) -> 
         if policy.versions.len() > 1 {
             transaction.does("iam:DeletePolicyVersion")?;
         }
-        if attachment::usage(call, &AttachablePolicy::own(call.account, policy)).await?.is_used() {
+        if attachment::is_used(call, &AttachablePolicy::own(call.account, policy)).await? {
             return Err(Error::with(
                 ErrorCode::DeleteConflict,
                 "Cannot delete a policy attached to entities.",

@@ -84,11 +84,11 @@ fn dn_in(path: &str) -> Option<Dn> {
 
 impl IamService {
     async fn mapped_groups(&self) -> Result<Arc<MappedGroups>, Error> {
-        // Read before the rows. If a commit comes in between, the result is outdated at once.
-        let generation = self.store.identities().generation();
-        let cached = self.sources.groups.lock().clone();
-        if let Some((_, groups)) = cached.filter(|(read_at, _)| *read_at == generation) {
-            return Ok(groups);
+        let tracker = self.store.identities().tracker();
+        if let Some((_, groups)) =
+            self.sources.groups.lock().as_ref().filter(|(rows, _)| tracker.is_valid(rows))
+        {
+            return Ok(Arc::clone(groups));
         }
         let mut groups = MappedGroups::new();
         let add = |_: &_, group: Group| {
@@ -96,9 +96,11 @@ impl IamService {
                 groups.entry(dn.key()).or_default().push(group);
             }
         };
-        self.for_each_row(identity_keys::groups(AccountId::MAIN), add).await?;
+        let (read, rows) =
+            tracker.track(self.for_each_row(identity_keys::groups(AccountId::MAIN), add)).await;
+        read?;
         let groups = Arc::new(groups);
-        *self.sources.groups.lock() = Some((generation, Arc::clone(&groups)));
+        *self.sources.groups.lock() = Some((rows, Arc::clone(&groups)));
         Ok(groups)
     }
 
@@ -286,3 +288,7 @@ pub(crate) fn is_caller(call: &IamContext<'_>, text: &str) -> bool {
 pub(crate) fn dn_of_caller(call: &IamContext<'_>) -> Option<Dn> {
     call.caller.claims().find(|(name, _)| *name == DN_KEY).and_then(|(_, value)| Dn::parse(value))
 }
+
+#[cfg(test)]
+#[path = "mapping_tests.rs"]
+mod tests;

@@ -29,6 +29,7 @@ use super::IamService;
 use crate::client::HttpClient;
 use crate::client::ldap::LdapDirectory;
 use crate::config::SignInSettings;
+use crate::store::Dependencies;
 use crate::tls;
 
 use mapping::MappedGroups;
@@ -48,8 +49,8 @@ const CONNECTIONS_MAX: usize = 16;
 pub(crate) struct IdentitySources {
     directory: Option<LdapDirectory>,
     connections: Semaphore,
-    /// The groups that stand for groups of the directory, and the generation of IAM data that they were read from.
-    groups: Mutex<Option<(u64, Arc<MappedGroups>)>>,
+    /// The groups that stand for groups of the directory, and the rows that they were read from.
+    groups: Mutex<Option<(Dependencies, Arc<MappedGroups>)>>,
     providers: Vec<OpenIdProvider>,
     /// The provider of `console.issuer`, if its client has a secret.
     console: Option<OpenIdProvider>,
