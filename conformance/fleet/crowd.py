@@ -20,6 +20,7 @@ from crowd_site import Site
 from crowd_site import fill
 from crowd_site import on_postgres
 from crowd_site import on_volume
+from process import until
 from usage import cpu_seconds
 from usage import resident_mib
 
@@ -125,7 +126,7 @@ def measure_latency(site: Site) -> None:
     print(f"{site.users} people: at most {highest:.0f} actions/s", flush=True)
     print(f"70 %: {summary(site.play(rate, LATENCY_SECONDS))}", flush=True)
     print(f"70 %, scrub: {summary(play_with_scrub(site, rate, LATENCY_SECONDS))}", flush=True)
-    for percent in (70, 50, 35):
+    for percent in (70, 50, 35, 20):
         report = play_with_scrub(site, int(highest * percent / 100), LATENCY_SECONDS, registrations)
         print(f"{percent} %, scrub, 50 registrations/s: {summary(report)}", flush=True)
 
@@ -138,6 +139,7 @@ def measure(sites: list[Site], budget: str, downloads: int) -> None:
     measure_start(sites)
     for site in sites:
         warm(site, downloads)
+    until("the end of the scrubs", lambda: not any("scrub" in site.busy_jobs() for site in sites), patience=3600, pause=1)
     measure_requests(sites)
 
 

@@ -45,18 +45,18 @@ class Site:
         """Returns the number of statements that the database has run."""
         return int(self.database.sql(STATEMENTS)) if self.database else 0
 
-    def command(self, *words: str, settings: dict[str, str] | None = None) -> str:
+    def command(self, *words: str, settings: dict[str, str] | None = None, check: bool = True) -> str:
         """Runs a command of an operator."""
         environment = {**holdall.environment(), "HOLDALL_ADMIN_ADDRESS": f"127.0.0.1:{self.server.admin_port}", **(settings or {})}
-        return subprocess.run([self.server.program, *words], env=environment, stdout=subprocess.PIPE, text=True, check=True).stdout
+        return subprocess.run([self.server.program, *words], env=environment, stdout=subprocess.PIPE, text=True, check=check).stdout
 
     def play(self, rate: int, seconds: int, *options: str) -> Report:
-        """Fills the deployment, plays its people, and returns the report."""
+        """Fills the deployment, plays its people, and returns the report, which has the failed actions."""
         report: Report = json.loads(self.command(
             "bench", "crowd", "--json", "--quiet", "--size=1KiB", f"--people={self.people}", f"--users={self.users}", f"--rate={rate}",
             f"--duration={seconds}s", f"--pid={','.join(map(str, self.processes()))}", *options,
             f"--endpoint=http://127.0.0.1:{self.server.port}", f"--console=http://127.0.0.1:{self.console}",
-            settings={"AWS_ACCESS_KEY_ID": holdall.ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": holdall.SECRET_KEY}))
+            settings={"AWS_ACCESS_KEY_ID": holdall.ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": holdall.SECRET_KEY}, check=False))
         return report
 
     def client(self) -> Client:

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
+use crate::harness::process::CommandOutput;
 use crate::harness::process::Process;
 use crate::harness::process::argument;
 use crate::harness::server::ACCESS_KEY;
@@ -25,6 +26,12 @@ impl Crowd {
     }
 
     fn play(&self, options: &str) -> Value {
+        let output = self.run(options);
+        assert_eq!(output.code, 0, "{}{}", output.out, output.err);
+        serde_json::from_str(&output.out).unwrap()
+    }
+
+    fn run(&self, options: &str) -> CommandOutput {
         let (people, endpoint) = (self.folder.path().join("people"), self.server.address());
         let line = format!(
             "bench crowd --json --quiet --endpoint http://{endpoint} --console http://{} --access-key {ACCESS_KEY} \
@@ -32,7 +39,7 @@ impl Crowd {
             self.console,
             argument(&people)
         );
-        serde_json::from_str(&self.server.run_ok(&line.split(' ').collect::<Vec<_>>())).unwrap()
+        self.server.run(&line.split(' ').collect::<Vec<_>>())
     }
 }
 
@@ -69,4 +76,13 @@ fn a_stall_of_the_server_delays_all_actions_that_were_due() {
         head["done"] == 20 && head["p50_millis"].as_f64() > head["max_millis"].as_f64().map(|max| max / 2.0),
         "{report}"
     );
+}
+
+#[test]
+fn failed_actions_fail_the_command() {
+    let mut crowd = Crowd::new();
+    crowd.play("--users 1 --rate 1 --duration 1ms");
+    crowd.console = crowd.server.admin_address().to_string();
+    let output = crowd.run("--users 1 --rate 4 --duration 500ms --only browse");
+    assert!(output.code == 1 && output.err.contains("2 of 2 actions failed"), "{}", output.err);
 }

@@ -37,7 +37,7 @@ pub struct CrowdArgs {
     #[arg(long, default_value = "http://127.0.0.1:9000")]
     endpoint: String,
     /// URL of the console
-    #[arg(long, default_value = "http://127.0.0.1:9001")]
+    #[arg(long, default_value = "http://127.0.0.1:9002")]
     console: String,
     /// Access key of the root user
     #[arg(long, env = "AWS_ACCESS_KEY_ID")]
@@ -69,7 +69,7 @@ pub struct CrowdArgs {
     /// Choose every person equally often, instead of the Nth person 1/N as often as the first
     #[arg(long)]
     uniform: bool,
-    /// Size of the files
+    /// Size of uploads, and of the files of new people. Existing people keep their files
     #[arg(long, default_value = "4KiB", value_parser = parse_size)]
     size: u64,
     /// Number of actions that can run at once. Others wait, and the wait counts as latency
@@ -158,6 +158,9 @@ pub(super) async fn run(args: CrowdArgs) -> anyhow::Result<()> {
     }
     if args.size > SIZE_MAX {
         bail!("--size is at most 64MiB");
+    }
+    if args.duration.is_zero() {
+        bail!("--duration must be longer than 0s");
     }
     let site = Rc::new(Site::new(args)?);
     let people: Rc<[Person]> = people::fill(&site).await?.into();

@@ -104,13 +104,19 @@ pub(super) async fn fill(site: &Rc<Site>) -> anyhow::Result<Vec<Person>> {
     }
     let bar = progress::bar((wanted - people.len()) as u64, "people", site.args.quiet);
     let people = RefCell::new(people);
+    let refused = || {
+        let (endpoint, console) = (&site.args.endpoint, &site.args.console);
+        format!(
+            "cannot create a person with --endpoint {endpoint}, --console {console} and the root credentials"
+        )
+    };
     // The first lines of the file are the people with passwords, so these are complete before the others begin.
     for (end, has_password, workers) in [(wanted.min(PASSWORDS), true, 1), (wanted, false, PARALLEL)] {
         let missing = RefCell::new(people.borrow().len()..end);
         let work = async || {
             let mut client = site.client();
             while missing.borrow_mut().next().is_some() {
-                let person = client.create(has_password).await.context("cannot create a person")?;
+                let person = client.create(has_password).await.with_context(refused)?;
                 let Person { name, home, access_key, secret_key } = &person;
                 (&file)
                     .write_all(format!("{name} {home} {access_key} {secret_key}\n").as_bytes())

@@ -64,7 +64,7 @@ impl CrowdReport<'_> {
     }
 }
 
-/// Prints the report.
+/// Prints the report. Returns an error if actions have failed.
 pub(super) fn print(args: &CrowdArgs, measured: &CrowdResult) -> anyhow::Result<()> {
     let actions: BTreeMap<_, _> =
         measured.tallies.iter().map(|(action, tally)| (*action, ActionReport::of(tally))).collect();
@@ -81,8 +81,10 @@ pub(super) fn print(args: &CrowdArgs, measured: &CrowdResult) -> anyhow::Result<
         server_peak_mib: has_server.then_some(measured.peak_kib >> 10),
     };
     if args.json {
-        return terminal::print_json(&report);
+        terminal::print_json(&report)?;
+    } else {
+        terminal::print(report.lines());
     }
-    terminal::print(report.lines());
+    anyhow::ensure!(done == sent, "{} of {sent} actions failed", sent - done);
     Ok(())
 }
