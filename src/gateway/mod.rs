@@ -194,8 +194,8 @@ impl Gateway {
             turn = Some(match self.queue.try_enter() {
                 Some(turn) => turn,
                 None => {
-                    Box::pin(self.queue.enter(budget_holder(&sender.identity, arrival.client.address)))
-                        .await?
+                    let holder = budget_holder(&sender.identity, arrival.client.address);
+                    Box::pin(self.metrics.load.requests.wait(self.queue.enter(holder))).await?
                 }
             });
         }

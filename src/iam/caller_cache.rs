@@ -294,6 +294,7 @@ impl IamService {
         token: Option<&str>,
         outdated: Option<CallerEntry>,
     ) -> Result<Arc<CachedCaller>, LookupError> {
+        self.store.metrics().load.caller_misses.inc();
         let load = async {
             match token {
                 Some(token) => Box::pin(self.load_session(access_key, token, false)).await,

@@ -56,6 +56,7 @@ impl<'a> BucketCatalog<'a> {
         if let Some(row) = cache.get(name, tracker) {
             return Ok(Some(row));
         }
+        self.store.metrics.load.bucket_misses.inc();
         let key = keys::bucket(name);
         // Its future would enlarge that of every request.
         let (row, dependencies) =

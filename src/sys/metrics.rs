@@ -14,6 +14,7 @@ use prometheus::Registry;
 use prometheus::TextEncoder;
 use prometheus::core::Collector;
 
+use super::metrics_load::LoadMetrics;
 use super::metrics_protection::ProtectionGauges;
 use super::metrics_recovery::RecoveryGauges;
 
@@ -106,6 +107,7 @@ pub struct Metrics {
     servers: IntGaugeVec,
     pub(crate) protection: ProtectionGauges,
     pub(crate) recovery: RecoveryGauges,
+    pub(crate) load: LoadMetrics,
 }
 
 /// Values shown for the engines of shared mode.
@@ -407,6 +409,7 @@ impl Metrics {
             servers: gauges("holdall_servers", "Running servers that share the engines", &[])?,
             protection: ProtectionGauges::new(&registry)?,
             recovery: RecoveryGauges::new(&registry)?,
+            load: LoadMetrics::new(&registry)?,
             registry,
         };
         metrics.repair_queue(&[]);

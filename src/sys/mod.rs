@@ -13,6 +13,7 @@ pub mod entropy;
 pub mod failpoint;
 pub mod machine;
 pub mod metrics;
+mod metrics_load;
 mod metrics_protection;
 mod metrics_recovery;
 pub(crate) mod metrics_traffic;

@@ -42,9 +42,15 @@ async fn the_changes_of_other_people_leave_callers_and_buckets_in_the_caches() {
     bob.call("PUT", "shares", json!({ "key": "d/", "name": "eve", "access": "read" })).await;
     server.share(&bob.caller, json!({ "bucket": bob.home, "key": "d/a", "access": "read" })).await;
     server.call("iam", "Action=CreateAccessKey&UserName=bob").await;
+    let misses = || {
+        let load = &server.fixture.store.metrics().load;
+        [load.caller_misses.get(), load.bucket_misses.get()]
+    };
+    let misses_before = misses();
     assert!(is_same_entry(&before.0, &server.cached(&ada.caller).await), "the session");
     assert!(is_same_entry(&before.1, &server.cached(&key).await), "the key");
     assert!(Arc::ptr_eq(&before.2, &home().await));
+    assert!(misses() == misses_before && !misses_before.contains(&0));
 
     let by_key = Person { server: &server, caller: key, home: ada.home.clone() };
     let reads = async || {

@@ -1,0 +1,61 @@
+//! Metrics that show whether a server is too small for its load: misses of caches, and requests that wait.
+
+use prometheus::IntCounter;
+use prometheus::IntCounterVec;
+use prometheus::IntGauge;
+use prometheus::IntGaugeVec;
+use prometheus::Opts;
+use prometheus::Registry;
+
+use super::metrics::register;
+
+/// One counter for each cache, and one gauge for each queue.
+pub(crate) struct LoadMetrics {
+    pub(crate) caller_misses: IntCounter,
+    pub(crate) bucket_misses: IntCounter,
+    pub(crate) requests: QueueGauge,
+    pub(crate) listings: QueueGauge,
+    pub(crate) uploads: QueueGauge,
+}
+
+/// Number of the requests in a queue.
+pub(crate) struct QueueGauge(IntGauge);
+
+/// Counts a request until it is dropped, so that a cancelled one no longer counts.
+struct CountedRequest<'a>(&'a IntGauge);
+
+impl LoadMetrics {
+    pub(super) fn new(registry: &Registry) -> prometheus::Result<Self> {
+        let misses = Opts::new(
+            "holdall_cache_misses_total",
+            "Callers and buckets that were looked up in the metadata",
+        );
+        let misses = register(registry, IntCounterVec::new(misses, &["cache"]))?;
+        let waiting = Opts::new("holdall_requests_waiting", "Requests that wait for their turn");
+        let waiting = register(registry, IntGaugeVec::new(waiting, &["queue"]))?;
+        let [caller_misses, bucket_misses] =
+            ["callers", "buckets"].map(|cache| misses.with_label_values(&[cache]));
+        let [requests, listings, uploads] =
+            ["requests", "listings", "uploads"].map(|queue| QueueGauge(waiting.with_label_values(&[queue])));
+        Ok(Self { caller_misses, bucket_misses, requests, listings, uploads })
+    }
+}
+
+impl QueueGauge {
+    /// Counts a request while it waits for `turn`.
+    pub(crate) async fn wait<T>(&self, turn: impl Future<Output = T>) -> T {
+        self.0.inc();
+        let _counted = CountedRequest(&self.0);
+        turn.await
+    }
+}
+
+impl Drop for CountedRequest<'_> {
+    fn drop(&mut self) {
+        self.0.dec();
+    }
+}
+
+#[cfg(test)]
+#[path = "metrics_load_tests.rs"]
+mod tests;
