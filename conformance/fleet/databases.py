@@ -248,7 +248,7 @@ def away(lab: Lab) -> None:
     expect(client_of(first).request("GET", "/other/copy")[0] == 503, "a bucket without its database answers")
     lab.objects.delete(client_of(first), ["first-0"])
     for number, server in enumerate((first, lab.server())):
-        lab.until_status(server, 1, "database third", "unavailable")
+        lab.until_status(server, 1, "database third", "unavailable", "third cannot be used", "second serves reads and writes")
         lab.objects.put(client_of(server), "meanwhile", 3)
         lab.objects.verify(client_of(server))
         for bucket in range(10):

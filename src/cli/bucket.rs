@@ -38,8 +38,12 @@ pub(super) struct BucketArgs {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// List the buckets of all accounts with their usage and quota
-    #[command(after_help = "Examples:\n  holdall bucket list")]
-    List,
+    #[command(after_help = "Examples:\n  holdall bucket list\n  holdall bucket list --prefix team-")]
+    List {
+        /// List only the buckets whose names begin with this text
+        #[arg(long)]
+        prefix: Option<String>,
+    },
     /// Set the quota of a bucket
     #[command(after_help = "\
 Writes that exceed the quota fail with QuotaExceeded. A quota below the current usage deletes
@@ -131,19 +135,16 @@ pub(super) fn run(args: &BucketArgs) -> anyhow::Result<()> {
     let mut remote = AdminClient::new(&args.remote)?;
     let path = |bucket: &str| format!("/admin/v1/buckets/{}", encoded(bucket));
     match &args.command {
-        Command::List => {
-            let buckets = all(&mut remote)?;
+        Command::List { prefix } => {
+            let buckets = all(&mut remote, prefix.as_deref())?;
             let text = table(&buckets);
             args.remote.print(&Buckets { buckets, next: None }, text)
         }
         Command::Quota { bucket, limits } => {
             // A limit that is not set on the command line keeps its current value.
-            let current = match limits.none {
+            let current = match limits.none || limits.objects.is_some() && limits.size.is_some() {
                 true => Quota::default(),
-                false => {
-                    let current = all(&mut remote)?.into_iter().find(|one| one.name == *bucket);
-                    current.map(|one| one.quota).unwrap_or_default()
-                }
+                false => remote.get::<Bucket>(&path(bucket))?.quota,
             };
             let quota =
                 Quota { objects: limits.objects.or(current.objects), bytes: limits.size.or(current.bytes) };
@@ -187,15 +188,14 @@ fn compression_table(bucket: &str, status: CompressionStatus) -> Lines {
     human::table(&["NAME", "COMPRESSION"], &[vec![bucket.to_owned(), setting]])
 }
 
-fn all(remote: &mut AdminClient) -> anyhow::Result<Vec<Bucket>> {
+fn all(remote: &mut AdminClient, prefix: Option<&str>) -> anyhow::Result<Vec<Bucket>> {
     let (mut all, mut after) = (Vec::new(), String::new());
+    let prefix = prefix.map(|prefix| format!("&prefix={}", encoded(prefix))).unwrap_or_default();
     loop {
-        let page: Buckets = remote.get(&format!("/admin/v1/buckets{after}"))?;
+        let page: Buckets = remote.get(&format!("/admin/v1/buckets?after={}{prefix}", encoded(&after)))?;
         all.extend(page.buckets);
-        match page.next {
-            Some(next) => after = format!("?after={}", encoded(&next)),
-            None => return Ok(all),
-        }
+        let Some(next) = page.next else { return Ok(all) };
+        after = next;
     }
 }
 

@@ -159,10 +159,16 @@ fn shared_screen(status: &Status, shared: &EngineStatus, now: Timestamp) -> Line
     let primary = shared.primary.iter().map(|primary| format!("; {primary}"));
     let primary: String =
         primary.chain(shared.timeline.map(|timeline| format!(", timeline {timeline}"))).collect();
-    let mut facts = vec![
-        ("database", format!("{}{primary}", serves(shared.database_reads, shared.database_writes))),
-        ("part store", serves(shared.part_store_reads, shared.part_store_writes).to_owned()),
-    ];
+    let mut facts =
+        vec![("database", format!("{}{primary}", serves(shared.database_reads, shared.database_writes)))];
+    for further in &shared.further {
+        let primary = further.primary.as_ref().map(|primary| format!("; {primary}")).unwrap_or_default();
+        facts.push((
+            "database",
+            format!("{} {}{primary}", further.name, serves(further.reads, further.writes)),
+        ));
+    }
+    facts.push(("part store", serves(shared.part_store_reads, shared.part_store_writes).to_owned()));
     facts.extend(
         (shared.database_reads && !shared.trial).then(|| ("last scrub", scrub(&status.redundancy, now))),
     );

@@ -45,6 +45,17 @@ impl Service {
         policy::authorize(&[request]).is_ok()
     }
 
+    /// Returns texts of which one begins the name of each bucket for which [`Self::may_administer`] allows an action.
+    pub(crate) fn administered_prefixes(&self, context: &RequestContext<'_>, action: &str) -> Vec<String> {
+        policy::bucket_prefixes(&AccessRequest {
+            identity: context.identity,
+            permissions: context.permissions,
+            permission: RequiredPermission::new(action, None, None),
+            resource_policies: None,
+            conditions: &context.conditions(self.clock.now()),
+        })
+    }
+
     /// Requires an action on a resource of this owner.
     ///
     /// # Errors

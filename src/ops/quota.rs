@@ -6,9 +6,12 @@ use super::Error;
 use super::Service;
 use super::bucket::configured;
 use crate::base::Timestamp;
+use crate::ops::bucket::list::ranges;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
 use crate::store::Bucket;
+use crate::store::bucket_index::BucketPage;
+use crate::store::bucket_index::BucketTerm;
 use crate::store::records;
 use crate::store::records::BucketFiles;
 use crate::store::records::Quota;
@@ -34,6 +37,14 @@ pub struct BucketUsage {
     pub quota: Quota,
 }
 
+/// The buckets among which are all that a caller may see.
+pub(crate) struct BucketScope<'a> {
+    /// Canonical id of their owner; `None` for any.
+    pub(crate) owner: Option<&'a str>,
+    /// One of these texts begins each name.
+    pub(crate) prefixes: Vec<String>,
+}
+
 impl Service {
     /// Returns the usage of the buckets after the name `after`, sorted by name, and whether there are more.
     ///
@@ -41,9 +52,55 @@ impl Service {
     /// The store failed.
     pub async fn list_bucket_usage(&self, after: Option<&str>) -> Result<(Vec<BucketUsage>, bool), Error> {
         let (rows, more) = self.store.buckets().list(after, "", BUCKETS_MAX).await?;
+        Ok((self.usages_of(&rows).await?, more))
+    }
+
+    /// Like [`Self::list_bucket_usage`], for the buckets with a prefix that a caller may see. If there are more, the page is full.
+    pub(crate) async fn list_visible_usage(
+        &self,
+        scope: BucketScope<'_>,
+        (wanted, start): (&str, Option<&str>),
+        is_visible: impl Fn(&records::Bucket) -> bool,
+    ) -> Result<(Vec<BucketUsage>, bool), Error> {
+        let mut rows = Vec::new();
+        for prefix in ranges(scope.prefixes, wanted) {
+            let mut after = start.map(str::to_owned);
+            while rows.len() <= BUCKETS_MAX {
+                let page = self.bucket_page(scope.owner, &prefix, after.as_deref()).await?;
+                rows.extend(page.buckets.into_iter().filter(&is_visible));
+                let Some(next) = page.next else { break };
+                after = Some(next);
+            }
+        }
+        let has_more = rows.len() > BUCKETS_MAX;
+        rows.truncate(BUCKETS_MAX);
+        Ok((self.usages_of(&rows).await?, has_more))
+    }
+
+    /// Reads one bucket more than a reply has.
+    async fn bucket_page(
+        &self,
+        owner: Option<&str>,
+        prefix: &str,
+        after: Option<&str>,
+    ) -> Result<BucketPage, Error> {
+        let (catalog, limit) = (self.store.buckets(), BUCKETS_MAX + 1);
+        Ok(match owner {
+            Some(owner) => catalog.find(BucketTerm::Owner(owner), (prefix, after), limit).await?,
+            None => {
+                let (buckets, has_more) = catalog.list(after, prefix, limit).await?;
+                BucketPage {
+                    next: buckets.last().filter(|_| has_more).map(|last| last.name.clone()),
+                    buckets,
+                }
+            }
+        })
+    }
+
+    async fn usages_of(&self, rows: &[records::Bucket]) -> Result<Vec<BucketUsage>, Error> {
         let ids: Vec<_> = rows.iter().map(|row| row.id).collect();
         let usages = self.store.buckets().usages(&ids).await?;
-        Ok((rows.iter().zip(&usages).map(|(row, usage)| described(row, usage)).collect(), more))
+        Ok(rows.iter().zip(&usages).map(|(row, usage)| described(row, usage)).collect())
     }
 
     /// Returns the usage of a bucket.

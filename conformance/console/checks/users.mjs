@@ -43,6 +43,14 @@ async function crowd(administrator, server) {
   await page.getByLabel("Find a bucket").fill("of-20009");
   await administrator.until(async () => assert.deepEqual(await page.locator("#main tbody a").allTextContents(), ["of-20009"]));
   await administrator.picture("many-buckets");
+  await administrator.go("buckets");
+  await administrator.sees("Quota");
+  let pages = 0;
+  page.on("request", request => void (pages += Number(request.url().includes("admin/v1/buckets"))));
+  await page.getByLabel("Find a bucket").fill("of-20009");
+  await administrator.until(async () => assert.deepEqual(await page.locator("#main tbody a").allTextContents(), ["of-20009"]));
+  await administrator.sees("Type the beginning of the name");
+  assert.ok(pages <= 6, `the search has read ${pages} pages`);
   await administrator.go("overview");
   await administrator.sees("10,01");
   await administrator.click("Count again");

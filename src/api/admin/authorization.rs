@@ -23,6 +23,7 @@ use crate::base::VolumeId;
 use crate::config::names_credential_source;
 use crate::ops::RequestContext;
 use crate::ops::Service;
+use crate::ops::quota::BucketScope;
 use crate::policy::RequiredPermission;
 use crate::policy::Resource;
 use crate::s3::error_code::ErrorCode;
@@ -130,6 +131,19 @@ pub(super) fn may_see_bucket(request: &AdminRequest<'_>, service: &Service, name
     let Sender::Administrator(caller) = request.sender else { return true };
     let permission = RequiredPermission::named("holdall:GetBucket", bucket_arn(name));
     service.may_administer(&request.context(service), &permission, owner_for(caller, owner))
+}
+
+/// Returns the buckets among which [`may_see_bucket`] chooses.
+pub(super) fn bucket_scope<'a>(request: &AdminRequest<'a>, service: &Service) -> BucketScope<'a> {
+    let Sender::Administrator(context) = request.sender else {
+        return BucketScope { owner: None, prefixes: vec![String::new()] };
+    };
+    let owner =
+        context.identity.caller().map(|caller| &*caller.canonical_id).filter(|id| *id != MAIN_CANONICAL_ID);
+    BucketScope {
+        owner,
+        prefixes: service.administered_prefixes(&request.context(service), "holdall:GetBucket"),
+    }
 }
 
 /// Administrators of the main account see the size of all buckets, others that of their own.

@@ -17,6 +17,7 @@ use crate::ops::quota::BucketUsage;
 use crate::s3::date;
 use crate::s3::lifecycle::read_with_keys;
 use crate::s3::name::BucketName;
+use crate::store::records::Bucket;
 use crate::store::records::Quota;
 use crate::store::records::UsagePoint;
 
@@ -48,16 +49,13 @@ pub(super) async fn handle(request: &AdminRequest<'_>) -> Result<HttpResponse, A
 }
 
 async fn list(request: &AdminRequest<'_>, service: &Service) -> Result<HttpResponse, AdminError> {
-    let after = match request.query.split_once('=') {
-        None if request.query.is_empty() => None,
-        Some(("after", after)) => Some(percent_decode(after)?),
-        _ => return Err(AdminError::invalid("the only parameter of this request is after")),
-    };
-    let (usages, has_more) = service.list_bucket_usage(after.as_deref()).await?;
+    let [after, prefix] = request.parameters(["after", "prefix"])?;
+    let (scope, prefix) = (authorization::bucket_scope(request, service), prefix.unwrap_or_default());
+    let is_visible = |row: &Bucket| authorization::may_see_bucket(request, service, &row.name, &row.owner);
+    let (usages, has_more) =
+        service.list_visible_usage(scope, (&prefix, after.as_deref()), is_visible).await?;
     let next = usages.last().filter(|_| has_more).map(|usage| usage.name.clone());
-    let is_visible =
-        |usage: &BucketUsage| authorization::may_see_bucket(request, service, &usage.name, &usage.owner);
-    let buckets = usages.into_iter().filter(is_visible).map(document).collect();
+    let buckets = usages.into_iter().map(document).collect();
     Ok(json(StatusCode::OK, &wire::Buckets { buckets, next }))
 }
 

@@ -37,6 +37,9 @@ pub(crate) struct EngineStatus {
     pub(crate) timeline: Option<i64>,
     pub(crate) database_reads: bool,
     pub(crate) database_writes: bool,
+    /// The databases besides the first one.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) further: Vec<DatabaseStatus>,
     pub(crate) part_store_reads: bool,
     pub(crate) part_store_writes: bool,
     /// End of the time after an adoption in which no part is deleted.
@@ -44,6 +47,16 @@ pub(crate) struct EngineStatus {
     pub(crate) servers: Vec<ListedServer>,
     /// The objects of the first parts that are missing or damaged.
     pub(crate) damaged: Vec<DamagedPart>,
+}
+
+/// State of a further database.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct DatabaseStatus {
+    pub(crate) name: String,
+    /// The primary as `host:port/database`; null while there is none.
+    pub(crate) primary: Option<String>,
+    pub(crate) reads: bool,
+    pub(crate) writes: bool,
 }
 
 /// List of the servers that share the engines.
@@ -92,7 +105,18 @@ impl From<EngineHealth> for EngineStatus {
             health;
         let (database_reads, part_store_reads) = (database.failure.is_none(), part_store_failure.is_none());
         let (primary, timeline) = database.primary.unzip();
+        let further = health.further.into_iter().map(|further| {
+            let reads = further.state.failure.is_none();
+            let writes = reads && !further.state.commits_wait && !is_trial;
+            DatabaseStatus {
+                name: further.name,
+                primary: further.state.primary.map(|(name, _)| name),
+                reads,
+                writes,
+            }
+        });
         Self {
+            further: further.collect(),
             trial: is_trial,
             primary,
             timeline: timeline.filter(|timeline| *timeline > 0),

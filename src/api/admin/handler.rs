@@ -25,6 +25,7 @@ use super::health;
 use super::health::ChangeKind;
 use super::health::ChangeRecord;
 use super::identity;
+use super::identity::percent_decode;
 use super::import;
 use super::labels;
 use super::labels::LabelledVolume;
@@ -71,6 +72,28 @@ pub(super) enum Sender<'a> {
 }
 
 impl<'a> AdminRequest<'a> {
+    /// Returns the values of the query in the order of `names`. Other parameters are refused.
+    pub(super) fn parameters<const N: usize>(
+        &self,
+        names: [&str; N],
+    ) -> Result<[Option<String>; N], AdminError> {
+        let mut values = [const { None }; N];
+        for pair in self.query.split('&').filter(|pair| !pair.is_empty()) {
+            let found = pair
+                .split_once('=')
+                .and_then(|(name, value)| Some((names.iter().position(|known| *known == name)?, value)));
+            let invalid = || {
+                AdminError::invalid(format!(
+                    "the parameters of this request are {}, each at most once",
+                    names.join(", ")
+                ))
+            };
+            let (index, value) = found.filter(|(index, _)| values[*index].is_none()).ok_or_else(invalid)?;
+            values[index] = Some(percent_decode(value)?.into_owned());
+        }
+        Ok(values)
+    }
+
     /// Collects the parts of a request that handlers need.
     pub(super) fn new(
         state: &'a AdminState,

@@ -20,6 +20,7 @@ use super::Head;
 use super::Response;
 use super::Server;
 use super::credentials;
+use super::minio_rights;
 use super::secret;
 use crate::auth::Secret;
 use crate::auth::sign;
@@ -222,6 +223,26 @@ async fn usage_has_the_buckets_of_all_pages() {
     let usage: Value = serde_json::from_slice(&actix_web::body::to_bytes(body).await.unwrap()).unwrap();
     assert_eq!(usage["bucketsUsageInfo"].as_object().unwrap().len(), 1001);
     assert_eq!([&usage["bucketsCount"], &usage["objectsCount"], &usage["objectsTotalSize"]], [1001, 2, 10]);
+}
+
+#[actix_rt::test]
+async fn a_client_that_asks_for_no_page_gets_all_buckets() {
+    let server = Server::with_bucket().await;
+    server.fixture.more_buckets("bkt", 11_100).await;
+    server.user_with("ann", json!([minio_rights::allow("s3:ListBucket", "more-*")])).await;
+    for (caller, uri, count) in [
+        (credentials(), "/", 11_101),
+        (minio_rights::user("ann"), "/", 11_100),
+        (credentials(), "/?prefix=more", 10_000),
+    ] {
+        let body = actix_web::body::to_bytes(server.follow(&caller, uri).await.body).await.unwrap();
+        let text = std::str::from_utf8(&body).unwrap();
+        assert_eq!(text.matches("<Bucket>").count(), count);
+        assert_eq!(
+            text.ends_with("more-11099</BucketArn></Bucket></Buckets></ListAllMyBucketsResult>"),
+            uri == "/"
+        );
+    }
 }
 
 #[actix_rt::test]

@@ -11,7 +11,7 @@ use crate::auth::sign::Credentials;
 use crate::auth::sign::SignedPayload;
 use crate::auth::sign::encoded;
 
-fn user(name: &str) -> Credentials {
+pub(super) fn user(name: &str) -> Credentials {
     let secret = Secret::new("some-secret".to_owned());
     Credentials { access_key: name.to_owned(), secret, region: "us-east-1".to_owned() }
 }
@@ -27,7 +27,7 @@ impl Server {
     }
 
     /// Adds a user with a policy of the same name.
-    async fn user_with(&self, name: &str, statements: Value) {
+    pub(super) async fn user_with(&self, name: &str, statements: Value) {
         let policy = json!({ "Version": "2012-10-17", "Statement": statements });
         let put = self.mc("PUT", &format!("add-canned-policy?name={}", encoded(name)), &policy).await;
         assert_eq!(put.status, 200, "{}", put.text());
@@ -42,7 +42,7 @@ impl Server {
     }
 }
 
-fn allow(action: &str, resource: &str) -> Value {
+pub(super) fn allow(action: &str, resource: &str) -> Value {
     json!({ "Sid": "any text", "Effect": "Allow", "Action": [action], "Resource": [format!("arn:aws:s3:::{resource}")] })
 }
 

@@ -1,11 +1,18 @@
 //! ListBuckets (<https://docs.aws.amazon.com/AmazonS3/latest/API/API_ListBuckets.html>).
 
+use std::sync::Arc;
+
+use futures_util::StreamExt as _;
+use futures_util::stream;
+use futures_util::stream::LocalBoxStream;
+
 use crate::base::Timestamp;
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::s3::continuation_token;
 use crate::s3::error_code::ErrorCode;
 use crate::store::bucket_index::BucketTerm;
+use crate::store::records;
 
 /// Maximum number of buckets in one page, and the default.
 pub const MAX_BUCKETS: usize = 10_000;
@@ -74,7 +81,7 @@ pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<Output, Er
                     let next_token = buckets.last().map(|last| continuation_token::encode(&last.name));
                     return Ok(Output { owner: call.owner(), buckets, next_token, prefix: input.prefix });
                 }
-                buckets.push(Entry { name: row.name, created: row.created, region: row.region });
+                buckets.push(entry(row));
             }
             after = page.next;
             if after.is_none() {
@@ -88,8 +95,38 @@ pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<Output, Er
     Ok(Output { owner: call.owner(), buckets, next_token: None, prefix: input.prefix })
 }
 
+/// The buckets after the first page.
+pub(crate) type FurtherBuckets = LocalBoxStream<'static, Result<Vec<Entry>, Error>>;
+
+/// Returns the buckets that follow the first page of a request without parameters. Clients such as mc know no pages, and would
+/// take the first one for the whole list.
+pub(crate) async fn further(call: &OperationContext<'_>, first: &Output) -> Result<FurtherBuckets, Error> {
+    if !call.may_list_all_buckets()? {
+        // Each bucket needs a decision, which cannot be made after the handler has returned.
+        let (mut pages, mut token) = (Vec::new(), first.next_token.clone());
+        while token.is_some() {
+            let page = run(call, Input { token, ..Input::default() }).await?;
+            token = page.next_token;
+            pages.push(Ok(page.buckets));
+        }
+        return Ok(stream::iter(pages).boxed_local());
+    }
+    let after = first.buckets.last().map(|last| last.name.clone());
+    let start = (Arc::clone(&call.service.store), call.authorized.canonical_id().to_owned(), after);
+    let pages = stream::try_unfold(start, async |(store, owner, after)| {
+        let Some(after) = after else { return Ok(None) };
+        let page = store.buckets().find(BucketTerm::Owner(&owner), ("", Some(&after)), BATCH).await?;
+        Ok(Some((page.buckets.into_iter().map(entry).collect(), (store, owner, page.next))))
+    });
+    Ok(pages.boxed_local())
+}
+
+fn entry(row: records::Bucket) -> Entry {
+    Entry { name: row.name, created: row.created, region: row.region }
+}
+
 /// Returns the prefixes of the names that begin with `wanted` and with one of `visible`. They are sorted, and none begins with another.
-fn ranges(mut visible: Vec<String>, wanted: &str) -> Vec<String> {
+pub(in crate::ops) fn ranges(mut visible: Vec<String>, wanted: &str) -> Vec<String> {
     if visible.iter().any(|prefix| wanted.starts_with(prefix)) {
         return vec![wanted.to_owned()];
     }

@@ -137,6 +137,11 @@ impl Writer {
         self.content(&element.text)
     }
 
+    /// Returns the text since the last call, for a document that is sent in pieces.
+    pub(crate) fn take(&mut self) -> Vec<u8> {
+        std::mem::take(&mut self.out)
+    }
+
     /// Closes the root element and returns the document.
     pub fn finish(mut self, root: &str) -> Vec<u8> {
         self.close(root);

@@ -181,6 +181,19 @@ impl Fixture {
         self.store.buckets().get(&BucketName::new(name).unwrap()).await.unwrap().unwrap()
     }
 
+    /// Creates the buckets `more-00000`, `more-00001` and so on, with the owner of the bucket `like`.
+    pub(crate) async fn more_buckets(&self, like: &str, count: usize) {
+        use futures_util::StreamExt as _;
+
+        let like = self.store.buckets().get_by_name(like).await.unwrap().unwrap();
+        let create = async |number| {
+            let (id, name) = (self.store.new_bucket_id(), format!("more-{number:05}"));
+            let record = records::Bucket { id, name, ..like.record.clone() };
+            self.store.buckets().create(record, None).await.unwrap().unwrap();
+        };
+        futures_util::stream::iter(0..count).for_each_concurrent(200, create).await;
+    }
+
     pub(crate) async fn stage(&self, body: &[u8]) -> Staged {
         self.try_stage(body).await.unwrap()
     }

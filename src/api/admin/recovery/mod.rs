@@ -102,25 +102,6 @@ pub(super) async fn report(
 }
 
 impl RecoveryRequest<'_> {
-    /// Returns the values of the query in the order of `names`. Other parameters are refused.
-    fn query<const N: usize>(&self, names: [&str; N]) -> Result<[Option<String>; N], AdminError> {
-        let mut values = [const { None }; N];
-        for pair in self.request.query.split('&').filter(|pair| !pair.is_empty()) {
-            let found = pair
-                .split_once('=')
-                .and_then(|(name, value)| Some((names.iter().position(|known| *known == name)?, value)));
-            let invalid = || {
-                AdminError::invalid(format!(
-                    "the parameters of this request are {}, each at most once",
-                    names.join(", ")
-                ))
-            };
-            let (index, value) = found.filter(|(index, _)| values[*index].is_none()).ok_or_else(invalid)?;
-            values[index] = Some(percent_decode(value)?.into_owned());
-        }
-        Ok(values)
-    }
-
     /// Returns the bucket name in the path.
     fn bucket_name(&self) -> Result<BucketName, AdminError> {
         let name = percent_decode(self.request.parameter)?;

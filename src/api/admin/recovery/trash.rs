@@ -51,9 +51,11 @@ pub(in crate::api::admin) async fn owner_if_allowed(
 impl RecoveryRequest<'_> {
     /// Lists the buckets that have a trash or entries. The first page begins with the deleted buckets.
     pub(super) async fn list_trash(&self) -> Result<HttpResponse, AdminError> {
-        let ([after], trash, mut buckets) = (self.query(["after"])?, self.store.trash(), Vec::new());
+        let [after, prefix] = self.request.parameters(["after", "prefix"])?;
+        let (prefix, trash, mut buckets) = (prefix.unwrap_or_default(), self.store.trash(), Vec::new());
         if after.is_none() {
-            for deleted in trash.deleted_buckets(None).await? {
+            let all = trash.deleted_buckets(None).await?;
+            for deleted in all.into_iter().filter(|deleted| deleted.bucket.name.starts_with(&prefix)) {
                 let since = trash.after_horizon(deleted.bucket.id, deleted.trash_since).await?;
                 let document = self.trash_document(&deleted.bucket).await?;
                 buckets.push(wire::TrashDocument {
@@ -63,7 +65,7 @@ impl RecoveryRequest<'_> {
                 });
             }
         }
-        let (live, has_more) = self.store.buckets().list(after.as_deref(), "", PAGE).await?;
+        let (live, has_more) = self.store.buckets().list(after.as_deref(), &prefix, PAGE).await?;
         for bucket in &live {
             buckets.extend(
                 Some(self.trash_document(bucket).await?)
@@ -93,7 +95,7 @@ impl RecoveryRequest<'_> {
     }
 
     pub(super) async fn list_entries(&self) -> Result<HttpResponse, AdminError> {
-        let [prefix, after, deleted] = self.query(["prefix", "after", "deleted"])?;
+        let [prefix, after, deleted] = self.request.parameters(["prefix", "after", "deleted"])?;
         let prefix = prefix.unwrap_or_default();
         let bucket = self.trash_of(deleted.as_deref(), &prefix).await?;
         let after = after.map(|after| position(bucket, &after)).transpose()?;
@@ -108,7 +110,8 @@ impl RecoveryRequest<'_> {
     }
 
     pub(super) async fn empty_trash(&self) -> Result<HttpResponse, AdminError> {
-        let [prefix, after, until, deleted] = self.query(["prefix", "after", "until", "deleted"])?;
+        let [prefix, after, until, deleted] =
+            self.request.parameters(["prefix", "after", "until", "deleted"])?;
         let prefix = prefix.unwrap_or_default();
         let (bucket, now) = (self.trash_of(deleted.as_deref(), &prefix).await?, self.store.now());
         let after = after.map(|after| position(bucket, &after)).transpose()?;

@@ -224,3 +224,33 @@ fn a_denial_for_one_volume_protects_its_label() {
     };
     assert_eq!([is_refused(&[2, 1]), is_refused(&[2])], [true, false]);
 }
+
+#[test]
+fn the_pages_of_buckets_name_only_those_that_the_caller_may_see() {
+    let (listener, fixture) = TestListener::with_administrators();
+    tokio::runtime::Runtime::new().unwrap().block_on(fixture.more_buckets("photos", 1100));
+    let statement =
+        json!({"Effect": "Allow", "Action": "holdall:GetBucket", "Resource": "arn:aws:s3:::more-*50"});
+    let document = json!({"Version": "2012-10-17", "Statement": statement}).to_string();
+    let setup = json!({
+        "policy": [{"name": "some", "document": document}],
+        "user": [{"name": "some", "policies": ["some"]}],
+        "key": [{"user": "some", "access_key": "some", "secret_key": "a-secret-key"}],
+    });
+    assert_eq!(listener.send_json("POST", "/admin/v1/setup", &setup).status, 200);
+    for (caller, query, count, next) in [
+        ("nobody", "", 0, None),
+        ("tenant", "", 1, None),
+        ("some", "", 11, None),
+        ("operator", "", 1000, Some("more-00999")),
+        ("operator", "after=more-00999", 102, None),
+        ("operator", "after=&prefix=more-0105", 10, None),
+    ] {
+        let (_, page) = listener.send_by(caller, "GET", &format!("/admin/v1/buckets?{query}"), "");
+        assert_eq!(
+            (page["buckets"].as_array().unwrap().len(), page["next"].as_str()),
+            (count, next),
+            "{caller} {query}"
+        );
+    }
+}

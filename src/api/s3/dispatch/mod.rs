@@ -243,7 +243,14 @@ async fn with_document<'a>(
 
 async fn list_buckets(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
     let input = extract::bucket::list(authorized.request)?;
-    Ok(reply::bucket::list(&bucket::list::run(&authorized.call, input).await?))
+    let wants_all =
+        matches!(input, bucket::list::Input { prefix: None, token: None, max_buckets: None, region: None });
+    let first = bucket::list::run(&authorized.call, input).await?;
+    if wants_all && first.next_token.is_some() {
+        let further = Box::pin(bucket::list::further(&authorized.call, &first)).await?;
+        return Ok(reply::bucket::long_list(&first, further));
+    }
+    Ok(reply::bucket::list(&first))
 }
 
 async fn create_bucket(authorized: AuthorizedRequest<'_>, request_body: &mut RequestBody) -> ReplyResult {

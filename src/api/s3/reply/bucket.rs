@@ -1,6 +1,10 @@
 //! Replies of operations on buckets and listings.
 
 use actix_web::http::StatusCode;
+use bytes::Bytes;
+use futures_util::StreamExt as _;
+use futures_util::TryStreamExt as _;
+use futures_util::stream;
 
 use super::list::EntryForm;
 use super::list::ListedOwner;
@@ -8,6 +12,7 @@ use super::list::write_items;
 use super::list::write_owner;
 use super::list::write_versions;
 use crate::http::reply::Reply;
+use crate::http::reply::ReplyBody;
 use crate::ops::bucket::create;
 use crate::ops::bucket::head;
 use crate::ops::bucket::list as list_buckets;
@@ -26,17 +31,41 @@ pub use super::list::Encoding;
 
 /// Builds the reply to ListBuckets.
 pub fn list(output: &list_buckets::Output) -> Reply {
-    let mut writer = Writer::document("ListAllMyBucketsResult", 512 + output.buckets.len() * 160);
-    write_owner(&mut writer, "Owner", &output.owner);
-    writer.open("Buckets");
-    for bucket in &output.buckets {
-        writer.open("Bucket").text("Name", &bucket.name).date("CreationDate", bucket.created);
-        writer.text("BucketRegion", &bucket.region).text("BucketArn", &arn(&bucket.name)).close("Bucket");
-    }
+    let mut writer = begin_list(output);
     writer.close("Buckets");
     writer.optional("ContinuationToken", output.next_token.as_deref());
     writer.optional("Prefix", output.prefix.as_deref());
     Reply::document(writer.finish("ListAllMyBucketsResult"))
+}
+
+/// Builds the reply to ListBuckets from several pages, and sends it while they are read.
+pub(crate) fn long_list(first: &list_buckets::Output, further: list_buckets::FurtherBuckets) -> Reply {
+    let mut writer = begin_list(first);
+    let begin = stream::iter([Ok(writer.take())]);
+    let pages = further.map_ok(move |buckets| {
+        write_buckets(&mut writer, &buckets);
+        writer.take()
+    });
+    let end = stream::iter([Ok(b"</Buckets></ListAllMyBucketsResult>".to_vec())]);
+    let pieces = begin.chain(pages).chain(end).try_filter(|piece| std::future::ready(!piece.is_empty()));
+    Reply {
+        body: ReplyBody::Stream(None, Box::pin(pieces.map_ok(Bytes::from))),
+        ..Reply::document(Vec::new())
+    }
+}
+
+fn begin_list(output: &list_buckets::Output) -> Writer {
+    let mut writer = Writer::document("ListAllMyBucketsResult", 512 + output.buckets.len() * 160);
+    write_owner(&mut writer, "Owner", &output.owner);
+    write_buckets(writer.open("Buckets"), &output.buckets);
+    writer
+}
+
+fn write_buckets(writer: &mut Writer, buckets: &[list_buckets::Entry]) {
+    for bucket in buckets {
+        writer.open("Bucket").text("Name", &bucket.name).date("CreationDate", bucket.created);
+        writer.text("BucketRegion", &bucket.region).text("BucketArn", &arn(&bucket.name)).close("Bucket");
+    }
 }
 
 /// Header with the ARN of the bucket.

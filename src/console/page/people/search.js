@@ -5,19 +5,23 @@ import { Icon } from '../ui.js';
 
 /**
  * @template {{ name: string }} T
- * @param {(after: string | null, signal: AbortSignal) => Promise<{ items: T[], next: string | null }>} load
+ * @param {(after: string | null, signal: AbortSignal, prefix: string) => Promise<{ items: T[], next: string | null }>} load
  * @param {number} step rows that are shown at first, and added on request
+ * @param {number} readMax length of the list from which the server searches, by the beginning of the names
  */
-export function useSearch(load, step) {
-  const [list, setList] = useState({ items: /** @type {T[]} */ ([]), next: /** @type {string | null} */ (null), isComplete: false, error: /** @type {any} */ (null) });
+export function useSearch(load, step, readMax = Infinity) {
+  const unread = { items: /** @type {T[]} */ ([]), next: /** @type {string | null} */ (null), isComplete: false, error: /** @type {any} */ (null), prefix: '', isLong: false };
+  const [stored, setList] = useState(unread);
   const [{ text, wanted }, setQuestion] = useState({ text: '', wanted: step });
+  const isLong = stored.isLong || (!stored.isComplete && stored.items.length >= readMax);
+  const list = useMemo(() => (isLong && stored.prefix !== text ? { ...unread, prefix: text, isLong } : stored), [stored, text]);
   const found = useMemo(() => list.items.filter(({ name }) => name.toLowerCase().includes(text)), [list, text]);
   const isLoading = !list.isComplete && !list.error && found.length <= wanted;
   useEffect(() => {
     if (!isLoading) return;
     const abort = new AbortController();
-    load(list.next, abort.signal).then(
-      ({ items, next }) => abort.signal.aborted || setList({ items: list.items.concat(items), next, isComplete: !next, error: null }),
+    load(list.next, abort.signal, list.prefix).then(
+      ({ items, next }) => abort.signal.aborted || setList({ ...list, items: list.items.concat(items), next, isComplete: !next, error: null }),
       error => abort.signal.aborted || setList({ ...list, error }),
     );
     return () => abort.abort();
@@ -27,6 +31,7 @@ export function useSearch(load, step) {
     read: list.items.length,
     error: list.error,
     isLoading,
+    isLong,
     hasMore: found.length > wanted,
     more: () => setQuestion({ text, wanted: wanted + step }),
     /** @param {string} typed */

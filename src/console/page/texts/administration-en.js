@@ -34,6 +34,7 @@ export default {
     asTable: 'Show as a table',
 
     filter: 'Find a bucket',
+    byBeginning: 'Type the beginning of the name. Home folders begin with home-.',
     noBuckets: 'There are no such buckets.',
     next: 'Next page',
     previous: 'Previous page',

@@ -34,6 +34,7 @@ export default {
     asTable: '以表格显示',
 
     filter: '查找存储桶',
+    byBeginning: '请输入名称的开头。个人文件夹以 home- 开头。',
     noBuckets: '没有符合条件的存储桶。',
     next: '下一页',
     previous: '上一页',

@@ -8,16 +8,35 @@ import { admin, Refusal, words } from './api.js';
 import Bucket from './bucket.js';
 import Editor from './editor.js';
 
-/** Reads a page of buckets. Without the permission to see sizes, these are the buckets of the account. @param {string | null} after @param {AbortSignal} signal */
-async function load(after, signal) {
-  const page = await admin('GET', 'buckets', undefined, { signal, query: after ? { after } : {} });
-  if (page.buckets.length || page.next || after) return { items: page.buckets, next: page.next };
-  const document = await s3Document('GET', '', '', { signal });
-  return { items: elements(document, 'Bucket').map(bucket => ({ name: value(bucket, 'Name') })), next: null };
+/** Number of buckets in which the page finds any part of a name. */
+const SEARCHED_MAX = 5000;
+
+/** Begins a position in the list of S3. No name of a bucket has this character. */
+const OF_S3 = ':';
+
+/**
+ * Reads a page of buckets. Without the permission to see sizes, these are the buckets of the account.
+ * @param {string | null} after @param {AbortSignal} signal @param {string} prefix
+ */
+async function load(after, signal, prefix) {
+  if (!after?.startsWith(OF_S3)) {
+    const page = await admin('GET', 'buckets', undefined, { signal, query: { ...(after && { after }), ...(prefix && { prefix }) } });
+    if (page.buckets.length || page.next || after) return { items: page.buckets, next: page.next };
+  }
+  const query = { 'max-buckets': '1000', ...(prefix && { prefix }), ...(after && { 'continuation-token': after.slice(1) }) };
+  try {
+    const document = await s3Document('GET', '', '', { query, signal });
+    const token = value(document, 'ContinuationToken');
+    return { items: elements(document, 'Bucket').map(bucket => ({ name: value(bucket, 'Name') })), next: token ? OF_S3 + token : null };
+  } catch (/** @type {any} */ error) {
+    // The caller may see sizes, and no bucket has the prefix.
+    if (prefix && error.code === 'AccessDenied') return { items: [], next: null };
+    throw error;
+  }
 }
 
 function Buckets() {
-  const search = useSearch(load, 200);
+  const search = useSearch(load, 200, SEARCHED_MAX);
   const { rows, error, isLoading } = search;
   const columns = [
     { title: words('name'), cell: (/** @type {any} */ bucket) => html`<a href=${`#/buckets/${bucket.name}`}>${bucket.name}</a>` },
@@ -28,6 +47,7 @@ function Buckets() {
   return html`<${Page} title=${words('buckets')} />
     <${Refusal} error=${error} />
     <${SearchField} label=${words('filter')} search=${search} />
+    ${search.isLong && html`<p><small>${words('byBeginning')}</small></p>`}
     ${!error && !isLoading && rows.length === 0 && html`<${Empty} icon="bucket" title=${words('noBuckets')} />`}
     ${rows.length > 0 && html`<${Table} label=${words('buckets')} columns=${columns} rows=${rows} id=${(/** @type {any} */ bucket) => bucket.name} />`}
     <${More} search=${search} />`;

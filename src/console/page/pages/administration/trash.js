@@ -47,7 +47,15 @@ const describeRestore = restore => html`<li class="entry" key=${restore.id}>
 </li>`;
 
 function Buckets() {
-  const { data, error, reload, buttons } = usePages('trash', {});
+  const [prefix, setPrefix] = useState('');
+  return html`<${Page} title=${words('trash')} />
+    <${Field} label=${words('filter')} hint=${words('byBeginning')} type="search" onInput=${(/** @type {any} */ event) => setPrefix(event.target.value.trim().toLowerCase())} />
+    <${BucketList} key=${prefix} prefix=${prefix} />`;
+}
+
+/** @param {{ prefix: string }} properties */
+function BucketList({ prefix }) {
+  const { data, error, reload, buttons } = usePages('trash', prefix ? { prefix } : {});
   // Who guesses this address means the own trash.
   useEffect(() => void (error?.code === 'AccessDenied' && isOrdinary() && location.replace('#/deleted')), [error]);
   const restores = useLoad(signal => admin('GET', 'restores', undefined, { signal }), []);
@@ -62,9 +70,8 @@ function Buckets() {
   ];
   const hasDeleted = data?.buckets.some((/** @type {any} */ trash) => trash.deleted);
   const recent = restores.data?.restores.slice(-5).reverse() ?? [];
-  return html`<${Page} title=${words('trash')} />
-    <${Refusal} error=${error ?? restores.error} />
-    ${data?.buckets.length === 0 && !data.next && html`<${Empty} icon="trash" title=${words('noTrash')}><code>holdall bucket trash BUCKET --keep 7d</code><//>`}
+  return html`<${Refusal} error=${error ?? restores.error} />
+    ${data?.buckets.length === 0 && !data.next && html`<${Empty} icon="trash" title=${words(prefix ? 'noBuckets' : 'noTrash')}><code>holdall bucket trash BUCKET --keep 7d</code><//>`}
     ${data?.buckets.length > 0 && html`<${Table} label=${words('trash')} columns=${hasDeleted ? columns : columns.slice(0, -1)} rows=${data.buckets} />`}
     ${buttons}
     ${recent.length > 0 && html`<h2>${words('restores')}</h2><ul class="list">${each(recent, describeRestore)}</ul>`}`;
