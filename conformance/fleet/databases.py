@@ -248,7 +248,7 @@ def away(lab: Lab) -> None:
     expect(client_of(first).request("GET", "/other/copy")[0] == 503, "a bucket without its database answers")
     lab.objects.delete(client_of(first), ["first-0"])
     for number, server in enumerate((first, lab.server())):
-        lab.until_status(server, 1, "database third", "unavailable", "third cannot be used", "second serves reads and writes")
+        lab.until_status(server, 1, "database third", "unavailable", "third cannot be used", "second serves reads and writes", "until all")
         lab.objects.put(client_of(server), "meanwhile", 3)
         lab.objects.verify(client_of(server))
         for bucket in range(10):
@@ -331,6 +331,24 @@ def bad_target(lab: Lab) -> None:
     expect_failure(lab, "database remove third --lost", "must be restored")
 
 
+def full(lab: Lab) -> None:
+    """A database without space shows in the status although other commits succeed. It gets no new buckets, and allows deletions."""
+    nodes, server = prepare(lab), lab.first_server()
+    client = client_of(server)
+    command(lab.settings, "add", "third")
+    command(lab.settings, "move", BUCKET, "third")
+    nodes["third"].sql("CREATE FUNCTION no_room() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE disk_full; END $$; "
+                       "CREATE TRIGGER no_room BEFORE INSERT ON holdall.current FOR EACH ROW EXECUTE FUNCTION no_room()")
+    expect(status_of(client, "PUT", "new", b"text") == 503, "a write to a full database")
+    until("a deletion", lambda: status_of(client, "DELETE", "small-0") == 204, PATIENCE)
+    lab.until_status(server, 1, "database third: the database has refused a write", "53100")
+    for number in range(12):
+        statuses = [client.request("PUT", path)[0] for path in (f"/later-{number}", f"/later-{number}/file")]
+        expect(statuses == [200, 200], f"a new bucket and its file: {statuses}")
+    expect_failure(lab, "database move later-0 third", "the database third: disk_full")
+    command(lab.settings, "cancel")
+
+
 def spread(lab: Lab) -> None:
     """Statements and WAL are within 20 % of their mean, and the first database gets no write for a PUT elsewhere."""
     lab.settings["HOLDALL_ENGINES_RECLAIM_DELAY"] = "15m"
@@ -374,7 +392,7 @@ def spread(lab: Lab) -> None:
     expect(not written, f"the first database got writes besides those of idle jobs: {written[:500]}")
 
 
-DRILLS = [round_trip, copies, killed_commit, killed_move, two_commands, away, slips, bad_target, spread]
+DRILLS = [round_trip, copies, killed_commit, killed_move, two_commands, away, slips, bad_target, full, spread]
 
 if __name__ == "__main__":
     exit_with(lambda: run_drills(__doc__, DRILLS))

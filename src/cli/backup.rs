@@ -368,7 +368,7 @@ fn restore_all(target: &BackupTarget, options: &RemoteArgs, args: &BackupRestore
     let (backup, mut text) = (BackupDocument::from(restored.summary), Lines::default());
     text.push(format_args!("Restored the backup {} of {}: {}.", backup.id, backup.time, contents(&backup)));
     restored.notes.iter().cloned().chain(archive_note(&backup)).for_each(|note| text.push(note));
-    text.push("The restored server has no backup schedule and no standby. Start it with `holdall serve`, and the same volumes and parity.");
+    text.push("The restored server has no backup schedule and no standby. Start it with `holdall serve`, and the same storage settings.");
     options.print(&serde_json::json!({ "backup": backup, "notes": restored.notes }), text)?;
     let parts = human::count(restored.skipped, "damaged part was", "damaged parts were");
     ensure!(

@@ -122,7 +122,7 @@ pub(super) fn run(args: &DatabaseArgs) -> anyhow::Result<()> {
         let result = execute(&args.command, &store, databases).await;
         match databases.unfinished_move().filter(|_| !reads) {
             Some(_) => {
-                result.context("a move has not ended; run the command again when both databases answer (docs/databases.md#moves)")
+                result.context("a move has not ended; run the command again when both databases accept writes (docs/databases.md#moves)")
             }
             None => result.and(
                 databases

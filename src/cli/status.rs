@@ -169,9 +169,11 @@ fn shared_screen(status: &Status, shared: &EngineStatus, now: Timestamp) -> Line
         ));
     }
     facts.push(("part store", serves(shared.part_store_reads, shared.part_store_writes).to_owned()));
-    facts.extend(
-        (shared.database_reads && !shared.trial).then(|| ("last scrub", scrub(&status.redundancy, now))),
-    );
+    if shared.further.iter().any(|further| !further.reads) {
+        facts.push(("unknown", "the scrub, backups and targets, until all databases answer".to_owned()));
+    } else if shared.database_reads && !shared.trial {
+        facts.push(("last scrub", scrub(&status.redundancy, now)));
+    }
     facts
         .extend(shared.hold_until.iter().map(|until| ("hold", format!("no part is deleted before {until}"))));
     let servers =

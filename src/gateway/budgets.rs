@@ -66,8 +66,8 @@ impl Admitted<'_> {
 
     /// Waits until a page of a listing may be built.
     pub(crate) async fn reserve_listing(&self) -> Result<BudgetUnits, Error> {
-        let (gateway, holder) = (&self.gateway, self.holder());
-        Box::pin(gateway.metrics.load.listings.wait(gateway.budgets.listings.enqueue(&holder))).await
+        let _waiting = self.gateway.metrics.load.listings.enter();
+        Box::pin(self.gateway.budgets.listings.enqueue(&self.holder())).await
     }
 
     fn holder(&self) -> String {

@@ -195,7 +195,8 @@ impl Gateway {
                 Some(turn) => turn,
                 None => {
                     let holder = budget_holder(&sender.identity, arrival.client.address);
-                    Box::pin(self.metrics.load.requests.wait(self.queue.enter(holder))).await?
+                    let _waiting = self.metrics.load.requests.enter();
+                    Box::pin(self.queue.enter(holder)).await?
                 }
             });
         }

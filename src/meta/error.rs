@@ -285,12 +285,11 @@ pub enum CommitError {
 }
 
 impl Error {
-    /// Adds the name of one of several databases.
+    /// Adds the name of one of several databases, unless the error has it.
     pub(super) fn in_database(self, name: &str) -> Self {
+        let refused = format!("the database {name} is refused: ");
         match &self.kind {
-            MetadataErrorKind::Refused(why) => {
-                Self::refused(format!("the database {name} is refused: {why}"))
-            }
+            MetadataErrorKind::Refused(why) if !why.starts_with(&refused) => Self::refused(refused + why),
             MetadataErrorKind::Database(_) if self.what.ends_with("the database") => {
                 Self { what: format!("{} {name}", self.what), ..self }
             }

@@ -9,6 +9,7 @@ use crate::base::Timestamp;
 use crate::ops::bucket::list::ranges;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
+use crate::store;
 use crate::store::Bucket;
 use crate::store::bucket_index::BucketPage;
 use crate::store::bucket_index::BucketTerm;
@@ -61,7 +62,7 @@ impl Service {
         scope: BucketScope<'_>,
         (wanted, start): (&str, Option<&str>),
         is_visible: impl Fn(&records::Bucket) -> bool,
-    ) -> Result<(Vec<BucketUsage>, bool), Error> {
+    ) -> Result<(Vec<BucketUsage>, bool), store::Error> {
         let mut rows = Vec::new();
         for prefix in ranges(scope.prefixes, wanted) {
             let mut after = start.map(str::to_owned);
@@ -83,7 +84,7 @@ impl Service {
         owner: Option<&str>,
         prefix: &str,
         after: Option<&str>,
-    ) -> Result<BucketPage, Error> {
+    ) -> Result<BucketPage, store::Error> {
         let (catalog, limit) = (self.store.buckets(), BUCKETS_MAX + 1);
         Ok(match owner {
             Some(owner) => catalog.find(BucketTerm::Owner(owner), (prefix, after), limit).await?,
@@ -97,7 +98,7 @@ impl Service {
         })
     }
 
-    async fn usages_of(&self, rows: &[records::Bucket]) -> Result<Vec<BucketUsage>, Error> {
+    async fn usages_of(&self, rows: &[records::Bucket]) -> Result<Vec<BucketUsage>, store::Error> {
         let ids: Vec<_> = rows.iter().map(|row| row.id).collect();
         let usages = self.store.buckets().usages(&ids).await?;
         Ok(rows.iter().zip(&usages).map(|(row, usage)| described(row, usage)).collect())

@@ -72,7 +72,7 @@ fn directory_hint(error: &io::Error) -> &'static str {
 fn hint(error: &io::Error) -> &'static str {
     match error.kind() {
         io::ErrorKind::AddrInUse => {
-            "; stop the program that uses it, or choose another address with --address and --admin-address"
+            "; stop the program that uses it, or choose another address with --address, --admin-address or --console-address"
         }
         io::ErrorKind::AddrNotAvailable => "; this machine does not have that address",
         io::ErrorKind::PermissionDenied => "; ports below 1024 need the capability CAP_NET_BIND_SERVICE",

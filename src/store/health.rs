@@ -44,11 +44,21 @@ fn problems_of(DatabaseSummary { name, state, .. }: &DatabaseSummary) -> impl It
     failure.chain(waits).chain(dangers_of(state)).map(move |problem| format!("database {name}: {problem}"))
 }
 
-/// Returns the doubts about a database, and its unsafe settings.
+/// Returns the failed writes of a database, the doubts about it, and its unsafe settings.
 fn dangers_of(database: &DatabaseState) -> impl Iterator<Item = String> {
     let unsafe_setting = |setting| format!("the database has {setting}, so it can lose acknowledged writes");
     let doubts = database.doubts.iter().map(|doubt| format!("{doubt}; no part is deleted until then"));
-    doubts.chain(database.unsafe_settings.iter().map(unsafe_setting))
+    write_failure_of(database)
+        .into_iter()
+        .chain(doubts)
+        .chain(database.unsafe_settings.iter().map(unsafe_setting))
+}
+
+fn write_failure_of(database: &DatabaseState) -> Option<String> {
+    database
+        .write_failure
+        .as_ref()
+        .map(|why| format!("the database has refused a write in the last minute: {why}"))
 }
 
 impl EngineHealth {
@@ -106,6 +116,10 @@ impl Store {
 
     /// Checks whether clients can write now. A standby cannot, although its engines accept writes.
     pub(crate) fn check_writable(&self) -> Result<(), Error> {
+        if let Some(why) = self.shared_engines().and_then(|(database, _)| write_failure_of(&database.state()))
+        {
+            return Err(Error::unavailable(why));
+        }
         self.check_ready().and_then(|()| self.recovery.role.check_last_known())
     }
 
@@ -197,7 +211,7 @@ impl Store {
         let states = || summaries.iter().map(|summary| &summary.state);
         let all_answer = states().all(|state| state.failure.is_none());
         self.metrics.engines(&EngineFigures {
-            database: [all_answer, all_answer && states().all(|state| !state.commits_wait)],
+            database: [all_answer, states().all(DatabaseState::serves_writes)],
             part_store: [part_store_answers, part_store_answers && parts.write_failure().is_none()],
             doubts: states().flat_map(|state| &state.doubts).count(),
             is_moving: databases.unfinished_move().is_some(),

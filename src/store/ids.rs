@@ -15,7 +15,7 @@ impl Store {
             BucketId(u64::from_be_bytes(bytes))
         };
         let is_usable =
-            |id: &BucketId| self.several_databases().is_none_or(|databases| databases.accepts_commits(*id));
+            |id: &BucketId| self.several_databases().is_none_or(|databases| databases.accepts_new(*id));
         std::iter::repeat_with(random).take(ATTEMPTS).find(is_usable).unwrap_or_else(random)
     }
 

@@ -22,7 +22,8 @@ pub(crate) struct LoadMetrics {
 pub(crate) struct QueueGauge(IntGauge);
 
 /// Counts a request until it is dropped, so that a cancelled one no longer counts.
-struct CountedRequest<'a>(&'a IntGauge);
+#[must_use]
+pub(crate) struct CountedRequest<'a>(&'a IntGauge);
 
 impl LoadMetrics {
     pub(super) fn new(registry: &Registry) -> prometheus::Result<Self> {
@@ -42,11 +43,10 @@ impl LoadMetrics {
 }
 
 impl QueueGauge {
-    /// Counts a request while it waits for `turn`.
-    pub(crate) async fn wait<T>(&self, turn: impl Future<Output = T>) -> T {
+    /// Counts a request that begins to wait.
+    pub(crate) fn enter(&self) -> CountedRequest<'_> {
         self.0.inc();
-        let _counted = CountedRequest(&self.0);
-        turn.await
+        CountedRequest(&self.0)
     }
 }
 

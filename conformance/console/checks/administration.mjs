@@ -230,6 +230,9 @@ async function trash(visitor) {
     await visitor.until(async () => assert.deepEqual(await server.keys("gone"), ["file"]));
     await visitor.sees("Last restores");
     await visitor.isAccessible();
+    await page.getByLabel("Find a bucket").fill("ke");
+    await visitor.until(async () => assert.deepEqual(await page.locator("#main tbody a").allTextContents(), ["kept"]));
+    await visitor.picture("trash-search");
     await visitor.click("kept");
     await visitor.click("Restore a <b>.txt");
     await confirm();

@@ -104,10 +104,11 @@ impl From<EngineHealth> for EngineStatus {
         let EngineHealth { is_trial, database, part_store_failure, write_failure, servers, damaged, .. } =
             health;
         let (database_reads, part_store_reads) = (database.failure.is_none(), part_store_failure.is_none());
+        let database_writes = database.serves_writes() && !is_trial;
         let (primary, timeline) = database.primary.unzip();
         let further = health.further.into_iter().map(|further| {
             let reads = further.state.failure.is_none();
-            let writes = reads && !further.state.commits_wait && !is_trial;
+            let writes = further.state.serves_writes() && !is_trial;
             DatabaseStatus {
                 name: further.name,
                 primary: further.state.primary.map(|(name, _)| name),
@@ -121,7 +122,7 @@ impl From<EngineHealth> for EngineStatus {
             primary,
             timeline: timeline.filter(|timeline| *timeline > 0),
             database_reads,
-            database_writes: database_reads && !database.commits_wait && !is_trial,
+            database_writes,
             part_store_reads,
             part_store_writes: part_store_reads && write_failure.is_none() && !is_trial,
             hold_until: database.hold_until.map(date::iso),

@@ -124,6 +124,7 @@ impl From<store::Error> for AdminError {
         let kind = match &error {
             E::Unavailable { .. } | E::Overloaded | E::NoSpace => AdminErrorKind::Unavailable,
             E::Metadata(error) if error.is_not_primary() => AdminErrorKind::Conflict,
+            E::Metadata(error) if error.may_pass() => AdminErrorKind::Unavailable,
             _ => AdminErrorKind::Internal,
         };
         Self::new(kind, error.to_string())

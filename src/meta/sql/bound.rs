@@ -62,6 +62,8 @@ pub(crate) struct DatabaseState {
     pub(crate) failure: Option<String>,
     /// `true` if commits are not acknowledged.
     pub(crate) commits_wait: bool,
+    /// Reason why a recent commit has failed, such as a full disk. Others are still tried, because deletions make room.
+    pub(crate) write_failure: Option<String>,
     /// Reasons why no part is deleted until an operator acts.
     pub(crate) doubts: Vec<String>,
     /// Settings with which a crash loses acknowledged writes.
@@ -70,6 +72,13 @@ pub(crate) struct DatabaseState {
     pub(crate) hold_until: Option<Timestamp>,
     /// Parts may be missing until a scrub has ended that began at this time or later.
     pub(crate) verify_from: Option<Timestamp>,
+}
+
+impl DatabaseState {
+    /// Returns whether no reason is known why a write would fail.
+    pub(crate) const fn serves_writes(&self) -> bool {
+        self.failure.is_none() && !self.commits_wait && self.write_failure.is_none()
+    }
 }
 
 fn refused(mismatch: &Mismatch) -> Error {
@@ -291,6 +300,7 @@ impl SqlMetadataStore {
                 .map(|trusted| (engine.address.name(trusted.host), trusted.instance.run.timeline)),
             failure: engine.health.failure(),
             commits_wait: engine.health.is_refusing(),
+            write_failure: engine.health.write_failure(),
             doubts,
             verify_from: binding
                 .map(|binding| binding.own.lock().verify_from)

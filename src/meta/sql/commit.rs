@@ -186,6 +186,7 @@ impl Engine {
             if is_lost(error) {
                 link.retire();
             }
+            self.health.note_write_error(error);
             // Without `BEGIN`, each next statement may have committed by itself.
             let is_unknown = index == 0 || index + 1 == results.len() && !is_blocked(error);
             let check = index.checked_sub(1).and_then(|index| checked.get(index)).map(|(_, check)| check);

@@ -70,6 +70,8 @@ pub(super) struct Engine {
     pub(super) is_read_only: bool,
     /// `true` if the settings name further databases. Otherwise one of several databases is refused.
     pub(super) knows_others: bool,
+    /// Name of a further database.
+    pub(super) name: Option<String>,
     pub(super) trust: Trust,
     /// It is set when the server has checked its part store.
     pub(super) binding: OnceLock<EngineBinding>,
@@ -175,6 +177,7 @@ impl Engine {
             address,
             is_read_only,
             knows_others: false,
+            name: None,
             trust: Trust::default(),
             binding: OnceLock::new(),
             has_changes: AtomicBool::new(false),

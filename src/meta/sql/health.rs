@@ -14,6 +14,9 @@ const SILENT_MAX: Duration = Duration::from_secs(5);
 /// Time without an acknowledged commit after which commits count as refused. One lost connection is not enough.
 const REFUSING_MAX: Duration = Duration::from_secs(2);
 
+/// Time for which a commit that failed for lack of resources is reported. Other commits prove nothing: a full disk has gaps.
+const WRITE_FAILURE_SHOWN: Duration = Duration::from_secs(60);
+
 /// Results of recent statements.
 pub(super) struct Health {
     start: Instant,
@@ -25,6 +28,8 @@ pub(super) struct Health {
     /// Milliseconds from the start to the first commit without a known outcome since the last one with such. 0 if
     /// there is none.
     refusing_since: AtomicU64,
+    /// Time and reason of the last commit that failed for lack of resources.
+    write_failure: Mutex<Option<(Instant, String)>>,
 }
 
 impl Health {
@@ -35,6 +40,7 @@ impl Health {
             is_away: AtomicBool::new(false),
             failure: Mutex::default(),
             refusing_since: AtomicU64::new(0),
+            write_failure: Mutex::default(),
         }
     }
 
@@ -62,6 +68,19 @@ impl Health {
             true => self.refusing_since.store(0, Ordering::Release),
             false => drop(self.refusing_since.compare_exchange(0, now.max(1), order, Ordering::Relaxed)),
         }
+    }
+
+    /// Records the error of a commit, if the database lacks space or memory (class 53), or its disk has failed (class 58).
+    pub(super) fn note_write_error(&self, error: &tokio_postgres::Error) {
+        if error.code().is_some_and(|state| matches!(state.code().get(..2), Some("53" | "58"))) {
+            *self.write_failure.lock() = Some((Instant::now(), super::describe(error)));
+        }
+    }
+
+    /// Returns the reason of a recent error that [`Self::note_write_error`] has recorded.
+    pub(super) fn write_failure(&self) -> Option<String> {
+        let failure = self.write_failure.lock();
+        failure.as_ref().filter(|(at, _)| at.elapsed() < WRITE_FAILURE_SHOWN).map(|(_, why)| why.clone())
     }
 
     /// Records that the database did not answer.

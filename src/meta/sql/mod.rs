@@ -271,7 +271,11 @@ impl SqlMetadataStore {
         let engine = Arc::clone(&self.engine);
         let Some(runtime) = &self.runtime.0 else { return Err(CommitError::Unavailable(stopped())) };
         let committed = runtime.spawn(async move { engine.commit_branch(transaction, options).await }).await;
-        committed.unwrap_or_else(|_| Err(CommitError::Unavailable(stopped())))
+        match committed {
+            Ok(Err(CommitError::Unavailable(error))) => Err(CommitError::Unavailable(self.named(error))),
+            Ok(outcome) => outcome,
+            Err(_) => Err(CommitError::Unavailable(stopped())),
+        }
     }
 
     /// Starts a commit whose result nobody needs. It may be lost.
@@ -364,7 +368,16 @@ impl SqlMetadataStore {
         F: Future<Output = Result<T, Error>> + Send + 'static,
     {
         let Some(runtime) = &self.runtime.0 else { return Err(stopped()) };
-        runtime.spawn(task(Arc::clone(&self.engine))).await.unwrap_or_else(|_| Err(stopped()))
+        let result = runtime.spawn(task(Arc::clone(&self.engine))).await.unwrap_or_else(|_| Err(stopped()));
+        result.map_err(|error| self.named(error))
+    }
+
+    /// Adds the name of a further database to an error.
+    fn named(&self, error: Error) -> Error {
+        match &self.engine.name {
+            Some(name) => error.in_database(name),
+            None => error,
+        }
     }
 }
 

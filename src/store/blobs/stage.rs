@@ -172,8 +172,9 @@ impl<'a> BlobStore<'a> {
         hasher: BodyHasher,
         holder: &str,
     ) -> Result<Staged, StageError> {
-        let buffer =
-            self.store.metrics.load.uploads.wait(self.store.upload_buffers.take_first(holder)).await?;
+        let waiting = self.store.metrics.load.uploads.enter();
+        let buffer = self.store.upload_buffers.take_first(holder).await?;
+        drop(waiting);
         // The blob is registered before its first byte is written, so that the sweep never treats it as an orphan.
         let guard = self.register_new(options.owner.bucket).await?;
         let compression = UploadCompression::for_body(self.store, &options, source.length()).await?;

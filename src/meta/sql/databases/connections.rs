@@ -178,6 +178,7 @@ impl Databases {
     pub(super) async fn connect_further(&self, setting: &NamedDatabase) -> Result<SqlMetadataStore, Error> {
         let mut engine = Engine::new(Address::parse(&setting.url)?, self.first().is_read_only());
         (engine.knows_others, engine.metrics) = (true, self.first().engine.metrics.clone());
+        engine.name = Some(setting.name.clone());
         let store = SqlMetadataStore::start(engine)?;
         store.run(Engine::open).await?;
         let settings = store.state().unsafe_settings.join(" and ");

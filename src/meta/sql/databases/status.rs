@@ -69,6 +69,12 @@ impl Databases {
             .is_none_or(|opened| opened.is_ok_and(|open| !open.store.has_stopped()))
     }
 
+    /// Returns whether a new bucket with this id would be in a database that serves all writes.
+    pub(crate) fn accepts_new(&self, bucket: BucketId) -> bool {
+        let map = self.known_map();
+        self.summary(&map, map.place(bucket).database).state.serves_writes()
+    }
+
     /// Describes the move that has not ended, as far as this server knows.
     pub(crate) fn unfinished_move(&self) -> Option<String> {
         self.known_map().check_at_rest().err().map(|error| error.to_string())
