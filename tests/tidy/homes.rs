@@ -62,7 +62,13 @@ pub const HOMES: &[(&str, &[&str])] = &[
     ("toml", &["config/"]),
     (
         "prometheus",
-        &["sys/metrics.rs", "sys/metrics_protection.rs", "sys/metrics_recovery.rs", "sys/metrics_traffic.rs"],
+        &[
+            "sys/metrics.rs",
+            "sys/metrics_load.rs",
+            "sys/metrics_protection.rs",
+            "sys/metrics_recovery.rs",
+            "sys/metrics_traffic.rs",
+        ],
     ),
     ("hdfs_native", &["store/remote/hdfs.rs"]),
     ("libloading", &["sys/rados.rs"]),
