@@ -13,6 +13,7 @@ import contextlib
 import pathlib
 import statistics
 import time
+from collections.abc import Iterable
 from concurrent.futures import ThreadPoolExecutor
 
 from crowd_site import Report
@@ -20,7 +21,6 @@ from crowd_site import Site
 from crowd_site import fill
 from crowd_site import on_postgres
 from crowd_site import on_volume
-from process import until
 from usage import cpu_seconds
 from usage import resident_mib
 
@@ -90,9 +90,9 @@ def cost_of_bucket_page(site: Site) -> float:
     return (cpu_seconds(site.processes()) - cpu) * 20
 
 
-def measure_requests(sites: list[Site]) -> None:
+def measure_requests(sites: list[Site], actions: Iterable[str]) -> None:
     """Prints the medians of CPU time and statements for each action."""
-    for action in RATES:
+    for action in actions:
         costs = list(zip(*([cost(site, action) for site in sites] for _ in range(ROUNDS)), strict=True))
         print_row(f"{action}, µs", [statistics.median(micros for micros, _ in rounds) for rounds in costs])
         if sites[0].database:
@@ -121,14 +121,14 @@ def highest_rate(site: Site, *options: str) -> float:
 
 def measure_latency(site: Site) -> None:
     """Prints the latencies at 70 % of the highest rate of the mix."""
-    highest, registrations = highest_rate(site), "--registrations=50"
+    highest = highest_rate(site)
     rate = int(highest * 0.7)
     print(f"{site.users} people: at most {highest:.0f} actions/s", flush=True)
     print(f"70 %: {summary(site.play(rate, LATENCY_SECONDS))}", flush=True)
     print(f"70 %, scrub: {summary(play_with_scrub(site, rate, LATENCY_SECONDS))}", flush=True)
-    for percent in (70, 50, 35, 20):
-        report = play_with_scrub(site, int(highest * percent / 100), LATENCY_SECONDS, registrations)
-        print(f"{percent} %, scrub, 50 registrations/s: {summary(report)}", flush=True)
+    for percent, registrations in ((70, 10), (70, 50), (20, 50)):
+        report = play_with_scrub(site, int(highest * percent / 100), LATENCY_SECONDS, f"--registrations={registrations}")
+        print(f"{percent} %, scrub, {registrations} registrations/s: {summary(report)}", flush=True)
 
 
 def measure(sites: list[Site], budget: str, downloads: int) -> None:
@@ -139,8 +139,7 @@ def measure(sites: list[Site], budget: str, downloads: int) -> None:
     measure_start(sites)
     for site in sites:
         warm(site, downloads)
-    until("the end of the scrubs", lambda: not any("scrub" in site.busy_jobs() for site in sites), patience=3600, pause=1)
-    measure_requests(sites)
+    measure_requests(sites, RATES)
 
 
 def main() -> None:
@@ -149,7 +148,7 @@ def main() -> None:
     parser.add_argument("folder", type=pathlib.Path, help="folder for the volumes and the files of the people")
     parser.add_argument("--users", default="10000,100000,1000000", help="numbers of people (default %(default)s)")
     parser.add_argument("--budget", default="", help="memory.budget of the servers (default: that of the server)")
-    parser.add_argument("--warm-up", type=int, default=1_000_000, help="downloads before the measurement (default %(default)s)")
+    parser.add_argument("--warm-up", type=int, default=3_000_000, help="downloads before the measurement (default %(default)s)")
     parser.add_argument("--postgres", action="store_true", help="also measure on PostgreSQL")
     parser.add_argument("--latency", action="store_true", help="also measure the highest rate and the latencies of the largest size")
     chosen = parser.parse_args()
@@ -162,6 +161,8 @@ def main() -> None:
             measure(sites, chosen.budget, chosen.warm_up)
             if chosen.latency:
                 measure_latency(sites[-1])
+                print("after the registrations", flush=True)
+                measure_requests(sites, ("head", "download"))
 
 
 if __name__ == "__main__":

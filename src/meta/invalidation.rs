@@ -1,38 +1,48 @@
 //! Tells caches of buckets and callers whether the rows that a value was built from have changed.
 //!
-//! A counter numbers the commits that change such rows. Each row has a slot, by its hash, with the number of its last change. A value
-//! is valid while none of its slots has a higher number than the counter had before the value was read. Rows share slots, so a change
-//! can invalidate too much, but never too little.
+//! A counter numbers the commits that change such rows, and a history has the number of the last change of each row, by its hash. A
+//! value is valid if none of its rows has changed since it was read or last checked. The history forgets old changes, and values that
+//! were not checked since then count as outdated. So a change can invalidate too much, but never too little.
 //!
-//! A commit also marks each prefix of its rows that ends with a separator. So a scan depends on one slot, and notices new rows.
+//! A commit also marks each prefix of its rows that ends with a separator. So a scan depends on one hash, and notices new rows.
 
+use std::collections::HashMap;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering;
 
-use parking_lot::Mutex;
+use parking_lot::RwLock;
 use twox_hash::XxHash3_64;
 
 use super::keys;
 use super::keys::RowKey;
 
-/// Number of slots. With fewer, more values would be loaded again without need.
-const SLOTS: usize = 1 << 18;
+/// Number of hashes in each half of the history. They fill a hash table of 8.5 MiB.
+const HASHES_MAX: usize = 450_000;
 
 /// The numbers of the last changes of cached rows.
+#[derive(Default)]
 pub(crate) struct Invalidations {
-    /// Number of the last change. It increases after the slots were written.
+    /// Number of the last change. It increases only under the write lock of the history.
     last: AtomicU64,
-    /// Number of the last change whose rows are unknown.
-    last_of_all: AtomicU64,
-    slots: Box<[AtomicU64]>,
-    writer: Mutex<()>,
+    history: RwLock<ChangeHistory>,
+}
+
+/// The number of the last change for each hash.
+#[derive(Default)]
+struct ChangeHistory {
+    newer: HashMap<u32, u64>,
+    older: HashMap<u32, u64>,
+    /// Number of the last change that `older` can have.
+    older_until: u64,
+    /// Number of the last change whose rows are unknown or forgotten.
+    unknown_until: u64,
 }
 
 /// The rows that a cached value was built from.
 #[derive(Debug)]
 pub(crate) struct Dependencies {
-    /// Number of the last change before the rows were read.
-    pub(crate) read_at: u64,
+    /// Number of the last change before the rows were read, or were found unchanged.
+    pub(crate) checked_at: AtomicU64,
     /// `None` stands for all rows.
     pub(crate) hashes: Option<Box<[u32]>>,
 }
@@ -68,32 +78,37 @@ pub(crate) fn hash_of_scan(prefix: &RowKey) -> Option<u32> {
     prefixes(prefix).next_back().filter(|_| is_cached(prefix)).map(hash)
 }
 
-impl Default for Invalidations {
-    fn default() -> Self {
-        let slots = (0..SLOTS).map(|_| AtomicU64::new(0)).collect();
-        Self { last: AtomicU64::new(0), last_of_all: AtomicU64::new(0), slots, writer: Mutex::new(()) }
+impl ChangeHistory {
+    fn add(&mut self, hash: u32, number: u64) {
+        if self.newer.len() >= HASHES_MAX {
+            std::mem::swap(&mut self.newer, &mut self.older);
+            self.newer.clear();
+            (self.unknown_until, self.older_until) = (self.unknown_until.max(self.older_until), number);
+        }
+        self.newer.insert(hash, number);
+    }
+
+    fn are_unchanged(&self, hashes: &[u32], since: u64) -> bool {
+        let last_change = |hash| self.newer.get(hash).or_else(|| self.older.get(hash));
+        self.unknown_until <= since && hashes.iter().filter_map(last_change).all(|number| *number <= since)
     }
 }
 
 impl Invalidations {
-    fn slot(&self, hash: u32) -> &AtomicU64 {
-        &self.slots[hash as usize % SLOTS]
-    }
-
     /// Invalidates the values that depend on these hashes. Their change must be visible, and not acknowledged yet.
     pub(crate) fn invalidate(&self, hashes: &[u32]) {
-        self.advance(hashes.iter().map(|hash| self.slot(*hash)));
+        self.advance(|history, number| hashes.iter().for_each(|hash| history.add(*hash, number)));
     }
 
     /// Invalidates all values.
     pub(crate) fn invalidate_all(&self) {
-        self.advance([&self.last_of_all].into_iter());
+        self.advance(|history, number| history.unknown_until = number);
     }
 
-    fn advance<'a>(&self, changed: impl Iterator<Item = &'a AtomicU64>) {
-        let _writer = self.writer.lock();
-        let number = self.last.load(Ordering::Relaxed) + 1;
-        changed.for_each(|slot| slot.store(number, Ordering::Relaxed));
+    fn advance(&self, record: impl FnOnce(&mut ChangeHistory, u64)) {
+        let mut history = self.history.write();
+        let number = self.last() + 1;
+        record(&mut history, number);
         self.last.store(number, Ordering::Release);
     }
 
@@ -104,8 +119,22 @@ impl Invalidations {
 
     /// Returns whether none of the rows of a value has changed.
     pub(crate) fn is_valid(&self, value: &Dependencies) -> bool {
-        let is_older = |changed: &AtomicU64| changed.load(Ordering::Acquire) <= value.read_at;
-        let are_older = |hashes: &[u32]| hashes.iter().all(|hash| is_older(self.slot(*hash)));
-        is_older(&self.last) || is_older(&self.last_of_all) && value.hashes.as_deref().is_some_and(are_older)
+        let (checked_at, last) = (value.checked_at.load(Ordering::Relaxed), self.last());
+        if last <= checked_at {
+            return true;
+        }
+        // The history has all changes up to `last`, which was read first.
+        let is_valid = value
+            .hashes
+            .as_deref()
+            .is_some_and(|hashes| self.history.read().are_unchanged(hashes, checked_at));
+        if is_valid {
+            value.checked_at.fetch_max(last, Ordering::Relaxed);
+        }
+        is_valid
     }
 }
+
+#[cfg(test)]
+#[path = "invalidation_tests.rs"]
+mod tests;

@@ -47,7 +47,7 @@ pub(super) fn note_unknown_read() {
 impl ReadTracker<'_> {
     /// Loads a value, and returns it with the rows that were read for it.
     pub(crate) async fn track<T>(self, load: impl Future<Output = T>) -> (T, Dependencies) {
-        let read_at = self.0.last();
+        let checked_at = self.0.last().into();
         let tracked = async { (load.await, READ.with(RefCell::take)) };
         let (value, mut hashes) = READ.scope(RefCell::new(Some(Vec::new())), tracked).await;
         if let Some(hashes) = &mut hashes {
@@ -55,7 +55,7 @@ impl ReadTracker<'_> {
             hashes.dedup();
         }
         depend_on(|| hashes.clone());
-        (value, Dependencies { read_at, hashes: hashes.map(Vec::into_boxed_slice) })
+        (value, Dependencies { checked_at, hashes: hashes.map(Vec::into_boxed_slice) })
     }
 
     /// Returns whether a cached value is valid. If so, the value that is being loaded gets its dependencies.

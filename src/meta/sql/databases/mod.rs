@@ -157,7 +157,7 @@ impl Databases {
             return Ok(*revision);
         }
         let hashes = invalidation::hash_of_row(&home::bucket_map()).map(|hash| [hash].into());
-        let read = Dependencies { read_at: invalidations.last(), hashes };
+        let read = Dependencies { checked_at: invalidations.last().into(), hashes };
         let (map, revision) = Box::pin(read_map(&database.store)).await?;
         let mut known = self.0.map.write();
         if map.version > known.version {

@@ -13,7 +13,7 @@ async fn change(store: &SqlMetadataStore, bucket: &str) {
 async fn cached(store: &SqlMetadataStore, bucket: &str) -> Dependencies {
     store.refresh().await.unwrap();
     Dependencies {
-        read_at: store.invalidations().last(),
+        checked_at: store.invalidations().last().into(),
         hashes: Some(hash_of_row(&keys::bucket(bucket)).into_iter().collect()),
     }
 }
