@@ -347,6 +347,7 @@ def full(lab: Lab) -> None:
         expect(statuses == [200, 200], f"a new bucket and its file: {statuses}")
     expect_failure(lab, "database move later-0 third", "the database third: disk_full")
     command(lab.settings, "cancel")
+    expect_failure(lab, "database drain first", "first stays reserved")
 
 
 def spread(lab: Lab) -> None:

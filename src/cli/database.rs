@@ -11,6 +11,7 @@ use super::engines::load;
 use super::human;
 use super::terminal;
 use super::terminal::say;
+use super::terminal::say_aside;
 use crate::base::BucketId;
 use crate::meta::Databases;
 use crate::meta::MoveReport;
@@ -120,6 +121,11 @@ pub(super) fn run(args: &DatabaseArgs) -> anyhow::Result<()> {
     );
     server::runtime()?.block_on(async {
         let result = execute(&args.command, &store, databases).await;
+        if let (Err(_), DatabaseCommand::Drain { name } | DatabaseCommand::Remove { name, lost: false }) = (&result, &args.command)
+            && databases.summaries().iter().any(|found| found.name == *name && !found.is_balanced && found.share > 0.0)
+        {
+            say_aside!("holdall: {name} stays reserved, so the next `balance` drains it; `holdall database add {name}` undoes that");
+        }
         match databases.unfinished_move().filter(|_| !reads) {
             Some(_) => {
                 result.context("a move has not ended; run the command again when both databases accept writes (docs/databases.md#moves)")

@@ -62,7 +62,7 @@ pub(crate) struct DatabaseState {
     pub(crate) failure: Option<String>,
     /// `true` if commits are not acknowledged.
     pub(crate) commits_wait: bool,
-    /// Reason why a recent commit has failed, such as a full disk. Others are still tried, because deletions make room.
+    /// Reason why a recent commit has failed, such as a full disk. Others are still tried, because some need no room.
     pub(crate) write_failure: Option<String>,
     /// Reasons why no part is deleted until an operator acts.
     pub(crate) doubts: Vec<String>,

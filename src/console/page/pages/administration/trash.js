@@ -71,7 +71,7 @@ function BucketList({ prefix }) {
   const hasDeleted = data?.buckets.some((/** @type {any} */ trash) => trash.deleted);
   const recent = restores.data?.restores.slice(-5).reverse() ?? [];
   return html`<${Refusal} error=${error ?? restores.error} />
-    ${data?.buckets.length === 0 && !data.next && html`<${Empty} icon="trash" title=${words(prefix ? 'noBuckets' : 'noTrash')}><code>holdall bucket trash BUCKET --keep 7d</code><//>`}
+    ${data?.buckets.length === 0 && !data.next && html`<${Empty} icon="trash" title=${words(prefix ? 'noBuckets' : 'noTrash')}>${!prefix && html`<code>holdall bucket trash BUCKET --keep 7d</code>`}<//>`}
     ${data?.buckets.length > 0 && html`<${Table} label=${words('trash')} columns=${hasDeleted ? columns : columns.slice(0, -1)} rows=${data.buckets} />`}
     ${buttons}
     ${recent.length > 0 && html`<h2>${words('restores')}</h2><ul class="list">${each(recent, describeRestore)}</ul>`}`;
