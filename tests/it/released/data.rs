@@ -5,6 +5,8 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::path::PathBuf;
 use std::process::Command;
+use std::time::Duration;
+use std::time::Instant;
 
 use serde::Deserialize;
 use serde_json::Value;
@@ -165,6 +167,25 @@ impl Deployment {
         let settings =
             settings.chain(endpoint.as_deref().map(|endpoint| ("HOLDALL_ARCHIVE_ENDPOINT", endpoint)));
         self.server = Some(Program::start(self.directory.path(), self.answers.volumes, settings));
+    }
+
+    /// Waits for the pass that follows a start. A stop while it moves a blob would leave surplus copies.
+    fn wait_for_rebalance(&self) {
+        let is_moving = |job: &Value| {
+            job["name"] == "rebalance"
+                && job["state"] != "paused"
+                && (job["state"] != "idle" || job["last_finished"].is_null())
+        };
+        let begun = Instant::now();
+        while self.engines.is_none() {
+            let reply: Value =
+                serde_json::from_slice(&self.client("root", "admin").get("/admin/v1/jobs").body).unwrap();
+            if !reply["jobs"].as_array().unwrap().iter().any(is_moving) {
+                return;
+            }
+            assert!(begun.elapsed() < Duration::from_secs(180), "{reply}");
+            std::thread::sleep(Duration::from_millis(100));
+        }
     }
 
     /// Stops the server, and its archive.
@@ -376,6 +397,7 @@ fn answers_stay(release: &'static str, name: &str) {
     deployment.start();
     deployment.compare("at the first start");
     write_more(&deployment);
+    deployment.wait_for_rebalance();
     deployment.stop();
     deployment.check("after the new version has written");
     deployment.start();
@@ -394,6 +416,7 @@ fn work_goes_on(release: &'static str, name: &str) {
     people::sign_in(&deployment);
     imported::versions_stay(&deployment);
     queues::deliver(&mut deployment);
+    deployment.wait_for_rebalance();
     deployment.stop();
     deployment.check("after the new version has worked");
 }
