@@ -1,5 +1,7 @@
 //! The ways in which a request can enter the server.
 
+use crate::s3::operation::Operation;
+
 macro_rules! entrances {
     ($($(#[$doc:meta])* $entrance:ident $name:literal $service:literal $protocol:literal;)*) => {
         /// A way in which a request can enter the server. `api/tests/entrances.rs` tries each of them.
@@ -57,3 +59,19 @@ entrances! {
     /// A request of WebDAV, or of a sync client.
     WebDav "WebDav" "s3" "WEBDAV";
 }
+
+impl Entrance {
+    /// Returns whether a request of S3 or WebDAV asks for a change. The method of a call does not tell that.
+    pub(super) fn is_change(self, method: &str, operation: Option<Operation>) -> bool {
+        match (self, method) {
+            (Self::S3 | Self::Form, "POST") => operation != Some(Operation::SelectObjectContent),
+            (Self::S3 | Self::WebDav, "PUT" | "DELETE")
+            | (Self::WebDav, "MKCOL" | "COPY" | "MOVE" | "PROPPATCH" | "LOCK" | "UNLOCK") => true,
+            _ => false,
+        }
+    }
+}
+
+#[cfg(test)]
+#[path = "entrance_tests.rs"]
+mod tests;

@@ -186,6 +186,10 @@ impl Gateway {
         });
         let (sender, verified) = verified.map_err(refuse)?;
         self.service.check_not_retired(&sender.identity)?;
+        if entrance.is_change(request.method, log.operation) {
+            // The rows of a failed commit must not decide the reply: a client takes 404 or 412 for the success of its first try.
+            self.service.check_majority()?;
+        }
         if sender.identity.caller().is_some() {
             self.service.record_key_use(&sender.caller, entrance.service(), self.service.region());
         }

@@ -264,6 +264,7 @@ pub(crate) async fn complete_login(
     }
     let (service, must_change) = (call.service, wanted.must_change_password == Some(true));
     call.change(async |transaction| {
+        transaction.may_only_read = true;
         let (user, old) = login::find(transaction, name).await?;
         let seal = |hash: &Zeroizing<String>| {
             service.root.master_key.seal(hash.as_bytes(), &purpose(&user.id), service.entropy.as_ref())

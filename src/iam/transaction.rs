@@ -64,6 +64,8 @@ pub(super) struct IamTransaction<'a> {
     pub(super) call: &'a IamContext<'a>,
     changes: Transaction,
     is_change: bool,
+    /// `true` if a transaction without changes is a read, which also works while the metadata accepts no commits.
+    pub(super) may_only_read: bool,
     /// ARN of the last resource that the call was authorized for. Without one, the commit is denied.
     allowed: Option<String>,
     /// Tags of this resource, and the condition keys of its authorization.
@@ -81,6 +83,7 @@ impl IamContext<'_> {
             call: self,
             changes: Transaction::new(),
             is_change: false,
+            may_only_read: false,
             allowed: None,
             allowed_with: Default::default(),
             has_iam_action: false,
@@ -249,6 +252,9 @@ impl IamTransaction<'_> {
     /// Commits the changes, if there are any. Returns `false` if a row was changed meanwhile.
     async fn commit(mut self) -> Result<bool, Error> {
         if !self.is_change {
+            if !self.may_only_read {
+                self.call.service.store.confirm_unchanged(None).await?;
+            }
             return Ok(true);
         }
         let Some(resource) = self.allowed.take() else { return Err(Error::new(ErrorCode::AccessDenied)) };

@@ -232,6 +232,7 @@ impl Sequencer {
         for PendingCommit { transaction, done } in waiting.drain(..) {
             let outcome = match &refusal {
                 Some(error) => Err(CommitError::Unavailable(error.clone())),
+                None if transaction.is_barrier => Ok(self.last.number),
                 None if is_paused && !transaction.ends_migration => {
                     Err(CommitError::Unavailable(Error::moving()))
                 }

@@ -89,6 +89,8 @@ pub struct Transaction {
     scopes: Vec<(RowScope, usize, usize)>,
     /// `true` if it is committed although a migration has paused all commits.
     pub(super) ends_migration: bool,
+    /// `true` if it only waits for the transactions before it.
+    pub(super) is_barrier: bool,
     /// `true` if it makes a standby equal to its primary.
     pub(crate) is_from_primary: bool,
 }
@@ -97,6 +99,11 @@ impl Transaction {
     /// Creates an empty transaction.
     pub fn new() -> Self {
         Self::default()
+    }
+
+    /// Creates a transaction that writes nothing to the volumes. It succeeds when all rows that were visible before it are durable.
+    pub(crate) fn barrier() -> Self {
+        Self { is_barrier: true, ..Self::default() }
     }
 
     /// Creates an empty transaction that is committed even after [`pause_commits`](super::MetadataStore::pause_commits).

@@ -231,6 +231,11 @@ impl Service {
         Ok(self.store.check_ready()?)
     }
 
+    /// Checks that a majority of the metadata replicas accepts commits.
+    pub(crate) fn check_majority(&self) -> Result<(), Error> {
+        Ok(self.store.check_majority()?)
+    }
+
     /// Refuses all but the operator on a retired site. It does not know which access the other site has taken away.
     pub(crate) fn check_not_retired(&self, identity: &crate::base::Identity) -> Result<(), Error> {
         match self.store.is_retired() && !identity.caller().is_some_and(crate::base::Caller::is_operator) {

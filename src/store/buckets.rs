@@ -89,6 +89,7 @@ impl<'a> BucketCatalog<'a> {
         self.add_account_listeners(&mut bucket).await?;
         loop {
             if let Some(existing) = self.store.metadata.get::<records::Bucket>(&key).await? {
+                self.store.confirm_unchanged(None).await?;
                 return Ok(Err(existing));
             }
             let mut transaction = Transaction::new();

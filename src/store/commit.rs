@@ -10,10 +10,14 @@
 //! 5. The reclaimer unlinks the blobs of the overwritten version, which it finds in its outbox rows. It repeats this after a restart.
 //!
 //! Nothing is visible before step 3, and nothing is lost after it.
+//!
+//! During step 3, and after it has failed, some replicas can have the rows and others not. So a change that finds nothing to do
+//! calls [`Store::confirm_unchanged`] instead of a commit.
 
 use std::hash::DefaultHasher;
 use std::hash::Hash;
 use std::hash::Hasher as _;
+use std::pin::Pin;
 
 use tokio::sync::Mutex;
 use tokio::sync::MutexGuard;
@@ -240,6 +244,29 @@ impl Store {
         self.apply_role(&mut transaction).await?;
         let outcome = self.metadata.commit(transaction, StagedBlobs::default()).await?;
         Ok(matches!(outcome, TransactionOutcome::Committed(_)))
+    }
+
+    /// Checks that a change may succeed without a commit, because the rows that it has read are durable. `bucket` is set for rows
+    /// of objects and uploads. The future is boxed, because it would enlarge that of every request.
+    ///
+    /// # Errors
+    /// The metadata accepts no commits, so an earlier one may still take effect or be undone.
+    pub(crate) fn confirm_unchanged(
+        &self,
+        bucket: Option<BucketId>,
+    ) -> Pin<Box<impl Future<Output = Result<(), Error>>>> {
+        Box::pin(async move {
+            let Some(databases) = self.databases() else {
+                return self.metadata.commit(Transaction::barrier(), StagedBlobs::default()).await.map(drop);
+            };
+            // PostgreSQL shows no row before it is durable.
+            match bucket
+                .map_or_else(|| !self.metadata.has_stopped(), |bucket| databases.accepts_commits(bucket))
+            {
+                true => Ok(()),
+                false => Err(Error::unavailable("the database acknowledges no commits")),
+            }
+        })
     }
 
     /// Writes one row, whatever it contained before.

@@ -107,10 +107,17 @@ impl Store {
         match self.shared_engines() {
             Some((database, _)) if database.is_read_only() => Err(Error::unavailable(TRIAL)),
             Some(_) if self.metadata.has_stopped() => Err(Error::unavailable(COMMITS_WAIT)),
-            None if self.metadata.has_stopped() => {
+            _ => self.check_majority().and_then(|()| self.parts.check_ready()),
+        }
+    }
+
+    /// Checks that a majority of the metadata replicas accepts commits. Shared engines have no such replicas.
+    pub(crate) fn check_majority(&self) -> Result<(), Error> {
+        match !self.is_shared() && self.metadata.has_stopped() {
+            true => {
                 Err(Error::unavailable("metadata accepts no commits: too few of its replicas can be written"))
             }
-            _ => self.parts.check_ready(),
+            false => Ok(()),
         }
     }
 

@@ -325,6 +325,7 @@ impl<'a> UploadTable<'a> {
     ) -> Result<CompleteOutcome, UpdateError<R>> {
         let ended =
             self.store.metadata.get::<EndedUpload>(&keys::ended_upload(bucket, key.as_str(), id)).await?;
+        self.store.confirm_unchanged(Some(bucket)).await?;
         match ended.map(|ended| ended.record.outcome) {
             Some(UploadOutcome::Completed { etag, size, modified, checksum, version }) => {
                 Ok(CompleteOutcome::Already(CommittedObject {
@@ -409,6 +410,7 @@ impl<'a> UploadTable<'a> {
         loop {
             retry.next_attempt().await?;
             let Some(upload) = self.get(bucket, key, id).await? else {
+                self.store.confirm_unchanged(Some(bucket)).await?;
                 return Ok(false);
             };
             let rows = self.part_rows(Some(bucket), id, 0, PARTS_MAX).await?;

@@ -189,6 +189,7 @@ impl IamService {
         let context = self.operator(ACTION, None);
         let call = IamContext::new(self, &context, RECORD_ACTION)?;
         call.change(async |transaction| {
+            transaction.may_only_read = true;
             let before = transaction.read::<ExternalUser>(person.key()).await?;
             let user = match read_user(transaction, before.as_ref()).await? {
                 Some(user) => user,

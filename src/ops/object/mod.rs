@@ -390,11 +390,12 @@ impl OperationContext<'_> {
             let (bucket, object) = self.object(name).await?;
             let mut updated = object.clone();
             change(&bucket, &mut updated).await?;
-            if !self.cause().changes(&object.record, &updated.record)
-                || self.store().objects().update(&bucket, &name.key, &updated, &self.cause()).await?
-            {
-                return public_version(&bucket, object.record.head.version);
+            if !self.cause().changes(&object.record, &updated.record) {
+                self.store().confirm_unchanged(Some(bucket.record.id)).await?;
+            } else if !self.store().objects().update(&bucket, &name.key, &updated, &self.cause()).await? {
+                continue;
             }
+            return public_version(&bucket, object.record.head.version);
         }
         Err(Error::new(ErrorCode::SlowDown))
     }

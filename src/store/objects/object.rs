@@ -171,6 +171,7 @@ impl<'a> ObjectIndex<'a> {
                     && let Some(existing) =
                         Box::pin(self.existing_copy(&versioned_key, original, &pending.object.head)).await?
                 {
+                    self.store.confirm_unchanged(Some(versioned_key.bucket)).await?;
                     return Ok(CommittedObject::of(&versioned_key, &existing));
                 }
                 let mut transaction = versioned_transaction(&versioned_key);

@@ -248,6 +248,7 @@ impl ObjectIndex<'_> {
             retry.next_attempt().await?;
             let mut marker = self.new_delete_marker(owner);
             if self.existing_copy(&versioned_key, original, &marker.head).await?.is_some() {
+                self.store.confirm_unchanged(Some(versioned_key.bucket)).await?;
                 return Ok(created);
             }
             let mut transaction = versioned_transaction(&versioned_key);

@@ -359,6 +359,7 @@ impl<'a> ObjectIndex<'a> {
             let mut removes_version = true;
             let deleted = match (versioned_key.versioning, latest) {
                 (Versioning::Never, None) => {
+                    self.store.confirm_unchanged(Some(versioned_key.bucket)).await?;
                     return Ok(DeleteOutcome { existed, version: None, is_delete_marker: false });
                 }
                 (Versioning::Never, Some(current)) => {
@@ -431,6 +432,7 @@ impl<'a> ObjectIndex<'a> {
             let found = self.version(versioned_key.bucket, key, id).await?;
             check(found.as_ref().map(|version| &version.record)).map_err(UpdateError::Refused)?;
             let Some(version) = found else {
+                self.store.confirm_unchanged(Some(versioned_key.bucket)).await?;
                 return Ok(DeleteOutcome { existed: false, version: Some(id), is_delete_marker: false });
             };
             let mut transaction = versioned_transaction(&versioned_key);

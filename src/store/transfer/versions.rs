@@ -109,6 +109,7 @@ impl VersionCopier<'_> {
                 ..MissingContent::default()
             };
             if is_equal || !missing.is_empty() {
+                self.store.confirm_unchanged(Some(versioned_key.bucket)).await?;
                 return Ok(missing);
             }
             self.remove_old(&mut transaction, &versioned_key, &old, wanted).await?;

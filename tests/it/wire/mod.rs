@@ -13,4 +13,6 @@ mod replies;
 mod slow;
 mod smuggling;
 mod stop;
+#[cfg(feature = "failpoints")]
+mod undecided;
 mod veeam;
