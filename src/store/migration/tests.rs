@@ -430,6 +430,7 @@ fn rows_of_many_pages_are_copied() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 #[expect(clippy::disallowed_methods, reason = "a killed run has left the file")]
 fn a_deployment_moves_back_while_clients_write() {
     let engines = Engines::create("migration_back");
