@@ -3,7 +3,8 @@ use super::*;
 /// `mv a b`: a valid part file has the name of another blob.
 #[tokio::test]
 async fn a_part_file_with_the_name_of_another_blob_is_not_served() {
-    let ward = Ward::new(3, 3).await;
+    // On a busy machine, the volumes would count as slow, and the last read would come from memory.
+    let ward = Ward::with(3, Settings { hot_memory_bytes: 0, ..settings(3) }).await;
     ward.put("a", &body_of("a")).await;
     let of_a = ward.fixture.files();
     ward.put("b", &body_of("b")).await;
@@ -23,7 +24,7 @@ async fn a_part_file_with_the_name_of_another_blob_is_not_served() {
     }
     moved(2);
     let object = ward.fixture.object(&ward.bucket, "b").await.unwrap();
-    let read = ward.fixture.read(&object, 0..LARGE as u64).await;
-    assert!(matches!(read, Err(OpenError::Store(Error::Damaged { .. }))), "the bytes of a were served as b");
+    let read = ward.fixture.read(&object, 0..LARGE as u64).await.map(|bytes| bytes == body_of("b"));
+    assert!(matches!(read, Err(OpenError::Store(Error::Damaged { .. }))), "has the bytes of b: {read:?}");
     assert_eq!(ward.missing().len(), 1, "b is short of copies");
 }
