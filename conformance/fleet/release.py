@@ -1,4 +1,4 @@
-"""A rolling upgrade from the last release to this program, under load."""
+"""An upgrade from the last release to this program under load, by an operator who does not stop the old servers first."""
 
 import os
 
@@ -6,10 +6,11 @@ from cycles import Drill
 from cycles import Fault
 from fleet import Fleet
 from process import environment_of
+from process import until
 
 from server import Server
 
-COMMIT = "ebf53def"
+COMMIT = "803f7a82"
 # Seconds of load after each restart: more than the interval in which servers compare the database with the part store.
 SETTLE = 6
 
@@ -26,37 +27,42 @@ class OldFleet(Fleet):
 
 
 class ReleaseDrill(Drill):
-    """Replaces one server after the other. After each of the first two, an old server restarts."""
+    """Replaces one server after the other. The first new server fences the old ones, and no acknowledged write is lost."""
 
     fleet_type = OldFleet
 
     def cycle(self) -> None:
         """Upgrades all servers, and reads all data."""
         self.load.lay_base(40, 60_000)
-        last = self.fleet.servers[-1]
+        first, *others = self.fleet.servers
         with self.load:
             self.load.running(2)
-            for server in self.fleet.servers:
-                self.restart(server, self.fleet.program)
-                if server is not last:
-                    self.restart(last, last.program)
+            self.upgrade(first)
+            until("the old servers to stop serving", lambda: not any(server.has("ready") for server in others))
+            self.expect_refusal(others[-1])
+            for server in others:
+                self.upgrade(server)
         self.load.inspect()
         self.outcome.take(self.load)
-        self.outcome.expect_no_errors()
 
-    def restart(self, server: Server, program: str) -> None:
+    def upgrade(self, server: Server) -> None:
         """Ends a server with SIGTERM, and starts this program in its place."""
-        if server.stop() != 0:
+        if server.running() and server.stop() != 0:
             raise AssertionError(f"{server.program} did not end cleanly after SIGTERM:\n{server.last_words()}")
-        server.program = program
+        server.program = self.fleet.program
+        server.start()
+        self.load.running(SETTLE)
+
+    def expect_refusal(self, server: Server) -> None:
+        """Restarts an old server, which must refuse the database."""
+        server.stop()
         try:
             server.start()
         except AssertionError as error:
-            # The old program takes a mark that a new server is just writing for that of another deployment. The changelog says so.
-            if program == self.fleet.program or "belong to different deployments" not in str(error):
+            if "is newer than this release" not in str(error):
                 raise
-            server.start()
-        self.load.running(SETTLE)
+        else:
+            self.outcome.fail(f"{COMMIT} starts on a database of a later format")
 
 
-RELEASE = Fault("release", f"a rolling upgrade from {COMMIT}", "postgres", "s3", lambda *_: "", lambda _: None, cycles=1)
+RELEASE = Fault("release", f"an upgrade from {COMMIT}", "postgres", "s3", lambda *_: "", lambda _: None, cycles=1)

@@ -49,6 +49,10 @@ pub use text::without_byte_order_mark;
 pub use time::Timestamp;
 pub use version::VersionId;
 
+/// Format of the data that this release writes (`docs/format.md`). Volumes, databases, backups and the messages to a standby
+/// carry this number, and every release refuses a higher one than its own.
+pub(crate) const DATA_FORMAT: u16 = 14;
+
 /// An MD5 digest. It is the ETag of an object that was uploaded at once (RFC 1321).
 pub type Md5Digest = [u8; 16];
 /// A SHA-256 digest (FIPS 180-4).

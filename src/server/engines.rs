@@ -86,7 +86,7 @@ pub(super) fn announce(
     let description = ServerDescription {
         name,
         version: env!("CARGO_PKG_VERSION").to_owned(),
-        format: ServerDescription::FORMAT,
+        format: crate::base::DATA_FORMAT.into(),
         started: machine.clock.now().as_millis(),
         reclaim_delay_seconds: config.storage.engines.reclaim_delay.as_secs(),
         parts: parts_url(config).to_owned(),
@@ -95,6 +95,8 @@ pub(super) fn announce(
     };
     let mut job = HeartbeatJob::new(Arc::clone(store), description);
     runtime()?.block_on(async {
+        // Settings and keys have been checked, so a server that cannot start fences no others.
+        store.raise_shared_format().await.map_err(storage::start_error)?;
         // The reclaim job needs the delays of the other servers before its first step.
         job.advance().await;
         store.engine_warnings().await.iter().flatten().for_each(|warning| tracing::warn!("{warning}"));

@@ -50,11 +50,6 @@ pub(crate) struct ServerDescription {
     pub(crate) databases: BTreeMap<String, bool>,
 }
 
-impl ServerDescription {
-    /// The format of this release (`docs/format.md`).
-    pub(crate) const FORMAT: u32 = 13;
-}
-
 /// A server that has a row.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct KnownServer {
@@ -129,6 +124,12 @@ pub(super) fn unusable_databases(servers: &[KnownServer]) -> impl Iterator<Item 
 }
 
 impl Store {
+    /// Records the format of this release in the shared database, which fences the servers of earlier releases.
+    pub(crate) async fn raise_shared_format(&self) -> Result<(), Error> {
+        let Some((database, _)) = self.shared_engines() else { return Ok(()) };
+        Ok(database.raise_format().await?)
+    }
+
     /// Returns all servers of the deployment by their names, also those of earlier releases.
     pub(crate) async fn servers(&self) -> Result<Vec<KnownServer>, Error> {
         let Some((database, _)) = self.shared_engines() else { return Ok(Vec::new()) };

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use crate::base::DATA_FORMAT;
 use crate::base::DeploymentId;
 use crate::base::Timestamp;
 use crate::base::VolumeId;
@@ -14,8 +15,6 @@ use super::VolumeErrorKind;
 
 /// Name of the file in the root directory of the volume.
 const NAME: &str = "holdall-volume.json";
-/// Newest format that this release reads and writes.
-const FORMAT: u16 = 1;
 
 /// Identity of a volume.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -61,7 +60,7 @@ pub fn is_foreign(name: &str) -> bool {
 impl VolumeIdentity {
     pub(super) fn write(&self, disk: &dyn Disk, root: &Path) -> Result<(), Error> {
         let document = Document {
-            format: FORMAT,
+            format: DATA_FORMAT,
             volume_id: self.volume_id.to_string(),
             deployment_id: self.deployment_id.to_string(),
             created_ms: self.created.as_millis(),
@@ -75,6 +74,19 @@ impl VolumeIdentity {
 
     /// Reads the identity of the volume at `root`. Fails with [`VolumeErrorKind::Missing`] if there is none.
     pub fn read(disk: &dyn Disk, root: &Path) -> Result<Self, Error> {
+        Self::read_with_format(disk, root).map(|(identity, _)| identity)
+    }
+
+    /// Records the format of this release on the volume at `root`, so that earlier releases refuse it. The caller must have
+    /// locked the volume, and its metadata replica must be closed: an open one takes a changed file for another disk.
+    pub(crate) fn raise_format(disk: &dyn Disk, root: &Path) -> Result<(), Error> {
+        match Self::read_with_format(disk, root)? {
+            (_, DATA_FORMAT) => Ok(()),
+            (identity, _) => identity.write(disk, root),
+        }
+    }
+
+    fn read_with_format(disk: &dyn Disk, root: &Path) -> Result<(Self, u16), Error> {
         let path = root.join(NAME);
         let bytes = read_file(disk, &path).map_err(|error| match error.kind() {
             std::io::ErrorKind::NotFound => Error::new("open", root, VolumeErrorKind::Missing),
@@ -83,13 +95,14 @@ impl VolumeIdentity {
         let corrupt =
             || Error::new("read", &path, VolumeErrorKind::Corrupt("the identity file is not readable"));
         let document: Document = serde_json::from_slice(&bytes).map_err(|_| corrupt())?;
-        if document.format > FORMAT {
+        if document.format > DATA_FORMAT {
             return Err(Error::new("read", &path, VolumeErrorKind::Newer(document.format)));
         }
-        Ok(Self {
+        let identity = Self {
             volume_id: document.volume_id.parse().map_err(|_| corrupt())?,
             deployment_id: document.deployment_id.parse().map_err(|_| corrupt())?,
             created: Timestamp::from_millis(document.created_ms),
-        })
+        };
+        Ok((identity, document.format))
     }
 }

@@ -318,7 +318,7 @@ fn too_many_open_files_are_no_fault_of_the_disk() {
     }
 }
 
-/// Released servers read this file, so its text never changes.
+/// Released servers read this file, so only its format number changes.
 #[test]
 fn exact_text_of_the_identity_file() {
     let disk = SimDisk::default();
@@ -326,12 +326,27 @@ fn exact_text_of_the_identity_file() {
     let path = Path::new(ROOT).join("holdall-volume.json");
     let text = String::from_utf8(crate::sys::disk::read_file(&disk, &path).unwrap()).unwrap();
     let expected = r#"{
-  "format": 1,
+  "format": 14,
   "volume_id": "01010101010101010101010101010101",
   "deployment_id": "02020202020202020202020202020202",
   "created_ms": 3000
 }"#;
     assert_eq!(text, expected);
+}
+
+#[test]
+fn the_format_of_a_volume_is_raised_and_never_lowered() {
+    let (disk, root) = (SimDisk::default(), Path::new(ROOT));
+    volume_on(&disk);
+    let path = root.join("holdall-volume.json");
+    let read = || String::from_utf8(crate::sys::disk::read_file(&disk, &path).unwrap()).unwrap();
+    let current = read();
+    for (format, is_known) in [("1", true), ("15", false)] {
+        let other = current.replace("14", format);
+        crate::sys::disk::replace_file(&disk, &path, other.as_bytes()).unwrap();
+        assert_eq!(VolumeIdentity::raise_format(&disk, root).is_ok(), is_known);
+        assert_eq!(read(), if is_known { current.clone() } else { other });
+    }
 }
 
 /// Each number has different bytes, so two fields that change places are noticed.

@@ -1,6 +1,7 @@
 //! Tables of the schema `holdall`. Each column family is a table of keys and values, with the bytes that RocksDB
 //! would have.
 
+use super::SqlMetadataStore;
 use super::engine::Engine;
 use super::engine::failure;
 use super::link::Link;
@@ -8,16 +9,18 @@ use super::link::Step;
 use super::statements::Param;
 use super::statements::Statement;
 use super::statements::table;
+use crate::base::DATA_FORMAT;
 use crate::meta::Error;
 use crate::meta::error::MetadataErrorKind;
 use crate::meta::keys::ColumnFamily;
 use tokio_postgres::error::SqlState;
 
-/// Format of the tables. Servers refuse newer ones.
-const FORMAT: i32 = 1;
+/// Added to the format of a database that is one of several. A server that saw only this one would delete the parts of the
+/// others.
+const ONE_OF_SEVERAL: i32 = 1000;
 
-/// Format of a database that is one of several. A server that saw only this one would delete the parts of the others.
-const FORMAT_OF_SEVERAL: i32 = 2;
+/// The value that releases up to format 13 store in a database that is one of several. In any other they store 1.
+const OLD_ONE_OF_SEVERAL: i32 = 2;
 
 /// Settings of the role in this database.
 ///
@@ -99,22 +102,53 @@ async fn check_keys(link: &Link) -> Result<(), Error> {
 
 /// Refuses tables that a later release has changed, and one of several databases without the others.
 pub(super) async fn check_format(engine: &Engine, link: &Link) -> Result<(), Error> {
-    match format(link).await? {
-        Some(FORMAT_OF_SEVERAL) if !engine.knows_others => Err(Error::refused(
+    let Some(stored) = format(link).await? else { return Ok(()) };
+    let format = (stored % ONE_OF_SEVERAL) as u16;
+    if format > DATA_FORMAT {
+        return Err(Error::new("open", "the schema holdall", MetadataErrorKind::Newer(format)));
+    }
+    if (stored >= ONE_OF_SEVERAL || stored == OLD_ONE_OF_SEVERAL) && !engine.knows_others {
+        return Err(Error::refused(
             "the metadata is in several databases: name the others in storage.engines.databases. `holdall migrate` needs a single \
              database; see `holdall database remove`"
                 .to_owned(),
-        )),
-        Some(format) if format > FORMAT_OF_SEVERAL => {
-            Err(Error::new("open", "the schema holdall", MetadataErrorKind::Newer(format as u16)))
-        }
-        _ => Ok(()),
+        ));
     }
+    Ok(())
 }
 
 /// Returns the statement that records whether a database is one of several.
 pub(super) fn format_step(has_others: bool) -> Step {
-    Step::new(Statement::SetFormat, [Param::Small(Some(if has_others { FORMAT_OF_SEVERAL } else { FORMAT }))])
+    Step::new(Statement::SetFormat, [Param::Small(Some(has_others.into()))])
+}
+
+/// Returns the SQL of [`format_step`]. It keeps the format, because a command may be newer than the running servers.
+pub(super) fn set_format() -> String {
+    format!(
+        "UPDATE holdall.generation SET format = CASE WHEN format <= {OLD_ONE_OF_SEVERAL} THEN 1 + $1::int \
+         ELSE format % {ONE_OF_SEVERAL} + {ONE_OF_SEVERAL} * $1::int END WHERE id = 1"
+    )
+}
+
+impl SqlMetadataStore {
+    /// Records the format of this release. Servers of earlier releases then stop using the database, and no longer start.
+    pub(crate) async fn raise_format(&self) -> Result<(), Error> {
+        let raise = format!(
+            "UPDATE holdall.generation SET format = {DATA_FORMAT} + CASE WHEN format = {OLD_ONE_OF_SEVERAL} OR \
+             format >= {ONE_OF_SEVERAL} THEN {ONE_OF_SEVERAL} ELSE 0 END WHERE id = 1 AND format % {ONE_OF_SEVERAL} < {DATA_FORMAT}"
+        );
+        self.run(|engine| async move {
+            let link = engine.connect().await?;
+            // Only the first start after an upgrade writes, so later ones also work while commits wait for a standby.
+            match format(&link).await? {
+                Some(stored) if stored % ONE_OF_SEVERAL < DATA_FORMAT.into() => {
+                    link.batch(&raise).await.map_err(|error| failure("upgrade", &error))
+                }
+                _ => Ok(()),
+            }
+        })
+        .await
+    }
 }
 
 /// Returns the settings of a session with which a crash or a failover loses acknowledged writes, as `name = value`.
@@ -180,7 +214,7 @@ fn definition() -> String {
          PRIMARY KEY (bucket, slot)) WITH (fillfactor = 20); \
          CREATE TABLE IF NOT EXISTS holdall.generation (id int PRIMARY KEY, format int NOT NULL, \
          buckets bigint NOT NULL, identities bigint NOT NULL) WITH (fillfactor = 10); \
-         INSERT INTO holdall.generation VALUES (1, {FORMAT}, 1, 1), (2, 0, 0, 0) ON CONFLICT DO NOTHING; "
+         INSERT INTO holdall.generation VALUES (1, {DATA_FORMAT}, 1, 1), (2, 0, 0, 0) ON CONFLICT DO NOTHING; "
     );
     for family in ColumnFamily::ALL.iter().filter(|family| **family != ColumnFamily::Usage) {
         let table = table(*family);

@@ -129,7 +129,7 @@ pub(super) enum Statement {
     LockMap { is_exclusive: bool },
     /// Expects the revision of a system row, without a lock: `key, revision`, which is empty for no row.
     CheckMap,
-    /// Sets the format of the tables: `format`.
+    /// Records whether the database is one of several: 1 or 0.
     SetFormat,
 }
 
@@ -238,7 +238,7 @@ impl Statement {
                 &format!("SELECT {REVISION} AS r FROM holdall.system WHERE k = $1::bytea"),
                 "coalesce(string_agg(r, ''::bytea), ''::bytea) = $2::bytea",
             ),
-            _ => "UPDATE holdall.generation SET format = $1::int WHERE id = 1".to_owned(),
+            _ => super::schema::set_format(),
         }
     }
 

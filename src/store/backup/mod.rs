@@ -180,6 +180,7 @@ impl Backups<'_> {
             let repository = Repository::open(&self.unseal(&plan.target)?, &self.store.machine()).await?;
             let repository = repository.reading_back(plan.reads_back);
             repository.check_owner(&self.deployment().await?).await?;
+            repository.raise_format().await?;
             repository.remove_known_damage().await?;
             let (summary, was_resumed) = self.create(&repository, throttle).await?;
             // Older backups stay while the new one is damaged.

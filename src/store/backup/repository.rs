@@ -15,6 +15,7 @@ use super::target::TargetFiles;
 use crate::auth::Secret;
 use crate::auth::key_of_passphrase;
 use crate::base::BlobId;
+use crate::base::DATA_FORMAT;
 use crate::crypto::MasterKey;
 use crate::meta::transfer;
 use crate::store::Error;
@@ -31,15 +32,13 @@ const DESCRIPTION: &str = "holdall-backup.json";
 /// Name of the file with the id of the deployment that writes the backups.
 const OWNER: &str = "owner";
 
-/// Format of the repository. Newer ones are refused.
-const FORMAT: u32 = 1;
-
 const DIGEST_BYTES: usize = 32;
 
 /// The content of [`DESCRIPTION`]. It is the only file that is never encrypted.
 #[derive(Serialize, Deserialize)]
 struct RepositoryDescription {
-    format: u32,
+    /// Format of the newest release that has written a backup; 1 for all up to format 13.
+    format: u16,
     /// Random hexadecimal digits, for the key and for the digests of rows.
     salt: String,
     /// An empty text that is sealed with the key, in hexadecimal digits. Only encrypted repositories have it.
@@ -70,7 +69,7 @@ impl Repository {
         };
         let description: RepositoryDescription =
             serde_json::from_slice(&bytes).map_err(|_| damaged(DESCRIPTION))?;
-        if description.format > FORMAT {
+        if description.format > DATA_FORMAT {
             return refuse(format!(
                 "the backups in {place} have the format {}, which needs a later release",
                 description.format
@@ -107,7 +106,8 @@ impl Repository {
             let new = Self::new(files, hex::encode(salt), target, machine).await?;
             let key_check =
                 new.key.as_ref().map(|key| hex::encode(key.seal(&[], DESCRIPTION, new.entropy.as_ref())));
-            let description = RepositoryDescription { format: FORMAT, salt: new.salt.clone(), key_check };
+            let description =
+                RepositoryDescription { format: DATA_FORMAT, salt: new.salt.clone(), key_check };
             new.files.put(DESCRIPTION, serde_json::to_vec(&description).unwrap_or_default().into()).await?;
         }
         Self::open(target, machine).await
@@ -131,6 +131,17 @@ impl Repository {
         };
         let (entropy, written, read) = (Arc::clone(&machine.entropy), AtomicU64::new(0), AtomicU64::new(0));
         Ok(Self { files, salt, key, reads_back: false, entropy, threads, written, read })
+    }
+
+    /// Records the format of this release, so that earlier releases neither restore nor prune its backups.
+    pub(super) async fn raise_format(&self) -> Result<(), RecoveryError> {
+        let bytes = self.files.get(DESCRIPTION).await?.unwrap_or_default();
+        let old: RepositoryDescription = serde_json::from_slice(&bytes).map_err(|_| damaged(DESCRIPTION))?;
+        if old.format < DATA_FORMAT {
+            let new = RepositoryDescription { format: DATA_FORMAT, ..old };
+            self.files.put(DESCRIPTION, serde_json::to_vec(&new).unwrap_or_default().into()).await?;
+        }
+        Ok(())
     }
 
     /// Sets whether each new file is read again and compared.

@@ -110,6 +110,22 @@ async fn a_file_under_another_name_is_damaged() {
 }
 
 #[tokio::test]
+async fn the_format_of_a_target_is_raised_and_a_higher_one_is_refused() {
+    let folder = tempfile::tempdir().unwrap();
+    open(&folder, Some("passphrase")).await.unwrap();
+    let path = folder.path().join("holdall-backup.json");
+    let current = std::fs::read_to_string(&path).unwrap();
+    let with_format = |format: u16| current.replace(r#""format":14"#, &format!(r#""format":{format}"#));
+    std::fs::write(&path, with_format(1)).unwrap();
+    let repository = open(&folder, Some("passphrase")).await.unwrap();
+    assert_ne!(std::fs::read_to_string(&path).unwrap(), current, "a restore only reads");
+    repository.raise_format().await.unwrap();
+    assert_eq!(std::fs::read_to_string(&path).unwrap(), current);
+    std::fs::write(&path, with_format(15)).unwrap();
+    assert!(matches!(open(&folder, Some("passphrase")).await, Err(RecoveryError::Refused(_))));
+}
+
+#[tokio::test]
 async fn a_second_deployment_must_take_a_target_over() {
     let folder = tempfile::tempdir().unwrap();
     let repository = open(&folder, None).await.unwrap();

@@ -30,8 +30,8 @@ use crate::store::transfer::versions::MissingContent;
 /// Path of the endpoint.
 const PATH: &str = "/admin/v1/site/messages";
 
-/// First byte of each message and answer. Another one is refused.
-pub(super) const PROTOCOL: u8 = 1;
+/// First byte of each message and answer. Another one is refused, because messages contain rows.
+pub(super) const PROTOCOL: u8 = crate::base::DATA_FORMAT as u8;
 
 /// Maximum length of a message: a slice with its tail, or a batch of rows with one very long row.
 pub(crate) const SITE_MESSAGE_BYTES_MAX: usize = 16 << 20;

@@ -427,7 +427,21 @@ fn the_longest_reclaim_delay_of_all_servers_counts() {
 fn a_running_server_stops_at_a_newer_format() {
     let (database, parts) = (TestDatabase::create("format"), Arc::default());
     let server = database.run(start(&database, &parts)).unwrap();
-    database.sql("UPDATE holdall.generation SET format = 3 WHERE id = 1");
+    database.sql("UPDATE holdall.generation SET format = 15 WHERE id = 1");
     assert!(database.run(server.may_delete(crate::meta::Garbage::Reclaimed)).is_err());
-    assert!(server.check_readable().unwrap_err().to_string().contains("format 3 is newer"));
+    assert!(server.check_readable().unwrap_err().to_string().contains("format 15 is newer"));
+}
+
+#[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
+fn only_a_starting_server_raises_the_format_of_a_database() {
+    let (database, parts) = (TestDatabase::create("raise"), Arc::default());
+    let format = || database.sql("SELECT format FROM holdall.generation WHERE id = 1").concat().concat();
+    let server = database.run(start(&database, &parts)).unwrap();
+    assert_eq!(format(), "14");
+    database.sql("UPDATE holdall.generation SET format = 1 WHERE id = 1");
+    drop(database.run(start(&database, &parts)).unwrap());
+    assert_eq!(format(), "1", "commands open the database while servers of the earlier release run");
+    database.run(server.raise_shared_format()).unwrap();
+    assert_eq!(format(), "14");
 }

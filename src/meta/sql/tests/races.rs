@@ -145,7 +145,7 @@ fn several_servers_start_on_an_empty_database() {
         }
     });
     assert_eq!(database.sql("SELECT count(*) FROM holdall.current"), [["6"]]);
-    database.sql("UPDATE holdall.generation SET format = 3 WHERE id = 1");
+    database.sql("UPDATE holdall.generation SET format = 15 WHERE id = 1");
     let newer = SqlMetadataStore::connect(&database.url).err().unwrap().to_string();
     assert!(newer.contains("newer than this release"), "{newer}");
 }
