@@ -15,8 +15,6 @@ const settings = {
   forcePathStyle: true,
 };
 const client = new S3.S3Client(settings);
-// By default, the SDK signs the checksum of an empty body into a URL for PUT, so no other body would be accepted.
-const presigner = new S3.S3Client({ ...settings, requestChecksumCalculation: "WHEN_REQUIRED" });
 
 /** Sends the command with this name: send("PutObject", {...}). */
 const send = (name, input = {}) => client.send(new S3[`${name}Command`]({ Bucket, ...input }));
@@ -126,9 +124,9 @@ async function multipart() {
 
 async function presigned() {
   const target = { Bucket, Key: "signed/a b+ü" };
-  const put = await getSignedUrl(presigner, new S3.PutObjectCommand(target), { expiresIn: 60 });
+  const put = await getSignedUrl(client, new S3.PutObjectCommand(target), { expiresIn: 60 });
   same((await fetch(put, { method: "PUT", body: "presigned" })).status, 200, "PUT");
-  const url = await getSignedUrl(presigner, new S3.GetObjectCommand(target), { expiresIn: 60 });
+  const url = await getSignedUrl(client, new S3.GetObjectCommand(target), { expiresIn: 60 });
   same(await (await fetch(url)).text(), "presigned", "GET");
   same((await fetch(`${url}&x-added=1`)).status, 403, "a changed URL");
 }

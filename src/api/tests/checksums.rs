@@ -160,3 +160,23 @@ async fn only_crcs_cover_a_whole_multipart_object() {
         assert_eq!(created.status, status, "{}", created.text());
     }
 }
+
+#[actix_rt::test]
+async fn a_presigned_upload_ignores_only_the_checksum_of_a_missing_body() {
+    let server = Server::with_bucket().await;
+    for algorithm in ChecksumAlgorithm::ALL {
+        let (name, by_sdk) =
+            (algorithm.header(), format!("&x-amz-sdk-checksum-algorithm={}", algorithm.name()));
+        let upload = async |signed: &[u8], more: &str| {
+            let value = crate::auth::sign::encoded(&sum(algorithm, signed));
+            server.presigned("PUT", &format!("/bkt/k?{name}={value}{more}"), &[], b"meow").await.status
+        };
+        assert_eq!(upload(b"", &by_sdk).await, 200, "{name}");
+        let read = server.send("GET", "/bkt/k", &[SHOWN], b"").await;
+        assert_eq!((read.text(), read.header(name)), ("meow", Some(sum(algorithm, b"meow").as_str())));
+        assert_eq!((upload(b"woof", &by_sdk).await, upload(b"", "").await), (400, 400), "{name}");
+        let empty = sum(algorithm, b"");
+        let headers = [(name, empty.as_str()), ("x-amz-sdk-checksum-algorithm", algorithm.name())];
+        assert_eq!(server.send("PUT", "/bkt/k", &headers, b"meow").await.status, 400, "{name}");
+    }
+}
