@@ -1,11 +1,12 @@
 //! Callers who send a name and a secret with every request, as WebDAV clients do: an access key, a password, or an app password.
 //!
 //! A password is hashed once. After each change of IAM data, and every few minutes, the person is loaded again, and only the
-//! fingerprint of the stored hash is compared.
+//! fingerprint of the stored hash is compared. The limit on wrong passwords applies to a cached password as to a hashed one.
 
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
+use std::time::Instant;
 
 use quick_cache::Weighter;
 use quick_cache::sync::Cache;
@@ -20,6 +21,7 @@ use super::id;
 use super::lineage::earliest;
 use super::lineage::fingerprint;
 use super::load_caller::LoadedCaller;
+use super::login;
 use super::password_policy;
 use super::people::app_passwords;
 use crate::auth::CredentialProvider as _;
@@ -29,6 +31,8 @@ use crate::base::AccountId;
 use crate::base::Identity;
 use crate::s3::error_code::ErrorCode;
 use crate::store::Dependencies;
+use crate::store::identity_keys;
+use crate::store::records::AccessKey;
 
 /// Time after which a person is loaded again, because passwords expire without a commit.
 const RELOAD: Duration = Duration::from_secs(5 * 60);
@@ -41,26 +45,56 @@ pub(crate) struct BasicCaller {
     pub(crate) is_person: bool,
 }
 
+/// A name and a secret that a client has sent.
+struct BasicAttempt<'a> {
+    login: &'a str,
+    secret: &'a Secret,
+    address: Option<IpAddr>,
+    /// Digest of the name and the secret, which depends on the master key.
+    digest: String,
+}
+
+/// A password that has matched its stored hash.
 #[derive(Clone)]
+struct VerifiedPassword {
+    /// The name under which wrong passwords of the person are counted.
+    subject: String,
+    /// Fingerprint of the stored hash.
+    fingerprint: u64,
+    /// [`BasicAttempt::digest`] of the request that had the password.
+    digest: String,
+    /// `true` if an access key has the name of the person. Another secret may then be that of the key.
+    is_also_key: bool,
+}
+
 struct KnownPerson {
     /// The rows that the caller was loaded from.
-    dependencies: Arc<Dependencies>,
-    /// Fingerprint of the stored hash that the password has matched.
-    password: Option<u64>,
+    dependencies: Dependencies,
+    /// `None` for an app password.
+    password: Option<VerifiedPassword>,
     caller: Arc<CachedCaller>,
+}
+
+/// Key of a cached person.
+#[derive(Clone, PartialEq, Eq, Hash)]
+enum PersonKey {
+    /// The name that comes with a password. A wrong password finds the entry too, and is counted at once.
+    Login(String),
+    /// The digest of a name and an app password. App passwords are random, so they need no limit.
+    AppPassword(String),
 }
 
 #[derive(Clone)]
 struct PersonWeight;
 
-impl Weighter<String, KnownPerson> for PersonWeight {
-    fn weight(&self, _: &String, person: &KnownPerson) -> u64 {
+impl Weighter<PersonKey, Arc<KnownPerson>> for PersonWeight {
+    fn weight(&self, _: &PersonKey, person: &Arc<KnownPerson>) -> u64 {
         CALLER_BYTES + person.caller.policy_bytes
     }
 }
 
-/// People by a digest of their name and their secret, which depends on the master key.
-pub(super) struct PeopleCache(Cache<String, KnownPerson, PersonWeight>);
+/// People who have sent a right password or app password.
+pub(super) struct PeopleCache(Cache<PersonKey, Arc<KnownPerson>, PersonWeight>);
 
 impl PeopleCache {
     pub(super) fn new() -> Self {
@@ -90,42 +124,65 @@ impl IamService {
     ) -> Result<BasicCaller, Error> {
         let salt = self.root.master_key.fingerprint(secret.expose());
         let digest = id::of_secret(&format!("{salt}/{login}:{}", secret.expose()));
-        let (tracker, now) = (self.store.identities().tracker(), self.clock.now());
-        let known = self.people.0.get(&digest);
-        let is_current = |known: &&KnownPerson| {
-            tracker.is_valid(&known.dependencies) && known.caller.ends.is_some_and(|ends| ends > now)
+        let attempt = BasicAttempt { login, secret, address, digest };
+        let entry = match app_passwords::has_form(secret) {
+            true => PersonKey::AppPassword(attempt.digest.clone()),
+            false => PersonKey::Login(login.to_owned()),
         };
-        if let Some(known) = known.as_ref().filter(is_current) {
+        let (tracker, now) = (self.store.identities().tracker(), self.clock.now());
+        let known = self.people.0.get(&entry);
+        let verified = known.as_ref().and_then(|known| known.password.as_ref());
+        let current = known.as_ref().filter(|known| {
+            tracker.is_valid(&known.dependencies) && known.caller.ends.is_some_and(|ends| ends > now)
+        });
+        if current.is_none() || verified.is_some_and(|password| password.is_also_key) {
+            let claimed = UnverifiedCredentials { access_key: login.into(), token: None };
+            let caller = self.look_up_caller(Some(claimed)).await?;
+            if let Some(key) = caller.find(login, None).ok().filter(|key| key.secret.matches(secret)) {
+                return Ok(BasicCaller { identity: key.identity, caller, is_person: false });
+            }
+        }
+        if let Some(known) = current {
+            if let Some(password) = verified {
+                self.compare_verified(password, &attempt).await?;
+            }
             return Ok(person(Arc::clone(&known.caller)));
         }
-        let claimed = UnverifiedCredentials { access_key: login.into(), token: None };
-        let caller = self.look_up_caller(Some(claimed)).await?;
-        if let Some(key) = caller.find(login, None).ok().filter(|key| key.secret.matches(secret)) {
-            return Ok(BasicCaller { identity: key.identity, caller, is_person: false });
-        }
-        let verified = known.and_then(|known| known.password);
-        let (loaded, dependencies) =
-            Box::pin(tracker.track(self.load_person(login, secret, verified, address))).await;
-        let (mut user, password) = loaded.inspect_err(|_| drop(self.people.0.remove(&digest)))?;
+        let (loaded, dependencies) = Box::pin(tracker.track(self.load_person(&attempt, verified))).await;
+        let (mut user, password) = loaded?;
         user.ends = earliest(user.ends, Some(now.plus(RELOAD)));
         // Limits and logs tell callers apart by this field.
         user.caller.access_key = user.caller.user_id();
         let caller = Arc::new(user.cached(Secret::new(String::new()), None, None));
-        self.people.0.insert(
-            digest,
-            KnownPerson { dependencies: Arc::new(dependencies), password, caller: Arc::clone(&caller) },
-        );
+        self.people
+            .0
+            .insert(entry, Arc::new(KnownPerson { dependencies, password, caller: Arc::clone(&caller) }));
         Ok(person(caller))
     }
 
-    /// Loads a person, with the fingerprint of the password if that was the secret. `verified` is that of an earlier request.
+    /// Compares a secret with the password that an earlier request has verified, within the limit on wrong passwords.
+    async fn compare_verified(
+        &self,
+        password: &VerifiedPassword,
+        attempt: &BasicAttempt<'_>,
+    ) -> Result<(), Error> {
+        let compare = || password.digest == attempt.digest;
+        if self.password_attempts.try_password(&password.subject, attempt.address, Instant::now(), compare)? {
+            return Ok(());
+        }
+        // Without a hash, a fast refusal would show that the person exists.
+        let turn = Box::pin(self.passwords.turn_of_stranger(attempt.address)).await?;
+        Box::pin(self.verify_password(&turn, attempt.secret, "", &[])).await?;
+        Err(wrong(attempt.login, true))
+    }
+
+    /// Loads a person, with the password if that was the secret. `verified` is the password of an earlier request.
     async fn load_person(
         &self,
-        login: &str,
-        secret: &Secret,
-        verified: Option<u64>,
-        address: Option<IpAddr>,
-    ) -> Result<(LoadedCaller, Option<u64>), Error> {
+        attempt: &BasicAttempt<'_>,
+        verified: Option<&VerifiedPassword>,
+    ) -> Result<(LoadedCaller, Option<VerifiedPassword>), Error> {
+        let BasicAttempt { login, secret, address, .. } = *attempt;
         let (account, user) =
             login.split_once('/').map_or((None, login), |(account, user)| (Some(account), user));
         let account = self.account_to_sign_in(account).await?;
@@ -144,24 +201,34 @@ impl IamService {
             Some(account) => self.load_user_with_password(account, &name).await?,
             None => None,
         };
-        let (user, password) =
-            match known.filter(|(_, password)| Some(fingerprint(&password.hash)) == verified) {
-                Some(known) => known,
-                None => self
-                    .check_password((account, &name), secret, address, false)
-                    .await?
-                    .map_err(|arn| wrong(login, arn.is_some()))?,
-            };
+        let (user, password) = match known.zip(verified) {
+            Some((known, verified)) if fingerprint(&known.1.hash) == verified.fingerprint => {
+                self.compare_verified(verified, attempt).await?;
+                known
+            }
+            _ => self
+                .check_password((account, &name), secret, address, false)
+                .await?
+                .map_err(|arn| wrong(login, arn.is_some()))?,
+        };
         let (profile, policy) = (
             self.profile(user.caller.account, &name).await?,
             self.password_policy(user.caller.account).await?,
         );
         let must_change =
             password.must_change || password_policy::is_expired(policy.as_ref(), &password, self.clock.now());
-        match profile.second_factor.is_some() || profile.awaits_approval || must_change {
-            true => Err(wrong(login, true)),
-            false => Ok((user, Some(fingerprint(&password.hash)))),
+        if profile.second_factor.is_some() || profile.awaits_approval || must_change {
+            return Err(wrong(login, true));
         }
+        // The read makes the cached person depend on this row, so a new key of that name works at once.
+        let key = self.record::<AccessKey>(&identity_keys::access_key(login)).await?;
+        let password = VerifiedPassword {
+            subject: login::subject(account, &name),
+            fingerprint: fingerprint(&password.hash),
+            digest: attempt.digest.clone(),
+            is_also_key: key.is_some() || login == self.root.access_key,
+        };
+        Ok((user, Some(password)))
     }
 }
 

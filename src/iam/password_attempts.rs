@@ -109,6 +109,24 @@ impl PasswordAttempts {
         self.known.insert((user.to_owned(), subscriber_address(address)), ());
     }
 
+    /// Runs a comparison with a cached password unless the limit is reached, and records its result. Nothing is awaited in
+    /// between, so neither simultaneous nor abandoned requests get an uncounted attempt.
+    pub(super) fn try_password(
+        &self,
+        user: &str,
+        address: Option<IpAddr>,
+        now: Instant,
+        compare: impl FnOnce() -> bool,
+    ) -> Result<bool, Error> {
+        self.check(user, address, now)?;
+        let is_right = compare();
+        match is_right {
+            true => self.succeeded(user, address),
+            false => self.failed(user, address, now),
+        }
+        Ok(is_right)
+    }
+
     /// Counts a registration without an invitation.
     pub(super) fn register(&self, address: Option<IpAddr>, now: Instant) -> Result<(), Error> {
         let registrations = self.bucket(&Subject::Registration(subscriber_address(address)), now);

@@ -38,6 +38,7 @@ mod statements;
 mod tags;
 mod thumbnails;
 mod unreadable;
+mod webdav;
 mod website;
 
 use std::sync::Arc;

@@ -1,0 +1,46 @@
+//! The drive of a person over WebDAV. `conformance/webdav` has the tests with real clients.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use actix_web::test::TestRequest;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
+
+use super::Response;
+use super::Server;
+use crate::api::webdav::WebDav;
+
+/// The password with which people register in these tests.
+const PASSWORD: &str = "First-pass1";
+
+impl Server {
+    /// Sends a GET from the address 192.0.2.`host`. `credentials` is `NAME:PASSWORD`.
+    async fn get_from_drive(&self, host: u8, credentials: &str, path: &str) -> Response {
+        let (head, body) = TestRequest::with_uri(&format!("/dav/{}", path.replace(' ', "%20")))
+            .peer_addr(SocketAddr::from(([192, 0, 2, host], 4000)))
+            .append_header(("authorization", format!("Basic {}", BASE64.encode(credentials))))
+            .to_http_parts();
+        let pipeline = Arc::clone(&self.pipeline);
+        let webdav = WebDav { pipeline, addresses: Default::default(), fingerprint: String::new() };
+        Response::of("GET", webdav.serve(head, body).await).await
+    }
+}
+
+#[actix_rt::test]
+async fn an_address_over_the_limit_cannot_tell_a_cached_password_from_a_wrong_one() {
+    let server = Server::new();
+    server.registered("ada", 1000).await.put(&["file"]).await;
+    let status = async |host, password: &str| {
+        server.get_from_drive(host, &format!("ada:{password}"), "file").await.status
+    };
+    assert_eq!(status(1, PASSWORD).await, 200);
+    // The right password comes last among requests that are all in progress.
+    let guesses = (0..11).map(|number| format!("wrong-{number}")).chain([PASSWORD.to_owned()]);
+    let answers = futures_util::future::join_all(guesses.map(async |guess| status(2, &guess).await)).await;
+    assert_eq!(answers, [[401; 11].as_slice(), &[503]].concat());
+    assert_eq!((status(2, "wrong").await, status(2, PASSWORD).await), (503, 503));
+    // A change of the person's rows makes the next request load them again.
+    server.call("iam", "Action=TagUser&UserName=ada&Tags.member.1.Key=a&Tags.member.1.Value=b").await;
+    assert_eq!((status(2, PASSWORD).await, status(1, PASSWORD).await), (503, 200));
+}
