@@ -392,6 +392,9 @@ impl<'a> RowCheck<'a> {
             Some("people") if name.split('/').nth(2) == Some("app-passwords") => {
                 drop(self.decode::<crate::meta::records::AppPasswords>(row))
             }
+            Some("people") if name.split('/').nth(2) == Some("place-names") => {
+                drop(self.decode::<crate::meta::records::PlaceNames>(row))
+            }
             Some("awaited") => drop(self.decode::<AwaitedId>(row)),
             Some("charge") => {
                 let bytes = self.decode::<QuotaCharge>(row).map_or(0, |charge| charge.bytes);

@@ -220,6 +220,8 @@ pub async fn delete(call: &IamContext<'_>, name: &Name, force: bool) -> Result<(
         profile::follow(transaction, name, None).await?;
         transaction.delete(identity_keys::sessions(account, &user.id));
         transaction.delete(identity_keys::app_passwords(account, &user.id));
+        transaction.delete(identity_keys::share_names(account, &user.id));
+        transaction.delete(identity_keys::team_names(account, &user.id));
         transaction.delete(User::KEY(account, name));
         Ok(())
     })

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use actix_web::test::TestRequest;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
+use serde_json::json;
 
 use super::Response;
 use super::Server;
@@ -43,4 +44,30 @@ async fn an_address_over_the_limit_cannot_tell_a_cached_password_from_a_wrong_on
     // A change of the person's rows makes the next request load them again.
     server.call("iam", "Action=TagUser&UserName=ada&Tags.member.1.Key=a&Tags.member.1.Value=b").await;
     assert_eq!((status(2, PASSWORD).await, status(1, PASSWORD).await), (503, 200));
+}
+
+#[actix_rt::test]
+async fn the_path_of_a_share_never_leads_to_a_stranger() {
+    let server = Server::new();
+    let (ada, eve) = (server.registered("ada", 1000).await, server.registered("eve", 1000).await);
+    server.registered("bob", 1000).await;
+    ada.put(&["Project/of-ada"]).await;
+    eve.put(&["Project/of-eve"]).await;
+    let reachable = async || {
+        let (mut found, bob) = (Vec::new(), format!("bob:{PASSWORD}"));
+        for file in ["of-ada", "of-eve"] {
+            let read = server.get_from_drive(1, &bob, &format!("Shared with me/Project/{file}")).await;
+            found.extend((read.status == 200).then_some(file));
+        }
+        found
+    };
+    let share = json!({ "key": "Project/", "name": "bob", "access": "change" });
+    let id = ada.call("PUT", "shares", share.clone()).await["id"].clone();
+    assert_eq!(reachable().await, ["of-ada"]);
+    eve.call("PUT", "shares", share.clone()).await;
+    assert_eq!(reachable().await, ["of-ada"]);
+    ada.call("DELETE", "shares", json!({ "key": "Project/", "id": id })).await;
+    assert!(reachable().await.is_empty());
+    ada.call("PUT", "shares", share).await;
+    assert_eq!(reachable().await, ["of-ada"]);
 }

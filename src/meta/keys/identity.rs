@@ -268,6 +268,16 @@ pub(crate) fn app_passwords(account: AccountId, user_id: &str) -> RowKey {
     system(&format!("people/{account}/app-passwords/{user_id}"))
 }
 
+/// Returns the key of the names of the shares in the drive of the user with this unique id.
+pub(crate) fn share_names(account: AccountId, user_id: &str) -> RowKey {
+    system(&format!("people/{account}/place-names/{user_id}/shared"))
+}
+
+/// Returns the key of the names of the team folders in that drive.
+pub(crate) fn team_names(account: AccountId, user_id: &str) -> RowKey {
+    system(&format!("people/{account}/place-names/{user_id}/teams"))
+}
+
 /// Returns the key of an app password that waits for its app. Without a digest, it is the prefix of all.
 pub(crate) fn app_grant(digest: &str) -> RowKey {
     system(&format!("app-grant/{digest}"))

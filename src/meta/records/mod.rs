@@ -123,6 +123,8 @@ pub(crate) use profile::AppPassword;
 pub(crate) use profile::AppPasswords;
 pub(crate) use profile::ListedSession;
 pub(crate) use profile::MailOwner;
+pub(crate) use profile::PlaceName;
+pub(crate) use profile::PlaceNames;
 pub(crate) use profile::SecondFactor;
 pub(crate) use profile::SessionList;
 pub(crate) use profile::UserProfile;

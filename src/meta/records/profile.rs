@@ -82,6 +82,21 @@ pub(crate) struct AppPasswords(pub(crate) Vec<AppPassword>);
 
 impl Record for AppPasswords {}
 
+/// The name that a share or team folder has, or had, in the drive of a person.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct PlaceName {
+    pub(crate) name: String,
+    pub(crate) bucket: String,
+    /// Digest of the bucket and the key of the place.
+    pub(crate) place: String,
+}
+
+/// The names in one list of a drive, oldest first.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct PlaceNames(pub(crate) Vec<PlaceName>);
+
+impl Record for PlaceNames {}
+
 /// An app password that a person has granted in the browser, until the app fetches it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct AppGrant {

@@ -11,6 +11,7 @@
 //! Invariants:
 //! - A listing is complete or an error.
 //! - A key that is no path is not shown, and no call replaces or deletes it. Neither is a file that has the name of a folder.
+//! - The path of a share or team folder never leads to the place of another owner later.
 //! - A condition on the ETag of a file is checked in the commit.
 //!
 //! `api::webdav` calls this module. It knows neither HTTP nor XML.
@@ -23,6 +24,7 @@ pub(crate) mod entry;
 pub(crate) mod listing;
 pub(crate) mod locks;
 mod mounts;
+mod place_names;
 pub(crate) mod properties;
 
 use super::FileLayer;

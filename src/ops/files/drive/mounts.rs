@@ -1,7 +1,5 @@
 //! Finds the place that a path of a drive names, and the places that its lists contain.
 
-use std::collections::HashMap;
-
 use super::BucketPath;
 use super::Drive;
 use super::DriveLocation;
@@ -16,7 +14,7 @@ use crate::ops::files::names;
 use crate::ops::files::places::Places;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
-use crate::store::file_ids::digest;
+use crate::store::records::PlaceName;
 
 /// The lists at the top of a person's drive.
 pub(super) const LISTS: [(&str, PlaceList); 3] = [
@@ -107,17 +105,13 @@ impl Drive<'_> {
         found.retain(|(name, ..)| names::is_valid(name));
         found.sort();
         found.dedup();
-        let mut counts = HashMap::<String, usize>::new();
-        found.iter().for_each(|(name, ..)| *counts.entry(names::fold(name)).or_default() += 1);
-        // If one of two places kept the plain name, a client could take the other one for it later.
-        let mount = |(name, bucket, key): (String, String, String)| Mount {
-            name: match counts.get(&names::fold(&name)) {
-                Some(1) => name,
-                _ => format!("{} {name}", &digest(&[&bucket, &key])[..6]),
-            },
+        let wanted: Vec<_> =
+            found.iter().map(|(name, bucket, key)| PlaceName::wanted(name, bucket, key)).collect();
+        let mount = |((_, bucket, key), name): ((String, String, String), String)| Mount {
+            name,
             path: BucketPath { bucket, stem: key.trim_end_matches('/').to_owned() },
         };
-        Ok(found.into_iter().map(mount).collect())
+        Ok(found.into_iter().zip(self.names_of(list, &wanted).await?).map(mount).collect())
     }
 
     /// Returns the buckets of ListBuckets whose top the caller may list.

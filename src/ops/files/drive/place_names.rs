@@ -1,0 +1,145 @@
+//! Gives the shares and team folders of a person their names in the drive.
+//!
+//! A client saves files to a path that it has seen earlier. So a place gets its name once, when the drive first shows it, and the
+//! name stays reserved for the bucket of the place after the place is gone.
+
+use std::collections::HashMap;
+use std::collections::HashSet;
+
+use super::Drive;
+use super::PlaceList;
+use crate::base::Principal;
+use crate::ops::Error;
+use crate::ops::files::names::fold;
+use crate::s3::error_code::ErrorCode;
+use crate::store::Transaction;
+use crate::store::file_ids::digest;
+use crate::store::identity_keys;
+use crate::store::records::PlaceName;
+use crate::store::records::PlaceNames;
+
+/// Names of former places that stay reserved in one list: twice the shares that a person can have at once.
+const FORMER_MAX: usize = 1000;
+
+/// Attempts to store names while other requests of the person store theirs.
+const ATTEMPTS_MAX: usize = 16;
+
+/// Hexadecimal digits that tell places with the same name apart.
+const PREFIX_DIGITS: usize = 6;
+
+impl PlaceName {
+    /// Returns a place with the name that its owner has given it.
+    pub(super) fn wanted(name: &str, bucket: &str, key: &str) -> Self {
+        Self { name: name.to_owned(), bucket: bucket.to_owned(), place: digest(&[bucket, key]) }
+    }
+
+    /// Returns whether `shown` was derived from the name that the owner has given this place.
+    fn is_shown_as(&self, shown: &str) -> bool {
+        let without_prefix = shown.split_once(' ').filter(|(prefix, _)| prefix.starts_with(self.prefix()));
+        shown == self.name || without_prefix.is_some_and(|(_, name)| name == self.name)
+    }
+
+    fn prefix(&self) -> &str {
+        &self.place[..PREFIX_DIGITS]
+    }
+}
+
+impl Drive<'_> {
+    /// Returns the name of each place in a list, and stores the names of new ones.
+    pub(super) async fn names_of(&self, list: PlaceList, places: &[PlaceName]) -> Result<Vec<String>, Error> {
+        let (caller, identities) = (self.files.caller, self.files.store().identities());
+        let row = match (&caller.principal, list) {
+            (Principal::User { id, .. }, PlaceList::Shared) => identity_keys::share_names(caller.account, id),
+            (Principal::User { id, .. }, PlaceList::Teams) => identity_keys::team_names(caller.account, id),
+            // The names of buckets are unique.
+            _ => return Ok(places.iter().map(|place| place.name.clone()).collect()),
+        };
+        for _ in 0..ATTEMPTS_MAX {
+            let stored = identities.get::<PlaceNames>(&row).await?;
+            let revision = stored.as_ref().map(|stored| stored.revision);
+            let before = stored.map(|stored| stored.record).unwrap_or_default();
+            let mut table = before.clone();
+            let names = assign(&mut table.0, places);
+            if table == before {
+                return Ok(names);
+            }
+            let mut transaction = Transaction::new();
+            transaction.expect_unchanged(row.clone(), revision);
+            transaction.put(row.clone(), &table);
+            // A standby or a full disk refuses the commit, and must still let the person read. The next request tries again.
+            if identities.commit(transaction).await.unwrap_or(true) {
+                return Ok(names);
+            }
+        }
+        Err(Error::new(ErrorCode::SlowDown))
+    }
+}
+
+/// Returns the name of each place, and adds those that `table` lacks to it.
+fn assign(table: &mut Vec<PlaceName>, places: &[PlaceName]) -> Vec<String> {
+    let mut given: HashMap<&str, Vec<&str>> = HashMap::new();
+    table.iter().for_each(|entry| given.entry(&entry.place).or_default().push(&entry.name));
+    let find =
+        |place: &PlaceName| given.get(&*place.place)?.iter().find(|name| place.is_shown_as(name)).copied();
+    let known: Vec<Option<String>> = places.iter().map(|place| find(place).map(str::to_owned)).collect();
+    if known.iter().all(Option::is_some) {
+        return known.into_iter().flatten().collect();
+    }
+    let mut in_use: HashSet<String> = known.iter().flatten().map(|name| fold(name)).collect();
+    let mut owners: HashMap<String, String> =
+        table.iter().map(|entry| (fold(&entry.name), entry.bucket.clone())).collect();
+    let mut wanted = HashMap::<String, usize>::new();
+    for (place, _) in places.iter().zip(&known).filter(|(_, name)| name.is_none()) {
+        *wanted.entry(fold(&place.name)).or_default() += 1;
+    }
+    let mut added = Vec::new();
+    let mut add = |place: &PlaceName| {
+        // Of several new places with one name, none gets it: the person could not tell whose it is.
+        let plain = Some(place.name.clone()).filter(|name| wanted.get(&fold(name)) == Some(&1));
+        let is_free = |name: &String| {
+            !in_use.contains(&fold(name))
+                && owners.get(&fold(name)).is_none_or(|owner| *owner == place.bucket)
+        };
+        let name = plain.into_iter().chain(prefixed(place)).find(is_free).unwrap_or_default();
+        in_use.insert(fold(&name));
+        owners.insert(fold(&name), place.bucket.clone());
+        added.push(PlaceName { name: name.clone(), ..place.clone() });
+        name
+    };
+    let names = places.iter().zip(known).map(|(place, known)| known.unwrap_or_else(|| add(place))).collect();
+    let taken: HashSet<String> = added.iter().map(|entry| fold(&entry.name)).collect();
+    table.retain(|entry| !taken.contains(&fold(&entry.name)));
+    table.extend(added);
+    forget_surplus(table, &in_use);
+    names
+}
+
+/// Returns an endless series of different names for a place whose own name is taken.
+fn prefixed(place: &PlaceName) -> impl Iterator<Item = String> {
+    let (prefix, name) = (place.prefix(), &place.name);
+    std::iter::once(format!("{prefix} {name}"))
+        .chain((2_u64..).map(move |number| format!("{prefix}-{number} {name}")))
+}
+
+/// Forgets the oldest former places beyond [`FORMER_MAX`]. Those of the bucket with the most go first, so that one owner cannot
+/// push out the names of another.
+fn forget_surplus(table: &mut Vec<PlaceName>, in_use: &HashSet<String>) {
+    let mut former: HashMap<&str, Vec<usize>> = HashMap::new();
+    for (index, entry) in
+        table.iter().enumerate().rev().filter(|(_, entry)| !in_use.contains(&fold(&entry.name)))
+    {
+        former.entry(&entry.bucket).or_default().push(index);
+    }
+    // Each entry is ranked by the number of newer ones of its bucket, and then by its age.
+    let rank = |(newer, index)| (newer, std::cmp::Reverse(index));
+    let mut ranked: Vec<_> =
+        former.into_values().flat_map(|indexes| indexes.into_iter().enumerate()).map(rank).collect();
+    ranked.sort_unstable();
+    let surplus: HashSet<usize> = ranked.into_iter().skip(FORMER_MAX).map(|(_, index)| index.0).collect();
+    let mut indexes = 0..;
+    table.retain(|_| indexes.next().is_some_and(|index| !surplus.contains(&index)));
+}
+
+#[cfg(test)]
+#[path = "place_names_tests.rs"]
+mod tests;
