@@ -209,6 +209,11 @@ impl AdminClient {
             .with_context(|| format!("the reply of {} does not match this release of holdall", self.address))
     }
 
+    /// Sets the maximum time for the following replies.
+    pub(super) const fn set_timeout(&mut self, timeout: Duration) {
+        self.timeout = timeout;
+    }
+
     /// Sends a DELETE request.
     ///
     /// # Errors

@@ -214,6 +214,7 @@ pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
         Command::Replace { selector, path, waiting } => {
             let place = Place { path: absolute(path)? };
             let old = find(&mut remote, &selector.volume)?.id;
+            remote.set_timeout(LISTING_TIMEOUT);
             let new = remote.change("POST", &format!("/admin/v1/volumes/{old}/replace"), Some(&place))?;
             let (new, obstacle) = finish(&mut remote, new, *waiting, is_json)?;
             done(&new, "has replaced the old volume")?;
@@ -229,6 +230,9 @@ pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
         }
     }
 }
+
+/// Maximum time for the reply to a replacement, before which the server lists the directories of all volumes.
+const LISTING_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(6 * 3600);
 
 /// Says what is left to do after a replacement. Unreadable data is an error, so that a script gives up no further volume.
 fn report_obstacle(obstacle: &RepairObstacle) -> anyhow::Result<()> {

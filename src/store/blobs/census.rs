@@ -87,6 +87,8 @@ pub struct Census {
     pub(super) weaker: u64,
     /// The first blobs that could not be read, because volumes did not respond.
     unreadable: Vec<BlobId>,
+    /// The first blob with too few files on the volumes that were listed, whether or not it is in the repair queue.
+    first_incomplete: Option<BlobId>,
     /// Moves that this census may choose.
     balance: Balance,
     /// Blobs whose files should move, with their new locations.
@@ -264,6 +266,9 @@ impl Census {
             homes.iter().take(width).filter_map(|slot| self.index_of(slot.id())).map(home).collect();
         let holders: Vec<u16> = holders.iter().filter_map(|id| self.index_of(*id)).collect();
         let missing = members.missing_copies(files.strength(code));
+        if files.strength(code) == 0 {
+            self.first_incomplete.get_or_insert(blob);
+        }
         let is_too_wide =
             code.is_some() && width > members.pool(location.and_then(|it| it.class)).members.len();
         let is_recorded =
@@ -363,6 +368,7 @@ impl<'a> BlobMaintenance<'a> {
             blobs_by_scheme: BTreeMap::new(),
             weaker: 0,
             unreadable: Vec::new(),
+            first_incomplete: None,
             balance: Balance::default(),
             moves: Vec::new(),
             queued: 0,
@@ -372,6 +378,18 @@ impl<'a> BlobMaintenance<'a> {
             unreferenced: 0,
             counters: self.store.blob_counters.read(),
         }
+    }
+
+    /// Lists all volumes that respond now, and returns a blob of which they have too few files for a read.
+    pub(in crate::store) async fn find_incomplete_blob(self) -> Result<Option<BlobId>, Error> {
+        let mut census = self.begin_census();
+        for shard in 0..=u8::MAX {
+            self.census_shard(&mut census, shard).await?;
+            if census.first_incomplete.is_some() {
+                break;
+            }
+        }
+        Ok(census.first_incomplete)
     }
 
     /// Counts the blobs whose ids begin with the byte `shard`, and adds blobs with missing copies to the repair queue.

@@ -84,13 +84,21 @@ impl Membership {
         Ok(())
     }
 
-    /// Replaces a volume by a new one.
-    pub(super) fn replace(&self, old: VolumeId, path: &Path) -> Result<VolumeId, MembershipError> {
+    /// Replaces a volume by a new one. An unreachable volume is removed, if the caller has found it dispensable.
+    pub(super) fn replace(
+        &self,
+        old: VolumeId,
+        path: &Path,
+        is_dispensable: bool,
+    ) -> Result<VolumeId, MembershipError> {
         let mut last_revision = self.last_revision.lock();
         let members = self.parts.members();
         let slot = members.slot(old).ok_or(MembershipError::Unknown(old))?;
         // A volume that cannot be written may still have the last copy of a blob.
         let is_readable = slot.volume().is_some() && slot.answers();
+        if !is_readable && !is_dispensable {
+            return Err(MembershipError::Silent(old));
+        }
         let state = if is_readable { VolumeState::Draining } else { VolumeState::Removed };
         // All checks come before the format, so that a refused change leaves no trace on the new disk.
         let mut roster = self.with_state(&members, old, state)?;

@@ -171,6 +171,19 @@ fn has_parts(membership: &Membership, path: &Path) -> io::Result<bool> {
 }
 
 impl<'a> Volumes<'a> {
+    /// Returns whether a volume is unreachable, and the others have enough files of every blob. A removed volume cannot
+    /// return, and the server cannot tell a dead disk from one with a loose cable.
+    pub(super) async fn is_dispensable(self, volume: VolumeId) -> Result<bool, MembershipError> {
+        if self.store.local_volumes.members().slot(volume).is_none_or(|slot| slot.answers()) {
+            return Ok(false);
+        }
+        let incomplete = self.store.maintenance().find_incomplete_blob().await?;
+        if let Some(blob) = incomplete {
+            tracing::warn!(%volume, %blob, "the volume is not replaced, because the others have too few files of a blob");
+        }
+        Ok(incomplete.is_none())
+    }
+
     /// Checks that a volume can be removed without force: it answers, is drained, and has no copy of a blob
     /// that a row references or that is being written. This does not check whether other volumes have copies
     /// of these blobs. The repair and rebalance jobs do that, because they read them.

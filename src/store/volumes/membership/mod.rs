@@ -285,14 +285,15 @@ impl<'a> Volumes<'a> {
     }
 
     /// Replaces a volume by a new one. If the old volume can be read, it is drained. Otherwise it is removed
-    /// for good, and the new one can use its path.
+    /// for good, and the new one can use its path. That takes as long as a listing of all other volumes.
     ///
     /// # Errors
     /// The volume does not belong to the deployment, the directory cannot become a volume, or too few volumes
-    /// accepted the change.
+    /// accepted the change. [`MembershipError::Silent`] if the old volume is unreachable and may be needed for a blob.
     pub async fn replace(self, volume: VolumeId, path: &Path) -> Result<VolumeId, MembershipError> {
-        let path: PathBuf = path.to_owned();
-        self.service()?.run(move |membership| membership.replace(volume, &path))?.answer().await?
+        let (service, path): (_, PathBuf) = (self.service()?, path.to_owned());
+        let is_dispensable = self.is_dispensable(volume).await?;
+        service.run(move |membership| membership.replace(volume, &path, is_dispensable))?.answer().await?
     }
 
     /// Takes one step towards a metadata replica on each of up to five volumes. Returns whether another step
