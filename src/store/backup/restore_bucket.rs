@@ -2,6 +2,9 @@
 //!
 //! The versions are written under a new bucket id, and the row of the bucket comes last. So no client sees a half-restored
 //! bucket. A restore that fails or is cancelled deletes what it has written.
+//!
+//! A restored version shares a blob that this server still has, after the blob was read completely. If it is lost, the copy in the
+//! backup replaces it, which also repairs the other objects with this blob.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -48,8 +51,10 @@ use crate::store::backup::repository::Repository;
 use crate::store::backup::target::BackupTarget;
 use crate::store::restore::RecoveryError;
 use crate::store::restore::refuse;
+use crate::store::transfer::blob::BlobSlice;
 use crate::store::transfer::incoming::IncomingContent;
 use crate::store::transfer::incoming::SliceOutcome;
+use crate::store::transfer::rewrite::BlobSource;
 use crate::store::transfer::versions::MissingContent;
 use crate::store::transfer::versions::VersionCopier;
 use crate::store::transfer::versions::WantedRows;
@@ -62,6 +67,23 @@ const BATCH: usize = 128;
 
 /// Time to wait for the deletion of an earlier copy of a part.
 const PAUSE: Duration = Duration::from_secs(1);
+
+/// A part file in a backup.
+struct BackedUpPart<'a> {
+    repository: &'a Repository,
+    slices: &'a PartFolder,
+    blob: BlobId,
+}
+
+impl BlobSource for BackedUpPart<'_> {
+    fn count(&self) -> Result<u32, RecoveryError> {
+        self.slices.count(self.blob)
+    }
+
+    async fn slice(&self, number: u32) -> Result<BlobSlice, RecoveryError> {
+        self.repository.slice(self.blob, number, self.count()?).await
+    }
+}
 
 /// Reads the rows of a backup by their keys.
 struct BackupRows {
@@ -140,9 +162,17 @@ impl BackupRows {
         for blobs in by_folder(&blobs) {
             let slices = &*repository.part_folder(&mut self.listed, blobs[0]).await?;
             let write = async |blob: &BlobId| {
-                let (count, mut outcome) = (slices.count(*blob)?, SliceOutcome::Next(0));
+                let part = BackedUpPart { repository, slices, blob: *blob };
+                if copier.store.maintenance().is_referenced(*blob).await? {
+                    let is_sound = copier.store.verify_or_rewrite(*blob, &part, throttle).await?;
+                    if is_sound {
+                        copier.incoming.add_verified(*blob);
+                    }
+                    return Ok(is_sound);
+                }
+                let mut outcome = SliceOutcome::Next(0);
                 while let SliceOutcome::Next(number) = outcome {
-                    let (begun, slice) = (Instant::now(), repository.slice(*blob, number, count).await?);
+                    let (begun, slice) = (Instant::now(), part.slice(number).await?);
                     outcome = copier.incoming.add_slice(copier.store, &slice).await?;
                     throttle.spent(slice.payload.0.len() as u64, begun.elapsed()).await;
                 }
@@ -259,7 +289,7 @@ impl Backups<'_> {
         let object = |wanted: &WantedRows| wanted.first().and_then(|(_, object)| object.clone());
         wanted.sort_by_cached_key(|(_, wanted)| object(wanted).map(|object| first_body(&object.body.layout)));
         for batch in wanted.chunks(BATCH) {
-            let incoming = &IncomingContent::default();
+            let incoming = &IncomingContent::verifying();
             let copier = VersionCopier {
                 store: self.store,
                 bucket: &bucket,

@@ -2,6 +2,7 @@
 //! Packs are small in these tests, so that few rows have many segments. `conformance/bad-days` tests whole backups.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -19,6 +20,7 @@ use crate::meta::keys;
 use crate::meta::records::BackupPlan;
 use crate::meta::records::BackupSummary;
 use crate::meta::records::Cursor;
+use crate::s3::name::BucketName;
 use crate::store::Unthrottled;
 use crate::store::recovery::RecoveryKeys;
 use crate::store::restore::RecoveryError;
@@ -135,9 +137,8 @@ async fn a_second_deployment_must_take_a_target_over() {
     assert!(repository.check_owner("first").await.is_err());
 }
 
-#[tokio::test]
-async fn the_first_scheduled_backup_of_a_week_finds_damage_and_the_next_one_repairs_it() {
-    let (fixture, folder) = (Fixture::new(1, 1), tempfile::tempdir().unwrap());
+/// Gives a store the keys that a server would give it.
+fn with_keys(fixture: Fixture) -> Fixture {
     let root =
         Credentials { access_key: String::new(), secret: Secret::new(String::new()), region: String::new() };
     let (sealing, can_open) = (MasterKey::new([1; 32]), Box::new(|_: &[u8]| Ok(())));
@@ -148,6 +149,84 @@ async fn the_first_scheduled_backup_of_a_week_finds_damage_and_the_next_one_repa
         generated_root: None,
         can_open,
     });
+    fixture
+}
+
+/// Backs up an object of two slices on three volumes, calls `damage` with the backup and the part files, and restores the bucket
+/// as `restored`. Returns the error of the restore.
+async fn restore_after(
+    fixture: &Fixture,
+    content: &[u8],
+    damage: impl FnOnce(&Path, &[PathBuf]),
+) -> Option<String> {
+    let (backups, folder) = (fixture.store.backups(), tempfile::tempdir().unwrap());
+    fixture.put(&*fixture.bucket("bucket").await, "key", content).await;
+    let target =
+        BackupTarget { location: folder.path().to_str().unwrap().to_owned(), ..BackupTarget::default() };
+    let plan = backups.request(&target, BackupOptions::default()).await.unwrap();
+    backups.run(&plan, &Unthrottled).await.unwrap();
+    damage(folder.path(), &fixture.files().into_iter().map(|(_, path)| path).collect::<Vec<_>>());
+    fixture.store.volumes().check_now().await.unwrap();
+    let (name, into) = (BucketName::new("bucket").unwrap(), BucketName::new("restored").unwrap());
+    let (id, mut task) = backups.start_restore((&target, None), &name, Some(&into)).await.unwrap();
+    while task.ended.is_none() {
+        task = fixture.store.restores().advance(&id, &Unthrottled).await.unwrap().unwrap();
+    }
+    task.error
+}
+
+/// Changes a byte in the second slice of each file.
+fn rot(files: &[PathBuf]) {
+    for path in files {
+        let mut bytes = std::fs::read(path).unwrap();
+        bytes[TWO_SLICES - 10] ^= 1;
+        std::fs::write(path, bytes).unwrap();
+    }
+}
+
+const TWO_SLICES: usize = (4 << 20) + 1000;
+
+#[tokio::test]
+async fn a_restored_bucket_has_sound_content_although_the_server_has_lost_it() {
+    let delete = |files: &[PathBuf]| files.iter().for_each(|path| std::fs::remove_file(path).unwrap());
+    let content = body(1, TWO_SLICES);
+    for damage in [(|_| {}) as fn(&[PathBuf]), rot, delete] {
+        let fixture = with_keys(Fixture::new(3, 2));
+        assert_eq!(restore_after(&fixture, &content, |_, files| damage(files)).await, None);
+        for name in ["restored", "bucket"] {
+            let bucket = fixture.store.buckets().get_by_name(name).await.unwrap().unwrap();
+            assert!(fixture.get(&bucket, "key").await.unwrap() == content, "{name}");
+        }
+        assert_eq!(fixture.files().len(), 2);
+    }
+}
+
+#[tokio::test]
+async fn a_restore_keeps_damaged_files_that_it_cannot_replace() {
+    let content = body(1, TWO_SLICES);
+    let first = |path: PathBuf| std::fs::read_dir(path).unwrap().next().unwrap().unwrap().path();
+    let fixture = with_keys(Fixture::new(3, 2));
+    let damage_both = |backup: &Path, files: &[PathBuf]| {
+        rot(files);
+        std::fs::write(first(first(backup.join("parts"))), "damage").unwrap();
+    };
+    assert!(restore_after(&fixture, &content, damage_both).await.unwrap().contains("damaged"));
+    assert_eq!(fixture.files().len(), 2);
+
+    let fixture = with_keys(Fixture::new(3, 3));
+    let (volume, unplugged) =
+        (fixture.directory.path().join("disk2"), fixture.directory.path().join("unplugged"));
+    let unplug_the_sound_copy = |_: &Path, files: &[PathBuf]| {
+        rot(&files[..2]);
+        std::fs::rename(&volume, &unplugged).unwrap();
+    };
+    assert!(restore_after(&fixture, &content, unplug_the_sound_copy).await.unwrap().contains("unreachable"));
+    assert!(fixture.store.buckets().get_by_name("restored").await.unwrap().is_none());
+}
+
+#[tokio::test]
+async fn the_first_scheduled_backup_of_a_week_finds_damage_and_the_next_one_repairs_it() {
+    let (fixture, folder) = (with_keys(Fixture::new(1, 1)), tempfile::tempdir().unwrap());
     fixture.put(&*fixture.bucket("bucket").await, "key", &body(1, LARGE)).await;
     let target =
         BackupTarget { location: folder.path().to_str().unwrap().to_owned(), ..BackupTarget::default() };

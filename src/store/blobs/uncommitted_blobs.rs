@@ -81,6 +81,11 @@ impl BlobGuard {
         self.id
     }
 
+    /// Returns whether the files are elsewhere than the ring says, or are shards.
+    pub(in crate::store) const fn has_location(&self) -> bool {
+        self.written.location.is_some()
+    }
+
     /// Adds the rows about the files of the blob to the transaction that references it.
     pub(in crate::store) fn add_rows(&self, store: &Store, transaction: &mut Transaction) {
         let Written { missing, location, is_narrow } = &self.written;

@@ -169,6 +169,14 @@ impl BlobGuard {
             transaction.put_empty(keys::recode(self.id()));
         }
     }
+
+    /// The same for a blob that had other files before.
+    pub(in crate::store) fn replace_rows_of_copy(&self, store: &Store, transaction: &mut Transaction) {
+        if !self.has_location() {
+            store.local_volumes.put_location(transaction, self.id(), None);
+        }
+        self.add_rows_of_copy(store, transaction);
+    }
 }
 
 fn damaged(blob: BlobId, reason: &str) -> Error {

@@ -1,6 +1,7 @@
 //! Content that has arrived from a primary or from a backup, until a commit references it.
 
 use std::collections::HashMap;
+use std::collections::HashSet;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -25,6 +26,8 @@ pub(crate) struct IncomingContent {
     pub(super) inline: Mutex<HashMap<BlobId, Bytes>>,
     pub(super) blobs: Mutex<HashMap<BlobId, BlobGuard>>,
     writers: Mutex<HashMap<BlobId, BlobWriter>>,
+    /// The blobs of this store that new versions may share; `None` for all.
+    verified: Option<Mutex<HashSet<BlobId>>>,
 }
 
 /// The state of a blob after a slice.
@@ -39,6 +42,23 @@ pub(in crate::store) enum SliceOutcome {
 }
 
 impl IncomingContent {
+    /// Returns no content. A blob that this store has counts as missing until it has been verified.
+    pub(in crate::store) fn verifying() -> Self {
+        Self { verified: Some(Mutex::default()), ..Self::default() }
+    }
+
+    /// Records that a blob of this store has been read completely.
+    pub(in crate::store) fn add_verified(&self, blob: BlobId) {
+        if let Some(verified) = &self.verified {
+            verified.lock().insert(blob);
+        }
+    }
+
+    /// Returns whether a new version may reference a blob that this store has.
+    pub(super) fn may_share(&self, blob: BlobId) -> bool {
+        self.verified.as_ref().is_none_or(|verified| verified.lock().contains(&blob))
+    }
+
     /// Forgets all content. The sweep deletes the files.
     pub(in crate::store) fn clear(&self) {
         self.inline.lock().clear();

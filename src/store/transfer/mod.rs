@@ -6,8 +6,9 @@
 //! Invariants:
 //! - Every block is verified when it is read, and again before it is written.
 //! - A blob keeps its id, because its encryption depends on it. An inline body gets a new id, because it has only one owner.
-//! - A blob is written only while no row references it and no job may delete it.
+//! - A blob is written only while no job may delete it, and only if no row references it or `rewrite` has found it lost.
 
 pub(in crate::store) mod blob;
 pub(crate) mod incoming;
+pub(in crate::store) mod rewrite;
 pub(in crate::store) mod versions;

@@ -270,8 +270,10 @@ impl VersionCopier<'_> {
             }
             // A row can only get a reference from a row that still has one.
             match self.store.metadata.scan::<Empty>(keys::blobrefs(blob), None, 1).await?.pop() {
-                Some((reference, row)) => transaction.expect(Expect::Revision(reference, row.revision)),
-                None => missing.blobs.push(blob),
+                Some((reference, row)) if self.incoming.may_share(blob) => {
+                    transaction.expect(Expect::Revision(reference, row.revision));
+                }
+                _ => missing.blobs.push(blob),
             }
         }
         Ok(guards)

@@ -256,6 +256,12 @@ impl LocalPartFiles {
         members.remove_files(BlobFiles(files)).await
     }
 
+    /// Deletes all files of a blob that the volumes list, also those that its location does not name.
+    pub(in crate::store) async fn remove_listed(&self, blob: BlobId) -> Result<(), Error> {
+        let members = self.members();
+        members.remove_files(members.list_blob(blob).await).await
+    }
+
     /// Deletes the files of a blob on all volumes, as far as they have one of these codes.
     pub(in crate::store) async fn remove_orphan(
         &self,
