@@ -16,6 +16,8 @@ mod names;
 mod security;
 #[path = "tidy/terminal.rs"]
 mod terminal;
+#[path = "tidy/time.rs"]
+mod time;
 
 use std::fmt::Write as _;
 use std::fs;
@@ -78,8 +80,8 @@ const FORBIDDEN_IMPORTS: &[(&str, &str)] = &[
 const SYNCHRONOUS: [&str; 10] =
     ["base", "sys", "s3", "config", "crypto", "auth", "policy", "select", "meta", "volume"];
 
-/// Asynchronous code in these modules: the client of a database on other machines.
-const ASYNCHRONOUS: &str = "meta/sql/";
+/// Asynchronous code in these modules: the client of a database on other machines, and the timer.
+const ASYNCHRONOUS: [&str; 2] = ["meta/sql/", "sys/timer/"];
 
 /// Folder of the released paths. A module re-exports its own with one glob, which the other rules do not see.
 const COMPAT: &str = "src/compat/";
@@ -290,7 +292,7 @@ fn homes(path: &str, code: &str) -> Vec<String> {
     let asynchronous =
         ["async fn", "async move", ".await"].iter().any(|word| code.contains(word)) || uses(code, "tokio");
     if module(path).is_some_and(|module| SYNCHRONOUS.contains(&module))
-        && !below.starts_with(ASYNCHRONOUS)
+        && !ASYNCHRONOUS.iter().any(|folder| below.starts_with(folder))
         && asynchronous
     {
         problems.push(format!("{path}: this module must be synchronous"));
@@ -510,13 +512,15 @@ fn root() -> PathBuf {
 /// Returns all sources of the product without tests: path from the root, and text.
 fn sources() -> Vec<(String, String)> {
     let mut files = tree(&root(), &["rs"]);
-    let is_test = |path: &str| {
-        path.contains("/tests/")
-            || ["_tests.rs", "/tests.rs", "/fixture.rs"].iter().any(|end| path.ends_with(end))
-    };
-    files.retain(|(path, _)| path.starts_with("src/") && !is_test(path));
+    files.retain(|(path, _)| path.starts_with("src/") && !is_unit_test(path));
     assert!(files.len() > 50, "the walk found {} sources", files.len());
     files
+}
+
+/// Returns whether a file has unit tests or their fixtures.
+fn is_unit_test(path: &str) -> bool {
+    let has_name = ["_tests.rs", "/tests.rs", "/fixture.rs"].iter().any(|end| path.ends_with(end));
+    !path.starts_with("tests/") && (has_name || path.contains("/tests/") || path.contains("/fixture/"))
 }
 
 fn each_source(rule: impl Fn(&str, &str) -> Vec<String>) -> Vec<String> {

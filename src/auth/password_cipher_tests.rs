@@ -1,7 +1,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "tests")]
 
 use super::*;
-use crate::sys::entropy::SystemEntropy;
+use crate::sys::entropy::seeded;
 
 /// Returns a document that starts with the head of the tests: a salt of sevens, and the nonce 1, 2, 3 ….
 fn encrypted(cipher: u8, segments: &str) -> Vec<u8> {
@@ -60,7 +60,7 @@ fn long_documents_consist_of_segments() {
 #[test]
 fn only_the_same_password_decrypts_a_document() {
     let password = Secret::new("correct-horse".to_owned());
-    let mut document = encrypt_document(&password, b"{}", &SystemEntropy).unwrap();
+    let mut document = encrypt_document(&password, b"{}", &seeded()).unwrap();
     assert_eq!(decrypt_document(&password, &document).unwrap().as_slice(), b"{}");
     let other = Secret::new("battery-staple".to_owned());
     assert_eq!(decrypt_document(&other, &document), Err(DecryptError::Password));

@@ -19,7 +19,6 @@ use amqprs::tls::TlsAdaptor;
 use tokio::io::AsyncReadExt as _;
 use tokio::io::AsyncWriteExt as _;
 use tokio::sync::mpsc;
-use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 
 use super::Tls;
@@ -28,6 +27,7 @@ use super::connection::BrokerError;
 use super::connection::Receipts;
 use crate::config::EventTarget;
 use crate::jobs::Message;
+use crate::sys::timer::timeout;
 
 /// Interval of heartbeats. The library closes the connection when two of them are missing.
 const HEARTBEAT_SECONDS: u16 = 10;

@@ -12,12 +12,12 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::task::JoinSet;
-use tokio::time::timeout;
 
 use crate::jobs::EventSender;
 use crate::jobs::Message;
 use crate::jobs::SendError;
 use crate::jobs::SendFuture;
+use crate::sys::timer::timeout;
 use crate::tls::with_advice;
 
 /// Maximum time to connect to one host and to sign in. It allows three lost SYN packets.

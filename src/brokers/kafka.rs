@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::time::Duration;
+use std::time::Instant;
 
 use futures_util::future::join_all;
 use rskafka::client::Credentials;
@@ -20,8 +21,6 @@ use rskafka::protocol::primitives::Records;
 use rskafka::protocol::primitives::String_;
 use rskafka::protocol::record;
 use tokio::io::BufStream;
-use tokio::time::Instant;
-use tokio::time::timeout;
 
 use super::Tls;
 use super::connection::Broker;
@@ -33,6 +32,8 @@ use super::connection::Receipts;
 use crate::config::EventTarget;
 use crate::jobs::Message;
 use crate::sys::backoff::Backoff;
+use crate::sys::timer;
+use crate::sys::timer::timeout;
 use crate::tls::Socket;
 use crate::tls::with_advice;
 
@@ -95,13 +96,13 @@ impl BrokerLink {
     /// Records a pause. The request that exceeded the quota has succeeded nevertheless (KIP-219).
     fn throttle(&mut self, milliseconds: Option<Int32>) {
         let milliseconds = milliseconds.and_then(|time| u64::try_from(time.0).ok()).unwrap_or_default();
-        self.ready_at = Instant::now() + Duration::from_millis(milliseconds).min(PAUSE_MAX);
+        self.ready_at = timer::now() + Duration::from_millis(milliseconds).min(PAUSE_MAX);
     }
 
     async fn until_ready(&self, receipts: &Receipts) {
-        if self.ready_at > Instant::now() {
+        if self.ready_at > timer::now() {
             receipts.explain("the broker delays the events because of a quota; raise it if they pile up");
-            tokio::time::sleep_until(self.ready_at).await;
+            timer::sleep_until(self.ready_at).await;
         }
     }
 }
@@ -134,7 +135,7 @@ impl Kafka {
             signed_in
                 .map_err(|error| format!("the login failed; check user, password and sasl ({error})"))?;
         }
-        Ok(BrokerLink { messenger, ready_at: Instant::now() })
+        Ok(BrokerLink { messenger, ready_at: timer::now() })
     }
 
     /// Returns a connection that the broker reads now: the open one, or a new one.
@@ -206,7 +207,7 @@ impl Kafka {
         cluster.leaders =
             partitions.iter().map(|partition| brokers.get(&partition.leader_id.0).cloned()).collect();
         cluster.brokers = brokers.into_values().collect();
-        cluster.read_at = Some(Instant::now());
+        cluster.read_at = Some(timer::now());
         Ok(())
     }
 
@@ -315,7 +316,7 @@ impl Broker for Kafka {
     ) -> Result<(), BrokerError> {
         let (mut backoff, mut rounds) = (ROUND_BACKOFF, 0);
         loop {
-            if cluster.read_at.is_none_or(|at| at.elapsed() > LEADERS_AGE_MAX) {
+            if cluster.read_at.is_none_or(|at| timer::since(at) > LEADERS_AGE_MAX) {
                 self.find_leaders(cluster, receipts).await?;
             }
             let errors = self.round(cluster, receipts.unconfirmed(messages), receipts).await;
@@ -335,7 +336,7 @@ impl Broker for Kafka {
                 return Err(BrokerError::Unavailable(reason));
             }
             receipts.explain(&reason);
-            tokio::time::sleep(backoff.next_delay()).await;
+            timer::sleep(backoff.next_delay()).await;
         }
     }
 }

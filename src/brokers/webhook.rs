@@ -7,7 +7,6 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
-use std::time::Instant;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -34,6 +33,7 @@ use crate::jobs::EventSender;
 use crate::jobs::Message;
 use crate::jobs::SendError;
 use crate::jobs::SendFuture;
+use crate::sys::timer;
 use crate::tls::ClientTls;
 use crate::tls::Connector;
 
@@ -76,11 +76,11 @@ struct PacedRequest<'a>(&'a Mutex<WebhookPace>, u64);
 
 impl<'a> PacedRequest<'a> {
     fn begin(pace: &'a Mutex<WebhookPace>) -> Self {
-        Self(pace, pace.lock().begin(Instant::now()))
+        Self(pace, pace.lock().begin(timer::now()))
     }
 
     fn end(&self, end: RequestEnd) {
-        self.0.lock().end(self.1, end, Instant::now());
+        self.0.lock().end(self.1, end, timer::now());
     }
 }
 
@@ -155,14 +155,14 @@ impl Webhook {
                 },
                 // The hook works on other requests, and has no room for another connection.
                 Err(NoReply::Unreachable(_)) if Arc::strong_count(&self.reached) > 1 => {
-                    tokio::time::sleep(TICK).await
+                    timer::sleep(TICK).await
                 }
                 Err(NoReply::Unreachable(reason)) => return Err(SendError::Unavailable(reason)),
                 Err(NoReply::TimedOut(limit)) => {
                     break format!("the webhook did not answer within {}", show_duration(limit));
                 }
                 Err(NoReply::Broken(reason)) => {
-                    tokio::time::sleep(OVERLOAD_PAUSE).await;
+                    timer::sleep(OVERLOAD_PAUSE).await;
                     break format!("the webhook sent no reply: {reason}");
                 }
             }
@@ -178,7 +178,7 @@ impl Webhook {
             ClientError::from(ErrorReply::new(reply)).after_pause().await;
         }
         if is_overload(status.as_u16()) {
-            tokio::time::sleep(OVERLOAD_PAUSE).await;
+            timer::sleep(OVERLOAD_PAUSE).await;
         }
         let advice =
             if status.is_redirection() { "; give the target the URL to which it redirects" } else { "" };
@@ -214,8 +214,8 @@ impl Webhook {
             std::pin::pin!(client.request_within(url, self.request(message, &is_connected), Duration::MAX));
         let (mut reached, mut was_connecting) = (None, false);
         let reply = loop {
-            let left = self.pace.lock().time_left(paced.1, Instant::now());
-            let outcome = tokio::time::timeout(left.min(TICK), &mut sending).await;
+            let left = self.pace.lock().time_left(paced.1, timer::now());
+            let outcome = timer::timeout(left.min(TICK), &mut sending).await;
             let has_reached = is_connected.load(Ordering::Relaxed);
             match outcome {
                 Ok(Ok(reply)) => break reply,
@@ -224,7 +224,7 @@ impl Webhook {
                 }
                 Ok(Err(error)) => return Err(NoReply::Unreachable(error.to_string())),
                 Err(_) if left.is_zero() && has_reached => {
-                    return Err(NoReply::TimedOut(self.pace.lock().timeout(Instant::now())));
+                    return Err(NoReply::TimedOut(self.pace.lock().timeout(timer::now())));
                 }
                 Err(_) if left.is_zero() => {
                     return Err(NoReply::Unreachable("no connection in time".to_owned()));
@@ -269,7 +269,7 @@ impl Webhook {
 
     /// Closes the connections without a request, if another request may wait for that.
     fn close_idle_connections(&self) {
-        if self.pace.lock().has_slow_request(Instant::now()) {
+        if self.pace.lock().has_slow_request(timer::now()) {
             self.idle.lock().drain(..).for_each(HttpClient::close);
         }
     }
@@ -277,7 +277,7 @@ impl Webhook {
 
 impl EventSender for Webhook {
     fn limits(&self) -> (usize, usize) {
-        (1, self.pace.lock().lanes(Instant::now()))
+        (1, self.pace.lock().lanes(timer::now()))
     }
 
     fn send<'a>(&'a self, messages: &'a [Message]) -> SendFuture<'a> {

@@ -1,10 +1,11 @@
 use super::*;
+use crate::sys::timer;
 
 const SECOND: Duration = Duration::from_secs(1);
 
 /// Sends 200 events to a simulated hook that needs `seconds` for each. Returns the number of requests that run near the end.
 fn simulate(options: WebhookOptions, threads: usize, seconds: u32) -> usize {
-    let (mut pace, mut now) = (WebhookPace::new(options), Instant::now());
+    let (mut pace, mut now) = (WebhookPace::new(options), timer::now());
     // The requests in the order of their arrival, with the seconds that the hook has worked on them.
     let (mut requests, mut done): (Vec<(u64, u32)>, usize) = (Vec::new(), 0);
     loop {
@@ -44,7 +45,7 @@ fn a_hook_gets_about_as_many_requests_as_it_has_threads() {
 
 #[test]
 fn slow_requests_make_room_for_another() {
-    let (mut pace, now) = (WebhookPace::new(WebhookOptions::default()), Instant::now());
+    let (mut pace, now) = (WebhookPace::new(WebhookOptions::default()), timer::now());
     for _ in 0..PARALLEL_AT_START {
         pace.begin(now);
     }
@@ -53,7 +54,7 @@ fn slow_requests_make_room_for_another() {
 
 #[test]
 fn an_overloaded_hook_gets_one_request_at_a_time() {
-    let (mut pace, now) = (WebhookPace::new(WebhookOptions::default()), Instant::now());
+    let (mut pace, now) = (WebhookPace::new(WebhookOptions::default()), timer::now());
     for _ in 0..3 {
         let number = pace.begin(now);
         pace.end(number, RequestEnd::Overloaded, now);
@@ -64,7 +65,7 @@ fn an_overloaded_hook_gets_one_request_at_a_time() {
 #[test]
 fn the_time_limit_grows_for_a_while_unless_it_is_set() {
     for (timeout, expected) in [(None, [TIMEOUT * 2, TIMEOUT]), (Some(SECOND), [SECOND; 2])] {
-        let (mut pace, now) = (WebhookPace::new(WebhookOptions { parallel: None, timeout }), Instant::now());
+        let (mut pace, now) = (WebhookPace::new(WebhookOptions { parallel: None, timeout }), timer::now());
         let number = pace.begin(now);
         pace.end(number, RequestEnd::TimedOut, now);
         assert_eq!([now, now + EXTENSION].map(|now| pace.timeout(now)), expected);
@@ -73,7 +74,7 @@ fn the_time_limit_grows_for_a_while_unless_it_is_set() {
 
 #[test]
 fn replies_to_later_requests_do_not_extend_the_time_limit() {
-    let (mut pace, now) = (WebhookPace::new(WebhookOptions::default()), Instant::now());
+    let (mut pace, now) = (WebhookPace::new(WebhookOptions::default()), timer::now());
     let [first, second, third] = [(); 3].map(|()| pace.begin(now));
     pace.end(second, RequestEnd::Answered, now + TIMEOUT);
     assert_eq!([first, third].map(|number| pace.time_left(number, now + TIMEOUT)), [Duration::ZERO, TIMEOUT]);

@@ -8,6 +8,7 @@ use std::net::TcpListener;
 
 use super::*;
 use crate::base::Timestamp;
+use crate::sys::timer;
 
 /// Starts a server that confirms each message with the beginning of a reply, and keeps the connection open. Returns its address.
 fn start() -> String {
@@ -41,7 +42,7 @@ async fn a_reply_without_an_end_confirms_and_does_not_hold_up_the_next_message()
         body: "{}".to_owned(),
     };
     let messages = [message("1"), message("2")];
-    let sent = tokio::time::timeout(Duration::from_secs(20), webhook.send(&messages));
+    let sent = timer::timeout(Duration::from_secs(20), webhook.send(&messages));
     assert_eq!(sent.await.expect("the reply holds up the queue"), Ok(()));
 }
 

@@ -32,6 +32,7 @@ use crate::store::backup::target::BackupTarget;
 use crate::store::records::BackupPlan;
 use crate::store::restore::RecoveryError;
 use crate::sys::machine::Machine;
+use crate::sys::timer;
 
 /// Save a running deployment to a folder or to a bucket of another server, and restore it
 #[derive(Args)]
@@ -233,7 +234,7 @@ fn create(remote: &mut AdminClient, options: &RemoteArgs, request: &NewBackup) -
     let (mut plan, mut obstacle) =
         (remote.change::<BackupPlanDocument>("POST", "/admin/v1/backups", Some(request))?, None);
     while plan.requested {
-        std::thread::sleep(POLL);
+        timer::block_for(POLL);
         let job = report_obstacle(remote, "backup", &mut obstacle)
             .context("the backup goes on when the server runs again")?;
         show_progress(&format!("{} read", human::size(job.done_bytes)));

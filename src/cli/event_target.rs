@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 use std::time::Duration;
-use std::time::Instant;
 
 use anyhow::bail;
 use clap::Args;
@@ -29,6 +28,7 @@ use crate::auth::sign::encoded;
 use crate::base::Timestamp;
 use crate::sys::clock::Clock as _;
 use crate::sys::clock::SystemClock;
+use crate::sys::timer;
 
 /// Time to wait for the delivery of a test message.
 const DELIVERY_MAX: Duration = Duration::from_secs(20);
@@ -164,9 +164,9 @@ pub(super) fn path(id: &str) -> String {
 /// Sends a test message to the targets with this id, and waits until only refused events of objects wait for them.
 fn test(remote: &mut AdminClient, id: &str) -> anyhow::Result<CountedEventTargets> {
     let sent: EventTargets = remote.change("POST", &format!("{}/test", path(id)), NOTHING)?;
-    let begun = Instant::now();
+    let begun = timer::now();
     loop {
-        std::thread::sleep(INTERVAL);
+        timer::block_for(INTERVAL);
         let mut now: CountedEventTargets = remote.get("/admin/v1/event-targets")?;
         now.targets.retain(|one| sent.targets.iter().any(|other| other.arn == one.target.arn));
         for CountedEventTarget { target, .. } in now.targets.iter().filter(|one| one.refused > 0) {
@@ -181,11 +181,11 @@ fn test(remote: &mut AdminClient, id: &str) -> anyhow::Result<CountedEventTarget
         let busy = now.targets.iter().find(|one| one.target.waiting > one.refused + one.held);
         let Some(CountedEventTarget { target: waiting, refused, .. }) = busy else { return Ok(now) };
         if let Some(error) =
-            waiting.last_error.as_ref().filter(|_| *refused == 0 && begun.elapsed() > DELIVERY_MAX / 4)
+            waiting.last_error.as_ref().filter(|_| *refused == 0 && timer::since(begun) > DELIVERY_MAX / 4)
         {
             bail!("{} does not take messages: {error}. The test message waits in its queue", waiting.arn);
         }
-        if begun.elapsed() > DELIVERY_MAX {
+        if timer::since(begun) > DELIVERY_MAX {
             bail!("{} events wait for {}, and the test message is behind them", waiting.waiting, waiting.arn);
         }
     }

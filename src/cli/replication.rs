@@ -31,6 +31,7 @@ use crate::base::Timestamp;
 use crate::sys::clock::Clock as _;
 use crate::sys::clock::SystemClock;
 use crate::sys::disk::read_text_file;
+use crate::sys::timer;
 
 /// Path of the targets in the admin API.
 const TARGETS: &str = "/admin/v1/replication-targets";
@@ -261,7 +262,7 @@ fn pass(remote: &mut AdminClient, id: &str, pass: NewReplicationPass) -> anyhow:
     let _: TargetReports = remote.change("POST", &place, Some(&pass))?;
     let mut failed_looks = 0;
     loop {
-        std::thread::sleep(INTERVAL);
+        timer::block_for(INTERVAL);
         let mut now: TargetReports = remote.get(TARGETS)?;
         now.targets.retain(|report| report.target.id == id);
         let Some(report) = now.targets.first() else { bail!("the target {id} was removed") };

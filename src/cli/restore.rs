@@ -23,6 +23,7 @@ use crate::cli::human;
 use crate::cli::terminal;
 use crate::cli::terminal::say_aside;
 use crate::store::restore::add_counts;
+use crate::sys::timer;
 
 /// Keys of each kind that the plan names.
 const EXAMPLES_MAX: usize = 10;
@@ -189,7 +190,7 @@ pub(super) fn follow(
     );
     let mut obstacle = None;
     while restore.state == "running" {
-        std::thread::sleep(POLL);
+        timer::block_for(POLL);
         restore = remote.get(&format!("/admin/v1/restores/{}", restore.id))?;
         show_progress(&format!("{} keys checked, {} restored", restore.counts.keys, restore.counts.restored));
         report_obstacle(remote, "restore", &mut obstacle)?;

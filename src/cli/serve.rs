@@ -4,7 +4,6 @@ use std::io::IsTerminal as _;
 use std::os::unix::process::CommandExt as _;
 use std::path::PathBuf;
 use std::time::Duration;
-use std::time::Instant;
 
 use anyhow::Context as _;
 use clap::Args;
@@ -32,6 +31,7 @@ use crate::sys::machine;
 use crate::sys::machine::Machine;
 use crate::sys::parent::ParentProcess;
 use crate::sys::service_manager::ServiceManager;
+use crate::sys::timer;
 
 /// Time between two checks whether the parent process has ended.
 const PARENT_CHECK_INTERVAL: Duration = Duration::from_millis(100);
@@ -314,12 +314,12 @@ fn serve(
         }
     };
     tracing::info!(signal = name, "stopping after running requests have finished");
-    let stopping_since = Instant::now();
+    let stopping_since = timer::now();
     // A parent that sends a signal and then ends has asked for one stop.
     signals.parent = None;
     runtime.spawn(async move {
         let mut name = signals.stop().await;
-        while stopping_since.elapsed() < SAME_SIGNAL {
+        while timer::since(stopping_since) < SAME_SIGNAL {
             name = signals.stop().await;
         }
         tracing::warn!(signal = name, "second signal: ending at once");
@@ -353,7 +353,7 @@ fn notify_service_manager() {
 /// Waits until a process has ended.
 async fn wait_for_end(process: ParentProcess) {
     while !process.has_ended() {
-        tokio::time::sleep(PARENT_CHECK_INTERVAL).await;
+        timer::sleep(PARENT_CHECK_INTERVAL).await;
     }
 }
 

@@ -24,6 +24,7 @@ use crate::cli::terminal::say_aside;
 use crate::store::records::SiteRole;
 use crate::sys::clock::Clock as _;
 use crate::sys::clock::SystemClock;
+use crate::sys::timer;
 
 /// Keep a second Holdall equal to this one, and let it take over
 #[derive(Debug, Args)]
@@ -96,7 +97,7 @@ pub(super) fn run(args: &SiteArgs) -> anyhow::Result<()> {
                 );
             }
             while !no_wait && !site.complete && site.standby.is_some() {
-                std::thread::sleep(POLL);
+                timer::block_for(POLL);
                 let job = report_obstacle(&mut remote, "site", &mut obstacle)?;
                 show_progress(&format!(
                     "{} rows compared, {} sent",
@@ -152,7 +153,7 @@ fn promote(remote: &mut AdminClient, options: &RemoteArgs, force: bool) -> anyho
         if !std::mem::replace(&mut has_waited, true) {
             say_aside!("Waiting for the primary to stop its writes and send the last changes.");
         }
-        std::thread::sleep(POLL);
+        timer::block_for(POLL);
     };
     let mut text = Lines::default();
     text.push("This site is the primary, and accepts writes.");

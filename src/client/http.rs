@@ -34,6 +34,7 @@ use super::dialer::refusal;
 use super::proxy::Proxies;
 use super::proxy::Proxy;
 use super::within;
+use crate::sys::timer;
 use crate::tls;
 use crate::tls::ClientTls;
 use crate::tls::Connector;
@@ -125,7 +126,7 @@ impl HttpClient {
                 false => sent.insert_header((name.as_str(), value.as_slice())),
             };
         }
-        let progress = Rc::new(Cell::new(Instant::now()));
+        let progress = Rc::new(Cell::new(timer::now()));
         let sending = match body {
             OutgoingBody::Bytes(bytes) => sent.send_body(bytes),
             OutgoingBody::Stream(length, content) => {
@@ -133,8 +134,8 @@ impl HttpClient {
             }
         };
         let idle = async {
-            while let Some(rest) = idle_max.checked_sub(progress.get().elapsed()) {
-                tokio::time::sleep(rest).await;
+            while let Some(rest) = idle_max.checked_sub(timer::since(progress.get())) {
+                timer::sleep(rest).await;
             }
         };
         let response = tokio::select! {
@@ -216,7 +217,7 @@ fn pool(dialer: &Arc<Dialer>, uses_tls: bool) -> awc::Client {
 /// off one that is too short.
 fn watched(content: BodyStream, mut length: u64, progress: Rc<Cell<Instant>>) -> BodyStream {
     Box::pin(content.map(move |chunk| {
-        progress.set(Instant::now());
+        progress.set(timer::now());
         let chunk = chunk?;
         length = length.checked_sub(chunk.len() as u64).ok_or("the content exceeds its length")?;
         Ok(chunk)
@@ -235,7 +236,7 @@ fn response_body(method: &str, response: ClientResponse) -> BodyStream {
         return Box::pin(stream::iter([Err("the response has neither a length nor chunks".to_owned())]));
     }
     Box::pin(stream::try_unfold(response, move |mut response| async move {
-        match tokio::time::timeout(IDLE_MAX, response.next()).await.map_err(|_| "the server sends nothing")? {
+        match timer::timeout(IDLE_MAX, response.next()).await.map_err(|_| "the server sends nothing")? {
             None => Ok(None),
             Some(Ok(chunk)) => Ok(Some((chunk, response))),
             Some(Err(PayloadError::Incomplete(Some(error)) | PayloadError::Io(error))) => {

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use super::ClientError;
 use crate::sys::backoff::Backoff;
+use crate::sys::timer;
 
 /// Longest `Retry-After` for which a background job holds a request. The job has its own backoff after that.
 const BACKGROUND_PAUSE_MAX: Duration = Duration::from_secs(30);
@@ -55,7 +56,7 @@ impl Retries {
             }
             let pause = error.retry_after().unwrap_or_default() + backoff.next_delay();
             paused += pause;
-            tokio::time::sleep(pause).await;
+            timer::sleep(pause).await;
         }
     }
 }
@@ -69,7 +70,7 @@ impl ClientError {
     /// Like [`Self::after_pause`], with another limit.
     pub(crate) async fn after_pause_up_to(self, limit: Duration) -> Self {
         if let Some(pause) = self.retry_after() {
-            tokio::time::sleep(pause.min(limit)).await;
+            timer::sleep(pause.min(limit)).await;
         }
         self
     }
@@ -81,7 +82,7 @@ pub(crate) async fn within<T>(
     request: impl Future<Output = Result<T, ClientError>>,
 ) -> Result<T, ClientError> {
     let late = |_| Err(ClientError::Unavailable("no response in time".to_owned()));
-    tokio::time::timeout(limit, request).await.unwrap_or_else(late)
+    timer::timeout(limit, request).await.unwrap_or_else(late)
 }
 
 #[cfg(test)]

@@ -10,6 +10,7 @@ use tokio::net::TcpStream;
 
 use crate::config::site::MailSecurity;
 use crate::config::site::MailSettings;
+use crate::sys::timer;
 use crate::tls::Connector;
 use crate::tls::Socket;
 
@@ -35,7 +36,7 @@ pub(crate) struct MailError {
 
 /// Sends a mail.
 pub(crate) async fn send(settings: &MailSettings, mail: &OutgoingMail) -> Result<(), MailError> {
-    let sent = tokio::time::timeout(TIME_MAX, Box::pin(converse(settings, mail))).await;
+    let sent = timer::timeout(TIME_MAX, Box::pin(converse(settings, mail))).await;
     let server = format!("{}:{}", settings.host, settings.port);
     sent.unwrap_or(Err(mail_send::Error::Timeout)).map_err(|cause| MailError { server, cause })
 }

@@ -7,7 +7,6 @@
 use std::borrow::Cow;
 use std::cell::Cell;
 use std::sync::Arc;
-use std::time::Instant;
 
 use super::Arrival;
 use super::ClientInfo;
@@ -33,6 +32,7 @@ use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
 use crate::s3::operation::Operation;
+use crate::sys::timer;
 use crate::sys::trace;
 
 /// Anonymous calls whose `AccessDenied` is in the audit log already, with the user or role that they name.
@@ -195,7 +195,7 @@ impl<'r> Admitted<'r> {
     fn count(&self) -> Result<(), Error> {
         let Some(byte_accounts) = self.byte_accounts.take() else { return Ok(()) };
         let (limiter, identity) = (&self.gateway.limiter, self.identity());
-        let counted = limiter.admit(identity, byte_accounts, Instant::now());
+        let counted = limiter.admit(identity, byte_accounts, timer::now());
         counted.map_err(|error| self.arrival.refuse(limiter, identity.caller(), error))
     }
 }

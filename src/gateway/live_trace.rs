@@ -12,7 +12,6 @@ use std::sync::Weak;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
-use std::time::Instant;
 
 use parking_lot::Mutex;
 use serde::Deserialize;
@@ -20,6 +19,7 @@ use serde::Serialize;
 
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
+use crate::sys::timer;
 
 /// Maximum number of followers. Together, their queues take 32 MiB.
 const FOLLOWERS_MAX: usize = 8;
@@ -140,11 +140,11 @@ impl LiveTrace {
 impl TraceFollower {
     /// Waits for entries. After [`IDLE`], it returns an empty batch.
     pub(crate) async fn next(&self) -> TraceBatch {
-        let began = Instant::now();
+        let began = timer::now();
         loop {
-            tokio::time::sleep(INTERVAL).await;
+            timer::sleep(INTERVAL).await;
             let batch = std::mem::take(&mut *self.queue.batch.lock());
-            if !batch.entries.is_empty() || began.elapsed() >= IDLE {
+            if !batch.entries.is_empty() || timer::since(began) >= IDLE {
                 return batch;
             }
         }

@@ -32,7 +32,6 @@ mod request_queue;
 pub(crate) mod signed_host;
 
 use std::sync::Arc;
-use std::time::Instant;
 
 use opentelemetry_sdk::trace::SdkTracer;
 
@@ -47,6 +46,7 @@ use crate::s3::target::Route;
 use crate::s3::target::Target;
 use crate::sys::entropy::Entropy;
 use crate::sys::metrics::Metrics;
+use crate::sys::timer;
 use crate::sys::trace;
 use live_trace::LiveTrace;
 use proof::Proof;
@@ -167,7 +167,7 @@ impl Gateway {
             None => Arrival::of_call(entrance.name(), request, log.id(), log.client),
         };
         let refuse = |error| arrival.refuse(&self.limiter, None, error);
-        self.limiter.check_address(&log.client, &mut log.bill, Instant::now()).map_err(refuse)?;
+        self.limiter.check_address(&log.client, &mut log.bill, timer::now()).map_err(refuse)?;
         let mut buckets = self.read_buckets(log.operation, arrival.target).await?;
         let span = trace::span("authenticate");
         let verified = proof.verify(self, &arrival).await;

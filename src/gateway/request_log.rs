@@ -26,6 +26,7 @@ use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
 use crate::store::Bucket;
 use crate::sys::metrics::Metrics;
+use crate::sys::timer;
 use crate::sys::trace::CallerTrace;
 use crate::sys::trace::RequestScope;
 use crate::sys::trace::RequestTrace;
@@ -123,7 +124,7 @@ impl RequestLog {
             (is_logged || trace.is_some()).then(|| RequestFields::new(client, request, trace.as_deref()));
         Self {
             metrics,
-            started_at: Instant::now(),
+            started_at: timer::now(),
             scope: RequestScope { id, trace },
             fields,
             entrance: None,
@@ -198,7 +199,7 @@ impl RequestLog {
     /// Sets the status of the reply and the time that it took.
     pub fn set_status(&mut self, status: u16) {
         self.status = status;
-        self.turn_around = self.started_at.elapsed();
+        self.turn_around = timer::since(self.started_at);
     }
 
     /// Completes the entry of the S3 server access log and adds it to the log.
@@ -248,7 +249,7 @@ impl RequestLog {
 
 impl Drop for RequestLog {
     fn drop(&mut self) {
-        let elapsed = self.started_at.elapsed();
+        let elapsed = timer::since(self.started_at);
         let operation = self.operation.map(Operation::name).or(self.entrance.map(Entrance::name));
         let operation = operation.unwrap_or("Unknown");
         self.metrics.request(operation, self.status, elapsed.as_secs_f64());

@@ -12,6 +12,7 @@ use super::request::Request;
 use crate::s3::error::Error;
 use crate::store::budget::Budget;
 use crate::store::budget::BudgetLimits;
+use crate::sys::timer;
 
 /// Number of requests that may be in progress without a look at their callers.
 const UNQUEUED_MAX: usize = 256;
@@ -77,7 +78,7 @@ impl RequestQueue {
     pub(super) async fn enter(&self, holder: String) -> Result<RequestTurn, Error> {
         let unit = self.queued.enqueue(&holder).await?;
         let task = tokio::spawn(async move {
-            tokio::time::sleep(TURN_MAX).await;
+            timer::sleep(TURN_MAX).await;
             drop(unit);
         });
         Ok(RequestTurn::Queued(task.abort_handle()))

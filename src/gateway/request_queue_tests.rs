@@ -1,9 +1,9 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 use futures_util::future::try_join_all;
-use tokio::time::Instant;
 
 use super::*;
+use crate::sys::timer;
 
 #[test]
 fn only_a_few_requests_pass_without_the_queue() {
@@ -16,12 +16,12 @@ fn only_a_few_requests_pass_without_the_queue() {
 
 #[tokio::test(start_paused = true)]
 async fn a_busy_caller_delays_only_itself_and_a_slow_request_loses_its_turn() {
-    let (queue, begun) = (RequestQueue::new(), Instant::now());
+    let (queue, begun) = (RequestQueue::new(), timer::now());
     let mut slow = try_join_all((0..QUEUED.share).map(|_| queue.enter("ann".to_owned()))).await.unwrap();
     let _other = queue.enter("bob".to_owned()).await.unwrap();
     slow.pop();
     slow.push(queue.enter("ann".to_owned()).await.unwrap());
-    assert_eq!(begun.elapsed(), Duration::ZERO);
+    assert_eq!(timer::since(begun), Duration::ZERO);
     let _next = queue.enter("ann".to_owned()).await.unwrap();
-    assert_eq!(begun.elapsed(), TURN_MAX);
+    assert_eq!(timer::since(begun), TURN_MAX);
 }

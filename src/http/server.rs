@@ -25,6 +25,7 @@ use crate::http::guard::AppHandle;
 use crate::http::limits::Limits;
 use crate::sys::metrics::Metrics;
 use crate::sys::peer;
+use crate::sys::timer;
 use crate::tls::Acceptor;
 
 /// Connections that wait in the kernel until a worker accepts them. The kernel's `net.core.somaxconn` lowers it.
@@ -113,7 +114,7 @@ where
             let result = run(server, started).await;
             // The workers have sent their last replies and are ending. Their parts of the application must be
             // dropped before this returns, because the store is closed next.
-            let _ = tokio::time::timeout(WORKER_SHUTDOWN_TIMEOUT, guards_dropped.recv()).await;
+            let _ = timer::timeout(WORKER_SHUTDOWN_TIMEOUT, guards_dropped.recv()).await;
             result
         })
     })?;

@@ -6,7 +6,6 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
-use std::time::Instant;
 
 use quick_cache::Weighter;
 use quick_cache::sync::Cache;
@@ -33,6 +32,7 @@ use crate::s3::error_code::ErrorCode;
 use crate::store::Dependencies;
 use crate::store::identity_keys;
 use crate::store::records::AccessKey;
+use crate::sys::timer;
 
 /// Time after which a person is loaded again, because passwords expire without a commit.
 const RELOAD: Duration = Duration::from_secs(5 * 60);
@@ -167,7 +167,7 @@ impl IamService {
         attempt: &BasicAttempt<'_>,
     ) -> Result<(), Error> {
         let compare = || password.digest == attempt.digest;
-        if self.password_attempts.try_password(&password.subject, attempt.address, Instant::now(), compare)? {
+        if self.password_attempts.try_password(&password.subject, attempt.address, timer::now(), compare)? {
             return Ok(());
         }
         // Without a hash, a fast refusal would show that the person exists.

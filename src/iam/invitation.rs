@@ -9,7 +9,6 @@
 //! the invitation.
 
 use std::time::Duration;
-use std::time::Instant;
 
 use super::Error;
 use super::IamService;
@@ -44,6 +43,7 @@ use crate::store::records::Login;
 use crate::store::records::ManagedPolicy;
 use crate::store::records::User;
 use crate::store::records::UserProfile;
+use crate::sys::timer;
 
 /// Digits of the account at the beginning of a code.
 const ACCOUNT_DIGITS: usize = 12;
@@ -272,7 +272,7 @@ pub(crate) async fn register_with(
     let policy = service.password_policy(account).await?;
     password_policy::check(policy.as_ref(), input.password, &name)?;
     if invitation.is_none() {
-        service.password_attempts.register(context.source_ip, Instant::now())?;
+        service.password_attempts.register(context.source_ip, timer::now())?;
     }
     // The server acts for the person who has created the invitation, or has enabled the registration.
     let root = service.root_caller.as_ref();

@@ -11,6 +11,7 @@ use crate::store::Store;
 use crate::store::Transaction;
 use crate::store::identity_keys;
 use crate::store::records::AccessKeyUse;
+use crate::sys::timer;
 
 /// Time for which uses are collected.
 const INTERVAL: Duration = Duration::from_millis(200);
@@ -59,7 +60,7 @@ impl KeyUses {
 impl UseWriter {
     async fn run(self) {
         loop {
-            tokio::time::sleep(INTERVAL).await;
+            timer::sleep(INTERVAL).await;
             let uses = self
                 .uses
                 .0

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::*;
 use crate::base::Timestamp;
 use crate::store::tests::Fixture;
+use crate::sys::timer;
 
 #[tokio::test]
 async fn the_uses_of_a_moment_share_a_commit() {
@@ -19,9 +20,9 @@ async fn the_uses_of_a_moment_share_a_commit() {
             if rows.len() == 100 && uses.0.lock().is_none() {
                 return rows;
             }
-            tokio::time::sleep(INTERVAL / 4).await;
+            timer::sleep(INTERVAL / 4).await;
         }
     };
-    let rows = tokio::time::timeout(Duration::from_secs(60), rows).await.unwrap();
+    let rows = timer::timeout(Duration::from_secs(60), rows).await.unwrap();
     assert_eq!(BTreeSet::from_iter(rows.iter().map(|(_, row)| row.revision)).len(), AT_ONCE + 1);
 }

@@ -1,8 +1,6 @@
 //! Login profiles: passwords of users. A change of a password ends all console sessions of the user
 //! (<https://docs.aws.amazon.com/IAM/latest/APIReference/API_CreateLoginProfile.html>).
 
-use std::time::Instant;
-
 use super::Error;
 use super::IamService;
 use super::context::ConditionKeys;
@@ -21,6 +19,7 @@ use crate::store::records::Login;
 use crate::store::records::Password;
 use crate::store::records::PasswordPolicy;
 use crate::store::records::User;
+use crate::sys::timer;
 
 /// A login profile, without its password.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -153,10 +152,10 @@ pub(super) async fn is_own(call: &IamContext<'_>, text: &Secret, password: &Pass
     let Principal::User { name, id, .. } = &call.caller.principal else { return Ok(false) };
     let (attempts, subject) = (&call.service.password_attempts, login::subject(Some(call.account), name));
     let turn = call.service.passwords.turn_of(&call.context.budget_holder()).await?;
-    attempts.check(&subject, call.context.source_ip, Instant::now())?;
+    attempts.check(&subject, call.context.source_ip, timer::now())?;
     let is_right = call.service.verify_password(&turn, text, id, &[&password.hash]).await?;
     if !is_right {
-        attempts.failed(&subject, call.context.source_ip, Instant::now());
+        attempts.failed(&subject, call.context.source_ip, timer::now());
     }
     Ok(is_right)
 }

@@ -6,7 +6,6 @@
 
 use std::net::IpAddr;
 use std::sync::Arc;
-use std::time::Instant;
 
 use super::Error;
 use super::IamService;
@@ -31,6 +30,7 @@ use crate::base::SignInMethod;
 use crate::s3::error_code::ErrorCode;
 use crate::store::records::Login;
 use crate::store::records::Password;
+use crate::sys::timer;
 
 /// Fields of the sign-in form.
 pub struct Credentials {
@@ -181,13 +181,13 @@ impl IamService {
         asks_directory: bool,
     ) -> Result<Result<(LoadedCaller, Password), Option<String>>, Error> {
         let (attempts, subject) = (&self.password_attempts, login::subject(account, name));
-        attempts.check(&subject, address, Instant::now())?;
+        attempts.check(&subject, address, timer::now())?;
         let turn = match attempts.is_known(&subject, address) {
             true => self.passwords.turn_of(&subject).await?,
             false => self.passwords.turn_of_stranger(address).await?,
         };
         // Attempts that had their turn meanwhile have been counted.
-        attempts.check(&subject, address, Instant::now())?;
+        attempts.check(&subject, address, timer::now())?;
         let user = match account {
             Some(account) => self.load_user_with_password(account, name).await?,
             None => None,
@@ -202,7 +202,7 @@ impl IamService {
         let counts = user.is_some() || !asks_directory;
         let Some((user, password)) = user.filter(|_| is_right) else {
             if counts {
-                attempts.failed(&subject, address, Instant::now());
+                attempts.failed(&subject, address, timer::now());
             }
             drop(turn);
             return Ok(Err(arn));

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 use std::time::Duration;
-use std::time::Instant;
 
 use bytes::Bytes;
 
@@ -20,6 +19,7 @@ use crate::s3::xml::read::Element;
 use crate::s3::xml::read::parse;
 use crate::sys::backoff::Backoff;
 use crate::sys::clock::Clock;
+use crate::sys::timer;
 
 /// Time for which requests are repeated while a server is away. An operator can restart it in the meantime.
 const AWAY_MAX: Duration = Duration::from_secs(600);
@@ -166,11 +166,11 @@ impl Server {
 /// # Errors
 /// The server refuses the request, or is away for too long.
 pub async fn persist<T>(attempt: impl AsyncFn() -> Result<T, RequestError>) -> Result<T, RequestError> {
-    let (began, mut backoff) = (Instant::now(), Backoff::new(Duration::from_millis(100), PAUSE_MAX));
+    let (began, mut backoff) = (timer::now(), Backoff::new(Duration::from_millis(100), PAUSE_MAX));
     loop {
         match attempt().await {
-            Err(error) if error.is_transient() && began.elapsed() < AWAY_MAX => {
-                tokio::time::sleep(backoff.next_delay()).await;
+            Err(error) if error.is_transient() && timer::since(began) < AWAY_MAX => {
+                timer::sleep(backoff.next_delay()).await;
             }
             result => return result,
         }
@@ -192,7 +192,7 @@ pub async fn repeat<T>(
             Err(error) if error.is_transient() => wait().await?,
             result => return result,
         }
-        tokio::time::sleep(backoff.next_delay()).await;
+        timer::sleep(backoff.next_delay()).await;
     }
     let broken = |error: RequestError| match error.is_transient() {
         true => RequestError::Broken(error.to_string()),

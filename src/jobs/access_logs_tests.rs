@@ -9,7 +9,7 @@ use crate::s3::logging::Logging;
 use crate::store::ListQuery;
 use crate::store::tests::Fixture;
 use crate::sys::clock::SystemClock;
-use crate::sys::entropy::SystemEntropy;
+use crate::sys::entropy::seeded;
 
 /// Bucket policy from the AWS documentation.
 const POLICY: &str = r#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"Service":"logging.s3.amazonaws.com"},
@@ -43,7 +43,7 @@ async fn logged(change: impl Fn(&mut records::Bucket)) -> Vec<String> {
     }
     store.access_logs().add("pics", Timestamp::from_millis(1000), "a record");
     let clock = Arc::new(SystemClock);
-    let job = AccessLogJob::new(Arc::clone(store), clock, Arc::new(SystemEntropy), Duration::ZERO);
+    let job = AccessLogJob::new(Arc::clone(store), clock, Arc::new(seeded()), Duration::ZERO);
     job.write(Timestamp::from_millis(2000)).await.unwrap();
     assert!(
         store.access_logs().take(Timestamp::from_millis(u64::MAX)).is_none(),

@@ -14,6 +14,7 @@ use crate::meta::RowKey;
 use crate::store::Error;
 use crate::store::Store;
 use crate::sys::clock::Clock;
+use crate::sys::timer;
 
 /// Versions moved in one step. The number is small because restore requests go first in the next step.
 const MOVES: usize = 4;
@@ -67,9 +68,9 @@ impl ArchiveJob {
         }
         // Operators see in the status of the job that the archive is unreachable, before a client needs an
         // object from it.
-        if self.checked.is_none_or(|checked| checked.elapsed() > RETRY_AFTER) {
+        if self.checked.is_none_or(|checked| timer::since(checked) > RETRY_AFTER) {
             self.store.archive_queue().check().await?;
-            self.checked = Some(Instant::now());
+            self.checked = Some(timer::now());
         }
         let tasks = self.store.archive_queue().moves(MOVES).await?;
         if !tasks.is_empty() && control.status().state != super::State::Running {
@@ -77,14 +78,14 @@ impl ArchiveJob {
         }
         let mut failed = None;
         for task in &tasks {
-            let begun = Instant::now();
+            let begun = timer::now();
             match self.store.archive_queue().settle_move(task, control).await {
                 Ok(bytes) => control.advance(bytes, 1),
                 // A failed move must not delay the others.
                 Err(error) => {
-                    let pause = RETRY_AFTER.max(begun.elapsed() * RETRY_COST_MAX);
+                    let pause = RETRY_AFTER.max(timer::since(begun) * RETRY_COST_MAX);
                     self.store.archive_queue().postpone(task, self.clock.now().plus(pause)).await?;
-                    self.failed_move = Some((Instant::now() + pause + ATTEMPT, reason_of(&error)));
+                    self.failed_move = Some((timer::now() + pause + ATTEMPT, reason_of(&error)));
                     failed = Some(error);
                 }
             }
@@ -98,7 +99,7 @@ impl ArchiveJob {
             }
             None if is_busy => Ok(Step::Busy),
             None => match &self.failed_move {
-                Some((until, reason)) if Instant::now() < *until => {
+                Some((until, reason)) if timer::now() < *until => {
                     Err(Error::Unavailable { reason: reason.clone() })
                 }
                 _ => Ok(Step::Idle),

@@ -25,6 +25,7 @@ use crate::store::LeaseOutcome;
 use crate::store::QueueCursor;
 use crate::store::Store;
 use crate::sys::backoff::Backoff;
+use crate::sys::timer;
 
 /// Time after the last step of a job at which its consumers stop reading, because the database does not answer.
 const HEARTBEAT_MAX: Duration = Duration::from_secs(5);
@@ -75,10 +76,10 @@ impl QueueConsumer {
                 backoff = TARGET_BACKOFF;
             }
             if let Err(PassError::Failed(_)) = outcome {
-                tokio::time::sleep(backoff.next_delay()).await;
+                timer::sleep(backoff.next_delay()).await;
             } else {
                 backoff = TARGET_BACKOFF;
-                tokio::time::sleep(self.store.job_state().queue_poll_interval()).await;
+                timer::sleep(self.store.job_state().queue_poll_interval()).await;
             }
         }
     }
@@ -103,7 +104,7 @@ impl QueueConsumer {
     /// Checks that this server serves the target now.
     pub(super) async fn check(&self) -> Result<(), PassError> {
         let is_running =
-            !self.paused.load(Ordering::Relaxed) && self.heartbeat.get().elapsed() < HEARTBEAT_MAX;
+            !self.paused.load(Ordering::Relaxed) && timer::since(self.heartbeat.get()) < HEARTBEAT_MAX;
         let may_serve = is_running && self.hold_lease().await?;
         if may_serve { Ok(()) } else { Err(PassError::Suspended) }
     }
@@ -119,7 +120,7 @@ impl QueueConsumer {
     /// not end the pass, because it would lose what the target has confirmed. The next read reports the error.
     async fn lose_lease(&self) {
         loop {
-            tokio::time::sleep(Duration::from_secs(1)).await;
+            timer::sleep(Duration::from_secs(1)).await;
             if let Ok(false) = self.hold_lease().await {
                 return;
             }
@@ -136,16 +137,12 @@ pub(super) struct TargetTasks<T> {
 
 impl<T> TargetTasks<T> {
     pub(super) fn new() -> Self {
-        Self {
-            heartbeat: Rc::new(Cell::new(Instant::now())),
-            paused: Arc::default(),
-            by_arn: BTreeMap::new(),
-        }
+        Self { heartbeat: Rc::new(Cell::new(timer::now())), paused: Arc::default(), by_arn: BTreeMap::new() }
     }
 
     /// Records a step of the job. Consumers read only while the job makes steps.
     pub(super) fn beat(&self) {
-        self.heartbeat.set(Instant::now());
+        self.heartbeat.set(timer::now());
     }
 
     /// Lets the consumers that are created from now on stop as soon as an operator pauses this job.

@@ -10,6 +10,7 @@ use crate::meta::records::Lease;
 use crate::store::LEASE;
 use crate::store::tests::Fixture;
 use crate::store::tests::shared_mode::Servers;
+use crate::sys::timer;
 
 const QUEUE: &str = "arn:queue";
 const LEASE_NAME: &str = "target";
@@ -131,7 +132,7 @@ async fn rows_of_a_dropped_pass_are_returned_again(mut reader: Reader) {
 
 async fn nothing_is_read_while_the_job_makes_no_steps(mut reader: Reader) {
     let rows = reader.add(1).await;
-    reader.tasks.heartbeat.set(Instant::now() - HEARTBEAT_MAX);
+    reader.tasks.heartbeat.set(timer::now() - HEARTBEAT_MAX);
     assert_eq!(reader.consumer.read(&mut reader.cursor, 2).await.err(), Some(PassError::Suspended));
     assert_eq!(reader.read(2).await.unwrap(), rows);
 }
@@ -234,7 +235,7 @@ fn a_pass_is_dropped_when_another_server_takes_over() {
         let take_over = async {
             // The other server keeps renewing, so that the speed of the machine does not matter.
             loop {
-                tokio::time::sleep(Duration::from_millis(200)).await;
+                timer::sleep(Duration::from_millis(200)).await;
                 if reader.has_lease.get().is_some() {
                     servers.second.refresh().await.unwrap();
                     let until = servers.second.shared_time().plus(LEASE);
@@ -246,7 +247,7 @@ fn a_pass_is_dropped_when_another_server_takes_over() {
         };
         tokio::select! {
             _ = async { tokio::join!(reader.consumer.run(pass), take_over) } => unreachable!(),
-            dropped = tokio::time::timeout(WAIT_MAX, dropped) => assert!(dropped.is_ok()),
+            dropped = timer::timeout(WAIT_MAX, dropped) => assert!(dropped.is_ok()),
         }
         assert_eq!(reader.has_lease.get(), Some(false));
     });
@@ -257,10 +258,10 @@ async fn pauses_grow_after_failures_and_start_again_after_a_success() {
     let fixture = Fixture::new(1, 1);
     let (reader, times) = (Reader::new(&fixture.store), RefCell::new(Vec::new()));
     let pass = async || {
-        times.borrow_mut().push(tokio::time::Instant::now());
+        times.borrow_mut().push(timer::now());
         if times.borrow().len() == 11 { Ok(()) } else { Err(PassError::Failed("away".to_owned())) }
     };
-    tokio::time::timeout(Duration::from_secs(600), reader.consumer.run(pass)).await.unwrap_err();
+    timer::timeout(Duration::from_secs(600), reader.consumer.run(pass)).await.unwrap_err();
     let pauses: Vec<Duration> = times.borrow().windows(2).map(|pair| pair[1] - pair[0]).collect();
     assert!(pauses[9] > pauses[0] * 8 && pauses[9] > pauses[11] * 8, "{pauses:?}");
     assert_eq!(pauses[10], fixture.store.job_state().queue_poll_interval());
@@ -275,7 +276,7 @@ async fn pauses_stay_short_while_failing_passes_make_progress() {
         reader.consumer.note_progress();
         Err(PassError::Failed("crashed".to_owned()))
     };
-    tokio::time::timeout(Duration::from_secs(60), reader.consumer.run(pass)).await.unwrap_err();
+    timer::timeout(Duration::from_secs(60), reader.consumer.run(pass)).await.unwrap_err();
     assert!(passes.get() >= 60, "{passes:?}");
 }
 
@@ -289,7 +290,7 @@ async fn tasks_end_with_their_targets_and_with_their_job() {
                 let _alive = alive;
                 std::future::pending().await
             });
-            tokio::time::timeout(WAIT_MAX, ended)
+            timer::timeout(WAIT_MAX, ended)
         });
         tasks.spawn("ended".to_owned(), "ended", async {});
         tasks.retain(|target| *target != "first");

@@ -8,10 +8,10 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
+use std::time::Instant;
 
 use parking_lot::Mutex;
 use tokio::sync::watch;
-use tokio::time::Instant;
 
 use super::registry::Command;
 use super::registry::JobStatus;
@@ -24,6 +24,7 @@ use crate::store::Error;
 use crate::store::Shard;
 use crate::store::Throttle;
 use crate::sys::clock::Clock;
+use crate::sys::timer;
 
 /// Sleep after a failed step: long enough to keep the log short, short enough to continue soon after the
 /// Unused part of the rate limit that a job can catch up on: a tenth of a second.
@@ -80,7 +81,7 @@ struct Shared {
 impl JobControl {
     /// Creates the control of a job.
     pub fn new(name: &'static str, yields: u32, traffic: Arc<ClientActivity>, clock: Arc<dyn Clock>) -> Self {
-        let now = Instant::now();
+        let now = timer::now();
         let shared = Shared {
             shard: Shard::ALL,
             rate: 0,
@@ -147,7 +148,7 @@ impl JobControl {
             Command::Rate(rate) => (shared.rate, shared.has_unsaved_rate) = (rate, true),
         }
         // A waiting job calculates its wait again with the new rate.
-        shared.used_until = Instant::now();
+        shared.used_until = timer::now();
         drop(shared);
         self.changes.send_replace(());
     }
@@ -158,7 +159,7 @@ impl JobControl {
         shared.state = State::Running;
         shared.started = Some(self.clock.now());
         shared.progress = progress;
-        shared.since = (Instant::now(), progress);
+        shared.since = (timer::now(), progress);
     }
 
     /// Adds to the progress of the pass.
@@ -302,7 +303,7 @@ impl JobControl {
         if rate == 0 {
             return None;
         }
-        let now = Instant::now();
+        let now = timer::now();
         let from = now.checked_sub(BURST).map_or(shared.used_until, |saved| shared.used_until.max(saved));
         shared.used_until = from + Duration::from_secs_f64(bytes as f64 / rate as f64);
         (shared.used_until > now).then_some(shared.used_until)
@@ -328,19 +329,19 @@ impl Shared {
         };
         let lately = done.checked_sub(before).filter(|lately| *lately > 0)?;
         let left = total.checked_sub(done)?;
-        Some((begun.elapsed().as_secs_f64() * left as f64 / lately as f64) as u64)
+        Some((timer::since(begun).as_secs_f64() * left as f64 / lately as f64) as u64)
     }
 }
 
 impl Throttle for JobControl {
     async fn spent(&self, bytes: u64, took: Duration) {
         if self.yields > 0 && self.traffic.is_busy() {
-            tokio::time::sleep(took * self.yields).await;
+            timer::sleep(took * self.yields).await;
         }
         let mut changes = self.changes.subscribe();
         while let Some(until) = self.reserve(bytes) {
             tokio::select! {
-                () = tokio::time::sleep_until(until) => break,
+                () = timer::sleep_until(until) => break,
                 _ = changes.changed() => {}
             }
         }

@@ -4,8 +4,6 @@ use std::sync::Arc;
 use std::time::Duration;
 use std::time::Instant;
 
-use tokio::time::timeout;
-
 use super::JobControl;
 use super::scrub;
 use super::worker::Job;
@@ -17,6 +15,8 @@ use crate::store::LEASE;
 use crate::store::ServerDescription;
 use crate::store::Store;
 use crate::store::differing_settings;
+use crate::sys::timer;
+use crate::sys::timer::timeout;
 
 /// Time between two updates of the metrics. It is a third of the shortest reclaim delay, after which a reserved id expires.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -39,7 +39,7 @@ impl HeartbeatJob {
 
     /// Renews the row of this server, and reads what other servers have found.
     async fn beat(&mut self) -> Result<(), Error> {
-        self.last_beat = Some(Instant::now());
+        self.last_beat = Some(timer::now());
         let known = differing_settings(&self.servers);
         self.description.databases =
             self.store.databases().map(|databases| databases.usable()).unwrap_or_default();
@@ -55,7 +55,7 @@ impl HeartbeatJob {
     pub(crate) async fn advance(&mut self) {
         let work = async {
             self.store.release_expired_blobs().await;
-            if self.last_beat.is_none_or(|last| last.elapsed() >= LEASE / 3) {
+            if self.last_beat.is_none_or(|last| timer::since(last) >= LEASE / 3) {
                 self.beat().await
             } else {
                 Ok(())

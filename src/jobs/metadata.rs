@@ -12,6 +12,7 @@ use super::worker::StepFuture;
 use crate::meta::Role;
 use crate::store::Error;
 use crate::store::Store;
+use crate::sys::timer;
 
 /// Time between two checks of the replicas.
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
@@ -52,7 +53,7 @@ impl MetadataReplicaJob {
             None => control.begin(Progress { done_bytes: done, ..Progress::default() }),
         }
         control.set_total(total, 0);
-        tokio::time::sleep(REBUILD_CHECK_INTERVAL).await;
+        timer::sleep(REBUILD_CHECK_INTERVAL).await;
         Ok(Step::Busy)
     }
 }

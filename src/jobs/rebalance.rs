@@ -25,6 +25,7 @@ use crate::store::Placement;
 use crate::store::RepairOutcome;
 use crate::store::Store;
 use crate::sys::clock::Clock;
+use crate::sys::timer;
 
 /// Directories of each volume. The first byte of a blob's id selects its directory.
 const SHARDS: u16 = 256;
@@ -81,7 +82,7 @@ impl RebalanceJob {
             clock,
             phase: Phase::Resting,
             last_placement: None,
-            census_started: Instant::now(),
+            census_started: timer::now(),
             has_unmoved: false,
         }
     }
@@ -97,7 +98,7 @@ impl RebalanceJob {
         if self.is_outdated() || (matches!(self.phase, Phase::Resting) && self.is_due(control)) {
             let total_items = u64::from(SHARDS);
             control.begin(Progress { total_items, ..Progress::default() });
-            self.census_started = Instant::now();
+            self.census_started = timer::now();
             self.phase =
                 Phase::Counting { census: Box::new(self.store.maintenance().begin_census()), shard: 0 };
         }
@@ -121,7 +122,7 @@ impl RebalanceJob {
         let Some(earlier) = placement else { return true };
         let current = self.store.maintenance().placement();
         match current.has_returned_volume_since(earlier) {
-            true => self.census_started.elapsed() >= RETURN_CENSUS_INTERVAL,
+            true => timer::since(self.census_started) >= RETURN_CENSUS_INTERVAL,
             false => current.has_changed_since(earlier),
         }
     }

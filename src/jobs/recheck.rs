@@ -12,6 +12,7 @@ use super::worker::StepFuture;
 use crate::meta::RowKey;
 use crate::store::Error;
 use crate::store::Store;
+use crate::sys::timer;
 
 /// Rows handled in one step.
 const BATCH: usize = 64;
@@ -39,8 +40,7 @@ impl RecheckJob {
         if control.take_request() {
             (self.position, self.is_urgent) = (None, true);
         }
-        let (after, begun) =
-            self.position.clone().map_or((None, Instant::now()), |(key, at)| (Some(key), at));
+        let (after, begun) = self.position.clone().map_or((None, timer::now()), |(key, at)| (Some(key), at));
         let rows = self.store.maintenance().repairs(after, BATCH).await?;
         for row in &rows {
             self.store.maintenance().recheck_part(row, self.is_urgent, control).await?;
@@ -49,7 +49,7 @@ impl RecheckJob {
         if self.position.is_some() {
             return Ok(Step::Busy);
         }
-        (self.is_urgent, self.pause) = (false, (begun.elapsed() * 10).clamp(PAUSE_MIN, PAUSE_MAX));
+        (self.is_urgent, self.pause) = (false, (timer::since(begun) * 10).clamp(PAUSE_MIN, PAUSE_MAX));
         Ok(Step::Idle)
     }
 }

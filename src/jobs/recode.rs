@@ -22,6 +22,7 @@ use crate::store::Error;
 use crate::store::Placement;
 use crate::store::RecodeOutcome;
 use crate::store::Store;
+use crate::sys::timer;
 
 /// Blobs of one step.
 const BATCH: usize = 32;
@@ -93,7 +94,7 @@ impl RecodeJob {
         match self.all.iter().chain([&self.queue]).find_map(|pass| pass.failure.clone()) {
             Some(reason) => Err(Error::Unavailable { reason }),
             None if self.all.is_some() || self.queue.locked > 0 => {
-                tokio::time::sleep(RETRY_AFTER).await;
+                timer::sleep(RETRY_AFTER).await;
                 Ok(Step::Busy)
             }
             None => Ok(Step::Idle),
@@ -156,7 +157,7 @@ impl RecodeJob {
 
 impl RecodePass {
     fn is_resting(&self) -> bool {
-        self.rests_until.is_some_and(|until| until > Instant::now())
+        self.rests_until.is_some_and(|until| until > timer::now())
     }
 
     /// Converts blobs. In a pass over all blobs, a lack of volumes is a failure; a blob of the queue just waits for them.
@@ -213,7 +214,7 @@ impl RecodePass {
         let continues = self.left > 0 && self.converted > 0;
         let rests = self.left > 0 && !continues;
         self.rest = if rests { (self.rest * 2).clamp(RETRY_AFTER, RETRY_AFTER_MAX) } else { Duration::ZERO };
-        self.rests_until = rests.then(|| Instant::now() + self.rest);
+        self.rests_until = rests.then(|| timer::now() + self.rest);
         continues
     }
 }

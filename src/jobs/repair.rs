@@ -7,10 +7,10 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
+use std::time::Instant;
 
 use futures_util::StreamExt as _;
 use futures_util::stream;
-use tokio::time::Instant;
 
 use super::JobControl;
 use super::Progress;
@@ -27,6 +27,7 @@ use crate::store::RepairOutcome;
 use crate::store::RepairSummary;
 use crate::store::Store;
 use crate::sys::backoff::Backoff;
+use crate::sys::timer;
 
 /// Rows read in one step.
 const BATCH: usize = 256;
@@ -101,7 +102,7 @@ impl RepairJob {
         let Some(pass) = &mut self.pass else { return Ok(Step::Idle) };
         let rows = self.store.maintenance().repairs(pass.after.clone(), BATCH).await?;
         let (level, is_last) = (pass.level, rows.len() < BATCH);
-        let now = Instant::now();
+        let now = timer::now();
         let due = rows.iter().map(|(_, row)| &row.record).filter(|repair| {
             let is_postponed = self.postponed.get(&repair.blob).is_some_and(|retry| retry.at > now);
             level_of(repair) == level && !is_postponed
@@ -130,7 +131,7 @@ impl RepairJob {
 
     /// Returns whether the queue has a blob that does not wait for a retry.
     async fn has_work(&self) -> Result<bool, Error> {
-        let now = Instant::now();
+        let now = timer::now();
         let waiting = self.postponed.values().filter(|retry| retry.at > now).count();
         if waiting == 0 {
             return Ok(!self.store.maintenance().repairs(None, 1).await?.is_empty());
@@ -146,17 +147,17 @@ impl RepairJob {
     }
 
     fn is_count_due(&self) -> bool {
-        self.counted.as_ref().is_none_or(|counted| counted.next <= Instant::now())
+        self.counted.as_ref().is_none_or(|counted| counted.next <= timer::now())
     }
 
     async fn count_queue(&mut self, force: bool) -> Result<(), Error> {
         if !force && !self.is_count_due() {
             return Ok(());
         }
-        let begun = Instant::now();
+        let begun = timer::now();
         let queue = self.store.maintenance().redundancy().await?;
         self.store.maintenance().update_protection_metrics(&queue).await?;
-        let next = Instant::now() + COUNT_INTERVAL.max(begun.elapsed() * COUNT_COST_MAX);
+        let next = timer::now() + COUNT_INTERVAL.max(timer::since(begun) * COUNT_COST_MAX);
         let worst = queue.queue_by_missing.len().saturating_sub(1);
         // Blobs with more missing copies were added. They are repaired first.
         if let Some(pass) = &mut self.pass
@@ -175,7 +176,7 @@ impl RepairJob {
         control.begin(Progress { total_items: queue.queued(), ..Progress::default() });
         let level = queue.queue_by_missing.len().saturating_sub(1).max(1);
         self.pass = Some(Pass { level, after: None, repaired: 0, failed: 0 });
-        let now = Instant::now();
+        let now = timer::now();
         self.postponed.retain(|_, retry| retry.at + RETRY_MAX > now);
     }
 
@@ -211,7 +212,7 @@ impl RepairJob {
                 if self.postponed.len() < POSTPONED_MAX {
                     let first = Backoff::new(RETRY_MIN, RETRY_MAX);
                     let mut backoff = self.postponed.get(&blob).map_or(first, |retry| retry.backoff);
-                    self.postponed.insert(blob, Retry { at: Instant::now() + backoff.next_delay(), backoff });
+                    self.postponed.insert(blob, Retry { at: timer::now() + backoff.next_delay(), backoff });
                 }
             }
         }
@@ -230,7 +231,7 @@ impl RepairJob {
         }
         // Counts the queue again soon, so that the metrics show the result.
         if let Some(counted) = &mut self.counted {
-            counted.next = Instant::now();
+            counted.next = timer::now();
         }
         // New blobs may have been enqueued during the pass, for example by a census.
         if repaired > 0 { Step::Busy } else { Step::Idle }

@@ -22,6 +22,7 @@ use crate::store::tests::Fixture;
 use crate::store::tests::LARGE;
 use crate::store::tests::body;
 use crate::sys::clock::SystemClock;
+use crate::sys::timer;
 
 const NOW: SweepSettings = SweepSettings { pause: Duration::from_millis(5), age: Duration::ZERO };
 
@@ -308,7 +309,7 @@ async fn jobs_run_while_clients_send_requests() {
         if fixture.files().len() == 1 {
             break;
         }
-        tokio::time::sleep(Duration::from_millis(20)).await;
+        timer::sleep(Duration::from_millis(20)).await;
     }
     jobs.stop();
     assert_eq!(fixture.files().len(), 1);

@@ -5,7 +5,6 @@
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use std::time::Instant;
 
 use super::Command;
 use super::JobControl;
@@ -20,21 +19,22 @@ use crate::sys::clock::SystemClock;
 use crate::sys::disk::Disk as _;
 use crate::sys::disk::NewFile;
 use crate::sys::disk::RealDisk;
+use crate::sys::timer;
 use crate::volume::AlignedBuffer;
 
 const OBJECTS: u64 = 60;
 const LENGTHS: [usize; 3] = [1 << 20, 4 << 20, 16 << 20];
 
 async fn run(job: &mut dyn Job, control: &JobControl) -> f64 {
-    let begun = Instant::now();
+    let begun = timer::now();
     while job.step(control).await.unwrap() == Step::Busy {}
-    begun.elapsed().as_secs_f64()
+    timer::since(begun).as_secs_f64()
 }
 
 /// Reads files one after the other without the page cache, if possible. With `to`, also writes and syncs
 /// copies there. Returns the seconds.
 fn copy_files(files: &[std::path::PathBuf], to: Option<&Path>) -> f64 {
-    let begun = Instant::now();
+    let begun = timer::now();
     for (number, path) in files.iter().enumerate() {
         let file = RealDisk.open(path).unwrap();
         let length = file.length().unwrap();
@@ -59,7 +59,7 @@ fn copy_files(files: &[std::path::PathBuf], to: Option<&Path>) -> f64 {
             copy.sync().unwrap();
         }
     }
-    begun.elapsed().as_secs_f64()
+    timer::since(begun).as_secs_f64()
 }
 
 #[tokio::test]

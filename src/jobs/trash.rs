@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 use std::time::Duration;
-use std::time::Instant;
 
 use super::JobControl;
 use super::worker::Job;
@@ -13,6 +12,7 @@ use crate::base::BucketId;
 use crate::meta::records::TrashSize;
 use crate::store::Error;
 use crate::store::Store;
+use crate::sys::timer;
 
 /// Shortest time between two passes.
 const PAUSE: Duration = Duration::from_secs(10);
@@ -38,7 +38,7 @@ impl TrashJob {
     async fn advance(&mut self, control: &JobControl) -> Result<Step, Error> {
         let trash = self.store.trash();
         loop {
-            let begun = Instant::now();
+            let begun = timer::now();
             let Some((bucket, name)) = trash.next_bucket(self.after).await? else { break };
             let deleted = trash.expire(bucket, &name).await?;
             if deleted.entries > 0 {
@@ -50,7 +50,7 @@ impl TrashJob {
                 entries: self.total.entries + size.entries,
                 bytes: self.total.bytes + size.bytes,
             };
-            (self.after, self.idle_visits) = (Some(bucket), self.idle_visits + begun.elapsed());
+            (self.after, self.idle_visits) = (Some(bucket), self.idle_visits + timer::since(begun));
         }
         let mut after = trash.expire_buckets(None).await?;
         while after.is_some() {

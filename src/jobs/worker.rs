@@ -11,9 +11,9 @@ use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
+use std::time::Instant;
 
 use tokio::sync::watch;
-use tokio::time::Instant;
 
 use super::control::JobControl;
 use super::registry::Command;
@@ -26,6 +26,7 @@ use crate::store::LeaseHolder;
 use crate::store::LeaseOutcome;
 use crate::store::Store;
 use crate::sys::clock::Clock;
+use crate::sys::timer;
 
 /// fault is gone.
 const PAUSE_AFTER_ERROR: Duration = Duration::from_secs(10);
@@ -233,13 +234,13 @@ async fn run(
         if is_running {
             state_writer.save(job.as_ref(), &control, rest > Duration::ZERO).await;
         }
-        let until = Instant::now() + rest;
+        let until = timer::now() + rest;
         tokio::task::yield_now().await;
-        while (must_rest || !control.is_requested()) && Instant::now() < until && !*stopped.borrow() {
-            let renewal = Instant::now() + LEASE / 3;
+        while (must_rest || !control.is_requested()) && timer::now() < until && !*stopped.borrow() {
+            let renewal = timer::now() + LEASE / 3;
             let wake = if is_running && lease.is_some() { until.min(renewal) } else { until };
             tokio::select! {
-                () = tokio::time::sleep_until(wake) => if let Some(lease) = &mut lease
+                () = timer::sleep_until(wake) => if let Some(lease) = &mut lease
                     && wake < until
                     && !state_writer.may_rest(lease, control.name()).await
                 {
@@ -274,7 +275,7 @@ async fn prepare(
 ) {
     state_writer.resume(job, control).await;
     if !delay.is_zero() {
-        tokio::time::sleep(delay).await;
+        timer::sleep(delay).await;
     }
 }
 
@@ -312,7 +313,7 @@ async fn run_shared(
     loop {
         tokio::select! {
             outcome = &mut step => return outcome,
-            () = tokio::time::sleep(LEASE / 3) => if lease.hold().await? == LeaseOutcome::Taken {
+            () = timer::sleep(LEASE / 3) => if lease.hold().await? == LeaseOutcome::Taken {
                 return Err(Error::Unavailable { reason: "another server has taken over the job".to_owned() });
             }
         }
@@ -330,7 +331,7 @@ struct JobStateWriter {
 
 impl JobStateWriter {
     fn new(store: Arc<Store>, is_shared: bool) -> Self {
-        Self { store, is_shared, saved: None, at: Instant::now() }
+        Self { store, is_shared, saved: None, at: timer::now() }
     }
 
     async fn load(&mut self, name: &'static str) -> Option<records::Job> {
@@ -411,7 +412,7 @@ impl JobStateWriter {
         if !self.is_shared {
             control.note_saved(saved);
         }
-        let due = settings(saved) != settings(&row) || self.at.elapsed() >= SAVE_INTERVAL;
+        let due = settings(saved) != settings(&row) || timer::since(self.at) >= SAVE_INTERVAL;
         // Jobs that drain a queue have an empty cursor, so they do not write a row each time the queue is
         // empty.
         let due = due || (rests && saved.cursor != row.cursor);
@@ -420,7 +421,7 @@ impl JobStateWriter {
         if !due || *saved == row {
             return;
         }
-        self.at = Instant::now();
+        self.at = timer::now();
         let written = match self.is_shared {
             true => self.exchange(control, true, Some(row.cursor)).await,
             false => self.store.job_state().save(control.name(), &row).await.map(|()| *saved = row),

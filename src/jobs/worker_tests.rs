@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
-use std::time::Instant;
 
 use futures_util::FutureExt as _;
 
@@ -23,6 +22,7 @@ use crate::store::Store;
 use crate::store::Throttle as _;
 use crate::store::tests::Fixture;
 use crate::sys::clock::SystemClock;
+use crate::sys::timer;
 
 const STEP_BYTES: u64 = 1000;
 const STEPS: usize = 5;
@@ -102,10 +102,10 @@ fn start_on(store: &Arc<Store>, passes: &Arc<AtomicUsize>) -> JobRunner {
 
 /// Waits for the thread of the jobs. Only a broken one takes minutes, not a busy machine.
 async fn until(condition: impl Fn() -> bool) {
-    let begun = Instant::now();
+    let begun = timer::now();
     while !condition() {
-        assert!(begun.elapsed() < Duration::from_secs(120), "waited in vain");
-        tokio::time::sleep(Duration::from_millis(5)).await;
+        assert!(timer::since(begun) < Duration::from_secs(120), "waited in vain");
+        timer::sleep(Duration::from_millis(5)).await;
     }
 }
 
@@ -168,13 +168,13 @@ async fn a_job_rests_while_clients_are_active() {
     let worked = Duration::from_millis(20);
     assert!(is_ready(control.spent(1, worked)));
     let client = traffic.enter();
-    let begun = Instant::now();
+    let begun = timer::now();
     control.spent(1, worked).await;
-    assert!(begun.elapsed() >= worked * 4);
-    let ended = Instant::now();
+    assert!(timer::since(begun) >= worked * 4);
+    let ended = timer::now();
     drop(client);
     // A machine that stops this thread here for longer than the server waits for another request proves nothing.
-    assert!(traffic.is_busy() || ended.elapsed() >= Duration::from_millis(100), "for a moment longer");
+    assert!(traffic.is_busy() || timer::since(ended) >= Duration::from_millis(100), "for a moment longer");
 }
 
 #[tokio::test]
@@ -188,9 +188,9 @@ async fn concurrent_workers_share_one_rate() {
     };
     // 300,000 bytes, of which a tenth of a second may be saved up. A busy machine adds to some tries, a wrong rate to all.
     for _ in 0..20 {
-        let begun = Instant::now();
+        let begun = timer::now();
         tokio::join!(work(), work(), work());
-        let took = begun.elapsed();
+        let took = timer::since(begun);
         assert!(took >= Duration::from_millis(190), "{took:?}");
         if took < Duration::from_millis(400) {
             return;

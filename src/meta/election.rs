@@ -3,7 +3,6 @@
 
 use std::sync::Arc;
 use std::time::Duration;
-use std::time::Instant;
 
 use super::Error;
 use super::event::ReplicaCommand;
@@ -19,6 +18,7 @@ use super::vote::Election;
 use super::vote::ElectionState;
 use super::vote::VoterAnswer;
 use super::write_group::WriteGroup;
+use crate::sys::timer;
 
 /// Minimum time between two elections.
 const ELECTION_PAUSE: Duration = Duration::from_secs(1);
@@ -39,8 +39,8 @@ impl Sequencer {
         self.established = false;
         self.promising = None;
         self.set.set_stopped(true);
-        self.elect_at = Instant::now() + ELECTION_PAUSE.saturating_sub(self.election_began.elapsed());
-        self.election_began = Instant::now();
+        self.elect_at = timer::now() + ELECTION_PAUSE.saturating_sub(timer::since(self.election_began));
+        self.election_began = timer::now();
         self.reason = reason;
         for member in self.members.iter_mut().filter(|member| member.takes_writes()) {
             member.phase = Phase::Opening;
@@ -50,7 +50,7 @@ impl Sequencer {
 
     /// Elects a leader if the present replicas can determine which commits were acknowledged.
     pub(super) fn try_elect(&mut self) {
-        if self.leading.is_some() || Instant::now() < self.elect_at {
+        if self.leading.is_some() || timer::now() < self.elect_at {
             return;
         }
         match self.election().state() {
@@ -83,7 +83,7 @@ impl Sequencer {
         Election {
             voters: self.voters,
             candidates: candidates.collect(),
-            elapsed: self.election_began.elapsed(),
+            elapsed: timer::since(self.election_began),
             is_start: self.opening.is_some(),
         }
     }
@@ -135,7 +135,7 @@ impl Sequencer {
         self.set.lead(Some(Arc::clone(&database)));
         // Caches may contain rows of a group that the new leader does not have.
         self.set.anything_changed();
-        self.leading = Some(CurrentLeader { slot, database, since: Instant::now() });
+        self.leading = Some(CurrentLeader { slot, database, since: timer::now() });
         let majority = self.members.iter().filter(|member| member.voter && member.takes_writes()).count();
         self.reason = self.below_majority(majority);
     }
@@ -208,7 +208,7 @@ impl Sequencer {
         let possible = self.members.iter().filter(may_follow).count();
         if self.established
             || possible < vote::majority(self.voters)
-            || leading.since.elapsed() >= MAJORITY_MAX
+            || timer::since(leading.since) >= MAJORITY_MAX
         {
             let _ = opening.send(Ok(()));
             self.opening = None;

@@ -69,6 +69,7 @@ use crate::base::BucketId;
 use crate::base::DeploymentId;
 use crate::sys::clock::Clock;
 use crate::sys::metrics::Metrics;
+use crate::sys::timer;
 
 use committer::Committer;
 use committer::Start;
@@ -203,7 +204,7 @@ impl MetadataStore {
     pub fn detach(&self, name: &str) -> Result<(), Error> {
         let (answer, detached) = crossbeam_channel::bounded(1);
         self.set.send(ReplicaEvent::Detach(name.to_owned(), answer));
-        let detached = detached.recv_timeout(DETACH_MAX);
+        let detached = timer::receive_within(&detached, DETACH_MAX);
         let thread = detached.map_err(|_| Error::stopped("the committer does not answer"))??;
         match thread.is_none_or(|thread| replica_members::join_within(thread, DETACH_MAX)) {
             true => Ok(()),

@@ -8,7 +8,6 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::thread::JoinHandle;
 use std::time::Duration;
-use std::time::Instant;
 
 use crossbeam_channel::Sender;
 
@@ -26,6 +25,7 @@ use super::sequencer::CurrentLeader;
 use super::sequencer::Sequencer;
 use super::vote;
 use super::vote::ReplicaPosition;
+use crate::sys::timer;
 
 /// Maximum size of the queued writes for one replica. If more are queued, catching up from the log is faster.
 const QUEUED_BYTES_MAX: usize = 64 << 20;
@@ -154,7 +154,7 @@ impl Sequencer {
             ReplicaEvent::Failed(slot, error, remedy) => self.failed(slot, error, remedy),
             ReplicaEvent::Silent(slot) => {
                 let leads =
-                    |leading: &CurrentLeader| leading.slot == slot && leading.since.elapsed() >= LEAD_MIN;
+                    |leading: &CurrentLeader| leading.slot == slot && timer::since(leading.since) >= LEAD_MIN;
                 if self.leading.as_ref().is_some_and(leads) {
                     self.transfer_leadership(self.last);
                 }
@@ -319,7 +319,7 @@ impl Sequencer {
         let Some(database) = member.replica.database() else { return false };
         tracing::warn!(replica = %database.path.display(), "another metadata replica became the leader");
         self.set.lead(Some(Arc::clone(&database)));
-        self.leading = Some(CurrentLeader { slot: member.slot(), database, since: Instant::now() });
+        self.leading = Some(CurrentLeader { slot: member.slot(), database, since: timer::now() });
         true
     }
 
@@ -402,12 +402,12 @@ impl Sequencer {
 
 /// Waits for a thread for a limited time. Returns `false` if it is still running.
 pub(super) fn join_within(thread: JoinHandle<()>, span: Duration) -> bool {
-    let begun = Instant::now();
+    let begun = timer::now();
     while !thread.is_finished() {
-        if begun.elapsed() > span {
+        if timer::since(begun) > span {
             return false;
         }
-        std::thread::sleep(Duration::from_millis(1));
+        timer::block_for(Duration::from_millis(1));
     }
     let _ = thread.join();
     true

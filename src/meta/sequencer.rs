@@ -45,6 +45,7 @@ use super::write_group::WriteGroup;
 use crate::base::BucketId;
 use crate::sys::failpoint::failpoint;
 use crate::sys::metrics::Metrics;
+use crate::sys::timer;
 
 /// Maximum number of transactions and bytes in one write. A disk writes four mebibytes in a few milliseconds,
 /// about the time of a sync.
@@ -139,8 +140,8 @@ impl Sequencer {
             established: false,
             epoch: 0,
             promising: None,
-            election_began: Instant::now(),
-            elect_at: Instant::now(),
+            election_began: timer::now(),
+            elect_at: timer::now(),
             reason: Error::opening(),
             opening: Some(opening),
             gathering: Gathering::default(),
@@ -165,9 +166,9 @@ impl Sequencer {
                     let Ok(first) = first else { break };
                     group.push(first);
                     self.fill(&mut group, queue);
-                    let (size, begun) = (group.len(), Instant::now());
+                    let (size, begun) = (group.len(), timer::now());
                     self.commit(&mut group);
-                    self.gathering.written(size, begun.elapsed(), queue.len());
+                    self.gathering.written(size, timer::since(begun), queue.len());
                 }
                 recv(self.events) -> event => {
                     if let Ok(event) = event {
@@ -197,8 +198,8 @@ impl Sequencer {
         add(group, GROUP_MAX, &|| queue.try_recv().ok());
         let size = group.len();
         let Some((expected, patience)) = self.gathering.wait_for(size) else { return };
-        let deadline = Instant::now() + patience;
-        add(group, expected, &|| queue.recv_deadline(deadline).ok());
+        let deadline = timer::now() + patience;
+        add(group, expected, &|| timer::receive_by(queue, deadline).ok());
         self.gathering.waited(group.len() - size);
     }
 
@@ -223,7 +224,7 @@ impl Sequencer {
 
     /// Checks and writes a group, and reports the results.
     fn commit(&mut self, waiting: &mut Vec<PendingCommit>) {
-        let begun = Instant::now();
+        let begun = timer::now();
         let refusal = self.refusal();
         let is_paused = self.set.is_paused();
         let mut group = WriteGroup::behind(self.last.number);
@@ -254,7 +255,7 @@ impl Sequencer {
             self.start_election(error.clone());
         }
         failpoint!("meta::commit::before_ack");
-        self.metrics.commit_group(committed, begun.elapsed().as_secs_f64());
+        self.metrics.commit_group(committed, timer::since(begun).as_secs_f64());
         for (done, outcome) in answers {
             match (&failure, outcome) {
                 (Some(error), Ok(_)) => done(Err(CommitError::Unavailable(error.clone()))),
@@ -370,9 +371,9 @@ impl Sequencer {
     /// Waits until the leader and a majority of the voters have a commit. If the leader is too slow, another
     /// voter takes over.
     pub(super) fn wait_for_majority(&mut self, commit: Commit) -> Result<(), Error> {
-        let sent = Instant::now();
+        let sent = timer::now();
         loop {
-            let elapsed = sent.elapsed();
+            let elapsed = timer::since(sent);
             let wait = match self.progress(commit, elapsed) {
                 CommitProgress::Done => return Ok(()),
                 CommitProgress::LeaderBehind if self.transfer_leadership(commit) => return Ok(()),
@@ -387,7 +388,7 @@ impl Sequencer {
                 }
                 CommitProgress::Wait(wait) => wait,
             };
-            match self.events.recv_timeout(wait) {
+            match timer::receive_within(&self.events, wait) {
                 Ok(event) => self.handle_event_in_write(event),
                 Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => {

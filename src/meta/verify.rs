@@ -26,6 +26,7 @@ use super::wal::LogEnd;
 use crate::sys::disk::Disk as _;
 use crate::sys::disk::RealDisk;
 use crate::sys::disk::read_file;
+use crate::sys::timer;
 
 /// Bytes to read between two calls of `pace`.
 const PACE_BYTES: u64 = 256 << 10;
@@ -157,7 +158,7 @@ impl VerifyPass<'_> {
         let mut bad = None;
         for attempt in 0..2 {
             if attempt > 0 {
-                std::thread::sleep(SETTLE);
+                timer::block_for(SETTLE);
             }
             // The page cache may have good bytes where the disk has damaged ones.
             if let Ok(file) = RealDisk.open(path) {

@@ -1,7 +1,6 @@
 //! Builds a write from several transactions, which are checked and numbered one after the other.
 
 use std::collections::HashMap;
-use std::time::Instant;
 
 use rocksdb::WriteBatch;
 
@@ -23,6 +22,7 @@ use super::transaction::Expect;
 use super::transaction::Transaction;
 use super::transaction::Write;
 use crate::base::BucketId;
+use crate::sys::timer;
 
 /// A write that is being built.
 #[derive(Default)]
@@ -240,8 +240,8 @@ impl Sequencer {
         let slot = database.slot;
         let Some(leader) = self.member(slot) else { return Err(self.reason.clone()) };
         leader.send(ReplicaCommand::Row(key.clone(), answer));
-        let deadline = Instant::now() + LEADER_SILENT_MAX;
-        read.recv_deadline(deadline)
+        let deadline = timer::now() + LEADER_SILENT_MAX;
+        timer::receive_by(&read, deadline)
             .unwrap_or_else(|_| Err(Error::silence(database.path.display().to_string())))
     }
 }

@@ -14,7 +14,7 @@ use crate::s3::ownership::ObjectOwnership;
 use crate::store::Machine;
 use crate::store::tests::Fixture;
 use crate::sys::clock::SystemClock;
-use crate::sys::entropy::SystemEntropy;
+use crate::sys::entropy::seeded;
 use crate::sys::metrics::Metrics;
 
 const HOOK: &str = "arn:minio:sqs::hook:webhook";
@@ -23,7 +23,7 @@ const HOOK: &str = "arn:minio:sqs::hook:webhook";
 fn server(fixture: &Fixture) -> Service {
     let machine = Machine {
         clock: Arc::new(SystemClock),
-        entropy: Arc::new(SystemEntropy),
+        entropy: Arc::new(seeded()),
         metrics: Arc::new(Metrics::new().unwrap()),
     };
     let (access_key, secret_key) = ("root".to_owned(), Secret::new("secret".to_owned()));

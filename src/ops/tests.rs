@@ -6,7 +6,7 @@ use crate::crypto::MasterKey;
 use crate::s3::operation::Operation;
 use crate::store::tests::Fixture;
 use crate::sys::clock::SystemClock;
-use crate::sys::entropy::SystemEntropy;
+use crate::sys::entropy::seeded;
 use crate::sys::metrics::Metrics;
 
 /// A row can be newer than the newest commit. It must be authorized again only once: otherwise the request
@@ -16,7 +16,7 @@ async fn a_row_newer_than_the_newest_commit_is_authorized_once() {
     let fixture = Fixture::new(1, 1);
     let machine = Machine {
         clock: Arc::new(SystemClock),
-        entropy: Arc::new(SystemEntropy),
+        entropy: Arc::new(seeded()),
         metrics: Arc::new(Metrics::new().unwrap()),
     };
     let (access_key, secret_key) = ("AKIAEXAMPLE".to_owned(), Secret::new("secret".to_owned()));

@@ -37,6 +37,7 @@ use crate::base::Timestamp;
 use crate::s3::error_code::ErrorCode;
 use crate::sys::confine;
 use crate::sys::confine::FatalLimit;
+use crate::sys::timer;
 
 /// Name of the hidden subcommand that calls [`serve`].
 pub const SUBCOMMAND: &str = "select-child";
@@ -236,7 +237,7 @@ pub fn serve(output: impl Write + Send + 'static) -> io::Result<()> {
     })?;
     // A tick fails after the server has ended, so that no child outlives it.
     while !query.is_finished() {
-        std::thread::sleep(TICK_INTERVAL);
+        timer::block_for(TICK_INTERVAL);
         server.write_frame(TICK, b"")?;
     }
     Ok(())

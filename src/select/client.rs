@@ -7,6 +7,7 @@ use super::Error;
 use super::MessageSink;
 use super::message;
 use crate::s3::error_code::ErrorCode;
+use crate::sys::timer;
 
 /// Maximum time before the first message. Until then, an error can set the status of the reply.
 const FIRST_MESSAGE_DELAY: Duration = Duration::from_secs(5);
@@ -25,18 +26,18 @@ pub struct Client<'a> {
 impl<'a> Client<'a> {
     /// Returns a client that has received nothing. `is_wanted` returns false after the client has gone.
     pub fn new(sink: &'a mut dyn MessageSink, is_wanted: &'a dyn Fn() -> bool) -> Self {
-        Self { sink, is_wanted, last_message: Instant::now(), silence_max: FIRST_MESSAGE_DELAY }
+        Self { sink, is_wanted, last_message: timer::now(), silence_max: FIRST_MESSAGE_DELAY }
     }
 
     /// Sends one message.
     pub fn send(&mut self, message: &[u8]) -> Result<(), Error> {
-        (self.last_message, self.silence_max) = (Instant::now(), KEEP_ALIVE_INTERVAL);
+        (self.last_message, self.silence_max) = (timer::now(), KEEP_ALIVE_INTERVAL);
         self.sink.send(message)
     }
 
     /// Returns the time since the last message.
     pub fn silence(&self) -> Duration {
-        self.last_message.elapsed()
+        timer::since(self.last_message)
     }
 
     /// Sends a keep-alive message if one is due. Returns an error if the client has gone.

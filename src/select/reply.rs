@@ -20,6 +20,7 @@ use super::request::Request;
 use super::source::Meter;
 use super::value::Value;
 use crate::s3::error_code::ErrorCode;
+use crate::sys::timer;
 
 /// Size at which collected records are sent, in bytes.
 const MESSAGE_BYTES: usize = 128 << 10;
@@ -77,7 +78,7 @@ impl<'a, 'c> QueryReply<'a, 'c> {
             returned: 0,
             steps: 0,
             next_check: 0,
-            last_progress: Instant::now(),
+            last_progress: timer::now(),
         }
     }
 
@@ -179,7 +180,7 @@ impl<'a, 'c> QueryReply<'a, 'c> {
     }
 
     fn send_due_messages(&mut self) -> Result<(), Error> {
-        let now = Instant::now();
+        let now = timer::now();
         if self.client.silence() >= RECORDS_DELAY {
             self.send_records()?;
         }

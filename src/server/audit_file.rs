@@ -15,6 +15,7 @@ use crossbeam_channel::Sender;
 
 use crate::config::Audit;
 use crate::sys::disk::LogFile;
+use crate::sys::timer;
 
 /// Maximum number of queued records, which need a few MiB.
 const QUEUE_MAX: usize = 16 << 10;
@@ -67,12 +68,12 @@ fn write_all(mut file: impl Write, queue: &Receiver<Vec<u8>>, lost: &AtomicU64) 
         if written.is_err() {
             lost.fetch_add(1, Ordering::Relaxed);
         }
-        let may_log = last_logged.is_none_or(|last_logged| last_logged.elapsed() >= LOG_INTERVAL);
+        let may_log = last_logged.is_none_or(|last_logged| timer::since(last_logged) >= LOG_INTERVAL);
         if may_log && lost.load(Ordering::Relaxed) > 0 {
             let lost = lost.swap(0, Ordering::Relaxed);
             let error = written.err().map(tracing::field::display);
             tracing::error!(lost, error, "lost audit records; check the disk of the audit file");
-            last_logged = Some(Instant::now());
+            last_logged = Some(timer::now());
         }
     }
 }
@@ -94,7 +95,7 @@ impl Drop for AuditFlushGuard {
     fn drop(&mut self) {
         // Both calls fail if the disk hangs. The process must end in that case too.
         let _ = self.sender.send_timeout(Vec::new(), FLUSH_TIMEOUT);
-        let _ = self.ended.recv_timeout(FLUSH_TIMEOUT);
+        let _ = timer::receive_within(&self.ended, FLUSH_TIMEOUT);
     }
 }
 

@@ -4,7 +4,6 @@
 //! replaced.
 
 use std::time::Duration;
-use std::time::Instant;
 
 use super::tests::config;
 use super::tests::get;
@@ -13,6 +12,7 @@ use super::*;
 use crate::meta::Role;
 use crate::store::VolumeStatus;
 use crate::sys::disk::RealDisk;
+use crate::sys::timer;
 use crate::volume::Roster;
 
 /// Maximum time for one background change on a busy machine.
@@ -20,14 +20,14 @@ const PATIENCE: Duration = Duration::from_secs(120);
 
 /// Waits until the volumes reach a state.
 fn wait(running: &RunningServer, what: &str, is_reached: impl Fn(&[VolumeStatus]) -> bool) {
-    let begun = Instant::now();
+    let begun = timer::now();
     loop {
         let volumes = running.store.volumes().list();
         if is_reached(&volumes) {
             return;
         }
-        assert!(begun.elapsed() < PATIENCE, "{what}: {volumes:#?}");
-        std::thread::sleep(Duration::from_millis(100));
+        assert!(timer::since(begun) < PATIENCE, "{what}: {volumes:#?}");
+        timer::block_for(Duration::from_millis(100));
     }
 }
 

@@ -9,7 +9,7 @@ use crate::meta::Durability;
 use crate::meta::Options;
 use crate::meta::ReplicaPlace;
 use crate::sys::clock::SystemClock;
-use crate::sys::entropy::SystemEntropy;
+use crate::sys::entropy::seeded;
 use crate::sys::metrics::Metrics;
 
 fn open(directory: &TempDir) -> MetadataStore {
@@ -40,27 +40,27 @@ fn the_key_comes_back_without_the_metadata() {
     let directory = TempDir::new().unwrap();
     let find = |own| {
         let meta = open(&directory);
-        let key = load_or_generate(&meta, &places(&directory), &keys(own, None), &SystemEntropy);
+        let key = load_or_generate(&meta, &places(&directory), &keys(own, None), &seeded());
         drop(meta);
         std::fs::remove_dir_all(directory.path().join("meta")).unwrap();
         key
     };
-    let sealed = find(None).unwrap().seal(b"secret", "p", &SystemEntropy);
+    let sealed = find(None).unwrap().seal(b"secret", "p", &seeded());
     for own in [None, Some(1), Some(1)] {
         assert_eq!(find(own).unwrap().open(&sealed, "p").unwrap().as_slice(), b"secret", "{own:?}");
     }
     assert!(find(Some(2)).is_err(), "the file is sealed as well");
     std::fs::remove_file(directory.path().join(FILE)).unwrap();
     let (absent, meta) = (CredentialFiles { may_generate: false, ..places(&directory) }, open(&directory));
-    assert!(load_or_generate(&meta, &absent, &keys(None, None), &SystemEntropy).is_err());
+    assert!(load_or_generate(&meta, &absent, &keys(None, None), &seeded()).is_err());
 }
 
 #[test]
 fn the_key_stays_whatever_it_is_sealed_under() {
     let directory = TempDir::new().unwrap();
     let meta = open(&directory);
-    let find = |own, old| load_or_generate(&meta, &places(&directory), &keys(own, old), &SystemEntropy);
-    let sealed = find(None, None).unwrap().seal(b"secret", "p", &SystemEntropy);
+    let find = |own, old| load_or_generate(&meta, &places(&directory), &keys(own, old), &seeded());
+    let sealed = find(None, None).unwrap().seal(b"secret", "p", &seeded());
     let steps = [(None, None), (Some(1), None), (Some(1), None), (Some(2), Some(1)), (Some(2), None)];
     for (own, old) in steps {
         let key = find(own, old).unwrap_or_else(|error| panic!("{own:?} {old:?}: {error}"));
@@ -79,8 +79,8 @@ fn no_volume_keeps_the_plain_key_after_it_is_sealed() {
         roots: volumes.iter().rev().map(|volume| volume.path().to_owned()).collect(),
         may_generate: true,
     };
-    load_or_generate(&meta, &places(&volumes[0]), &keys(None, None), &SystemEntropy).unwrap();
-    load_or_generate(&meta, &all, &keys(Some(1), None), &SystemEntropy).unwrap();
+    load_or_generate(&meta, &places(&volumes[0]), &keys(None, None), &seeded()).unwrap();
+    load_or_generate(&meta, &all, &keys(Some(1), None), &seeded()).unwrap();
     let sealed = Some(private_file(&meta).unwrap().unwrap().text.to_string());
     let found = volumes.each_ref().map(|volume| std::fs::read_to_string(volume.path().join(FILE)).ok());
     assert_eq!(found, [sealed.clone(), None, sealed.clone(), sealed.clone(), sealed]);

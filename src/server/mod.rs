@@ -98,6 +98,7 @@ use crate::sys::clock::SystemClock;
 use crate::sys::entropy::SystemEntropy;
 use crate::sys::machine;
 use crate::sys::metrics::Metrics;
+use crate::sys::timer;
 use crate::tls::Acceptor;
 use crate::tls::ListenerTls;
 
@@ -290,7 +291,7 @@ impl RunningServer {
         }
         self.jobs.stop();
         let rest = self.access_logs.write(Timestamp::from_millis(u64::MAX));
-        match tokio::time::timeout(LAST_LOGS_TIMEOUT, rest).await {
+        match timer::timeout(LAST_LOGS_TIMEOUT, rest).await {
             Ok(Ok(())) => {}
             Ok(Err(error)) => {
                 tracing::warn!(%error, "the last server access logs could not be written and are lost")

@@ -20,9 +20,10 @@ use crate::sys::disk::FileStat;
 use crate::sys::disk::NewFile;
 use crate::sys::disk::RealDisk;
 use crate::sys::disk::Space;
-use crate::sys::entropy::SystemEntropy;
+use crate::sys::entropy::seeded;
 use crate::sys::machine;
 use crate::sys::metrics::Metrics;
+use crate::sys::timer;
 
 /// A disk on which a number of changing operations succeed and all later ones fail.
 #[derive(Clone)]
@@ -134,14 +135,14 @@ fn open(
     config.storage.strict = false;
     let machine = Machine {
         clock: Arc::new(SystemClock),
-        entropy: Arc::new(SystemEntropy),
+        entropy: Arc::new(seeded()),
         metrics: Arc::new(Metrics::new().unwrap()),
     };
     loop {
         match volumes::open(&config, Arc::new(FailingDisk(Arc::new(AtomicUsize::new(operations)))), &machine)
         {
             // A child process of another test may briefly inherit the lock.
-            Err(super::super::Error::Locked(_)) => std::thread::sleep(std::time::Duration::from_millis(20)),
+            Err(super::super::Error::Locked(_)) => timer::block_for(std::time::Duration::from_millis(20)),
             opened => return opened,
         }
     }

@@ -13,6 +13,7 @@ use crate::sys::disk::Disk;
 use crate::sys::disk::FileLock;
 use crate::sys::disk::read_file;
 use crate::sys::disk::replace_file;
+use crate::sys::timer;
 
 /// Name of the file in the state directory.
 const NAME: &str = "volumes.json";
@@ -105,7 +106,7 @@ fn lock(disk: &dyn Disk, path: &Path) -> io::Result<FileLock> {
         if let Some(lock) = disk.lock(path)? {
             return Ok(lock);
         }
-        std::thread::sleep(LOCK_PAUSE);
+        timer::block_for(LOCK_PAUSE);
     }
     Err(io::Error::new(io::ErrorKind::TimedOut, "another process keeps the list of used volumes locked"))
 }

@@ -3,6 +3,7 @@
 
 use super::*;
 use crate::sys::disk::RealDisk;
+use crate::sys::timer;
 
 fn volume(path: &Path, id: &str) -> RememberedVolume {
     let (deployment, volume) = ("d".to_owned(), id.to_owned());
@@ -21,7 +22,7 @@ fn volumes_are_remembered_until_others_take_their_place() {
     // The same volumes are not written again.
     let modified = || RealDisk.stat(&state[0].join(NAME)).unwrap().modified;
     let before = modified();
-    std::thread::sleep(Duration::from_millis(20));
+    timer::block_for(Duration::from_millis(20));
     remember(&RealDisk, &state, &first);
     assert_eq!(modified(), before);
     let second = [volume(&path.join("1"), "c")];

@@ -8,8 +8,6 @@ use tokio::io::AsyncReadExt as _;
 use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpListener;
 use tokio::net::TcpStream;
-use tokio::time::sleep;
-use tokio::time::timeout;
 
 use super::Error;
 use super::listeners::bind_for_now;
@@ -18,6 +16,8 @@ use crate::http;
 use crate::meta::SqlMetadataStore;
 use crate::store::migration::has_ended;
 use crate::store::migration::is_incoming;
+use crate::sys::timer::sleep;
+use crate::sys::timer::timeout;
 
 /// Interval between two looks at the database.
 const INTERVAL: Duration = Duration::from_millis(250);

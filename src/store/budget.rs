@@ -7,14 +7,15 @@ use std::sync::Weak;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
+use std::time::Instant;
 
 use parking_lot::Mutex;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::sync::Semaphore;
-use tokio::time::Instant;
 
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
+use crate::sys::timer;
 
 /// Size of a [`Budget`], in units that its user defines.
 #[derive(Debug, Clone, Copy)]
@@ -49,13 +50,13 @@ struct WaitingRequest<'a>(&'a WaitingRequests, (Instant, u64));
 
 impl WaitingRequests {
     fn enter(&self) -> WaitingRequest<'_> {
-        let entry = (Instant::now(), self.1.fetch_add(1, Ordering::Relaxed));
+        let entry = (timer::now(), self.1.fetch_add(1, Ordering::Relaxed));
         self.0.lock().insert(entry);
         WaitingRequest(self, entry)
     }
 
     fn longest_wait(&self) -> Duration {
-        self.0.lock().first().map_or(Duration::ZERO, |(since, _)| since.elapsed())
+        self.0.lock().first().map_or(Duration::ZERO, |(since, _)| timer::since(since))
     }
 }
 
@@ -108,7 +109,7 @@ impl Budget {
             Some([own, Arc::clone(&self.total).acquire_many_owned(units).await.ok()?])
         };
         let permits = match Arc::strong_count(&share) <= self.limits.requests {
-            true => tokio::time::timeout(self.limits.wait, permits).await.ok().flatten(),
+            true => timer::timeout(self.limits.wait, permits).await.ok().flatten(),
             false => None,
         };
         Ok(BudgetUnits { _permits: permits.ok_or_else(|| self.refusal())?, _share: share })

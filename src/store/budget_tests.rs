@@ -1,4 +1,5 @@
 use super::*;
+use crate::sys::timer;
 
 fn budget() -> Budget {
     Budget::new(BudgetLimits {
@@ -29,7 +30,7 @@ async fn a_queue_refuses_on_arrival_and_serves_all_that_it_has_accepted() {
     let budget = budget();
     let running = [budget.enqueue("ann").await, budget.enqueue("ann").await];
     let mut accepted = Box::pin(budget.enqueue("ann"));
-    assert!(tokio::time::timeout(Duration::from_secs(600), &mut accepted).await.is_err());
+    assert!(timer::timeout(Duration::from_secs(600), &mut accepted).await.is_err());
     assert_eq!(budget.enqueue("ann").await.err().map(|error| error.code), Some(ErrorCode::SlowDown));
     assert!(budget.enqueue("bob").await.is_ok(), "the queue of one holder does not refuse another");
     drop(running);

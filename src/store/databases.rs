@@ -11,6 +11,7 @@ use crate::config::DATABASES;
 use crate::meta::DatabaseSummary;
 use crate::meta::Databases;
 use crate::meta::records;
+use crate::sys::timer;
 
 /// Number of buckets that are read at once.
 const BATCH: usize = 1000;
@@ -59,7 +60,7 @@ impl Store {
     /// Waits until each running server reports that it can use a database. Returns the names of those that do not.
     pub(crate) async fn await_servers(&self, database: &str) -> Result<Vec<String>, Error> {
         // Afterwards, a server that was killed no longer counts as running.
-        let deadline = tokio::time::Instant::now() + LEASE * 4 / 3;
+        let deadline = timer::now() + LEASE * 4 / 3;
         loop {
             let running = self
                 .servers()
@@ -72,10 +73,10 @@ impl Store {
                     .filter(|server| server.databases.get(database) != Some(&true))
                     .map(|server| server.name),
             );
-            if failing.is_empty() || tokio::time::Instant::now() > deadline {
+            if failing.is_empty() || timer::now() > deadline {
                 return Ok(failing);
             }
-            tokio::time::sleep(LEASE / 60).await;
+            timer::sleep(LEASE / 60).await;
         }
     }
 

@@ -19,6 +19,7 @@ use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records::Cursor;
 use crate::meta::records::Lease;
+use crate::sys::timer;
 
 /// Maximum number of servers that are listed and compared.
 const SERVERS_MAX: usize = 1024;
@@ -191,7 +192,7 @@ impl Store {
                 databases.mark_last_changes()
             );
         };
-        let _ = tokio::time::timeout(LEAVE_MAX, left).await;
+        let _ = timer::timeout(LEAVE_MAX, left).await;
     }
 }
 

@@ -38,6 +38,7 @@ use crate::meta::keys;
 use crate::meta::records::Empty;
 use crate::meta::records::ReclaimTask;
 use crate::sys::failpoint::failpoint;
+use crate::sys::timer;
 
 /// Maximum number of ids that are reserved in one commit. One of so many uploads waits for this commit.
 const RESERVED_MAX: usize = 64;
@@ -111,7 +112,7 @@ impl SharedMode {
 
     /// Returns whether a reclaim row that was written at `since` must be postponed now.
     fn is_due(&self, since: Instant) -> bool {
-        since.elapsed() >= self.reclaim_delay / 3
+        timer::since(since) >= self.reclaim_delay / 3
     }
 
     /// Returns the cut-off at the revision `now`: a reclaim row at or below it is due.
@@ -158,7 +159,7 @@ impl Store {
             reserved.give_back(&mut transaction);
         }
         if reserved.unused.is_empty() {
-            let (since, count) = (Instant::now(), (reserved.last_count * 2).clamp(1, RESERVED_MAX));
+            let (since, count) = (timer::now(), (reserved.last_count * 2).clamp(1, RESERVED_MAX));
             let blobs: Vec<BlobId> = (0..count).map(|_| self.new_blob_id()).collect();
             for blob in &blobs {
                 transaction.put(keys::reclaim(*blob), &ReclaimTask { blob: *blob, at: self.shared_time() });
@@ -209,7 +210,7 @@ impl Store {
         if !shared_mode.is_due(reservation.since) {
             return Ok(());
         }
-        let since = Instant::now();
+        let since = timer::now();
         match self.postpone(reservation.blob, reservation.revision, reservation.scope).await? {
             Some(revision) => {
                 (reservation.revision, reservation.since) = (revision, since);

@@ -18,7 +18,8 @@ impl Clock for SystemClock {
     #[expect(clippy::disallowed_methods, reason = "this is the only place that reads the clock")]
     fn now(&self) -> Timestamp {
         let since = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
-        Timestamp::from_millis(since.map_or(0, |since| since.as_millis() as u64))
+        let since = since.unwrap_or_default() + super::timer::skipped().unwrap_or_default();
+        Timestamp::from_millis(since.as_millis() as u64)
     }
 }
 

@@ -44,6 +44,25 @@ impl SeededEntropy {
     }
 }
 
+/// Returns a generator for a fixture. Its seed is `HOLDALL_TEST_SEED`, or random, and is printed with the output of a failed test.
+/// Each call in a test gives other bytes, so that two fixtures do not create the same ids.
+#[cfg(any(test, feature = "testing"))]
+pub(crate) fn seeded() -> SeededEntropy {
+    use std::cell::Cell;
+    thread_local! {
+        /// The seed of the test on this thread, and the number of its generators.
+        static STATE: Cell<Option<(u64, u64)>> = const { Cell::new(None) };
+    }
+    let (seed, count) = STATE.get().unwrap_or_else(|| {
+        let given = std::env::var("HOLDALL_TEST_SEED").ok().and_then(|seed| seed.parse().ok());
+        let seed = given.unwrap_or_else(|| rand::rng().random::<u32>().into());
+        eprintln!("HOLDALL_TEST_SEED={seed}");
+        (seed, 0)
+    });
+    STATE.set(Some((seed, count + 1)));
+    SeededEntropy::new(seed.rotate_left(32) ^ count)
+}
+
 impl Entropy for SeededEntropy {
     fn fill(&self, out: &mut [u8]) {
         self.0.lock().fill(out);

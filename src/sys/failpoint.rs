@@ -40,6 +40,8 @@ mod enabled {
 
     use parking_lot::Mutex;
 
+    use crate::sys::timer;
+
     /// Action of a failpoint.
     #[derive(Debug, Clone, Copy, PartialEq, Eq)]
     pub enum Action {
@@ -90,9 +92,9 @@ mod enabled {
         match action {
             Some(Action::Kill) => std::process::abort(),
             Some(Action::Error) => return Err(io::Error::from_raw_os_error(5)),
-            Some(Action::Delay(delay)) => std::thread::sleep(delay),
+            Some(Action::Delay(delay)) => timer::block_for(delay),
             Some(Action::LateError(delay)) => {
-                std::thread::sleep(delay);
+                timer::block_for(delay);
                 return Err(io::Error::from_raw_os_error(5));
             }
             None => {}

@@ -25,6 +25,7 @@ pub mod rados;
 pub mod service_manager;
 #[cfg(debug_assertions)]
 pub mod source_tree;
+pub(crate) mod timer;
 pub mod token_bucket;
 pub mod trace;
 pub mod zero_copy;

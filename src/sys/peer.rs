@@ -12,6 +12,7 @@ use std::time::Instant;
 
 use super::clock::Clock as _;
 use super::clock::SystemClock;
+use crate::sys::timer;
 
 /// A request that is read within this time after the previous reply has not waited, so the kernel is not asked.
 const WAIT_MIN: Duration = Duration::from_millis(10);
@@ -50,7 +51,7 @@ impl Peer {
         let socket = Cell::new(Some(socket.as_raw_fd()));
         Rc::new(Self {
             socket,
-            arrived: Cell::new(Instant::now()),
+            arrived: Cell::new(timer::now()),
             replied: Cell::new(None),
             request: Cell::new(0),
             user_agent: RefCell::default(),
@@ -91,7 +92,7 @@ impl Peer {
 
     /// Records that the first bytes of a request can be read. They must not have been read yet.
     pub(crate) fn note_arrival(&self) {
-        let now = Instant::now();
+        let now = timer::now();
         let may_have_waited = self.replied.get().is_none_or(|replied| now - replied > WAIT_MIN);
         let stamp = self.socket.get().filter(|_| may_have_waited).and_then(kernel::receive_time);
         let waited = stamp.map(|stamp| SystemClock.now().since(stamp)).unwrap_or_default();
@@ -100,7 +101,7 @@ impl Peer {
 
     /// Records that a reply has ended.
     pub(crate) fn note_reply(&self) {
-        self.replied.set(Some(Instant::now()));
+        self.replied.set(Some(timer::now()));
     }
 
     /// Returns whether the client has closed the connection, or only its sending side.
@@ -113,8 +114,9 @@ impl Peer {
     pub(crate) fn age_if_closed(&self) -> Option<Duration> {
         let (is_closed, is_reset) = self.socket.get().map_or((true, true), kernel::closed_and_reset);
         let replied = self.replied.get().filter(|_| !is_reset);
-        is_closed
-            .then(|| replied.map_or(self.arrived.get(), |replied| replied.max(self.arrived.get())).elapsed())
+        is_closed.then(|| {
+            timer::since(replied.map_or(self.arrived.get(), |replied| replied.max(self.arrived.get())))
+        })
     }
 }
 

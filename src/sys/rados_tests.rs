@@ -5,6 +5,7 @@ use std::sync::mpsc;
 use std::time::Duration;
 
 use super::*;
+use crate::sys::timer;
 
 /// Longest wait for something that must happen.
 const WAIT_MAX: Duration = Duration::from_secs(120);
@@ -244,7 +245,7 @@ fn the_pool_is_destroyed_after_its_last_callback() {
         scope.spawn(|| drop(pool));
         for _ in 0..2 {
             // A pool that does not wait is destroyed in this time.
-            std::thread::sleep(Duration::from_millis(100));
+            timer::block_for(Duration::from_millis(100));
             cluster.answer();
         }
     });

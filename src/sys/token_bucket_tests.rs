@@ -1,6 +1,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "tests")]
 
 use super::*;
+use crate::sys::timer;
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -13,7 +14,7 @@ fn taken(bucket: &TokenBucket, rate: Rate, now: Instant) -> usize {
 
 #[test]
 fn a_token_bucket_limits_bursts_and_rate() {
-    let start = Instant::now();
+    let start = timer::now();
     let bucket = TokenBucket::new(start);
     assert_eq!(taken(&bucket, TEN, start), 10);
     assert_eq!(bucket.take(TEN, start), Err(SECOND / 10));
@@ -25,7 +26,7 @@ fn a_token_bucket_limits_bursts_and_rate() {
 
 #[test]
 fn rates_that_do_not_divide_a_second_give_all_tokens() {
-    let start = Instant::now();
+    let start = timer::now();
     for tokens in [1, 3, 7, 97] {
         let rate = Rate { tokens, per: SECOND };
         let bucket = TokenBucket::new(start);
@@ -36,7 +37,7 @@ fn rates_that_do_not_divide_a_second_give_all_tokens() {
 
 #[test]
 fn tokens_can_be_charged_into_debt() {
-    let start = Instant::now();
+    let start = timer::now();
     let bucket = TokenBucket::new(start);
     bucket.charge(10, TEN, start);
     assert_eq!(bucket.check(TEN, start), Ok(()), "empty is not in debt");
@@ -48,7 +49,7 @@ fn tokens_can_be_charged_into_debt() {
 
 #[test]
 fn the_largest_charge_does_not_overflow() {
-    let start = Instant::now();
+    let start = timer::now();
     let bucket = TokenBucket::new(start);
     for _ in 0..3 {
         bucket.charge(u64::MAX, Rate { tokens: 1, per: 60 * SECOND }, start);

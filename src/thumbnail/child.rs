@@ -23,6 +23,7 @@ use super::render::render;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 use crate::sys::confine;
+use crate::sys::timer;
 
 /// Name of the hidden subcommand that calls [`serve`].
 pub(crate) const SUBCOMMAND: &str = "thumbnail-child";
@@ -79,8 +80,7 @@ pub(crate) async fn run(
         return Err(Error::with(ErrorCode::NotImplemented, "This program cannot make thumbnails."));
     };
     let task = ThumbnailTask { size, file_bytes, memory_bytes };
-    let answer =
-        tokio::time::timeout(TIME_MAX, exchange(file, &task)).await.map_err(io::Error::from).flatten();
+    let answer = timer::timeout(TIME_MAX, exchange(file, &task)).await.map_err(io::Error::from).flatten();
     answer.unwrap_or_else(|error| {
         tracing::error!(%error, "the process for a thumbnail has failed");
         Err(Error::new(ErrorCode::ServiceUnavailable))

@@ -11,6 +11,7 @@ use tokio_rustls::TlsAcceptor;
 
 use super::ListenerTls;
 use super::Socket;
+use crate::sys::timer;
 
 /// First byte of every TLS connection: the record type of a handshake (RFC 8446 section 5.1).
 const HANDSHAKE: u8 = 22;
@@ -47,7 +48,7 @@ impl Acceptor {
     /// The handshake failed or took too long. The connection is closed.
     pub async fn accept(&self, stream: TcpStream) -> io::Result<Socket> {
         let Some(tls) = &self.tls else { return Ok(Socket::Plain(stream)) };
-        let accepted = tokio::time::timeout(self.time_limit, handshake(tls, self.is_admin, stream)).await;
+        let accepted = timer::timeout(self.time_limit, handshake(tls, self.is_admin, stream)).await;
         let accepted = accepted.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()));
         accepted.inspect_err(|error| tracing::debug!(%error, "a TLS handshake failed"))
     }
@@ -83,5 +84,5 @@ async fn close(mut stream: TcpStream) {
     let mut sink = [0; 4096];
     let reading = async { while stream.read(&mut sink).await.is_ok_and(|read| read > 0) {} };
     // The connection is closed in both cases.
-    let _ = tokio::time::timeout(DRAIN, reading).await;
+    let _ = timer::timeout(DRAIN, reading).await;
 }

@@ -8,9 +8,7 @@ use std::sync::Arc;
 use std::sync::Weak;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering;
-use std::sync::mpsc;
 use std::time::Duration;
-use std::time::Instant;
 
 use super::Volume;
 use super::VolumeIdentity;
@@ -20,6 +18,7 @@ use super::probe::write_probe;
 use super::sync_group;
 use super::sync_group::SyncGroup;
 use crate::sys::disk::Disk;
+use crate::sys::timer;
 
 /// Time for two syncs from which the flushes of a disk count as slow: a hard disk, or a volume of a cloud provider without a cache.
 const SLOW_FLUSH: Duration = Duration::from_millis(10);
@@ -63,7 +62,7 @@ impl Volume {
         };
         let slow = SlowFlushes::new(false);
         let is_fast = Arc::downgrade(&slow.is_fast);
-        let (sender, receiver) = mpsc::channel();
+        let (sender, receiver) = crossbeam_channel::unbounded();
         // A disk that hangs must not keep the server from its start, so it gets a thread and a time limit.
         let measuring = move || {
             let is_slow = (0..FIRST_ATTEMPTS).all(|_| probe.measure().is_some_and(|time| time >= SLOW_FLUSH));
@@ -73,7 +72,7 @@ impl Volume {
         };
         if std::thread::Builder::new().name("flushes".to_owned()).spawn(measuring).is_ok() {
             let (is_slow, syncs_entries_with_files) =
-                receiver.recv_timeout(PROBE_MAX).unwrap_or((true, false));
+                timer::receive_within(&receiver, PROBE_MAX).unwrap_or((true, false));
             self.slow_flushes = is_slow.then_some(SlowFlushes { syncs_entries_with_files, ..slow });
             tracing::debug!(volume = %self.root.display(), is_slow, syncs_entries_with_files, "flushes were measured");
         }
@@ -95,8 +94,8 @@ struct FlushProbe {
 impl FlushProbe {
     /// Returns the time in which a block becomes durable, or `None` if it cannot be written.
     fn measure(&self) -> Option<Duration> {
-        let begun = Instant::now();
-        let time = write_probe(self.disk.as_ref(), &self.root).ok().map(|()| begun.elapsed());
+        let begun = timer::now();
+        let time = write_probe(self.disk.as_ref(), &self.root).ok().map(|()| timer::since(begun));
         // A file that stays is removed by the next probe.
         let _ = remove_probe(self.disk.as_ref(), &self.root);
         time
@@ -106,7 +105,7 @@ impl FlushProbe {
     fn repeat(&self, is_fast: &Weak<AtomicBool>) {
         let pauses = std::iter::successors(Some(PAUSE_MIN), |pause| Some(*pause * 3 / 2));
         for pause in pauses.take_while(|pause| *pause < PAUSE_MAX) {
-            std::thread::sleep(pause);
+            timer::block_for(pause);
             let Some(is_fast) = is_fast.upgrade() else { return };
             // Below an empty mount point, there is another disk.
             let is_there = VolumeIdentity::read(self.disk.as_ref(), &self.root)

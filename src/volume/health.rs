@@ -30,11 +30,10 @@ use std::time::Instant;
 
 use parking_lot::Mutex;
 
+use crate::sys::timer;
+
 /// Time from a failure of a volume, or of its probe, to the next probe.
-pub const PROBE_AFTER: Duration = match cfg!(test) {
-    false => Duration::from_secs(5),
-    true => Duration::from_millis(300),
-};
+pub const PROBE_AFTER: Duration = Duration::from_secs(5);
 
 /// Consecutive failures that open a circuit. A single slow sync or bad sector does not mean that the disk is
 /// broken.
@@ -179,7 +178,7 @@ impl Health {
             if counted.is_some_and(|counted| since < counted) {
                 return false;
             }
-            *counted = Some(Instant::now());
+            *counted = Some(timer::now());
         }
         self.apply(used, CircuitEvent::Failure)
     }
@@ -232,7 +231,7 @@ impl Health {
         let mut circuits = self.0.lock();
         let state = if used.is_read() { &mut circuits.reads } else { &mut circuits.writes };
         let before = *state;
-        *state = next(before, event, Instant::now());
+        *state = next(before, event, timer::now());
         is_closed(before) && !is_closed(*state)
     }
 }

@@ -16,7 +16,6 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering;
 use std::thread::ScopedJoinHandle;
 use std::time::Duration;
-use std::time::Instant;
 
 use parking_lot::Mutex;
 
@@ -33,6 +32,7 @@ use super::sync_group::Member;
 use crate::sys::disk::Disk;
 use crate::sys::disk::DiskFile;
 use crate::sys::failpoint::failpoint;
+use crate::sys::timer;
 
 /// Syncs that take this long are worth a thread of their own.
 const SLOW_SYNC: Duration = Duration::from_millis(5);
@@ -119,12 +119,12 @@ impl PartWriter {
         if let Some(member) = self.sync_group.lock().take() {
             member.wait_for_others();
         }
-        let begun = Instant::now();
+        let begun = timer::now();
         match self.needs_directory_sync && self.has_slow_syncs.load(Ordering::Relaxed) {
             true => self.sync_together()?,
             false => self.sync_file().and_then(|()| self.sync_directory())?,
         }
-        self.has_slow_syncs.store(begun.elapsed() >= SLOW_SYNC, Ordering::Relaxed);
+        self.has_slow_syncs.store(timer::since(begun) >= SLOW_SYNC, Ordering::Relaxed);
         failpoint!("volume::part::after_dir_sync");
         let length = tail.offset + bytes.len() as u64;
         if length >= UNCACHED_FROM_BYTES && !self.file.is_direct() {

@@ -12,6 +12,7 @@ use super::Volume;
 use super::VolumeErrorKind;
 use crate::sys::disk::Disk;
 use crate::sys::disk::NewFile;
+use crate::sys::timer;
 
 /// Name of the file in the root directory of the volume.
 const NAME: &str = "probe";
@@ -32,13 +33,13 @@ pub struct Probe {
 impl Volume {
     /// Probes the volume. Writes nothing if the volume is missing: see [`VolumeErrorKind::Missing`].
     pub fn probe(&self) -> Probe {
-        let begun = Instant::now();
+        let begun = timer::now();
         let missing = || Error::new("probe", &self.root, VolumeErrorKind::Missing);
         if !self.is_there() {
             return Probe { read: Err(missing()), written: Err(missing()) };
         }
         let written = write_probe(self.disk.as_ref(), &self.root).and_then(|()| self.check_time(begun));
-        let begun = Instant::now();
+        let begun = timer::now();
         let read = match &written {
             Ok(()) => self.read_probe().and_then(|()| self.check_time(begun)),
             // There is no block to read back. The identity file could be read, which must be enough.
@@ -64,7 +65,7 @@ impl Volume {
     }
 
     fn check_time(&self, begun: Instant) -> Result<(), Error> {
-        match begun.elapsed() <= PROBE_MAX {
+        match timer::since(begun) <= PROBE_MAX {
             true => Ok(()),
             false => Err(Error::io("probe", &self.root, std::io::ErrorKind::TimedOut.into())),
         }

@@ -1,14 +1,13 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
-use std::time::Instant;
-
 use super::*;
+use crate::sys::timer;
 
 const LONG: Duration = Duration::from_secs(120);
 
 #[test]
 fn a_file_waits_until_the_others_are_complete_or_cancelled() {
-    let (group, begun) = (SyncGroup::new(LONG), Instant::now());
+    let (group, begun) = (SyncGroup::new(LONG), timer::now());
     group.join().wait_for_others();
     for end in [Member::wait_for_others, drop] {
         let (first, second) = (group.join(), group.join());
@@ -20,7 +19,7 @@ fn a_file_waits_until_the_others_are_complete_or_cancelled() {
         end(second);
         waiting.join().unwrap();
     }
-    assert!(begun.elapsed() < LONG, "a file waited until its time was over");
+    assert!(timer::since(begun) < LONG, "a file waited until its time was over");
 }
 
 #[test]

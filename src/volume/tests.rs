@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering;
 use super::*;
 use crate::base::Timestamp;
 use crate::sys::disk::SimDisk;
+use crate::sys::timer;
 
 const ROOT: &str = "/vol";
 
@@ -163,10 +164,10 @@ fn a_disk_that_hangs_counts_as_slow_until_a_flush_is_fast() {
     assert!(volume.slow_flushes.as_ref().is_some_and(|slow| !slow.syncs_entries_with_files));
     assert!(!volume.new_file(None).direct);
     disk.repair();
-    let begun = std::time::Instant::now();
+    let begun = timer::now();
     while !volume.new_file(None).direct {
-        assert!(begun.elapsed().as_secs() < 60, "the disk still counts as slow");
-        std::thread::sleep(std::time::Duration::from_millis(10));
+        assert!(timer::since(begun).as_secs() < 60, "the disk still counts as slow");
+        timer::block_for(std::time::Duration::from_millis(10));
     }
     assert_eq!(disk.paths(), files);
 }

@@ -91,7 +91,7 @@ pub const HOMES: &[(&str, &[&str])] = &[
     ("OffsetDateTime::now_utc", &[]),
     ("spawn_blocking", &["store/blocking.rs", "meta/sql/listing.rs"]),
     ("println!", &["cli/", "server/"]),
-    ("eprintln!", &["cli/", "server/"]),
+    ("eprintln!", &["cli/", "server/", "sys/entropy.rs"]),
     ("dbg!", &[]),
     ("todo!", &[]),
     ("unimplemented!", &[]),

@@ -16,6 +16,7 @@ use super::error::AdminErrorKind;
 use crate::base::Sha256Digest;
 use crate::base::decode_text;
 use crate::store::standby::message::SITE_MESSAGE_BYTES_MAX;
+use crate::sys::timer;
 
 /// Maximum length of a body in bytes. The longest field is a path of at most 4095 bytes.
 pub(super) const BYTES_MAX: usize = 64 << 10;
@@ -63,7 +64,7 @@ pub(super) async fn read(
         }
         Ok(bytes)
     };
-    let bytes = tokio::time::timeout(time_max, collect).await;
+    let bytes = timer::timeout(time_max, collect).await;
     let bytes = bytes.unwrap_or_else(|_| {
         Err(AdminError::new(
             AdminErrorKind::Timeout,

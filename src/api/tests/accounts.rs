@@ -12,7 +12,7 @@ use crate::crypto::MasterKey;
 use crate::store::Transaction;
 use crate::store::identity_keys;
 use crate::store::records;
-use crate::sys::entropy::SystemEntropy;
+use crate::sys::entropy::seeded;
 
 const TENANT: &str = "7777777777777777777777777777777777777777777777777777777777777777";
 const EMAIL: &str = "tenant@example.com";
@@ -27,7 +27,7 @@ impl<'a> Tenant<'a> {
     async fn new(server: &'a Server) -> Self {
         let (access_key, secret, account) =
             ("AKIATENANT", "a secret of the tenant", AccountId::new(7).unwrap());
-        let sealed = MasterKey::new([7; 32]).seal(secret.as_bytes(), access_key, &SystemEntropy);
+        let sealed = MasterKey::new([7; 32]).seal(secret.as_bytes(), access_key, &seeded());
         let created = Timestamp::default();
         let mut transaction = Transaction::new();
         let row = records::Account {

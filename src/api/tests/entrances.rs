@@ -39,6 +39,7 @@ use crate::gateway::Entrance;
 use crate::iam::audit;
 use crate::store::tests::Fixture;
 use crate::store::tests::shared_mode::Servers;
+use crate::sys::timer;
 
 /// A limit that the bytes of one request exceed for longer than a test takes.
 const ONE_BYTE: Allowance = Allowance { requests: None, bytes: Some(1) };
@@ -206,7 +207,7 @@ impl Visitor {
             if reply.text().contains("<LastUsedDate>") {
                 return field(&reply, "ServiceName").to_owned();
             }
-            tokio::time::sleep(Duration::from_millis(10)).await;
+            timer::sleep(Duration::from_millis(10)).await;
         }
         "never used".to_owned()
     }

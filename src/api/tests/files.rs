@@ -10,6 +10,7 @@ use super::sharing::root;
 use crate::auth::sign::encoded;
 use crate::s3::name::BucketName;
 use crate::store::records::Quota;
+use crate::sys::timer;
 
 /// A person who has signed in, with the bucket of the home.
 pub(super) struct Person<'a> {
@@ -172,7 +173,7 @@ async fn the_trash_costs_no_quota_and_has_no_renamed_files() {
     assert_eq!(ada.trash().await, Vec::<Value>::new());
     assert_eq!(ada.s3("DELETE", (&ada.home, "f/early"), "").await.0, 204);
     assert_eq!(ada.trash().await, ["f/early"]);
-    tokio::time::sleep(std::time::Duration::from_millis(3)).await;
+    timer::sleep(std::time::Duration::from_millis(3)).await;
     let deleted = ada.call("POST", "delete", json!({ "keys": ["f/"] })).await;
     assert_eq!(ada.trash().await, ["f/"]);
     assert_eq!(ada.call("GET", "places", json!({})).await["home"]["bytes"], 0);

@@ -12,7 +12,7 @@ use crate::auth::decrypt_document;
 use crate::auth::encrypt_document;
 use crate::auth::sign::Credentials;
 use crate::auth::sign::SignedPayload;
-use crate::sys::entropy::SystemEntropy;
+use crate::sys::entropy::seeded;
 
 /// A policy that allows a user to see the server, and nothing else of the admin API.
 const VIEWER: &str =
@@ -42,7 +42,7 @@ impl Server {
         document: &Value,
     ) -> Response {
         let plain = serde_json::to_vec(document).unwrap();
-        let body = encrypt_document(&caller.secret, &plain, &SystemEntropy).unwrap();
+        let body = encrypt_document(&caller.secret, &plain, &seeded()).unwrap();
         self.minio(caller, method, call, &body).await
     }
 
@@ -252,6 +252,6 @@ async fn other_calls_say_what_to_use_and_are_not_stored() {
     assert!(!server.send("GET", "/minio", &[], b"").await.text().contains("<Key>"));
     // The caller must sign, and encrypt with the same key.
     assert_eq!(server.raw("GET", "/minio/admin/v3/info", &[("host", HOST)], b"").await.status, 403);
-    let other = encrypt_document(&Secret::new("other".to_owned()), b"{}", &SystemEntropy).unwrap();
+    let other = encrypt_document(&Secret::new("other".to_owned()), b"{}", &seeded()).unwrap();
     assert_eq!(server.minio(&root, "PUT", "add-user?accessKey=ann", &other).await.status, 400);
 }

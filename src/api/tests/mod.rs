@@ -69,7 +69,7 @@ use crate::store::Store;
 use crate::store::tests::Fixture;
 use crate::sys::clock::Clock as _;
 use crate::sys::clock::SystemClock;
-use crate::sys::entropy::SystemEntropy;
+use crate::sys::entropy::seeded;
 use crate::sys::metrics::Metrics;
 
 const ACCESS_KEY: &str = "AKIAEXAMPLE";
@@ -124,7 +124,7 @@ impl Server {
         };
         let machine = Machine {
             clock: Arc::new(SystemClock),
-            entropy: Arc::new(SystemEntropy),
+            entropy: Arc::new(seeded()),
             metrics: Arc::new(Metrics::new().unwrap()),
         };
         let service = Service::new(store, &machine, root, settings);
@@ -132,7 +132,7 @@ impl Server {
         let domains = ["S3.example.com".to_owned()];
         let metrics = Arc::new(Metrics::new().unwrap());
         let rate_limiter = RateLimiter::new(&config::Rate::default(), &[], Arc::clone(&metrics));
-        let (service, entropy) = (Arc::new(service), Arc::new(SystemEntropy));
+        let (service, entropy) = (Arc::new(service), Arc::new(seeded()));
         let pipeline = Pipeline::new(
             Arc::clone(&service),
             verifier,

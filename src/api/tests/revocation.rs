@@ -28,14 +28,15 @@ use crate::auth::sign::SignedPayload;
 use crate::crypto::MasterKey;
 use crate::sys::clock::Clock as _;
 use crate::sys::clock::SystemClock;
-use crate::sys::entropy::SystemEntropy;
+use crate::sys::entropy::seeded;
+use crate::sys::timer;
 
 fn file_link() -> Value {
     json!({ "bucket": "bkt", "key": "file", "access": "read" })
 }
 
 async fn next_millisecond() {
-    tokio::time::sleep(std::time::Duration::from_millis(3)).await;
+    timer::sleep(std::time::Duration::from_millis(3)).await;
 }
 
 #[actix_rt::test]
@@ -72,7 +73,7 @@ async fn sessions_without_a_lineage_work_until_their_key_changes() {
     let master = MasterKey::new([7; 32]);
     let opened =
         SessionToken::open(&token.unwrap(), &credentials.access_key, &master, SystemClock.now()).unwrap();
-    let released = (credentials, Some(opened.seal(&master, &SystemEntropy)));
+    let released = (credentials, Some(opened.seal(&master, &seeded())));
     assert!(server.reads(&released).await);
     next_millisecond().await;
     server.set_secret("ann", "ann", "first-secret").await;

@@ -1,6 +1,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "tests")]
 
 use super::*;
+use crate::sys::timer;
 
 #[test]
 fn process_names_can_contain_spaces_and_brackets() {
@@ -28,9 +29,9 @@ fn memory_fields_are_found_by_name() {
 fn cpu_time_and_memory_of_this_process_are_measured() {
     let this = Processes::new(&[std::process::id()], true);
     let before = this.cpu();
-    let begun = std::time::Instant::now();
+    let begun = timer::now();
     let mut sum = 0_u64;
-    while begun.elapsed().as_millis() < 60 {
+    while timer::since(begun).as_millis() < 60 {
         sum = std::hint::black_box(sum.wrapping_add(1));
     }
     let spent = this.cpu().since(before);

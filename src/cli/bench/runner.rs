@@ -18,6 +18,7 @@ use crate::cli::bench::target::Target;
 use crate::cli::bench::units::mebibytes;
 use crate::cli::bench::workload::RunState;
 use crate::cli::bench::workload::Task;
+use crate::sys::timer;
 
 /// Time between two updates of the progress bar.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(200);
@@ -71,14 +72,14 @@ pub async fn measure(target: &Rc<Target>, state: &Rc<RunState>, client: &ClientA
     shared.counting.set(warm_up.is_zero());
     let workers = spawn(target, state, &shared);
     if !warm_up.is_zero() {
-        tokio::time::sleep(warm_up).await;
+        timer::sleep(warm_up).await;
     }
     let before = target.processes.cpu();
-    let begun = Instant::now();
+    let begun = timer::now();
     shared.counting.set(true);
     wait(&shared, begun, client.duration, &bar(target, state, client)).await;
     shared.counting.set(false);
-    let seconds = begun.elapsed().as_secs_f64();
+    let seconds = timer::since(begun).as_secs_f64();
     let cpu = target.processes.cpu().since(before);
     let resident = target.processes.resident_kib();
     shared.stop.set(true);
@@ -109,14 +110,14 @@ async fn work(target: &Target, state: &Rc<RunState>, shared: &Shared, number: us
     let mut task = Task::new(state, number);
     let mut stats = Stats::default();
     while !shared.stop.get() {
-        let begun = Instant::now();
+        let begun = timer::now();
         let Some(step) = task.step(&mut connection).await else {
             break;
         };
         if shared.counting.get() {
             match &step.result {
                 Ok(bytes) => {
-                    stats.succeeded(step.operation, *bytes, begun.elapsed());
+                    stats.succeeded(step.operation, *bytes, timer::since(begun));
                     shared.operations.set(shared.operations.get() + 1);
                     shared.bytes.set(shared.bytes.get() + bytes);
                 }
@@ -124,7 +125,7 @@ async fn work(target: &Target, state: &Rc<RunState>, shared: &Shared, number: us
             }
         }
         if let Err(Failure::Connection(_) | Failure::Malformed(_)) = step.result {
-            tokio::time::sleep(BACK_OFF).await;
+            timer::sleep(BACK_OFF).await;
         }
     }
     stats.connects = connection.connects;
@@ -140,17 +141,17 @@ async fn wait(shared: &Shared, begun: Instant, duration: Duration, bar: &indicat
     let idle = shared.idle.notified();
     tokio::pin!(idle);
     loop {
-        let elapsed = begun.elapsed();
+        let elapsed = timer::since(begun);
         if elapsed >= duration {
             break;
         }
         let next = PROGRESS_INTERVAL.min(duration - elapsed);
         tokio::select! {
             () = &mut idle => break,
-            () = tokio::time::sleep(next) => {}
+            () = timer::sleep(next) => {}
         }
-        let seconds = begun.elapsed().as_secs_f64();
-        bar.set_position(begun.elapsed().as_millis() as u64);
+        let seconds = timer::since(begun).as_secs_f64();
+        bar.set_position(timer::since(begun).as_millis() as u64);
         let rate = shared.operations.get() as f64 / seconds;
         bar.set_message(format!("{rate:.0}/s {:.1} MiB/s", mebibytes(shared.bytes.get()) / seconds));
     }
@@ -158,10 +159,10 @@ async fn wait(shared: &Shared, begun: Instant, duration: Duration, bar: &indicat
 }
 
 async fn collect(workers: Vec<JoinHandle<Stats>>) -> Stats {
-    let deadline = tokio::time::Instant::now() + LAST_OPERATIONS_TIMEOUT;
+    let deadline = timer::now() + LAST_OPERATIONS_TIMEOUT;
     let mut all = Stats::default();
     for mut worker in workers {
-        match tokio::time::timeout_at(deadline, &mut worker).await {
+        match timer::timeout_at(deadline, &mut worker).await {
             Ok(Ok(stats)) => all.add(&stats),
             Ok(Err(_)) => all.failed(&Failure::Wrong("a worker panicked")),
             Err(_) => {

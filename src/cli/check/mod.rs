@@ -6,7 +6,6 @@ mod progress;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::time::Instant;
 
 use clap::ArgGroup;
 use clap::Args;
@@ -24,6 +23,7 @@ use crate::config;
 use crate::config::Config;
 use crate::sys::machine;
 use crate::sys::machine::Machine;
+use crate::sys::timer;
 
 use progress::Bar;
 
@@ -192,13 +192,13 @@ fn rebuild(args: &CheckArgs, config: &Config) -> anyhow::Result<ExitCode> {
     if !is_confirmed(args, CONFIRM_REBUILD) {
         return Ok(ExitCode::from(UNCHECKED));
     }
-    let (bar, begun) = (Bar::new(), Instant::now());
+    let (bar, begun) = (Bar::new(), timer::now());
     let rebuilt = rebuild::run(config, RebuildOptions { include_uploads: args.include_uploads }, &bar);
     bar.finish();
     let rebuilt = rebuilt?;
     match args.json {
         true => terminal::print_json_if_open(&rebuilt)?,
-        false => terminal::print_if_open(output::rebuilt(&rebuilt, begun.elapsed().as_secs_f64())),
+        false => terminal::print_if_open(output::rebuilt(&rebuilt, timer::since(begun).as_secs_f64())),
     }
     Ok(ExitCode::SUCCESS)
 }

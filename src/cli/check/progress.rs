@@ -11,6 +11,7 @@ use indicatif::ProgressStyle;
 
 use crate::check::ProgressReporter;
 use crate::cli::human::size;
+use crate::sys::timer;
 
 /// The progress bar of a check.
 pub(super) struct Bar {
@@ -30,7 +31,7 @@ impl Bar {
         {
             bar.set_style(style);
         }
-        Self { bar, begun: Instant::now(), read: AtomicU64::new(0) }
+        Self { bar, begun: timer::now(), read: AtomicU64::new(0) }
     }
 
     pub(super) fn finish(&self) {
@@ -55,7 +56,7 @@ impl ProgressReporter for Bar {
         // The text is updated only every 16 MiB, because formatting it for each small body would take longer
         // than reading the body.
         if before >> 24 != (before + bytes) >> 24 {
-            let rate = (before + bytes) as f64 / self.begun.elapsed().as_secs_f64().max(0.001);
+            let rate = (before + bytes) as f64 / timer::since(self.begun).as_secs_f64().max(0.001);
             self.bar.set_message(format!("{} read, {}/s", size(before + bytes), size(rate as u64)));
         }
     }

@@ -17,6 +17,7 @@ use crate::import::pass::Progress;
 use crate::import::server::RequestError;
 use crate::import::source::SourceBucket;
 use crate::import::space::SpaceNeed;
+use crate::sys::timer;
 
 /// Time between two updates of the progress bar.
 const INTERVAL: Duration = Duration::from_millis(500);
@@ -79,7 +80,7 @@ pub(super) async fn passes(
 ) -> Result<(u64, Vec<String>), RequestError> {
     let mut before = u64::MAX;
     for number in 1_u32.. {
-        let (progress, began) = (Progress::default(), Instant::now());
+        let (progress, began) = (Progress::default(), timer::now());
         let run = async {
             let mut stopped = Vec::new();
             for bucket in buckets {
@@ -102,7 +103,7 @@ pub(super) async fn passes(
             progress.updated.get(),
             progress.deleted.get(),
             progress.compared.get(),
-            human::duration(began.elapsed()),
+            human::duration(timer::since(began)),
         );
         let changes = progress.changes();
         let failed = progress.failed.get();
@@ -146,11 +147,11 @@ async fn show(progress: &Progress, totals: &Totals, began: Instant, is_first: bo
     if let Ok(style) = ProgressStyle::with_template("{wide_bar} {pos}/{len} {msg}") {
         bar.set_style(style);
     }
-    let mut last_line = Instant::now();
+    let mut last_line = timer::now();
     loop {
-        tokio::time::sleep(INTERVAL).await;
+        timer::sleep(INTERVAL).await;
         let (compared, bytes) = (progress.compared.get(), progress.bytes.get());
-        let elapsed = began.elapsed();
+        let elapsed = timer::since(began);
         let rate = bytes as f64 / elapsed.as_secs_f64();
         let done = bytes + compared * VERSION_COST;
         let left = elapsed.mul_f64(totals.cost().saturating_sub(done) as f64 / done.max(1) as f64);
@@ -163,9 +164,9 @@ async fn show(progress: &Progress, totals: &Totals, began: Instant, is_first: bo
         }
         bar.set_position(compared);
         bar.set_message(text.clone());
-        if bar.is_hidden() && last_line.elapsed() >= LINE_INTERVAL {
+        if bar.is_hidden() && timer::since(last_line) >= LINE_INTERVAL {
             say_aside!("{compared} of {} versions, {text}", totals.versions + totals.markers);
-            last_line = Instant::now();
+            last_line = timer::now();
         }
     }
 }

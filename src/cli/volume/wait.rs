@@ -16,6 +16,7 @@ use crate::base::printable;
 use crate::cli::human;
 use crate::cli::remote::AdminClient;
 use crate::cli::terminal::say_aside;
+use crate::sys::timer;
 
 /// Time between two requests for the progress.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -51,7 +52,7 @@ pub(super) fn until_done(
             obstacle = RepairObstacle::of_drain(remote.get::<Status>("/admin/v1/status")?.reasons);
         }
         display.show(progress, obstacle.as_ref());
-        std::thread::sleep(POLL_INTERVAL);
+        timer::block_for(POLL_INTERVAL);
         labelled = remote.get(&path)?;
     }
     display.end();
@@ -94,9 +95,9 @@ impl ProgressDisplay {
                 bar.set_position(progress.done_bytes);
                 bar.set_message(printable(note(progress)));
             }
-            None if !self.is_quiet && self.line.is_none_or(|line| line.elapsed() >= LINE_INTERVAL) => {
+            None if !self.is_quiet && self.line.is_none_or(|line| timer::since(line) >= LINE_INTERVAL) => {
                 say_aside!("{}", line_of(progress));
-                self.line = Some(Instant::now());
+                self.line = Some(timer::now());
             }
             None => {}
         }

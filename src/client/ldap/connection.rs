@@ -20,6 +20,7 @@ use super::ber::element;
 use super::ber::number;
 use crate::config::LdapTls;
 use crate::config::SearchFilter;
+use crate::sys::timer;
 use crate::tls::Connector;
 use crate::tls::Socket;
 use crate::tls::with_advice;
@@ -120,7 +121,7 @@ impl LdapConnection {
             })?;
             Ok(Self { socket, id: plain.id })
         };
-        tokio::time::timeout(CONNECT_MAX, open).await.unwrap_or_else(|_| Err(late()))
+        timer::timeout(CONNECT_MAX, open).await.unwrap_or_else(|_| Err(late()))
     }
 
     /// Signs in. A directory takes an empty password as a request for anonymous access.
@@ -163,7 +164,7 @@ impl LdapConnection {
             self.socket.shutdown().await
         };
         // The answers have arrived, so a failure changes nothing.
-        let _ = tokio::time::timeout(CONNECT_MAX, close).await;
+        let _ = timer::timeout(CONNECT_MAX, close).await;
     }
 
     async fn send(&mut self, operation: &[u8]) -> std::io::Result<()> {
@@ -193,7 +194,7 @@ impl LdapConnection {
                 }
             }
         };
-        tokio::time::timeout(REQUEST_MAX, exchange).await.unwrap_or_else(|_| Err(late()))
+        timer::timeout(REQUEST_MAX, exchange).await.unwrap_or_else(|_| Err(late()))
     }
 
     /// Reads the content of one message. It reads no byte more, because the TLS handshake can follow.

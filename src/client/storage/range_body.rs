@@ -8,12 +8,12 @@ use bytes::Bytes;
 use bytes::BytesMut;
 use futures_util::FutureExt as _;
 use futures_util::StreamExt as _;
-use tokio::time::timeout;
 
 use super::http::BASE_TIME;
 use crate::client::BodyStream;
 use crate::client::ClientError;
 use crate::client::StreamedResponse;
+use crate::sys::timer::timeout;
 
 /// Maximum size of a chunk. It fits into the cache of a core, and larger ones save no time.
 const CHUNK_BYTES_MAX: u64 = 256 << 10;

@@ -3,6 +3,7 @@
 use std::net::Ipv4Addr;
 
 use super::*;
+use crate::sys::timer;
 
 const MINUTE: Duration = Duration::from_secs(60);
 
@@ -23,7 +24,7 @@ fn a_missing_port_is_named() {
 
 #[test]
 fn after_too_many_failures_the_reason_is_hidden() {
-    let start = Instant::now();
+    let start = timer::now();
     let limiter = AuthFailureLimiter::new(Some(Rate { tokens: 3, per: MINUTE }), start);
     let codes = [ErrorCode::InvalidAccessKeyId, ErrorCode::SignatureDoesNotMatch, ErrorCode::InvalidToken];
     for code in codes {
@@ -42,7 +43,7 @@ fn after_too_many_failures_the_reason_is_hidden() {
 
 #[test]
 fn log_lines_about_failures_are_limited() {
-    let start = Instant::now();
+    let start = timer::now();
     let limiter = AuthFailureLimiter::new(None, start);
     let unlogged = |address| limiter.failures.get(&address).unwrap().count.load(Ordering::Relaxed);
     for _ in 0..100 {

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::config::Allowance;
+use crate::sys::timer;
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -14,13 +15,13 @@ fn without_limits_nothing_is_allocated() {
     assert!(Limits::new(Allowance::default(), ["requests", "bytes"]).is_none());
     let senders = senders(Some(1), None);
     let mut byte_accounts = ByteAccounts::default();
-    senders.admit("a", &mut byte_accounts, Instant::now()).unwrap();
+    senders.admit("a", &mut byte_accounts, timer::now()).unwrap();
     assert_eq!(byte_accounts.0.capacity(), 0, "bytes are not limited");
 }
 
 #[test]
 fn each_sender_has_its_own_limit() {
-    let (start, mut byte_accounts) = (Instant::now(), ByteAccounts::default());
+    let (start, mut byte_accounts) = (timer::now(), ByteAccounts::default());
     let senders = senders(Some(2), None);
     for _ in 0..2 {
         senders.admit("a", &mut byte_accounts, start).unwrap();
@@ -33,7 +34,7 @@ fn each_sender_has_its_own_limit() {
 
 #[test]
 fn bytes_are_charged_after_the_transfer() {
-    let start = Instant::now();
+    let start = timer::now();
     let senders = senders(Some(10), Some(1000));
     let (mut first, mut second, mut late) =
         (ByteAccounts::default(), ByteAccounts::default(), ByteAccounts::default());
@@ -51,7 +52,7 @@ fn bytes_are_charged_after_the_transfer() {
 
 #[test]
 fn new_senders_do_not_evict_busy_ones() {
-    let (start, mut byte_accounts) = (Instant::now(), ByteAccounts::default());
+    let (start, mut byte_accounts) = (timer::now(), ByteAccounts::default());
     let senders = senders(Some(1), None);
     for number in 0..4 * SENDERS_MAX {
         senders.admit(number, &mut byte_accounts, start).unwrap();

@@ -33,6 +33,7 @@ use crate::gateway::request_log::logged_path;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 use crate::sys::metrics::Metrics;
+use crate::sys::timer;
 use crate::sys::token_bucket::Rate;
 
 use auth_failures::AuthFailureLimiter;
@@ -68,7 +69,7 @@ struct ConfiguredLimits {
 
 impl ConfiguredLimits {
     fn new(rate: &config::Rate, trusted_proxies: &[Network]) -> Self {
-        let now = Instant::now();
+        let now = timer::now();
         let per_address =
             Limits::new(rate.per_address, ["rate.requests_per_address", "rate.bytes_per_address"]);
         let per_key = Limits::new(rate.per_key, ["rate.requests_per_key", "rate.bytes_per_key"]);
@@ -146,7 +147,7 @@ impl RateLimiter {
         let host = request.bytes("host").map(latin1).unwrap_or_default();
         let path = logged_path(request.path);
         let (address, seen) = (client.rate_limit_address(), SeenRequest::new(&host, &path));
-        let recorded = self.configured.read().auth_failures.record(address, code, seen, Instant::now());
+        let recorded = self.configured.read().auth_failures.record(address, code, seen, timer::now());
         recorded.err().map(|exceeded| self.slow_down(exceeded))
     }
 

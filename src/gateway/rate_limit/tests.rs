@@ -8,6 +8,7 @@ use crate::base::Session;
 use crate::base::Timestamp;
 use crate::config::Allowance;
 use crate::config::SETTINGS;
+use crate::sys::timer;
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -41,7 +42,7 @@ fn the_limit_by_access_key_is_checked_before_the_overall_limit() {
         rate.all = requests(3);
         rate.per_key = requests(1);
     });
-    let (now, mut byte_accounts) = (Instant::now() + SECOND, ByteAccounts::default());
+    let (now, mut byte_accounts) = (timer::now() + SECOND, ByteAccounts::default());
     rate_limiter.admit(&identity("a"), &mut byte_accounts, now).unwrap();
     for _ in 0..10 {
         let limit = ("rate.requests_per_key".to_owned(), "1".to_owned());
@@ -57,7 +58,7 @@ fn the_limit_by_access_key_is_checked_before_the_overall_limit() {
 #[test]
 fn a_request_after_the_returned_wait_time_is_accepted() {
     let rate_limiter = rate_limiter(|rate| rate.all.bytes = Some(1000));
-    let (now, mut byte_accounts) = (Instant::now() + SECOND, ByteAccounts::default());
+    let (now, mut byte_accounts) = (timer::now() + SECOND, ByteAccounts::default());
     rate_limiter.admit(&Identity::Anonymous, &mut byte_accounts, now).unwrap();
     byte_accounts.charge(3100, now);
     let (setting, seconds) =
@@ -69,7 +70,7 @@ fn a_request_after_the_returned_wait_time_is_accepted() {
 #[test]
 fn addresses_are_limited_before_authentication() {
     let rate_limiter = rate_limiter(|rate| rate.per_address = requests(1));
-    let (now, mut byte_accounts) = (Instant::now(), ByteAccounts::default());
+    let (now, mut byte_accounts) = (timer::now(), ByteAccounts::default());
     let from = |address: &str| ClientInfo { address: address.parse().ok(), ..ClientInfo::default() };
     rate_limiter.check_address(&from("2001:db8::1"), &mut byte_accounts, now).unwrap();
     let (setting, _) =
@@ -111,7 +112,7 @@ fn temporary_credentials_share_the_limit_of_their_principal() {
 fn errors_name_the_setting_of_the_exceeded_limit() {
     let all = Allowance { requests: Some(1), bytes: Some(1) };
     let rate_limiter = rate_limiter(|rate| (rate.all, rate.per_key, rate.per_address) = (all, all, all));
-    let now = Instant::now() + SECOND;
+    let now = timer::now() + SECOND;
     let client = ClientInfo::default();
     let mut names = vec!["rate.failed_sign_ins".to_owned()];
     for is_paid in [false, true] {

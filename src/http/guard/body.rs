@@ -30,6 +30,7 @@ use super::direct_reply;
 use super::direct_reply::DirectReply;
 use super::drain::DRAIN;
 use crate::sys::metrics::Metrics;
+use crate::sys::timer;
 
 /// Maximum number of unread body bytes that are read after the handler has ended, so that the connection can
 /// be reused.
@@ -101,7 +102,7 @@ impl GuardedRequestBody {
             }
         };
         // The result of the timeout does not matter: `ended` shows whether the end was reached.
-        let _ = tokio::time::timeout(DRAIN, reading).await;
+        let _ = timer::timeout(DRAIN, reading).await;
         self.connection.set_waits_for_body(false);
         self.ended.get()
     }

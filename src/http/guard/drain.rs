@@ -11,6 +11,7 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpStream;
 
 use crate::sys::peer::unacknowledged_bytes;
+use crate::sys::timer;
 use crate::tls::Socket;
 
 /// Time for which every closed connection is read, unless the client closes it too.
@@ -30,7 +31,7 @@ thread_local! {
 /// Closes the write side, then reads until the client closes the connection or has received the reply.
 pub(super) async fn drain(mut socket: Socket) {
     // With TLS this can fail because the reply still fills the buffer. The plain close below follows the reply anyway.
-    let _ = tokio::time::timeout(DRAIN, socket.shutdown()).await;
+    let _ = timer::timeout(DRAIN, socket.shutdown()).await;
     // With TLS, the unread bytes are not decrypted.
     let mut socket = socket.into_tcp();
     let _ = socket.shutdown().await;
@@ -54,5 +55,5 @@ pub(super) async fn drain(mut socket: Socket) {
 async fn discard(socket: &mut TcpStream) -> bool {
     let mut sink = [0; 4096];
     let reading = async { while socket.read(&mut sink).await.is_ok_and(|read| read > 0) {} };
-    tokio::time::timeout(DRAIN, reading).await.is_ok()
+    timer::timeout(DRAIN, reading).await.is_ok()
 }

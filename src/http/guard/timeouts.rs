@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use super::connection::Connection;
 use super::connection::TimeoutKind;
+use crate::sys::timer;
 
 /// Minimum transfer rate of bodies in bytes per second, on average over the whole idle timeout. The slowest
 /// modems were ten times as fast.
@@ -60,11 +61,14 @@ impl ConnectionWatchdog {
 
     /// Checks the connections periodically until the worker ends. Runs once for each worker.
     pub(super) async fn run(self: Rc<Self>, mut stop: tokio::sync::watch::Receiver<bool>) {
-        let mut ticks = tokio::time::interval(self.tick);
-        ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+        let mut due = timer::now();
         loop {
             tokio::select! {
-                _ = ticks.tick() => self.check_all(),
+                () = timer::sleep_until(due) => {
+                    // A late tick delays the following ones: clients are not charged for the time of a busy worker.
+                    due = timer::now() + self.tick;
+                    self.check_all();
+                }
                 changed = stop.changed(), if !self.stopping.get() => {
                     // The result does not matter: if the sender is dropped, the server has stopped, too.
                     let _ = changed;

@@ -1,7 +1,6 @@
 //! Sign-in with the password of an LDAP directory, and the check that takes access away from people who have left it.
 
 use std::time::Duration;
-use std::time::Instant;
 
 use super::rights::FIXED_KEY;
 use super::rights::values;
@@ -26,6 +25,7 @@ use crate::store::RowKey;
 use crate::store::identity_keys;
 use crate::store::records::EntityPolicies;
 use crate::store::records::ExternalUser;
+use crate::sys::timer;
 
 /// Condition key with the distinguished name of the person.
 pub(super) const DN_KEY: &str = "ldap:user";
@@ -98,15 +98,15 @@ async fn authenticate(
     }
     let (attempts, address) = (&service.password_attempts, context.source_ip);
     let typed = format!("ldap/{}", login.to_lowercase());
-    attempts.check(&typed, address, Instant::now())?;
+    attempts.check(&typed, address, timer::now())?;
     let verified = service.ask_directory(async |directory| {
         let person = directory.person(login).await?;
         // All spellings of a name share one count.
         let subject = person.as_ref().map_or(typed, |person| format!("ldap/{}", person.login.to_lowercase()));
-        attempts.check(&subject, address, Instant::now())?;
+        attempts.check(&subject, address, timer::now())?;
         let is_right = directory.verify(person.as_ref(), password).await?;
         let Some(person) = person.filter(|_| is_right) else {
-            attempts.failed(&subject, address, Instant::now());
+            attempts.failed(&subject, address, timer::now());
             return Ok(None);
         };
         attempts.succeeded(&subject, address);
@@ -213,7 +213,7 @@ impl IamService {
             let message = "This server has no LDAP directory; the setting ldap.address names one.";
             return Err(Error::with(ErrorCode::InvalidRequest, message));
         };
-        let Ok(Ok(_turn)) = tokio::time::timeout(WAIT_MAX, self.sources.connections.acquire()).await else {
+        let Ok(Ok(_turn)) = timer::timeout(WAIT_MAX, self.sources.connections.acquire()).await else {
             return Err(Error::with(
                 ErrorCode::SlowDown,
                 "Too many requests wait for the directory. Try again.",

@@ -6,13 +6,13 @@ use crate::store::Machine;
 use crate::store::Transaction;
 use crate::store::tests::Fixture;
 use crate::sys::clock::SystemClock;
-use crate::sys::entropy::SystemEntropy;
+use crate::sys::entropy::seeded;
 use crate::sys::metrics::Metrics;
 
 #[tokio::test]
 async fn callers_of_a_directory_depend_on_the_groups_and_not_on_other_users() {
     let (fixture, metrics) = (Fixture::new(1, 1), Arc::new(Metrics::new().unwrap()));
-    let machine = Machine { clock: Arc::new(SystemClock), entropy: Arc::new(SystemEntropy), metrics };
+    let machine = Machine { clock: Arc::new(SystemClock), entropy: Arc::new(seeded()), metrics };
     let (access_key, secret_key) = ("root".to_owned(), Secret::new("secret".to_owned()));
     let root = RootCredentials { access_key, secret_key, master_key: MasterKey::new([7; 32]) };
     let service = IamService::new(Arc::clone(&fixture.store), &machine, root);

@@ -1,7 +1,6 @@
 //! E-mail addresses of users. An address counts only after its confirmation, and then belongs to one user of an account.
 
 use std::time::Duration;
-use std::time::Instant;
 
 use super::own_user;
 use super::profile;
@@ -20,6 +19,7 @@ use crate::s3::error_code::ErrorCode;
 use crate::store::identity_keys;
 use crate::store::records::MailOwner;
 use crate::store::records::UserProfile;
+use crate::sys::timer;
 
 /// Purpose of the tokens.
 const CONFIRMATION: &str = "confirm-email";
@@ -82,8 +82,8 @@ impl IamService {
         else {
             return Ok(None);
         };
-        self.password_attempts.mail_from(context.source_ip, Instant::now())?;
-        self.password_attempts.mail_to(&format!("{CONFIRMATION}/{to}"), Instant::now())?;
+        self.password_attempts.mail_from(context.source_ip, timer::now())?;
+        self.password_attempts.mail_to(&format!("{CONFIRMATION}/{to}"), timer::now())?;
         let expires = self.clock.now().plus(VALIDITY);
         let content = (&to, lineage::fingerprint(&password.hash));
         let token =

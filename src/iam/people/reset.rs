@@ -1,7 +1,6 @@
 //! Links with which a user chooses a new password. A link ends when the password changes. The second factor stays.
 
 use std::time::Duration;
-use std::time::Instant;
 
 use serde::Deserialize;
 use serde::Serialize;
@@ -27,6 +26,7 @@ use crate::iam::password_policy;
 use crate::s3::error_code::ErrorCode;
 use crate::store::records::Password;
 use crate::store::records::UserProfile;
+use crate::sys::timer;
 
 /// Purpose of the tokens.
 const RESET: &str = "reset-password";
@@ -66,7 +66,7 @@ impl IamService {
         context: &RequestContext<'_>,
         (account, text): (Option<&str>, &str),
     ) -> Result<Option<MailedToken>, Error> {
-        self.password_attempts.mail_from(context.source_ip, Instant::now())?;
+        self.password_attempts.mail_from(context.source_ip, timer::now())?;
         let Some(account) = self.account_to_sign_in(account).await? else { return Ok(None) };
         let Some(name) = self.name_for(account, text.trim()).await? else { return Ok(None) };
         let UserProfile { email, language, .. } = self.profile(account, &name).await?;
@@ -74,7 +74,7 @@ impl IamService {
         else {
             return Ok(None);
         };
-        if self.password_attempts.mail_to(&format!("{RESET}/{to}"), Instant::now()).is_err() {
+        if self.password_attempts.mail_to(&format!("{RESET}/{to}"), timer::now()).is_err() {
             context
                 .entry("console:ResetPassword", &user.caller.arn)
                 .refused(ErrorCode::SlowDown.as_str(), None);

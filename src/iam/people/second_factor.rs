@@ -1,7 +1,6 @@
 //! The second factor of a sign-in with a password: time-based one-time passwords (RFC 6238), and recovery codes.
 
 use std::time::Duration;
-use std::time::Instant;
 
 use percent_encoding::NON_ALPHANUMERIC;
 use percent_encoding::utf8_percent_encode;
@@ -26,6 +25,7 @@ use crate::iam::id;
 use crate::iam::login;
 use crate::s3::error_code::ErrorCode;
 use crate::store::records::SecondFactor;
+use crate::sys::timer;
 
 /// Purpose of the tokens of a setup.
 const SETUP: &str = "second-factor";
@@ -189,7 +189,7 @@ async fn with_code(
         let is_right = use_recovery_code(factor, &code)
             || service
                 .password_attempts
-                .try_code(id, Instant::now(), || use_code(service, factor, id, &code))?;
+                .try_code(id, timer::now(), || use_code(service, factor, id, &code))?;
         edit(&mut profile.second_factor);
         is_right.then_some(()).ok_or_else(wrong_code)
     })

@@ -33,6 +33,7 @@ use crate::store::EventId;
 use crate::store::QueueCursor;
 use crate::store::Store;
 use crate::sys::backoff::Backoff;
+use crate::sys::timer;
 
 /// Number of events that are read at once, and the number in the window from which none are read.
 const BATCH: usize = 500;
@@ -120,7 +121,7 @@ impl Delivery {
             refusals,
             sequencer_base,
             read: None,
-            had_room: Instant::now(),
+            had_room: timer::now(),
         };
         tokio::select! {
             outcome = pass.run() => outcome,
@@ -138,12 +139,12 @@ impl Delivery {
             state.set_events_aside(&self.arn, &changes.set_aside).await?;
             state.update_refused_events(&self.arn, &changes.updated).await
         };
-        let (begun, mut backoff) = (Instant::now(), STORING_BACKOFF);
+        let (begun, mut backoff) = (timer::now(), STORING_BACKOFF);
         while let Err(error) = attempt().await {
-            if begun.elapsed() > STORING_MAX {
+            if timer::since(begun) > STORING_MAX {
                 return Err(error);
             }
-            tokio::time::sleep(backoff.next_delay()).await;
+            timer::sleep(backoff.next_delay()).await;
         }
         Ok(())
     }
@@ -165,7 +166,7 @@ impl DeliveryPass<'_> {
             if has_more {
                 tokio::task::yield_now().await;
             } else {
-                tokio::time::timeout(poll, self.lanes.has_results.notified()).await.unwrap_or_default();
+                timer::timeout(poll, self.lanes.has_results.notified()).await.unwrap_or_default();
             }
         }
     }
@@ -249,13 +250,14 @@ impl DeliveryPass<'_> {
             due.into_iter().for_each(|event| window.borrow_mut().add(event));
         }
         if has_room(false) {
-            self.had_room = Instant::now();
-        } else if self.had_room.elapsed() > FULL_MAX {
+            self.had_room = timer::now();
+        } else if timer::since(self.had_room) > FULL_MAX {
             self.set_backlogs_aside().await?;
         }
-        let is_due = self.read.is_none_or(|read| read.elapsed() >= store.job_state().queue_poll_interval());
+        let is_due =
+            self.read.is_none_or(|read| timer::since(read) >= store.job_state().queue_poll_interval());
         if has_room(false) && (is_due || window.borrow().is_empty()) {
-            self.read = Some(Instant::now());
+            self.read = Some(timer::now());
             for queue in 0..self.cursors.len() {
                 let rows = store.job_state().read_queue(&mut self.cursors[queue], BATCH).await?;
                 self.read = self.read.filter(|_| rows.len() < BATCH);

@@ -3,7 +3,6 @@
 use std::cell::RefCell;
 use std::convert::Infallible;
 use std::time::Duration;
-use std::time::Instant;
 
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
@@ -15,6 +14,7 @@ use super::window::EventWindow;
 use super::window::LoadedEvent;
 use crate::s3::event::Event;
 use crate::s3::event::MessageFormat;
+use crate::sys::timer;
 
 /// Time between two attempts to begin a call. The limits of a sender and the pause of retries change without a signal.
 const TICK: Duration = Duration::from_millis(50);
@@ -33,7 +33,7 @@ impl Lanes {
         let mut running = FuturesUnordered::new();
         let begin = || {
             let mut window = self.window.borrow_mut();
-            let call = window.begin(sender.limits(), Instant::now())?;
+            let call = window.begin(sender.limits(), timer::now())?;
             let messages: Vec<Message> =
                 window.events_of(&call).map(|event| message(event, format)).collect();
             Some(async move { (call, sender.send(&messages).await) })
@@ -42,11 +42,11 @@ impl Lanes {
             running.extend(std::iter::from_fn(begin));
             tokio::select! {
                 Some((call, outcome)) = running.next() => {
-                    self.window.borrow_mut().end(&call, outcome, Instant::now());
+                    self.window.borrow_mut().end(&call, outcome, timer::now());
                     self.has_results.notify_one();
                 }
                 () = self.has_events.notified() => {}
-                () = tokio::time::sleep(TICK) => {}
+                () = timer::sleep(TICK) => {}
             }
         }
     }

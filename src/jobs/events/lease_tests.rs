@@ -6,6 +6,7 @@ use crate::meta::records::Lease;
 use crate::store::LeaseOutcome;
 use crate::store::tests::shared_mode::Servers;
 use crate::sys::clock::SystemClock;
+use crate::sys::timer;
 
 /// A target that never confirms a message. It notes whether it got one.
 struct Stuck(Rc<Cell<bool>>);
@@ -44,7 +45,7 @@ fn the_lease_of_a_target_is_renewed_while_a_message_is_sent() {
         while end().await == first_end {
             // Without a renewal, the other server gets the lease when it ends.
             assert_eq!(second.hold_lease(&name).await.unwrap(), LeaseOutcome::Taken);
-            tokio::time::sleep(Duration::from_millis(100)).await;
+            timer::sleep(Duration::from_millis(100)).await;
         }
         assert_eq!(second.hold_lease(&name).await.unwrap(), LeaseOutcome::Taken);
     };

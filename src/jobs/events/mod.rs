@@ -38,6 +38,7 @@ use crate::config::EventTarget;
 use crate::store::Error;
 use crate::store::Store;
 use crate::sys::metrics::EventTargetFigures;
+use crate::sys::timer;
 
 use delivery::Delivery;
 use status::Target;
@@ -94,7 +95,7 @@ impl EventDeliveryJob {
             read_targets,
             connect,
             tasks: TargetTasks::new(),
-            reported: Instant::now(),
+            reported: timer::now(),
             has_old_events: true,
         }
     }
@@ -145,7 +146,7 @@ impl EventDeliveryJob {
 
     /// Updates the metrics, and saves the state for the other servers.
     async fn report(&mut self) -> Result<(), Error> {
-        if self.reported.elapsed() < REPORT_INTERVAL {
+        if timer::since(self.reported) < REPORT_INTERVAL {
             return Ok(());
         }
         let (mut figures, mut refused) = (Vec::new(), Vec::new());
@@ -168,7 +169,7 @@ impl EventDeliveryJob {
         }
         self.store.metrics().event_targets(&figures);
         self.store.metrics().refused_events(&refused);
-        self.reported = Instant::now();
+        self.reported = timer::now();
         Ok(())
     }
 }

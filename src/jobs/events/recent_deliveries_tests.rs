@@ -1,8 +1,9 @@
 use super::*;
+use crate::sys::timer;
 
 #[test]
 fn deliveries_count_for_a_minute() {
-    let (mut recent, begun) = (RecentDeliveries::default(), Instant::now());
+    let (mut recent, begun) = (RecentDeliveries::default(), timer::now());
     let after = |milliseconds: u64| begun + Duration::from_millis(milliseconds);
     assert_eq!(recent.count(begun), 0);
     for tenth in 0..1200 {

@@ -16,6 +16,7 @@ use crate::store::Error;
 use crate::store::EventId;
 use crate::store::Store;
 use crate::sys::backoff::Backoff;
+use crate::sys::timer;
 
 /// Number of rows that are read at once. Tests have sweeps of several pages.
 const PAGE: usize = if cfg!(test) { 50 } else { 500 };
@@ -80,14 +81,14 @@ impl Refusals {
     /// Records that an event was set aside.
     pub(super) fn add(&mut self, object: u64, state: &RetryState) {
         if self.known.as_ref().is_some_and(|known| known.objects.is_empty()) {
-            self.paused_until = Some(Instant::now() + PAUSE_OF_PAGE);
+            self.paused_until = Some(timer::now() + PAUSE_OF_PAGE);
         }
         self.known.iter_mut().chain([&mut self.found]).for_each(|summary| summary.add(object, state));
     }
 
     /// Returns whether the sweep has a page to read now.
     pub(super) fn is_sweeping(&self) -> bool {
-        self.paused_until.is_none_or(|until| until <= Instant::now())
+        self.paused_until.is_none_or(|until| until <= timer::now())
     }
 
     /// Reads the next page. Returns the events of the objects whose first event is due. Those that were refused before `started`
@@ -130,7 +131,7 @@ impl Refusals {
             let (found, pages) = (std::mem::take(&mut self.found), std::mem::take(&mut self.pages));
             let pause =
                 if found.objects.is_empty() { PAUSE_MAX } else { PAUSE_MAX.min(PAUSE_OF_PAGE * pages) };
-            (self.known, self.paused_until) = (Some(found), Some(Instant::now() + pause));
+            (self.known, self.paused_until) = (Some(found), Some(timer::now() + pause));
         }
         Ok(due)
     }

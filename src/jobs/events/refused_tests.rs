@@ -4,6 +4,7 @@ use super::*;
 use crate::meta::Stored;
 use crate::meta::records::RefusedEvent;
 use crate::store::EventId;
+use crate::sys::timer;
 
 const ARN: &str = "arn:minio:sqs::one:webhook";
 
@@ -11,7 +12,7 @@ const ARN: &str = "arn:minio:sqs::one:webhook";
 async fn run_until(job: &mut EventDeliveryJob, condition: impl AsyncFn() -> bool) {
     while !condition().await {
         job.advance().await.unwrap();
-        tokio::time::sleep(Duration::from_millis(20)).await;
+        timer::sleep(Duration::from_millis(20)).await;
     }
 }
 

@@ -12,6 +12,7 @@ use crate::base::Timestamp;
 use crate::config::EventTarget;
 use crate::meta::records::EventDelivery;
 use crate::s3::notification::LOCAL_TARGET;
+use crate::sys::timer;
 
 /// Time after the last update from which targets may exist that are not known here.
 const OUTDATED: Duration = Duration::from_secs(60);
@@ -88,7 +89,7 @@ impl EventTargets {
         for reason in unused.iter().filter(|reason| !added.unused.contains(reason)) {
             tracing::warn!("{reason}");
         }
-        *added = AddedTargets { targets, unused, updated: Some(Instant::now()) };
+        *added = AddedTargets { targets, unused, updated: Some(timer::now()) };
     }
 
     /// Returns the status of all targets.
@@ -98,7 +99,7 @@ impl EventTargets {
 
     /// Returns whether a target has this ARN. While the added targets are not known, any ARN can have one, and its events must be kept.
     pub fn contains(&self, arn: &str) -> bool {
-        let is_known = self.added.read().updated.is_some_and(|updated| updated.elapsed() < OUTDATED);
+        let is_known = self.added.read().updated.is_some_and(|updated| timer::since(updated) < OUTDATED);
         !is_known || self.main_arn(arn).is_some()
     }
 
@@ -130,7 +131,7 @@ impl Target {
         EventTargetStatus {
             definition: self.definition.clone(),
             delivery: EventDelivery {
-                last_minute: results.recent.count(Instant::now()),
+                last_minute: results.recent.count(timer::now()),
                 ..results.delivery.clone()
             },
             is_elsewhere: results.is_elsewhere,
@@ -141,7 +142,7 @@ impl Target {
         let mut results = self.results.lock();
         results.delivery.delivered += count as u64;
         results.delivery.last_delivered = Some(at);
-        results.recent.add(count, Instant::now());
+        results.recent.add(count, timer::now());
     }
 
     /// Records whether another server delivers to the target.

@@ -17,6 +17,7 @@ use super::*;
 use crate::meta::records::BucketNotifications;
 use crate::s3::notification;
 use crate::store::tests::Fixture;
+use crate::sys::timer;
 
 const AT_ONCE: usize = 3;
 
@@ -44,7 +45,7 @@ impl EventSender for Sender {
             tokio::task::yield_now().await;
             let slow = self.0.slow.borrow().clone();
             if messages.iter().any(|message| Some(&message.key) == slow.as_ref()) {
-                tokio::time::sleep(Duration::from_millis(1500)).await;
+                timer::sleep(Duration::from_millis(1500)).await;
             }
             until(|| messages.iter().all(|message| self.0.stuck.borrow().as_ref() != Some(&message.key)))
                 .await;
@@ -75,7 +76,7 @@ fn rules() -> BucketNotifications {
 
 async fn until(condition: impl Fn() -> bool) {
     while !condition() {
-        tokio::time::sleep(Duration::from_millis(5)).await;
+        timer::sleep(Duration::from_millis(5)).await;
     }
 }
 

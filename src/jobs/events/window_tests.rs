@@ -5,6 +5,7 @@ use crate::base::Timestamp;
 use crate::meta::keys;
 use crate::s3::event::Event;
 use crate::s3::event::EventType;
+use crate::sys::timer;
 
 /// Returns a window with an event for each of these objects.
 fn window(new: &[u64], retries: &[u64]) -> EventWindow {
@@ -25,7 +26,7 @@ fn refused() -> Result<(), SendError> {
 /// If a broker stored only the second of two messages about an object, they would arrive in the wrong order.
 #[test]
 fn a_group_has_one_message_about_each_object() {
-    let (mut window, now) = (window(&[1, 2, 1, 3, 4], &[]), Instant::now());
+    let (mut window, now) = (window(&[1, 2, 1, 3, 4], &[]), timer::now());
     let first = window.begin((3, 2), now).unwrap();
     assert_eq!(first.objects, [1, 2, 3]);
     assert_eq!(window.begin((3, 2), now).unwrap().objects, [4]);
@@ -36,7 +37,7 @@ fn a_group_has_one_message_about_each_object() {
 
 #[test]
 fn the_messages_of_a_refused_group_are_sent_alone() {
-    let (mut window, now) = (window(&[1, 2, 2], &[]), Instant::now());
+    let (mut window, now) = (window(&[1, 2, 2], &[]), timer::now());
     for (objects, outcome) in [(&[1, 2][..], refused()), (&[1], Ok(())), (&[2], refused())] {
         let call = window.begin((9, 1), now).unwrap();
         assert_eq!(call.objects, objects);
@@ -50,7 +51,7 @@ fn the_messages_of_a_refused_group_are_sent_alone() {
 
 #[test]
 fn retries_get_a_share_of_the_calls_and_half_of_the_lanes() {
-    let (mut window, now) = (window(&[1, 2, 3, 4, 5, 6, 7, 8], &[20, 21, 22]), Instant::now());
+    let (mut window, now) = (window(&[1, 2, 3, 4, 5, 6, 7, 8], &[20, 21, 22]), timer::now());
     let mut next = || {
         let call = window.begin((1, 1), now).unwrap();
         window.end(&call, Ok(()), now);

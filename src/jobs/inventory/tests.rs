@@ -9,7 +9,7 @@ use crate::store::Bucket;
 use crate::store::ListQuery;
 use crate::store::tests::Fixture;
 use crate::sys::clock::ManualClock;
-use crate::sys::entropy::SystemEntropy;
+use crate::sys::entropy::seeded;
 
 /// Bucket policy from the AWS documentation.
 const POLICY: &str = r#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"Service":"s3.amazonaws.com"},
@@ -56,7 +56,7 @@ impl InventoryFixture {
         };
         let all = BucketConfigurations(inventories.iter().map(read).collect());
         change(&fixture, &pics, |row| row.configure(&all)).await;
-        let job = InventoryJob::new(Arc::clone(&fixture.store), clock.clone(), Arc::new(SystemEntropy));
+        let job = InventoryJob::new(Arc::clone(&fixture.store), clock.clone(), Arc::new(seeded()));
         Self { fixture, job, clock }
     }
 
@@ -125,7 +125,7 @@ async fn inventories_are_written_daily_or_weekly() {
     let mut next = InventoryJob::new(
         Arc::clone(&inventories.fixture.store),
         inventories.clock.clone(),
-        Arc::new(SystemEntropy),
+        Arc::new(seeded()),
     );
     next.resume(&inventories.job.cursor());
     inventories.job = next;

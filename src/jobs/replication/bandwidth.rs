@@ -4,6 +4,8 @@ use std::cell::Cell;
 use std::time::Duration;
 use std::time::Instant;
 
+use crate::sys::timer;
+
 /// Unused part of the limit that copies can catch up on.
 const BURST: Duration = Duration::from_millis(100);
 
@@ -19,7 +21,7 @@ pub struct Bandwidth {
 
 impl Default for Bandwidth {
     fn default() -> Self {
-        Self { bytes_per_second: Cell::new(0), used_until: Cell::new(Instant::now()) }
+        Self { bytes_per_second: Cell::new(0), used_until: Cell::new(timer::now()) }
     }
 }
 
@@ -27,7 +29,7 @@ impl Bandwidth {
     /// Sets the limit; 0 for none.
     pub fn limit(&self, bytes_per_second: u64) {
         if self.bytes_per_second.replace(bytes_per_second) != bytes_per_second {
-            self.used_until.set(Instant::now());
+            self.used_until.set(timer::now());
         }
     }
 
@@ -37,17 +39,17 @@ impl Bandwidth {
         if rate == 0 {
             return;
         }
-        let earliest = Instant::now().checked_sub(BURST).unwrap_or_else(Instant::now);
+        let earliest = timer::now().checked_sub(BURST).unwrap_or_else(timer::now);
         let begin = self.used_until.get().max(earliest);
         let cost = Duration::from_secs_f64(bytes as f64 / rate as f64);
         let end = begin + cost;
         self.used_until.set(end);
         while self.bytes_per_second.get() == rate {
-            let rest = end.saturating_duration_since(Instant::now());
+            let rest = end.saturating_duration_since(timer::now());
             if rest.is_zero() {
                 return;
             }
-            tokio::time::sleep(rest.min(SLEEP_MAX)).await;
+            timer::sleep(rest.min(SLEEP_MAX)).await;
         }
     }
 }

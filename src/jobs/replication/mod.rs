@@ -45,6 +45,7 @@ use crate::store::Store;
 use crate::store::refused_queue;
 use crate::store::skipped_queue;
 use crate::sys::clock::Clock;
+use crate::sys::timer;
 
 pub use bandwidth::Bandwidth;
 use copier::Copier;
@@ -122,9 +123,9 @@ impl ReplicationJob {
                     .await?;
             }
         }
-        if self.measured.is_none_or(|last| last.elapsed() > MEASURES) {
+        if self.measured.is_none_or(|last| timer::since(last) > MEASURES) {
             self.measure(&targets).await?;
-            self.measured = Some(Instant::now());
+            self.measured = Some(timer::now());
         }
         self.tasks.retain(|target| targets.contains(target));
         for target in targets {

@@ -25,6 +25,7 @@ use crate::s3::event::EventType;
 use crate::store::QueueCursor;
 use crate::store::refused_queue;
 use crate::store::skipped_queue;
+use crate::sys::timer;
 
 /// Number of objects that are copied at the same time.
 const PARALLEL: usize = 16;
@@ -77,7 +78,7 @@ impl Drop for BusyKey<'_> {
 
 impl<'a> Queue<'a> {
     pub(super) fn new(copier: &'a Copier, status: &'a TargetStatus, consumer: &'a QueueConsumer) -> Self {
-        let (busy, retries) = (RefCell::default(), Cell::new((Instant::now(), 0)));
+        let (busy, retries) = (RefCell::default(), Cell::new((timer::now(), 0)));
         Self { copier, status, consumer, busy, is_repeated: Cell::new(true), retries }
     }
 
@@ -111,9 +112,9 @@ impl<'a> Queue<'a> {
             };
             // The watch of the target shows why it does not answer.
             let pause = if outcome.await == Err(PassError::Suspended) { TICK } else { RETRY_REFUSED };
-            let begun = Instant::now();
-            while begun.elapsed() < pause && requests().await == before {
-                tokio::time::sleep(TICK).await;
+            let begun = timer::now();
+            while timer::since(begun) < pause && requests().await == before {
+                timer::sleep(TICK).await;
             }
         }
     }
@@ -161,11 +162,11 @@ impl<'a> Queue<'a> {
             }
             if running.is_empty() && !window.waiting.is_empty() {
                 // The other queue copies these objects.
-                tokio::time::sleep(TICK / 10).await;
+                timer::sleep(TICK / 10).await;
                 continue;
             }
             // New changes are read meanwhile, because a large object can take hours.
-            let Ok(ended) = tokio::time::timeout(TICK, running.next()).await else { continue };
+            let Ok(ended) = timer::timeout(TICK, running.next()).await else { continue };
             let Some((result, change, _key)) = ended else { return Ok(()) };
             self.record(cursor, &change, result).await?;
         }
@@ -209,7 +210,7 @@ impl<'a> Queue<'a> {
             if !matches!(result, Err(CopyError::Unavailable(_))) || change.was_refused || !self.take_retry() {
                 break;
             }
-            tokio::time::sleep(backoff.next_delay()).await;
+            timer::sleep(backoff.next_delay()).await;
             // The attempt may have succeeded although its answer is lost.
             change.is_repeated.set(true);
             result = self.copier.copy(change).await;
@@ -229,7 +230,7 @@ impl<'a> Queue<'a> {
     fn take_retry(&self) -> bool {
         let (since, count) = self.retries.get();
         let (since, count) =
-            if since.elapsed() > RETRY_REFUSED { (Instant::now(), 0) } else { (since, count) };
+            if timer::since(since) > RETRY_REFUSED { (timer::now(), 0) } else { (since, count) };
         self.retries.set((since, count + 1));
         count < RETRY_BUDGET
     }

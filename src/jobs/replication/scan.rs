@@ -36,6 +36,7 @@ use crate::store::RuleEffect;
 use crate::store::VersionItem;
 use crate::store::removals_queue;
 use crate::store::rule_effect;
+use crate::sys::timer;
 
 /// Number of versions that are read at once.
 const PAGE: usize = if cfg!(test) { 3 } else { 500 };
@@ -99,7 +100,7 @@ impl Scanner<'_> {
                 // If the metadata has failed, the status shows that.
                 let _ = self.copier.store.job_state().change_replication_state(&self.target.id, note).await;
             }
-            tokio::time::sleep(PAUSE).await;
+            timer::sleep(PAUSE).await;
         }
     }
 
@@ -137,7 +138,7 @@ impl Scanner<'_> {
             jobs.change_replication_state(id, save).await?;
             let queue = std::slice::from_ref(&self.copier.arn);
             while pass.scan.copies() && jobs.waiting_events(queue).await?.0 >= QUEUE_MAX {
-                tokio::time::sleep(PAUSE).await;
+                timer::sleep(PAUSE).await;
             }
             self.consumer.check().await?;
         }
@@ -158,7 +159,7 @@ impl Scanner<'_> {
             .first()
             .is_some_and(|(_, change)| change.record.at <= begun)
         {
-            tokio::time::sleep(PAUSE).await;
+            timer::sleep(PAUSE).await;
             self.consumer.check().await?;
             ask().await?;
         }

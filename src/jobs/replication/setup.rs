@@ -21,6 +21,7 @@ use crate::s3::name::ObjectKey;
 use crate::s3::replication::PROBE;
 use crate::store::Original;
 use crate::store::Store;
+use crate::sys::timer;
 
 /// Retention of the probe in a bucket that would keep it for longer.
 const PROBE_RETENTION: Duration = Duration::from_secs(3);
@@ -100,7 +101,7 @@ impl Remote {
             Err(_) => Ok(None),
         };
         if has_lock {
-            tokio::time::sleep(PROBE_RETENTION + Duration::from_secs(1)).await;
+            timer::sleep(PROBE_RETENTION + Duration::from_secs(1)).await;
         }
         self.delete(PROBE, &created, Vec::new()).await?;
         match is_own {

@@ -27,6 +27,7 @@ use crate::s3::name::BucketName;
 use crate::s3::name::ObjectKey;
 use crate::store::Bucket;
 use crate::store::Error;
+use crate::sys::timer;
 
 /// Time between two updates of the state of a target.
 const TICK: Duration = Duration::from_secs(1);
@@ -161,7 +162,7 @@ impl TargetWatch<'_> {
                     );
                 }
             }
-            tokio::time::sleep(TICK).await;
+            timer::sleep(TICK).await;
         }
     }
 
@@ -178,7 +179,7 @@ impl TargetWatch<'_> {
         let has_failed = last.as_ref().is_some_and(|last| last.error.is_some());
         let interval = if is_holdall || has_failed { HOLDALL_INTERVAL } else { OTHER_INTERVAL };
         let is_new = state.witness.is_none() && seen.site().is_none() && !seen.copies.borrow().is_empty();
-        match last.as_mut().filter(|last| last.at.elapsed() < interval && (has_failed || !is_new)) {
+        match last.as_mut().filter(|last| timer::since(last.at) < interval && (has_failed || !is_new)) {
             Some(last) => last.is_outdated = has_changes,
             None => {
                 let error = within(RESPONSE_MAX, self.check(&bucket, &state))
@@ -186,7 +187,7 @@ impl TargetWatch<'_> {
                     .err()
                     .map(|error| error.to_string());
                 *last = Some(TargetCheck {
-                    at: Instant::now(),
+                    at: timer::now(),
                     is_outdated: has_changes && error.is_some(),
                     error,
                 });

@@ -11,15 +11,12 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
+use std::time::Instant;
 
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use tokio::sync::Mutex as AsyncMutex;
 use tokio::sync::Notify;
-use tokio::time::Instant;
-use tokio::time::sleep;
-use tokio::time::timeout;
-use tokio::time::timeout_at;
 
 use super::column;
 use super::engine::Engine;
@@ -44,6 +41,10 @@ use crate::meta::keys::ColumnFamily;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
 use crate::sys::failpoint::failpoint;
+use crate::sys::timer;
+use crate::sys::timer::sleep;
+use crate::sys::timer::timeout;
+use crate::sys::timer::timeout_at;
 
 /// Shortest time between two marks under writes. A restore that lacks only the changes of this time is not noticed.
 const MARK_INTERVAL: Duration = Duration::from_secs(5);
@@ -162,7 +163,7 @@ impl EngineBinding {
 
     /// Returns whether the part store keeps losing marks, as it does if servers use different ones.
     pub(super) fn is_losing_marks(&self) -> bool {
-        self.losses.lock()[0].is_some_and(|earlier| earlier.elapsed() < DOUBT_FOR)
+        self.losses.lock()[0].is_some_and(|earlier| timer::since(earlier) < DOUBT_FOR)
     }
 
     fn note_loss(&self) {
@@ -170,7 +171,7 @@ impl EngineBinding {
             "the part store had an older mark than a server has written to it, so the scrub verifies all parts"
         );
         let mut losses = self.losses.lock();
-        *losses = [losses[1], Some(Instant::now())];
+        *losses = [losses[1], Some(timer::now())];
     }
 
     fn hurry(&self) {
@@ -252,11 +253,11 @@ impl Engine {
     pub(super) async fn confirm(&self, age_max: Duration) -> Result<(), Error> {
         let Some(binding) = self.binding.get() else { return Ok(()) };
         let mut confirmed = binding.confirmed.lock().await;
-        if confirmed.is_some_and(|at| at.elapsed() < age_max) {
+        if confirmed.is_some_and(|at| timer::since(at) < age_max) {
             return Ok(());
         }
         let compared = timeout(ADMIT_MAX, self.compare(binding)).await;
-        *confirmed = Some(Instant::now());
+        *confirmed = Some(timer::now());
         match compared {
             Ok(Err(error)) if error.is_refusal() => Err(error),
             _ => Ok(()),
@@ -265,7 +266,7 @@ impl Engine {
 
     /// Runs queries on the trusted database. Behind pgbouncer, an open connection can lead to another one at any time.
     async fn on_primary<T>(&self, queries: impl AsyncFnOnce(&Link) -> Result<T, Error>) -> Result<T, Error> {
-        let deadline = Instant::now() + READ_MAX;
+        let deadline = timer::now() + READ_MAX;
         let link = self.scanning(deadline).await?;
         let answer = async {
             if !link
@@ -388,8 +389,8 @@ impl Engine {
             return Ok(None);
         }
         let mut permit = binding.permit.lock().await;
-        if permit.as_ref().is_none_or(|(since, _)| since.elapsed() > PERMIT_FOR) {
-            let since = Instant::now();
+        if permit.as_ref().is_none_or(|(since, _)| timer::since(since) > PERMIT_FOR) {
+            let since = timer::now();
             let marks = self.compare(binding).await?;
             if marks.own.has_lost(&marks.stored) {
                 binding.hurry();

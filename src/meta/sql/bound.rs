@@ -5,10 +5,6 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use tokio::time::Instant;
-use tokio::time::sleep;
-use tokio::time::timeout;
-
 use super::SqlMetadataStore;
 use super::binding::EngineBinding;
 use super::binding::MarkStore;
@@ -23,6 +19,9 @@ use crate::base::Timestamp;
 use crate::meta::Error;
 use crate::meta::Transaction;
 use crate::meta::records::Empty;
+use crate::sys::timer;
+use crate::sys::timer::sleep;
+use crate::sys::timer::timeout;
 
 /// Time for which a start waits for a mark that another server is writing.
 const SETTLE_MAX: Duration = Duration::from_secs(if cfg!(test) { 3 } else { 8 });
@@ -324,13 +323,13 @@ impl Engine {
     /// Waits until the part store has the mark that the database has now. `otherwise` is the reason if it does not get it.
     async fn await_newest_mark(&self, otherwise: Mismatch) -> Result<(), Error> {
         let Some(binding) = self.binding.get() else { return Ok(()) };
-        let (deadline, mut wanted) = (Instant::now() + SETTLE_MAX, None);
+        let (deadline, mut wanted) = (timer::now() + SETTLE_MAX, None);
         loop {
             let marks = self.compare(binding).await?;
             if marks.stored.sequence >= *wanted.get_or_insert(marks.own.sequence) {
                 return Ok(());
             }
-            if Instant::now() > deadline {
+            if timer::now() > deadline {
                 return Err(refused(&otherwise));
             }
             sleep(PAUSE).await;

@@ -5,11 +5,8 @@
 //! warning: PostgreSQL reports a commit that is not on its synchronous standby as a success with a warning.
 
 use std::time::Duration;
+use std::time::Instant;
 
-use tokio::time::Instant;
-use tokio::time::sleep;
-use tokio::time::timeout;
-use tokio::time::timeout_at;
 use tokio_postgres::error::SqlState;
 
 use super::changes::BranchOptions;
@@ -28,6 +25,10 @@ use crate::meta::CommitError;
 use crate::meta::Error;
 use crate::meta::transaction::Transaction;
 use crate::sys::backoff::Backoff;
+use crate::sys::timer;
+use crate::sys::timer::sleep;
+use crate::sys::timer::timeout;
+use crate::sys::timer::timeout_at;
 
 /// Time limit for a commit.
 const COMMIT_MAX: Duration = Duration::from_secs(30);
@@ -79,7 +80,7 @@ impl Engine {
         if changes.changes_data {
             self.confirm(CONFIRM_AFTER).await.map_err(CommitError::Unavailable)?;
         }
-        let begun = Instant::now();
+        let begun = timer::now();
         let deadline = begun + COMMIT_MAX;
         let mut backoff = RETRY;
         for attempt in 0..ATTEMPTS {
@@ -94,11 +95,11 @@ impl Engine {
                 _ => {}
             }
             match result {
-                Err(Refusal::Again(_)) if Instant::now() >= deadline => break,
+                Err(Refusal::Again(_)) if timer::now() >= deadline => break,
                 Ok(revision) => {
                     self.metrics
                         .get()
-                        .inspect(|metrics| metrics.commit_group(1, begun.elapsed().as_secs_f64()));
+                        .inspect(|metrics| metrics.commit_group(1, timer::since(begun).as_secs_f64()));
                     return Ok(revision);
                 }
                 Err(Refusal::Conflict(which)) => return Err(CommitError::Conflict { which }),

@@ -7,15 +7,13 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
+use std::time::Instant;
 
 use parking_lot::Mutex;
 use tokio::sync::Mutex as AsyncMutex;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::sync::Semaphore;
 use tokio::task::JoinHandle;
-use tokio::time::Instant;
-use tokio::time::sleep;
-use tokio::time::timeout_at;
 use tokio_postgres::Row;
 use tokio_postgres::error::SqlState;
 
@@ -34,6 +32,9 @@ use super::statements::Statement;
 use super::usage::Slots;
 use crate::meta::Error;
 use crate::sys::metrics::Metrics;
+use crate::sys::timer;
+use crate::sys::timer::sleep;
+use crate::sys::timer::timeout_at;
 
 /// Number of connections for reads.
 const SHARED: usize = 4;
@@ -205,7 +206,7 @@ impl Engine {
 
     /// Opens a connection. Tries again for some time, unless the database has been away for longer.
     pub(super) async fn connect(&self) -> Result<Link, Error> {
-        let deadline = Instant::now() + CONNECT_MAX;
+        let deadline = timer::now() + CONNECT_MAX;
         loop {
             let unreached =
                 |failure: &Unreached| Error::database("connect", "to the database", &failure.reason);
@@ -220,7 +221,7 @@ impl Engine {
                 Err(_) => Error::database("connect", "to the database", "no answer"),
             };
             self.health.failed(&error.to_string());
-            if self.health.is_away() || Instant::now() + PAUSE >= deadline {
+            if self.health.is_away() || timer::now() + PAUSE >= deadline {
                 return Err(error);
             }
             sleep(PAUSE).await;
@@ -244,7 +245,7 @@ impl Engine {
 
     /// Returns a connection for a transaction that changes data.
     pub(super) async fn committing(&self) -> Result<Lease<'_>, Error> {
-        self.lease(&self.commits, Instant::now() + READ_MAX).await
+        self.lease(&self.commits, timer::now() + READ_MAX).await
     }
 
     /// Returns a connection for a listing or a scan.
@@ -293,7 +294,7 @@ impl Engine {
 
     /// Reads rows. If the connection is lost, reads them with another one.
     pub(super) async fn read(&self, step: &Step) -> Result<Vec<Row>, Error> {
-        let deadline = Instant::now() + READ_MAX;
+        let deadline = timer::now() + READ_MAX;
         let silent = || {
             self.health.failed("no answer to a read");
             Error::database("read", "the database", "no answer")
@@ -305,7 +306,7 @@ impl Engine {
                     self.health.answered();
                     return Ok(rows);
                 }
-                Ok(Err(error)) if is_lost(&error) && Instant::now() < deadline => link.retire(),
+                Ok(Err(error)) if is_lost(&error) && timer::now() < deadline => link.retire(),
                 Ok(Err(error)) => return Err(failure("read", &error)),
                 Err(_) => {
                     link.retire();
@@ -317,7 +318,7 @@ impl Engine {
 
     /// Reads rows in the order of their keys. A long result does not delay other reads.
     pub(super) async fn scan(&self, step: &Step) -> Result<Vec<Row>, Error> {
-        let deadline = Instant::now() + READ_MAX;
+        let deadline = timer::now() + READ_MAX;
         loop {
             let link = self.scanning(deadline).await?;
             match timeout_at(deadline, link.rows(step)).await {
@@ -327,7 +328,7 @@ impl Engine {
                     return Ok(rows);
                 }
                 Ok(Err(error))
-                    if is_lost(&error) && step.statement.can_be_repeated() && Instant::now() < deadline => {}
+                    if is_lost(&error) && step.statement.can_be_repeated() && timer::now() < deadline => {}
                 Ok(Err(error)) => return Err(failure("scan", &error)),
                 Err(_) => return Err(Error::database("scan", "the database", "no answer")),
             }
@@ -384,7 +385,7 @@ impl Engine {
     /// Reads with a new connection, while requests fail at once.
     async fn look(&self) -> Result<(), Error> {
         let (link, read) = (self.connect().await?, Step::new(Statement::Generations, []));
-        if let Ok(Ok(_)) = timeout_at(Instant::now() + READ_MAX, link.rows(&read)).await {
+        if let Ok(Ok(_)) = timeout_at(timer::now() + READ_MAX, link.rows(&read)).await {
             self.health.admitted();
         }
         Ok(())

@@ -8,6 +8,8 @@ use std::time::Instant;
 
 use parking_lot::Mutex;
 
+use crate::sys::timer;
+
 /// Time without any answer after which the database counts as unreachable.
 const SILENT_MAX: Duration = Duration::from_secs(5);
 
@@ -35,7 +37,7 @@ pub(super) struct Health {
 impl Health {
     pub(super) fn new() -> Self {
         Self {
-            start: Instant::now(),
+            start: timer::now(),
             answered: AtomicU64::new(0),
             is_away: AtomicBool::new(false),
             failure: Mutex::default(),
@@ -46,7 +48,7 @@ impl Health {
 
     /// Records that the database has answered. A late answer of a database that was refused meanwhile does not end the refusal.
     pub(super) fn answered(&self) {
-        self.answered.store(self.start.elapsed().as_millis() as u64, Ordering::Relaxed);
+        self.answered.store(timer::since(self.start).as_millis() as u64, Ordering::Relaxed);
         if self.is_away() && self.refusal().is_none() {
             self.admitted();
         }
@@ -54,7 +56,7 @@ impl Health {
 
     /// Records that a new connection was admitted and has answered.
     pub(super) fn admitted(&self) {
-        self.answered.store(self.start.elapsed().as_millis() as u64, Ordering::Relaxed);
+        self.answered.store(timer::since(self.start).as_millis() as u64, Ordering::Relaxed);
         if self.is_away.swap(false, Ordering::AcqRel) {
             *self.failure.lock() = Default::default();
             tracing::info!("the metadata database answers again");
@@ -63,7 +65,7 @@ impl Health {
 
     /// Records whether a commit was acknowledged or refused, or had no known outcome.
     pub(super) fn committed(&self, is_known: bool) {
-        let (now, order) = (self.start.elapsed().as_millis() as u64, Ordering::AcqRel);
+        let (now, order) = (timer::since(self.start).as_millis() as u64, Ordering::AcqRel);
         match is_known {
             true => self.refusing_since.store(0, Ordering::Release),
             false => drop(self.refusing_since.compare_exchange(0, now.max(1), order, Ordering::Relaxed)),
@@ -73,14 +75,14 @@ impl Health {
     /// Records the error of a commit, if the database lacks space or memory (class 53), or its disk has failed (class 58).
     pub(super) fn note_write_error(&self, error: &tokio_postgres::Error) {
         if error.code().is_some_and(|state| matches!(state.code().get(..2), Some("53" | "58"))) {
-            *self.write_failure.lock() = Some((Instant::now(), super::describe(error)));
+            *self.write_failure.lock() = Some((timer::now(), super::describe(error)));
         }
     }
 
     /// Returns the reason of a recent error that [`Self::note_write_error`] has recorded.
     pub(super) fn write_failure(&self) -> Option<String> {
         let failure = self.write_failure.lock();
-        failure.as_ref().filter(|(at, _)| at.elapsed() < WRITE_FAILURE_SHOWN).map(|(_, why)| why.clone())
+        failure.as_ref().filter(|(at, _)| timer::since(at) < WRITE_FAILURE_SHOWN).map(|(_, why)| why.clone())
     }
 
     /// Records that the database did not answer.
@@ -116,7 +118,7 @@ impl Health {
     /// Returns the time since the last answer.
     pub(super) fn silence(&self) -> Duration {
         let answered = Duration::from_millis(self.answered.load(Ordering::Relaxed));
-        self.start.elapsed().saturating_sub(answered)
+        timer::since(self.start).saturating_sub(answered)
     }
 
     /// Returns whether the database has not answered for some time.
@@ -132,6 +134,6 @@ impl Health {
     /// Returns whether no commit has been acknowledged for some time, although there were some.
     pub(super) fn is_refusing(&self) -> bool {
         let since = Duration::from_millis(self.refusing_since.load(Ordering::Acquire));
-        !since.is_zero() && self.start.elapsed().saturating_sub(since) >= REFUSING_MAX
+        !since.is_zero() && timer::since(self.start).saturating_sub(since) >= REFUSING_MAX
     }
 }

@@ -6,10 +6,9 @@
 //! keys have no common prefix, a range is faster.
 
 use std::sync::Arc;
+use std::time::Instant;
 
 use tokio::runtime::Handle;
-use tokio::time::Instant;
-use tokio::time::timeout_at;
 use tokio_postgres::Row;
 
 use super::column;
@@ -25,6 +24,8 @@ use crate::meta::Error;
 use crate::meta::cursor::RowCursor;
 use crate::meta::keys;
 use crate::meta::keys::RowKey;
+use crate::sys::timer;
+use crate::sys::timer::timeout_at;
 
 /// Maximum number of rows that are fetched at once.
 const ROWS_MAX: usize = 1001;
@@ -40,7 +41,7 @@ impl Engine {
         list: impl Fn(&Session<'_>) -> Result<T, Error> + Send + 'static,
     ) -> Result<T, Error> {
         let run = move || {
-            let deadline = Instant::now() + READ_MAX;
+            let deadline = timer::now() + READ_MAX;
             loop {
                 let link = Handle::current().block_on(self.scanning(deadline))?;
                 let session = Session { link: &link, deadline, is_snapshot, is_lost: false.into() };
@@ -53,7 +54,7 @@ impl Engine {
                     self.health.answered();
                     link.give_back();
                 }
-                if !is_lost || Instant::now() >= deadline {
+                if !is_lost || timer::now() >= deadline {
                     return result;
                 }
             }

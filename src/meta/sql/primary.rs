@@ -11,14 +11,14 @@ use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 use parking_lot::Mutex;
 use tokio::sync::Mutex as AsyncMutex;
-use tokio::time::Instant;
-use tokio::time::timeout;
-use tokio::time::timeout_at;
 
 use super::engine::Engine;
 use super::instance::DatabaseInstance;
 use super::link::Link;
 use super::link::Unreached;
+use crate::sys::timer;
+use crate::sys::timer::timeout;
+use crate::sys::timer::timeout_at;
 
 /// Time for which other hosts may still answer after an unknown primary has. A dead host must not delay a failover.
 const GRACE: Duration = Duration::from_secs(1);
@@ -88,7 +88,7 @@ impl Engine {
                     return self.choose(vec![link]).await;
                 }
                 Ok(link) if !link.instance.is_standby || self.is_read_only => {
-                    deadline.get_or_insert_with(|| Instant::now() + GRACE);
+                    deadline.get_or_insert_with(|| timer::now() + GRACE);
                     candidates.push(link);
                 }
                 Ok(_) => failures.push(Unreached::passing(format!(

@@ -4,7 +4,6 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::timeout;
 use tokio_postgres::Row as SqlRow;
 
 use super::SqlMetadataStore;
@@ -21,6 +20,7 @@ use crate::meta::Error;
 use crate::meta::Row;
 use crate::meta::RowKey;
 use crate::meta::RowPage;
+use crate::sys::timer::timeout;
 
 /// A backup copies parts between two reads, so the usual limit for an idle transaction is too short.
 const BEGIN: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; \

@@ -8,8 +8,6 @@
 
 use std::collections::BTreeMap;
 use std::collections::HashMap;
-use std::hash::BuildHasher;
-use std::hash::RandomState;
 
 use parking_lot::Mutex;
 
@@ -24,6 +22,8 @@ use crate::meta::transaction::Expect;
 use crate::meta::transaction::UsageDelta;
 use crate::meta::transaction::Write;
 use crate::s3::versioning::Versioning;
+use crate::sys::entropy::Entropy as _;
+use crate::sys::entropy::SystemEntropy;
 
 /// Maximum number of rows of a bucket.
 const SLOTS: u32 = u64::BITS;
@@ -291,7 +291,9 @@ impl Slot {
 
 impl Slots {
     pub(super) fn new() -> Self {
-        let first = RandomState::new().hash_one(0) as u32 % SLOTS;
+        let mut random = [0; 4];
+        SystemEntropy.fill(&mut random);
+        let first = u32::from_le_bytes(random) % SLOTS;
         Self { first, buckets: Mutex::default() }
     }
 

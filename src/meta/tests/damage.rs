@@ -10,6 +10,7 @@ use super::replicas::wait_for;
 use super::replicas::wait_for_all;
 use super::replicas::write;
 use super::*;
+use crate::sys::timer;
 
 /// Returns the files of a replica whose names contain `kind`, largest first.
 fn files(replica: &Path, kind: &str) -> Vec<PathBuf> {
@@ -222,7 +223,7 @@ fn the_only_replica_without_files_stops_commits() {
     write(&meta, 0..20).unwrap();
     std::fs::remove_dir_all(places.path(0)).unwrap();
     wait_for("it is noticed", || meta.has_stopped());
-    std::thread::sleep(std::time::Duration::from_secs(3));
+    timer::block_for(std::time::Duration::from_secs(3));
     assert!(meta.has_stopped());
     let refused = write(&meta, 20..21).unwrap_err().to_string();
     assert!(refused.contains("its files are missing"), "{refused}");
@@ -245,7 +246,7 @@ fn nothing_is_written_to_a_missing_volume() {
     let failed = |role| matches!(role, Role::Failed { reason } if reason.contains("its volume is missing"));
     wait_for("it is noticed", || failed(places.role(&meta, 2)));
     write(&meta, 20..30).unwrap();
-    std::thread::sleep(std::time::Duration::from_secs(2));
+    timer::block_for(std::time::Duration::from_secs(2));
     assert_eq!(std::fs::read_dir(mount).unwrap().count(), 0);
     std::fs::remove_dir(mount).unwrap();
     std::fs::rename(&away, mount).unwrap();

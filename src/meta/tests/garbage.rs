@@ -1,9 +1,8 @@
-use std::time::Instant;
-
 use bytes::Bytes;
 
 use super::*;
 use crate::base::BlobId;
+use crate::sys::timer;
 
 const COUNT: u32 = 1600;
 const BODY_BYTES: usize = 128 << 10;
@@ -51,11 +50,11 @@ fn bodies_are_written_once_and_the_space_of_deleted_ones_is_reclaimed() {
         meta.commit(transaction).unwrap();
     }
     flush(&database);
-    let began = Instant::now();
+    let began = timer::now();
     while blob_file_bytes(&database) > written / 2 {
-        let waited = began.elapsed();
+        let waited = timer::since(began);
         assert!(waited < Duration::from_secs(120), "{} of {written}", blob_file_bytes(&database));
-        std::thread::sleep(Duration::from_millis(100));
+        timer::block_for(Duration::from_millis(100));
     }
     for number in 0..COUNT {
         let expected = if number % 3 == 0 { Lookup::Found(body(number)) } else { Lookup::Absent };

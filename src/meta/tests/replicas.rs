@@ -1,12 +1,12 @@
 use std::path::Path;
 use std::path::PathBuf;
 use std::time::Duration;
-use std::time::Instant;
 
 use bytes::Bytes;
 
 use super::*;
 use crate::base::BlobId;
+use crate::sys::timer;
 
 /// Directories for replicas.
 pub(super) struct Places {
@@ -51,10 +51,10 @@ impl Places {
 pub(super) const PATIENCE: Duration = Duration::from_secs(30);
 
 pub(super) fn wait_for(what: &str, mut holds: impl FnMut() -> bool) {
-    let begun = Instant::now();
+    let begun = timer::now();
     while !holds() {
-        assert!(begun.elapsed() < PATIENCE, "waited in vain until {what}");
-        std::thread::sleep(Duration::from_millis(5));
+        assert!(timer::since(begun) < PATIENCE, "waited in vain until {what}");
+        timer::block_for(Duration::from_millis(5));
     }
 }
 

@@ -38,6 +38,7 @@ use crate::store::records;
 use crate::store::records::BucketListeners;
 use crate::sys::clock::Clock;
 use crate::sys::peer::Peer;
+use crate::sys::timer;
 
 /// Time until a rule ends if it is not renewed, because the client or this server has gone.
 const LIFETIME: Duration = Duration::from_secs(60);
@@ -168,7 +169,7 @@ pub(super) fn bucket_message(store: &Store, bucket: &records::Bucket, name: &str
 pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<Messages, Error> {
     let Input { bucket, events, prefix, suffix, ping } = input;
     let rule = new_rule(call, WantedEvents { events, prefix, suffix, ping })?;
-    let now = Instant::now();
+    let now = timer::now();
     let mut listener = Listener {
         store: Arc::clone(&call.service.store),
         clock: Arc::clone(&call.service.clock),
@@ -207,7 +208,7 @@ impl Listener {
     async fn renew(&mut self) -> Result<(), Error> {
         let now = self.clock.now();
         self.rule.id = now.plus(LIFETIME).as_millis().to_string();
-        self.renewed = Instant::now();
+        self.renewed = timer::now();
         put_rule(&self.store, &self.bucket, &self.rule, now).await
     }
 
@@ -248,14 +249,14 @@ impl Listener {
             if self.store.has_ended_listening() {
                 return None;
             }
-            if self.renewed.elapsed() > LIFETIME / 3
+            if timer::since(self.renewed) > LIFETIME / 3
                 && let Err(error) = self.renew().await
             {
                 tracing::debug!(bucket = self.bucket.record.name, %error, "a client cannot listen any more");
                 return None;
             }
-            if self.checked.elapsed() > REMOVAL_INTERVAL {
-                self.checked = Instant::now();
+            if timer::since(self.checked) > REMOVAL_INTERVAL {
+                self.checked = timer::now();
                 if self.removal().await.is_some() {
                     return None;
                 }
@@ -267,8 +268,8 @@ impl Listener {
                 .map(|(_, event)| event.record.message(event.revision, MessageFormat::Listening) + "\n")
                 .collect();
             // Only a write shows whether a client that has closed its sending side is still there.
-            let is_ping_due =
-                self.sent.elapsed() >= self.ping || self.peer.as_ref().is_some_and(|peer| peer.has_closed());
+            let is_ping_due = timer::since(self.sent) >= self.ping
+                || self.peer.as_ref().is_some_and(|peer| peer.has_closed());
             if (is_ping_due || !messages.is_empty())
                 && let Err(error) = self.authorize().await
             {
@@ -277,15 +278,15 @@ impl Listener {
             }
             if !messages.is_empty() {
                 self.store.job_state().forget_events(events.into_iter().map(|(row, _)| row)).await.ok()?;
-                self.sent = Instant::now();
+                self.sent = timer::now();
                 return Some(messages.into());
             }
             if is_ping_due {
-                tokio::time::sleep(INTERVAL).await;
-                self.sent = Instant::now();
+                timer::sleep(INTERVAL).await;
+                self.sent = timer::now();
                 return Some(Bytes::from_static(b" "));
             }
-            tokio::time::sleep(INTERVAL).await;
+            timer::sleep(INTERVAL).await;
         }
     }
 }

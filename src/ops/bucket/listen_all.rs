@@ -40,6 +40,7 @@ use crate::store::Store;
 use crate::store::bucket_index::BucketTerm;
 use crate::store::records;
 use crate::sys::peer::Peer;
+use crate::sys::timer;
 
 /// Action that allows a client to listen to all buckets.
 const ACTION: &str = "s3:ListenNotification";
@@ -92,8 +93,8 @@ pub(crate) async fn run(call: &OperationContext<'_>, wanted: WantedEvents) -> Re
         buckets: buckets_of(&store, &owner, BUCKETS_MAX).await?,
         generation,
         notices: VecDeque::new(),
-        renewed: Instant::now(),
-        sent: Instant::now(),
+        renewed: timer::now(),
+        sent: timer::now(),
         peer: Peer::current(),
         store,
         owner,
@@ -187,7 +188,7 @@ impl AccountListener {
     async fn renew(&mut self) -> Result<(), Error> {
         let now = self.now();
         self.rule.id = now.plus(LIFETIME).as_millis().to_string();
-        self.renewed = Instant::now();
+        self.renewed = timer::now();
         let (store, rule) = (&*self.store, &self.rule);
         if !store.buckets().set_account_listener(&self.owner, &rule.arn, Some(rule)).await? {
             let message = format!("{ACCOUNT_LISTENERS_MAX} clients already listen to all buckets");
@@ -289,23 +290,23 @@ impl AccountListener {
     /// Returns the next messages, or a space after some time. `None` if the server stops.
     async fn next(&mut self) -> Result<Option<Bytes>, Error> {
         while !self.store.has_ended_listening() {
-            if self.renewed.elapsed() > LIFETIME / 3 {
+            if timer::since(self.renewed) > LIFETIME / 3 {
                 self.renew().await?;
             }
             let messages = self.take_messages().await?;
             let is_idle = messages.is_empty();
             if is_idle {
-                tokio::time::sleep(INTERVAL).await;
+                timer::sleep(INTERVAL).await;
             }
             // Only a write shows whether a client that has closed its sending side is still there.
-            let is_ping_due =
-                self.sent.elapsed() >= self.ping || self.peer.as_ref().is_some_and(|peer| peer.has_closed());
+            let is_ping_due = timer::since(self.sent) >= self.ping
+                || self.peer.as_ref().is_some_and(|peer| peer.has_closed());
             if is_idle && !is_ping_due {
                 continue;
             }
             let text = self.allowed_text(messages).await?;
             if is_ping_due || !text.is_empty() {
-                self.sent = Instant::now();
+                self.sent = timer::now();
                 return Ok(Some(if text.is_empty() { Bytes::from_static(b" ") } else { text.into() }));
             }
         }

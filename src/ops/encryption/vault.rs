@@ -26,6 +26,7 @@ use super::vault_lease::TokenStatus;
 use super::vault_lease::unexpected;
 use super::vault_token::VaultToken;
 use crate::crypto::DataKey;
+use crate::sys::timer;
 
 /// Response of a Vault.
 pub struct VaultResponse {
@@ -108,7 +109,7 @@ impl Vault {
     }
 
     fn add_to_cache(&self, sealed: &[u8], data_key: &DataKey) {
-        self.cache.insert(sealed.to_vec(), (data_key.clone(), Instant::now()));
+        self.cache.insert(sealed.to_vec(), (data_key.clone(), timer::now()));
     }
 
     /// Sends a request and returns this member of the response's `data`.
@@ -161,7 +162,7 @@ impl KeyService for Vault {
     fn open<'a>(&'a self, key: KeyId<'a>, sealed: &'a [u8]) -> KeyFuture<'a, DataKey> {
         Box::pin(async move {
             if let Some((data_key, inserted)) = self.cache.get(sealed)
-                && inserted.elapsed() < CACHE_TTL
+                && timer::since(inserted) < CACHE_TTL
             {
                 return Ok(data_key);
             }

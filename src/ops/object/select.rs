@@ -38,6 +38,7 @@ use crate::store::PendingTask;
 use crate::store::Store;
 use crate::store::ThreadPool;
 use crate::sys::peer::Peer;
+use crate::sys::timer;
 
 /// Number of concurrent queries. Each uses a full core, unless its client is slow.
 const QUERIES_MAX: usize = 4;
@@ -75,9 +76,9 @@ pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<SelectRepl
     let (bucket, object) = call.object(&input.name).await?;
     let encryption = object.record.body.encryption.as_deref();
     let data_key = call.data_key(encryption, input.customer_key.as_ref()).await?;
-    let deadline = tokio::time::Instant::now() + START_WAIT_MAX;
+    let deadline = timer::now() + START_WAIT_MAX;
     let processes = select::child::limits_for(&input.request).map(|limits| limits.processes);
-    let turn = tokio::time::timeout_at(deadline, turns::take(call.context.identity, processes)).await;
+    let turn = timer::timeout_at(deadline, turns::take(call.context.identity, processes)).await;
     let turn = turn.map_err(|_| Error::new(ErrorCode::Busy))??;
     let (requests, range_requests) = mpsc::unbounded_channel();
     let (messages, answer) = mpsc::channel(BUFFERED_MAX);
@@ -95,10 +96,10 @@ pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<SelectRepl
     })?;
     let reading =
         Box::pin(serve_ranges(Arc::clone(&call.service.store), (bucket, object, data_key), range_requests));
-    let probe = Peer::current().map(|peer| (peer, Box::pin(tokio::time::sleep(PROBE_INTERVAL))));
+    let probe = Peer::current().map(|peer| (peer, Box::pin(timer::sleep(PROBE_INTERVAL))));
     let mut answer =
         SelectReply { messages: answer, reading: Some(reading), first: None, probe, _query: query };
-    match tokio::time::timeout_at(deadline, answer.next()).await {
+    match timer::timeout_at(deadline, answer.next()).await {
         Ok(Some(Ok(first))) => answer.first = Some(first),
         Ok(Some(Err(error))) => return Err(Error::with(error.code, error.message)),
         Ok(None) => return Err(Error::new(ErrorCode::InternalError)),
@@ -114,7 +115,7 @@ pub struct SelectReply {
     reading: Option<Pin<Box<dyn Future<Output = ()>>>>,
     first: Option<Bytes>,
     /// The client, and the time of the next look at its connection.
-    probe: Option<(Rc<Peer>, Pin<Box<tokio::time::Sleep>>)>,
+    probe: Option<(Rc<Peer>, Pin<Box<timer::Sleep>>)>,
     /// Cancels a query that has not started when the stream is dropped.
     _query: PendingTask<()>,
 }
@@ -133,7 +134,7 @@ impl Stream for SelectReply {
         while let (Poll::Pending, Some((peer, timer))) = (&message, &mut self.probe)
             && timer.as_mut().poll(cx).is_ready()
         {
-            timer.as_mut().reset(tokio::time::Instant::now() + PROBE_INTERVAL);
+            timer.as_mut().reset(timer::now() + PROBE_INTERVAL);
             // Only a write shows whether a client that has closed its sending side is still there.
             if peer.has_closed() {
                 return Poll::Ready(Some(Ok(select::keep_alive().into())));

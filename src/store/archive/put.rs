@@ -2,7 +2,6 @@
 //! and releases the copies on the volumes.
 
 use std::time::Duration;
-use std::time::Instant;
 
 use bytes::BytesMut;
 
@@ -19,6 +18,7 @@ use crate::store::Error;
 use crate::store::Throttle;
 use crate::store::commit::StagedBlobs;
 use crate::sys::failpoint::failpoint;
+use crate::sys::timer;
 use crate::volume::BUFFER_BYTES;
 
 /// Time until sent files are deleted if no object references them by then. A request that was abandoned here
@@ -77,7 +77,7 @@ impl<'a> ArchiveQueue<'a> {
         let length = part.length().ok_or_else(lost)?;
         let mut from = 0;
         while from < length {
-            let (begun, end) = (Instant::now(), length.min(from + SLICE_BYTES));
+            let (begun, end) = (timer::now(), length.min(from + SLICE_BYTES));
             let mut slice = BytesMut::with_capacity((end - from) as usize);
             while from + (slice.len() as u64) < end {
                 let at = from + slice.len() as u64;
@@ -85,7 +85,7 @@ impl<'a> ArchiveQueue<'a> {
                 slice.extend_from_slice(&self.store.parts.read(&mut part, chunk).await?);
             }
             archive.put_slice((id, blob), from / SLICE_BYTES, slice.freeze()).await?;
-            throttle.spent(end - from, begun.elapsed()).await;
+            throttle.spent(end - from, timer::since(begun)).await;
             from = end;
         }
         archive.put_tail((id, blob), part.tail().ok_or_else(lost)?).await?;

@@ -1,8 +1,6 @@
 //! Restores of archived objects: part files are copied to the volumes for some days. The files in the archive
 //! stay.
 
-use std::time::Instant;
-
 use super::Version;
 use super::remote::SLICE_BYTES;
 use super::remote::read_range;
@@ -24,6 +22,7 @@ use crate::store::commit::StagedBlobs;
 use crate::store::engines::NewBlob;
 use crate::store::jobs::events::ObjectChange;
 use crate::sys::failpoint::failpoint;
+use crate::sys::timer;
 use crate::volume::BUFFER_BYTES;
 use crate::volume::BlockSums;
 use crate::volume::Tail;
@@ -147,7 +146,7 @@ impl<'a> ArchiveQueue<'a> {
         let mut sink = self.store.parts.create_with(blob, NewBlob::copy_of(&old, class)).await?;
         let (mut sums, mut rest, mut from) = (BlockSums::new(), Vec::new(), 0);
         while from < length {
-            let (begun, end) = (Instant::now(), length.min(from + SLICE_BYTES));
+            let (begun, end) = (timer::now(), length.min(from + SLICE_BYTES));
             let slice = read_range(remote, (id, blob), &old, from..end).await?;
             sums.update(&slice);
             for (number, bytes) in (0..).zip(slice.chunks(BUFFER_BYTES)) {
@@ -160,7 +159,7 @@ impl<'a> ArchiveQueue<'a> {
                 let writes = sink.write(buffer.share(), from + number * BUFFER_BYTES as u64);
                 sink.settle(writes).await?;
             }
-            throttle.spent(end - from, begun.elapsed()).await;
+            throttle.spent(end - from, timer::since(begun)).await;
             from = end;
         }
         let footer = old.footer();

@@ -27,6 +27,7 @@ use crate::store::tests::body;
 use crate::store::tests::compression::mixed;
 use crate::store::tests::compression::noise;
 use crate::store::tests::name;
+use crate::sys::timer;
 
 /// Archive in memory.
 #[derive(Default)]
@@ -254,7 +255,7 @@ async fn a_restored_object_is_on_the_volumes_until_it_expires() {
     assert!(fixture.get(&bucket, "key").await.unwrap() == content);
     assert_eq!(remote.asked.load(Ordering::Relaxed), asked, "it is read from the volumes");
 
-    tokio::time::sleep(day).await;
+    timer::sleep(day).await;
     settle(&fixture).await;
     assert_eq!(fixture.files().len(), 0);
     assert!(fixture.get(&bucket, "key").await.unwrap() == content);
@@ -392,8 +393,7 @@ async fn a_stop_at_any_archive_request_loses_and_leaks_nothing() {
                 ask_for_restoration(&fixture, &bucket, "key", 1).await;
             }
             *remote.hangs_at.lock() = Some(remote.asked.load(Ordering::Relaxed) + stop);
-            let is_cut_off =
-                tokio::time::timeout(Duration::from_millis(300), settle(&fixture)).await.is_err();
+            let is_cut_off = timer::timeout(Duration::from_millis(300), settle(&fixture)).await.is_err();
             *remote.hangs_at.lock() = None;
             let fixture = fixture.reopen().with_archive(remote.clone());
             assert!(fixture.get(&bucket, "key").await.unwrap() == content);

@@ -7,7 +7,6 @@
 //! 4. The checkpoint is deleted. If it stays, the next backup starts from it, and writes some rows again.
 
 use std::time::Duration;
-use std::time::Instant;
 
 use super::catalog::CHECKPOINT;
 use super::catalog::MANIFESTS;
@@ -35,6 +34,7 @@ use crate::store::restore::RecoveryError;
 use crate::store::restore::refuse;
 use crate::store::snapshot::Snapshot;
 use crate::sys::failpoint::failpoint;
+use crate::sys::timer;
 
 /// References read at once.
 const BATCH: usize = 1000;
@@ -51,9 +51,9 @@ impl Backups<'_> {
         throttle: &P,
     ) -> Result<(BackupSummary, bool), RecoveryError> {
         for _ in 0..ROUNDS_MAX {
-            let begun = Instant::now();
+            let begun = timer::now();
             self.copy_current_parts(repository, throttle).await?;
-            if begun.elapsed() < ROUND_MAX {
+            if timer::since(begun) < ROUND_MAX {
                 break;
             }
         }
@@ -68,7 +68,7 @@ impl Backups<'_> {
         for family in families() {
             let mut after = Some(keys::all(family));
             while let Some(start) = after {
-                let begun = Instant::now();
+                let begun = timer::now();
                 let page = snapshot.rows_after(&start).await?;
                 after = page.rows.last().filter(|_| !page.is_last).map(|last| last.key.clone());
                 if let Some((blob, error)) = parts.copy(&referenced_by(&page.rows), throttle).await?.pop() {
@@ -79,7 +79,7 @@ impl Backups<'_> {
                     count(&mut manifest.summary, &row)?;
                     writer.add(row).await?;
                 }
-                throttle.spent(bytes, begun.elapsed()).await;
+                throttle.spent(bytes, timer::since(begun)).await;
             }
             protection = protection.filter(|_| family != ColumnFamily::BlobRef);
         }

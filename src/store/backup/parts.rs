@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 use std::collections::HashMap;
-use std::time::Instant;
 
 use futures_util::StreamExt as _;
 use futures_util::TryStreamExt as _;
@@ -20,6 +19,7 @@ use crate::store::restore::RecoveryError;
 use crate::store::transfer::blob::BlobSlice;
 use crate::store::transfer::blob::SliceReader;
 use crate::store::transfer::blob::slice_count;
+use crate::sys::timer;
 
 /// Number of parts that are copied at the same time. Each has up to three copies of a slice in memory.
 pub(super) const PARALLEL: usize = 4;
@@ -153,11 +153,11 @@ async fn copy_blob<P: Throttle>(
     let mut reader = SliceReader::open(store, blob).await?;
     let (count, present) = (reader.count(), slices.0.get(&blob).map(|(_, present)| present));
     for number in (0..count).filter(|number| present.is_none_or(|present| !present.contains(number))) {
-        let begun = Instant::now();
+        let begun = timer::now();
         let slice = reader.read(number).await?;
         let bytes = slice.payload.0.len() as u64;
         repository.put(&slice_name(blob, number, count), slice).await?;
-        throttle.spent(bytes, begun.elapsed()).await;
+        throttle.spent(bytes, timer::since(begun)).await;
     }
     Ok(count)
 }

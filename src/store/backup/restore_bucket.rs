@@ -9,7 +9,6 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
-use std::time::Instant;
 
 use futures_util::StreamExt as _;
 use futures_util::TryStreamExt as _;
@@ -58,6 +57,7 @@ use crate::store::transfer::rewrite::BlobSource;
 use crate::store::transfer::versions::MissingContent;
 use crate::store::transfer::versions::VersionCopier;
 use crate::store::transfer::versions::WantedRows;
+use crate::sys::timer;
 
 /// Versions of one step. Each step reads the packs with their inline bodies once, and these are in another order.
 const STEP_VERSIONS: usize = if cfg!(test) { 40 } else { 20_000 };
@@ -172,9 +172,9 @@ impl BackupRows {
                 }
                 let mut outcome = SliceOutcome::Next(0);
                 while let SliceOutcome::Next(number) = outcome {
-                    let (begun, slice) = (Instant::now(), part.slice(number).await?);
+                    let (begun, slice) = (timer::now(), part.slice(number).await?);
                     outcome = copier.incoming.add_slice(copier.store, &slice).await?;
-                    throttle.spent(slice.payload.0.len() as u64, begun.elapsed()).await;
+                    throttle.spent(slice.payload.0.len() as u64, timer::since(begun)).await;
                 }
                 Ok::<_, RecoveryError>(outcome == SliceOutcome::Complete)
             };
@@ -309,7 +309,7 @@ impl Backups<'_> {
                     break;
                 }
                 if !rows.fetch(copier, missing, throttle).await? {
-                    tokio::time::sleep(PAUSE).await;
+                    timer::sleep(PAUSE).await;
                 }
             }
         }

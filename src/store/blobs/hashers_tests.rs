@@ -1,24 +1,24 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "tests")]
 
 use std::time::Duration;
-use std::time::Instant;
 
 use md5::Digest as _;
-use tokio::time::timeout;
 
 use super::*;
 use crate::s3::checksum::ChecksumAlgorithm;
 use crate::store::blobs::hash_backlog::BUFFERS_MAX;
 use crate::store::blobs::hash_backlog::URGENT_BUFFERS;
+use crate::sys::timer;
+use crate::sys::timer::timeout;
 
 fn hasher() -> Box<BodyHasher> {
     Box::new(BodyHasher::new(ChecksumAlgorithm::Crc32, false))
 }
 
 async fn until_idle(hashers: &Hashers) {
-    let begun = Instant::now();
+    let begun = timer::now();
     while hashers.inner.queue.lock().threads > 0 {
-        assert!(begun.elapsed() < Duration::from_secs(30), "a thread did not end");
+        assert!(timer::since(begun) < Duration::from_secs(30), "a thread did not end");
         tokio::task::yield_now().await;
     }
     assert_eq!(hashers.inner.queue.lock().in_progress, 0);

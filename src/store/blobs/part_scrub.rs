@@ -4,7 +4,6 @@
 //! the part is restored or no row references it.
 
 use std::time::Duration;
-use std::time::Instant;
 
 use crate::base::BlobId;
 use crate::base::Timestamp;
@@ -18,6 +17,7 @@ use crate::store::BlobMaintenance;
 use crate::store::Error;
 use crate::store::ScrubResult;
 use crate::store::jobs::throttle::Throttle;
+use crate::sys::timer;
 
 /// Number of bytes verified at once: the usual length of a piece.
 const VERIFY_BYTES: u64 = 4 << 20;
@@ -68,14 +68,14 @@ impl BlobMaintenance<'_> {
         let parts = &self.store.parts;
         let read = async {
             let missing = || Error::Damaged { blob, reason: "the part store does not have it".to_owned() };
-            let mut begun = Instant::now();
+            let mut begun = timer::now();
             let mut part = parts.open(blob).await?.ok_or_else(missing)?;
             let (mut from, length) = (0, part.length().unwrap_or(0));
             while from < length {
                 let end = length.min(from + VERIFY_BYTES);
                 parts.read(&mut part, from..end).await?;
-                throttle.spent(end - from, begun.elapsed()).await;
-                (from, begun) = (end, Instant::now());
+                throttle.spent(end - from, timer::since(begun)).await;
+                (from, begun) = (end, timer::now());
             }
             Ok(length)
         };

@@ -1,7 +1,5 @@
 //! Complete reads of single copies and metadata replicas, to find damage.
 
-use std::time::Instant;
-
 use tokio::sync::mpsc;
 
 use crate::base::BlobId;
@@ -14,6 +12,7 @@ use crate::store::Error;
 use crate::store::Throttle;
 use crate::store::volumes::local::FileVerdict;
 use crate::store::volumes::local::LocalMetadata;
+use crate::sys::timer;
 
 /// Result of verifying one copy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -75,10 +74,10 @@ impl<'a> BlobMaintenance<'a> {
             let _ = sender.blocking_send(bytes);
         };
         let running = self.store.metadata.local()?.verify(name.clone(), report).ok()?;
-        let mut begun = Instant::now();
+        let mut begun = timer::now();
         while let Some(bytes) = progress.recv().await {
-            throttle.spent(bytes, begun.elapsed()).await;
-            begun = Instant::now();
+            throttle.spent(bytes, timer::since(begun)).await;
+            begun = timer::now();
         }
         match running.answer().await.ok()? {
             Ok(verified) => {

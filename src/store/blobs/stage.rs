@@ -23,7 +23,6 @@ use std::time::Instant;
 
 use bytes::Bytes;
 use bytes::BytesMut;
-use tokio::time::timeout;
 
 use super::byte_source::Received;
 use super::byte_source::next_chunk;
@@ -54,6 +53,8 @@ use crate::store::engines::Sink;
 use crate::store::engines::Writes;
 use crate::sys::disk::ALIGNMENT;
 use crate::sys::failpoint::failpoint;
+use crate::sys::timer;
+use crate::sys::timer::timeout;
 use crate::volume::BlockSums;
 use crate::volume::Tail;
 
@@ -314,7 +315,7 @@ impl<'a> Upload<'a> {
             encryption: None,
             compression,
             buffer: Some(buffer),
-            buffer_since: Instant::now(),
+            buffer_since: timer::now(),
             unwritten_rest: Box::default(),
             offset: 0,
         }
@@ -363,7 +364,7 @@ impl<'a> Upload<'a> {
             if self.buffer.is_none() && self.writes.is_none() && !self.has_output() {
                 return Ok(receive(source, None).await);
             }
-            if self.buffer_since.elapsed() >= FILL_MAX && self.store.upload_buffers.are_scarce() {
+            if timer::since(self.buffer_since) >= FILL_MAX && self.store.upload_buffers.are_scarce() {
                 self.release_buffers().await?;
                 continue;
             }
@@ -408,7 +409,7 @@ impl<'a> Upload<'a> {
                 None => Box::pin(self.wait_for_buffer()).await?,
             };
             buffer.fill_from(&std::mem::take(&mut self.unwritten_rest));
-            (self.buffer, self.buffer_since) = (Some(buffer), Instant::now());
+            (self.buffer, self.buffer_since) = (Some(buffer), timer::now());
         }
         Ok(())
     }

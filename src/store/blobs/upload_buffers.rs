@@ -10,11 +10,11 @@ use std::time::Duration;
 use bytes::Bytes;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::sync::Semaphore;
-use tokio::time::timeout;
 
 use crate::store::Error;
 use crate::store::budget::Budget;
 use crate::store::budget::BudgetLimits;
+use crate::sys::timer::timeout;
 use crate::volume;
 use crate::volume::BufferPool;
 

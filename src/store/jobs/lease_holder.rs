@@ -1,14 +1,14 @@
 //! One [lease](super::lease) as this server knows it. The holder asks the database only when a renewal is due.
 
 use std::sync::Arc;
-
-use tokio::time::Instant;
+use std::time::Instant;
 
 use crate::store::Error;
 use crate::store::LEASE;
 use crate::store::LeaseOutcome;
 use crate::store::Shard;
 use crate::store::Store;
+use crate::sys::timer;
 
 /// Acquires, renews and releases one lease.
 pub(crate) struct LeaseHolder {
@@ -48,10 +48,10 @@ impl LeaseHolder {
 
     /// Acquires the lease, or renews it if a third of it is over.
     pub(crate) async fn hold(&mut self) -> Result<LeaseOutcome, Error> {
-        if self.renewed.is_some_and(|renewed| renewed.elapsed() < LEASE / 3) {
+        if self.renewed.is_some_and(|renewed| timer::since(renewed) < LEASE / 3) {
             return Ok(LeaseOutcome::Held);
         }
-        let began = Instant::now();
+        let began = timer::now();
         // After an error, the lease may be lost.
         let outcome = self.renew().await.inspect_err(|_| self.renewed = None)?;
         let was_held = self.is_held();

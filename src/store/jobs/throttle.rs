@@ -7,6 +7,8 @@ use std::time::Instant;
 
 use parking_lot::Mutex;
 
+use crate::sys::timer;
+
 /// Time after the last client operation until the disks count as idle. Consecutive requests of one client
 /// follow each other faster.
 const IDLE_AFTER: Duration = Duration::from_millis(100);
@@ -41,7 +43,7 @@ impl ClientActivity {
     /// Returns whether a client operation is in progress or has just ended.
     pub fn is_busy(&self) -> bool {
         let state = self.state.lock();
-        state.in_progress > 0 || state.last_end.is_some_and(|last_end| last_end.elapsed() < IDLE_AFTER)
+        state.in_progress > 0 || state.last_end.is_some_and(|last_end| timer::since(last_end) < IDLE_AFTER)
     }
 
     /// Counts a client operation until the returned guard is dropped.
@@ -58,6 +60,6 @@ impl Drop for ActivityGuard {
     fn drop(&mut self) {
         let mut state = self.0.state.lock();
         state.in_progress -= 1;
-        state.last_end = Some(Instant::now());
+        state.last_end = Some(timer::now());
     }
 }

@@ -8,12 +8,10 @@ use std::collections::HashMap;
 use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
-use std::time::Instant;
 
 use futures_util::StreamExt as _;
 use futures_util::TryStreamExt as _;
 use futures_util::stream;
-use tokio::time::timeout;
 
 use super::INCOMING;
 use super::MigrationError;
@@ -55,6 +53,8 @@ use crate::store::jobs::events::EVENTS_OF_COMMIT;
 use crate::store::jobs::events::SEQUENCER_BASE;
 use crate::store::remote::RemotePartFiles;
 use crate::store::transfer::blob::BlobWriter;
+use crate::sys::timer;
+use crate::sys::timer::timeout;
 use crate::volume::BUFFER_BYTES;
 use crate::volume::PartTail;
 
@@ -220,23 +220,23 @@ impl Source<'_> {
     async fn end(&mut self) -> Result<(), Error> {
         let mut slowdown = Slowdown::default();
         loop {
-            let begun = Instant::now();
+            let begun = timer::now();
             let count = self.metadata.count_changes().await?;
             let metadata = self.metadata.clone();
             let pause = async |time| {
                 // If the pause fails, clients just go on.
                 let paused = metadata.pause_writes().await;
-                tokio::time::sleep(time).await;
+                timer::sleep(time).await;
                 drop(paused);
             };
             tokio::select! {
                 copied = self.copy_changes(count) => copied?,
                 never = slowdown.run(pause) => match never {},
             }
-            if begun.elapsed() < ROUND_MAX {
+            if timer::since(begun) < ROUND_MAX {
                 break;
             }
-            slowdown.adapt(begun.elapsed());
+            slowdown.adapt(timer::since(begun));
         }
         let waiting = self.metadata.scan::<Event>(keys::events(), None, EVENTS_MAX + 1).await?.len();
         if waiting > EVENTS_MAX {
@@ -244,7 +244,7 @@ impl Source<'_> {
                 "more than {EVENTS_MAX} events wait for their targets; wait until they are delivered (holdall event-target list)"
             )));
         }
-        let begun = Instant::now();
+        let begun = timer::now();
         let paused = self.metadata.pause_writes().await?;
         let rest = async {
             self.copy_changes(usize::MAX).await?;
@@ -254,7 +254,7 @@ impl Source<'_> {
         timeout(PAUSE_MAX, rest).await.map_err(|_| slow())??;
         local(self.store)?.store().sync()?;
         paused.retire_tables().await?;
-        self.copied.pause = begun.elapsed();
+        self.copied.pause = timer::since(begun);
         Ok(())
     }
 

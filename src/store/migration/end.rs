@@ -1,9 +1,6 @@
 //! The end of a migration: a short pause of all commits, the decision, and the opening of the new engines.
 
 use std::time::Duration;
-use std::time::Instant;
-
-use tokio::time::timeout;
 
 use super::BoundTarget;
 use super::INCOMING;
@@ -20,6 +17,8 @@ use crate::store::Error;
 use crate::store::Store;
 use crate::store::Throttle;
 use crate::sys::failpoint::failpoint;
+use crate::sys::timer;
+use crate::sys::timer::timeout;
 
 /// Writes are paused once a catch-up round takes less than this.
 const ROUND_MAX: Duration = Duration::from_secs(1);
@@ -35,12 +34,12 @@ impl Migration {
         target: &BoundTarget,
         throttle: &P,
     ) -> Result<MigrationProgress, Error> {
-        let begun = Instant::now();
+        let begun = timer::now();
         let metadata = local(store)?.store();
         let slowdown = std::mem::take(&mut self.slowdown);
         let pause = async |time| {
             metadata.pause_commits();
-            tokio::time::sleep(time).await;
+            timer::sleep(time).await;
             metadata.resume_commits();
         };
         let sent = tokio::select! {
@@ -55,15 +54,18 @@ impl Migration {
             self.phase = Phase::Begin;
             return Ok(progress);
         }
-        if begun.elapsed() > ROUND_MAX {
-            self.slowdown.adapt(begun.elapsed());
+        if timer::since(begun) > ROUND_MAX {
+            self.slowdown.adapt(timer::since(begun));
             return Ok(progress);
         }
-        let paused = Instant::now();
+        let paused = timer::now();
         metadata.pause_commits();
         match timeout(PAUSE_MAX, self.send_rest(store, target, throttle)).await {
             Ok(Ok(())) => {
-                tracing::info!(seconds = paused.elapsed().as_secs_f64(), "all data is in the new engines");
+                tracing::info!(
+                    seconds = timer::since(paused).as_secs_f64(),
+                    "all data is in the new engines"
+                );
                 self.phase = Phase::Decide;
                 Ok(progress)
             }

@@ -1,7 +1,6 @@
 //! Copies parts byte for byte. Each block is verified when it is read.
 
 use std::collections::BTreeSet;
-use std::time::Instant;
 
 use futures_util::StreamExt as _;
 use futures_util::TryStreamExt as _;
@@ -16,6 +15,7 @@ use crate::meta::records::ReclaimTask;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::Throttle;
+use crate::sys::timer;
 use crate::volume::BUFFER_BYTES;
 
 /// Number of parts that are copied at the same time. Each uses up to 12 MiB.
@@ -106,7 +106,7 @@ impl BoundTarget {
         let chunk = |from: u64| from..length.min(from + BUFFER_BYTES as u64);
         let mut range = chunk(0);
         while !range.is_empty() {
-            let begun = Instant::now();
+            let begun = timer::now();
             let bytes = store.parts.read(&mut part, range.clone()).await?;
             let next = chunk(range.end);
             if !next.is_empty() {
@@ -114,7 +114,7 @@ impl BoundTarget {
             }
             sink.write(bytes, range.start);
             sink.settle().await?;
-            throttle.spent(range.end - range.start, begun.elapsed()).await;
+            throttle.spent(range.end - range.start, timer::since(begun)).await;
             range = next;
         }
         sink.finish_copy(tail.into()).await?;

@@ -24,6 +24,7 @@ use crate::store::Error;
 use crate::store::Store;
 use crate::store::Throttle;
 use crate::store::volumes::local::LocalMetadata;
+use crate::sys::timer;
 
 /// Maximum number of rows and bytes of a page.
 const PAGE: (usize, usize) = (5000, 4 << 20);
@@ -202,7 +203,7 @@ impl Migration {
         throttle: &P,
     ) -> Result<MigrationProgress, Error> {
         let mut progress = MigrationProgress::default();
-        if self.sent_at.is_none_or(|sent_at| sent_at.elapsed() > SEND_INTERVAL) {
+        if self.sent_at.is_none_or(|sent_at| timer::since(sent_at) > SEND_INTERVAL) {
             progress.bytes = self.send_changes(store, target, throttle, SEND_INTERVAL).await?;
         }
         let metadata = local(store)?;
@@ -210,7 +211,7 @@ impl Migration {
             return self.end_comparison(metadata.store());
         };
         let after = self.position.after.clone();
-        let begun = Instant::now();
+        let begun = timer::now();
         let mut page = metadata.read(move |reader| reader.rows(family, after.as_ref(), PAGE)).await?;
         let mut until = page.rows.last().map(|row| row.key.clone()).filter(|_| !page.is_last);
         let limit = page.rows.len() + EXTRA_ROWS;
@@ -234,7 +235,7 @@ impl Migration {
         }
         let bytes = apply(store, target, found, throttle).await?;
         progress.bytes += bytes;
-        throttle.spent(bytes, begun.elapsed()).await;
+        throttle.spent(bytes, timer::since(begun)).await;
         self.position = match until {
             Some(_) => Position { family: self.position.family, after: until },
             None => Position { family: self.position.family + 1, after: None },
@@ -280,7 +281,7 @@ impl Migration {
         throttle: &P,
         time_max: Duration,
     ) -> Result<u64, Error> {
-        let (metadata, begun) = (local(store)?, Instant::now());
+        let (metadata, begun) = (local(store)?, timer::now());
         let changes = metadata.store().changed_rows().take();
         self.misses_changes |= changes.are_incomplete;
         self.unsent.extend(changes.keys.into_iter().filter(is_moved));
@@ -305,11 +306,11 @@ impl Migration {
             for key in changed {
                 self.unsent.remove(key);
             }
-            if begun.elapsed() > time_max {
+            if timer::since(begun) > time_max {
                 break;
             }
         }
-        self.sent_at = Some(Instant::now());
+        self.sent_at = Some(timer::now());
         Ok(bytes)
     }
 }

@@ -3,6 +3,8 @@
 use std::convert::Infallible;
 use std::time::Duration;
 
+use crate::sys::timer;
+
 /// Time for which commits are accepted between two pauses.
 const OPEN: Duration = Duration::from_millis(100);
 
@@ -35,7 +37,7 @@ impl Slowdown {
         }
         loop {
             pause(OPEN * self.pause).await;
-            tokio::time::sleep(OPEN).await;
+            timer::sleep(OPEN).await;
         }
     }
 }

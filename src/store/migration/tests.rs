@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::time::Duration;
-use std::time::Instant;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -38,8 +37,9 @@ use crate::store::tests::drain;
 use crate::store::tests::name;
 use crate::store::tests::settings;
 use crate::sys::clock::SystemClock;
-use crate::sys::entropy::SystemEntropy;
+use crate::sys::entropy::seeded;
 use crate::sys::metrics::Metrics;
+use crate::sys::timer;
 
 /// Part store in memory.
 #[derive(Default)]
@@ -86,7 +86,7 @@ impl Engines {
     /// Opens a server that uses the engines.
     fn open(&self) -> Store {
         let metrics = Arc::new(Metrics::new().unwrap());
-        let machine = Machine { clock: Arc::new(SystemClock), entropy: Arc::new(SystemEntropy), metrics };
+        let machine = Machine { clock: Arc::new(SystemClock), entropy: Arc::new(seeded()), metrics };
         let MigrationTarget { metadata, parts, .. } = self.target();
         Store::shared(metadata, parts, machine, settings(1), Duration::from_secs(900)).unwrap()
     }
@@ -281,7 +281,7 @@ struct Slow;
 
 impl Throttle for Slow {
     async fn spent(&self, bytes: u64, _worked: Duration) {
-        tokio::time::sleep(Duration::from_millis(bytes >> 12)).await;
+        timer::sleep(Duration::from_millis(bytes >> 12)).await;
     }
 }
 
@@ -305,7 +305,7 @@ fn clients_that_write_faster_than_the_copy_are_slowed_down() {
                     Ok(_) => drop(contents.insert(key, body)),
                     Err(_) => refused += 1,
                 }
-                tokio::time::sleep(Duration::from_millis(5)).await;
+                timer::sleep(Duration::from_millis(5)).await;
             }
             std::future::pending::<()>().await;
         };
@@ -417,12 +417,12 @@ fn rows_of_many_pages_are_copied() {
         let family = ColumnFamily::Current;
         let rows = reader.rows(family, None, (usize::MAX, usize::MAX)).unwrap().rows;
         drop(reader);
-        let (begun, mut copied) = (Instant::now(), None);
+        let (begun, mut copied) = (timer::now(), None);
         finish(&mut Migration::default(), &old, async |migration| {
-            copied = copied.or(migration.is_copied.then(|| begun.elapsed()));
+            copied = copied.or(migration.is_copied.then(|| timer::since(begun)));
         })
         .await;
-        println!("{ROWS} rows were copied in {copied:?} and compared again until {:?}", begun.elapsed());
+        println!("{ROWS} rows were copied in {copied:?} and compared again until {:?}", timer::since(begun));
         let metadata = engines.database.connect();
         assert!(metadata.rows(family, None, None, usize::MAX).await.unwrap() == rows && rows.len() == ROWS);
         assert!(metadata.rows(ColumnFamily::Due, None, None, 9).await.unwrap().is_empty());

@@ -10,11 +10,9 @@ use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering;
 use std::thread::JoinHandle;
 use std::time::Duration;
-use std::time::Instant;
 
 use tokio::sync::mpsc;
 use tokio::sync::oneshot;
-use tokio::time::timeout;
 
 use super::RemoteStorage;
 use super::health::StorageHealth;
@@ -22,6 +20,8 @@ use super::health::StorageRole;
 use super::health::no_response;
 use super::watched::WatchedStorage;
 use crate::store::Error;
+use crate::sys::timer;
+use crate::sys::timer::timeout;
 
 /// Maximum time of a request with all its attempts. A storage that needs longer does not answer at all.
 const REQUEST_MAX: Duration = match cfg!(test) {
@@ -105,7 +105,7 @@ impl Connection {
         let health = Arc::clone(&self.health);
         self.send(Box::new(move |storage| {
             Box::pin(async move {
-                let begun = Instant::now();
+                let begun = timer::now();
                 let answered = tokio::select! {
                     answered = series(storage) => Some(answered),
                     () = reply.closed() => None,

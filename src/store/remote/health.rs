@@ -15,14 +15,15 @@ use std::time::Duration;
 use std::time::Instant;
 
 use parking_lot::Mutex;
-use tokio::time::sleep;
-use tokio::time::timeout;
 
 use super::RemoteStorage;
 use super::mark_object::DEPLOYMENT;
 use crate::client::storage::StorageRefusal;
 use crate::store::Error;
 use crate::sys::metrics::Metrics;
+use crate::sys::timer;
+use crate::sys::timer::sleep;
+use crate::sys::timer::timeout;
 
 /// Time without any answer after which a waiting request causes a probe. Stores answer in milliseconds.
 const SILENCE_MAX: Duration = match cfg!(test) {
@@ -157,9 +158,9 @@ impl StorageHealth {
     pub(super) fn claim_probe(&self) -> bool {
         let mut findings = self.findings.lock();
         let is_due = (findings.outage.is_some() || findings.busy_since.is_some())
-            && findings.probed.max(findings.claimed).is_none_or(|at| at.elapsed() >= PROBE_AFTER);
+            && findings.probed.max(findings.claimed).is_none_or(|at| timer::since(at) >= PROBE_AFTER);
         if is_due {
-            findings.claimed = Some(Instant::now());
+            findings.claimed = Some(timer::now());
         }
         is_due
     }
@@ -171,7 +172,7 @@ impl StorageHealth {
         operation: &'static str,
         request: impl Future<Output = Result<T, String>>,
     ) -> Result<(T, Duration), String> {
-        let begun = Instant::now();
+        let begun = timer::now();
         if self.outage().is_some() {
             // The probe goes on after this time, and its result counts for later requests.
             let _ = timeout(ADMISSION_MAX, self.probe()).await;
@@ -180,9 +181,9 @@ impl StorageHealth {
             Some(reason) => Err(reason),
             None => self.watch(request).await,
         };
-        let time = begun.elapsed();
+        let time = timer::since(begun);
         if result.is_ok() {
-            self.change(|findings| findings.record_success(Instant::now()));
+            self.change(|findings| findings.record_success(timer::now()));
         } else {
             self.role.count(operation, false, time);
             if self.outage().is_none() {
@@ -200,7 +201,8 @@ impl StorageHealth {
         let outage = async {
             loop {
                 sleep(SILENCE_MAX).await;
-                let is_silent = self.findings.lock().answered.is_none_or(|at| at.elapsed() >= SILENCE_MAX);
+                let is_silent =
+                    self.findings.lock().answered.is_none_or(|at| timer::since(at) >= SILENCE_MAX);
                 if is_silent && self.outage().is_none() {
                     self.probe().await;
                 }
@@ -215,7 +217,7 @@ impl StorageHealth {
             reason = outage => return Err(reason),
         };
         // This does not end an outage: the bytes of a response can come from the buffer of a dead connection.
-        self.findings.lock().answered = Some(Instant::now());
+        self.findings.lock().answered = Some(timer::now());
         Ok(answer)
     }
 
@@ -223,7 +225,7 @@ impl StorageHealth {
     pub(super) async fn follow_up(self: &Arc<Self>, begun: Instant) {
         let is_silent = || self.findings.lock().answered < Some(begun);
         if is_silent() {
-            sleep(SILENCE_MAX.saturating_sub(begun.elapsed())).await;
+            sleep(SILENCE_MAX.saturating_sub(timer::since(begun))).await;
             if is_silent() && self.outage().is_none() {
                 self.probe().await;
             }
@@ -251,17 +253,17 @@ impl StorageHealth {
 
     /// Asks the storage whether it answers, or waits for the probe that is running. It goes on if the caller gives up.
     pub(super) async fn probe(self: &Arc<Self>) {
-        let (health, asked) = (Arc::clone(self), Instant::now());
+        let (health, asked) = (Arc::clone(self), timer::now());
         let probe = tokio::task::spawn_local(async move {
             let _turn = health.probing.lock().await;
             if health.findings.lock().probed > Some(asked) {
                 return;
             }
-            let (storage, begun) = (health.storage.as_ref(), Instant::now());
+            let (storage, begun) = (health.storage.as_ref(), timer::now());
             let result = timeout(PROBE_MAX, storage.probe(health.role.probed_name())).await;
             let result = result.unwrap_or_else(|_| Err(no_response(storage)));
-            health.role.count("get", result.is_ok(), begun.elapsed());
-            health.change(|findings| findings.record_probe(result, begun, Instant::now()));
+            health.role.count("get", result.is_ok(), timer::since(begun));
+            health.change(|findings| findings.record_probe(result, begun, timer::now()));
         });
         // A panic of the probe is already in the log.
         let _ = probe.await;

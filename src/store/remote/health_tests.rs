@@ -6,12 +6,9 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
-use std::time::Instant;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
-use tokio::time::sleep;
-use tokio::time::timeout;
 
 use super::health::StorageFindings;
 use super::*;
@@ -19,6 +16,9 @@ use crate::client::storage::StorageRefusal;
 use crate::store::Error;
 use crate::store::tests::settings;
 use crate::sys::metrics::Metrics;
+use crate::sys::timer;
+use crate::sys::timer::sleep;
+use crate::sys::timer::timeout;
 
 /// Empty storage whose answers a test chooses.
 #[derive(Default)]
@@ -96,7 +96,7 @@ async fn a_storage_that_throttles_is_no_outage() {
 
 #[test]
 fn throttling_without_any_success_becomes_an_outage() {
-    let (mut findings, begun) = (StorageFindings::default(), Instant::now());
+    let (mut findings, begun) = (StorageFindings::default(), timer::now());
     let mut is_away_at = |seconds| {
         let now = begun + Duration::from_secs(seconds);
         findings.record_probe(Err(StorageRefusal::Busy.because("503")), now, now);

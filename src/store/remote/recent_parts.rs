@@ -16,6 +16,7 @@ use super::opening::SharedPart;
 use super::opening::WantedPart;
 use super::transfer::ReadFailure;
 use crate::base::BlobId;
+use crate::sys::timer;
 
 /// Memory for the heads of parts: about 500 small ones, or ten of 5 GiB.
 const HEADS_BYTES_MAX: u64 = 4 << 20;
@@ -51,7 +52,7 @@ impl RecentParts {
         has_rest: bool,
         open: impl FnOnce() -> BoxFuture<'static, Result<SharedPart, ReadFailure>>,
     ) -> SharedOpening {
-        let (key, used, mut parts) = ((wanted.location, wanted.blob), Instant::now(), self.0.lock());
+        let (key, used, mut parts) = ((wanted.location, wanted.blob), timer::now(), self.0.lock());
         parts.retain(|part| used - part.used < IDLE_MAX && !matches!(part.opening.peek(), Some(Err(_))));
         let part = match parts.iter().position(|part| part.key == key).and_then(|index| parts.remove(index)) {
             Some(part) => RecentPart { used, ..part },

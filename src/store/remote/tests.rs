@@ -20,6 +20,7 @@ use crate::base::Timestamp;
 use crate::store::Error;
 use crate::store::Settings;
 use crate::sys::metrics::Metrics;
+use crate::sys::timer;
 use crate::volume::BUFFER_BYTES;
 use crate::volume::BlockSums;
 use crate::volume::Tail;
@@ -102,7 +103,7 @@ impl RemoteStorage for Memory {
         Box::pin(async move {
             let time = *self.delete_time.lock();
             if !time.is_zero() {
-                tokio::time::sleep(time).await;
+                timer::sleep(time).await;
             }
             if let Some(left) = self.deletes_left.lock().as_mut() {
                 *left = left.checked_sub(1).ok_or("it is busy")?;
@@ -217,7 +218,7 @@ async fn the_last_object_is_written_after_all_others() {
     let payload = payload(5 << 20);
     let turn = storage.turn.lock().await;
     let mut written = Box::pin(write(&files, &payload));
-    assert!(tokio::time::timeout(std::time::Duration::from_millis(50), &mut written).await.is_err());
+    assert!(timer::timeout(std::time::Duration::from_millis(50), &mut written).await.is_err());
     storage.fails.store(true, Ordering::Relaxed);
     drop(turn);
     let error = written.await.unwrap_err();
@@ -356,10 +357,10 @@ async fn a_storage_without_answers_is_unavailable_until_it_answers() {
     assert!(matches!(files.open(BLOB).await, Err(Error::Unavailable { .. })));
     assert_eq!(files.check().unwrap_err().to_string(), "unavailable: the part store: connection refused");
     storage.fails.store(false, Ordering::Relaxed);
-    let begun = std::time::Instant::now();
+    let begun = timer::now();
     while files.check().is_err() {
-        assert!(begun.elapsed().as_secs() < 20);
-        tokio::time::sleep(std::time::Duration::from_millis(100)).await;
+        assert!(timer::since(begun).as_secs() < 20);
+        timer::sleep(std::time::Duration::from_millis(100)).await;
     }
     assert_eq!(
         storage.gets.load(Ordering::Relaxed),

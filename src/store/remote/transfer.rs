@@ -18,6 +18,7 @@ use super::format::ObjectRange;
 use crate::store::Error;
 use crate::store::blobs::downloads::MemoryLoan;
 use crate::sys::backoff::Backoff;
+use crate::sys::timer;
 
 /// Number of responses in a row that may break off without a byte. Other requests have as many attempts.
 const BREAKS_MAX: u32 = 3;
@@ -176,6 +177,6 @@ async fn receive(
         if breaks >= BREAKS_MAX {
             return Err(reason);
         }
-        tokio::time::sleep(backoff.next_delay()).await;
+        timer::sleep(backoff.next_delay()).await;
     }
 }

@@ -34,6 +34,7 @@ use crate::store::Error;
 use crate::store::restore::RecoveryError;
 use crate::store::restore::Restores;
 use crate::store::restore::keys::RestoreScope;
+use crate::sys::timer;
 
 /// Settings that a restore does not change in a bucket that exists: they cannot be taken back, or no client has made them.
 const NEVER_REPLACED: [&str; 8] = [
@@ -159,7 +160,7 @@ impl Restores<'_> {
         }
         // Changes of this millisecond would count as earlier ones, and an undo would keep them.
         let started = self.store.clock.now();
-        tokio::time::sleep(Duration::from_millis(1)).await;
+        timer::sleep(Duration::from_millis(1)).await;
         match creates {
             Some(quota) => self.create_bucket(target.clone(), quota).await?,
             None if request.settings => {

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use std::collections::HashMap;
 use std::collections::HashSet;
-use std::time::Instant;
 
 use futures_util::StreamExt as _;
 use futures_util::stream;
@@ -35,6 +34,7 @@ use crate::store::snapshot::Snapshot;
 use crate::store::transfer::blob::SliceReader;
 use crate::store::transfer::incoming::SliceOutcome;
 use crate::store::transfer::versions::MissingContent;
+use crate::sys::timer;
 
 /// Length from which a message takes no further item.
 const MESSAGE_BYTES: usize = 4 << 20;
@@ -286,9 +286,9 @@ impl<P: Throttle> SiteBatch<'_, P> {
             states = open;
             for ids in all.inline.chunks(BODIES_AT_ONCE) {
                 let bodies = self.snapshot.rows(ids.iter().map(|id| keys::inline(*id)).collect()).await?;
-                let (begun, bytes) = (Instant::now(), bodies.values().map(|row| row.length() as u64).sum());
+                let (begun, bytes) = (timer::now(), bodies.values().map(|row| row.length() as u64).sum());
                 self.expect_done(SiteRequest::Inline(bodies.into_values().collect())).await?;
-                self.throttle.spent(bytes, begun.elapsed()).await;
+                self.throttle.spent(bytes, timer::since(begun)).await;
             }
             unavailable.extend(self.send_blobs(BTreeSet::from_iter(all.blobs), unsent).await?);
         }
@@ -325,10 +325,10 @@ impl<P: Throttle> SiteBatch<'_, P> {
     async fn send_blob(&self, blob: BlobId) -> Result<SliceOutcome, RecoveryError> {
         let (mut reader, mut number) = (SliceReader::open(self.store, blob).await?, 0);
         loop {
-            let (begun, slice) = (Instant::now(), reader.read(number).await?);
+            let (begun, slice) = (timer::now(), reader.read(number).await?);
             let bytes = slice.payload.0.len() as u64;
             let reply = self.session.send(self.store, SiteRequest::Slice(slice)).await?;
-            self.throttle.spent(bytes, begun.elapsed()).await;
+            self.throttle.spent(bytes, timer::since(begun)).await;
             number = match reply {
                 SiteReply::Slice(SliceOutcome::Next(next)) if next == number + 1 && next < reader.count() => {
                     next

@@ -31,6 +31,7 @@ use crate::store::Throttle;
 use crate::store::restore::RecoveryError;
 use crate::store::restore::refuse;
 use crate::store::standby::STANDBY_QUEUE;
+use crate::sys::timer;
 
 /// Rows of the queue in one batch.
 const BATCH: usize = 256;
@@ -129,7 +130,7 @@ impl SiteSession {
         let old = old.filter(|_| link.state.role == SiteRole::Retired);
         Self {
             link,
-            began: Instant::now(),
+            began: timer::now(),
             cursor: QueueCursor::new(STANDBY_QUEUE.to_owned()),
             comparing: None,
             compared: old.as_ref().and_then(|old| old.compared),
@@ -144,21 +145,21 @@ impl SiteSession {
     }
 
     async fn step<P: Throttle>(&mut self, store: &Store, throttle: &P) -> Result<Option<u64>, RecoveryError> {
-        let (is_settled, now) = (self.began.elapsed() >= SETTLE, store.clock.now());
+        let (is_settled, now) = (timer::since(self.began) >= SETTLE, store.clock.now());
         let changes: Vec<(RowKey, Event)> = store.job_state().read_queue(&mut self.cursor, BATCH).await?;
         let progress = store.site_progress().await?;
         self.equal_at = match progress.is_complete {
             true => changes.iter().map(|(_, change)| change.at).min().unwrap_or(now),
             false => progress.equal_at,
         };
-        if self.heartbeat.is_none_or(|last| last.elapsed() >= HEARTBEAT) {
+        if self.heartbeat.is_none_or(|last| timer::since(last) >= HEARTBEAT) {
             if let SiteReply::Restarting =
                 self.send(store, SiteRequest::Heartbeat { is_complete: progress.is_complete }).await?
             {
                 self.cursor.rewind();
                 return Ok(None);
             }
-            self.heartbeat = Some(Instant::now());
+            self.heartbeat = Some(timer::now());
             self.plan_comparison(store).await?;
         }
         let sent = self.send_changes(store, &changes, !progress.is_complete, throttle).await?;
@@ -232,7 +233,8 @@ impl SiteSession {
             store.metadata.get::<Empty>(&recovery::site_request()).await?,
             self.answered.get().map(|(run, _)| run),
         );
-        let is_due = self.compared.map_or(self.comparing.is_none(), |last| last.elapsed() > COMPARE_INTERVAL);
+        let is_due =
+            self.compared.map_or(self.comparing.is_none(), |last| timer::since(last) > COMPARE_INTERVAL);
         if is_due || request.is_some() || run != self.compared_run {
             (self.comparing, self.compared, self.compared_run) = (Some(compare::start()), None, run);
         }
@@ -270,7 +272,7 @@ impl SiteSession {
         }
         self.comparing = compare::next(&after, page.until);
         if self.comparing.is_none() {
-            (self.compared, self.heartbeat) = (Some(Instant::now()), None);
+            (self.compared, self.heartbeat) = (Some(timer::now()), None);
             let progress = store.site_progress().await?;
             if !progress.is_complete {
                 tracing::info!("the standby has all data");

@@ -24,6 +24,7 @@ use crate::store::RemoteFuture;
 use crate::store::RemoteStorage;
 use crate::store::ServerDescription;
 use crate::store::remote::tests::Memory;
+use crate::sys::timer;
 
 /// A part store that counts its requests, lists its objects, and can refuse writes.
 #[derive(Default)]
@@ -160,7 +161,7 @@ fn a_copy_of_the_database_is_refused_and_can_be_tried() {
         let refused = trial.blobs().register_new(BucketId(1)).await.err().unwrap();
         assert_eq!(crate::s3::error::Error::from(refused).code, ErrorCode::AccessDenied);
         assert!(trial.check_serving().is_ok() && trial.check_ready().is_err());
-        tokio::time::sleep(DELAY * 2).await;
+        timer::sleep(DELAY * 2).await;
         assert!(reclaim(&trial).await > 0);
         assert!(read(live, bucket, "new").await.is_some());
     });
@@ -178,7 +179,7 @@ fn an_adoption_holds_deletions_and_stops_the_original() {
         live.leave().await;
         adopt(Duration::from_secs(3600)).await;
         let (restored, names) = (start(copy, parts).await.unwrap(), parts.part_names());
-        tokio::time::sleep(DELAY * 2).await;
+        timer::sleep(DELAY * 2).await;
         assert!(reclaim(&restored).await > 0, "the part of `new` is held");
         assert!(restored.engine_health().await.unwrap().database.hold_until.is_some());
 
@@ -195,7 +196,7 @@ fn an_adoption_holds_deletions_and_stops_the_original() {
         let server = start(copy, parts).await.unwrap();
         assert!(server.engine_health().await.unwrap().is_unverified);
         server.maintenance().sweep_parts(names.clone()).await.unwrap();
-        tokio::time::sleep(DELAY * 2).await;
+        timer::sleep(DELAY * 2).await;
         assert_eq!(reclaim(&server).await, 0);
         assert_eq!(parts.part_names().len(), names.len() - 1);
         assert!(read(&restored, bucket, "old").await.is_some());
@@ -310,7 +311,7 @@ fn a_hold_keeps_parts_until_it_is_ended() {
             async |time| unbound(database.connect(), &parts).hold_parts("s3://parts", time).await.unwrap();
         std::mem::forget(stage(&start(&database, &parts).await.unwrap(), &body(1, LARGE)).await);
         hold(Duration::from_secs(3600)).await;
-        tokio::time::sleep(DELAY * 2).await;
+        timer::sleep(DELAY * 2).await;
         assert_eq!(reclaim(&start(&database, &parts).await.unwrap()).await, 1);
         hold(Duration::ZERO).await;
         assert_eq!(reclaim(&start(&database, &parts).await.unwrap()).await, 0);
@@ -333,7 +334,7 @@ fn a_server_starts_on_a_read_only_database_and_serves_reads() {
         );
         for _ in 0..30 {
             let _ = server.try_commit(crate::meta::Transaction::new()).await;
-            tokio::time::sleep(Duration::from_millis(100)).await;
+            timer::sleep(Duration::from_millis(100)).await;
         }
         assert!(server.check_serving().is_ok() && server.check_ready().is_err());
         let refused = server.try_commit(crate::meta::Transaction::new()).await.unwrap_err().to_string();
@@ -355,7 +356,7 @@ fn a_mark_that_only_reached_the_database_stops_neither_a_start_nor_deletions() {
         server.leave().await;
         drop(server);
         let server = start(&database, &parts).await.unwrap();
-        tokio::time::sleep(DELAY * 2).await;
+        timer::sleep(DELAY * 2).await;
         assert_eq!((reclaim(&server).await, parts.part_names().len()), (0, 0));
     });
 }
@@ -393,7 +394,7 @@ fn a_quiet_server_sends_the_part_store_no_request() {
         }
         server.shared_engines().unwrap().0.mark_last_changes().await.unwrap();
         let before = parts.requests.load(Ordering::Relaxed);
-        tokio::time::sleep(DELAY * 2).await;
+        timer::sleep(DELAY * 2).await;
         server.release_expired_blobs().await;
         server.job_state().hold_lease("job").await.unwrap();
         server.announce(&ServerDescription::default()).await.unwrap();
@@ -412,7 +413,7 @@ fn the_longest_reclaim_delay_of_all_servers_counts() {
         let description =
             ServerDescription { name: "b".to_owned(), reclaim_delay_seconds: 3600, ..Default::default() };
         std::mem::forget(stage(&hasty, &body(1, LARGE)).await);
-        tokio::time::sleep(DELAY * 2).await;
+        timer::sleep(DELAY * 2).await;
         patient.announce(&description).await.unwrap();
         assert_eq!(hasty.announce(&ServerDescription::default()).await.unwrap().len(), 2);
         assert_eq!(reclaim(&hasty).await, 1);

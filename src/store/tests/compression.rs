@@ -18,6 +18,7 @@ use super::*;
 use crate::base::VolumeClass;
 use crate::meta::records::BucketCompression;
 use crate::sys::disk::SimDisk;
+use crate::sys::timer;
 use crate::volume::BLOCK_BYTES;
 use crate::volume::BUFFER_BYTES;
 use crate::volume::FRAME_BYTES;
@@ -365,9 +366,9 @@ async fn a_stalled_upload_returns_its_output_buffer() {
     // The body stalls exactly after one buffer, so the upload holds only compressed bytes.
     let mut source = Drip::new(text(1, LARGE), BUFFER_BYTES, Duration::from_secs(600));
     let watch = async {
-        tokio::time::sleep(Duration::from_millis(300)).await;
+        timer::sleep(Duration::from_millis(300)).await;
         while buffers.free() != all - 1 {
-            tokio::time::sleep(Duration::from_millis(10)).await;
+            timer::sleep(Duration::from_millis(10)).await;
         }
         let _held = buffers.hold_all_but(0);
         assert!(buffers.take().await.is_ok());

@@ -1,11 +1,11 @@
 use std::pin::Pin;
 use std::time::Duration;
-use std::time::Instant;
 
 use futures_util::future::join_all;
-use tokio::time::Sleep;
+use timer::Sleep;
 
 use super::*;
+use crate::sys::timer;
 
 /// Request body that arrives in pieces, with a pause after each.
 pub(super) struct Drip {
@@ -17,7 +17,7 @@ pub(super) struct Drip {
 
 impl Drip {
     pub(super) fn new(body: Vec<u8>, piece: usize, every: Duration) -> Self {
-        Self { rest: body.into(), piece, every, next: Box::pin(tokio::time::sleep(Duration::ZERO)) }
+        Self { rest: body.into(), piece, every, next: Box::pin(timer::sleep(Duration::ZERO)) }
     }
 }
 
@@ -27,7 +27,7 @@ impl ByteSource for Drip {
         if self.rest.is_empty() {
             return Poll::Ready(None);
         }
-        self.next = Box::pin(tokio::time::sleep(self.every));
+        self.next = Box::pin(timer::sleep(self.every));
         let piece = self.piece.min(self.rest.len());
         Poll::Ready(Some(Ok(self.rest.split_to(piece))))
     }
@@ -56,12 +56,12 @@ async fn stalled_uploads_return_their_buffers() {
     });
     let slow = join_all(slow);
     let good = async {
-        tokio::time::sleep(Duration::from_millis(500)).await;
-        let begun = Instant::now();
+        timer::sleep(Duration::from_millis(500)).await;
+        let begun = timer::now();
         for number in 0..20 {
             fixture.stage(&body(number, LARGE)).await;
         }
-        begun.elapsed()
+        timer::since(begun)
     };
     let took = tokio::select! {
         _ = slow => unreachable!("they do not end"),
@@ -131,9 +131,9 @@ async fn uploads_wait_in_turn_and_only_new_ones_are_refused() {
     };
     tokio::time::pause();
     let mut of_ann = Box::pin(join_all((0..200).map(|_| stage("ann"))));
-    assert!(tokio::time::timeout(Duration::from_secs(20), &mut of_ann).await.is_err());
+    assert!(timer::timeout(Duration::from_secs(20), &mut of_ann).await.is_err());
     let mut of_bob = Box::pin(stage("bob"));
-    assert!(tokio::time::timeout(Duration::from_secs(20), &mut of_bob).await.is_err());
+    assert!(timer::timeout(Duration::from_secs(20), &mut of_bob).await.is_err());
     assert!(matches!(stage("ann").await, Err(StageError::Store(Error::Overloaded))));
     tokio::time::resume();
     drop(held);

@@ -49,7 +49,7 @@ use crate::s3::name::ObjectKey;
 use crate::sys::clock::SystemClock;
 use crate::sys::disk::Disk;
 use crate::sys::disk::RealDisk;
-use crate::sys::entropy::SystemEntropy;
+use crate::sys::entropy::seeded;
 use crate::sys::metrics::Metrics;
 use crate::volume::Volume;
 use crate::volume::VolumeIdentity;
@@ -162,7 +162,7 @@ impl Fixture {
             )
             .unwrap(),
         );
-        let machine = Machine { clock: Arc::new(SystemClock), entropy: Arc::new(SystemEntropy), metrics };
+        let machine = Machine { clock: Arc::new(SystemClock), entropy: Arc::new(seeded()), metrics };
         let store = Store::new(meta.clone(), volumes.clone(), machine, settings).unwrap();
         Self { store: Arc::new(store), volumes, meta, directory, replicas }
     }

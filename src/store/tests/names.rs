@@ -5,6 +5,7 @@ use crate::meta::records::BucketVersioning;
 use crate::s3::object_lock::Retention;
 use crate::s3::object_lock::RetentionMode;
 use crate::s3::versioning::Versioning;
+use crate::sys::timer;
 
 fn rename_input<'a>(
     bucket: &'a Bucket,
@@ -126,7 +127,7 @@ async fn a_rename_with_versioning_creates_a_new_version() {
         let input = rename_input(&bucket, (&from, &source), (&to, Some(retention)));
         fixture.store.objects().rename(input, always).await
     };
-    tokio::time::sleep(std::time::Duration::from_millis(5)).await;
+    timer::sleep(std::time::Duration::from_millis(5)).await;
     let quota = records::Quota { objects: None, bytes: Some(15) };
     fixture.store.buckets().set_quota(&bucket, quota).await.unwrap();
     assert!(matches!(rename("b").await, Err(UpdateError::OverQuota)));

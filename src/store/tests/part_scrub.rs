@@ -14,6 +14,7 @@ use crate::meta::TestDatabase;
 use crate::store::RemoteStorage as _;
 use crate::store::ScrubResult;
 use crate::store::Unthrottled;
+use crate::sys::timer;
 
 /// Length of an object with several pieces.
 const PIECES: usize = 9_000_001;
@@ -99,7 +100,7 @@ fn the_sweep_deletes_orphans_after_the_delay_and_nothing_else() {
             saved.push(parts.get(name, None).await.unwrap().unwrap());
         }
         delete(&store, &bucket, "gone").await;
-        tokio::time::sleep(DELAY * 2).await;
+        timer::sleep(DELAY * 2).await;
         assert_eq!((reclaim(&store).await, parts.part_names().len()), (0, 0));
 
         put(&store, &bucket, "kept", PIECES).await;
@@ -118,7 +119,7 @@ fn the_sweep_deletes_orphans_after_the_delay_and_nothing_else() {
         sweep(&store).await;
         assert_eq!(parts.part_names().len(), all - 1, "only the stray piece goes at once");
         drop(running);
-        tokio::time::sleep(DELAY * 2).await;
+        timer::sleep(DELAY * 2).await;
         assert_eq!((reclaim(&store).await, parts.part_names()), (0, kept));
         assert!(read(&store, &bucket, "kept").await.is_some());
     });

@@ -1,6 +1,7 @@
 use futures_util::future::join_all;
 
 use super::*;
+use crate::sys::timer;
 
 #[tokio::test]
 async fn one_of_many_concurrent_conditional_writes_succeeds() {
@@ -72,7 +73,7 @@ async fn parts_written_while_their_upload_ends_are_refused_or_swept() {
             async move { fixture.part(bucket, "key", &id, number as u16, &bytes).await }
         }));
         let ending = async {
-            tokio::time::sleep(std::time::Duration::from_millis(2)).await;
+            timer::sleep(std::time::Duration::from_millis(2)).await;
             match end {
                 0 => drop(fixture.complete(&bucket, "key", &id).await),
                 _ => drop(fixture.store.uploads().abort(bucket.record.id, &name("key"), &id).await.unwrap()),

@@ -5,6 +5,7 @@ use futures_util::future::join;
 use super::*;
 use crate::meta::Transaction;
 use crate::meta::keys;
+use crate::sys::timer;
 use crate::volume::BLOCK_BYTES;
 use crate::volume::FOOTER_BYTES;
 
@@ -38,7 +39,7 @@ async fn settle(fixture: &Fixture, files: usize) {
         if fixture.files().len() == files {
             return;
         }
-        tokio::time::sleep(std::time::Duration::from_millis(10)).await;
+        timer::sleep(std::time::Duration::from_millis(10)).await;
     }
     panic!("{files} files are expected: {:?}", fixture.files());
 }

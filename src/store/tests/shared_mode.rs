@@ -9,6 +9,7 @@ use crate::meta::records::ReclaimTask;
 use crate::store::LeaseOutcome;
 use crate::store::Shard;
 use crate::store::remote::tests::Memory;
+use crate::sys::timer;
 
 /// Time after which unreferenced parts are deleted in these tests.
 pub(super) const DELAY: Duration = Duration::from_millis(600);
@@ -24,7 +25,7 @@ pub(crate) struct Servers {
 pub(super) fn machine() -> Machine {
     Machine {
         clock: Arc::new(SystemClock),
-        entropy: Arc::new(SystemEntropy),
+        entropy: Arc::new(seeded()),
         metrics: Arc::new(Metrics::new().unwrap()),
     }
 }
@@ -135,7 +136,7 @@ fn the_part_of_a_crashed_upload_is_deleted() {
         assert!(servers.part_names().len() > 1);
         reclaim(&servers.second).await;
         assert!(servers.part_names().len() > 1, "the upload may still be running");
-        tokio::time::sleep(delay * 2).await;
+        timer::sleep(delay * 2).await;
         assert_eq!(reclaim(&servers.second).await, 0);
         assert_eq!(servers.part_names(), [""; 0]);
     });
@@ -149,7 +150,7 @@ fn a_deleted_part_is_never_referenced() {
         let bucket = servers.bucket().await;
         let staged = stage(&servers.first, &body(1, LARGE)).await;
         // The server sleeps so long that others take its upload for abandoned.
-        tokio::time::sleep(DELAY * 2).await;
+        timer::sleep(DELAY * 2).await;
         reclaim(&servers.second).await;
         let put =
             servers.first.objects().put(&bucket, &name("a"), NewObject::default(), staged, always).await;
@@ -174,7 +175,7 @@ fn slow_uploads_and_downloads_keep_their_parts() {
         let server = crate::store::ChangeOrigin::Server;
         second.objects().delete(&bucket, &name("a"), ("owner", &server), always).await.unwrap();
         for _ in 0..8 {
-            tokio::time::sleep(DELAY / 3).await;
+            timer::sleep(DELAY / 3).await;
             first.keep_reserved(&mut upload).await.unwrap();
             first.maintenance().protect_reads().await.unwrap();
             reclaim(second).await;
@@ -183,7 +184,7 @@ fn slow_uploads_and_downloads_keep_their_parts() {
         let row = first.metadata.get::<ReclaimTask>(&keys::reclaim(upload.id())).await.unwrap();
         assert!(row.is_some(), "the upload can still be committed");
         drop((reader, upload));
-        tokio::time::sleep(DELAY * 2).await;
+        timer::sleep(DELAY * 2).await;
         assert_eq!(reclaim(second).await, 0);
         assert_eq!(servers.part_names(), [""; 0]);
     });
@@ -309,7 +310,7 @@ fn the_damage_of_a_deleted_part_is_forgotten() {
         first.outbox().enqueue_repair(&mut transaction, upload.id(), 1);
         assert!(first.try_commit(transaction).await.unwrap());
         std::mem::forget(upload);
-        tokio::time::sleep(DELAY * 2).await;
+        timer::sleep(DELAY * 2).await;
         reclaim(first).await;
         assert!(first.metadata.get::<records::Empty>(&row).await.unwrap().is_none());
     });

@@ -84,7 +84,7 @@ async fn new_metadata_with_existing_blobs_is_refused() {
         MetadataStore::open(&[meta::ReplicaPlace::new("0", path)], &options, metrics.clone(), &SystemClock)
             .unwrap(),
     );
-    let machine = Machine { clock: Arc::new(SystemClock), entropy: Arc::new(SystemEntropy), metrics };
+    let machine = Machine { clock: Arc::new(SystemClock), entropy: Arc::new(seeded()), metrics };
     let refused = Store::new(meta, volumes, machine, settings(1)).err().unwrap();
     assert!(refused.to_string().contains("was the metadata lost?"), "{refused}");
 }

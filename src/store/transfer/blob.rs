@@ -6,7 +6,6 @@ use bytes::Bytes;
 use bytes::BytesMut;
 use serde::Deserialize;
 use serde::Serialize;
-use tokio::time::timeout;
 
 use crate::base::BlobId;
 use crate::meta::Transaction;
@@ -19,6 +18,7 @@ use crate::store::blobs::uncommitted_blobs::BlobGuard;
 use crate::store::engines::NewBlob;
 use crate::store::engines::OpenPart;
 use crate::store::engines::Sink;
+use crate::sys::timer::timeout;
 use crate::volume::BUFFER_BYTES;
 use crate::volume::BlockSums;
 use crate::volume::PartTail;

@@ -19,6 +19,7 @@ use crate::store::Throttle;
 use crate::store::restore::RecoveryError;
 use crate::store::restore::refuse;
 use crate::sys::failpoint::failpoint;
+use crate::sys::timer;
 
 /// A copy of a blob outside this store.
 pub(in crate::store) trait BlobSource {
@@ -59,8 +60,8 @@ impl Store {
     async fn read_whole<P: Throttle>(&self, blob: BlobId, throttle: &P) -> Result<(), Error> {
         let mut reader = SliceReader::open(self, blob).await?;
         for number in 0..reader.count() {
-            let (begun, slice) = (std::time::Instant::now(), reader.read(number).await?);
-            throttle.spent(slice.payload.0.len() as u64, begun.elapsed()).await;
+            let (begun, slice) = (timer::now(), reader.read(number).await?);
+            throttle.spent(slice.payload.0.len() as u64, timer::since(begun)).await;
         }
         Ok(())
     }
@@ -76,9 +77,9 @@ impl Store {
         failpoint!("store::rewrite::after_remove");
         let mut writer = BlobWriter::create(self, blob, slice.part_tail()?).await?;
         loop {
-            let begun = std::time::Instant::now();
+            let begun = timer::now();
             writer.write(self, &slice.payload.0).await?;
-            throttle.spent(slice.payload.0.len() as u64, begun.elapsed()).await;
+            throttle.spent(slice.payload.0.len() as u64, timer::since(begun)).await;
             let Some(next) = writer.next_slice() else { break };
             slice = source.slice(next).await?;
         }

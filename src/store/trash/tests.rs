@@ -11,6 +11,7 @@ use crate::store::Bucket;
 use crate::store::tests::Fixture;
 use crate::store::tests::LARGE;
 use crate::store::tests::body;
+use crate::sys::timer;
 
 pub(in crate::store) const DAY: Duration = Duration::from_secs(86_400);
 
@@ -34,7 +35,7 @@ pub(in crate::store) async fn with_trash(keep: Duration) -> (Fixture, Arc<Bucket
 /// Returns a time after all earlier changes, and before all later ones.
 pub(in crate::store) async fn moment(fixture: &Fixture) -> Timestamp {
     let now = fixture.store.now();
-    tokio::time::sleep(Duration::from_millis(2)).await;
+    timer::sleep(Duration::from_millis(2)).await;
     now
 }
 

@@ -27,6 +27,7 @@ use super::is_temporary;
 use super::lock::lock_file;
 use crate::base::Timestamp;
 use crate::sys::os;
+use crate::sys::timer;
 
 /// A file system with fewer free inodes counts as full. The rest is for the metadata, which needs a new file now
 /// and then, also for deletions.
@@ -94,7 +95,7 @@ fn open_patiently<T>(mut open: impl FnMut() -> io::Result<T>) -> io::Result<T> {
     for _ in 1..OPEN_ATTEMPTS {
         match open() {
             Err(error) if error.raw_os_error() == Some(Errno::MFILE.raw_os_error()) => {
-                std::thread::sleep(OPEN_PAUSE);
+                timer::block_for(OPEN_PAUSE);
             }
             result => return result,
         }

@@ -19,7 +19,7 @@ use crate::s3::ownership::ObjectOwnership;
 use crate::store::Machine;
 use crate::store::tests::Fixture;
 use crate::sys::clock::SystemClock;
-use crate::sys::entropy::SystemEntropy;
+use crate::sys::entropy::seeded;
 use crate::sys::metrics::Metrics;
 
 impl TestListener {
@@ -28,7 +28,7 @@ impl TestListener {
         let (listener, fixture) = (Self::new(), Fixture::new(1, 1));
         let machine = Machine {
             clock: Arc::new(SystemClock),
-            entropy: Arc::new(SystemEntropy),
+            entropy: Arc::new(seeded()),
             metrics: Arc::new(Metrics::new().unwrap()),
         };
         let root = RootCredentials {

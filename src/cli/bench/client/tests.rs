@@ -8,6 +8,7 @@ use tokio::net::TcpListener;
 
 use super::*;
 use crate::cli::bench::content::Content;
+use crate::sys::timer;
 
 /// Runs a server that reads one request for each of `replies`, sends that reply in pieces, and then closes
 /// the connection. Returns the received requests.
@@ -34,7 +35,7 @@ async fn fake(listener: TcpListener, replies: Vec<Vec<&'static [u8]>>) -> Vec<Ve
         for piece in pieces {
             stream.write_all(piece).await.unwrap();
             stream.flush().await.unwrap();
-            tokio::time::sleep(std::time::Duration::from_millis(2)).await;
+            timer::sleep(std::time::Duration::from_millis(2)).await;
         }
     }
     requests

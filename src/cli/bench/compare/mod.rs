@@ -22,6 +22,7 @@ use crate::cli::bench::workload::Workload;
 use crate::cli::terminal;
 use crate::cli::terminal::Lines;
 use crate::cli::terminal::say_aside;
+use crate::sys::timer;
 
 /// The standard workloads: operations on small, medium and large objects. The defaults for connections and
 /// number of objects are in [`Workload::new`].
@@ -107,7 +108,7 @@ async fn alternate(
             if workload.objects > 0 && (round == 0 || !workload.keeps_objects()) {
                 prepare::objects(target, workload, client).await?;
             }
-            tokio::time::sleep(args.settle).await;
+            timer::sleep(args.settle).await;
             let run = report::measure(target, workload, client).await?;
             say_aside!("{}", progress_line(round, workload, &run));
             runs.push(run);

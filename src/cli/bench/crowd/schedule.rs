@@ -8,10 +8,10 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
+use std::time::Instant;
 
 use futures_util::future::join_all;
 use hdrhistogram::Histogram;
-use tokio::time::Instant;
 
 use super::Site;
 use super::actions::CrowdAction;
@@ -22,6 +22,7 @@ use crate::cli::bench::content::mix;
 use crate::cli::bench::content::random_number;
 use crate::cli::bench::process::CpuTimes;
 use crate::cli::bench::process::Processes;
+use crate::sys::timer;
 
 /// Time after the end of the measurement at which unfinished actions count as errors.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -95,7 +96,7 @@ impl Play<'_> {
             if due >= end {
                 return;
             }
-            tokio::time::sleep_until(due).await;
+            timer::sleep_until(due).await;
             let random = mix(stream.seed.wrapping_add(number));
             let action = stream.only.unwrap_or_else(|| CrowdAction::of_mix(random));
             let among = if action == CrowdAction::SignIn {
@@ -106,12 +107,12 @@ impl Play<'_> {
             let act =
                 client.act(action, &self.people[choose(among, args.uniform, mix(random))], mix(!random));
             let late = || Err(Failure::Wrong("none within 30 s after the end"));
-            let result = match Instant::now() < end + PATIENCE {
-                true => tokio::time::timeout_at(end + PATIENCE, act).await.unwrap_or_else(|_| late()),
+            let result = match timer::now() < end + PATIENCE {
+                true => timer::timeout_at(end + PATIENCE, act).await.unwrap_or_else(|_| late()),
                 false => late(),
             };
             if due >= start {
-                self.tallies.borrow_mut().entry(action).or_default().add(result.map(|()| due.elapsed()));
+                self.tallies.borrow_mut().entry(action).or_default().add(result.map(|()| timer::since(due)));
             }
         }
     }
@@ -125,15 +126,15 @@ pub(super) async fn play(site: &Rc<Site>, people: &[Person], processes: &Process
         (stream(args.rate, args.only), stream(args.registrations, Some(CrowdAction::Register)));
     let registrars = if args.registrations > 0 { REGISTRARS } else { 0 };
     let streams = (0..args.concurrency).map(|_| &actions).chain((0..registrars).map(|_| &registrations));
-    let play = Play { site, people, begun: Instant::now(), tallies: RefCell::default() };
+    let play = Play { site, people, begun: timer::now(), tallies: RefCell::default() };
     let start = async {
-        tokio::time::sleep_until(play.begun + args.warm_up).await;
+        timer::sleep_until(play.begun + args.warm_up).await;
         processes.reset_peak();
         processes.cpu()
     };
     let (_, before) = tokio::join!(join_all(streams.map(|stream| play.work(stream))), start);
     CrowdResult {
-        seconds: (play.begun + args.warm_up).elapsed().max(args.duration).as_secs_f64(),
+        seconds: timer::since(play.begun + args.warm_up).max(args.duration).as_secs_f64(),
         cpu: processes.cpu().since(before),
         peak_kib: processes.resident_kib().0,
         tallies: play.tallies.into_inner(),

@@ -26,12 +26,12 @@ use futures_util::StreamExt as _;
 use futures_util::future::Either;
 use futures_util::future::select;
 use futures_util::stream::FuturesUnordered;
-use tokio::time::timeout;
 use tokio_postgres::Client;
 use tokio_postgres::Connection;
 use tokio_postgres::SimpleQueryMessage;
 
 use crate::meta::Error;
+use crate::sys::timer::timeout;
 use encryption::DatabaseEncryption;
 use encryption::TlsUse;
 pub(super) use error::ConnectError;

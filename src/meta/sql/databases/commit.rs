@@ -9,8 +9,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use tokio::time::Instant;
-use tokio::time::sleep;
 
 use super::Coverage;
 use super::Databases;
@@ -36,6 +34,8 @@ use crate::meta::sql::changes::MapFence;
 use crate::meta::transfer;
 use crate::sys::backoff::Backoff;
 use crate::sys::failpoint::failpoint;
+use crate::sys::timer;
+use crate::sys::timer::sleep;
 
 /// Time for which a commit is repeated. It is longer than the pause that an interrupted move leaves behind.
 const RETRY_MAX: Duration = Duration::from_secs(20);
@@ -57,11 +57,11 @@ pub(super) type Attempted = Result<Option<u64>, CommitError>;
 pub(super) async fn repeated<F: Future<Output = Attempted>>(
     attempt: impl Fn() -> F,
 ) -> Result<u64, CommitError> {
-    let (deadline, mut backoff) = (Instant::now() + RETRY_MAX, RETRY);
+    let (deadline, mut backoff) = (timer::now() + RETRY_MAX, RETRY);
     loop {
         match attempt().await? {
             Some(revision) => return Ok(revision),
-            None if Instant::now() > deadline => return Err(CommitError::Overloaded),
+            None if timer::now() > deadline => return Err(CommitError::Overloaded),
             None => sleep(backoff.next_delay()).await,
         }
     }

@@ -8,7 +8,6 @@ use futures_util::future::join_all;
 use parking_lot::Mutex;
 use tokio::sync::Mutex as AsyncMutex;
 use tokio::sync::Semaphore;
-use tokio::time::timeout;
 
 use super::Databases;
 use super::MarkStores;
@@ -23,6 +22,7 @@ use crate::meta::sql::address::Address;
 use crate::meta::sql::binding::mark_key;
 use crate::meta::sql::deployment_of;
 use crate::meta::sql::engine::Engine;
+use crate::sys::timer::timeout;
 
 /// Number of prepared transactions that one server has in one database.
 pub(super) const PREPARED_MAX: usize = 16;

@@ -15,9 +15,6 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use tokio::time::Instant;
-use tokio::time::sleep;
-
 use super::Databases;
 use super::bucket_rows::BATCH;
 use super::bucket_rows::visit_rows;
@@ -38,6 +35,8 @@ use crate::meta::sql::copying::replace_steps;
 use crate::meta::sql::snapshot::SqlSnapshot;
 use crate::meta::transfer;
 use crate::sys::failpoint::failpoint;
+use crate::sys::timer;
+use crate::sys::timer::sleep;
 
 /// The commits pause when a pass over the log was faster than this, or after this many passes.
 const PASS_MAX: Duration = Duration::from_millis(200);
@@ -162,13 +161,13 @@ impl<'a> BucketMover<'a> {
         let is_in = |map: &BucketMap, phase| map.moving.as_ref().is_some_and(|moving| moving.phase == phase);
         for _ in 0..PAUSES_MAX {
             for _ in 0..PASSES_MAX {
-                let begun = Instant::now();
+                let begun = timer::now();
                 self.apply_to_log(RowAction::Copy).await?;
-                if begun.elapsed() < PASS_MAX {
+                if timer::since(begun) < PASS_MAX {
                     break;
                 }
             }
-            let paused = Instant::now();
+            let paused = timer::now();
             self.change_move(|map| enter(map, MovePhase::Paused)).await?;
             failpoint!("meta::move::after_pause");
             self.apply_to_log(RowAction::Copy).await?;
@@ -181,7 +180,7 @@ impl<'a> BucketMover<'a> {
                 }
             };
             if is_in(&*self.change_move(hand_over).await?, MovePhase::Cleaning) {
-                return Ok(paused.elapsed());
+                return Ok(timer::since(paused));
             }
         }
         Err(Error::refused("clients change the buckets faster than their rows are copied".to_owned()))

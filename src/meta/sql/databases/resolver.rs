@@ -8,9 +8,6 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use tokio::time::Instant;
-use tokio::time::sleep;
-use tokio::time::timeout_at;
 use tokio_postgres::error::SqlState;
 
 use super::Databases;
@@ -30,6 +27,9 @@ use crate::meta::sql::engine::READ_MAX;
 use crate::meta::sql::engine::failure;
 use crate::meta::sql::link::Step;
 use crate::meta::sql::statements::Statement;
+use crate::sys::timer;
+use crate::sys::timer::sleep;
+use crate::sys::timer::timeout_at;
 
 /// Time between two passes.
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -76,7 +76,7 @@ impl OpenDatabase {
     pub(super) async fn finish(&self, id: &str, decision: CommitDecision) -> Result<(), Error> {
         let verb = if decision == CommitDecision::Commit { "COMMIT" } else { "ROLLBACK" };
         let (sql, deadline) =
-            (format!("{verb} PREPARED '{}'", self.prepared_name(id)), Instant::now() + READ_MAX);
+            (format!("{verb} PREPARED '{}'", self.prepared_name(id)), timer::now() + READ_MAX);
         let unknown = |why| Error::database("commit", "a transaction whose outcome is unknown", why);
         self.store
             .run(|engine| async move {

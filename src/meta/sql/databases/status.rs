@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use tokio::time::timeout;
 
 use super::Databases;
 use super::MarkStores;
@@ -18,6 +17,7 @@ use crate::meta::DatabaseState;
 use crate::meta::Error;
 use crate::meta::Garbage;
 use crate::meta::sql::SqlMetadataStore;
+use crate::sys::timer::timeout;
 
 /// Time limit for a database while an operator waits for the status.
 const PROBE_MAX: Duration = Duration::from_secs(4);

@@ -4,12 +4,12 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
-use std::time::Instant;
 
 use tokio::net::TcpListener;
 use tokio::net::TcpStream;
 
 use super::*;
+use crate::sys::timer;
 
 #[test]
 #[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
@@ -37,7 +37,7 @@ fn no_acknowledged_commit_is_lost_when_connections_break() {
     };
     let writers: Vec<_> = (0..8).map(|number| database.spawn(writer(number))).collect();
     for _ in 0..10 {
-        std::thread::sleep(Duration::from_millis(150));
+        timer::block_for(Duration::from_millis(150));
         database.sql(
             "SELECT pg_terminate_backend(pid) FROM pg_stat_activity \
              WHERE datname = current_database() AND pid <> pg_backend_pid()",
@@ -88,12 +88,12 @@ fn a_database_that_is_away_causes_errors_in_time_and_is_used_again_later() {
     assert!(meta.is_reachable() && !meta.has_stopped());
 
     running.shutdown_background();
-    let start = Instant::now();
+    let start = timer::now();
     let key = keys::current(BUCKET, "a");
     assert!(database.run(meta.get::<Object>(&key)).unwrap_err().may_pass());
     assert!(matches!(database.run(meta.commit(put("b", 1))), Err(CommitError::Unavailable(_))));
     assert!(database.run(meta.list(BUCKET, ListQuery { limit: 1, ..ListQuery::default() })).is_err());
-    assert!(start.elapsed() < Duration::from_secs(20), "{:?}", start.elapsed());
+    assert!(timer::since(start) < Duration::from_secs(20), "{:?}", timer::since(start));
     assert!(!meta.is_reachable() && meta.has_stopped());
     assert_not_attempted(&database.run(meta.refresh()).unwrap_err());
     // The same holds if the database accepts connections and does not answer.
@@ -108,10 +108,10 @@ fn a_database_that_is_away_causes_errors_in_time_and_is_used_again_later() {
     let running = proxy();
     let listener = running.block_on(TcpListener::bind(address)).unwrap();
     running.spawn(forward(listener, target));
-    let start = Instant::now();
+    let start = timer::now();
     while meta.has_stopped() {
-        assert!(start.elapsed() < Duration::from_secs(10));
-        std::thread::sleep(Duration::from_millis(50));
+        assert!(timer::since(start) < Duration::from_secs(10));
+        timer::block_for(Duration::from_millis(50));
     }
     assert!(database.run(meta.get::<Object>(&key)).unwrap().is_some());
     database.run(meta.commit(put("b", 1))).unwrap();
@@ -135,10 +135,10 @@ fn hosts_that_do_not_answer_do_not_hide_the_primary() {
     let silent = [(); 2].map(|()| silent_listener("127.0.0.1:0"));
     let [first, second] = silent.each_ref().map(|listener| listener.local_addr().unwrap());
     let (head, tail) = database.url.rsplit_once('@').unwrap();
-    let start = Instant::now();
+    let start = timer::now();
     let meta = SqlMetadataStore::connect(&format!("{head}@{first},{second},{tail}")).unwrap();
     database.run(meta.commit(put("a", 1))).unwrap();
-    assert!(start.elapsed() < Duration::from_secs(3), "{:?}", start.elapsed());
+    assert!(timer::since(start) < Duration::from_secs(3), "{:?}", timer::since(start));
 }
 
 #[test]
@@ -150,9 +150,9 @@ fn a_session_that_still_waits_counts_as_a_connection() {
         for _ in 0..16 {
             let link = meta.engine.committing().await.unwrap();
             let sleep = link.batch("SELECT pg_sleep(2)");
-            assert!(tokio::time::timeout(Duration::from_millis(10), sleep).await.is_err());
+            assert!(timer::timeout(Duration::from_millis(10), sleep).await.is_err());
         }
-        let another = tokio::time::timeout(Duration::from_millis(200), meta.engine.committing()).await;
+        let another = timer::timeout(Duration::from_millis(200), meta.engine.committing()).await;
         assert!(another.is_err(), "the database has more sessions than it should");
         meta.commit(put("a", 1)).await.unwrap();
     });

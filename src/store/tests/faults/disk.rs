@@ -19,6 +19,7 @@ use crate::sys::disk::FileStat;
 use crate::sys::disk::NewFile;
 use crate::sys::disk::RealDisk;
 use crate::sys::disk::Space;
+use crate::sys::timer;
 
 /// Type of a fault.
 #[derive(Debug, Clone, Copy)]
@@ -90,7 +91,7 @@ impl Faults {
                 Some(Fault::Hang) => self.mended.wait(&mut rules),
                 Some(Fault::Slow(by)) => {
                     drop(rules);
-                    std::thread::sleep(by);
+                    timer::block_for(by);
                     return Ok(());
                 }
             }

@@ -2,6 +2,7 @@ use super::*;
 use crate::base::AccountId;
 use crate::store::engines::NewBlob;
 use crate::store::engines::StoredLength;
+use crate::sys::timer;
 
 #[tokio::test]
 async fn another_volume_takes_the_copy_of_a_full_one() {
@@ -87,7 +88,7 @@ async fn a_full_store_serves_reads_and_deletes_and_accepts_writes_after_space_is
         assert!(ward.missing().is_empty());
         // No file of the refused uploads remains. There are three copies of `old` and of the object of each
         // round.
-        tokio::time::sleep(Duration::from_millis(200)).await;
+        timer::sleep(Duration::from_millis(200)).await;
         assert_eq!(ward.fixture.files().len(), 12);
     }
 }
@@ -107,10 +108,10 @@ async fn a_full_store_refuses_new_users_but_changes_and_deletes_them() {
     assert!(add("ann").await.unwrap());
     assert_eq!(store.write_refusal(), None);
     ward.break_volume(0, On::Everything, Fault::Room(0));
-    let begun = Instant::now();
+    let begun = timer::now();
     while !matches!(add("bob").await, Err(Error::NoSpace)) {
-        assert!(begun.elapsed() < Duration::from_secs(20), "nobody noticed that it is full");
-        tokio::time::sleep(Duration::from_millis(20)).await;
+        assert!(timer::since(begun) < Duration::from_secs(20), "nobody noticed that it is full");
+        timer::sleep(Duration::from_millis(20)).await;
     }
     assert!(store.write_refusal().unwrap().starts_with("the disks are full"));
     let there = store.identities().get::<records::Empty>(&key("ann")).await.unwrap().unwrap();

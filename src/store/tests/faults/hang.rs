@@ -1,9 +1,11 @@
 use futures_util::future::join_all;
 
 use super::*;
+use crate::sys::timer;
 
 #[tokio::test]
 async fn a_hung_volume_delays_only_the_first_requests() {
+    let Some(clock) = TestClock::take() else { return };
     for on in [On::Everything, On::Creates, On::Writes, On::Syncs] {
         let ward = Ward::new(3, 3).await;
         ward.put("old", &body_of("old")).await;
@@ -27,7 +29,7 @@ async fn a_hung_volume_delays_only_the_first_requests() {
         gets.were_at_once();
         assert_eq!(ward.missing(), [1; 6], "{on:?}");
         ward.faults.repair();
-        ward.becomes(1, VolumeHealth::Suspect).await;
+        assert_eq!(ward.probe(1, &clock).await, VolumeHealth::Suspect);
         ward.put("g", &body_of("g")).await;
         assert_eq!(ward.missing().len(), 6, "it takes copies again");
     }
@@ -78,14 +80,14 @@ async fn writes_fail_soon_if_the_quorum_needs_a_hung_volume() {
     let ward = Ward::new(2, 2).await;
     ward.break_volume(1, On::Everything, Fault::Hang);
     let uploads = (0..4).map(|_| ward.stage(b"x".repeat(LARGE).leak()));
-    let staged = tokio::time::timeout(MAX_WAIT, join_all(uploads)).await.unwrap();
+    let staged = timer::timeout(MAX_WAIT, join_all(uploads)).await.unwrap();
     assert!(staged.iter().all(|staged| matches!(staged, Err(StageError::Store(Error::Unavailable { .. })))));
     // The volume has failed: the next upload is refused without a call that may hang.
     let mut late = Times::default();
     for _ in 0..3 {
-        let begun = Instant::now();
+        let begun = timer::now();
         assert!(ward.stage(&body_of("late")).await.is_err());
-        late.add(begun.elapsed());
+        late.add(timer::since(begun));
     }
     late.were_at_once();
 }

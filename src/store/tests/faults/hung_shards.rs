@@ -5,6 +5,7 @@ use futures_util::future::join_all;
 use super::*;
 use crate::meta::records::BlobLocation;
 use crate::meta::records::Layout;
+use crate::sys::timer;
 
 impl Ward {
     /// Creates a store with six volumes and a parity of 2.
@@ -42,7 +43,7 @@ async fn reads_decode_the_shards_of_hung_volumes() {
         let ward = Ward::with_shards().await;
         ward.put("old", &body_of("old")).await;
         ward.hang_under("old", hung, on).await;
-        tokio::time::timeout(MAX_WAIT, ward.get("old")).await.unwrap();
+        timer::timeout(MAX_WAIT, ward.get("old")).await.unwrap();
         let decoded = ward.fixture.store.local_volumes.metrics().decoded_bytes.get();
         assert!(ward.hits() >= hung && decoded > 0, "{hung} hang on {on:?}");
         ward.faults.repair();
@@ -62,13 +63,13 @@ async fn writes_of_shards_go_on_without_hung_volumes() {
         let ward = Ward::with_shards().await;
         ward.put("old", &body_of("old")).await;
         ward.hang_under("old", hung, on).await;
-        tokio::time::timeout(MAX_WAIT, ward.put("new", &body_of("new"))).await.unwrap();
+        timer::timeout(MAX_WAIT, ward.put("new", &body_of("new"))).await.unwrap();
         assert_eq!(
             (ward.scheme("new").await, &ward.missing()[..]),
             (Some(scheme), missing),
             "{hung} hang on {on:?}"
         );
-        tokio::time::timeout(MAX_WAIT, ward.get("new")).await.unwrap();
+        timer::timeout(MAX_WAIT, ward.get("new")).await.unwrap();
         ward.faults.repair();
     }
 }

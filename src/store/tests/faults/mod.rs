@@ -20,11 +20,12 @@ mod zero_length;
 use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
-use std::time::Instant;
 
 use super::*;
 use crate::store::volumes::local::VolumeSlot;
 use crate::store::volumes::membership::VolumeHealth;
+use crate::sys::timer;
+use crate::sys::timer::TestClock;
 use crate::volume::BUFFER_BYTES;
 
 use disk::Fault;
@@ -87,9 +88,9 @@ impl Ward {
     }
 
     async fn put(&self, key: &str, body: &[u8]) -> Duration {
-        let begun = Instant::now();
+        let begun = timer::now();
         self.fixture.put(&self.bucket, key, body).await;
-        begun.elapsed()
+        timer::since(begun)
     }
 
     async fn stage(&self, body: &[u8]) -> Result<Staged, StageError> {
@@ -98,9 +99,9 @@ impl Ward {
 
     async fn get(&self, key: &str) -> Duration {
         let expected = body_of(key);
-        let begun = Instant::now();
+        let begun = timer::now();
         let read = self.fixture.get(&self.bucket, key).await;
-        let took = begun.elapsed();
+        let took = timer::since(begun);
         assert!(read.unwrap() == expected, "{key}");
         took
     }
@@ -111,13 +112,22 @@ impl Ward {
         members.slot(id).unwrap().health()
     }
 
-    /// Waits until the volume has this health.
-    async fn becomes(&self, number: usize, health: VolumeHealth) {
-        let begun = Instant::now();
-        while self.health(number) != health {
-            assert!(begun.elapsed() < MAX_WAIT, "it is {:?}", self.health(number));
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
+    /// Moves the clock to the next probe of a failed volume, and returns the health after that probe.
+    async fn probe(&self, number: usize, clock: &TestClock) -> VolumeHealth {
+        let members = self.fixture.store.local_volumes.members();
+        let slot = members.slot(self.fixture.volumes[number].id()).unwrap();
+        let end_of_probe = async || {
+            while slot.is_probing() {
+                timer::sleep(Duration::from_millis(1)).await;
+            }
+        };
+        // A probe that has begun earlier may have met another state of the disk.
+        end_of_probe().await;
+        clock.advance(crate::volume::PROBE_AFTER);
+        // Asking for the health starts a probe that is due.
+        slot.health();
+        end_of_probe().await;
+        slot.health()
     }
 
     /// Returns the number of missing copies of each blob in the repair queue.

@@ -20,6 +20,7 @@ async fn reads_use_another_copy_and_queue_a_repair() {
 
 #[tokio::test]
 async fn an_unreadable_disk_is_not_used_until_a_probe_succeeds() {
+    let Some(clock) = TestClock::take() else { return };
     let ward = Ward::new(2, 2).await;
     for number in 0..30 {
         let key = format!("k{number}");
@@ -30,9 +31,8 @@ async fn an_unreadable_disk_is_not_used_until_a_probe_succeeds() {
         ward.get(&format!("k{number}")).await;
     }
     assert!(matches!(ward.health(1), VolumeHealth::Failed | VolumeHealth::Probing));
-    tokio::time::sleep(crate::volume::PROBE_AFTER * 3).await;
-    assert!(matches!(ward.health(1), VolumeHealth::Failed | VolumeHealth::Probing), "the probe reads");
+    assert_eq!(ward.probe(1, &clock).await, VolumeHealth::Failed, "the probe reads");
     ward.faults.repair();
-    ward.becomes(1, VolumeHealth::Suspect).await;
+    assert_eq!(ward.probe(1, &clock).await, VolumeHealth::Suspect);
     ward.get("k1").await;
 }

@@ -2,6 +2,7 @@ use super::*;
 
 #[tokio::test]
 async fn a_read_only_volume_serves_reads_and_gets_no_writes() {
+    let Some(clock) = TestClock::take() else { return };
     let ward = Ward::new(3, 3).await;
     ward.put("old", &body_of("old")).await;
     ward.break_volume(1, On::Changes, Fault::Errno(EROFS));
@@ -18,7 +19,7 @@ async fn a_read_only_volume_serves_reads_and_gets_no_writes() {
     }
     ward.get("old").await;
     ward.faults.repair();
-    ward.becomes(1, VolumeHealth::Suspect).await;
+    assert_eq!(ward.probe(1, &clock).await, VolumeHealth::Suspect);
     ward.put("again", &body_of("again")).await;
     assert_eq!(ward.health(1), VolumeHealth::Healthy);
 }

@@ -1,7 +1,10 @@
 //! Slow volumes. A volume that hangs cannot have answered, so a request that ends meanwhile did not wait for it, even on a
 //! busy machine. Tests that need an answer in time repeat a try in which the machine was too slow.
 
+use std::time::Instant;
+
 use super::*;
+use crate::sys::timer;
 
 /// The longest time that a request waits for a volume that it can do without (`LAG_MAX` in `store::volumes::local`).
 const LAG: Duration = Duration::from_secs(1);
@@ -23,7 +26,7 @@ impl Ward {
 
 /// Returns the maximum number of trials of a suspended volume in this time.
 fn tries_max(since: Instant) -> usize {
-    1 + (since.elapsed().as_millis() / REST.as_millis()) as usize
+    1 + (timer::since(since).as_millis() / REST.as_millis()) as usize
 }
 
 #[tokio::test]
@@ -48,7 +51,7 @@ async fn a_volume_that_was_overtaken_and_answers_in_time_is_healthy() {
         assert!(ward.hedged() > 0);
         ward.faults.repair();
         // Reads that were overtaken are judged after this time.
-        tokio::time::sleep(LAG + LAG / 4).await;
+        timer::sleep(LAG + LAG / 4).await;
         if ward.health(first) == VolumeHealth::Healthy {
             return;
         }
@@ -80,9 +83,9 @@ async fn a_volume_whose_reads_hang_is_not_read_any_more() {
     }
     let first = ward.first_volume();
     ward.break_volume(first, On::Reads, Fault::Hang);
-    let begun = Instant::now();
+    let begun = timer::now();
     while matches!(ward.health(first), VolumeHealth::Healthy | VolumeHealth::Suspect) {
-        assert!(begun.elapsed() < MAX_WAIT);
+        assert!(timer::since(begun) < MAX_WAIT);
         for key in &keys {
             ward.get(key).await;
         }
@@ -132,9 +135,9 @@ async fn a_volume_whose_syncs_are_always_late_rests() {
     let ward = Ward::new(3, 3).await;
     // Twice for each write, and together still in time for the volume not to have failed.
     ward.break_volume(1, On::Syncs, Fault::Slow(LAG * 2 / 5));
-    let begun = Instant::now();
+    let begun = timer::now();
     while !ward.slot(1).is_suspended() {
-        assert!(begun.elapsed() < MAX_WAIT);
+        assert!(timer::since(begun) < MAX_WAIT);
         ward.put("key", &body_of("key")).await;
     }
 }
@@ -143,7 +146,7 @@ async fn a_volume_whose_syncs_are_always_late_rests() {
 async fn writes_do_not_wait_for_a_resting_volume() {
     let ward = Ward::new(3, 3).await;
     ward.slot(1).suspend();
-    let begun = Instant::now();
+    let begun = timer::now();
     ward.break_volume(1, On::Syncs, Fault::Hang);
     for number in 0..40 {
         ward.put(&format!("k{number}"), &body_of("k")).await;
@@ -180,11 +183,11 @@ async fn a_resting_volume_that_keeps_pace_gets_copies_again() {
     let ward = Ward::new(3, 3).await;
     ward.slot(1).suspend();
     assert_eq!(ward.health(1), VolumeHealth::Suspect);
-    let begun = Instant::now();
+    let begun = timer::now();
     while ward.slot(1).is_suspended() {
-        assert!(begun.elapsed() < MAX_WAIT);
+        assert!(timer::since(begun) < MAX_WAIT);
         ward.put("key", &body_of("key")).await;
-        tokio::time::sleep(Duration::from_millis(20)).await;
+        timer::sleep(Duration::from_millis(20)).await;
     }
     for _ in 0..TRIES {
         let before = ward.missing().len();
@@ -211,7 +214,7 @@ async fn a_resting_volume_is_used_when_the_quorum_needs_it() {
 async fn a_spare_volume_takes_the_copies_of_a_resting_one() {
     let ward = Ward::new(4, 3).await;
     ward.slot(1).suspend();
-    let begun = Instant::now();
+    let begun = timer::now();
     ward.break_volume(1, On::Syncs, Fault::Hang);
     for number in 0..20 {
         ward.put(&format!("k{number}"), &body_of("k")).await;

@@ -11,6 +11,7 @@ fn make_directory(path: &Path) {
 
 #[tokio::test]
 async fn nothing_is_written_to_the_mount_point_of_a_vanished_volume() {
+    let Some(clock) = TestClock::take() else { return };
     let ward = Ward::new(3, 3).await;
     ward.put("old", &body_of("old")).await;
     let root = ward.fixture.volumes[1].root().to_owned();
@@ -27,12 +28,11 @@ async fn nothing_is_written_to_the_mount_point_of_a_vanished_volume() {
     puts.were_at_once();
     gets.were_at_once();
     assert!(!matches!(ward.health(1), VolumeHealth::Healthy));
-    tokio::time::sleep(crate::volume::PROBE_AFTER * 3).await;
-    assert!(!matches!(ward.health(1), VolumeHealth::Healthy));
+    assert_ne!(ward.probe(1, &clock).await, VolumeHealth::Healthy);
     assert_eq!(std::fs::read_dir(&root).unwrap().count(), 0, "nothing was written where no volume is");
     std::fs::remove_dir(&root).unwrap();
     rename(&away, &root);
-    ward.becomes(1, VolumeHealth::Suspect).await;
+    assert_eq!(ward.probe(1, &clock).await, VolumeHealth::Suspect);
     let rows = ward.missing().len();
     ward.put("e", &body_of("e")).await;
     assert_eq!(ward.missing().len(), rows, "it takes copies again");

@@ -2,6 +2,7 @@
 //! step fails. The tests stop a change by making rosters read-only, and then check how far it got.
 
 use super::*;
+use crate::sys::timer;
 
 impl Ward {
     /// Returns the number of voters in the roster, and the volumes that vote on commits.
@@ -19,11 +20,11 @@ impl Ward {
 
     /// Runs steps until there are this many voters.
     async fn tend(&self, votes: usize) {
-        let begun = Instant::now();
+        let begun = timer::now();
         while self.votes().0 != votes || self.votes().1.len() != votes {
-            assert!(begun.elapsed() < Duration::from_secs(20), "{:?}", self.votes());
+            assert!(timer::since(begun) < Duration::from_secs(20), "{:?}", self.votes());
             let _ = self.fixture.store.volumes().adjust_metadata_replicas().await;
-            tokio::time::sleep(Duration::from_millis(20)).await;
+            timer::sleep(Duration::from_millis(20)).await;
         }
     }
 
@@ -32,10 +33,10 @@ impl Ward {
         for number in 1..=self.fixture.volumes.len() / 2 + 1 {
             self.break_volume(number, On::Changes, Fault::Errno(EIO));
         }
-        let begun = Instant::now();
+        let begun = timer::now();
         while self.fixture.store.volumes().adjust_metadata_replicas().await.is_ok() {
-            assert!(begun.elapsed() < Duration::from_secs(20), "{:?}", self.votes());
-            tokio::time::sleep(Duration::from_millis(20)).await;
+            assert!(timer::since(begun) < Duration::from_secs(20), "{:?}", self.votes());
+            timer::sleep(Duration::from_millis(20)).await;
         }
         self.faults.repair();
         let (roster, voting) = self.votes();

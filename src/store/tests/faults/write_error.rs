@@ -2,6 +2,7 @@ use super::*;
 
 #[tokio::test]
 async fn a_failed_copy_is_dropped_and_queued_for_repair() {
+    let Some(clock) = TestClock::take() else { return };
     for on in [On::Creates, On::Writes, On::Syncs] {
         let ward = Ward::new(3, 3).await;
         ward.break_volume(1, on, Fault::Errno(EIO));
@@ -14,7 +15,7 @@ async fn a_failed_copy_is_dropped_and_queued_for_repair() {
         puts.were_at_once();
         assert!(matches!(ward.health(1), VolumeHealth::ReadOnly), "{on:?}");
         ward.faults.repair();
-        ward.becomes(1, VolumeHealth::Suspect).await;
+        assert_eq!(ward.probe(1, &clock).await, VolumeHealth::Suspect);
         ward.put("e", &body_of("e")).await;
         assert_eq!(ward.health(1), VolumeHealth::Healthy);
         assert_eq!(ward.missing().len(), 4);

@@ -7,7 +7,6 @@ use std::time::Instant;
 use futures_util::StreamExt as _;
 use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
-use tokio::time::timeout_at;
 
 use super::lag::QuorumTimer;
 use super::sink::CopyWrite;
@@ -20,6 +19,8 @@ use crate::base::BlobId;
 use crate::store::Error;
 use crate::store::engines::NewBlob;
 use crate::store::engines::StoredLength;
+use crate::sys::timer;
+use crate::sys::timer::timeout_at;
 use crate::volume::DiskOperation;
 use crate::volume::PartName;
 
@@ -88,7 +89,7 @@ impl<'a, Order: Iterator<Item = &'a Arc<VolumeSlot>>> Candidates<'a, Order> {
         while taken.len() < wanted
             && let Some(slot) = self.order.next()
         {
-            match slot.lag().admit_write(Instant::now()) {
+            match slot.lag().admit_write(timer::now()) {
                 true => taken.push(slot),
                 false => self.suspended.push_back(slot),
             }
@@ -115,7 +116,7 @@ pub(super) async fn create(
     let mut requests = CopyRequests::new(blob, length);
     candidates.take(replicas, quorum).into_iter().for_each(|slot| requests.start(slot));
     let mut copies = Vec::with_capacity(replicas);
-    let mut phase = Phase::Preferred { deadline: Instant::now() + LAG_MAX };
+    let mut phase = Phase::Preferred { deadline: timer::now() + LAG_MAX };
     while copies.len() < replicas && !requests.running.is_empty() {
         match requests.next(phase).await {
             CreateAnswer::Created(copy) => copies.push(copy),
@@ -128,9 +129,9 @@ pub(super) async fn create(
                 phase = match spare.is_empty() {
                     true if copies.len() >= quorum => break,
                     true => Phase::LastResort,
-                    false => Phase::Preferred { deadline: Instant::now() + LAG_MAX },
+                    false => Phase::Preferred { deadline: timer::now() + LAG_MAX },
                 };
-                requests.timer.restart_wait(Instant::now());
+                requests.timer.restart_wait(timer::now());
                 spare.into_iter().for_each(|slot| requests.start(slot));
             }
         }
@@ -138,7 +139,7 @@ pub(super) async fn create(
             if matches!(phase, Phase::LastResort) {
                 break;
             }
-            requests.timer.record_quorum(Instant::now());
+            requests.timer.record_quorum(timer::now());
         }
     }
     let lacks_room = members.rules().parity > 0 && requests.full > 0 && requests.unanswered.is_empty();
@@ -159,7 +160,7 @@ impl CopyRequests {
             length,
             running: FuturesUnordered::new(),
             unanswered: Vec::new(),
-            timer: QuorumTimer::new(Instant::now()),
+            timer: QuorumTimer::new(timer::now()),
             full: 0,
             last_failure: None,
         }
@@ -168,7 +169,7 @@ impl CopyRequests {
     /// Sends a request to a volume.
     fn start(&mut self, slot: &Arc<VolumeSlot>) {
         let started = start_file(slot, self.blob.into(), self.length);
-        self.unanswered.push((Arc::clone(slot), Instant::now()));
+        self.unanswered.push((Arc::clone(slot), timer::now()));
         let slot = Arc::clone(slot);
         self.running.push(Box::pin(async move {
             let created = match started {
@@ -185,7 +186,7 @@ impl CopyRequests {
             Phase::Preferred { deadline } => {
                 let after_quorum = self.timer.deadline(self.unanswered.iter().map(|(slot, _)| slot.lag()));
                 let deadline = after_quorum.map_or(deadline, |after_quorum| deadline.min(after_quorum));
-                timeout_at(deadline.into(), self.running.next()).await.unwrap_or(None)
+                timeout_at(deadline, self.running.next()).await.unwrap_or(None)
             }
             Phase::LastResort => self.running.next().await,
         };
@@ -209,7 +210,7 @@ impl CopyRequests {
         drop(self.running);
         for (slot, since) in self.unanswered {
             let max_wait = self.timer.max_wait(slot.lag()).unwrap_or(LAG_MAX);
-            if since.elapsed() >= max_wait {
+            if timer::since(since) >= max_wait {
                 slot.record_abandoned(DiskOperation::Write, since);
             }
         }

@@ -1,11 +1,9 @@
 //! Creates the shards of a new blob. If too few volumes accept one, the blob gets fewer data shards and the same parity.
 
 use std::sync::Arc;
-use std::time::Instant;
 
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
-use tokio::time::timeout_at;
 
 use super::create::FileLength;
 use super::create::start_file;
@@ -17,6 +15,8 @@ use super::slot::VolumeSlot;
 use crate::base::BlobId;
 use crate::base::ErasureCode;
 use crate::store::engines::NewBlob;
+use crate::sys::timer;
+use crate::sys::timer::timeout_at;
 use crate::volume::DiskOperation;
 use crate::volume::PartName;
 
@@ -58,7 +58,7 @@ async fn create_files(
     (blob, code): (BlobId, ErasureCode),
     new: &NewBlob,
 ) {
-    let since = Instant::now();
+    let since = timer::now();
     let create = |(index, slot): &(usize, &Arc<VolumeSlot>)| {
         let (index, slot) = (*index, Arc::clone(slot));
         let mut length = FileLength::of_copy(new);
@@ -71,10 +71,10 @@ async fn create_files(
     let (mut unanswered, mut deadline) = (wanted.to_vec(), None);
     loop {
         if 2 * files.iter().flatten().count() >= code.width() {
-            deadline.get_or_insert_with(|| Instant::now() + LAG_MAX);
+            deadline.get_or_insert_with(|| timer::now() + LAG_MAX);
         }
         let answer = match deadline {
-            Some(deadline) => timeout_at(deadline.into(), running.next()).await.unwrap_or(None),
+            Some(deadline) => timeout_at(deadline, running.next()).await.unwrap_or(None),
             None => running.next().await,
         };
         let Some((index, created)) = answer else { break };

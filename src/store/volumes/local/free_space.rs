@@ -6,6 +6,7 @@ use std::time::Instant;
 use parking_lot::Mutex;
 
 use crate::sys::disk::Space;
+use crate::sys::timer;
 use crate::volume;
 
 /// Age at which the last value is read again.
@@ -47,7 +48,7 @@ impl FreeSpace {
     /// Returns whether the caller must read the free space now, because the last refresh is too old. If
     /// another thread holds the lock, that thread does it.
     pub(super) fn begin_refresh(&self) -> bool {
-        let now = Instant::now();
+        let now = timer::now();
         let Some(mut refreshed_at) = self.refreshed_at.try_lock() else { return false };
         let is_due = refreshed_at.is_none_or(|at| now.duration_since(at) >= REFRESH_AFTER);
         if is_due {

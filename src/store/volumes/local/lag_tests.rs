@@ -2,13 +2,14 @@
 
 use super::*;
 use crate::store::volumes::local::slot::VolumeSlot;
+use crate::sys::timer;
 
 /// Functions for the tests of the store, which must not depend on real delays.
 impl VolumeSlot {
     /// Suspends the volume by recording late writes.
     pub(in crate::store) fn suspend(&self) {
         while !self.is_suspended() {
-            self.record_write(true, Instant::now());
+            self.record_write(true, timer::now());
         }
     }
 
@@ -35,7 +36,7 @@ struct Simulation {
 impl Simulation {
     fn new() -> Self {
         let volumes = [LagTracker::default(), LagTracker::default(), LagTracker::default()];
-        Self { now: Instant::now(), volumes, dropped: 0, skipped: 0, waited: Vec::new() }
+        Self { now: timer::now(), volumes, dropped: 0, skipped: 0, waited: Vec::new() }
     }
 
     /// Writes a blob as `sink` does. `latencies` are the times after which the volumes answer.
@@ -154,7 +155,7 @@ fn a_slow_volume_is_suspended_until_it_is_fast_again() {
 
 #[test]
 fn a_volume_that_becomes_slow_again_is_suspended_sooner_and_for_longer() {
-    let (lag, mut now) = (LagTracker::default(), Instant::now());
+    let (lag, mut now) = (LagTracker::default(), timer::now());
     let mut record = |is_late, times: u8| {
         (0..times).fold(None, |_, _| {
             now += MS;
@@ -178,7 +179,7 @@ fn a_volume_that_becomes_slow_again_is_suspended_sooner_and_for_longer() {
 
 #[test]
 fn an_interruption_of_a_hundred_writes_is_one_late_result() {
-    let (lag, began) = (LagTracker::default(), Instant::now());
+    let (lag, began) = (LagTracker::default(), timer::now());
     for number in 0..100 {
         assert_eq!(lag.record(true, began + MS * (number % 7), began + MS * 300), None);
     }
@@ -189,7 +190,7 @@ fn an_interruption_of_a_hundred_writes_is_one_late_result() {
 /// A volume that hangs fails after three waits of the longest duration. The next waits are shorter.
 #[test]
 fn the_wait_for_a_volume_becomes_shorter_with_late_results() {
-    let (lag, began) = (LagTracker::default(), Instant::now());
+    let (lag, began) = (LagTracker::default(), timer::now());
     let waits = (1..=8).map(|number| {
         let wait = lag.max_wait(LATE_MIN);
         let _ = lag.record(true, began + LAG_MAX * number, began + LAG_MAX * number);
@@ -202,7 +203,7 @@ fn the_wait_for_a_volume_becomes_shorter_with_late_results() {
 
 #[test]
 fn no_answer_is_late_before_the_quorum() {
-    let (began, lag) = (Instant::now(), LagTracker::default());
+    let (began, lag) = (timer::now(), LagTracker::default());
     let mut timer = QuorumTimer::new(began);
     assert!(!timer.is_late(began + LAG_MAX * 20));
     assert_eq!(timer.deadline(std::iter::once(&lag)), None);

@@ -12,8 +12,6 @@ use std::time::Duration;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
-use tokio::time::sleep;
-use tokio::time::timeout;
 
 use crate::base::BlobId;
 use crate::base::BucketId;
@@ -43,6 +41,8 @@ use crate::store::blocking::ThreadPool;
 use crate::store::commit::CommitterBlobs;
 use crate::store::commit::StagedBlobs;
 use crate::store::engines::TransactionOutcome;
+use crate::sys::timer::sleep;
+use crate::sys::timer::timeout;
 
 /// Time after which a commit or a read fails, so that the client tries again. It is longer than the queue of
 /// a disk that works, and shorter than the timeouts of clients.

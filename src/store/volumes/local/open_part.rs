@@ -13,7 +13,6 @@ use bytes::Bytes;
 use futures_util::StreamExt as _;
 use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
-use tokio::time::timeout_at;
 
 use super::slot::LAG_MAX;
 use super::slot::StartedCall;
@@ -23,6 +22,8 @@ use crate::base::BlobId;
 use crate::store::Error;
 use crate::store::blobs::read_cache::ReadCache;
 use crate::sys::metrics::Metrics;
+use crate::sys::timer;
+use crate::sys::timer::timeout_at;
 use crate::volume;
 use crate::volume::AlignedBuffer;
 use crate::volume::DiskOperation;
@@ -164,7 +165,7 @@ impl OpenPart {
             }
             let hedge_at = self.untried.front().and_then(|next| reads.hedge_at(next));
             let next = match hedge_at {
-                Some(hedge_at) => timeout_at(hedge_at.into(), reads.results.next()).await,
+                Some(hedge_at) => timeout_at(hedge_at, reads.results.next()).await,
                 None => Ok(reads.results.next().await),
             };
             match next {
@@ -205,7 +206,7 @@ impl OpenPart {
         let volume = candidate.slot.volume().ok_or(VolumeFailure::Absent)?;
         let operation = if range.is_some() { DiskOperation::Read } else { DiskOperation::Look };
         let (blob, cache, was_hedged) = (self.blob, self.cache.clone(), self.was_hedged);
-        let (latencies, since) = (Arc::clone(candidate.slot.latencies()), Instant::now());
+        let (latencies, since) = (Arc::clone(candidate.slot.latencies()), timer::now());
         candidate.slot.start_call(operation, move || {
             let reader = match reader {
                 Some(reader) => reader,
@@ -218,7 +219,7 @@ impl OpenPart {
             let Some(range) = range else { return Ok((reader, Bytes::new())) };
             let cache_if_slow = |offset, blocks: &[u8]| {
                 // The next reader can use the blocks, even if this one no longer waits for them.
-                if let Some(cache) = cache.filter(|_| was_hedged || latencies.is_slow(since.elapsed())) {
+                if let Some(cache) = cache.filter(|_| was_hedged || latencies.is_slow(timer::since(since))) {
                     cache.insert_blocks(blob, offset, blocks);
                 }
             };
@@ -344,10 +345,10 @@ impl HedgedRead {
         let deadline = since + LAG_MAX;
         tokio::spawn(async move {
             // `finish_call` has already recorded the results of these reads.
-            while let Ok(Some((index, _))) = timeout_at(deadline.into(), results.next()).await {
+            while let Ok(Some((index, _))) = timeout_at(deadline, results.next()).await {
                 running[index] = None;
             }
-            let late = running.into_iter().flatten().filter(|read| read.since.elapsed() >= LAG_MAX);
+            let late = running.into_iter().flatten().filter(|read| timer::since(read.since) >= LAG_MAX);
             late.for_each(|read| read.candidate.slot.record_abandoned(DiskOperation::Read, read.since));
         });
     }

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::collections::HashSet;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::time::Instant;
 
 use futures_util::future::join_all;
 use parking_lot::RwLock;
@@ -42,6 +41,7 @@ use crate::store::engines::NewBlob;
 use crate::store::volumes::membership::DiscoveredVolumes;
 use crate::sys::machine;
 use crate::sys::metrics::Metrics;
+use crate::sys::timer;
 use crate::volume::BufferPool;
 use crate::volume::CELL_BLOCKS_MAX;
 use crate::volume::PartName;
@@ -203,7 +203,7 @@ impl LocalPartFiles {
         let short_cell = CELL_BLOCKS_MAX / full.data;
         let loan = (full.cell_blocks > short_cell).then(|| self.buffers.borrow(full.parity.into())).flatten();
         let cell_blocks_max = if loan.is_some() { CELL_BLOCKS_MAX } else { short_cell };
-        let now = Instant::now();
+        let now = timer::now();
         let usable =
             pool.slots.iter().filter(|slot| slot.may_write() && slot.lag().admit_write(now)).collect();
         let (code, files) = create_shards((pool, usable), blob, new, (cell_blocks_max, 2)).await?;

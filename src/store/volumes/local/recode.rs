@@ -8,8 +8,6 @@
 //! 3. The new location is committed. The next census has the old files deleted, after the new ones were read once more.
 //! 4. The old files are deleted. A running read keeps the files that it has opened, and finds the new location after a miss.
 
-use std::time::Instant;
-
 use bytes::Bytes;
 
 use super::LocalPartFiles;
@@ -34,6 +32,7 @@ use crate::store::Throttle;
 use crate::store::engines::NewBlob;
 use crate::store::engines::StoredLength;
 use crate::sys::failpoint::failpoint;
+use crate::sys::timer;
 use crate::volume::BUFFER_BYTES;
 use crate::volume::BlockSums;
 use crate::volume::CELL_BLOCKS_MAX;
@@ -202,7 +201,7 @@ impl LocalPartFiles {
         let (footer, mut sums, mut rest) = (tail.footer(), BlockSums::new(), Bytes::new());
         let chunk = |from: u64| from..footer.length.min(from + BUFFER_BYTES as u64);
         for range in (0..footer.length).step_by(BUFFER_BYTES).map(chunk) {
-            let begun = Instant::now();
+            let begun = timer::now();
             let bytes = self.read(source, range.clone()).await?;
             if range.end < footer.length {
                 source.read_ahead(chunk(range.end));
@@ -216,7 +215,7 @@ impl LocalPartFiles {
                 let writes = sink.write(buffer.share(), range.start);
                 sink.settle(writes).await?;
             }
-            throttle.spent(range.end - range.start, begun.elapsed()).await;
+            throttle.spent(range.end - range.start, timer::since(begun)).await;
         }
         let new_tail =
             Tail::new((footer.id, footer.created), footer.length, &rest, sums, footer.md5, tail.owner());
@@ -259,10 +258,10 @@ impl LocalPartFiles {
         let mut opened = self.open_at(blob, location).await?;
         let shards = opened.shards().ok_or_else(failed)?;
         for from in (0..shards.shard_length(0)).step_by(BUFFER_BYTES) {
-            let begun = Instant::now();
+            let begun = timer::now();
             shards.is_intact(from..from + BUFFER_BYTES as u64).await.then_some(()).ok_or_else(failed)?;
             let read = (shards.shard_length(0) - from).min(BUFFER_BYTES as u64) * u64::from(code.data);
-            throttle.spent(read, begun.elapsed()).await;
+            throttle.spent(read, timer::since(begun)).await;
         }
         Ok(())
     }

@@ -1,7 +1,6 @@
 //! Complete reads of single files, and checks of parity. Wrong parity has a right checksum, so only the data shows it.
 
 use std::sync::Arc;
-use std::time::Instant;
 
 use super::LocalPartFiles;
 use super::copies::CopyState;
@@ -12,6 +11,7 @@ use crate::base::VolumeId;
 use crate::meta::records::BlobLocation;
 use crate::store::Error;
 use crate::store::Throttle;
+use crate::sys::timer;
 use crate::volume::BLOCK_BYTES;
 use crate::volume::BUFFER_BYTES;
 use crate::volume::PartName;
@@ -91,12 +91,12 @@ impl OpenShards {
     /// Returns whether any block of a parity shard differs from the parity of the data.
     pub(super) async fn has_wrong_parity<P: Throttle>(&mut self, index: usize, throttle: &P) -> bool {
         for from in (0..self.shard_length(index)).step_by(BUFFER_BYTES) {
-            let begun = Instant::now();
+            let begun = timer::now();
             if self.has_right_parity(index, from..from + BUFFER_BYTES as u64).await == Some(false) {
                 return true;
             }
             let read = (self.shard_length(index) - from).min(BUFFER_BYTES as u64);
-            throttle.spent(read, begun.elapsed()).await;
+            throttle.spent(read, timer::since(begun)).await;
         }
         false
     }
@@ -111,9 +111,9 @@ impl VolumeSlot {
     ) -> (FileVerdict, u64) {
         let length = reader.footer().length;
         for from in (0..length).step_by(VERIFY_BYTES as usize) {
-            let (begun, end) = (Instant::now(), length.min(from + VERIFY_BYTES));
+            let (begun, end) = (timer::now(), length.min(from + VERIFY_BYTES));
             match self.verify(reader, from..end).await {
-                Ok(()) => throttle.spent(end - from, begun.elapsed()).await,
+                Ok(()) => throttle.spent(end - from, timer::since(begun)).await,
                 Err(failure) if failure.is_of_copy() => return (FileVerdict::Bad(failure.to_string()), end),
                 Err(failure) => return (FileVerdict::Unread(failure.to_string()), from),
             }

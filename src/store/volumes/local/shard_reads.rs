@@ -14,7 +14,6 @@ use bytes::Bytes;
 use futures_util::StreamExt as _;
 use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
-use tokio::time::timeout_at;
 
 use super::slot::LAG_MAX;
 use super::slot::StartedCall;
@@ -24,6 +23,8 @@ use crate::base::BlobId;
 use crate::base::ErasureCode;
 use crate::store::Error;
 use crate::sys::metrics::Metrics;
+use crate::sys::timer;
+use crate::sys::timer::timeout_at;
 use crate::volume::AlignedBuffer;
 use crate::volume::BufferPool;
 use crate::volume::DiskOperation;
@@ -95,8 +96,7 @@ impl ShardSource {
     /// Returns whether the shard is expected to answer soon.
     pub(super) fn is_fast(&self) -> bool {
         let is_usable = |slot: &Arc<VolumeSlot>| slot.may_read() && !slot.lag().is_suspended();
-        self.slot.as_ref().is_some_and(is_usable)
-            && self.slow_until.is_none_or(|until| until <= Instant::now())
+        self.slot.as_ref().is_some_and(is_usable) && self.slow_until.is_none_or(|until| until <= timer::now())
     }
 }
 
@@ -217,7 +217,7 @@ impl ShardSources {
                 }
             }
             let answer = match untried.front().and_then(|next| self.hedge_at(&reads, *next)) {
-                Some(deadline) => timeout_at(deadline.into(), reads.running.next()).await,
+                Some(deadline) => timeout_at(deadline, reads.running.next()).await,
                 None => Ok(reads.running.next().await),
             };
             match answer {
@@ -235,7 +235,7 @@ impl ShardSources {
             is_alone = false;
         }
         for read in &reads.overdue {
-            self.shards[read.index].slow_until = Some(Instant::now() + LAG_MAX);
+            self.shards[read.index].slow_until = Some(timer::now() + LAG_MAX);
         }
         reads.track_overdue();
     }
@@ -333,7 +333,7 @@ impl ShardReads {
     fn track_overdue(mut self) {
         let Some(deadline) = self.overdue.iter().map(|read| read.since + LAG_MAX).max() else { return };
         tokio::spawn(async move {
-            while let Ok(Some((index, _))) = timeout_at(deadline.into(), self.running.next()).await {
+            while let Ok(Some((index, _))) = timeout_at(deadline, self.running.next()).await {
                 self.remove(index);
             }
             self.overdue.iter().for_each(|read| read.slot.record_abandoned(DiskOperation::Read, read.since));

@@ -16,7 +16,6 @@ use bytes::Bytes;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use tokio::sync::OwnedSemaphorePermit;
-use tokio::time::timeout_at;
 
 use super::lag::LagTracker;
 use super::lag::QuorumTimer;
@@ -30,6 +29,8 @@ use crate::meta::records::BlobLocation;
 use crate::store::Error;
 use crate::store::blobs::upload_buffers::SharedBuffer;
 use crate::sys::metrics::Metrics;
+use crate::sys::timer;
+use crate::sys::timer::timeout_at;
 use crate::volume;
 use crate::volume::AlignedBuffer;
 use crate::volume::DiskOperation;
@@ -69,7 +70,7 @@ enum WriteState {
 
 impl CopyWrite {
     pub(super) fn new(slot: Arc<VolumeSlot>, writer: PartWriter) -> Self {
-        let (writer, since) = (Some(Arc::new(writer)), Instant::now());
+        let (writer, since) = (Some(Arc::new(writer)), timer::now());
         Self { slot, writer, state: WriteState::Done, since, was_late: false }
     }
 
@@ -268,7 +269,7 @@ impl Sink {
         // If the quorum needs every copy, there is nothing to compare a volume with, so its delay is not
         // recorded.
         let is_comparable = started.len() > quorum;
-        let mut timer = QuorumTimer::new(Instant::now());
+        let mut timer = QuorumTimer::new(timer::now());
         let results = started
             .into_iter()
             .map(|(index, slot, write)| async move { (index, slot.finish_call(write).await) });
@@ -276,15 +277,15 @@ impl Sink {
         let mut full = 0;
         loop {
             if self.done() >= quorum {
-                timer.record_quorum(Instant::now());
+                timer.record_quorum(timer::now());
             }
             let deadline = timer.deadline(self.unanswered()).map(|deadline| deadline + patience);
             let next = match deadline {
                 None => running.next().await,
-                Some(deadline) => timeout_at(deadline.into(), running.next()).await.unwrap_or(None),
+                Some(deadline) => timeout_at(deadline, running.next()).await.unwrap_or(None),
             };
             let Some((index, result)) = next else { break };
-            let (copy, now) = (&mut self.copies[index], Instant::now());
+            let (copy, now) = (&mut self.copies[index], timer::now());
             match result {
                 Ok(()) => {
                     copy.state = WriteState::Done;

@@ -9,7 +9,6 @@ use std::time::Instant;
 use futures_util::FutureExt as _;
 use parking_lot::RwLock;
 use tokio::sync::Notify;
-use tokio::time::sleep;
 
 use super::free_space::FreeSpace;
 use super::lag::LagChange;
@@ -20,6 +19,8 @@ use crate::store::blocking::PendingTask;
 use crate::store::blocking::ThreadPool;
 use crate::store::volumes::membership::VolumeHealth;
 use crate::sys::disk::Space;
+use crate::sys::timer;
+use crate::sys::timer::sleep;
 use crate::sys::trace;
 use crate::volume;
 use crate::volume::CircuitState;
@@ -171,6 +172,12 @@ impl VolumeSlot {
         }
     }
 
+    /// Returns whether a probe is running.
+    #[cfg(test)]
+    pub(in crate::store) fn is_probing(&self) -> bool {
+        [self.health.reads(), self.health.writes()].iter().any(|state| matches!(state, CircuitState::Probing))
+    }
+
     /// Returns the recent latencies of the volume.
     pub(in crate::store) const fn latencies(&self) -> &Arc<Latencies> {
         &self.latencies
@@ -242,14 +249,14 @@ impl VolumeSlot {
     /// Starts a probe on a thread of the volume if the volume has failed and the next probe is due. Nothing
     /// waits for the probe. There is no timer: each request that needs the health of the volume calls this.
     fn probe_if_due(&self) {
-        if self.health.may_write() || !self.health.begin_probe(Instant::now()) {
+        if self.health.may_write() || !self.health.begin_probe(timer::now()) {
             return;
         }
-        let Some(volume) = self.volume() else { return self.health.probed(false, false, Instant::now()) };
+        let Some(volume) = self.volume() else { return self.health.probed(false, false, timer::now()) };
         let health = Arc::clone(&self.health);
         let started = self.pool.start(move || {
             let probe = volume.probe();
-            health.probed(probe.read.is_ok(), probe.written.is_ok(), Instant::now());
+            health.probed(probe.read.is_ok(), probe.written.is_ok(), timer::now());
             match (&probe.read, &probe.written) {
                 (Ok(()), Ok(())) => tracing::info!(volume = %volume.id(), "a failed volume works again"),
                 (Err(error), _) | (_, Err(error)) => {
@@ -258,7 +265,7 @@ impl VolumeSlot {
             }
         });
         if started.is_err() {
-            self.health.probed(false, false, Instant::now());
+            self.health.probed(false, false, timer::now());
         }
     }
 
@@ -273,12 +280,12 @@ impl VolumeSlot {
             self.probe_if_due();
             return Err(VolumeFailure::Failed);
         }
-        let (since, latencies) = (Instant::now(), Arc::clone(&self.latencies));
+        let (since, latencies) = (timer::now(), Arc::clone(&self.latencies));
         let mut span = trace::span(operation.name()).with("volume", || self.path.display().to_string());
         let pool = if operation == DiskOperation::Sync { &self.sync_pool } else { &self.pool };
         let running = pool.start_wanted(move || {
             let result = work();
-            latencies.record(operation, since.elapsed());
+            latencies.record(operation, timer::since(since));
             if let Err(error) = &result
                 && !error.is_not_found()
             {
@@ -348,7 +355,7 @@ impl VolumeSlot {
         if matches!(operation, DiskOperation::Write | DiskOperation::Sync) {
             self.record_write(true, since);
         }
-        if since.elapsed() >= LAG_MAX {
+        if timer::since(since) >= LAG_MAX {
             self.latencies.record(operation, LAG_MAX);
             self.report_if_opened(self.health.failed(operation, since));
         }
@@ -356,7 +363,7 @@ impl VolumeSlot {
 
     /// Records whether a write that was queued at `since` was late.
     pub(super) fn record_write(&self, is_late: bool, since: Instant) {
-        match self.lag.record(is_late, since, Instant::now()) {
+        match self.lag.record(is_late, since, timer::now()) {
             Some(LagChange::Suspended) => {
                 tracing::warn!(volume = %self.id, path = %self.path.display(), "writes go on without a slow volume");
             }

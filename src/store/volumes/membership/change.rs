@@ -3,7 +3,6 @@
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use std::time::Instant;
 
 use super::Membership;
 use super::MembershipError;
@@ -13,6 +12,7 @@ use crate::base::VolumeLabel;
 use crate::store::volumes::local::PlacementRules;
 use crate::store::volumes::local::VolumeMap;
 use crate::store::volumes::local::VolumeSlot;
+use crate::sys::timer;
 use crate::volume::Roster;
 use crate::volume::RosterMember;
 use crate::volume::Volume;
@@ -323,10 +323,10 @@ impl Membership {
             waiting += usize::from(started.is_ok());
         }
         drop(done);
-        let deadline = Instant::now() + WRITE_TIMEOUT;
+        let deadline = timer::now() + WRITE_TIMEOUT;
         let mut acks = 0;
         for _ in 0..waiting {
-            match written.recv_deadline(deadline) {
+            match timer::receive_by(&written, deadline) {
                 Ok(is_written) => acks += usize::from(is_written),
                 Err(_) => break,
             }

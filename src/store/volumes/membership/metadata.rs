@@ -27,6 +27,7 @@ use crate::store::Error;
 use crate::store::volumes::local::VolumeMap;
 use crate::store::volumes::local::VolumeSlot;
 use crate::sys::disk::create_private_file;
+use crate::sys::timer;
 use crate::volume::Roster;
 use crate::volume::RosterMember;
 use crate::volume::VOTERS_MAX;
@@ -195,7 +196,7 @@ fn write_private_file(members: &VolumeMap, volume: VolumeId, file: Arc<PrivateFi
     slot.pool.start(move || {
         let _ = done.send(create_private_file(&path, file.text.as_bytes()));
     })?;
-    match written.recv_timeout(WRITE_TIMEOUT) {
+    match timer::receive_within(&written, WRITE_TIMEOUT) {
         Ok(Err(error)) if error.kind() != std::io::ErrorKind::AlreadyExists => {
             Err(Error::unavailable(format!("{volume} cannot keep {name}: {error}")))
         }

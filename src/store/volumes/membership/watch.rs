@@ -25,6 +25,7 @@ use crate::store::volumes::local::VolumeMap;
 use crate::store::volumes::local::VolumeSlot;
 use crate::sys::disk::Disk;
 use crate::sys::disk::Space;
+use crate::sys::timer;
 use crate::volume::Roster;
 use crate::volume::Volume;
 use crate::volume::VolumeErrorKind;
@@ -100,7 +101,7 @@ enum VolumeCheck {
 
 /// Checks the volumes regularly until the sender of `ended` is dropped.
 pub(super) fn check_regularly(membership: &Weak<Membership>, ended: &Receiver<()>) {
-    while let Err(RecvTimeoutError::Timeout) = ended.recv_timeout(CHECK_INTERVAL) {
+    while let Err(RecvTimeoutError::Timeout) = timer::receive_within(ended, CHECK_INTERVAL) {
         let Some(membership) = membership.upgrade() else { return };
         membership.check_volumes();
     }
@@ -135,10 +136,10 @@ impl Membership {
             }
         }
         drop(sender);
-        let deadline = Instant::now() + CHECK_TIMEOUT;
+        let deadline = timer::now() + CHECK_TIMEOUT;
         let mut has_changed = false;
         for _ in 0..waiting {
-            let Ok((volume, result)) = results.recv_deadline(deadline) else { break };
+            let Ok((volume, result)) = timer::receive_by(&results, deadline) else { break };
             if let Some(slot) = members.slot(volume) {
                 has_changed |= self.apply_check(&members, slot, result);
             }
@@ -221,7 +222,7 @@ impl Membership {
     /// Determines which volumes have been absent or failed for too long. Returns whether a volume left the
     /// ring or returned to it.
     fn update_out_volumes(&self, members: &VolumeMap) -> bool {
-        let now = Instant::now();
+        let now = timer::now();
         let mut has_changed = false;
         let mut presence = self.presence.lock();
         for slot in members.slots() {

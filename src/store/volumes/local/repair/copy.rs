@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 use std::ops::Range;
-use std::time::Instant;
 
 use futures_util::future::join;
 
@@ -14,6 +13,7 @@ use crate::store::volumes::local::copies::CopyState;
 use crate::store::volumes::local::copies::NewCopy;
 use crate::store::volumes::local::slot::VolumeFailure;
 use crate::sys::failpoint::failpoint;
+use crate::sys::timer;
 use crate::volume::AlignedBuffer;
 use crate::volume::BUFFER_BYTES;
 use crate::volume::BlockSums;
@@ -125,7 +125,7 @@ impl<P: Throttle> CopyRepair<'_, P> {
         let end_of = |from: u64| footer.length.min(from + BUFFER_BYTES as u64);
         let mut next = if footer.length > 0 { Some(self.read_good(0..end_of(0)).await?) } else { None };
         while let Some((buffer, source)) = next.take() {
-            let (begun, end) = (Instant::now(), end_of(from));
+            let (begun, end) = (timer::now(), end_of(from));
             sources.insert(source);
             sums.update(buffer.bytes());
             match buffer.is_full() {
@@ -138,7 +138,7 @@ impl<P: Throttle> CopyRepair<'_, P> {
                 true => new_copy.write(buffer, from).await?,
                 false => rest = Some(buffer),
             }
-            self.throttle.spent(end - from, begun.elapsed()).await;
+            self.throttle.spent(end - from, timer::since(begun)).await;
             from = end;
         }
         // If all bytes came from one copy, that copy has been read completely.

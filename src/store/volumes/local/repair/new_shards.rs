@@ -1,7 +1,6 @@
 //! Creation of missing shards. One pass over the other shards writes all of them.
 
 use std::sync::Arc;
-use std::time::Instant;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
@@ -16,6 +15,7 @@ use crate::store::volumes::local::copies::NewCopy;
 use crate::store::volumes::local::open_shards::OpenShards;
 use crate::store::volumes::local::slot::VolumeFailure;
 use crate::sys::failpoint::failpoint;
+use crate::sys::timer;
 use crate::volume::BUFFER_BYTES;
 use crate::volume::BlockSums;
 use crate::volume::PartName;
@@ -102,7 +102,7 @@ impl<P: Throttle> ShardRepair<'_, P> {
         new_shards: &mut [NewShard],
     ) -> Result<(), Error> {
         for from in (0..source.shard_length(0)).step_by(BUFFER_BYTES) {
-            let (begun, mut writes, mut length) = (Instant::now(), Vec::new(), 0);
+            let (begun, mut writes, mut length) = (timer::now(), Vec::new(), 0);
             for new_shard in new_shards.iter_mut().filter(|new_shard| new_shard.file.is_ok()) {
                 let bytes =
                     source.read_shard(new_shard.index, from..from + BUFFER_BYTES as u64, None).await?;
@@ -115,7 +115,7 @@ impl<P: Throttle> ShardRepair<'_, P> {
                 }
             }
             join_all(writes).await;
-            self.throttle.spent(length, begun.elapsed()).await;
+            self.throttle.spent(length, timer::since(begun)).await;
         }
         Ok(())
     }

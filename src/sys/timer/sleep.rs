@@ -1,0 +1,107 @@
+//! Futures that end at a deadline.
+
+use std::io;
+use std::pin::Pin;
+use std::pin::pin;
+use std::task::Context;
+use std::task::Poll;
+use std::time::Duration;
+use std::time::Instant;
+
+use pin_project_lite::pin_project;
+
+use super::now;
+use super::skipped;
+
+/// Longest sleep. A later deadline could overflow the clock.
+const SLEEP_MAX: Duration = Duration::from_secs(30 * 365 * 86_400);
+
+pin_project! {
+    /// A future that ends at its deadline.
+    #[must_use = "a future does nothing unless it is awaited"]
+    pub(crate) struct Sleep {
+        #[pin]
+        timer: tokio::time::Sleep,
+        deadline: Instant,
+    }
+}
+
+pin_project! {
+    /// A future with a deadline.
+    #[must_use = "a future does nothing unless it is awaited"]
+    pub(crate) struct Timeout<F> {
+        #[pin]
+        work: F,
+        #[pin]
+        limit: Sleep,
+    }
+}
+
+/// The deadline of a [`Timeout`] has passed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("deadline has elapsed")]
+pub(crate) struct TimedOut;
+
+impl From<TimedOut> for io::Error {
+    fn from(_: TimedOut) -> Self {
+        io::ErrorKind::TimedOut.into()
+    }
+}
+
+/// Sleeps for a time, which begins with this call.
+pub(crate) fn sleep(time: Duration) -> Sleep {
+    sleep_until(now() + time.min(SLEEP_MAX))
+}
+
+/// Sleeps until a deadline.
+pub(crate) fn sleep_until(deadline: Instant) -> Sleep {
+    Sleep { timer: tokio::time::sleep_until(deadline.into()), deadline }
+}
+
+/// Runs a future for at most this time, which begins with this call.
+pub(crate) fn timeout<F: IntoFuture>(time: Duration, work: F) -> Timeout<F::IntoFuture> {
+    Timeout { work: work.into_future(), limit: sleep(time) }
+}
+
+/// Runs a future at most until a deadline.
+pub(crate) fn timeout_at<F: IntoFuture>(deadline: Instant, work: F) -> Timeout<F::IntoFuture> {
+    Timeout { work: work.into_future(), limit: sleep_until(deadline) }
+}
+
+impl Sleep {
+    /// Sets a new deadline, also after the old one has passed.
+    pub(crate) fn reset(self: Pin<&mut Self>, deadline: Instant) {
+        let this = self.project();
+        *this.deadline = deadline;
+        this.timer.reset(deadline.into());
+    }
+}
+
+impl Future for Sleep {
+    type Output = ();
+
+    fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<()> {
+        let mut this = self.project();
+        // Registered before the clock is read, so that no move in between is missed.
+        #[cfg(any(test, feature = "testing"))]
+        super::test_clock::wake_when_moved(context.waker());
+        if let Some(skipped) = skipped() {
+            let Some(real) = this.deadline.checked_sub(skipped) else { return Poll::Ready(()) };
+            this.timer.as_mut().reset(real.into());
+        }
+        this.timer.poll(context)
+    }
+}
+
+impl<F: Future> Future for Timeout<F> {
+    type Output = Result<F::Output, TimedOut>;
+
+    fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        let this = self.project();
+        if let Poll::Ready(output) = this.work.poll(context) {
+            return Poll::Ready(Ok(output));
+        }
+        // Work that always uses up the budget of its task would otherwise keep the timer from being polled.
+        pin!(tokio::task::unconstrained(this.limit)).poll(context).map(|()| Err(TimedOut))
+    }
+}
