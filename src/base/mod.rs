@@ -3,6 +3,7 @@
 //! All modules can use them, and they depend on no other module. Callers create random identifiers from bytes
 //! of `sys::entropy`.
 
+pub(crate) mod erasure;
 mod id;
 mod identity;
 mod lineage;

@@ -3,7 +3,7 @@
 use serde::Deserialize;
 use serde::Serialize;
 
-/// Parameters of the shards of one blob. `volume` has the arithmetic.
+/// Parameters of the shards of one blob. `erasure` has the arithmetic.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) struct ErasureCode {
     /// Number of data shards. Any so many shards are enough to read the blob.

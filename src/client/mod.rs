@@ -25,6 +25,7 @@ mod message;
 mod mock_tests;
 mod proxy;
 mod region;
+mod released;
 mod retry;
 mod s3;
 pub(crate) mod s3_documents;

@@ -1,21 +1,12 @@
 //! Steps of admission that were public functions before the gateway, with their released signatures.
 
-use std::sync::Arc;
-
-use actix_web::HttpRequest;
-use opentelemetry_sdk::trace::SdkTracer;
-
 use crate::api::s3::pipeline::Pipeline;
 use crate::api::s3::post_object;
 use crate::auth::AuthError;
 use crate::auth::RequestHead;
-use crate::base::Identity;
-use crate::base::RequestId;
-use crate::gateway::Arrival;
 use crate::gateway::ClientInfo;
 use crate::gateway::access_log;
 use crate::gateway::access_log::PendingLogEntry;
-use crate::gateway::rate_limit::RateLimiter;
 use crate::gateway::request::Request;
 use crate::gateway::request_log::RequestLog;
 use crate::gateway::signed_host;
@@ -27,36 +18,6 @@ use crate::s3::error::Error;
 use crate::s3::target::Route;
 use crate::s3::target::Target;
 use crate::store::Bucket;
-use crate::sys::metrics::Metrics;
-
-impl RequestLog {
-    pub fn begin(
-        (metrics, tracer): (Arc<Metrics>, Option<&SdkTracer>),
-        id: RequestId,
-        client: ClientInfo,
-        request: &HttpRequest,
-    ) -> Self {
-        Self::start(metrics, tracer, id, client, request)
-    }
-}
-
-impl RateLimiter {
-    pub fn limit_auth_failures(
-        &self,
-        request: &Request<'_>,
-        route: &Route,
-        log: &RequestLog,
-        error: Error,
-    ) -> Error {
-        match &log.identity {
-            Some(Identity::Anonymous) if error.code.status() == 403 => error,
-            identity => {
-                let caller = identity.as_ref().and_then(Identity::caller);
-                Arrival::of_route(route, request, log).refuse(self, caller, error)
-            }
-        }
-    }
-}
 
 pub fn begin_entry(
     service: &Service,

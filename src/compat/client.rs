@@ -5,25 +5,9 @@ use std::sync::Arc;
 use crate::client::OutgoingRequest;
 use crate::client::S3Client;
 use crate::client::S3Endpoint;
-use crate::client::StreamedResponse;
 use crate::jobs::TargetTransport;
 use crate::jobs::TransportFuture;
 use crate::sys::clock::Clock;
-
-impl S3Client {
-    /// Sends a request once.
-    ///
-    /// # Errors
-    /// The server cannot be reached, or the connection ended.
-    #[doc(hidden)]
-    pub async fn send(
-        &self,
-        server: &S3Endpoint,
-        request: OutgoingRequest,
-    ) -> Result<StreamedResponse, String> {
-        self.request(server, request).await.map_err(|error| server.describe(error))
-    }
-}
 
 /// HTTP client for replication targets.
 pub struct ReplicationTransport(S3Client);

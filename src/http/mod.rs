@@ -11,6 +11,7 @@ pub(crate) mod exchange;
 pub mod guard;
 pub(crate) mod head;
 pub mod limits;
+mod released;
 pub mod reply;
 pub mod server;
 

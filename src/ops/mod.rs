@@ -18,7 +18,6 @@ pub mod authorization;
 pub mod bucket;
 mod compression;
 pub mod encryption;
-mod error;
 pub mod event_target;
 mod events;
 pub(crate) mod files;

@@ -24,13 +24,6 @@ use crate::meta::records::Upload;
 use crate::s3::name::ObjectKey;
 use crate::sys::failpoint::failpoint;
 
-impl Upload {
-    /// Returns the names of the chunks, in the order of their part numbers. The name of a deleted chunk is empty.
-    pub(crate) fn chunk_names(&self) -> Vec<&str> {
-        self.tags.first().map(|(_, names)| names.split_terminator('/').collect()).unwrap_or_default()
-    }
-}
-
 impl UploadTable<'_> {
     /// Changes the names of the chunks of an upload. Returns `None` if the upload has ended.
     pub(crate) async fn name_chunks<T, R>(

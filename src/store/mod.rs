@@ -51,6 +51,7 @@ pub(crate) mod recovery;
 mod remote;
 pub(crate) mod restore;
 mod rules;
+mod s3_errors;
 mod servers;
 mod shared_commit;
 mod shared_mode;

@@ -4,9 +4,6 @@
 //! A change never returns to a site that it has passed, so sites can copy in chains and circles. A source that compares the
 //! positions of its target notices when the target was restored from a backup.
 
-use std::fmt;
-use std::str::FromStr;
-
 use sha2::Digest as _;
 use sha2::Sha256;
 
@@ -17,41 +14,20 @@ use crate::meta::deployment_of;
 use crate::meta::keys;
 use crate::meta::records;
 use crate::meta::records::Cursor;
-use crate::meta::records::DuePass;
 use crate::meta::records::Epoch;
 use crate::meta::records::SitePosition;
-
-/// Maximum number of sites that a change passes.
-const SITES_MAX: usize = 16;
-
-/// Length of the id of a site in hexadecimal digits.
-const SITE_DIGITS: usize = 16;
+use crate::meta::records::site::SITE_DIGITS;
+pub(crate) use crate::meta::records::site::parse_sites;
 
 tokio::task_local! {
     /// Sites that the change of the current request has passed.
     static VIA: Vec<String>;
 }
 
-/// The text is no list of sites.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("A copy can pass up to {SITES_MAX} sites, whose ids have {SITE_DIGITS} hexadecimal digits")]
-pub(crate) struct InvalidSites;
-
 /// The facts about this deployment that stay the same while the server runs.
 pub(super) struct SiteIdentity {
     deployment: Vec<u8>,
     run: u64,
-}
-
-/// Reads the ids of sites, with commas between them.
-pub(crate) fn parse_sites(text: &str) -> Result<Vec<String>, InvalidSites> {
-    let sites: Vec<String> = text.splitn(SITES_MAX + 1, ',').map(str::to_owned).collect();
-    let is_valid = sites.len() <= SITES_MAX && sites.iter().all(|site| is_site(site));
-    if is_valid { Ok(sites) } else { Err(InvalidSites) }
-}
-
-fn is_site(text: &str) -> bool {
-    text.len() == SITE_DIGITS && text.bytes().all(|digit| digit.is_ascii_hexdigit())
 }
 
 /// Runs a request whose changes have passed these sites.
@@ -109,50 +85,6 @@ impl Store {
             Ok::<_, Error>(SiteIdentity { deployment: deployment_of(&mark).to_vec(), run })
         };
         self.site_identity.get_or_try_init(read).await
-    }
-}
-
-impl SitePosition {
-    /// Returns the pass that a source must make when its target, which was at this position, is at `now`. Returns `None`
-    /// if the target has all that it had.
-    pub(crate) fn pass_after(&self, now: &Self) -> Option<DuePass> {
-        let is_next_start = self.epoch.checked_add(1) == Some(now.epoch);
-        // A change between volumes and a shared database keeps the data, but not the numbers of its commits.
-        let has_commits = self.epoch > 0 && now.epoch > 0;
-        let has_gone_back = now.epoch <= self.epoch || now.first_commit <= self.last_commit;
-        match () {
-            () if self.site != now.site => Some(DuePass::Repair),
-            () if self.run == now.run => None,
-            () if has_commits && has_gone_back => Some(DuePass::Repair),
-            () if has_commits && is_next_start => None,
-            // The source has not seen all starts, and one of them may have followed a restore.
-            () => Some(DuePass::Compare),
-        }
-    }
-
-    /// Returns the later of two positions. Responses of the same run can overtake each other.
-    pub(crate) fn followed_by(self, now: Self) -> Self {
-        let is_same_run = (&self.site, self.run) == (&now.site, now.run);
-        if is_same_run && self.last_commit > now.last_commit { self } else { now }
-    }
-}
-
-impl fmt::Display for SitePosition {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { site, run, epoch, first_commit, last_commit } = self;
-        write!(f, "{site} {run} {epoch} {first_commit} {last_commit}")
-    }
-}
-
-impl FromStr for SitePosition {
-    type Err = InvalidSites;
-
-    /// A later release can append fields.
-    fn from_str(text: &str) -> Result<Self, InvalidSites> {
-        let mut fields = text.split(' ');
-        let site = fields.next().filter(|site| is_site(site)).ok_or(InvalidSites)?.to_owned();
-        let mut next = || fields.next().and_then(|number| number.parse::<u64>().ok()).ok_or(InvalidSites);
-        Ok(Self { site, run: next()?, epoch: next()?, first_commit: next()?, last_commit: next()? })
     }
 }
 

@@ -1,6 +1,11 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
+
+/// The limit in `docs/limits.md`.
+const SITES_MAX: usize = 16;
 use super::*;
+use crate::meta::records::DuePass;
+use crate::meta::records::site::InvalidSites;
 
 const SITE: &str = "0123456789abcdef";
 

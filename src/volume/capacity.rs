@@ -1,7 +1,7 @@
 //! Usable space of a set of disks, and the number of data shards that makes it largest. The functions are pure.
 
-use super::erasure::DATA_SHARDS_MAX;
 use super::space::reserve_bytes;
+use crate::base::erasure::DATA_SHARDS_MAX;
 
 /// Returns the bytes of a disk that part files can use.
 pub(crate) fn without_reserve(disk_bytes: u64) -> u64 {

@@ -23,7 +23,7 @@ use super::frames::FRAMES_MARK;
 
 /// Payload bytes per checksum. This is small enough for efficient range reads, and large enough for a small
 /// table.
-pub const BLOCK_BYTES: usize = 64 << 10;
+pub const BLOCK_BYTES: usize = crate::base::erasure::BLOCK_BYTES;
 
 const MAGIC: &[u8; 8] = b"HOLDPART";
 /// Newest format that this release reads and writes. Copies without compression keep format 1.

@@ -16,7 +16,6 @@ mod buffer;
 pub(crate) mod capacity;
 mod copies;
 mod encoder;
-mod erasure;
 mod error;
 mod flushes;
 mod format;
@@ -55,14 +54,14 @@ use crate::sys::disk::minio_data_around;
 use crate::sys::machine::device_number;
 use flushes::SlowFlushes;
 
+pub(crate) use crate::base::erasure::CELL_BLOCKS_MAX;
+pub(crate) use crate::base::erasure::CellPiece;
+pub(crate) use crate::base::erasure::PARITY_SHARDS_MAX;
 pub use buffer::AlignedBuffer;
 pub use buffer::BUFFER_BYTES;
 pub use buffer::BufferPool;
 pub(crate) use encoder::ShardEncoder;
 pub(crate) use encoder::ShardWrite;
-pub(crate) use erasure::CELL_BLOCKS_MAX;
-pub(crate) use erasure::CellPiece;
-pub(crate) use erasure::PARITY_SHARDS_MAX;
 pub use error::Error;
 pub use error::VolumeErrorKind;
 pub use format::BLOCK_BYTES;
@@ -101,6 +100,9 @@ pub(crate) use space::reserve_bytes;
 /// Files of at least this size do not stay in the page cache, because an upload would evict the data that clients
 /// read.
 const UNCACHED_FROM_BYTES: u64 = 1 << 20;
+
+// A cell of a shard fits into one buffer.
+const _: () = assert!(CELL_BLOCKS_MAX as usize * BLOCK_BYTES == BUFFER_BYTES);
 
 /// Names of the part files that are being written.
 type Writing = Arc<Mutex<HashSet<PartName>>>;

@@ -68,3 +68,7 @@ impl fmt::Display for PartName {
         write!(f, ".{}-{}-{}.{index}", code.data, code.parity, code.cell_blocks)
     }
 }
+
+#[cfg(test)]
+#[path = "name_tests.rs"]
+mod tests;

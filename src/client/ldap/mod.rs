@@ -53,6 +53,15 @@ pub(crate) enum LdapError {
     Name(String),
 }
 
+impl From<LdapError> for crate::s3::error::Error {
+    /// The reason can name hosts and accounts, so only the log gets it.
+    fn from(error: LdapError) -> Self {
+        tracing::warn!(%error, "the directory gave no answer");
+        let message = "The directory gave no answer. The log of the server has the reason.";
+        Self::with(crate::s3::error_code::ErrorCode::ServiceUnavailable, message)
+    }
+}
+
 impl From<std::io::Error> for LdapError {
     fn from(error: std::io::Error) -> Self {
         Self::Connection(error.to_string())

@@ -49,15 +49,6 @@ const WAIT_MAX: Duration = Duration::from_secs(10);
 /// People that one step of the check compares on one connection.
 const BATCH: usize = 200;
 
-impl From<LdapError> for Error {
-    /// The reason can name hosts and accounts, so only the log gets it.
-    fn from(error: LdapError) -> Self {
-        tracing::warn!(%error, "the directory gave no answer");
-        let message = "The directory gave no answer. The log of the server has the reason.";
-        Self::with(ErrorCode::ServiceUnavailable, message)
-    }
-}
-
 /// AssumeRoleWithLDAPIdentity of MinIO: temporary credentials for a name and a password.
 pub(crate) async fn assume(
     service: &IamService,

@@ -359,13 +359,6 @@ impl IamService {
     }
 }
 
-impl ShareLink {
-    /// Returns the ARN of the link with this id, for policies and the audit log.
-    pub(super) fn arn(&self, id: &str) -> String {
-        format!("arn:aws:iam::{}:share-link/{id}", self.account)
-    }
-}
-
 /// Returns the purpose for which a token is sealed.
 fn purpose(id: &str) -> String {
     format!("share-link/{id}")

@@ -27,7 +27,7 @@ mod recovery;
 mod replication;
 mod replication_state;
 mod share_link;
-mod stored;
+pub(crate) mod site;
 mod system;
 mod trash;
 mod upload;

@@ -4,9 +4,12 @@ use std::time::Duration;
 
 use serde::Deserialize;
 use serde::Serialize;
+use sha2::Digest as _;
+use sha2::Sha256;
 
 use super::Record;
 use crate::base::Timestamp;
+use crate::s3::date;
 
 /// The backups to one target.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -92,3 +95,45 @@ pub(crate) struct SiteProgress {
 }
 
 impl Record for SiteProgress {}
+
+/// Longest time between a failure of a scheduled backup and the next attempt.
+const RETRY_MAX: Duration = Duration::from_secs(300);
+
+impl BackupPlan {
+    /// Returns the id of the plan for a folder or a URL.
+    pub(crate) fn id_of(name: &str) -> String {
+        hex::encode(&Sha256::digest(name)[..8])
+    }
+
+    /// Returns the time of the next backup.
+    pub(crate) fn next(&self) -> Option<Timestamp> {
+        let scheduled = self.every.map(|every| match (&self.failure, &self.last) {
+            (Some((failed, _)), _) => failed.plus(every.min(RETRY_MAX)),
+            (None, Some(last)) => last.time.plus(every),
+            (None, None) => self.created,
+        });
+        self.requested.or(scheduled)
+    }
+
+    /// Returns whether a backup of this time is the first one of its schedule in a week. Backups share their files, so only a
+    /// verification finds out that an old one is damaged.
+    pub(crate) fn is_verification_due(&self, time: Timestamp) -> bool {
+        let week = |time: Timestamp| time.as_millis() / (7 * 86_400_000);
+        self.every.is_some()
+            && self.reads_back
+            && self.last.as_ref().is_some_and(|last| week(last.time) != week(time))
+    }
+
+    /// Returns the reason why the backups of this plan cannot be relied on.
+    pub(crate) fn problem(&self, now: Timestamp) -> Option<String> {
+        let (every, name) = (self.every?, &self.name);
+        if let Some((_, reason)) = &self.failure {
+            return Some(format!("the last backup to {name} has failed: {reason}"));
+        }
+        let last = self.last.as_ref()?.time;
+        let is_late = now.since(last) > (every * 2).max(RETRY_MAX);
+        is_late.then(|| {
+            format!("the last backup to {name} is from {}, so the schedule is not kept", date::iso(last))
+        })
+    }
+}

@@ -159,3 +159,14 @@ pub struct ReplicationScan {
 }
 
 impl Record for ReplicationScan {}
+
+impl ReplicationScan {
+    pub(crate) fn is_running(&self) -> bool {
+        self.ended == Timestamp::default()
+    }
+
+    /// Returns whether the pass puts versions into the queue.
+    pub(crate) const fn copies(&self) -> bool {
+        !self.compares || self.repairs
+    }
+}

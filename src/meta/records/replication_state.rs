@@ -163,6 +163,17 @@ pub(crate) struct CopyWitness {
     pub(crate) copied: Timestamp,
 }
 
+impl ReplicationState {
+    /// Adds a pass to those that are due. If the same kind of pass runs, it begins again, because it may have passed keys
+    /// that have changed.
+    pub(crate) fn demand(&mut self, pass: DuePass) {
+        let running = usize::from(self.pass.cause == Some(pass));
+        if self.due.iter().filter(|due| **due == pass).count() <= running {
+            self.due.push(pass);
+        }
+    }
+}
+
 #[cfg(test)]
 #[path = "replication_state_tests.rs"]
 mod tests;

@@ -109,3 +109,10 @@ pub struct ShareLinkUse {
 }
 
 impl Record for ShareLinkUse {}
+
+impl ShareLink {
+    /// Returns the ARN of the link with this id, for policies and the audit log.
+    pub(crate) fn arn(&self, id: &str) -> String {
+        format!("arn:aws:iam::{}:share-link/{id}", self.account)
+    }
+}

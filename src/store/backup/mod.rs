@@ -27,15 +27,11 @@ pub(crate) mod verify;
 use std::path::Path;
 use std::time::Duration;
 
-use sha2::Digest as _;
-use sha2::Sha256;
 use zeroize::Zeroizing;
 
-use crate::base::Timestamp;
 use crate::meta::keys::recovery;
 use crate::meta::records::BackupPlan;
 use crate::meta::transfer;
-use crate::s3::date;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::Throttle;
@@ -47,9 +43,6 @@ use crate::store::restore::refuse;
 
 /// Maximum number of targets. Each has a row, and two series in the metrics.
 const PLANS_MAX: usize = 32;
-
-/// Longest time between a failure of a scheduled backup and the next attempt.
-const RETRY_MAX: Duration = Duration::from_secs(300);
 
 /// Operations on backups.
 #[derive(Clone, Copy)]
@@ -71,45 +64,6 @@ impl Store {
     /// Returns the operations on backups.
     pub(crate) const fn backups(&self) -> Backups<'_> {
         Backups { store: self }
-    }
-}
-
-impl BackupPlan {
-    /// Returns the id of the plan for a folder or a URL.
-    pub(crate) fn id_of(name: &str) -> String {
-        hex::encode(&Sha256::digest(name)[..8])
-    }
-
-    /// Returns the time of the next backup.
-    pub(crate) fn next(&self) -> Option<Timestamp> {
-        let scheduled = self.every.map(|every| match (&self.failure, &self.last) {
-            (Some((failed, _)), _) => failed.plus(every.min(RETRY_MAX)),
-            (None, Some(last)) => last.time.plus(every),
-            (None, None) => self.created,
-        });
-        self.requested.or(scheduled)
-    }
-
-    /// Returns whether a backup of this time is the first one of its schedule in a week. Backups share their files, so only a
-    /// verification finds out that an old one is damaged.
-    fn is_verification_due(&self, time: Timestamp) -> bool {
-        let week = |time: Timestamp| time.as_millis() / (7 * 86_400_000);
-        self.every.is_some()
-            && self.reads_back
-            && self.last.as_ref().is_some_and(|last| week(last.time) != week(time))
-    }
-
-    /// Returns the reason why the backups of this plan cannot be relied on.
-    pub(crate) fn problem(&self, now: Timestamp) -> Option<String> {
-        let (every, name) = (self.every?, &self.name);
-        if let Some((_, reason)) = &self.failure {
-            return Some(format!("the last backup to {name} has failed: {reason}"));
-        }
-        let last = self.last.as_ref()?.time;
-        let is_late = now.since(last) > (every * 2).max(RETRY_MAX);
-        is_late.then(|| {
-            format!("the last backup to {name} is from {}, so the schedule is not kept", date::iso(last))
-        })
     }
 }
 

@@ -31,6 +31,7 @@ use crate::store::BlobMaintenance;
 use crate::store::Error;
 use crate::store::volumes::local::VolumeMap;
 use crate::store::volumes::local::VolumeSlot;
+use crate::store::volumes::local::files_at;
 use crate::volume::PartName;
 use crate::volume::VolumeState;
 
@@ -272,7 +273,7 @@ impl Census {
         let is_too_wide =
             code.is_some() && width > members.pool(location.and_then(|it| it.class)).members.len();
         let is_recorded =
-            |it: &BlobLocation| files.0.iter().all(|file| it.files(blob).any(|other| other == *file));
+            |it: &BlobLocation| files.0.iter().all(|file| files_at(it, blob).any(|other| other == *file));
         let is_untidy = is_confused || location.is_some_and(|location| !is_recorded(location));
         let placement = match classify(&holders, &homes, width) {
             BlobPlacement::Unconfirmed if !is_too_wide => BlobPlacement::Unconfirmed,

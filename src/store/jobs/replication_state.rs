@@ -6,7 +6,6 @@ use super::replication::replication_queue;
 use super::replication::scan_key;
 use super::replication::skipped_queue;
 use super::replication::target_key;
-use crate::base::Timestamp;
 use crate::meta::RowKey;
 use crate::meta::Stored;
 use crate::meta::Transaction;
@@ -40,28 +39,6 @@ fn state_of(row: Option<&Stored<Cursor>>) -> Result<ReplicationState, Error> {
     };
     serde_json::from_slice(&row.record.position)
         .map_err(|error| Error::internal("read the state of a replication target", error.to_string()))
-}
-
-impl ReplicationState {
-    /// Adds a pass to those that are due. If the same kind of pass runs, it begins again, because it may have passed keys
-    /// that have changed.
-    pub(crate) fn demand(&mut self, pass: DuePass) {
-        let running = usize::from(self.pass.cause == Some(pass));
-        if self.due.iter().filter(|due| **due == pass).count() <= running {
-            self.due.push(pass);
-        }
-    }
-}
-
-impl ReplicationScan {
-    pub(crate) fn is_running(&self) -> bool {
-        self.ended == Timestamp::default()
-    }
-
-    /// Returns whether the pass puts versions into the queue.
-    pub(crate) const fn copies(&self) -> bool {
-        !self.compares || self.repairs
-    }
 }
 
 impl JobState<'_> {

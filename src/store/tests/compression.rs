@@ -6,7 +6,6 @@
 )]
 
 use std::cell::Cell;
-use std::io::Write as _;
 use std::ops::Range;
 use std::pin::pin;
 

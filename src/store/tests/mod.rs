@@ -29,21 +29,17 @@ use std::task::Context;
 use std::task::Poll;
 
 use bytes::Bytes;
-use tempfile::TempDir;
 
 use super::*;
 use crate::base::BlobId;
 use crate::base::BucketId;
 use crate::base::DeploymentId;
 use crate::base::Timestamp;
-use crate::base::UploadId;
 use crate::base::VolumeId;
 use crate::meta;
 use crate::meta::Durability;
 use crate::meta::records;
-use crate::meta::records::BlobOwner;
 use crate::meta::records::ObjectHead;
-use crate::meta::records::Usage;
 use crate::s3::name::BucketName;
 use crate::s3::name::ObjectKey;
 use crate::sys::clock::SystemClock;

@@ -6,7 +6,6 @@ use super::*;
 use crate::base::Identity;
 use crate::base::RequestId;
 use crate::base::VersionId;
-use crate::meta::records::BucketReplication;
 use crate::meta::records::BucketVersioning;
 use crate::meta::records::ChangeNotes;
 use crate::meta::records::CopyState;
@@ -14,7 +13,6 @@ use crate::s3::event::EventType;
 use crate::s3::object_lock::Retention;
 use crate::s3::object_lock::RetentionMode;
 use crate::s3::operation::Operation;
-use crate::s3::replication;
 use crate::s3::versioning::Versioning;
 use crate::sys::clock::Clock as _;
 

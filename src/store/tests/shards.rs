@@ -1,6 +1,5 @@
 //! Erasure coding: reads, repairs and recodings of blobs with shards.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 
 use super::*;
@@ -15,7 +14,6 @@ use crate::sys::disk::Lasts;
 use crate::sys::disk::SimDisk;
 use crate::volume::BLOCK_BYTES;
 use crate::volume::BlockSums;
-use crate::volume::PartName;
 use crate::volume::Tail;
 
 /// Length with two stripes of 4+2, of which the second ends inside a block.

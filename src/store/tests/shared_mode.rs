@@ -1,6 +1,5 @@
 //! Shared mode: two servers with one database and one part store.
 
-use std::time::Duration;
 
 use super::*;
 use crate::meta::TestDatabase;

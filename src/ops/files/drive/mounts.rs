@@ -6,6 +6,7 @@ use super::DriveLocation;
 use super::DrivePath;
 use super::PlaceList;
 use super::not_found;
+use super::place_names;
 use crate::ops::Error;
 use crate::ops::OperationRequest;
 use crate::ops::bucket::list;
@@ -14,7 +15,6 @@ use crate::ops::files::names;
 use crate::ops::files::places::Places;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
-use crate::store::records::PlaceName;
 
 /// The lists at the top of a person's drive.
 pub(super) const LISTS: [(&str, PlaceList); 3] = [
@@ -106,7 +106,7 @@ impl Drive<'_> {
         found.sort();
         found.dedup();
         let wanted: Vec<_> =
-            found.iter().map(|(name, bucket, key)| PlaceName::wanted(name, bucket, key)).collect();
+            found.iter().map(|(name, bucket, key)| place_names::wanted(name, bucket, key)).collect();
         let mount = |((_, bucket, key), name): ((String, String, String), String)| Mount {
             name,
             path: BucketPath { bucket, stem: key.trim_end_matches('/').to_owned() },

@@ -27,21 +27,19 @@ const ATTEMPTS_MAX: usize = 16;
 /// Hexadecimal digits that tell places with the same name apart.
 const PREFIX_DIGITS: usize = 6;
 
-impl PlaceName {
-    /// Returns a place with the name that its owner has given it.
-    pub(super) fn wanted(name: &str, bucket: &str, key: &str) -> Self {
-        Self { name: name.to_owned(), bucket: bucket.to_owned(), place: digest(&[bucket, key]) }
-    }
+/// Returns a place with the name that its owner has given it.
+pub(super) fn wanted(name: &str, bucket: &str, key: &str) -> PlaceName {
+    PlaceName { name: name.to_owned(), bucket: bucket.to_owned(), place: digest(&[bucket, key]) }
+}
 
-    /// Returns whether `shown` was derived from the name that the owner has given this place.
-    fn is_shown_as(&self, shown: &str) -> bool {
-        let without_prefix = shown.split_once(' ').filter(|(prefix, _)| prefix.starts_with(self.prefix()));
-        shown == self.name || without_prefix.is_some_and(|(_, name)| name == self.name)
-    }
+/// Returns whether `shown` was derived from the name that the owner has given a place.
+fn is_shown_as(place: &PlaceName, shown: &str) -> bool {
+    let without_prefix = shown.split_once(' ').filter(|(first, _)| first.starts_with(prefix(place)));
+    shown == place.name || without_prefix.is_some_and(|(_, name)| name == place.name)
+}
 
-    fn prefix(&self) -> &str {
-        &self.place[..PREFIX_DIGITS]
-    }
+fn prefix(place: &PlaceName) -> &str {
+    &place.place[..PREFIX_DIGITS]
 }
 
 impl Drive<'_> {
@@ -80,7 +78,7 @@ fn assign(table: &mut Vec<PlaceName>, places: &[PlaceName]) -> Vec<String> {
     let mut given: HashMap<&str, Vec<&str>> = HashMap::new();
     table.iter().for_each(|entry| given.entry(&entry.place).or_default().push(&entry.name));
     let find =
-        |place: &PlaceName| given.get(&*place.place)?.iter().find(|name| place.is_shown_as(name)).copied();
+        |place: &PlaceName| given.get(&*place.place)?.iter().find(|name| is_shown_as(place, name)).copied();
     let known: Vec<Option<String>> = places.iter().map(|place| find(place).map(str::to_owned)).collect();
     if known.iter().all(Option::is_some) {
         return known.into_iter().flatten().collect();
@@ -88,14 +86,14 @@ fn assign(table: &mut Vec<PlaceName>, places: &[PlaceName]) -> Vec<String> {
     let mut in_use: HashSet<String> = known.iter().flatten().map(|name| fold(name)).collect();
     let mut owners: HashMap<String, String> =
         table.iter().map(|entry| (fold(&entry.name), entry.bucket.clone())).collect();
-    let mut wanted = HashMap::<String, usize>::new();
+    let mut counts = HashMap::<String, usize>::new();
     for (place, _) in places.iter().zip(&known).filter(|(_, name)| name.is_none()) {
-        *wanted.entry(fold(&place.name)).or_default() += 1;
+        *counts.entry(fold(&place.name)).or_default() += 1;
     }
     let mut added = Vec::new();
     let mut add = |place: &PlaceName| {
         // Of several new places with one name, none gets it: the person could not tell whose it is.
-        let plain = Some(place.name.clone()).filter(|name| wanted.get(&fold(name)) == Some(&1));
+        let plain = Some(place.name.clone()).filter(|name| counts.get(&fold(name)) == Some(&1));
         let is_free = |name: &String| {
             !in_use.contains(&fold(name))
                 && owners.get(&fold(name)).is_none_or(|owner| *owner == place.bucket)
@@ -116,7 +114,7 @@ fn assign(table: &mut Vec<PlaceName>, places: &[PlaceName]) -> Vec<String> {
 
 /// Returns an endless series of different names for a place whose own name is taken.
 fn prefixed(place: &PlaceName) -> impl Iterator<Item = String> {
-    let (prefix, name) = (place.prefix(), &place.name);
+    let (prefix, name) = (prefix(place), &place.name);
     std::iter::once(format!("{prefix} {name}"))
         .chain((2_u64..).map(move |number| format!("{prefix}-{number} {name}")))
 }

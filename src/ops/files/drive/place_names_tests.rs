@@ -5,7 +5,7 @@ use proptest::prelude::*;
 use super::*;
 
 fn place(bucket: &str, name: &str) -> PlaceName {
-    PlaceName::wanted(name, bucket, &format!("{name}/"))
+    wanted(name, bucket, &format!("{name}/"))
 }
 
 #[test]
@@ -13,13 +13,13 @@ fn places_that_appear_together_with_one_name_all_get_a_prefix() {
     let places = [place("ada", "Plan"), place("eve", "plan"), place("eve", "Other")];
     let names = assign(&mut Vec::new(), &places);
     let expected =
-        [format!("{} Plan", places[0].prefix()), format!("{} plan", places[1].prefix()), "Other".to_owned()];
+        [format!("{} Plan", prefix(&places[0])), format!("{} plan", prefix(&places[1])), "Other".to_owned()];
     assert_eq!(names, expected);
 }
 
 #[test]
 fn a_team_folder_follows_its_new_name() {
-    let (mut table, team) = (Vec::new(), |name| [PlaceName::wanted(name, "team", "")]);
+    let (mut table, team) = (Vec::new(), |name| [wanted(name, "team", "")]);
     for name in ["Sales", "Marketing", "Sales"] {
         assert_eq!(assign(&mut table, &team(name)), [name]);
     }
@@ -43,7 +43,7 @@ proptest! {
     fn a_name_is_unique_stable_and_never_passes_to_another_owner(rounds in prop::collection::vec(any::<u16>(), 1..12)) {
         let first = ["ada", "bob", "eve"].map(|owner| place(owner, "Plan"));
         let imitations = first.iter().flat_map(|other| prefixed(other).take(2)).map(|name| place("eve", &name));
-        let nested = PlaceName::wanted("Plan", "ada", "old/Plan/");
+        let nested = wanted("Plan", "ada", "old/Plan/");
         let all: Vec<_> = first.iter().cloned().chain(imitations).chain([nested, place("bob", "PLAN")]).collect();
         let (mut table, mut owners, mut before) = (Vec::new(), HashMap::new(), HashMap::new());
         for round in rounds {

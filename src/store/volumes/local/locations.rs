@@ -76,12 +76,13 @@ impl BlobFiles {
     }
 }
 
-impl BlobLocation {
-    /// Returns the volume and the name of each file.
-    pub(in crate::store) fn files(&self, blob: BlobId) -> impl Iterator<Item = (VolumeId, PartName)> {
-        let name = move |index| self.code.map_or(blob.into(), |code| PartName::of_shard(blob, code, index));
-        self.volumes.iter().enumerate().filter_map(move |(index, volume)| Some(((*volume)?, name(index))))
-    }
+/// Returns the volume and the name of each file of a blob at a location.
+pub(in crate::store) fn files_at(
+    location: &BlobLocation,
+    blob: BlobId,
+) -> impl Iterator<Item = (VolumeId, PartName)> {
+    let name = move |index| location.code.map_or(blob.into(), |code| PartName::of_shard(blob, code, index));
+    location.volumes.iter().enumerate().filter_map(move |(index, volume)| Some(((*volume)?, name(index))))
 }
 
 impl LocalPartFiles {

@@ -25,6 +25,7 @@ mod slot;
 mod volume_map;
 
 pub(crate) use locations::BlobFiles;
+pub(in crate::store) use locations::files_at;
 pub(in crate::store) use metadata::LocalMetadata;
 pub(in crate::store) use open_blob::OpenBlob;
 pub(in crate::store) use parts::AT_ONCE_BYTES;

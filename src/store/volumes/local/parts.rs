@@ -13,6 +13,7 @@ use tokio::sync::Semaphore;
 use super::create::FileLength;
 use super::create::create;
 use super::create_shards::create_shards;
+use super::files_at;
 use super::locations::BlobFiles;
 use super::metadata::LocalMetadata;
 use super::pool::VolumePool;
@@ -250,7 +251,7 @@ impl LocalPartFiles {
     pub(in crate::store) async fn remove(&self, blob: BlobId) -> Result<(), Error> {
         let members = self.members();
         let files = match self.location(blob).await?.filter(|location| location.code.is_some()) {
-            Some(location) => location.files(blob).collect(),
+            Some(location) => files_at(&location, blob).collect(),
             None => members.slots().iter().map(|slot| (slot.id(), blob.into())).collect(),
         };
         members.remove_files(BlobFiles(files)).await

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::LocalPartFiles;
 use super::copies::CopyState;
+use super::files_at;
 use super::open_shards::OpenShards;
 use super::slot::VolumeSlot;
 use crate::base::BlobId;
@@ -47,7 +48,8 @@ impl LocalPartFiles {
         let members = self.members();
         let Some(slot) = members.slot(volume) else { return Ok((FileVerdict::Absent, 0)) };
         let location = self.location(blob).await?;
-        let recorded = location.iter().flat_map(|it| it.files(blob)).find(|(holder, _)| *holder == volume);
+        let recorded =
+            location.iter().flat_map(|it| files_at(it, blob)).find(|(holder, _)| *holder == volume);
         let name = recorded.map_or(blob.into(), |(_, name)| name);
         let reader = match self.look_for(slot, name).await {
             CopyState::Valid(reader) => reader,

@@ -10,7 +10,7 @@
 //! - **New variant:** the crate does not compile until it is here as well. Append it, also in the tests of
 //!   the records.
 //! - **New field:** the crate does not compile until it is here as well. Append it, and increase the format
-//!   of each record that contains the type: see [`Record`](super::Record). If something follows the type in a
+//!   of each record that contains the type: see `Record` in `meta::records`. If something follows the type in a
 //!   record, older rows cannot be read with the new definition. Then the record needs a separate reader for
 //!   its older formats.
 //! - **New type:** add it here, then use it in a record.

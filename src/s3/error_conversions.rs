@@ -1,8 +1,6 @@
-//! Errors of S3 operations: conversion of invalid documents and failures of the store into S3 error codes.
+//! Frequent errors of S3 operations, and the conversion of invalid documents into S3 error codes.
 
-use std::convert::Infallible;
-
-use super::Error;
+use super::error::Error;
 use crate::base::VersionId;
 use crate::s3::acl::InvalidAcl;
 use crate::s3::condition::WriteConditionError;
@@ -15,10 +13,6 @@ use crate::s3::replication::InvalidReplication;
 use crate::s3::tagging::InvalidTags;
 use crate::s3::website::InvalidWebsite;
 use crate::s3::xml::read::Malformed;
-use crate::store::BodyError;
-use crate::store::OpenError;
-use crate::store::StageError;
-use crate::store::UpdateError;
 
 impl Error {
     /// The request has a header, element or operation that is not supported. SDKs only show the message, so it has the
@@ -32,90 +26,26 @@ impl Error {
         Self::new(ErrorCode::NoSuchBucket).element("BucketName", name)
     }
 
-    pub(super) fn no_such_key(key: &str) -> Self {
+    pub(crate) fn no_such_key(key: &str) -> Self {
         Self::new(ErrorCode::NoSuchKey).element("Key", key)
     }
 
-    pub(super) fn no_such_version(key: &str, version: VersionId) -> Self {
+    pub(crate) fn no_such_version(key: &str, version: VersionId) -> Self {
         Self::new(ErrorCode::NoSuchVersion).element("Key", key).element("VersionId", version.to_string())
     }
 
-    pub(super) fn no_such_upload(id: &str) -> Self {
+    pub(crate) fn no_such_upload(id: &str) -> Self {
         Self::new(ErrorCode::NoSuchUpload).element("UploadId", id)
     }
 
-    pub(super) fn precondition(condition: &'static str) -> Self {
+    pub(crate) fn precondition(condition: &'static str) -> Self {
         Self::new(ErrorCode::PreconditionFailed).element("Condition", condition)
     }
 
-    pub(super) fn write_refusal(refusal: WriteConditionError, key: &str) -> Self {
+    pub(crate) fn write_refusal(refusal: WriteConditionError, key: &str) -> Self {
         match refusal {
             WriteConditionError::Failed(condition) => Self::precondition(condition),
             WriteConditionError::NoSuchKey => Self::no_such_key(key),
-        }
-    }
-}
-
-impl From<BodyError> for Error {
-    fn from(error: BodyError) -> Self {
-        Self { code: error.code, message: error.message, extra: error.extra, headers: Vec::new() }
-    }
-}
-
-impl From<StageError> for Error {
-    fn from(error: StageError) -> Self {
-        match error {
-            StageError::Source(error) => error.into(),
-            StageError::TooLarge { max_bytes } => {
-                Self::new(ErrorCode::EntityTooLarge).element("MaxSizeAllowed", max_bytes.to_string())
-            }
-            StageError::Md5Mismatch => Self::with(
-                ErrorCode::BadDigest,
-                "The Content-MD5 you specified did not match what we received.",
-            ),
-            StageError::Sha256Mismatch => Self::new(ErrorCode::XAmzContentSHA256Mismatch),
-            StageError::ChecksumMismatch { algorithm } => Self::with(
-                ErrorCode::BadDigest,
-                format!("The {} you specified did not match the calculated checksum.", algorithm.name()),
-            ),
-            StageError::Store(error) => error.into(),
-        }
-    }
-}
-
-impl Error {
-    /// Converts the error of a commit. `refused` converts the reason that the caller's own check gave.
-    fn of_update<R>(error: UpdateError<R>, refused: impl FnOnce(R) -> Self) -> Self {
-        match error {
-            UpdateError::Refused(reason) => refused(reason),
-            UpdateError::NoSuchBucket => Self::new(ErrorCode::NoSuchBucket),
-            UpdateError::OverQuota => Self::new(ErrorCode::QuotaExceeded),
-            UpdateError::CannotReplicate(reason) => {
-                Self::with(ErrorCode::InvalidBucketState, format!("The version cannot be copied: {reason}."))
-            }
-            UpdateError::Store(error) => error.into(),
-        }
-    }
-}
-
-impl From<UpdateError<Error>> for Error {
-    fn from(error: UpdateError<Error>) -> Self {
-        Self::of_update(error, |error| error)
-    }
-}
-
-impl From<UpdateError<Infallible>> for Error {
-    fn from(error: UpdateError<Infallible>) -> Self {
-        Self::of_update(error, |never| match never {})
-    }
-}
-
-/// The object changes faster than it can be opened. The client must try again.
-impl From<OpenError> for Error {
-    fn from(error: OpenError) -> Self {
-        match error {
-            OpenError::Changed => Self::new(ErrorCode::SlowDown),
-            OpenError::Store(error) => error.into(),
         }
     }
 }
@@ -219,7 +149,3 @@ impl From<Malformed> for Error {
         Self::new(ErrorCode::MalformedXML)
     }
 }
-
-#[cfg(test)]
-#[path = "error_tests.rs"]
-mod tests;

@@ -1,6 +1,4 @@
 use super::*;
-use crate::base::BlobId;
-use crate::volume::PartName;
 
 #[test]
 fn the_parity_equals_that_of_isa_l_and_any_enough_shards_give_the_others() {
@@ -57,20 +55,4 @@ fn the_pieces_of_a_payload_fill_its_data_shards_in_order() {
         assert_eq!(ends, [0, 1, 2].map(|index| code.shard_length(index, length)));
         assert_eq!(code.shard_length(4, length), ends[0]);
     }
-}
-
-#[test]
-fn each_file_has_exactly_one_name() {
-    let blob = BlobId::from_bytes([0xab; 16]);
-    let shard = PartName::of_shard(blob, ErasureCode { data: 8, parity: 4, cell_blocks: 7 }, 11);
-    assert_eq!(shard.to_string(), format!("{blob}.8-4-7.11"));
-    for name in [shard, blob.into()] {
-        assert_eq!(PartName::parse(&name.to_string()), Some(name));
-    }
-    for suffix in
-        [".", ".4-2-8.6", ".4-2-8.05", ".4-2-8.+5", ".1-2-8.0", ".4-5-8.0", ".4-2-9.0", ".4-2-8.", "é"]
-    {
-        assert_eq!(PartName::parse(&format!("{blob}{suffix}")), None, "{suffix}");
-    }
-    assert_eq!(PartName::parse(&blob.to_string().to_uppercase()), None);
 }

@@ -15,9 +15,10 @@ use std::sync::OnceLock;
 use rusty_erasure::Coder;
 use rusty_erasure::Matrix;
 
-use super::BLOCK_BYTES;
-use super::BUFFER_BYTES;
-use crate::base::ErasureCode;
+use super::ErasureCode;
+
+/// Bytes of a payload that have one checksum. Cells consist of whole blocks.
+pub(crate) const BLOCK_BYTES: usize = 64 << 10;
 
 /// Maximum number of data shards. A repair reads so many bytes for each byte that it writes.
 pub(crate) const DATA_SHARDS_MAX: u8 = 8;
@@ -26,7 +27,7 @@ pub(crate) const DATA_SHARDS_MAX: u8 = 8;
 pub(crate) const PARITY_SHARDS_MAX: u8 = 4;
 
 /// Maximum length of a cell in blocks: one buffer.
-pub(crate) const CELL_BLOCKS_MAX: u8 = (BUFFER_BYTES / BLOCK_BYTES) as u8;
+pub(crate) const CELL_BLOCKS_MAX: u8 = 8;
 
 /// Bytes of the payload that are in one cell.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -101,7 +102,7 @@ impl ErasureCode {
 
     /// Adds bytes of a data shard to the same bytes of all parity shards, which are zeros at first. Returns `None` if the
     /// code or the lengths are invalid.
-    pub(super) fn add_to_parity(self, index: usize, bytes: &[u8], parity: &mut [&mut [u8]]) -> Option<()> {
+    pub(crate) fn add_to_parity(self, index: usize, bytes: &[u8], parity: &mut [&mut [u8]]) -> Option<()> {
         self.coder()?.update(index, bytes, parity).ok()
     }
 
