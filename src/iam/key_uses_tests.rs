@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::*;
 use crate::base::Timestamp;
-use crate::store::tests::Fixture;
+use crate::store::fixture::Fixture;
 use crate::sys::timer;
 
 #[tokio::test]

@@ -7,7 +7,7 @@ use crate::meta::records::BucketPolicy;
 use crate::s3::acl::CannedAcl;
 use crate::s3::logging::Logging;
 use crate::store::ListQuery;
-use crate::store::tests::Fixture;
+use crate::store::fixture::Fixture;
 use crate::sys::clock::SystemClock;
 use crate::sys::entropy::seeded;
 

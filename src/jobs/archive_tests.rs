@@ -12,11 +12,11 @@ use crate::jobs::Command;
 use crate::store::NewObject;
 use crate::store::RemoteFuture;
 use crate::store::RemoteStorage;
-use crate::store::tests::Fixture;
-use crate::store::tests::LARGE;
-use crate::store::tests::always;
-use crate::store::tests::body;
-use crate::store::tests::name;
+use crate::store::fixture::Fixture;
+use crate::store::fixture::LARGE;
+use crate::store::fixture::always;
+use crate::store::fixture::body;
+use crate::store::fixture::name;
 use crate::sys::clock::SystemClock;
 
 /// Empty archive that can be read, but refuses to store anything until it is told to.

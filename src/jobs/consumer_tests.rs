@@ -8,8 +8,8 @@ use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records::Lease;
 use crate::store::LEASE;
-use crate::store::tests::Fixture;
-use crate::store::tests::shared_mode::Servers;
+use crate::store::fixture::Fixture;
+use crate::store::fixture::Servers;
 use crate::sys::timer;
 
 const QUEUE: &str = "arn:queue";

@@ -94,6 +94,10 @@ pub use sweep::SweepSettings;
 pub use usage_history::UsageHistoryJob;
 
 #[cfg(test)]
+mod fixture;
+#[cfg(test)]
+mod shard_tests;
+#[cfg(test)]
 mod tests;
 #[cfg(test)]
 mod throughput_tests;

@@ -14,35 +14,19 @@ use super::ReclaimJob;
 use super::RepairJob;
 use super::ScrubJob;
 use super::SweepSettings;
+use super::fixture::steps_until_idle;
+use super::fixture::until_idle;
 use super::worker::Job;
 use super::worker::JobRunner;
 use super::worker::Step;
 use crate::base::VolumeId;
-use crate::store::tests::Fixture;
-use crate::store::tests::LARGE;
-use crate::store::tests::body;
+use crate::store::fixture::Fixture;
+use crate::store::fixture::LARGE;
+use crate::store::fixture::body;
 use crate::sys::clock::SystemClock;
 use crate::sys::timer;
 
 const NOW: SweepSettings = SweepSettings { pause: Duration::from_millis(5), age: Duration::ZERO };
-
-async fn until_idle(job: &mut dyn Job) -> usize {
-    let control = JobControl::new(job.name(), 0, Arc::default(), Arc::new(SystemClock));
-    steps_until_idle(job, &control).await
-}
-
-async fn steps_until_idle(job: &mut dyn Job, control: &JobControl) -> usize {
-    for steps in 1..10_000 {
-        let step = job.step(control).await;
-        let is_idle = step.as_ref().is_ok_and(|step| *step == Step::Idle);
-        control.finish_step(step, Duration::ZERO);
-        assert_eq!(control.status().last_error, None);
-        if is_idle {
-            return steps;
-        }
-    }
-    panic!("the job {} never becomes idle", job.name());
-}
 
 #[expect(clippy::disallowed_methods, reason = "damage from outside")]
 fn unlink(path: &Path) {

@@ -6,7 +6,7 @@ use crate::jobs::Command;
 use crate::s3::name::BucketName;
 use crate::store::DeleteBucketOutcome;
 use crate::store::UsageOf;
-use crate::store::tests::Fixture;
+use crate::store::fixture::Fixture;
 use crate::sys::clock::ManualClock;
 
 /// The job, with a clock that can be set.

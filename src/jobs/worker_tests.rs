@@ -20,7 +20,7 @@ use crate::jobs::State;
 use crate::jobs::worker::Sharing;
 use crate::store::Store;
 use crate::store::Throttle as _;
-use crate::store::tests::Fixture;
+use crate::store::fixture::Fixture;
 use crate::sys::clock::SystemClock;
 use crate::sys::timer;
 
@@ -144,7 +144,7 @@ async fn commands_are_done_and_settings_outlive_a_restart() {
 #[test]
 #[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
 fn a_resting_job_starts_after_a_command_to_another_server() {
-    let servers = crate::store::tests::shared_mode::Servers::start("requested");
+    let servers = crate::store::fixture::Servers::start("requested");
     let passes = Arc::new(AtomicUsize::new(0));
     let holder = start_on(&servers.first, &passes);
     holder.registry().command("walk", Command::Start).unwrap();

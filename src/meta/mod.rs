@@ -370,8 +370,8 @@ impl MetadataStore {
     }
 }
 
-#[cfg(test)]
-pub(crate) use sql::tests::TestDatabase;
+#[cfg(any(test, feature = "testing"))]
+pub(crate) use sql::fixture::TestDatabase;
 
 #[cfg(test)]
 mod tests;

@@ -12,7 +12,7 @@ use crate::ops::setup;
 use crate::s3::notification;
 use crate::s3::ownership::ObjectOwnership;
 use crate::store::Machine;
-use crate::store::tests::Fixture;
+use crate::store::fixture::Fixture;
 use crate::sys::clock::SystemClock;
 use crate::sys::entropy::seeded;
 use crate::sys::metrics::Metrics;

@@ -4,7 +4,7 @@ use super::*;
 use crate::auth::Secret;
 use crate::crypto::MasterKey;
 use crate::s3::operation::Operation;
-use crate::store::tests::Fixture;
+use crate::store::fixture::Fixture;
 use crate::sys::clock::SystemClock;
 use crate::sys::entropy::seeded;
 use crate::sys::metrics::Metrics;

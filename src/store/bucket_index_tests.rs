@@ -4,7 +4,7 @@ use std::convert::Infallible;
 
 use super::*;
 use crate::s3::name::BucketName;
-use crate::store::tests::Fixture;
+use crate::store::fixture::Fixture;
 
 async fn found(fixture: &Fixture, term: BucketTerm<'_>, prefix: &str) -> Vec<String> {
     let (mut names, mut after) = (Vec::new(), None);

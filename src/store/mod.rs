@@ -593,5 +593,7 @@ fn check_deployment(meta: &MetadataStore, discovered: &DiscoveredVolumes) -> Res
     }
 }
 
+#[cfg(any(test, feature = "testing"))]
+pub(crate) mod fixture;
 #[cfg(test)]
-pub(crate) mod tests;
+mod tests;

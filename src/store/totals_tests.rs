@@ -1,7 +1,7 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 use crate::store::CountedUsage;
-use crate::store::tests::Fixture;
+use crate::store::fixture::Fixture;
 
 #[tokio::test]
 async fn a_large_deployment_gets_the_totals_of_the_daily_count() {

@@ -74,9 +74,9 @@ pub(crate) async fn run(
 ) -> Result<Option<Vec<u8>>, Error> {
     let Some(&memory_bytes) = MEMORY_BYTES.get() else {
         // The program of the unit tests has no subcommands.
-        #[cfg(test)]
+        #[cfg(any(test, feature = "testing"))]
         return Ok(render(&file.map(Result::unwrap_or_default).collect::<Vec<_>>().await.concat(), size));
-        #[cfg(not(test))]
+        #[cfg(not(any(test, feature = "testing")))]
         return Err(Error::with(ErrorCode::NotImplemented, "This program cannot make thumbnails."));
     };
     let task = ThumbnailTask { size, file_bytes, memory_bytes };

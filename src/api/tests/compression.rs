@@ -2,9 +2,9 @@
 
 use super::Server;
 use super::forms::post_as;
+use crate::store::fixture::noise;
+use crate::store::fixture::text;
 use crate::store::records::Quota;
-use crate::store::tests::compression::noise;
-use crate::store::tests::compression::text;
 
 const SIZE: usize = 700_001;
 

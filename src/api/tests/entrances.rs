@@ -37,8 +37,8 @@ use crate::config;
 use crate::config::Allowance;
 use crate::gateway::Entrance;
 use crate::iam::audit;
-use crate::store::tests::Fixture;
-use crate::store::tests::shared_mode::Servers;
+use crate::store::fixture::Fixture;
+use crate::store::fixture::Servers;
 use crate::sys::timer;
 
 /// A limit that the bytes of one request exceed for longer than a test takes.

@@ -66,7 +66,7 @@ use crate::s3::xml::read::Element;
 use crate::s3::xml::read::parse;
 use crate::store::Machine;
 use crate::store::Store;
-use crate::store::tests::Fixture;
+use crate::store::fixture::Fixture;
 use crate::sys::clock::Clock as _;
 use crate::sys::clock::SystemClock;
 use crate::sys::entropy::seeded;

@@ -13,8 +13,8 @@ use crate::auth::sign::Credentials;
 use crate::auth::sign::SignedPayload;
 use crate::auth::sign::encoded;
 use crate::meta::TestDatabase;
-use crate::store::tests::Fixture;
-use crate::store::tests::shared_mode::quiet_server;
+use crate::store::fixture::Fixture;
+use crate::store::fixture::quiet_server;
 
 /// Statements of each operation, `BEGIN` and `COMMIT` included. If a change needs fewer, lower the bound.
 const BOUNDS: [(&str, usize); 23] = [

@@ -8,9 +8,9 @@ use super::sharing::CURL;
 use super::sharing::archive;
 use super::sharing::root;
 use super::website::website;
-use crate::store::tests::LARGE;
-use crate::store::tests::body;
-use crate::store::tests::drain;
+use crate::store::fixture::LARGE;
+use crate::store::fixture::body;
+use crate::store::fixture::drain;
 
 /// Checks that each way to read the object `lost/file` gets status 500.
 async fn assert_all_reads_fail(server: &Server) {

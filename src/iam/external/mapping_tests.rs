@@ -4,7 +4,7 @@ use crate::auth::Secret;
 use crate::iam::RootCredentials;
 use crate::store::Machine;
 use crate::store::Transaction;
-use crate::store::tests::Fixture;
+use crate::store::fixture::Fixture;
 use crate::sys::clock::SystemClock;
 use crate::sys::entropy::seeded;
 use crate::sys::metrics::Metrics;

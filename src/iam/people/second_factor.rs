@@ -216,7 +216,8 @@ fn use_code(service: &IamService, factor: &mut SecondFactor, user_id: &str, code
 }
 
 /// Returns the code that an app shows for a secret at a time.
-#[cfg(test)]
+#[cfg(any(test, feature = "testing"))]
+#[expect(clippy::unwrap_used, reason = "only tests call it")]
 pub(crate) fn code_of(secret: &str, seconds: u64) -> String {
     let secret = totp_rs::Secret::try_from_base32(secret).unwrap();
     totp_rs::Builder::new().with_secret(secret).build_noncompliant().generate(seconds).to_string()

@@ -4,7 +4,7 @@ use super::*;
 use crate::meta::keys;
 use crate::meta::records::Lease;
 use crate::store::LeaseOutcome;
-use crate::store::tests::shared_mode::Servers;
+use crate::store::fixture::Servers;
 use crate::sys::clock::SystemClock;
 use crate::sys::timer;
 

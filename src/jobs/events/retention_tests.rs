@@ -9,7 +9,7 @@ use crate::s3::event::DetailedEvent;
 use crate::s3::name::BucketName;
 use crate::s3::notification;
 use crate::store::EventId;
-use crate::store::tests::Fixture;
+use crate::store::fixture::Fixture;
 use crate::sys::clock::ManualClock;
 use crate::sys::clock::SystemClock;
 

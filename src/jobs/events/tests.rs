@@ -16,7 +16,7 @@ use std::rc::Rc;
 use super::*;
 use crate::meta::records::BucketNotifications;
 use crate::s3::notification;
-use crate::store::tests::Fixture;
+use crate::store::fixture::Fixture;
 use crate::sys::timer;
 
 const AT_ONCE: usize = 3;

@@ -7,7 +7,7 @@ use crate::meta::records::BucketPolicy;
 use crate::s3::name::BucketName;
 use crate::store::Bucket;
 use crate::store::ListQuery;
-use crate::store::tests::Fixture;
+use crate::store::fixture::Fixture;
 use crate::sys::clock::ManualClock;
 use crate::sys::entropy::seeded;
 

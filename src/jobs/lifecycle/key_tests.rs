@@ -6,7 +6,7 @@ use super::*;
 use crate::meta::records::BucketKeyExpirations;
 use crate::meta::records::BucketVersioning;
 use crate::s3::versioning::Versioning;
-use crate::store::tests::Fixture;
+use crate::store::fixture::Fixture;
 use crate::sys::clock::ManualClock;
 use crate::sys::clock::SystemClock;
 

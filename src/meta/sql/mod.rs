@@ -107,7 +107,7 @@ impl SqlMetadataStore {
     }
 
     /// Connects like [`Self::connect`], also to a standby, and changes nothing in the database. Every commit fails.
-    #[cfg(test)]
+    #[cfg(any(test, feature = "testing"))]
     pub(crate) fn connect_read_only(url: &str) -> Result<Self, Error> {
         Self::open(Engine::new(Address::parse(url)?, true))
     }
@@ -403,5 +403,7 @@ fn describe(error: &tokio_postgres::Error) -> String {
     }
 }
 
+#[cfg(any(test, feature = "testing"))]
+pub(super) mod fixture;
 #[cfg(test)]
-pub(super) mod tests;
+mod tests;

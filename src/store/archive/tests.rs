@@ -20,13 +20,13 @@ use crate::store::NewObject;
 use crate::store::OpenError;
 use crate::store::RemoteFuture;
 use crate::store::Unthrottled;
-use crate::store::tests::Fixture;
-use crate::store::tests::LARGE;
-use crate::store::tests::always;
-use crate::store::tests::body;
+use crate::store::fixture::Fixture;
+use crate::store::fixture::LARGE;
+use crate::store::fixture::always;
+use crate::store::fixture::body;
 use crate::store::tests::compression::mixed;
-use crate::store::tests::compression::noise;
-use crate::store::tests::name;
+use crate::store::fixture::name;
+use crate::store::fixture::noise;
 use crate::sys::timer;
 
 /// Archive in memory.

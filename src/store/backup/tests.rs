@@ -22,11 +22,11 @@ use crate::meta::records::BackupSummary;
 use crate::meta::records::Cursor;
 use crate::s3::name::BucketName;
 use crate::store::Unthrottled;
+use crate::store::fixture::Fixture;
+use crate::store::fixture::LARGE;
+use crate::store::fixture::body;
 use crate::store::recovery::RecoveryKeys;
 use crate::store::restore::RecoveryError;
-use crate::store::tests::Fixture;
-use crate::store::tests::LARGE;
-use crate::store::tests::body;
 
 use super::catalog::RowSegment;
 use super::repository::Repository;

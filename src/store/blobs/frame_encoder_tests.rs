@@ -1,6 +1,6 @@
 use super::*;
-use crate::store::tests::compression::noise;
-use crate::store::tests::compression::text;
+use crate::store::fixture::noise;
+use crate::store::fixture::text;
 
 /// Encodes a body in buffers of this length. Returns the encoder, the stored bytes, and the number of buffers that needed zstd.
 fn encode(body: &[u8], buffer_bytes: usize) -> (FrameEncoder, Vec<u8>, usize) {

@@ -14,7 +14,7 @@ use super::health::StorageFindings;
 use super::*;
 use crate::client::storage::StorageRefusal;
 use crate::store::Error;
-use crate::store::tests::settings;
+use crate::store::fixture::settings;
 use crate::sys::metrics::Metrics;
 use crate::sys::timer;
 use crate::sys::timer::sleep;

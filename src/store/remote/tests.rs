@@ -15,6 +15,7 @@ use crate::base::BlobId;
 use crate::base::Timestamp;
 use crate::store::Error;
 use crate::store::Settings;
+use crate::store::fixture::Memory;
 use crate::sys::metrics::Metrics;
 use crate::sys::timer;
 use crate::volume::BUFFER_BYTES;
@@ -23,33 +24,7 @@ use crate::volume::Tail;
 
 const BLOB: BlobId = BlobId::from_bytes([7; 16]);
 
-/// Storage in memory that can fail and hang.
-#[derive(Default)]
-pub(in crate::store) struct Memory {
-    objects: Mutex<BTreeMap<String, Bytes>>,
-    puts: AtomicUsize,
-    gets: AtomicUsize,
-    /// While this is set, each request fails.
-    fails: AtomicBool,
-    /// While a test holds this lock, no PUT gets a response.
-    turn: tokio::sync::Mutex<()>,
-    /// Flips a bit in each answer of a GET, if this is set.
-    flips: AtomicBool,
-    /// Number of deletions until one fails.
-    deletes_left: Mutex<Option<usize>>,
-    /// Duration of a deletion.
-    delete_time: Mutex<Duration>,
-}
-
 impl Memory {
-    fn answer<T>(&self, answer: T) -> Result<T, String> {
-        if self.fails.load(Ordering::Relaxed) { Err("connection refused".to_owned()) } else { Ok(answer) }
-    }
-
-    pub(in crate::store) fn names(&self) -> Vec<String> {
-        self.objects.lock().keys().cloned().collect()
-    }
-
     /// Creates pieces of a part without an upload.
     fn insert_pieces(&self, numbers: impl IntoIterator<Item = usize>) {
         let pieces =
@@ -63,50 +38,6 @@ impl Memory {
         let mut bytes = object.to_vec();
         change(&mut bytes);
         *object = bytes.into();
-    }
-}
-
-impl RemoteStorage for Memory {
-    fn put<'a>(&'a self, name: &'a str, body: Vec<Bytes>) -> RemoteFuture<'a, ()> {
-        Box::pin(async move {
-            let _turn = self.turn.lock().await;
-            self.puts.fetch_add(1, Ordering::Relaxed);
-            self.answer(())?;
-            self.objects.lock().insert(name.to_owned(), body.concat().into());
-            Ok(())
-        })
-    }
-
-    fn get<'a>(&'a self, name: &'a str, range: Option<Range<u64>>) -> RemoteFuture<'a, Option<Bytes>> {
-        Box::pin(async move {
-            self.gets.fetch_add(1, Ordering::Relaxed);
-            let Some(object) = self.objects.lock().get(name).cloned() else { return self.answer(None) };
-            let range = range.unwrap_or(0..u64::MAX);
-            let end = range.end.min(object.len() as u64) as usize;
-            let mut bytes = object[end.min(range.start as usize)..end].to_vec();
-            if self.flips.load(Ordering::Relaxed) {
-                *bytes.last_mut().unwrap() ^= 1;
-            }
-            self.answer(Some(bytes.into()))
-        })
-    }
-
-    fn place(&self) -> String {
-        "memory".to_owned()
-    }
-
-    fn delete<'a>(&'a self, name: &'a str) -> RemoteFuture<'a, ()> {
-        Box::pin(async move {
-            let time = *self.delete_time.lock();
-            if !time.is_zero() {
-                timer::sleep(time).await;
-            }
-            if let Some(left) = self.deletes_left.lock().as_mut() {
-                *left = left.checked_sub(1).ok_or("it is busy")?;
-            }
-            self.objects.lock().remove(name);
-            self.answer(())
-        })
     }
 }
 

@@ -10,8 +10,8 @@ use crate::meta::records::SiteRole;
 use crate::meta::records::SiteState;
 use crate::store::ChangeOrigin;
 use crate::store::Store;
-use crate::store::tests::Fixture;
-use crate::store::tests::name;
+use crate::store::fixture::Fixture;
+use crate::store::fixture::name;
 
 use super::STANDBY_QUEUE;
 use super::role::rows_of;

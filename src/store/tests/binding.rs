@@ -10,9 +10,6 @@ use std::time::Duration;
 use bytes::Bytes;
 use tokio::sync::mpsc::Sender;
 
-use super::shared_mode::DELAY;
-use super::shared_mode::bucket_record;
-use super::shared_mode::machine;
 use super::shared_mode::read;
 use super::shared_mode::reclaim;
 use super::shared_mode::stage;
@@ -23,7 +20,6 @@ use crate::s3::error_code::ErrorCode;
 use crate::store::RemoteFuture;
 use crate::store::RemoteStorage;
 use crate::store::ServerDescription;
-use crate::store::remote::tests::Memory;
 use crate::sys::timer;
 
 /// A part store that counts its requests, lists its objects, and can refuse writes.

@@ -24,35 +24,6 @@ use crate::volume::FRAME_BYTES;
 
 const FRAME: u64 = FRAME_BYTES as u64;
 
-/// Returns bytes that do not shrink.
-pub(crate) fn noise(seed: u64, length: usize) -> Vec<u8> {
-    let (mut state, mut bytes) =
-        (seed.wrapping_mul(0x9E37_79B9_7F4A_7C15) | 1, Vec::with_capacity(length + 8));
-    while bytes.len() < length {
-        state ^= state << 13;
-        state ^= state >> 7;
-        state ^= state << 17;
-        bytes.extend_from_slice(&state.to_le_bytes());
-    }
-    bytes.truncate(length);
-    bytes
-}
-
-/// Returns lines of a log, which shrink to less than a third.
-pub(crate) fn text(seed: u64, length: usize) -> Vec<u8> {
-    let mut bytes = Vec::with_capacity(length + 200);
-    while bytes.len() < length {
-        let (at, request) = (bytes.len(), (bytes.len() as u64 + seed).wrapping_mul(0x9E37_79B9_7F4A_7C15));
-        writeln!(
-            bytes,
-            r#"{{"at":{at},"level":"info","message":"the request has ended","request":"{request:x}"}}"#
-        )
-        .unwrap();
-    }
-    bytes.truncate(length);
-    bytes
-}
-
 /// Returns 3 MB with raw frames before, between and after compressed ones.
 pub(crate) fn mixed(seed: u64) -> Vec<u8> {
     let (noise, text) = (|length| noise(seed + length as u64, length), |length| text(seed, length));
@@ -103,13 +74,6 @@ impl Fixture {
         std::fs::create_dir(directory.path().join("disk0")).unwrap();
         disk.set_available(crate::volume::reserve_bytes(u64::MAX) + bytes);
         Self::open_on(directory, Arc::new(disk), 1, settings(1))
-    }
-
-    /// Returns the length of all files of blobs.
-    pub(crate) fn stored_bytes(&self) -> usize {
-        let list = |path: PathBuf| std::fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path());
-        let files = self.volumes.iter().flat_map(|volume| list(volume.root().join("blobs"))).flat_map(list);
-        files.map(|path| path.metadata().unwrap().len() as usize).sum()
     }
 
     /// Checks all [`ranges`] of an object.

@@ -5,7 +5,6 @@ use super::binding::bucket;
 use super::binding::delete;
 use super::binding::put;
 use super::binding::start;
-use super::shared_mode::DELAY;
 use super::shared_mode::read;
 use super::shared_mode::reclaim;
 use super::shared_mode::stage;

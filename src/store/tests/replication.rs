@@ -16,8 +16,6 @@ use crate::s3::operation::Operation;
 use crate::s3::versioning::Versioning;
 use crate::sys::clock::Clock as _;
 
-const TARGET: &str = "arn:minio:replication::one:backup";
-
 fn request(operation: Operation, original: Option<Original>) -> ChangeOrigin {
     let original = original.map(Box::new);
     ChangeOrigin::Request {
@@ -32,11 +30,6 @@ fn request(operation: Operation, original: Option<Original>) -> ChangeOrigin {
 fn original(number: u64) -> Original {
     let (version, modified) = (VersionId::new(number, 1), Timestamp::from_secs(number));
     Original { version, modified, etag: None, is_import: false }
-}
-
-async fn versioned(fixture: &Fixture) -> Arc<Bucket> {
-    let bucket = fixture.bucket("bucket").await;
-    fixture.configure(&bucket, |row| row.configure(&BucketVersioning(Versioning::Enabled))).await
 }
 
 /// Copies a version, which is a delete marker without a body.
@@ -268,34 +261,6 @@ async fn a_repeated_copy_keeps_newer_metadata() {
         other.body.tags.clone_from(&before.body.tags);
         change(changed).supersedes(&other, &now)
     });
-}
-
-/// Adds the target that the rules of [`replicated`] name, and returns its ARN.
-pub(crate) async fn add_target(fixture: &Fixture) -> String {
-    let target = records::ReplicationTarget {
-        id: "one".to_owned(),
-        bucket: "bucket".to_owned(),
-        endpoint: String::new(),
-        remote_bucket: "backup".to_owned(),
-        region: String::new(),
-        access_key: String::new(),
-        secret: Vec::new(),
-        kind: records::TargetKind::Holdall,
-        added: Timestamp::default(),
-    };
-    fixture.store.job_state().put_replication_target(&target).await.unwrap();
-    target.arn()
-}
-
-pub(crate) async fn replicated(fixture: &Fixture, settings: &str) -> Arc<Bucket> {
-    let bucket = versioned(fixture).await;
-    let rule = format!(
-        "<ReplicationConfiguration><Rule><Status>Enabled</Status><Priority>1</Priority><Filter/>\
-         <DeleteMarkerReplication><Status>Enabled</Status></DeleteMarkerReplication>{settings}\
-         <Destination><Bucket>{TARGET}</Bucket></Destination></Rule></ReplicationConfiguration>"
-    );
-    let rules = BucketReplication(replication::read(rule.as_bytes()).unwrap());
-    fixture.configure(&bucket, |row| row.configure(&rules)).await
 }
 
 async fn queued(fixture: &Fixture, queue: &str) -> Vec<EventType> {

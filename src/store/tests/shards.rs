@@ -3,12 +3,6 @@
 use std::path::Path;
 
 use super::*;
-use crate::jobs::JobControl;
-use crate::jobs::RebalanceJob;
-use crate::jobs::RecodeJob;
-use crate::jobs::RepairJob;
-use crate::jobs::worker::Job;
-use crate::jobs::worker::Step;
 use crate::store::volumes::local::AT_ONCE_BYTES;
 use crate::sys::disk::Lasts;
 use crate::sys::disk::SimDisk;
@@ -16,72 +10,9 @@ use crate::volume::BLOCK_BYTES;
 use crate::volume::BlockSums;
 use crate::volume::Tail;
 
-/// Length with two stripes of 4+2, of which the second ends inside a block.
-const LONG: usize = (2 << 20) + 300_007;
-
-impl Fixture {
-    pub(super) fn coded(self, parity: u8) -> Self {
-        let store = Arc::into_inner(self.store).unwrap().with_parity(parity);
-        Self { store: Arc::new(store.with_hdd_classes(vec!["STANDARD_IA".to_owned()])), ..self }
-    }
-
-    /// Returns the volume, the name and the path of every part file, in the order of the names.
-    fn part_files(&self) -> Vec<(usize, PartName, PathBuf)> {
-        let mut files = Vec::new();
-        for (number, volume) in self.volumes.iter().enumerate() {
-            let names = (0..=u8::MAX).flat_map(|first| volume.list_files(first).unwrap_or_default());
-            files.extend(names.map(|name| (number, name, volume.path(name))));
-        }
-        files.sort_by_key(|(_, name, _)| *name);
-        files
-    }
-
-    /// Returns the number of files for each number of data shards; copies have 1.
-    fn widths(&self) -> Vec<(u8, usize)> {
-        let mut widths = BTreeMap::new();
-        for (_, name, _) in self.part_files() {
-            *widths.entry(name.code().map_or(1, |code| code.data)).or_default() += 1;
-        }
-        widths.into_iter().collect()
-    }
-
-    /// Runs census, repair and the recode queue until nothing changes.
-    async fn run_jobs(&self) {
-        for _ in 0..2 {
-            let store = || Arc::clone(&self.store);
-            let jobs: [Box<dyn Job>; 3] = [
-                Box::new(RebalanceJob::new(store(), Arc::new(SystemClock))),
-                Box::new(RepairJob::new(store())),
-                Box::new(RecodeJob::new(store())),
-            ];
-            for mut job in jobs {
-                let control = JobControl::new(job.name(), 0, Arc::default(), Arc::new(SystemClock));
-                while job.step(&control).await.unwrap() == Step::Busy {}
-            }
-        }
-    }
-
-    async fn repair_as_suspect(&self, blob: BlobId) -> RepairOutcome {
-        self.store.suspect_blobs.insert(blob);
-        self.store.maintenance().repair_blob(blob, &Unthrottled).await.unwrap().outcome
-    }
-}
-
 #[expect(clippy::disallowed_methods, reason = "damage from outside")]
 fn replace(path: &Path, bytes: Option<&[u8]>) {
     bytes.map_or_else(|| std::fs::remove_file(path), |bytes| std::fs::write(path, bytes)).unwrap();
-}
-
-#[expect(clippy::disallowed_methods, reason = "an operator moves disks about")]
-fn rename(from: &Path, to: &Path) {
-    std::fs::rename(from, to).unwrap();
-}
-
-async fn with_one_blob(volumes: u8) -> (Fixture, Arc<Bucket>) {
-    let fixture = Fixture::new(volumes, 3).coded(2);
-    let bucket = fixture.bucket("bucket").await;
-    fixture.put(&bucket, "key", &body(1, LONG)).await;
-    (fixture, bucket)
 }
 
 #[tokio::test]
@@ -225,113 +156,6 @@ async fn wrong_parity_with_right_checksums_is_never_sent_and_the_scrub_finds_it(
 }
 
 #[tokio::test]
-async fn shards_are_found_without_their_location() {
-    let (fixture, bucket) = with_one_blob(7).await;
-    let (files, mut transaction) = (fixture.part_files(), Transaction::new());
-    transaction.delete(meta::keys::location(files[0].1.blob));
-    fixture.meta.commit(transaction).unwrap();
-    assert!(fixture.get(&bucket, "key").await.unwrap() == body(1, LONG));
-    fixture.run_jobs().await;
-    assert!(fixture.store.local_volumes.location(files[0].1.blob).await.unwrap().is_some());
-    assert_eq!(fixture.part_files(), files);
-}
-
-#[tokio::test]
-async fn a_blob_that_was_written_without_two_volumes_is_widened_when_they_return() {
-    let fixture = Fixture::new(6, 3).coded(2);
-    let bucket = fixture.bucket("bucket").await;
-    let paths = [4, 5].map(|number| fixture.volumes[number].root().to_owned());
-    paths.iter().for_each(|path| rename(path, &path.with_extension("away")));
-    fixture.put(&bucket, "key", &body(1, LONG)).await;
-    assert_eq!((fixture.widths(), fixture.repairs().len()), (vec![(2, 4)], 0));
-    fixture.store.volumes().check_now().await.unwrap();
-    paths.iter().for_each(|path| rename(&path.with_extension("away"), path));
-    fixture.store.volumes().check_now().await.unwrap();
-    fixture.run_jobs().await;
-    assert_eq!(fixture.widths(), [(4, 6)]);
-    assert!(fixture.get(&bucket, "key").await.unwrap() == body(1, LONG));
-}
-
-#[tokio::test]
-async fn a_drain_moves_shards_or_makes_their_blob_narrower() {
-    for (volumes, widths) in [(6, (3, 5)), (7, (4, 6))] {
-        let fixture = Fixture::new(volumes, 3).coded(2);
-        let bucket = fixture.bucket("bucket").await;
-        fixture.put(&bucket, "key", &body(1, 1 << 20)).await;
-        let drained = fixture.part_files().into_iter().map(|(number, ..)| number).max().unwrap();
-        fixture.store.volumes().drain(fixture.volumes[drained].id(), false).await.unwrap();
-        fixture.run_jobs().await;
-        assert_eq!(fixture.widths(), [widths]);
-        fixture.store.volumes().remove(fixture.volumes[drained].id(), false).await.unwrap();
-        let maintenance = fixture.store.maintenance();
-        let protection = maintenance.protection(&maintenance.redundancy().await.unwrap()).await.unwrap();
-        assert_eq!(protection.data_tolerance, Some(2), "a removed volume has not failed");
-        assert!(fixture.get(&bucket, "key").await.unwrap() == body(1, 1 << 20));
-    }
-}
-
-#[tokio::test]
-async fn a_new_volume_gets_its_share_of_the_shards() {
-    let fixture = Fixture::new(4, 3).coded(2);
-    let bucket = fixture.bucket("bucket").await;
-    let content = body(1, 512 << 10);
-    for number in 0..20 {
-        fixture.put(&bucket, &format!("k{number}"), &content).await;
-    }
-    let fixture = fixture.reopen_with(5).coded(2);
-    fixture.run_jobs().await;
-    let files = fixture.part_files();
-    assert_eq!((files.len(), files.iter().filter(|(number, ..)| *number == 4).count()), (80, 16));
-    assert!(fixture.get(&bucket, "k7").await.unwrap() == content);
-}
-
-#[tokio::test]
-async fn a_parity_changes_the_number_of_stored_copies_only_by_a_recoding() {
-    for (parity, copies) in [(1, 2), (4, 5)] {
-        let fixture = Fixture::new(6, 3);
-        let bucket = fixture.bucket("bucket").await;
-        fixture.put(&bucket, "old", &body(1, 99_000)).await;
-        let (files, fixture) =
-            (fixture.part_files(), Fixture { replicas: copies, ..fixture }.reopen().coded(parity));
-        fixture.run_jobs().await;
-        assert_eq!(fixture.repair_as_suspect(files[0].1.blob).await, RepairOutcome::Healthy);
-        assert_eq!(fixture.part_files(), files, "parity {parity}");
-        let maintenance = fixture.store.maintenance();
-        let protection = maintenance.protection(&maintenance.redundancy().await.unwrap()).await.unwrap();
-        assert_eq!(protection.weaker_blobs, u64::from(copies > 3));
-
-        assert!(maintenance.recode_blob(files[0].1.blob, &Unthrottled).await.unwrap());
-        assert!(!maintenance.recode_blob(files[0].1.blob, &Unthrottled).await.unwrap());
-        fixture.put(&bucket, "new", &body(2, 99_000)).await;
-        assert_eq!(fixture.widths(), [(1, 2 * copies)]);
-        fixture.part_files().iter().step_by(copies).for_each(|(.., path)| replace(path, None));
-        fixture.run_jobs().await;
-        assert_eq!(fixture.widths(), [(1, 2 * copies)], "lost copies are made again");
-        assert!(fixture.get(&bucket, "old").await.unwrap() == body(1, 99_000));
-    }
-}
-
-#[tokio::test]
-async fn blobs_with_a_lower_parity_are_reported_before_the_first_census_ends() {
-    // Shards are known from their locations at once. Copies on the ring are known when the census reaches them.
-    for (fixture, scheme) in [(Fixture::new(6, 3).coded(2), "4+2"), (Fixture::new(6, 3), "copies")] {
-        let bucket = fixture.bucket("bucket").await;
-        fixture.put(&bucket, "key", &body(1, LONG)).await;
-        let (blob, fixture) =
-            (fixture.part_files()[0].1.blob, Fixture { replicas: 4, ..fixture }.reopen().coded(3));
-        let mut job = RebalanceJob::new(Arc::clone(&fixture.store), Arc::new(SystemClock));
-        let control = JobControl::new(job.name(), 0, Arc::default(), Arc::new(SystemClock));
-        for _ in (0..=blob.as_bytes()[0]).filter(|_| scheme == "copies") {
-            job.step(&control).await.unwrap();
-        }
-        let maintenance = fixture.store.maintenance();
-        let protection = maintenance.protection(&maintenance.redundancy().await.unwrap()).await.unwrap();
-        assert_eq!((protection.data_tolerance, protection.weaker_blobs), (None, 1));
-        assert_eq!(protection.blobs_by_scheme, [(scheme.to_owned(), 1)]);
-    }
-}
-
-#[tokio::test]
 async fn shards_that_wait_for_their_deletion_are_not_reported() {
     let (fixture, bucket) = with_one_blob(6).await;
     assert_eq!(fixture.store.maintenance().sample_codes().await.unwrap().len(), 1);
@@ -372,23 +196,6 @@ async fn a_census_enqueues_a_blob_again_only_if_it_has_lost_more_shards() {
 }
 
 #[tokio::test]
-async fn a_recoding_of_all_blobs_passes_a_locked_one_to_the_queue() {
-    let (fixture, _) = with_one_blob(6).await;
-    let (blob, fixture) = (fixture.part_files()[0].1.blob, fixture.reopen());
-    let mut job = RecodeJob::new(Arc::clone(&fixture.store));
-    let control = JobControl::new(job.name(), 0, Arc::default(), Arc::new(SystemClock));
-    job.resume(&[1]);
-    let lock = fixture.store.blob_locks.try_lock(blob).unwrap();
-    while !job.cursor().is_empty() {
-        job.step(&control).await.unwrap();
-    }
-    assert_eq!(fixture.store.maintenance().recodes(None, 9).await.unwrap().len(), 1);
-    drop(lock);
-    while job.step(&control).await.unwrap() == Step::Busy {}
-    assert_eq!(fixture.widths(), [(1, 3)]);
-}
-
-#[tokio::test]
 async fn the_sweep_deletes_all_shards_of_an_orphan() {
     let (fixture, bucket) = with_one_blob(6).await;
     let files = fixture.part_files();
@@ -414,34 +221,6 @@ async fn a_running_read_follows_a_recoding() {
     assert_eq!(fixture.widths(), [(1, 3)]);
     read.extend(drain(&mut reader).await.unwrap());
     assert!(read == body(1, LONG) && fixture.repairs().is_empty());
-}
-
-#[tokio::test]
-async fn a_transition_moves_shards_to_the_other_class() {
-    let fixture = Fixture::new(8, 3).coded(2);
-    let hdd = VolumeLabel { role: VolumeRole::Data, class: Some(VolumeClass::Hdd) };
-    let labels = fixture.volumes[4..].iter().map(|volume| (volume.id(), hdd)).collect();
-    fixture.store.volumes().set_labels(labels).await.unwrap();
-    let bucket = fixture.bucket("bucket").await;
-    fixture.put(&bucket, "long", &body(1, LONG)).await;
-    fixture.put(&bucket, "short", &body(2, 99_000)).await;
-    let on_hdd = || fixture.part_files().iter().map(|(number, ..)| *number >= 4).collect::<Vec<_>>();
-    assert_eq!(on_hdd(), [false; 7]);
-    for key in ["long", "short"] {
-        let mut object = fixture.object(&bucket, key).await.unwrap();
-        object.record.head.storage_class = "STANDARD_IA".to_owned();
-        assert!(
-            fixture
-                .store
-                .objects()
-                .update(&bucket, &name(key), &object, &ChangeOrigin::Server)
-                .await
-                .unwrap()
-        );
-    }
-    fixture.run_jobs().await;
-    assert_eq!(on_hdd(), [true; 7]);
-    assert!(fixture.get(&bucket, "long").await.unwrap() == body(1, LONG));
 }
 
 /// Cuts the power at each disk operation of a recoding, from copies to shards, to another parity, and back. After each

@@ -8,9 +8,9 @@ use crate::meta::records::BucketTrash;
 use crate::meta::records::TrashSize;
 use crate::s3::name::BucketName;
 use crate::store::Bucket;
-use crate::store::tests::Fixture;
-use crate::store::tests::LARGE;
-use crate::store::tests::body;
+use crate::store::fixture::Fixture;
+use crate::store::fixture::LARGE;
+use crate::store::fixture::body;
 use crate::sys::timer;
 
 pub(in crate::store) const DAY: Duration = Duration::from_secs(86_400);

@@ -17,7 +17,7 @@ use crate::auth::UnverifiedCredentials;
 use crate::base::RequestId;
 use crate::ops::RequestContext;
 use crate::policy::NoRequestValues;
-use crate::store::tests::Fixture;
+use crate::store::fixture::Fixture;
 
 const REPLICATION_TARGET: &str =
     r#"{"bucket":"photos","url":"https://s3.example.com/copy","access_key":"a","secret_key":"b"}"#;

@@ -17,7 +17,7 @@ use crate::ops::Service;
 use crate::ops::Settings;
 use crate::s3::ownership::ObjectOwnership;
 use crate::store::Machine;
-use crate::store::tests::Fixture;
+use crate::store::fixture::Fixture;
 use crate::sys::clock::SystemClock;
 use crate::sys::entropy::seeded;
 use crate::sys::metrics::Metrics;

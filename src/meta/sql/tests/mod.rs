@@ -1,8 +1,6 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "tests")]
 
 mod commits;
-mod counting;
-mod database;
 mod invalidation;
 mod outages;
 mod plans;
@@ -10,7 +8,7 @@ mod races;
 mod same_answers;
 mod settings;
 
-pub(crate) use database::TestDatabase;
+use super::fixture::TestDatabase;
 
 use super::*;
 use crate::base::Timestamp;

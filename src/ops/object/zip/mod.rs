@@ -7,7 +7,7 @@
 
 mod entry_names;
 mod format;
-#[cfg(test)]
+#[cfg(any(test, feature = "testing"))]
 pub mod reader;
 
 use std::collections::HashSet;
