@@ -23,7 +23,7 @@ use holdall::meta::records::UploadOutcome;
 
 use super::data::Deployment;
 
-/// Events that `tests/fixtures/released/content.py` causes: type, key, and id of the rule.
+/// Events that `tests/fixtures/released/contents.py` causes: type, key, and id of the rule.
 const EVENTS: [(&str, &str, &str); 10] = [
     ("s3:ObjectCreated:Put", "in/a.txt", "topic"),
     ("s3:ObjectCreated:Copy", "in/b.txt", "topic"),
