@@ -5,8 +5,6 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::path::PathBuf;
 use std::process::Command;
-use std::time::Duration;
-use std::time::Instant;
 
 use serde::Deserialize;
 use serde_json::Value;
@@ -14,6 +12,7 @@ use sha2::Digest as _;
 use sha2::Sha256;
 use tempfile::TempDir;
 
+use super::admin;
 use super::engines::Engines;
 use super::imported;
 use super::people;
@@ -118,6 +117,16 @@ impl Deployment {
         Self { release, directory, answers, server: None, archive, engines }
     }
 
+    /// Returns the directory with the files of the fixture.
+    pub fn directory(&self) -> &Path {
+        self.directory.path()
+    }
+
+    /// Returns the environment variables of the server.
+    pub const fn settings(&self) -> &BTreeMap<String, String> {
+        &self.answers.settings
+    }
+
     /// Returns the directory of a volume.
     pub fn volume(&self, number: usize) -> PathBuf {
         self.directory.path().join(number.to_string())
@@ -131,6 +140,11 @@ impl Deployment {
     /// Returns the database and the part store of a fixture without volumes.
     pub const fn engines(&self) -> Option<&Engines> {
         self.engines.as_ref()
+    }
+
+    /// Returns the deployment that is the archive of this one.
+    pub fn archive(&self) -> &Self {
+        self.archive.as_ref().unwrap()
     }
 
     /// Returns an entry of `answers.json`.
@@ -176,15 +190,8 @@ impl Deployment {
                 && job["state"] != "paused"
                 && (job["state"] != "idle" || job["last_finished"].is_null())
         };
-        let begun = Instant::now();
-        while self.engines.is_none() {
-            let reply: Value =
-                serde_json::from_slice(&self.client("root", "admin").get("/admin/v1/jobs").body).unwrap();
-            if !reply["jobs"].as_array().unwrap().iter().any(is_moving) {
-                return;
-            }
-            assert!(begun.elapsed() < Duration::from_secs(180), "{reply}");
-            std::thread::sleep(Duration::from_millis(100));
+        if self.engines.is_none() {
+            admin::wait_for(self, "jobs", |reply| !reply["jobs"].as_array().unwrap().iter().any(is_moving));
         }
     }
 
@@ -329,7 +336,8 @@ fn give_home_its_limits(Recorded { target, answer, .. }: &mut Recorded) {
     }
 }
 
-fn fixtures() -> PathBuf {
+/// Returns the folder with a directory for each release.
+pub fn fixtures() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/released")
 }
 
@@ -392,30 +400,38 @@ fn read_more(deployment: &Deployment) {
 
 /// Opens a fixture, compares every answer, writes, and compares again after a restart.
 fn answers_stay(release: &'static str, name: &str) {
-    let mut deployment = Deployment::unpack(release, name);
+    answers_stay_in(&mut Deployment::unpack(release, name));
+}
+
+/// Does the same with a fixture that is unpacked.
+pub fn answers_stay_in(deployment: &mut Deployment) {
     deployment.check("on the data of the release");
     deployment.start();
     deployment.compare("at the first start");
-    write_more(&deployment);
+    write_more(deployment);
     deployment.wait_for_rebalance();
     deployment.stop();
     deployment.check("after the new version has written");
     deployment.start();
     deployment.compare("after a restart");
-    read_more(&deployment);
+    read_more(deployment);
     deployment.stop();
 }
 
 /// Opens a fixture, and uses the people, links, imported versions and queues in it.
 fn work_goes_on(release: &'static str, name: &str) {
-    let mut deployment = Deployment::unpack(release, name);
+    work_goes_on_in(&mut Deployment::unpack(release, name));
+}
+
+/// Does the same with a fixture that is unpacked.
+pub fn work_goes_on_in(deployment: &mut Deployment) {
     deployment.start();
     // Since format 4, links end when the last step changes the password of their owner.
-    people::open_links(&deployment);
-    people::register(&deployment);
-    people::sign_in(&deployment);
-    imported::versions_stay(&deployment);
-    queues::deliver(&mut deployment);
+    people::open_links(deployment);
+    people::register(deployment);
+    people::sign_in(deployment);
+    imported::versions_stay(deployment);
+    queues::deliver(deployment);
     deployment.wait_for_rebalance();
     deployment.stop();
     deployment.check("after the new version has worked");
@@ -459,6 +475,38 @@ fn a_killed_server_of_ebf53def() {
 fn postgresql_of_ebf53def() {
     answers_stay("ebf53def", "postgres");
     work_goes_on("ebf53def", "postgres");
+}
+
+#[test]
+fn one_volume_of_803f7a82() {
+    answers_stay("803f7a82", "one");
+    work_goes_on("803f7a82", "one");
+}
+
+#[test]
+fn three_volumes_of_803f7a82() {
+    answers_stay("803f7a82", "three");
+    work_goes_on("803f7a82", "three");
+}
+
+#[test]
+fn a_killed_server_of_803f7a82() {
+    answers_stay("803f7a82", "killed");
+    work_goes_on("803f7a82", "killed");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
+fn postgresql_of_803f7a82() {
+    answers_stay("803f7a82", "postgres");
+    work_goes_on("803f7a82", "postgres");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL: HOLDALL_TEST_POSTGRES"]
+fn three_databases_of_803f7a82() {
+    answers_stay("803f7a82", "databases");
+    work_goes_on("803f7a82", "databases");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Databases and a part store with the content of a fixture: `dump.sql`, maybe `second.sql`, and the files in `parts`.
+//! Databases and a part store with the content of a fixture: `dump.sql`, maybe `second.sql` and `third.sql`, and the files in `parts`.
 
 use std::path::Path;
 
@@ -12,7 +12,7 @@ use crate::harness::server::Server;
 /// All are deleted when this is dropped.
 pub struct Engines {
     first: RestoredDatabase,
-    second: Option<RestoredDatabase>,
+    further: Vec<(&'static str, RestoredDatabase)>,
     store: Server,
 }
 
@@ -42,12 +42,11 @@ impl RestoredDatabase {
 impl Engines {
     /// Restores the unpacked fixture in `directory`.
     pub fn restore(directory: &Path) -> Self {
-        let second = Some(directory.join("second.sql"))
-            .filter(|dump| dump.exists())
-            .map(|dump| RestoredDatabase::new(&dump));
+        let dumps = ["second", "third"].map(|name| (name, directory.join(format!("{name}.sql"))));
+        let further = dumps.into_iter().filter(|(_, dump)| dump.exists());
         let engines = Self {
             first: RestoredDatabase::new(&directory.join("dump.sql")),
-            second,
+            further: further.map(|(name, dump)| (name, RestoredDatabase::new(&dump))).collect(),
             store: Server::start(),
         };
         let client = engines.store.client_with_bucket("parts");
@@ -60,12 +59,11 @@ impl Engines {
 
     /// Returns the environment variables of a server that uses them.
     pub fn settings(&self) -> [(String, String); 5] {
+        let further: Vec<String> =
+            self.further.iter().map(|(name, database)| format!("{name}={}", database.url)).collect();
         [
             ("HOLDALL_ENGINES_METADATA", self.first.url.clone()),
-            (
-                "HOLDALL_ENGINES_DATABASES",
-                self.second.iter().map(|second| format!("second={}", second.url)).collect(),
-            ),
+            ("HOLDALL_ENGINES_DATABASES", further.join(",")),
             ("HOLDALL_ENGINES_PARTS", format!("s3+http://parts@{}", self.store.address())),
             ("HOLDALL_ENGINES_ACCESS_KEY", ACCESS_KEY.to_owned()),
             ("HOLDALL_ENGINES_SECRET_KEY", SECRET_KEY.to_owned()),

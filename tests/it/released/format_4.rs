@@ -9,7 +9,16 @@ use crate::identity::actor::allows;
 
 #[test]
 fn lineages_ids_and_charges_keep_their_effect() {
-    let mut deployment = Deployment::unpack("format-4", "killed");
+    keep_their_effect("format-4", "killed");
+}
+
+#[test]
+fn lineages_ids_and_charges_of_803f7a82_keep_their_effect() {
+    keep_their_effect("803f7a82", "killed");
+}
+
+fn keep_their_effect(release: &'static str, name: &str) {
+    let mut deployment = Deployment::unpack(release, name);
     deployment.start();
     let known = deployment.known("derived").clone();
     let text = |value: &Value| value.as_str().unwrap().to_owned();

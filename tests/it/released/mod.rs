@@ -2,18 +2,24 @@
 //!
 //! `tests/fixtures/released` has a directory for each release, and a README.md that describes how to add one.
 
+mod accounts;
+mod admin;
 mod candidates;
 mod data;
 mod engines;
 mod format_2;
 mod format_4;
 mod imported;
+mod kinds;
 mod library;
+mod migrations;
 mod people;
 mod program;
 mod queues;
 mod recoding;
 mod recovery;
 mod rows;
+mod sites;
 mod surface;
 mod tokens;
+mod unfinished;

@@ -18,13 +18,13 @@ fn password(name: &str, number: u8) -> String {
 }
 
 /// Sends a call of the console without a signature.
-fn call(deployment: &Deployment, name: &str, document: &Value) -> Reply {
+pub fn call(deployment: &Deployment, name: &str, document: &Value) -> Reply {
     let console = deployment.client("root", "console");
     console.request("POST", &format!("/-/api/{name}")).body(document.to_string()).anonymous().send()
 }
 
 /// Returns the document of a reply that must be a success.
-fn success(reply: &Reply) -> Value {
+pub fn success(reply: &Reply) -> Value {
     assert_eq!(reply.status, 200, "{}", reply.text());
     serde_json::from_slice(&reply.body).unwrap()
 }
@@ -134,7 +134,16 @@ fn with_files(
 
 #[test]
 fn the_shares_and_versions_of_format_11() {
-    let mut deployment = Deployment::unpack("format-11", "killed");
+    shares_and_versions_stay("format-11");
+}
+
+#[test]
+fn the_shares_and_versions_of_803f7a82() {
+    shares_and_versions_stay("803f7a82");
+}
+
+fn shares_and_versions_stay(release: &'static str) {
+    let mut deployment = Deployment::unpack(release, "killed");
     deployment.start();
     let ((ivan, home, files), (judy, _, places)) =
         (with_files(&deployment, "ivan", 1), with_files(&deployment, "judy", 1));

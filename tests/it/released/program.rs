@@ -1,5 +1,6 @@
 //! The server in a process of its own, on directories that exist already.
 
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::BufRead as _;
 use std::io::BufReader;
@@ -29,6 +30,8 @@ pub struct Program {
     pub admin_address: SocketAddr,
     /// Address of the console.
     pub console_address: SocketAddr,
+    /// Address of the WebDAV listener.
+    pub webdav_address: SocketAddr,
 }
 
 /// Returns the binary under test: the one of this build, unless `HOLDALL_RELEASED` names another.
@@ -46,17 +49,18 @@ impl Program {
         let mut command = Command::new(binary());
         command.args(["serve", "--address", "127.0.0.1:0", "--admin-address", "127.0.0.1:0"]);
         command.args((0..count).map(|number| directory.join(number.to_string()))).env_clear().envs(settings);
-        command.env("HOLDALL_CONSOLE_ADDRESS", "127.0.0.1:0");
+        command.env("HOLDALL_CONSOLE_ADDRESS", "127.0.0.1:0").env("HOLDALL_WEBDAV_ADDRESS", "127.0.0.1:0");
         let log = File::options().create(true).append(true).open(directory.join(LOG)).unwrap();
         let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(log).spawn().unwrap();
         let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
         let mut address = |title: &str| {
             let line = lines.find_map(|line| line.ok().filter(|line| line.trim_start().starts_with(title)));
             let line = line.unwrap_or_else(|| panic!("the server did not start:\n{}", log_of(directory)));
-            line.split("http://").nth(1).unwrap().split(' ').next().unwrap().parse().unwrap()
+            line.split("http://").nth(1).unwrap().split([' ', '/']).next().unwrap().parse().unwrap()
         };
-        let [address, admin_address, console_address] = ["S3", "admin", "console"].map(&mut address);
-        Self { child, address, admin_address, console_address }
+        let [address, admin_address, webdav_address, console_address] =
+            ["S3", "admin", "WebDAV", "console"].map(&mut address);
+        Self { child, address, admin_address, console_address, webdav_address }
     }
 
     /// Stops the server with SIGTERM and waits until it has ended.
@@ -81,13 +85,32 @@ pub fn log_of(directory: &Path) -> String {
 
 /// Adopts the restored engines that these environment variables name.
 pub fn adopt<'a>(settings: impl IntoIterator<Item = (&'a String, &'a String)>) {
-    let output = Command::new(binary())
-        .args(["engines", "adopt", "--yes"])
-        .env_clear()
-        .envs(settings)
-        .output()
-        .unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let adopted = run_with(&["engines", "adopt", "--yes"], settings);
+    assert_eq!(adopted.code, 0, "{adopted:?}");
+}
+
+/// Runs a command of the binary to its end, with these environment variables and no others.
+pub fn run_with<'a>(
+    arguments: &[&str],
+    settings: impl IntoIterator<Item = (&'a String, &'a String)>,
+) -> CommandOutput {
+    output_of(Command::new(binary()).args(arguments).env_clear().envs(settings))
+}
+
+/// Returns the message with which a server refuses to start on a volume.
+pub fn refusal(volume: &Path, settings: &BTreeMap<String, String>) -> String {
+    let mut command = Command::new(binary());
+    command.args(["serve", "--address", "127.0.0.1:0", "--admin-address", "127.0.0.1:0"]).arg(volume);
+    command.env_clear().envs(settings).env("HOLDALL_CONSOLE_ADDRESS", "off");
+    let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    let mut lines = BufReader::new(child.stdout.take().unwrap()).lines().map_while(Result::ok);
+    let has_started = lines.any(|line| line.trim_start().starts_with("S3"));
+    if has_started {
+        child.kill().unwrap();
+    }
+    let message = String::from_utf8(child.wait_with_output().unwrap().stderr).unwrap();
+    assert!(!has_started, "the server has started:\n{message}");
+    message
 }
 
 /// Runs a command of the binary on these volumes to its end.

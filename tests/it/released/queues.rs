@@ -12,27 +12,19 @@ use std::net::Shutdown;
 use std::net::SocketAddr;
 use std::net::TcpListener;
 use std::net::TcpStream;
-use std::sync::Arc;
 use std::sync::mpsc;
 use std::time::Duration;
 use std::time::Instant;
 
-use holdall::meta::Durability;
-use holdall::meta::MetadataStore;
-use holdall::meta::Options;
-use holdall::meta::ReadLevel;
-use holdall::meta::ReplicaPlace;
-use holdall::meta::Transaction;
-use holdall::meta::keys;
 use holdall::meta::records::ReplicationTarget;
-use holdall::sys::clock::SystemClock;
-use holdall::sys::metrics::Metrics;
 use serde_json::Value;
 use serde_json::json;
 
+use super::admin;
 use super::data::Deployment;
 use super::data::contains;
 use super::data::elements;
+use super::rows;
 
 /// A target that rules name, and that the release did not have.
 const AWS_QUEUE: &str = "arn:aws:sqs:us-east-1:000000000000:changes";
@@ -54,28 +46,15 @@ pub fn deliver(deployment: &mut Deployment) {
     // The copies go to another bucket of the same server.
     forward(relay, deployment.server().address);
     let messages = receive(webhook);
-    command(
-        deployment,
-        "PUT",
-        "event-targets/hook",
-        &json!({ "url": format!("{webhook_url}/hook") }).to_string(),
-    );
+    admin::put(deployment, "event-targets/hook", &json!({ "url": format!("{webhook_url}/hook") }));
     drain(deployment, "event-delivery", "event-targets");
     compare_events(deployment, messages.try_iter().collect());
     drain(deployment, "replication", "replication-targets");
     compare_copies(deployment);
 }
 
-fn command(deployment: &Deployment, method: &str, path: &str, document: &str) {
-    let admin = deployment.client("root", "admin");
-    let request = admin.request(method, &format!("/admin/v1/{path}"));
-    let reply = request.header("content-type", "application/json").body(document).send();
-    assert!(reply.status < 300, "{path}: {}", reply.text());
-}
-
 fn targets(deployment: &Deployment, kind: &str) -> Vec<Value> {
-    let reply = deployment.client("root", "admin").get(&format!("/admin/v1/{kind}"));
-    serde_json::from_slice::<Value>(&reply.body).unwrap()["targets"].as_array().unwrap().clone()
+    admin::get(deployment, kind)["targets"].as_array().unwrap().clone()
 }
 
 /// Runs a job until nothing waits for its targets.
@@ -85,7 +64,7 @@ fn drain(deployment: &Deployment, job: &str, kind: &str) {
         |target: &Value| target["waiting"] == 0 && target.get("refused").is_none_or(|count| count == 0);
     loop {
         // This also resumes the job.
-        command(deployment, "POST", &format!("jobs/{job}/start"), "");
+        admin::start_job(deployment, job);
         let targets = targets(deployment, kind);
         if targets.iter().all(is_empty) {
             return;
@@ -136,25 +115,7 @@ fn move_replication_target(deployment: &Deployment, target: &Value, endpoint: &s
         let row = format!("decode(replace(encode(v, 'hex'), '{old}', '{new}'), 'hex')");
         return engines.execute(&format!("UPDATE holdall.system SET v = {row} WHERE k = '{name}'"));
     }
-    let place = |(number, volume): (usize, std::path::PathBuf)| {
-        ReplicaPlace::new(number.to_string(), volume.join("meta"))
-    };
-    let places: Vec<ReplicaPlace> = deployment.volumes().enumerate().map(place).collect();
-    let options = Options {
-        durability: Durability::Strict,
-        cache_bytes: 4 << 20,
-        write_buffer_bytes: 4 << 20,
-        voters: places.len(),
-        open_files: None,
-    };
-    let meta =
-        MetadataStore::open(&places, &options, Arc::new(Metrics::new().unwrap()), &SystemClock).unwrap();
-    let row = meta.get::<ReplicationTarget>(&keys::system(&name), ReadLevel::Any).unwrap();
-    let mut record = row.into_option().unwrap().record;
-    endpoint.clone_into(&mut record.endpoint);
-    let mut transaction = Transaction::new();
-    transaction.put(keys::system(&name), &record);
-    meta.commit(transaction).unwrap();
+    rows::edit(deployment, &name, |target: &mut ReplicationTarget| endpoint.clone_into(&mut target.endpoint));
 }
 
 /// Continues the connections of a listener to `address`, until the process ends.

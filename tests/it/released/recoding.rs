@@ -16,7 +16,7 @@ use crate::rig::part_files::PartFile;
 const TIMEOUT: Duration = Duration::from_secs(180);
 
 /// Returns the files of each blob.
-fn part_files(deployment: &Deployment) -> BTreeMap<BlobId, Vec<PartFile>> {
+pub fn part_files(deployment: &Deployment) -> BTreeMap<BlobId, Vec<PartFile>> {
     let mut files: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for (number, volume) in deployment.volumes().enumerate() {
         let directories = std::fs::read_dir(volume.join("blobs")).unwrap();

@@ -1,7 +1,11 @@
 //! The trash and the backups of a release bring its objects back.
 
 use super::data::Deployment;
+use super::data::answers_stay_in;
+use super::data::work_goes_on_in;
+use super::program::refusal;
 use super::program::run;
+use crate::harness::process::argument;
 
 /// Restores the objects that `recoverable` in `tests/fixtures/released/make.py` has deleted.
 fn restore_from_trash(deployment: &mut Deployment) {
@@ -26,10 +30,24 @@ fn the_trash_of_format_10() {
 }
 
 #[test]
-#[expect(clippy::disallowed_methods, reason = "a file of the operator")]
+fn the_trash_of_803f7a82() {
+    restore_from_trash(&mut Deployment::unpack("803f7a82", "killed"));
+}
+
+#[test]
 fn the_backups_of_format_10() {
+    restore_small_backups("format-10");
+}
+
+#[test]
+fn the_plain_and_the_encrypted_backup_of_803f7a82() {
+    restore_small_backups("803f7a82");
+}
+
+#[expect(clippy::disallowed_methods, reason = "a file of the operator")]
+fn restore_small_backups(release: &'static str) {
     for name in ["backup", "encrypted-backup"] {
-        let mut deployment = Deployment::unpack("format-10", "killed");
+        let mut deployment = Deployment::unpack(release, "killed");
         let (target, file) =
             (deployment.volume(0).with_file_name(name), deployment.volume(0).with_file_name("passphrase"));
         std::fs::write(&file, "passphrase").unwrap();
@@ -45,4 +63,31 @@ fn the_backups_of_format_10() {
         assert!(restored.out.starts_with("Restored the backup"), "{restored:?}");
         restore_from_trash(&mut deployment);
     }
+}
+
+/// Restores the backup of the fixture `backup` into its volume.
+fn restore_everything(deployment: &Deployment) {
+    let target = deployment.directory().join("backup");
+    let restored = run(&["backup", "restore", argument(&target)], deployment.volumes());
+    assert_eq!(restored.code, 0, "{restored:?}");
+}
+
+#[test]
+fn a_backup_of_803f7a82_restores_everything() {
+    let mut deployment = Deployment::unpack("803f7a82", "backup");
+    let verified = run(&["backup", "verify"], std::iter::once(deployment.directory().join("backup")));
+    assert_eq!(verified.code, 0, "{verified:?}");
+    std::fs::remove_dir_all(deployment.volume(0)).unwrap();
+    restore_everything(&deployment);
+    answers_stay_in(&mut deployment);
+    work_goes_on_in(&mut deployment);
+}
+
+#[test]
+fn an_interrupted_restore_of_803f7a82_is_continued() {
+    let mut deployment = Deployment::unpack("803f7a82", "backup");
+    let message = refusal(&deployment.volume(0), deployment.settings());
+    assert!(message.contains("holdall backup restore"), "{message}");
+    restore_everything(&deployment);
+    answers_stay_in(&mut deployment);
 }

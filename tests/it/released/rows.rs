@@ -4,11 +4,19 @@
 
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Arc;
 
 use holdall::meta::ColumnFamily;
+use holdall::meta::Durability;
+use holdall::meta::MetadataStore;
 use holdall::meta::OfflineDatabase;
+use holdall::meta::Options;
 use holdall::meta::ParsedKey;
+use holdall::meta::ReadLevel;
+use holdall::meta::ReplicaPlace;
 use holdall::meta::Row;
+use holdall::meta::Transaction;
 use holdall::meta::keys;
 use holdall::meta::keys::identity::Kind;
 use holdall::meta::records;
@@ -20,6 +28,8 @@ use holdall::meta::records::LifecycleTask;
 use holdall::meta::records::ReclaimTask;
 use holdall::meta::records::Record;
 use holdall::meta::records::UploadOutcome;
+use holdall::sys::clock::SystemClock;
+use holdall::sys::metrics::Metrics;
 
 use super::data::Deployment;
 
@@ -119,20 +129,46 @@ const LATER_KINDS: [Kind; 0] = [];
 
 #[test]
 fn every_kind_of_row_of_ebf53def_is_read() {
-    let mut found = BTreeSet::new();
+    let mut found = BTreeSet::<String>::new();
     for name in ["one", "three", "killed"] {
-        let deployment = Deployment::unpack("ebf53def", name);
-        let database = OfflineDatabase::open(&deployment.volume(0).join("meta"), 8 << 20).unwrap();
-        for family in ColumnFamily::ALL.iter() {
-            let mut rows = database.rows(&keys::all(*family)).unwrap();
-            while let Some(row) = rows.next_row().unwrap() {
-                found.insert(read(&row));
-            }
-        }
+        found.extend(all(&Deployment::unpack("ebf53def", name).volume(0)).iter().map(read));
     }
     let identities =
         Kind::ALL.iter().filter(|kind| !LATER_KINDS.contains(kind)).map(|kind| format!("{kind:?}"));
     assert_eq!(found, identities.chain(KINDS.map(str::to_owned)).collect());
+}
+
+/// Returns all rows on a volume that no server uses.
+pub fn all(volume: &Path) -> Vec<Row> {
+    let (database, mut found) = (OfflineDatabase::open(&volume.join("meta"), 8 << 20).unwrap(), Vec::new());
+    for family in ColumnFamily::ALL.iter() {
+        let mut rows = database.rows(&keys::all(*family)).unwrap();
+        found.extend(std::iter::from_fn(|| rows.next_row().unwrap()));
+    }
+    found
+}
+
+/// Changes a system row on volumes that no server uses.
+pub fn edit<R: Record>(deployment: &Deployment, name: &str, change: impl FnOnce(&mut R)) {
+    let place = |(number, volume): (usize, std::path::PathBuf)| {
+        ReplicaPlace::new(number.to_string(), volume.join("meta"))
+    };
+    let places: Vec<ReplicaPlace> = deployment.volumes().enumerate().map(place).collect();
+    let options = Options {
+        durability: Durability::Strict,
+        cache_bytes: 4 << 20,
+        write_buffer_bytes: 4 << 20,
+        voters: places.len(),
+        open_files: None,
+    };
+    let meta =
+        MetadataStore::open(&places, &options, Arc::new(Metrics::new().unwrap()), &SystemClock).unwrap();
+    let row = meta.get::<R>(&keys::system(name), ReadLevel::Any).unwrap();
+    let mut record = row.into_option().unwrap().record;
+    change(&mut record);
+    let mut transaction = Transaction::new();
+    transaction.put(keys::system(name), &record);
+    meta.commit(transaction).unwrap();
 }
 
 fn decode<R: Record>(row: &Row) {
@@ -140,7 +176,7 @@ fn decode<R: Record>(row: &Row) {
 }
 
 /// Decodes a row, and returns the name of its kind.
-fn read(row: &Row) -> String {
+pub fn read(row: &Row) -> String {
     let key = row.parse().unwrap_or_else(|| panic!("the key of {row:?} is unknown"));
     match &key {
         ParsedKey::Identity(kind) => return read_identity(row, *kind),

@@ -101,10 +101,19 @@ fn session_tokens_of_644ea6e_are_accepted() {
     program.stop();
 }
 
-/// A session lasts twelve hours. So the test moves the times in the tokens of the release to the present.
 #[test]
 fn console_sessions_of_ebf53def_go_on() {
-    let mut deployment = Deployment::unpack("ebf53def", "one");
+    console_sessions_go_on("ebf53def");
+}
+
+#[test]
+fn console_sessions_of_803f7a82_go_on() {
+    console_sessions_go_on("803f7a82");
+}
+
+/// A session lasts twelve hours. So the test moves the times in the tokens of the release to the present.
+fn console_sessions_go_on(release: &'static str) {
+    let mut deployment = Deployment::unpack(release, "one");
     deployment.start();
     for (name, end_of_arn) in [("carol", Some(":user/carol")), ("root", Some(":root")), ("ended", None)] {
         let keys = &deployment.known("sessions")[name];
