@@ -73,10 +73,12 @@ pub const OF_OBJECTS: [&str; 18] = [
 ];
 
 /// Actions of IAM and STS.
-pub const ACTIONS: [&str; 106] = [
+pub const ACTIONS: [&str; 108] = [
     "AddClientIDToOpenIDConnectProvider",
     "AddUserToGroup",
     "AssumeRole",
+    "AssumeRoleWithClientGrants",
+    "AssumeRoleWithLDAPIdentity",
     "AssumeRoleWithWebIdentity",
     "AttachGroupPolicy",
     "AttachRolePolicy",
@@ -186,10 +188,11 @@ pub const ACTIONS: [&str; 106] = [
 pub const OF_CONTROL: [&str; 2] = ["configuration/publicAccessBlock", "tags/arn:aws:s3:::bucket"];
 
 /// Calls of MinIO's admin API.
-pub const MINIO_CALLS: [&str; 30] = [
+pub const MINIO_CALLS: [&str; 31] = [
     "add-canned-policy",
     "add-service-account",
     "add-user",
+    "datausageinfo",
     "delete-service-account",
     "get-bucket-quota",
     "group",
@@ -222,14 +225,61 @@ pub const MINIO_CALLS: [&str; 30] = [
 /// Health checks of MinIO, below `/minio/health/`.
 pub const MINIO_PROBES: [&str; 4] = ["cluster", "cluster/read", "live", "ready"];
 
+/// Requests of WebDAV and sync clients, in an order in which each can succeed.
+pub const WEBDAV_REQUESTS: [(&str, &str); 17] = [
+    ("OPTIONS", "/dav/"),
+    ("PROPFIND", "/dav/"),
+    ("MKCOL", "/dav/bucket/folder"),
+    ("PUT", "/dav/bucket/folder/file"),
+    ("HEAD", "/dav/bucket/folder/file"),
+    ("GET", "/dav/bucket/folder/file"),
+    ("COPY", "/dav/bucket/folder/file"),
+    ("MOVE", "/dav/bucket/folder/file"),
+    ("DELETE", "/dav/bucket/folder"),
+    ("PROPFIND", "/remote.php/webdav/"),
+    ("PROPFIND", "/remote.php/dav/files/root/"),
+    ("GET", "/status.php"),
+    ("GET", "/index.php/204"),
+    ("GET", "/index.php/login/flow"),
+    ("POST", "/index.php/login/v2"),
+    ("GET", "/ocs/v1.php/cloud/capabilities"),
+    ("GET", "/ocs/v2.php/cloud/user"),
+];
+
 /// Calls of the console, below `/-/api/`.
-pub const CONSOLE_CALLS: [&str; 15] = [
+pub const CONSOLE_CALLS: [&str; 48] = [
+    "account",
+    "account/app-passwords",
+    "account/email",
+    "account/recovery-codes",
+    "account/second-factor",
+    "account/sessions",
     "admin/v1/status",
+    "confirm-email",
+    "files/copy",
+    "files/delete",
+    "files/list",
+    "files/move",
+    "files/places",
+    "files/purge",
+    "files/restore",
+    "files/restore-version",
+    "files/search",
+    "files/shares",
+    "files/tasks",
+    "files/teams",
+    "files/trash",
+    "files/versions",
+    "forgot-password",
     "home",
     "invitation",
     "invitations",
+    "keys",
     "login",
+    "provider",
+    "provider-code",
     "register",
+    "reset-password",
     "session",
     "sessions",
     "settings",
@@ -239,14 +289,26 @@ pub const CONSOLE_CALLS: [&str; 15] = [
     "share-links-open",
     "share-links/ID",
     "sign-in",
+    "totals",
+    "traffic",
+    "users/approve",
+    "users/email",
+    "users/reset-link",
+    "users/search",
+    "users/second-factor",
 ];
 
 /// Addresses of the console that people keep or pass on.
-pub const CONSOLE_PAGES: [&str; 4] =
-    ["/", "/-/s/TOKEN", "/-/s/TOKEN?download", "/-/zip/a.zip?bucket=bucket&items=%5B%22key%22%5D"];
+pub const CONSOLE_PAGES: [&str; 5] = [
+    "/",
+    "/-/s/TOKEN",
+    "/-/s/TOKEN?download",
+    "/-/zip/a.zip?bucket=bucket&items=%5B%22key%22%5D",
+    "/oauth_callback",
+];
 
 /// Variables of MinIO, and those of Holdall with the same meaning. `FILE` stands for a file that contains `of-a-file`.
-pub const MINIO_VARIABLES: [(&str, &str); 14] = [
+pub const MINIO_VARIABLES: [(&str, &str); 19] = [
     ("MINIO_ROOT_USER=admin MINIO_ROOT_PASSWORD=password", KEYS),
     ("MINIO_ACCESS_KEY=admin MINIO_SECRET_KEY=password", KEYS),
     ("MINIO_ROOT_USER_FILE=FILE MINIO_ROOT_PASSWORD_FILE=FILE", KEYS_OF_FILES),
@@ -260,6 +322,14 @@ pub const MINIO_VARIABLES: [(&str, &str); 14] = [
     ("MINIO_REGION_NAME=north", "HOLDALL_REGION=north"),
     ("MINIO_DOMAIN=s3.example.com", "HOLDALL_DOMAIN=s3.example.com"),
     ("MINIO_KMS_AUTO_ENCRYPTION=on", "HOLDALL_ENCRYPTION=AES256"),
+    ("MINIO_API_CORS_ALLOW_ORIGIN=https://a.example", "HOLDALL_CORS_ORIGINS=https://a.example"),
+    ("MINIO_DEFAULT_BUCKETS=uploads", "HOLDALL_BUCKETS=uploads"),
+    ("MINIO_COMPRESSION_ENABLE=on", "HOLDALL_COMPRESSION=zstd"),
+    ("MINIO_COMPRESS=on", "HOLDALL_COMPRESSION=zstd"),
+    (
+        "MINIO_VOLUMES=/mnt/disk{1...4} MINIO_STORAGE_CLASS_STANDARD=EC:2",
+        "HOLDALL_VOLUMES=/mnt/disk{1...4} HOLDALL_PARITY=2",
+    ),
     (
         "MINIO_NOTIFY_WEBHOOK_ENABLE_A=on MINIO_NOTIFY_WEBHOOK_ENDPOINT_A=http://example.com/",
         "HOLDALL_EVENT_TARGETS=A=http://example.com/",

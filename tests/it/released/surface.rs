@@ -16,6 +16,7 @@ use holdall::sys::metrics::Metrics;
 use serde_json::Value;
 use tempfile::TempDir;
 
+use super::accounts::basic;
 use super::candidates::ACTIONS;
 use super::candidates::CONSOLE_CALLS;
 use super::candidates::CONSOLE_PAGES;
@@ -25,6 +26,7 @@ use super::candidates::MINIO_VARIABLES;
 use super::candidates::OF_BUCKETS;
 use super::candidates::OF_CONTROL;
 use super::candidates::OF_OBJECTS;
+use super::candidates::WEBDAV_REQUESTS;
 use super::program::Program;
 use super::program::log_of;
 use super::program::run;
@@ -123,6 +125,7 @@ fn collect() -> Lines {
     minio_variables(&mut lines);
     let server = Scene::start();
     server.pages(&mut lines);
+    server.webdav(&mut lines);
     server.operations(&mut lines);
     server.actions(&mut lines);
     server.minio_api(&mut lines);
@@ -283,6 +286,8 @@ impl Scene {
         }
         // Other methods ignore these parameters. A valid name of an event would begin a reply without end.
         send("GET", "bucket?events", "/bucket?events=none", None);
+        send("GET", "service?events", "/?events=none", None);
+        send("GET", "bucket?replication-metrics", "/bucket?replication-metrics", None);
         send("GET", "object?part&uploadId=a", "/bucket/key?part&partNumber=1&uploadId=a", None);
         for path in OF_CONTROL {
             for method in METHODS {
@@ -337,6 +342,21 @@ impl Scene {
             lines.extend(
                 METHODS.into_iter().filter(is_supported).map(|method| format!("console: {method} {path}")),
             );
+        }
+    }
+
+    /// Adds the status of requests to the WebDAV listener.
+    fn webdav(&self, lines: &mut Lines) {
+        let client = self.client().at(self.program.webdav_address);
+        let authorization = basic(&self.access_key, &self.secret_key);
+        for (method, path) in WEBDAV_REQUESTS {
+            let request = client.request(method, path).anonymous().header("authorization", &authorization);
+            let request = match method {
+                "COPY" | "MOVE" => request.header("destination", &format!("{path}.{method}")),
+                "PROPFIND" => request.header("depth", "0"),
+                _ => request,
+            };
+            lines.insert(format!("WebDAV: {method} {path} answers {}", request.send().status));
         }
     }
 
