@@ -21,7 +21,6 @@ class Outcome:
     kills: int = 0  # of the tests that do nothing else
     power_cuts: int = 0
     run: str = ""  # how and where it was measured
-    earlier_failures: int = 0  # of the same test in the journal
     acknowledged: int = 0
     errors_first: int = 0  # of first attempts
     errors_second: int = 0  # after one retry: what a client with one retry sees
@@ -132,8 +131,6 @@ def row(outcome, runs):
     repaired = "–" if outcome.repaired_seconds is None else f"{outcome.repaired_seconds:.1f} s"
     copies = outcome.census_after.partition(";")[0]
     verdict = outcome.verdict + (f" in run {runs.index(outcome.run) + 1}" if len(runs) > 1 else "")
-    if outcome.earlier_failures:
-        verdict += f", after {outcome.earlier_failures} failed attempt(s)"
     if outcome.faults:
         verdict += f": {cell('; '.join(outcome.faults[:3]))[:400]}"
     return (f"| {outcome.name} | {cell(outcome.did)} | {outcome.acknowledged} | "
@@ -196,11 +193,11 @@ def append_to_journal(path: str, outcome: Outcome) -> None:
 
 
 def read_journal(path: str) -> dict[tuple[str, int], Outcome]:
-    """Returns the last result of each test by its name and parity, with the number of its earlier failures."""
-    last: dict[tuple[str, int], Outcome] = {}
+    """Returns the result of each test that has run, by its name and parity. No later result replaces a failure."""
+    known: dict[tuple[str, int], Outcome] = {}
     for line in pathlib.Path(path).read_text(encoding="utf-8").splitlines() if pathlib.Path(path).exists() else []:
         outcome = Outcome(**json.loads(line))
-        if earlier := last.get((outcome.name, outcome.parity)):
-            outcome.earlier_failures = earlier.earlier_failures + bool(earlier.faults)
-        last[outcome.name, outcome.parity] = outcome
-    return last
+        test = outcome.name, outcome.parity
+        if (outcome.passed or outcome.faults) and not (test in known and known[test].faults):
+            known[test] = outcome
+    return known

@@ -10,8 +10,8 @@
 
 With --report FILE a run of all recipes writes the page there. A page never lacks a recipe.
 
-With --journal FILE a run can be continued: it leaves out the tests that have passed according to the file, and adds its own results.
-The page then names the run of each result, and counts the failed attempts.
+With --journal FILE an interrupted run can be continued: it leaves out the tests that have passed or failed according to the file, and
+adds its own results. A failure stays a failure. The page names the run of each result.
 """
 
 import argparse
@@ -55,7 +55,7 @@ def options():
     parser.add_argument("--all-rounds", action="store_true",
                         help="with --short: as many kills, power cuts and pairs of pulled disks as the full form, in brief rounds")
     parser.add_argument("--parity", type=int, choices=range(5), help="only with this parity; 0 means copies (default 0 and 2)")
-    parser.add_argument("--journal", metavar="FILE", help="add the results to this file, and leave out what has passed there")
+    parser.add_argument("--journal", metavar="FILE", help="add the results to this file, and leave out what has passed or failed there")
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(10**9))
     parser.add_argument("--jobs", type=int, help="recipes at once (default 1, so that figures are right; short: 3)")
     parser.add_argument("--list", action="store_true", help="name the recipes")
@@ -143,8 +143,11 @@ def main():
     program = binary()
     run = describe(program, arguments)
     known = results.read_journal(arguments.journal) if arguments.journal else {}
+    for test in chosen:
+        if test in known and known[test].faults:
+            show(known[test])
     with concurrent.futures.ProcessPoolExecutor(arguments.jobs, max_tasks_per_child=1, mp_context=FRESH) as pool:
-        running = [pool.submit(attempt, *test, program, arguments) for test in chosen if not (test in known and known[test].passed)]
+        running = [pool.submit(attempt, *test, program, arguments) for test in chosen if test not in known]
         try:
             for done in concurrent.futures.as_completed(running):
                 outcome = done.result()
@@ -155,8 +158,6 @@ def main():
                     results.append_to_journal(arguments.journal, outcome)
         finally:
             pool.shutdown(cancel_futures=True)
-    if arguments.journal:
-        known = results.read_journal(arguments.journal)
     outcomes = [known[test] for test in chosen]
     if arguments.report:
         results.write_report(arguments.report, outcomes)
