@@ -10,7 +10,7 @@ signature. The cases have the largest allowed input, and ten times the usual one
 which shows that they stream. Meanwhile, another user reads a small object.
 
 The program fails if the server dies, passes the cap, or answers with 5xx other than 503 SlowDown and the 501 of features that it
-does not have. It also fails if the other user's GET fails, or is very slow in two attempts.
+does not have. It also fails if the other user's GET fails, or is very slow, so the machine must do nothing else.
 """
 
 import argparse
@@ -95,7 +95,6 @@ class Bench:
         self.capped = capped
         self.is_verbose = is_verbose
         self.notes: list[str] = []
-        self.slow_cases: set[Case] = set()
         self.scene = Scene(capped.ports)
         other = self.scene.enter("register", {"name": "bob"})
         path = f"/{other.home}/small"
@@ -158,16 +157,10 @@ class Bench:
             faults.append(f"the peak RSS was {after.peak // MIB} MiB")
         return faults
 
-    def confirmed_sample(self, label: str, case: Case, caller: str) -> Sample:
-        """Sends a case. A busy machine can delay one GET, so a slow GET counts only if the case causes it twice."""
+    def judged_sample(self, label: str, case: Case, caller: str) -> Sample:
+        """Sends a case, and adds a fault if it has delayed the other user too much."""
         sample = self.sample(label, case, caller)
-        if sample.worst > SLOW and not sample.faults and case not in self.slow_cases:
-            usual = self.idle_latency
-            self.idle_latency = max(usual, self.measure_idle()[0])
-            sample = self.sample(label, case, caller)
-            self.idle_latency = usual
         if sample.worst > SLOW:
-            self.slow_cases.add(case)
             sample.faults.append(f"the other user's GET took {sample.worst:.0f} times as long as on the idle server")
         if self.is_verbose:
             print(sample.line(), file=sys.stderr, flush=True)
@@ -177,7 +170,7 @@ class Bench:
         """Sends a case from every caller."""
         callers = [STRANGER] if case.is_public else list(self.scene.callers)
         try:
-            samples = [self.confirmed_sample(f"{route}, {case.name}, {caller}", case, caller) for caller in callers]
+            samples = [self.judged_sample(f"{route}, {case.name}, {caller}", case, caller) for caller in callers]
         except AssertionError as reason:  # the other cases still run
             self.capped.restart()
             return [Sample(f"{route}, {case.name}", [], self.idle_memory, 0, 0, 0, 0, [str(reason)])]
