@@ -147,6 +147,7 @@ STEPS = [
     check("ruff", 'python=$(setup/python.sh); "$python/ruff" check --no-cache --quiet .'),
     check("mypy", 'python=$(setup/python.sh); "$python/mypy" --cache-dir "$CARGO_TARGET_DIR/mypy"'),
     check("eslint", ESLINT),
+    replace(check("shellcheck", "tests/shellcheck.sh"), packages=("shellcheck:shellcheck",)),
     check("licences", 'deny=$(setup/cargo-deny.sh); "$deny" --log-level error check licenses bans sources'),
     check("alerts", "deploy/monitoring/check.sh"),
     Step("helm", "deploy/helm/check.sh", CHECK, load=0.5),
