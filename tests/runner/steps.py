@@ -148,6 +148,7 @@ STEPS = [
     check("mypy", 'python=$(setup/python.sh); "$python/mypy" --cache-dir "$CARGO_TARGET_DIR/mypy"'),
     check("eslint", ESLINT),
     replace(check("shellcheck", "tests/shellcheck.sh"), packages=("shellcheck:shellcheck",)),
+    check("advisories", "tests/advisories.sh"),
     check("licences", 'deny=$(setup/cargo-deny.sh); "$deny" --log-level error check licenses bans sources'),
     check("alerts", "deploy/monitoring/check.sh"),
     Step("helm", "deploy/helm/check.sh", CHECK, load=0.5),
