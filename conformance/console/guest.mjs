@@ -16,7 +16,7 @@ export async function guestAt(visitor, address, options = {}) {
   const browser = /** @type {import("playwright-core").Browser} */ (visitor.context.browser());
   const context = await browser.newContext({ locale: "en", acceptDownloads: true, viewport: { width: 1280, height: 800 }, ...options });
   visitor.context.on("close", () => void context.close().catch(() => {}));
-  context.setDefaultTimeout(10_000);
+  context.setDefaultTimeout(1000 * visitor.patience);
   context.on("weberror", (error) => visitor.errors.push(String(error.error().stack)));
   const guest = new Visitor(visitor.server, context, await context.newPage());
   await guest.page.goto(address);

@@ -1,5 +1,6 @@
 // A server with a console, and requests that prepare data.
 import { spawn } from "node:child_process";
+import { randomInt } from "node:crypto";
 import { createWriteStream, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { request } from "node:http";
 import { createServer } from "node:net";
@@ -14,14 +15,22 @@ export const ROOT = running
   ? { id: process.env.AWS_ACCESS_KEY_ID ?? "", secret: process.env.AWS_SECRET_ACCESS_KEY ?? "" }
   : { id: "console", secret: "console-secret/with+signs" };
 
-/** @returns {Promise<number>} */
-const freePort = () =>
-  new Promise((resolve) => {
-    const listener = createServer().listen(0, "127.0.0.1", () => {
-      const { port } = /** @type {import("node:net").AddressInfo} */ (listener.address());
-      listener.close(() => resolve(port));
-    });
-  });
+/** Returns a listener, or nothing if the address is in use. @param {import("node:net").ListenOptions} address */
+const listen = (address) =>
+  /** @type {Promise<import("node:net").Server | undefined>} */ (new Promise((resolve, reject) => {
+    const listener = createServer().unref();
+    listener.on("error", (/** @type {NodeJS.ErrnoException} */ error) => (error.code === "EADDRINUSE" ? resolve(undefined) : reject(error)));
+    listener.listen(address, () => resolve(listener));
+  }));
+
+/** Returns a loopback port that stays free for this process. It is reserved like those of `free_port` in ../drills/server.py. */
+async function freePort() {
+  for (;;) {
+    const port = randomInt(10_000, 30_000);
+    const probe = (await listen({ path: `\0holdall-port-${port}` })) && (await listen({ host: "127.0.0.1", port }));
+    if (probe) return new Promise((/** @type {(port: number) => void} */ resolve) => probe.close(() => resolve(port)));
+  }
+}
 
 /**
  * @typedef {object} Options

@@ -2,8 +2,8 @@
 //
 // To add checks, add a file to `checks/`. It exports `checks`, a list of [title, function] pairs. Each function gets a `Visitor`
 // (visitor.mjs): a new browser tab, signed in as the root user, and a client to prepare data with. A third element `{ long: true }` keeps a
-// check out of the quick run, and `{ person: true }` signs in a newly registered person instead. `conformance/run.sh console/files` runs one
-// file, and CONSOLE_CHECK=text only the checks with this text in their title.
+// check out of the quick run, `{ person: true }` signs in a newly registered person instead, and `{ patience: 60 }` gives the seconds after
+// which a wait fails. `conformance/run.sh console/files` runs one file, and CONSOLE_CHECK=text only the checks with this text in their title.
 import { readdirSync } from "node:fs";
 import { Server } from "./server.mjs";
 import { Browser } from "./visitor.mjs";
@@ -26,14 +26,14 @@ try {
   for (const file of files) {
     const name = file.replace(".mjs", "");
     const { checks } = await import(`./checks/${file}`);
-    for (const [title, run, { long, person } = {}] of checks) {
+    for (const [title, run, { long, person, patience } = {}] of checks) {
       if (!title.includes(process.env.CONSOLE_CHECK ?? "")) continue;
       const started = performance.now();
       if (long && isQuick) {
         report("skipped", name, title, started, "needs minutes or an optimised server; make conformance runs it");
         continue;
       }
-      const visitor = await browser.visit(person ? await server.person("ada") : undefined);
+      const visitor = await browser.visit(person ? await server.person("ada") : undefined, patience);
       try {
         await run(visitor);
         visitor.expectNoErrors();

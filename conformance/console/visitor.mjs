@@ -43,10 +43,14 @@ export class Browser {
     this.program = program;
   }
 
-  /** A visitor with a context, and so with a storage, of its own. @param {import("./server.mjs").Person} [person] instead of the root user */
-  async visit(person) {
+  /**
+   * A visitor with a context, and so with a storage, of its own.
+   * @param {import("./server.mjs").Person} [person] instead of the root user @param {number} [patience] seconds for each wait
+   */
+  async visit(person, patience) {
     const context = await this.program.newContext({ viewport: { width: 1200, height: 760 }, locale: "en", acceptDownloads: true });
     const visitor = new Visitor(this.server, context, await context.newPage());
+    visitor.patience = patience ?? visitor.patience;
     await visitor.open(person).catch(async (error) => {
       throw new Error(`nobody can sign in: ${await visitor.state("sign-in")}`, { cause: error });
     });
@@ -59,6 +63,8 @@ export class Browser {
 export class Visitor {
   /** Errors of scripts, and messages of the browser such as refused resources. @type {string[]} */
   errors = [];
+  /** Seconds after which a wait fails. */
+  patience = 10;
   /** Who has last signed in with a password. */
   person = /** @type {import("./server.mjs").Person} */ ({});
 
@@ -71,7 +77,7 @@ export class Visitor {
 
   /** Opens the console and signs in. @param {import("./server.mjs").Person} [person] */
   async open(person) {
-    this.page.setDefaultTimeout(10_000);
+    this.page.setDefaultTimeout(1000 * this.patience);
     this.page.on("pageerror", (error) => this.errors.push(String(error.stack)));
     // A refused request is part of some checks, and the browser reports each.
     this.page.on("console", (message) => {
@@ -157,7 +163,7 @@ export class Visitor {
   }
 
   /** Repeats a check until it passes, for some seconds. @param {() => any} check */
-  async until(check, seconds = 10) {
+  async until(check, seconds = this.patience) {
     for (const end = Date.now() + 1000 * seconds; ; ) {
       try {
         return await check();

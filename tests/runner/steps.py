@@ -95,6 +95,7 @@ STEPS = [
     clients("bad-days", TEST, suites="bad-days/table bad-days/corners", load=0.5),
     clients("webdav", TEST, suites="webdav/clients webdav/rules webdav/desktops webdav/sync"),
     clients("identity", TEST, load=0.5),
+    clients("browser", TEST, suites="console/essentials", packages=("chromium:chromium",)),
     clients("model", TEST),
     clients("events", TEST, load=0.5),
     clients("minio-client", TEST, load=0.5),
