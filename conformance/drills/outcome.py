@@ -144,7 +144,7 @@ object is read and compared with the ledger. Tests with a figure under "blobs" a
 volume, compute the parity again with code of their own, and run `holdall check --deep` on the stopped deployment. The tests
 `killed` and `power lost` check only what clients read.
 
-    make test-all ARGS=drill                   # the short form of all tests, on a debug build
+    make test-all ARGS=drill                   # the short form of all tests, on a build of the profile quick
     make drill                                 # the full form, on a release build; writes this page
     make drill ARGS="--short --all-rounds"     # the short form with all kills, power cuts and pairs of disks; writes this page
     make drill ARGS="--only frozen --seed 7"   # some tests

@@ -80,6 +80,11 @@ def with_three(name: str, command: str) -> Step:
     return Step(f"three-{name}", command, (*EXTRA, "fleet", "three"), load=1.5, needs=("server",), after=("build",), limit=3600)
 
 
+def with_optimised_server(step: Step) -> Step:
+    """Returns the step with the server of the profile `quick` in place of the debug build."""
+    return replace(step, command=f'export HOLDALL_BIN="$CARGO_TARGET_DIR/quick/holdall"\n{step.command}', needs=("optimised",))
+
+
 STEPS = [
     # Any integration test needs the server. `cargo build` would give some dependencies other features than the tests do.
     Step("server", f"cargo test {FEATURES} --no-run --test tidy", kind=Kind.BUILD, limit=BUILD_LIMIT),
@@ -87,6 +92,9 @@ STEPS = [
          load=1.5, needs=("server",), limit=BUILD_LIMIT),
     Step("cargo", WITH_POSTGRES + RUST, TEST, load=2, needs=("build",), limit=3600),
     Step("s3-tests", "s3-tests/run.sh", TEST, needs=("server",), packages=("git:git",)),
+    # The drills of several databases need failpoints.
+    Step("optimised", "cargo build --profile quick --locked --features failpoints,select,hdfs", kind=Kind.BUILD, load=2, after=("build",),
+         limit=BUILD_LIMIT),
     # Each test runs with copies and with parity. The drills drop the page cache of the whole machine, which some Rust tests observe.
     Step("drill", 'conformance/drills/torture.py --short --report "$TEST_LOGS/durability.md"', EXTRA, load=2.5, needs=("server",),
          after=("build", "cargo"), packages=DISK_TOOLS, cleanup="conformance/drills/torture.py --clean", limit=3600),
@@ -163,3 +171,6 @@ STEPS = [
     lint("clippy-plain", f"clippy --locked --features failpoints --all-targets {LINT}", EXTRA, ("clippy-release",)),
     lint("doc-tests", f"test {FEATURES} --doc", EXTRA, ("clippy-plain",), Kind.BUILD),
 ]
+
+# The slow suites save more time with an optimised server than its build takes. None of them needs a debug build.
+STEPS = [with_optimised_server(step) if "extra" in step.groups and "server" in step.needs else step for step in STEPS]

@@ -39,6 +39,10 @@ class Steps(unittest.TestCase):
         # The step `cargo` runs the same program.
         self.assertEqual([step.name for step in STEPS if step not in EVERYTHING], ["tidy"])
 
+    def test_only_the_slow_suites_have_the_optimised_server(self):
+        self.assertNotIn("optimised", [step.name for step in choose(STEPS, ["test"])])
+        self.assertEqual([step.name for step in choose(STEPS, ["replication"])], ["optimised", "replication"])
+
     def test_test_all_has_every_quick_suite_and_every_fault_of_the_fleet(self):
         quick = re.search(r"^quick=\((.*)\)", (ROOT / "conformance/run.sh").read_text(), re.MULTILINE)[1].split()
         self.assertLessEqual(set(quick), {step.name for step in EVERYTHING})
