@@ -6,6 +6,7 @@ started normally.
 """
 
 import contextlib
+import gc
 import importlib
 import os
 import subprocess
@@ -62,11 +63,15 @@ class Aws(Command):
                 loader.load_service_model("s3", name)
             for name in _DATA:
                 loader.load_data(name)
+            # The loader caches this search through the folders of all services.
+            driver.session.get_available_services()
             return driver
 
     def _become(self, words, given, out, errors):
         """Runs `aws` in the child process and exits."""
         code = 255
+        # A collection would write to every object, and so copy the whole memory of the parent.
+        gc.disable()
         try:
             for place, file in enumerate((given, out, errors)):
                 os.dup2(file.fileno(), place)

@@ -10,12 +10,12 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import boto3
 import botocore.config
+from aws_cli import Aws
 from botocore.auth import S3SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 from botocore.exceptions import ClientError
 from checks import MIB
-from checks import Command
 from checks import Skipped
 from checks import Target
 from checks import check
@@ -117,11 +117,12 @@ def refused(code, call, *arguments, **more):
 def aws(keys=None, **environment):
     """Returns aws-cli with these access keys, or with other credentials from `environment`."""
     keys = keys or {"AccessKeyId": "", "SecretAccessKey": ""}
-    command = Command(os.environ.get("AWS_CLI", "aws"), {
-        "AWS_DEFAULT_REGION": target.region, "AWS_PAGER": "", "AWS_ENDPOINT_URL": target.endpoint,
+    command = Aws(target, {
+        "AWS_ENDPOINT_URL": target.endpoint,
         "AWS_ACCESS_KEY_ID": keys["AccessKeyId"], "AWS_SECRET_ACCESS_KEY": keys["SecretAccessKey"],
         **({"AWS_SESSION_TOKEN": keys["SessionToken"]} if "SessionToken" in keys else {}), **environment,
     })
+    command.options = []  # unlike the option, the variable also applies to the calls that fetch credentials
     command.file(".aws/config", b"[default]\ns3 =\n  addressing_style = path\n")
     return command
 
