@@ -150,18 +150,26 @@ def buckets(s3):
     refused("NoSuchBucket", 404, s3.client.delete_bucket, Bucket="absent-" + s3.bucket)
 
 
+# CRC64NVME of the large bodies of the next check, from `reflected_crc`, which needs seconds for them.
+LARGE_CRCS = [
+    "cc4USsrB210=", "K/tSqc9bSis=", "Rn+/SNh4RDg=", "qmqPvx48XnQ=", "hqFZXJrn0o4=", "ptg4f4/u2E0=", "fuLFRJOycVQ=", "b70HhMuYatQ=",
+    "hvukU3WB5cw=", "4JMAMYSk5ZE=", "UA7o3uRt7Vg=", "eteRfkNGJro=", "3I0XZ8nsGMc=", "QvYSPsefuao=", "QS5VZx0yapk=", "qMGtzJkdsJw=",
+]
+
+
 @check("the server's own MD5 and CRC64NVME code gives the right digests, for one upload and for 16 at once")
 def own_digests(s3):
     # The sizes are around the blocks of both algorithms, the shortest folded message, and the pieces of a hashing thread.
     bodies = [random_bytes(size) for size in (55, 56, 63, 64, 65, 1023, 1024, 1025, 4095, 4096, 4097, 4352, 32_769, 300_001)]
-    large = [random_bytes(MIB + 4097 * number) for number in range(16)]
+    large = [hashlib.shake_128(bytes([number])).digest(MIB + 4097 * number) for number in range(16)]
 
     def upload(body):
         reply = s3.client.put_object(Bucket=s3.bucket, Key=f"digests/{len(body)}", Body=body, ChecksumCRC64NVME=crcs[len(body)])
         equal((reply["ETag"], reply["ChecksumCRC64NVME"]), (f'"{md5(body)}"', crcs[len(body)]), f"digests of {len(body)} bytes")
         s3.client.delete_object(Bucket=s3.bucket, Key=f"digests/{len(body)}")
 
-    crcs = {len(body): base64_of(reflected_crc(body, 0x9A6C9329AC4BC9B5, 64), 8) for body in bodies + large}
+    crcs = {len(body): base64_of(reflected_crc(body, 0x9A6C9329AC4BC9B5, 64), 8) for body in bodies}
+    crcs |= dict(zip(map(len, large), LARGE_CRCS, strict=True))
     for body in [*bodies, large[0]]:
         upload(body)
     with concurrent.futures.ThreadPoolExecutor(16) as pool:
