@@ -11,6 +11,8 @@ Loaded with `-p suite_plugin`; the suite's configuration file is in S3TEST_CONF.
 """
 
 import contextlib
+import functools
+import gc
 import json
 import os
 import re
@@ -139,6 +141,12 @@ def pytest_collection_modifyitems(config, items):
         items[:] = [item for item in items if _short(item.nodeid) in names]
 
 
+def pytest_collection_finish():
+    """Makes garbage collections rare and short. The suite creates a client, with thousands of objects, for almost every request."""
+    gc.freeze()
+    gc.set_threshold(50_000)
+
+
 @pytest.fixture(autouse=True)
 def _own_buckets(request):
     """Replaces the suite's set-up and tear-down, which would want every user to exist and every test to clean up."""
@@ -166,8 +174,9 @@ def _own_buckets(request):
     stop()
 
 
+@functools.cache
 def _clients(suite):
-    """The main user, and those of the others that the server knows."""
+    """The main user, and those of the others that the server knows. No test gets these clients, so all clean-ups share them."""
     clients = [suite.get_client()]
     if os.environ.get("HOLDALL_USERS") == "all":
         clients += [suite.get_alt_client(), suite.get_tenant_client()]
