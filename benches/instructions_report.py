@@ -41,6 +41,14 @@ def total(dump):
     return int(found.group(1)) if found else 0
 
 
+def cheapest(dumps):
+    """Returns the name of each operation with the dump of its cheapest run."""
+    runs = {}
+    for name, dump in dumps:
+        runs.setdefault(name, []).append(dump)
+    return [(name, min(of_name, key=total)) for name, of_name in runs.items()]
+
+
 def differs(old, new):
     """Returns whether a count differs by more than the tolerance."""
     return old is None or abs(new - old) > old * TOLERANCE
@@ -84,7 +92,7 @@ def main():
     parser.add_argument("--explain", metavar="WORDS")
     options = parser.parse_args()
     names = options.names.read_text(encoding="utf-8").splitlines()
-    dumps = [(name, options.counts / f"out.{number}") for number, name in enumerate(names, start=1)]
+    dumps = cheapest((name, options.counts / f"out.{number}") for number, name in enumerate(names, start=1))
     counts = {name: total(dump) for name, dump in dumps}
     empty = [name for name, count in counts.items() if count == 0]
     if empty or not counts:

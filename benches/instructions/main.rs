@@ -25,6 +25,9 @@ type Operation = (&'static str, Box<dyn FnMut() -> Run>);
 /// Number of runs before the measured one.
 const WARM_UP_RUNS: usize = 3;
 
+/// Runs of each operation, of which the cheapest counts. A single one can meet the slow path of the allocator, or a hash table that grows.
+const MEASURED_RUNS: usize = 5;
+
 fn main() {
     let directory = tempfile::tempdir().unwrap();
     // The test data is used until the process ends.
@@ -38,10 +41,12 @@ fn main() {
     ];
     for (name, mut prepare) in all.into_iter().flatten() {
         (0..WARM_UP_RUNS).for_each(|_| prepare()());
-        let run = prepare();
-        // The numbers of callgrind have the same order.
-        println!("{name}");
-        measured(run);
+        for _ in 0..MEASURED_RUNS {
+            let run = prepare();
+            // The numbers of callgrind have the same order.
+            println!("{name}");
+            measured(run);
+        }
     }
 }
 
