@@ -11,7 +11,6 @@ mod format_2;
 mod format_4;
 mod imported;
 mod kinds;
-mod library;
 mod migrations;
 mod people;
 mod program;

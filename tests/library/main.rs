@@ -23,5 +23,5 @@ fn any<T>() -> T {
 mod ebf53def {
     use super::any;
 
-    include!("../../fixtures/released/ebf53def/library.txt");
+    include!("../fixtures/released/ebf53def/library.txt");
 }
