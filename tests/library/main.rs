@@ -4,6 +4,7 @@
 //! shows the released path and signature. The list of ebf53def has no signatures. `tests/fixtures/released/library.py`
 //! writes the lists. Nothing calls their functions, so the compiler generates no code for them.
 
+mod embedded;
 #[allow(dead_code, reason = "only the lists use it, and each needs a part")]
 mod signature;
 
