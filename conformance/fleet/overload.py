@@ -10,6 +10,7 @@ import asyncio
 import collections
 import os
 import resource
+import socket
 import statistics
 import tempfile
 import time
@@ -23,6 +24,10 @@ from s3 import Client
 BUCKET = "crowd"
 CONNECTIONS_MAX, CONNECTION_KIB_MAX = 18_500, 24
 UPLOADS, UPLOAD_BYTES, UPLOADS_MIB_MAX = 2000, 1 << 20, 600
+# Once half of the 28,000 local ports are in use between two addresses, Linux searches all of them for each further connection.
+CONNECTIONS_OF_ADDRESS = 5000
+# With this option, `connect` chooses the port instead of `bind`. Python has the name from 3.12 on.
+IP_BIND_ADDRESS_NO_PORT = 24
 UNSIGNED = {"x-amz-content-sha256": "UNSIGNED-PAYLOAD"}
 USERS = ("ann", "bob")
 SETUP = f'[[bucket]]\nname = "{BUCKET}"\n' + "".join(f"""
@@ -57,23 +62,38 @@ async def exchange(connection: Connection, request: bytes, body: bytes = b"") ->
     return int(lines[0].split()[1])
 
 
-async def connect(port: int, count: int) -> list[Connection]:
-    """Opens connections."""
-    return [await asyncio.open_connection("127.0.0.1", port) for _ in range(count)]
+def connect(port: int, count: int) -> list[socket.socket]:
+    """Opens connections. The server closes one that stays without a request, so callers must have their requests ready."""
+    sockets = []
+    for number in range(count):
+        sockets.append(socket.socket())
+        sockets[-1].setsockopt(socket.IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, 1)
+        sockets[-1].bind((f"127.0.0.{1 + number // CONNECTIONS_OF_ADDRESS}", 0))
+        sockets[-1].connect(("127.0.0.1", port))
+    return sockets
+
+
+async def streams(sockets: list[socket.socket]) -> list[Connection]:
+    """Hands connections to asyncio, which takes seconds for thousands of them."""
+    return await asyncio.gather(*(asyncio.open_connection(sock=one) for one in sockets))
 
 
 async def check_connections(server: holdall.Server, client: Client) -> bool:
     """Lets all connections download at once, and then upload at once."""
     count = min(CONNECTIONS_MAX, resource.getrlimit(resource.RLIMIT_NOFILE)[0] // 16 * 15 - 100)
-    before, connections = resident_mib(server.process.pid), await connect(server.port, count)
-    is_good = True
-    for method, body in (("GET", b""), ("PUT", bytes(1024))):
-        requests = [head(client, method, f"small-{number}" if body else "small", len(body)) for number in range(count)]
-        begun = time.monotonic()
+    downloads = [head(client, "GET", "small") for _ in range(count)]
+    uploads = [head(client, "PUT", f"small-{number}", 1024) for number in range(count)]
+    before, sockets = resident_mib(server.process.pid), connect(server.port, count)
+    begun = time.monotonic()
+    for one, request in zip(sockets, downloads):
+        one.sendall(request)
+    connections, is_good = await streams(sockets), True
+    for method, body, requests in (("GET", b"", [b""] * count), ("PUT", bytes(1024), uploads)):
         statuses = collections.Counter(await asyncio.gather(*map(exchange, connections, requests, [body] * count)))
         seconds, kib = time.monotonic() - begun, (resident_mib(server.process.pid) - before) * 1024 / count
         print(f"{method} on {count} connections at once: {dict(statuses)} in {seconds:.1f} s; then {kib:.1f} KiB each", flush=True)
         is_good &= statuses == {200: count} and (bool(body) or kib < CONNECTION_KIB_MAX)
+        begun = time.monotonic()
     for _, writer in connections:
         writer.close()
     return is_good
@@ -81,8 +101,9 @@ async def check_connections(server: holdall.Server, client: Client) -> bool:
 
 async def check_uploads(server: holdall.Server, client: Client, other: Client) -> bool:
     """Starts all uploads of one user at once, while another user uploads one after the other."""
-    body, (own, *connections) = os.urandom(UPLOAD_BYTES), await connect(server.port, UPLOADS + 1)
+    body = os.urandom(UPLOAD_BYTES)
     requests = [head(client, "PUT", f"large-{number}", len(body)) for number in range(UPLOADS)]
+    own, *connections = await streams(connect(server.port, UPLOADS + 1))
     begun, waits = time.monotonic(), []
     crowd = asyncio.gather(*map(exchange, connections, requests, [body] * UPLOADS))
     statuses: collections.Counter[int] = collections.Counter()
