@@ -7,7 +7,7 @@ pub mod admin;
 pub mod iam;
 pub mod minio;
 pub mod s3;
-pub(crate) mod webdav;
+pub mod webdav;
 
 #[cfg(test)]
 mod tests;

@@ -18,17 +18,20 @@ pub struct AuthError {
 
 impl AuthError {
     /// Returns an error with its own message.
-    pub(crate) fn new(code: ErrorCode, message: impl Into<Cow<'static, str>>) -> Self {
+    #[doc(hidden)]
+    pub fn new(code: ErrorCode, message: impl Into<Cow<'static, str>>) -> Self {
         Self { code, message: message.into(), extra: Vec::new() }
     }
 
     /// Returns an error with the standard message of its code.
-    pub(crate) fn of(code: ErrorCode) -> Self {
+    #[doc(hidden)]
+    pub fn of(code: ErrorCode) -> Self {
         Self::new(code, code.message())
     }
 
     /// Adds a sentence to the message of a signature that does not match. Other errors stay unchanged.
-    pub(crate) fn advising(mut self, advice: &str) -> Self {
+    #[doc(hidden)]
+    pub fn advising(mut self, advice: &str) -> Self {
         if self.code == ErrorCode::SignatureDoesNotMatch {
             self.message = format!("{} {advice}", self.message).into();
         }
@@ -36,7 +39,8 @@ impl AuthError {
     }
 
     /// Adds an element to the error document.
-    pub(crate) fn with(mut self, element: &'static str, text: impl Into<String>) -> Self {
+    #[doc(hidden)]
+    pub fn with(mut self, element: &'static str, text: impl Into<String>) -> Self {
         self.extra.push((element, text.into()));
         self
     }

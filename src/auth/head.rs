@@ -15,12 +15,14 @@ pub struct RequestHead<'a> {
 
 impl<'a> RequestHead<'a> {
     /// Returns the values of a header, in the order of the request.
-    pub(crate) fn values(&self, name: &str) -> impl Iterator<Item = &'a [u8]> {
+    #[doc(hidden)]
+    pub fn values(&self, name: &str) -> impl Iterator<Item = &'a [u8]> {
         self.headers.iter().filter(move |(given, _)| *given == name).map(|(_, value)| *value)
     }
 
     /// Returns the first value of a header.
-    pub(crate) fn value(&self, name: &str) -> Option<&'a [u8]> {
+    #[doc(hidden)]
+    pub fn value(&self, name: &str) -> Option<&'a [u8]> {
         self.values(name).next()
     }
 }

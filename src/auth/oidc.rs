@@ -155,7 +155,8 @@ impl<'a> IdToken<'a> {
     }
 
     /// Like [`Self::verify`], for a provider that signs with the secret of the client.
-    pub(crate) fn verify_with_secret(
+    #[doc(hidden)]
+    pub fn verify_with_secret(
         &self,
         secret: &str,
         audiences: &[String],
@@ -262,7 +263,8 @@ fn texts(claim: Option<&Value>) -> Vec<&str> {
 
 impl Claims {
     /// Returns the strings of a claim that is a string or a list of strings.
-    pub(crate) fn texts(&self, name: &str) -> Vec<&str> {
+    #[doc(hidden)]
+    pub fn texts(&self, name: &str) -> Vec<&str> {
         texts(self.all.get(name))
     }
 

@@ -43,7 +43,7 @@ const KEY_MEMORY_KIB: u32 = 64 << 10;
 const KEY_PASSES: u32 = 3;
 
 /// Derives a key from a passphrase. Returns `None` if the salt is too short.
-pub(crate) fn key_of_passphrase(passphrase: &Secret, salt: &[u8]) -> Option<zeroize::Zeroizing<[u8; 32]>> {
+pub fn key_of_passphrase(passphrase: &Secret, salt: &[u8]) -> Option<zeroize::Zeroizing<[u8; 32]>> {
     let params = Params::new(KEY_MEMORY_KIB, KEY_PASSES, 1, None).ok()?;
     let mut key = zeroize::Zeroizing::new([0; 32]);
     let argon2 = Argon2::new(Algorithm::Argon2id, Version::V0x13, params);

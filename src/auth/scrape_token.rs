@@ -26,7 +26,7 @@ struct ScrapeClaims {
 }
 
 /// A token that is not verified yet.
-pub(crate) struct ScrapeToken<'a> {
+pub struct ScrapeToken<'a> {
     claims: ScrapeClaims,
     signed: &'a str,
     signature: Vec<u8>,
@@ -34,7 +34,7 @@ pub(crate) struct ScrapeToken<'a> {
 
 impl<'a> ScrapeToken<'a> {
     /// Reads the value of an `Authorization` header. The algorithm that the token names is not used: it is always HS512.
-    pub(crate) fn parse(header: &'a str) -> Option<Self> {
+    pub fn parse(header: &'a str) -> Option<Self> {
         let token = header.strip_prefix("Bearer ").filter(|token| token.len() <= BYTES_MAX)?;
         let (signed, signature) = token.rsplit_once('.')?;
         let claims = serde_json::from_slice(&URL_SAFE_NO_PAD.decode(signed.split_once('.')?.1).ok()?).ok()?;
@@ -42,12 +42,12 @@ impl<'a> ScrapeToken<'a> {
     }
 
     /// Returns the access key that the token claims to be from.
-    pub(crate) fn access_key(&self) -> &str {
+    pub fn access_key(&self) -> &str {
         &self.claims.sub
     }
 
     /// Returns whether this secret key has signed the token for Prometheus, and the token has not expired.
-    pub(crate) fn is_valid(&self, secret: &Secret, now: Timestamp) -> bool {
+    pub fn is_valid(&self, secret: &Secret, now: Timestamp) -> bool {
         let is_signed = Hmac::<Sha512>::new_from_slice(secret.expose().as_bytes())
             .is_ok_and(|hmac| hmac.chain_update(self.signed).verify_slice(&self.signature).is_ok());
         is_signed && self.claims.iss == ISSUER && now.as_secs() < self.claims.exp

@@ -124,7 +124,8 @@ impl SessionToken {
     }
 
     /// Encrypts the token with the lineage of the session.
-    pub(crate) fn seal_with(
+    #[doc(hidden)]
+    pub fn seal_with(
         &self,
         lineage: Option<Lineage>,
         master: &MasterKey,
@@ -159,7 +160,8 @@ impl SessionToken {
     }
 
     /// Decrypts a token, even if it has expired.
-    pub(crate) fn open_with_lineage(
+    #[doc(hidden)]
+    pub fn open_with_lineage(
         token: &str,
         access_key: &str,
         master: &MasterKey,

@@ -116,7 +116,8 @@ impl Verifier {
     }
 
     /// Sets the memory for signing keys.
-    pub(crate) fn set_cache_bytes(&self, bytes: u64) {
+    #[doc(hidden)]
+    pub fn set_cache_bytes(&self, bytes: u64) {
         self.signing_keys.set_memory(bytes);
     }
 

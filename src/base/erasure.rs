@@ -18,38 +18,38 @@ use rusty_erasure::Matrix;
 use super::ErasureCode;
 
 /// Bytes of a payload that have one checksum. Cells consist of whole blocks.
-pub(crate) const BLOCK_BYTES: usize = 64 << 10;
+pub const BLOCK_BYTES: usize = 64 << 10;
 
 /// Maximum number of data shards. A repair reads so many bytes for each byte that it writes.
-pub(crate) const DATA_SHARDS_MAX: u8 = 8;
+pub const DATA_SHARDS_MAX: u8 = 8;
 
 /// Maximum number of parity shards.
-pub(crate) const PARITY_SHARDS_MAX: u8 = 4;
+pub const PARITY_SHARDS_MAX: u8 = 4;
 
 /// Maximum length of a cell in blocks: one buffer.
-pub(crate) const CELL_BLOCKS_MAX: u8 = 8;
+pub const CELL_BLOCKS_MAX: u8 = 8;
 
 /// Bytes of the payload that are in one cell.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct CellPiece {
+pub struct CellPiece {
     /// Index of the data shard.
-    pub(crate) index: usize,
+    pub index: usize,
     /// Position in this shard.
-    pub(crate) offset: u64,
+    pub offset: u64,
     /// Position in the payload.
-    pub(crate) range: Range<u64>,
+    pub range: Range<u64>,
 }
 
 impl CellPiece {
     /// Returns the range of the bytes in their shard.
-    pub(crate) const fn in_shard(&self) -> Range<u64> {
+    pub const fn in_shard(&self) -> Range<u64> {
         self.offset..self.offset + (self.range.end - self.range.start)
     }
 }
 
 impl ErasureCode {
     /// Returns whether this release can use the code.
-    pub(crate) const fn is_valid(self) -> bool {
+    pub const fn is_valid(self) -> bool {
         matches!(
             (self.data, self.parity, self.cell_blocks),
             (2..=DATA_SHARDS_MAX, 1..=PARITY_SHARDS_MAX, 1..=CELL_BLOCKS_MAX)
@@ -57,40 +57,40 @@ impl ErasureCode {
     }
 
     /// Returns the number of data shards.
-    pub(crate) const fn needed(self) -> usize {
+    pub const fn needed(self) -> usize {
         self.data as usize
     }
 
     /// Returns the number of all shards.
-    pub(crate) const fn width(self) -> usize {
+    pub const fn width(self) -> usize {
         self.data as usize + self.parity as usize
     }
 
     /// Returns the length of a cell in bytes.
-    pub(crate) const fn cell_bytes(self) -> u64 {
+    pub const fn cell_bytes(self) -> u64 {
         self.cell_blocks as u64 * BLOCK_BYTES as u64
     }
 
     /// Returns the length of a shard of a payload with `length` bytes.
-    pub(crate) fn shard_length(self, index: usize, length: u64) -> u64 {
+    pub fn shard_length(self, index: usize, length: u64) -> u64 {
         let (cell, stripe) = (self.cell_bytes(), self.cell_bytes() * u64::from(self.data));
         let cells_before = if index < self.needed() { index as u64 } else { 0 };
         length / stripe * cell + (length % stripe).saturating_sub(cells_before * cell).min(cell)
     }
 
     /// Returns the bytes of a data shard that belong to a range of the payload.
-    pub(crate) fn shard_range(self, index: usize, range: &Range<u64>) -> Range<u64> {
+    pub fn shard_range(self, index: usize, range: &Range<u64>) -> Range<u64> {
         self.shard_length(index, range.start)..self.shard_length(index, range.end)
     }
 
     /// Returns the position in the payload of a byte of a data shard.
-    pub(crate) fn payload_offset(self, index: usize, offset: u64) -> u64 {
+    pub fn payload_offset(self, index: usize, offset: u64) -> u64 {
         let cell = self.cell_bytes();
         (offset / cell * u64::from(self.data) + index as u64) * cell + offset % cell
     }
 
     /// Cuts a range of the payload at the ends of cells.
-    pub(crate) fn pieces(self, mut range: Range<u64>) -> impl Iterator<Item = CellPiece> {
+    pub fn pieces(self, mut range: Range<u64>) -> impl Iterator<Item = CellPiece> {
         std::iter::from_fn(move || {
             let (start, cell) = (range.start, range.start / self.cell_bytes());
             range.start = range.end.min((cell + 1) * self.cell_bytes());
@@ -102,13 +102,13 @@ impl ErasureCode {
 
     /// Adds bytes of a data shard to the same bytes of all parity shards, which are zeros at first. Returns `None` if the
     /// code or the lengths are invalid.
-    pub(crate) fn add_to_parity(self, index: usize, bytes: &[u8], parity: &mut [&mut [u8]]) -> Option<()> {
+    pub fn add_to_parity(self, index: usize, bytes: &[u8], parity: &mut [&mut [u8]]) -> Option<()> {
         self.coder()?.update(index, bytes, parity).ok()
     }
 
     /// Calculates the same range of the shards `targets` from `sources`, which has an entry for each shard, and overwrites
     /// `out` with it. All slices must have the same length. Returns `None` if there are too few sources.
-    pub(crate) fn rebuild(
+    pub fn rebuild(
         self,
         sources: &[Option<&[u8]>],
         targets: &[usize],

@@ -230,7 +230,8 @@ impl Caller {
     }
 
     /// Returns the claims of a directory or identity provider about the caller: condition keys and values.
-    pub(crate) fn claims(&self) -> impl Iterator<Item = (&str, &str)> {
+    #[doc(hidden)]
+    pub fn claims(&self) -> impl Iterator<Item = (&str, &str)> {
         let of_session = self.session.iter().flat_map(|session| &session.claims);
         let lasting =
             self.tags.iter().filter_map(|(key, value)| Some((key.strip_prefix(CLAIM_TAG)?, &**value)));
@@ -238,12 +239,14 @@ impl Caller {
     }
 
     /// Adds claims that the caller has also without a session, such as with an access key.
-    pub(crate) fn add_lasting_claims(&mut self, claims: Vec<(String, String)>) {
+    #[doc(hidden)]
+    pub fn add_lasting_claims(&mut self, claims: Vec<(String, String)>) {
         self.tags.extend(claims.into_iter().map(|(key, value)| (format!("{CLAIM_TAG}{key}"), value)));
     }
 
     /// Removes the claims of [`Self::add_lasting_claims`], and returns them.
-    pub(crate) fn take_lasting_claims(&mut self) -> Vec<(String, String)> {
+    #[doc(hidden)]
+    pub fn take_lasting_claims(&mut self) -> Vec<(String, String)> {
         let claims = self.tags.extract_if(.., |(key, _)| key.starts_with(CLAIM_TAG));
         claims.map(|(mut key, value)| (key.split_off(CLAIM_TAG.len()), value)).collect()
     }

@@ -13,14 +13,16 @@ use super::Timestamp;
 /// Session tokens contain the names of the fields and variants, and rows contain their order.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lineage {
-    pub(crate) sources: Vec<CredentialSource>,
+    #[doc(hidden)]
+    pub sources: Vec<CredentialSource>,
     /// Time of the sign-in to the console that the credential derives from.
-    pub(crate) signed_in: Option<Timestamp>,
+    #[doc(hidden)]
+    pub signed_in: Option<Timestamp>,
 }
 
 /// One source of a credential. A fingerprint is a digest that changes with the secret and does not reveal it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum CredentialSource {
+pub enum CredentialSource {
     /// An access key. Sessions also have its `generation`, which increases when the key or its user is disabled.
     AccessKey { id: String, fingerprint: u64, generation: Option<u32> },
     /// The password of the user with this unique id.
@@ -37,7 +39,7 @@ pub(crate) enum CredentialSource {
 
 /// Kind of an entity in a [`CredentialSource`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum EntityKind {
+pub enum EntityKind {
     User,
     Group,
     Role,
@@ -48,7 +50,8 @@ pub(crate) enum EntityKind {
 impl Lineage {
     /// Adds a source.
     #[must_use]
-    pub(crate) fn with(mut self, source: CredentialSource) -> Self {
+    #[doc(hidden)]
+    pub fn with(mut self, source: CredentialSource) -> Self {
         if !self.sources.contains(&source) {
             self.sources.push(source);
         }
@@ -57,20 +60,23 @@ impl Lineage {
 
     /// Removes an access key from the sources.
     #[must_use]
-    pub(crate) fn without_key(mut self, key: &str) -> Self {
+    #[doc(hidden)]
+    pub fn without_key(mut self, key: &str) -> Self {
         self.sources.retain(|source| !matches!(source, CredentialSource::AccessKey { id, .. } if id == key));
         self
     }
 
     /// Removes the sign-in from the sources.
     #[must_use]
-    pub(crate) fn without_sign_in(mut self) -> Self {
+    #[doc(hidden)]
+    pub fn without_sign_in(mut self) -> Self {
         self.sources.retain(|source| !matches!(source, CredentialSource::SignIn { .. }));
         self
     }
 
     /// Returns the ids of the access keys among the sources.
-    pub(crate) fn access_keys(&self) -> impl Iterator<Item = &str> {
+    #[doc(hidden)]
+    pub fn access_keys(&self) -> impl Iterator<Item = &str> {
         self.sources.iter().filter_map(|source| match source {
             CredentialSource::AccessKey { id, .. } => Some(id.as_str()),
             _ => None,
@@ -80,7 +86,8 @@ impl Lineage {
     /// Returns the lineage for an access key, a link or an invitation. These outlive a sign-out, and work again when
     /// a disabled user or key is enabled.
     #[must_use]
-    pub(crate) fn lasting(self) -> Self {
+    #[doc(hidden)]
+    pub fn lasting(self) -> Self {
         let lasting = self.sources.into_iter().filter_map(|source| match source {
             CredentialSource::SignIn { .. } => None,
             CredentialSource::AccessKey { id, fingerprint, .. } => {

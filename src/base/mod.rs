@@ -3,7 +3,7 @@
 //! All modules can use them, and they depend on no other module. Callers create random identifiers from bytes
 //! of `sys::entropy`.
 
-pub(crate) mod erasure;
+pub mod erasure;
 mod id;
 mod identity;
 mod lineage;
@@ -31,18 +31,18 @@ pub use identity::Principal;
 pub use identity::Session;
 pub use identity::SignIn;
 pub use identity::SignInMethod;
-pub(crate) use lineage::CredentialSource;
-pub(crate) use lineage::EntityKind;
+pub use lineage::CredentialSource;
+pub use lineage::EntityKind;
 pub use lineage::Lineage;
 pub use network::Network;
 pub use network::ParseNetworkError;
-pub(crate) use network::subscriber_address;
-pub(crate) use printable::Escaping;
-pub(crate) use printable::printable;
-pub(crate) use redundancy::ErasureCode;
-pub(crate) use redundancy::VolumeClass;
-pub(crate) use redundancy::VolumeLabel;
-pub(crate) use redundancy::VolumeRole;
+pub use network::subscriber_address;
+pub use printable::Escaping;
+pub use printable::printable;
+pub use redundancy::ErasureCode;
+pub use redundancy::VolumeClass;
+pub use redundancy::VolumeLabel;
+pub use redundancy::VolumeRole;
 pub use signed_by::SignatureInfo;
 pub use signed_by::Version2Requests;
 pub use text::decode_text;
@@ -52,7 +52,7 @@ pub use version::VersionId;
 
 /// Format of the data that this release writes (`docs/format.md`). Volumes, databases, backups and the messages to a standby
 /// carry this number, and every release refuses a higher one than its own.
-pub(crate) const DATA_FORMAT: u16 = 14;
+pub const DATA_FORMAT: u16 = 14;
 
 /// An MD5 digest. It is the ETag of an object that was uploaded at once (RFC 1321).
 pub type Md5Digest = [u8; 16];

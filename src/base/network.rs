@@ -34,7 +34,7 @@ impl Network {
 
 /// Returns the address by which limits count a client: an IPv4 address, or the upper 64 bits of an IPv6 address,
 /// because a subscriber can use any address below them (RFC 6177). All clients without a known address share one value.
-pub(crate) fn subscriber_address(address: Option<IpAddr>) -> IpAddr {
+pub fn subscriber_address(address: Option<IpAddr>) -> IpAddr {
     match address.map(|address| address.to_canonical()) {
         Some(IpAddr::V6(address)) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
         Some(address) => address,

@@ -5,18 +5,18 @@ use serde::Serialize;
 
 /// Parameters of the shards of one blob. `erasure` has the arithmetic.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub(crate) struct ErasureCode {
+pub struct ErasureCode {
     /// Number of data shards. Any so many shards are enough to read the blob.
-    pub(crate) data: u8,
+    pub data: u8,
     /// Number of parity shards.
-    pub(crate) parity: u8,
+    pub parity: u8,
     /// Length of a cell, in blocks.
-    pub(crate) cell_blocks: u8,
+    pub cell_blocks: u8,
 }
 
 /// Kind of data that a volume stores.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub(crate) enum VolumeRole {
+pub enum VolumeRole {
     /// Part files, and a metadata replica if one is needed.
     #[default]
     Both,
@@ -28,21 +28,21 @@ pub(crate) enum VolumeRole {
 
 /// Kind of disk of a volume.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum VolumeClass {
+pub enum VolumeClass {
     Ssd,
     Hdd,
 }
 
 /// Role and class that an operator has given to a volume.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub(crate) struct VolumeLabel {
-    pub(crate) role: VolumeRole,
-    pub(crate) class: Option<VolumeClass>,
+pub struct VolumeLabel {
+    pub role: VolumeRole,
+    pub class: Option<VolumeClass>,
 }
 
 impl VolumeRole {
     /// Returns the name in interfaces.
-    pub(crate) const fn name(self) -> &'static str {
+    pub const fn name(self) -> &'static str {
         match self {
             Self::Both => "both",
             Self::Data => "data",
@@ -51,14 +51,14 @@ impl VolumeRole {
     }
 
     /// Returns the role with this name.
-    pub(crate) fn parse(name: &str) -> Option<Self> {
+    pub fn parse(name: &str) -> Option<Self> {
         [Self::Both, Self::Data, Self::Metadata].into_iter().find(|role| role.name() == name)
     }
 }
 
 impl VolumeClass {
     /// Returns the name in interfaces.
-    pub(crate) const fn name(self) -> &'static str {
+    pub const fn name(self) -> &'static str {
         match self {
             Self::Ssd => "ssd",
             Self::Hdd => "hdd",
@@ -66,7 +66,7 @@ impl VolumeClass {
     }
 
     /// Returns the class with this name.
-    pub(crate) fn parse(name: &str) -> Option<Self> {
+    pub fn parse(name: &str) -> Option<Self> {
         [Self::Ssd, Self::Hdd].into_iter().find(|class| class.name() == name)
     }
 }

@@ -9,7 +9,7 @@ mod kafka;
 mod mqtt;
 mod nats;
 mod redis;
-pub(crate) mod webhook;
+pub mod webhook;
 mod webhook_pace;
 
 use tokio::net::TcpStream;

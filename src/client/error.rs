@@ -11,7 +11,7 @@ use crate::sys::clock::SystemClock;
 
 /// Reason why a request has no success.
 #[derive(Debug, Clone, thiserror::Error)]
-pub(crate) enum ClientError {
+pub enum ClientError {
     /// The server has answered with an error status.
     #[error("the server returned {0}")]
     Status(Box<ErrorReply>),
@@ -25,23 +25,23 @@ pub(crate) enum ClientError {
 
 /// Response with an error status.
 #[derive(Debug, Clone)]
-pub(crate) struct ErrorReply {
+pub struct ErrorReply {
     /// Error code of S3 or Azure; empty if the response has none.
-    pub(crate) code: String,
+    pub code: String,
     /// Message in the error document; empty if there is none.
-    pub(crate) message: String,
-    pub(crate) response: BufferedResponse,
+    pub message: String,
+    pub response: BufferedResponse,
 }
 
 /// Returns whether a request that got this status and error code can succeed later.
-pub(crate) fn is_transient(status: u16, code: &str) -> bool {
+pub fn is_transient(status: u16, code: &str) -> bool {
     // S3 returns RequestTimeout with status 400. Statuses from 520 on come from content delivery networks.
     matches!(status, 408 | 429 | 500 | 502..=504 | 520..) || matches!(code, "SlowDown" | "RequestTimeout")
 }
 
 impl ClientError {
     /// Returns the response, if the server has answered.
-    pub(crate) fn reply(&self) -> Option<&ErrorReply> {
+    pub fn reply(&self) -> Option<&ErrorReply> {
         match self {
             Self::Status(reply) => Some(reply),
             Self::Setup(_) | Self::Unavailable(_) => None,
@@ -49,12 +49,12 @@ impl ClientError {
     }
 
     /// Returns the error code of the response, or an empty text.
-    pub(crate) fn code(&self) -> &str {
+    pub fn code(&self) -> &str {
         self.reply().map_or("", |reply| &reply.code)
     }
 
     /// Returns the response, for callers that interpret error statuses themselves.
-    pub(crate) fn into_response(self) -> Result<BufferedResponse, Self> {
+    pub fn into_response(self) -> Result<BufferedResponse, Self> {
         match self {
             Self::Status(reply) => Ok(reply.response),
             error => Err(error),
@@ -62,7 +62,7 @@ impl ClientError {
     }
 
     /// Returns whether another attempt can succeed.
-    pub(crate) fn is_transient(&self) -> bool {
+    pub fn is_transient(&self) -> bool {
         match self {
             Self::Status(reply) => is_transient(reply.response.status, &reply.code),
             Self::Setup(_) => false,
@@ -87,7 +87,7 @@ impl ClientError {
 
 impl ErrorReply {
     /// Reads code and message from the error document, if the response has one.
-    pub(crate) fn new(response: BufferedResponse) -> Self {
+    pub fn new(response: BufferedResponse) -> Self {
         // The documents of Azure begin with a byte order mark.
         let body = response.body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&response.body);
         let document = parse(body).unwrap_or_default();

@@ -64,7 +64,8 @@ impl Default for HttpClient {
 
 impl HttpClient {
     /// Returns a client that uses the proxies in the environment.
-    pub(crate) fn new(tls: Connector) -> Self {
+    #[doc(hidden)]
+    pub fn new(tls: Connector) -> Self {
         let proxies = Proxies::read(|name| Some(std::env::var_os(name)?.to_string_lossy().into_owned()));
         Self(Ok(Arc::new(Dialer { tls, proxies })))
     }
@@ -85,7 +86,8 @@ impl HttpClient {
     }
 
     /// Returns a small document, with a second attempt after a transient error.
-    pub(crate) async fn fetch_document(
+    #[doc(hidden)]
+    pub async fn fetch_document(
         &self,
         url: &str,
         request: impl Fn() -> OutgoingRequest,
@@ -95,7 +97,8 @@ impl HttpClient {
     }
 
     /// Sends a request once, and returns the response, whatever its status is.
-    pub(crate) async fn request(
+    #[doc(hidden)]
+    pub async fn request(
         &self,
         url: &str,
         request: OutgoingRequest,
@@ -104,13 +107,15 @@ impl HttpClient {
     }
 
     /// Closes the connections that this client has on this thread, unless it has a clone.
-    pub(crate) fn close(self) {
+    #[doc(hidden)]
+    pub fn close(self) {
         drop(self);
         POOLS.with_borrow_mut(|pools| pools.retain(|(dialer, ..)| dialer.strong_count() > 0));
     }
 
     /// Like [`Self::request`], with another limit for the time in which nothing moves.
-    pub(crate) async fn request_within(
+    #[doc(hidden)]
+    pub async fn request_within(
         &self,
         url: &str,
         request: OutgoingRequest,

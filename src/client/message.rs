@@ -19,7 +19,7 @@ const RESPONSE_BYTES_MAX: usize = 17 << 20;
 const DOCUMENT_BYTES_MAX: usize = 256 << 10;
 
 /// Names in lower case, and values.
-pub(crate) type HeaderList = Vec<(String, Vec<u8>)>;
+pub type HeaderList = Vec<(String, Vec<u8>)>;
 
 /// Content that is not in memory. An error breaks off the transfer.
 pub type BodyStream = Pin<Box<dyn Stream<Item = Result<Bytes, String>>>>;
@@ -74,18 +74,19 @@ pub fn header<'a>(headers: &'a [(String, Vec<u8>)], name: &str) -> Option<&'a st
 }
 
 /// Returns a header with this name and value.
-pub(crate) fn text_header(name: &str, value: impl Into<String>) -> (String, Vec<u8>) {
+pub fn text_header(name: &str, value: impl Into<String>) -> (String, Vec<u8>) {
     (name.to_owned(), value.into().into_bytes())
 }
 
 /// Returns the value of a header that requests a range of bytes.
-pub(crate) fn byte_range(range: &Range<u64>) -> String {
+pub fn byte_range(range: &Range<u64>) -> String {
     format!("bytes={}-{}", range.start, range.end.saturating_sub(1))
 }
 
 impl OutgoingRequest {
     /// Returns a request for a URL that already has its path.
-    pub(crate) fn new(method: &'static str, headers: HeaderList, body: impl Into<Bytes>) -> Self {
+    #[doc(hidden)]
+    pub fn new(method: &'static str, headers: HeaderList, body: impl Into<Bytes>) -> Self {
         let body = OutgoingBody::Bytes(body.into());
         Self { method, path: String::new(), query: String::new(), headers, body }
     }
@@ -98,7 +99,8 @@ impl StreamedResponse {
     }
 
     /// Returns the response if it is a success, and otherwise the error that it describes.
-    pub(crate) async fn success(self) -> Result<Self, ClientError> {
+    #[doc(hidden)]
+    pub async fn success(self) -> Result<Self, ClientError> {
         match self.status {
             200..300 | 304 => Ok(self),
             _ => Err(ErrorReply::new(self.document().await?).into()),
@@ -114,12 +116,14 @@ impl StreamedResponse {
     }
 
     /// Reads a body that must be small.
-    pub(crate) async fn document(self) -> Result<BufferedResponse, ClientError> {
+    #[doc(hidden)]
+    pub async fn document(self) -> Result<BufferedResponse, ClientError> {
         self.read_up_to(DOCUMENT_BYTES_MAX).await.map_err(ClientError::Unavailable)
     }
 
     /// Reads a body of at most `bytes_max` bytes.
-    pub(crate) async fn read_up_to(mut self, bytes_max: usize) -> Result<BufferedResponse, String> {
+    #[doc(hidden)]
+    pub async fn read_up_to(mut self, bytes_max: usize) -> Result<BufferedResponse, String> {
         let length: usize = self.header("content-length").and_then(|length| length.parse().ok()).unwrap_or(0);
         let mut received = BytesMut::new();
         while let Some(chunk) = self.body.next().await.transpose()? {

@@ -10,7 +10,7 @@ use crate::sys::timer;
 const BACKGROUND_PAUSE_MAX: Duration = Duration::from_secs(30);
 
 /// Rule for the attempts of a request that can be repeated safely.
-pub(crate) struct Retries {
+pub struct Retries {
     attempts: u32,
     first_pause: Duration,
     /// If the server demands a longer pause, the request fails at once.
@@ -22,7 +22,7 @@ pub(crate) struct Retries {
 impl Retries {
     /// For requests that a client or an operator waits for. The second attempt also covers a connection that
     /// the server has closed while the request was on its way.
-    pub(crate) const QUICK: Self = Self {
+    pub const QUICK: Self = Self {
         attempts: 2,
         first_pause: Duration::from_millis(50),
         pause_max: Duration::from_secs(2),
@@ -39,7 +39,7 @@ impl Retries {
     };
 
     /// Repeats `attempt` after transient errors. Returns the result of the last one.
-    pub(crate) async fn run<T>(
+    pub async fn run<T>(
         &self,
         attempt: impl AsyncFn() -> Result<T, ClientError>,
     ) -> Result<T, ClientError> {
@@ -63,12 +63,12 @@ impl Retries {
 
 impl ClientError {
     /// Returns the error after the pause that the server demands. For jobs that repeat a request themselves.
-    pub(crate) async fn after_pause(self) -> Self {
+    pub async fn after_pause(self) -> Self {
         self.after_pause_up_to(BACKGROUND_PAUSE_MAX).await
     }
 
     /// Like [`Self::after_pause`], with another limit.
-    pub(crate) async fn after_pause_up_to(self, limit: Duration) -> Self {
+    pub async fn after_pause_up_to(self, limit: Duration) -> Self {
         if let Some(pause) = self.retry_after() {
             timer::sleep(pause.min(limit)).await;
         }
@@ -77,7 +77,7 @@ impl ClientError {
 }
 
 /// Waits for a request, but no longer than `limit`.
-pub(crate) async fn within<T>(
+pub async fn within<T>(
     limit: Duration,
     request: impl Future<Output = Result<T, ClientError>>,
 ) -> Result<T, ClientError> {

@@ -61,7 +61,8 @@ pub struct S3Endpoint {
 
 /// Signs and sends requests to S3 servers.
 pub struct S3Client {
-    pub(crate) http: HttpClient,
+    #[doc(hidden)]
+    pub http: HttpClient,
     clock: Arc<dyn Clock>,
     own_credentials: Arc<OwnCredentials>,
     routes: BucketRoutes,
@@ -91,7 +92,8 @@ impl S3Client {
     }
 
     /// Like [`Self::new`], with other settings of connections.
-    pub(crate) fn with_http(http: HttpClient, clock: Arc<dyn Clock>) -> Self {
+    #[doc(hidden)]
+    pub fn with_http(http: HttpClient, clock: Arc<dyn Clock>) -> Self {
         Self { http, clock, own_credentials: OwnCredentials::of_process(), routes: BucketRoutes::default() }
     }
 
@@ -100,7 +102,8 @@ impl S3Client {
     ///
     /// The request is only sent again after a correction. A stream cannot be sent again, so it ends with a transient
     /// error, and the next attempt of the caller has the correction.
-    pub(crate) async fn request(
+    #[doc(hidden)]
+    pub async fn request(
         &self,
         server: &S3Endpoint,
         request: OutgoingRequest,
@@ -274,7 +277,8 @@ fn error_document(code: &str, message: &str) -> Bytes {
 
 impl S3Endpoint {
     /// Returns a reason with the URL of the server in front of it.
-    pub(crate) fn describe(&self, reason: impl std::fmt::Display) -> String {
+    #[doc(hidden)]
+    pub fn describe(&self, reason: impl std::fmt::Display) -> String {
         format!("{}: {reason}", self.endpoint)
     }
 }

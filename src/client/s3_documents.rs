@@ -6,14 +6,14 @@ use crate::base::Timestamp;
 use crate::s3::xml::write::Writer;
 
 /// Returns the header with the tags of a new object, if it has any.
-pub(crate) fn tagging_header(tags: &[(String, String)]) -> Option<(String, Vec<u8>)> {
+pub fn tagging_header(tags: &[(String, String)]) -> Option<(String, Vec<u8>)> {
     let pairs: Vec<_> =
         tags.iter().map(|(name, value)| format!("{}={}", encoded(name), encoded(value))).collect();
     (!tags.is_empty()).then(|| text_header("x-amz-tagging", pairs.join("&")))
 }
 
 /// Returns the body of PutObjectTagging.
-pub(crate) fn tagging(tags: &[(String, String)]) -> Vec<u8> {
+pub fn tagging(tags: &[(String, String)]) -> Vec<u8> {
     let mut writer = Writer::document("Tagging", 256);
     writer.open("TagSet");
     for (name, value) in tags {
@@ -24,7 +24,7 @@ pub(crate) fn tagging(tags: &[(String, String)]) -> Vec<u8> {
 }
 
 /// Returns the body of PutObjectRetention for a mode and its end. `None` removes the retention.
-pub(crate) fn retention(retention: Option<(&str, Timestamp)>) -> Vec<u8> {
+pub fn retention(retention: Option<(&str, Timestamp)>) -> Vec<u8> {
     let mut writer = Writer::document("Retention", 256);
     if let Some((mode, until)) = retention {
         writer.text("Mode", mode).date("RetainUntilDate", until);
@@ -33,7 +33,7 @@ pub(crate) fn retention(retention: Option<(&str, Timestamp)>) -> Vec<u8> {
 }
 
 /// Returns the body of PutObjectLegalHold.
-pub(crate) fn legal_hold(is_on: bool) -> Vec<u8> {
+pub fn legal_hold(is_on: bool) -> Vec<u8> {
     let mut writer = Writer::document("LegalHold", 128);
     writer.text("Status", if is_on { "ON" } else { "OFF" });
     writer.finish("LegalHold")

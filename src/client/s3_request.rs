@@ -33,12 +33,12 @@ pub struct S3Request<'a> {
 }
 
 /// A part that a multipart upload has at the other server.
-pub(crate) struct UploadedPart {
-    pub(crate) number: u16,
+pub struct UploadedPart {
+    pub number: u16,
     /// ETag without quotation marks.
-    pub(crate) etag: String,
+    pub etag: String,
     /// AWS and MinIO demand the checksum at the end of an upload that began with a checksum algorithm.
-    pub(crate) checksum: Option<Checksum>,
+    pub checksum: Option<Checksum>,
 }
 
 impl<'a> S3Request<'a> {
@@ -56,7 +56,8 @@ impl<'a> S3Request<'a> {
     }
 
     /// Adds a parameter, unless its value is empty.
-    pub(crate) fn with_optional(self, name: &'static str, value: &'a str) -> Self {
+    #[doc(hidden)]
+    pub fn with_optional(self, name: &'static str, value: &'a str) -> Self {
         if value.is_empty() { self } else { self.with(name, value) }
     }
 
@@ -68,20 +69,23 @@ impl<'a> S3Request<'a> {
     }
 
     /// Sets the body to a document, with its MD5.
-    pub(crate) fn with_document(mut self, document: Vec<u8>) -> Self {
+    #[doc(hidden)]
+    pub fn with_document(mut self, document: Vec<u8>) -> Self {
         self.headers.push(text_header("content-md5", BASE64.encode(Md5::digest(&document))));
         Self { body: OutgoingBody::Bytes(document.into()), ..self }
     }
 
     /// Returns ListObjectVersions for the page after a marker.
-    pub(crate) fn list_versions(bucket: &'a str, after: Option<&'a Marker>) -> Self {
+    #[doc(hidden)]
+    pub fn list_versions(bucket: &'a str, after: Option<&'a Marker>) -> Self {
         let (key, version) = after.map_or(("", ""), |(key, version)| (key, version));
         let request = Self::new("GET", bucket, "").with("encoding-type", "url").with("versions", "");
         request.with_optional("key-marker", key).with_optional("version-id-marker", version)
     }
 
     /// Returns CompleteMultipartUpload.
-    pub(crate) fn complete_upload(
+    #[doc(hidden)]
+    pub fn complete_upload(
         bucket: &'a str,
         key: &'a str,
         upload: &'a str,
@@ -100,7 +104,8 @@ impl<'a> S3Request<'a> {
     }
 
     /// Encodes the path and the query.
-    pub(crate) fn encode(mut self) -> OutgoingRequest {
+    #[doc(hidden)]
+    pub fn encode(mut self) -> OutgoingRequest {
         let path = match (self.bucket, self.key) {
             ("", path) => format!("/{path}"),
             (bucket, "") => format!("/{bucket}"),
@@ -116,12 +121,12 @@ impl<'a> S3Request<'a> {
 
 impl UploadedPart {
     /// Returns a part without a checksum.
-    pub(crate) fn new(number: u16, etag: &str) -> Self {
+    pub fn new(number: u16, etag: &str) -> Self {
         Self { number, etag: etag.trim_matches('"').to_owned(), checksum: None }
     }
 
     /// Lists the parts of an upload. `send` returns the document in the response to a request.
-    pub(crate) async fn list<E>(
+    pub async fn list<E>(
         bucket: &str,
         key: &str,
         upload: &str,

@@ -18,7 +18,7 @@ use crate::tls::Socket;
 const TIME_MAX: Duration = Duration::from_secs(20);
 
 /// A mail in plain text.
-pub(crate) struct OutgoingMail {
+pub struct OutgoingMail {
     /// Name of the sender.
     pub sender: String,
     pub to: String,
@@ -29,13 +29,13 @@ pub(crate) struct OutgoingMail {
 /// A mail that the server has not accepted.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot send mail through {server}: {cause}")]
-pub(crate) struct MailError {
+pub struct MailError {
     server: String,
     cause: mail_send::Error,
 }
 
 /// Sends a mail.
-pub(crate) async fn send(settings: &MailSettings, mail: &OutgoingMail) -> Result<(), MailError> {
+pub async fn send(settings: &MailSettings, mail: &OutgoingMail) -> Result<(), MailError> {
     let sent = timer::timeout(TIME_MAX, Box::pin(converse(settings, mail))).await;
     let server = format!("{}:{}", settings.host, settings.port);
     sent.unwrap_or(Err(mail_send::Error::Timeout)).map_err(|cause| MailError { server, cause })

@@ -35,7 +35,8 @@ pub struct TraceTransport {
 }
 
 impl TraceTransport {
-    pub(crate) const fn new(timeout: Duration, headers: HeaderList, uses_gzip: bool) -> Self {
+    #[doc(hidden)]
+    pub const fn new(timeout: Duration, headers: HeaderList, uses_gzip: bool) -> Self {
         Self { is_failing: AtomicBool::new(false), timeout: Some(timeout), headers, uses_gzip }
     }
 }

@@ -95,7 +95,7 @@ pub(super) fn key(given: &Given) -> Option<String> {
 }
 
 /// Returns whether an access key stands for credentials in the environment of the process, if it has no secret key.
-pub(crate) fn names_credential_source(access_key: &str) -> bool {
+pub fn names_credential_source(access_key: &str) -> bool {
     access_key == "environment"
         || access_key.strip_prefix(PROFILE_PREFIX).is_some_and(|name| !name.is_empty())
 }
@@ -157,7 +157,8 @@ pub(super) fn check_remote_storage_class(_: &mut Config, given: &Given) -> Optio
 
 impl Loaded {
     /// Returns the storage class that objects get in the bucket of the archive.
-    pub(crate) fn remote_storage_class(&self) -> Option<&str> {
+    #[doc(hidden)]
+    pub fn remote_storage_class(&self) -> Option<&str> {
         self.text(REMOTE_STORAGE_CLASS)
     }
 }

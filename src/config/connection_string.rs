@@ -11,7 +11,7 @@ use zeroize::Zeroizing;
 const BYTES_MAX: usize = 16 << 10;
 
 /// All keywords of libpq 18, each with its environment variable.
-pub(crate) const CONNECTION_KEYWORDS: [(&str, Option<&str>); 50] = [
+pub const CONNECTION_KEYWORDS: [(&str, Option<&str>); 50] = [
     ("application_name", Some("PGAPPNAME")),
     ("channel_binding", Some("PGCHANNELBINDING")),
     ("client_encoding", Some("PGCLIENTENCODING")),
@@ -73,7 +73,7 @@ const LISTS: [&str; 3] = ["host", "hostaddr", "port"];
 
 /// Mistake in a connection string.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum ConnectionSyntaxError {
+pub enum ConnectionSyntaxError {
     #[error("it is longer than {BYTES_MAX} bytes")]
     Length,
     #[error("it is neither a URL that begins with postgresql:// nor a list such as host=db dbname=holdall")]
@@ -101,11 +101,11 @@ pub(crate) enum ConnectionSyntaxError {
 
 /// Values of the keywords in a connection string. Only the password can be other bytes than UTF-8.
 #[derive(Default)]
-pub(crate) struct ConnectionString(pub(crate) BTreeMap<&'static str, Zeroizing<Vec<u8>>>);
+pub struct ConnectionString(pub BTreeMap<&'static str, Zeroizing<Vec<u8>>>);
 
 impl ConnectionString {
     /// Parses a string in either syntax.
-    pub(crate) fn parse(text: &str) -> Result<Self, ConnectionSyntaxError> {
+    pub fn parse(text: &str) -> Result<Self, ConnectionSyntaxError> {
         let mut parsed = Self::default();
         match without_scheme(text) {
             _ if text.len() > BYTES_MAX => return Err(ConnectionSyntaxError::Length),
@@ -301,7 +301,7 @@ fn pairs(text: &str) -> Result<Vec<(&str, &str)>, ConnectionSyntaxError> {
 }
 
 /// Splits a text at the first separator that does not follow a backslash.
-pub(crate) fn split_unescaped(text: &str, is_separator: impl Fn(char) -> bool) -> Option<(&str, &str)> {
+pub fn split_unescaped(text: &str, is_separator: impl Fn(char) -> bool) -> Option<(&str, &str)> {
     let mut chars = text.char_indices();
     while let Some((at, char)) = chars.next() {
         if char == '\\' {
@@ -314,7 +314,7 @@ pub(crate) fn split_unescaped(text: &str, is_separator: impl Fn(char) -> bool) -
 }
 
 /// Removes the backslash in front of each escaped character.
-pub(crate) fn unescaped(text: &str) -> Zeroizing<Vec<u8>> {
+pub fn unescaped(text: &str) -> Zeroizing<Vec<u8>> {
     let (mut plain, mut bytes) = (Zeroizing::new(Vec::with_capacity(text.len())), text.bytes());
     while let Some(byte) = bytes.next() {
         plain.push(if byte == b'\\' { bytes.next().unwrap_or(byte) } else { byte });

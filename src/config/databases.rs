@@ -9,17 +9,17 @@ use super::Loaded;
 use super::connection_string::ConnectionString;
 use super::given::Given;
 
-pub(crate) const DATABASES: &str = "storage.engines.databases";
+pub const DATABASES: &str = "storage.engines.databases";
 
 /// Number of further databases. Each server has connections to all of them.
 const DATABASES_MAX: usize = 31;
 
 /// A further database.
 #[derive(Clone, PartialEq, Eq)]
-pub(crate) struct NamedDatabase {
-    pub(crate) name: String,
+pub struct NamedDatabase {
+    pub name: String,
     /// It can contain a password.
-    pub(crate) url: Zeroizing<String>,
+    pub url: Zeroizing<String>,
 }
 
 impl fmt::Debug for NamedDatabase {
@@ -30,7 +30,8 @@ impl fmt::Debug for NamedDatabase {
 
 impl Loaded {
     /// Returns the further databases.
-    pub(crate) fn databases(&self) -> Vec<NamedDatabase> {
+    #[doc(hidden)]
+    pub fn databases(&self) -> Vec<NamedDatabase> {
         parse(self.texts(DATABASES)).unwrap_or_default()
     }
 

@@ -12,7 +12,7 @@ const BUCKETS_MAX: usize = 1000;
 
 /// Access to a new bucket without credentials, with the names of `mc anonymous set`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum AnonymousAccess {
+pub enum AnonymousAccess {
     /// No access.
     Private,
     /// List and read.
@@ -25,7 +25,7 @@ pub(crate) enum AnonymousAccess {
 
 /// A bucket of the setting.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct DefaultBucket {
+pub struct DefaultBucket {
     /// The name is checked when the bucket is created.
     pub name: String,
     pub access: AnonymousAccess,
@@ -51,12 +51,14 @@ pub(super) fn check(_: &mut Config, given: &Given) -> Option<()> {
 
 impl Loaded {
     /// Returns the buckets of the setting.
-    pub(crate) fn default_buckets(&self) -> Vec<DefaultBucket> {
+    #[doc(hidden)]
+    pub fn default_buckets(&self) -> Vec<DefaultBucket> {
         self.texts(KEY).iter().filter_map(|text| parse(text)).collect()
     }
 
     /// Returns whether the operator has chosen to block public access to new buckets. The default alone does not count.
-    pub(crate) fn insists_on_private_buckets(&self) -> bool {
+    #[doc(hidden)]
+    pub fn insists_on_private_buckets(&self) -> bool {
         self.config.s3.block_public_access && self.origin("s3.block_public_access").is_some()
     }
 }

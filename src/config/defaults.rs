@@ -35,7 +35,8 @@ impl Loaded {
     }
 
     /// Returns whether the defaults are those of a container.
-    pub(crate) fn has_container_defaults(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_container_defaults(&self) -> bool {
         self.turned_on_by(CONTAINER).is_some()
     }
 }

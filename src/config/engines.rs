@@ -68,7 +68,8 @@ impl Engines {
     }
 
     /// Describes a mistake in the syntax of the connection string.
-    pub(crate) fn syntax_problem(&self) -> Option<String> {
+    #[doc(hidden)]
+    pub fn syntax_problem(&self) -> Option<String> {
         let error = ConnectionString::parse(self.metadata.as_ref()?).err()?;
         Some(format!("storage.engines.metadata cannot be used: {error}"))
     }

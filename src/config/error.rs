@@ -10,7 +10,8 @@ pub struct Error {
 }
 
 impl Error {
-    pub(crate) const fn new(problems: Vec<String>) -> Self {
+    #[doc(hidden)]
+    pub const fn new(problems: Vec<String>) -> Self {
         Self { problems }
     }
 

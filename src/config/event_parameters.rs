@@ -84,7 +84,8 @@ impl EventTarget {
     }
 
     /// Returns these files. They replace those of `outgoing.*`.
-    pub(crate) fn tls_files(&self) -> [Option<PathBuf>; 3] {
+    #[doc(hidden)]
+    pub fn tls_files(&self) -> [Option<PathBuf>; 3] {
         TLS_FILES.map(|name| {
             let path = self.query.split_once(name)?.1.split('#').next()?;
             Some(PathBuf::from(percent_decode_str(path).decode_utf8_lossy().as_ref()))
@@ -92,17 +93,20 @@ impl EventTarget {
     }
 
     /// Returns the value of a parameter that is one of several words, in lower case.
-    pub(crate) fn choice(&self, name: &str) -> Option<String> {
+    #[doc(hidden)]
+    pub fn choice(&self, name: &str) -> Option<String> {
         self.parameter(name).map(|value| value.to_ascii_lowercase())
     }
 
     /// Returns the value of a parameter that is true or false.
-    pub(crate) fn switch(&self, name: &str) -> Option<bool> {
+    #[doc(hidden)]
+    pub fn switch(&self, name: &str) -> Option<bool> {
         switch(&self.parameter(name)?)
     }
 
     /// Checks that every part of the URL has an effect. The error shows no value, because it may be a secret.
-    pub(crate) fn check(&self) -> Result<(), String> {
+    #[doc(hidden)]
+    pub fn check(&self) -> Result<(), String> {
         use TargetKind as K;
         // The parameters of a webhook are those of its own server.
         if self.kind == K::Webhook {

@@ -18,25 +18,25 @@ pub(super) const HDD_CLASSES: &str = "storage.hdd_classes";
 pub(super) const HDD_CLASSES_DEFAULT: &str = "STANDARD_IA, ONEZONE_IA, GLACIER_IR, GLACIER, DEEP_ARCHIVE";
 
 /// Maximum number of parity shards. An upload needs a buffer for each.
-pub(crate) const PARITY_MAX: u8 = 4;
+pub const PARITY_MAX: u8 = 4;
 
 /// Variable of MinIO with the parity, as `EC:2`.
-pub(crate) const MINIO_PARITY: &str = "MINIO_STORAGE_CLASS_STANDARD";
+pub const MINIO_PARITY: &str = "MINIO_STORAGE_CLASS_STANDARD";
 
 /// Variables of MinIO that turn compression on. The first that is set counts.
 const MINIO_COMPRESSION: [&str; 2] = ["MINIO_COMPRESSION_ENABLE", "MINIO_COMPRESS"];
 
 /// The form in which new part files are stored.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct DataLayout {
+pub struct DataLayout {
     /// Number of parity shards; 0 for copies.
-    pub(crate) parity: u8,
+    pub parity: u8,
     /// `true` if the parity comes from the variable of MinIO. Earlier releases ignored it, so it must not prevent a start.
-    pub(crate) is_parity_optional: bool,
+    pub is_parity_optional: bool,
     /// `true` if buckets without a setting of their own are compressed.
-    pub(crate) compresses: bool,
+    pub compresses: bool,
     /// Storage classes that are stored on hard disks.
-    pub(crate) hdd_classes: Vec<String>,
+    pub hdd_classes: Vec<String>,
 }
 
 impl Default for DataLayout {
@@ -48,19 +48,19 @@ impl Default for DataLayout {
 
 impl DataLayout {
     /// Returns the number of copies of small parts, which is also the smallest number of data volumes. `None` without parity.
-    pub(crate) fn copies(&self) -> Option<usize> {
+    pub fn copies(&self) -> Option<usize> {
         (self.parity > 0).then(|| usize::from(self.parity) + 1)
     }
 
     /// Returns `config` with the number of copies that follows from the parity.
-    pub(crate) fn applied_to(&self, config: &Config) -> Config {
+    pub fn applied_to(&self, config: &Config) -> Config {
         let mut config = config.clone();
         config.storage.replicas = self.copies().or(config.storage.replicas);
         config
     }
 
     /// Returns the reason why the parity is not possible with this number of data volumes.
-    pub(crate) fn shortage(&self, volumes: usize) -> Option<String> {
+    pub fn shortage(&self, volumes: usize) -> Option<String> {
         let (parity, needed) = (self.parity, self.copies().filter(|needed| *needed > volumes)?);
         Some(format!(
             "a parity of {parity} needs {needed} volumes for data, but the deployment has {volumes}"
@@ -70,7 +70,8 @@ impl DataLayout {
 
 impl Loaded {
     /// Returns the form in which new part files are stored.
-    pub(crate) fn data_layout(&self) -> DataLayout {
+    #[doc(hidden)]
+    pub fn data_layout(&self) -> DataLayout {
         let mut layout = DataLayout {
             parity: self.given(PARITY).and_then(|given| parity(&given)).unwrap_or(0),
             is_parity_optional: matches!(self.origin(PARITY), Some(Origin::Variable(name)) if name == MINIO_PARITY),
@@ -84,7 +85,8 @@ impl Loaded {
     }
 
     /// Returns the contradiction between the parity and other settings, if there is one.
-    pub(crate) fn parity_problem(&self) -> Option<String> {
+    #[doc(hidden)]
+    pub fn parity_problem(&self) -> Option<String> {
         let parity = self.data_layout().parity;
         let why = obstacle(&self.config, parity)?;
         Some(format!("storage.parity is {parity}, but {why}; remove one of them"))

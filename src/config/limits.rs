@@ -28,7 +28,8 @@ pub struct Limits {
 const CONNECTION_BYTES: u64 = 100 << 10;
 
 impl Limits {
-    pub(crate) fn defaults(machine: &Machine) -> Self {
+    #[doc(hidden)]
+    pub fn defaults(machine: &Machine) -> Self {
         let connections_max = (machine.memory_bytes / CONNECTION_BYTES).min(1_000_000) as usize;
         let least = Self::default();
         Self { connections_max: connections_max.max(least.connections_max), ..least }

@@ -76,7 +76,8 @@ pub(super) fn resolved(loaded: &Loaded, key: &str, text: &str) -> String {
 
 impl Loaded {
     /// Returns the file into which the server writes its addresses.
-    pub(crate) fn address_file(&self) -> Option<&Path> {
+    #[doc(hidden)]
+    pub fn address_file(&self) -> Option<&Path> {
         self.text(ADDRESS_FILE).map(Path::new)
     }
 }

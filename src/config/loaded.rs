@@ -45,7 +45,8 @@ pub struct Loaded {
     /// Variables of MinIO that set something, for the log.
     pub notes: Vec<String>,
     /// The directory and the identity providers.
-    pub(crate) sign_in: SignInSettings,
+    #[doc(hidden)]
+    pub sign_in: SignInSettings,
     /// Settings that a source has set, by key.
     values: BTreeMap<&'static str, SourceValue>,
 }
@@ -89,12 +90,14 @@ impl Loaded {
     }
 
     /// Returns whether a source names volumes or engines, so that the storage is not the default.
-    pub(crate) fn names_storage(&self) -> bool {
+    #[doc(hidden)]
+    pub fn names_storage(&self) -> bool {
         self.origin("storage.volumes").is_some() || self.config.storage.engines.are_distributed()
     }
 
     /// Returns whether a source has a value for a setting.
-    pub(crate) fn is_set(&self, key: &str) -> bool {
+    #[doc(hidden)]
+    pub fn is_set(&self, key: &str) -> bool {
         self.origin(key).is_some()
     }
 

@@ -59,7 +59,8 @@ impl Config {
 impl Config {
     /// Returns the bytes for cached callers, which are also the bytes for cached buckets: an eighth of the budget, in addition to it.
     /// With a shared database they are a quarter, which RocksDB does not need there.
-    pub(crate) fn account_cache_bytes(&self) -> u64 {
+    #[doc(hidden)]
+    pub fn account_cache_bytes(&self) -> u64 {
         self.memory.budget_bytes / if self.storage.engines.are_distributed() { 4 } else { 8 }
     }
 }

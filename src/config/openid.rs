@@ -95,7 +95,7 @@ pub(super) const OPENID: [Setting; 10] = [
 
 /// Source of the policies of a provider's people.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum OpenIdPolicies {
+pub enum OpenIdPolicies {
     /// The claim with this name lists them.
     Claim(String),
     /// All people get the policies with these names.
@@ -104,16 +104,16 @@ pub(crate) enum OpenIdPolicies {
 
 /// Settings of one provider.
 #[derive(Clone)]
-pub(crate) struct OpenIdSettings {
-    pub(crate) config_url: String,
-    pub(crate) client_id: String,
-    pub(crate) client_secret: Option<Zeroizing<String>>,
-    pub(crate) policies: OpenIdPolicies,
-    pub(crate) reads_userinfo: bool,
+pub struct OpenIdSettings {
+    pub config_url: String,
+    pub client_id: String,
+    pub client_secret: Option<Zeroizing<String>>,
+    pub policies: OpenIdPolicies,
+    pub reads_userinfo: bool,
     /// Empty for the default.
-    pub(crate) scopes: Vec<String>,
-    pub(crate) redirect_uri: Option<String>,
-    pub(crate) display_name: String,
+    pub scopes: Vec<String>,
+    pub redirect_uri: Option<String>,
+    pub display_name: String,
 }
 
 fn is_url(text: &str) -> bool {

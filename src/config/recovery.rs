@@ -11,16 +11,18 @@ pub(super) const TRASH: &str = "storage.trash";
 pub(super) const AUDIT_DELETES: &str = "audit.deletes";
 
 /// Longest time for which the trash keeps entries: ten years.
-pub(crate) const TRASH_SECONDS_MAX: u64 = 3650 * 86_400;
+pub const TRASH_SECONDS_MAX: u64 = 3650 * 86_400;
 
 impl Loaded {
     /// Returns the time for which buckets without a setting of their own keep entries in the trash.
-    pub(crate) fn default_trash(&self) -> Option<Duration> {
+    #[doc(hidden)]
+    pub fn default_trash(&self) -> Option<Duration> {
         self.given(TRASH).and_then(|given| trash(&given)).flatten()
     }
 
     /// Returns whether the audit log has a record for each permanent delete.
-    pub(crate) fn audits_deletes(&self) -> bool {
+    #[doc(hidden)]
+    pub fn audits_deletes(&self) -> bool {
         self.given(AUDIT_DELETES).and_then(|given| given.truth()).unwrap_or(false)
     }
 }

@@ -69,9 +69,11 @@ pub struct Policy {
     pub account: String,
     /// Path and description of a new policy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) path: Option<String>,
+    #[doc(hidden)]
+    pub path: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) description: Option<String>,
+    #[doc(hidden)]
+    pub description: Option<String>,
     /// The policy document.
     #[serde(default)]
     pub document: String,
@@ -143,14 +145,18 @@ pub struct Key {
     pub policy: Option<String>,
     /// `false` deactivates the key, and `true` activates it again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) active: Option<bool>,
+    #[doc(hidden)]
+    pub active: Option<bool>,
     /// End, name and description of a new key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) expires: Option<String>,
+    #[doc(hidden)]
+    pub expires: Option<String>,
     #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub(crate) name: String,
+    #[doc(hidden)]
+    pub name: String,
     #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub(crate) description: String,
+    #[doc(hidden)]
+    pub description: String,
 }
 
 /// A bucket.
@@ -199,7 +205,8 @@ pub fn read_setup(path: &Path) -> Result<Setup, Error> {
 }
 
 impl Policy {
-    pub(crate) fn exported(
+    #[doc(hidden)]
+    pub fn exported(
         (name, account): (String, String),
         document: String,
         path: Option<String>,
@@ -218,7 +225,8 @@ impl Policy {
 
 impl Key {
     /// Returns a key of the root user of an account, without further fields.
-    pub(crate) fn exported((access_key, account): (String, String), secret_key: &str) -> Self {
+    #[doc(hidden)]
+    pub fn exported((access_key, account): (String, String), secret_key: &str) -> Self {
         Self {
             access_key,
             account,
@@ -251,7 +259,8 @@ impl Key {
 }
 
 impl AddedTarget {
-    pub(crate) const fn exported(id: String, url: Zeroizing<String>) -> Self {
+    #[doc(hidden)]
+    pub const fn exported(id: String, url: Zeroizing<String>) -> Self {
         Self { id, url, url_file: None, url_env: None }
     }
 

@@ -19,7 +19,7 @@ use super::setup::text_of;
 use super::typography;
 
 /// Tags, inline policies or settings, by their names.
-pub(crate) type NamedTexts = BTreeMap<String, String>;
+pub type NamedTexts = BTreeMap<String, String>;
 
 /// The path of a secret beside a setup file, and the secret.
 type SecretFile = (PathBuf, Zeroizing<String>);
@@ -27,126 +27,126 @@ type SecretFile = (PathBuf, Zeroizing<String>);
 /// Contents of a setup file. Fields that are not set are not sent, because servers of earlier releases do not know them.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
-pub(crate) struct SetupFile {
+pub struct SetupFile {
     #[serde(rename = "account", skip_serializing_if = "Vec::is_empty")]
-    pub(crate) accounts: Vec<AccountEntry>,
+    pub accounts: Vec<AccountEntry>,
     #[serde(rename = "policy", skip_serializing_if = "Vec::is_empty")]
-    pub(crate) policies: Vec<Policy>,
+    pub policies: Vec<Policy>,
     #[serde(rename = "group", skip_serializing_if = "Vec::is_empty")]
-    pub(crate) groups: Vec<EntityEntry>,
+    pub groups: Vec<EntityEntry>,
     #[serde(rename = "user", skip_serializing_if = "Vec::is_empty")]
-    pub(crate) users: Vec<EntityEntry>,
+    pub users: Vec<EntityEntry>,
     #[serde(rename = "provider", skip_serializing_if = "Vec::is_empty")]
-    pub(crate) providers: Vec<ProviderEntry>,
+    pub providers: Vec<ProviderEntry>,
     #[serde(rename = "role", skip_serializing_if = "Vec::is_empty")]
-    pub(crate) roles: Vec<EntityEntry>,
+    pub roles: Vec<EntityEntry>,
     #[serde(rename = "key", skip_serializing_if = "Vec::is_empty")]
-    pub(crate) keys: Vec<Key>,
+    pub keys: Vec<Key>,
     #[serde(rename = "event_target", skip_serializing_if = "Vec::is_empty")]
-    pub(crate) event_targets: Vec<AddedTarget>,
+    pub event_targets: Vec<AddedTarget>,
     #[serde(rename = "bucket", skip_serializing_if = "Vec::is_empty")]
-    pub(crate) buckets: Vec<BucketEntry>,
+    pub buckets: Vec<BucketEntry>,
     /// Warnings for the operator about the variables with secrets.
     #[serde(skip)]
-    pub(crate) warnings: Vec<String>,
+    pub warnings: Vec<String>,
 }
 
 /// An account. Policies and ACLs name its ids, so an export has them.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct AccountEntry {
-    pub(crate) name: String,
+pub struct AccountEntry {
+    pub name: String,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) email: Option<String>,
+    pub email: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) id: Option<String>,
+    pub id: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) canonical_id: Option<String>,
+    pub canonical_id: Option<String>,
     /// The XML document of S3.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) public_access_block: Option<String>,
+    pub public_access_block: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) password_policy: Option<serde_json::Map<String, serde_json::Value>>,
+    pub password_policy: Option<serde_json::Map<String, serde_json::Value>>,
 }
 
 /// A user, a group or a role, with exactly these managed policies and groups. Other fields change only what they name.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct EntityEntry {
-    pub(crate) name: String,
+pub struct EntityEntry {
+    pub name: String,
     #[serde(default = "main_account")]
-    pub(crate) account: String,
+    pub account: String,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) path: Option<String>,
+    pub path: Option<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) groups: Vec<String>,
+    pub groups: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) policies: Vec<String>,
+    pub policies: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) disabled: Option<bool>,
+    pub disabled: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) boundary: Option<String>,
+    pub boundary: Option<String>,
     /// Trust policy of a role.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) trust: Option<String>,
+    pub trust: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) description: Option<String>,
+    pub description: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) session_seconds: Option<u32>,
+    pub session_seconds: Option<u32>,
     /// Argon2 hash of the password that a user gets if it has none. It is never in the setup file itself.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) password_hash: Option<Zeroizing<String>>,
+    pub password_hash: Option<Zeroizing<String>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     password_hash_file: Option<PathBuf>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) must_change_password: Option<bool>,
+    pub must_change_password: Option<bool>,
     /// Bucket of the home folder that a user gets if it has none.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) home: Option<String>,
+    pub home: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) home_quota: Option<u64>,
+    pub home_quota: Option<u64>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) tags: NamedTexts,
+    pub tags: NamedTexts,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) inline_policies: NamedTexts,
+    pub inline_policies: NamedTexts,
 }
 
 /// An OpenID Connect provider of IAM.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct ProviderEntry {
-    pub(crate) url: String,
+pub struct ProviderEntry {
+    pub url: String,
     #[serde(default = "main_account")]
-    pub(crate) account: String,
+    pub account: String,
     #[serde(default)]
-    pub(crate) client_ids: Vec<String>,
+    pub client_ids: Vec<String>,
     #[serde(default)]
-    pub(crate) thumbprints: Vec<String>,
+    pub thumbprints: Vec<String>,
 }
 
 /// A bucket. Settings that it does not name stay as they are.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct BucketEntry {
-    pub(crate) name: String,
+pub struct BucketEntry {
+    pub name: String,
     #[serde(default = "main_account")]
-    pub(crate) account: String,
+    pub account: String,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) quota_bytes: Option<u64>,
+    pub quota_bytes: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) quota_objects: Option<u64>,
+    pub quota_objects: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) compression: Option<bool>,
+    pub compression: Option<bool>,
     /// A duration, `off` or `default`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) trash: Option<String>,
+    pub trash: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) trash_bytes: Option<u64>,
+    pub trash_bytes: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) owner_may_empty_trash: Option<bool>,
+    pub owner_may_empty_trash: Option<bool>,
     /// Documents of S3 by their sub-resources. An empty one deletes the setting.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) settings: NamedTexts,
+    pub settings: NamedTexts,
 }
 
 impl EntityEntry {
@@ -173,7 +173,7 @@ impl EntityEntry {
 
 impl SetupFile {
     /// Reads a setup file and the files and variables that it refers to. Relative paths start at its directory.
-    pub(crate) fn read(path: &Path) -> Result<Self, Error> {
+    pub fn read(path: &Path) -> Result<Self, Error> {
         let invalid = |reason: String| Error::new(vec![format!("{}: {reason}", path.display())]);
         let text = text_of(path).map_err(Error::one)?;
         let mut setup: Self = toml::from_str(&text).map_err(|error| {
@@ -206,7 +206,7 @@ impl SetupFile {
     }
 
     /// Refuses fields that an entity of its kind does not have.
-    pub(crate) fn check(&self) -> Result<(), String> {
+    pub fn check(&self) -> Result<(), String> {
         for (kind, entities) in [("group", &self.groups), ("user", &self.users), ("role", &self.roles)] {
             if let Some((name, field)) =
                 entities.iter().find_map(|entity| Some((&entity.name, entity.foreign_field(kind)?)))
@@ -219,7 +219,7 @@ impl SetupFile {
 
     /// Splits the setup into single resources, in an order in which each comes after those that it needs. The settings of a
     /// bucket can name other buckets, so they come after all of them.
-    pub(crate) fn pieces(self) -> Vec<Self> {
+    pub fn pieces(self) -> Vec<Self> {
         fn each<T>(items: Vec<T>, place: fn(&mut SetupFile) -> &mut Vec<T>) -> Vec<SetupFile> {
             let piece = |item| {
                 let mut piece = SetupFile::default();
@@ -261,7 +261,7 @@ impl SetupFile {
     }
 
     /// Returns the text of the setup file, and the secrets with the paths under which it names them.
-    pub(crate) fn write(mut self, folder: &str) -> Result<(String, Vec<SecretFile>), toml::ser::Error> {
+    pub fn write(mut self, folder: &str) -> Result<(String, Vec<SecretFile>), toml::ser::Error> {
         let mut secrets = Vec::new();
         let mut file_for = |kind: &str, secret: Zeroizing<String>| {
             let path = Path::new(folder).join(format!("{kind}-{}", secrets.len() + 1));

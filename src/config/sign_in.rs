@@ -58,11 +58,11 @@ const OPENID_VARIABLES: [&str; 13] = [
 
 /// The directory and the providers whose people can sign in.
 #[derive(Clone, Default)]
-pub(crate) struct SignInSettings {
-    pub(crate) ldap: Option<LdapSettings>,
-    pub(crate) providers: Vec<OpenIdSettings>,
+pub struct SignInSettings {
+    pub ldap: Option<LdapSettings>,
+    pub providers: Vec<OpenIdSettings>,
     /// The provider of `console.issuer`, if its client has a secret. A role gives its people their policies.
-    pub(crate) console: Option<OpenIdSettings>,
+    pub console: Option<OpenIdSettings>,
 }
 
 /// Shows nothing, because the settings contain secrets.

@@ -88,7 +88,7 @@ pub(super) const SITE: [Setting; 8] = [
 
 /// Settings of the site.
 #[derive(Clone)]
-pub(crate) struct SiteSettings {
+pub struct SiteSettings {
     pub name: String,
     pub logo: Option<PathBuf>,
     pub needs_approval: bool,
@@ -97,7 +97,7 @@ pub(crate) struct SiteSettings {
 
 /// Settings for mail.
 #[derive(Clone)]
-pub(crate) struct MailSettings {
+pub struct MailSettings {
     pub security: MailSecurity,
     pub host: String,
     pub port: u16,
@@ -110,7 +110,7 @@ pub(crate) struct MailSettings {
 
 /// Encryption of the connection to the mail server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum MailSecurity {
+pub enum MailSecurity {
     StartTls,
     Tls,
     Plain,
@@ -124,7 +124,8 @@ impl Default for SiteSettings {
 
 impl Loaded {
     /// Returns the settings of the site, or the message for a contradiction.
-    pub(crate) fn site(&self) -> Result<SiteSettings, &'static str> {
+    #[doc(hidden)]
+    pub fn site(&self) -> Result<SiteSettings, &'static str> {
         let login = match (self.text("mail.user"), self.text("mail.password")) {
             (Some(user), Some(password)) => Some((user.to_owned(), Zeroizing::new(password.to_owned()))),
             (None, None) => None,
@@ -183,7 +184,7 @@ fn server(given: &Given) -> Option<(MailSecurity, String, u16)> {
 }
 
 /// Returns whether a text is an e-mail address in ASCII that needs no quoting in SMTP or in a header.
-pub(crate) fn is_mail_address(text: &str) -> bool {
+pub fn is_mail_address(text: &str) -> bool {
     let has_only = |part: &str, others: &[u8]| {
         let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || others.contains(&byte);
         part.split('.').all(|word| !word.is_empty() && word.bytes().all(is_allowed))

@@ -54,7 +54,7 @@ pub fn show_size(bytes: u64) -> String {
 }
 
 /// Formats a size with one decimal digit, in the largest unit that gives at least 1.
-pub(crate) fn about_size(bytes: u64) -> String {
+pub fn about_size(bytes: u64) -> String {
     match SIZES.iter().take(4).find(|(_, factor)| bytes >= *factor) {
         Some((unit, factor)) => format!("{:.1} {unit}", bytes as f64 / *factor as f64),
         None => format!("{bytes} B"),

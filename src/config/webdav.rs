@@ -49,17 +49,20 @@ fn origin(given: &Given) -> Option<String> {
 
 impl Loaded {
     /// Returns the address of the WebDAV listener, if there is one.
-    pub(crate) fn webdav_address(&self) -> Option<SocketAddr> {
+    #[doc(hidden)]
+    pub fn webdav_address(&self) -> Option<SocketAddr> {
         address(&self.given("webdav.address")?).flatten()
     }
 
     /// Returns the setting `webdav.fingerprint`, or an empty text.
-    pub(crate) fn webdav_fingerprint(&self) -> &str {
+    #[doc(hidden)]
+    pub fn webdav_fingerprint(&self) -> &str {
         self.text("webdav.fingerprint").unwrap_or_default()
     }
 
     /// Returns the addresses at which people reach WebDAV and the console, if the settings name them.
-    pub(crate) fn public_urls(&self) -> (Option<String>, Option<String>) {
+    #[doc(hidden)]
+    pub fn public_urls(&self) -> (Option<String>, Option<String>) {
         (
             self.given("webdav.url").and_then(|given| origin(&given)),
             self.given("console.url").and_then(|given| url(&given)),

@@ -16,11 +16,11 @@ const PARALLEL: std::ops::RangeInclusive<usize> = 1..=250;
 
 /// Options that replace what the client finds out by itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(crate) struct WebhookOptions {
+pub struct WebhookOptions {
     /// Time that the hook has for one event.
-    pub(crate) timeout: Option<Duration>,
+    pub timeout: Option<Duration>,
     /// Maximum number of requests at the same time.
-    pub(crate) parallel: Option<usize>,
+    pub parallel: Option<usize>,
 }
 
 impl WebhookOptions {
@@ -52,7 +52,8 @@ impl EventTarget {
         Ok(())
     }
 
-    pub(crate) fn webhook_options(&self) -> WebhookOptions {
+    #[doc(hidden)]
+    pub fn webhook_options(&self) -> WebhookOptions {
         self.query
             .split('#')
             .skip(1)
@@ -61,7 +62,8 @@ impl EventTarget {
     }
 
     /// Returns the query without the options.
-    pub(crate) fn url_query(&self) -> &str {
+    #[doc(hidden)]
+    pub fn url_query(&self) -> &str {
         self.query.split('#').next().unwrap_or_default()
     }
 }

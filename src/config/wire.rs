@@ -103,7 +103,8 @@ pub(super) fn is_origin_pattern(text: &str) -> bool {
 
 impl Loaded {
     /// Returns the origins that may use buckets without CORS rules, in the form that browsers send.
-    pub(crate) fn cors_origins(&self) -> Vec<String> {
+    #[doc(hidden)]
+    pub fn cors_origins(&self) -> Vec<String> {
         let origins = self.texts(CORS_ORIGINS).iter().filter(|origin| *origin != "off");
         origins.map(|origin| origin.trim_end_matches('/').to_ascii_lowercase()).collect()
     }

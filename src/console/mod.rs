@@ -59,7 +59,7 @@ use crate::s3::error::Error;
 pub use administration::AdminApi;
 pub use administration::AdminReply;
 pub use administration::AdminRequest;
-pub(crate) use site::PublicSite;
+pub use site::PublicSite;
 
 /// Security policy of everything that is not a file of the page.
 const CONFINED: &str =
@@ -112,7 +112,8 @@ impl Console {
 
     /// Sets name, logo and mail server of the site.
     #[must_use]
-    pub(crate) fn with_site(self, site: PublicSite) -> Self {
+    #[doc(hidden)]
+    pub fn with_site(self, site: PublicSite) -> Self {
         Self { site: Some(site), ..self }
     }
 

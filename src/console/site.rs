@@ -19,12 +19,12 @@ const LOGO_BYTES_MAX: u64 = 64 << 10;
 
 /// The settings of the site with its logo.
 #[derive(Default)]
-pub(crate) struct PublicSite {
+pub struct PublicSite {
     pub(super) settings: SiteSettings,
     /// Content type and content.
     pub(super) logo: Option<(&'static str, Bytes)>,
     /// The setting `webdav.url` and the port of WebDAV, if it has a listener.
-    pub(crate) webdav: Option<(Option<String>, u16)>,
+    pub webdav: Option<(Option<String>, u16)>,
 }
 
 /// Purpose of a mail.
@@ -39,7 +39,7 @@ pub(super) enum MailKind {
 
 impl PublicSite {
     /// Reads the logo. The error names the setting and the file.
-    pub(crate) fn load(settings: SiteSettings) -> Result<Self, String> {
+    pub fn load(settings: SiteSettings) -> Result<Self, String> {
         let Some(path) = &settings.logo else { return Ok(Self { settings, logo: None, webdav: None }) };
         let failed =
             |cause: &dyn std::fmt::Display| format!("console.logo: cannot use {}: {cause}", path.display());

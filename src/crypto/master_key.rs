@@ -57,7 +57,8 @@ impl MasterKey {
     }
 
     /// Returns a digest of a secret. Without this key, the digest does not help to guess the secret.
-    pub(crate) fn fingerprint(&self, secret: &str) -> u64 {
+    #[doc(hidden)]
+    pub fn fingerprint(&self, secret: &str) -> u64 {
         let digest = derive_key(&self.derive("fingerprint").key, secret.as_bytes());
         digest.first_chunk().copied().map_or(0, u64::from_be_bytes)
     }

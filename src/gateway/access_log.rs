@@ -33,7 +33,7 @@ pub struct PendingLogEntry {
 }
 
 /// Creates the entry of a request if its bucket has logging enabled. `protocol` begins the name of the operation.
-pub(crate) fn begin_entry(
+pub fn begin_entry(
     service: &Service,
     request: &Request<'_>,
     bucket: &Bucket,

@@ -48,7 +48,7 @@ const AUDITED_BY_IAM: [&str; 5] = [
 const ATTEMPTS_LIMIT: &str = "attempts";
 
 /// A request that has passed [`Gateway::admit`].
-pub(crate) struct Admitted<'a> {
+pub struct Admitted<'a> {
     pub(super) gateway: &'a Gateway,
     pub(super) arrival: Arrival<'a>,
     sender: VerifiedSender,
@@ -60,7 +60,7 @@ pub(crate) struct Admitted<'a> {
 }
 
 /// An operation of S3 that waits for its authorization.
-pub(crate) struct PendingOperation<'a, 'r> {
+pub struct PendingOperation<'a, 'r> {
     admitted: &'a Admitted<'r>,
     context: RequestContext<'a>,
 }
@@ -98,7 +98,7 @@ impl<'r> Admitted<'r> {
     }
 
     /// Returns the sender of the request.
-    pub(crate) const fn identity(&self) -> &Identity {
+    pub const fn identity(&self) -> &Identity {
         &self.sender.identity
     }
 
@@ -108,12 +108,12 @@ impl<'r> Admitted<'r> {
     }
 
     /// Returns address and TLS state of the client.
-    pub(crate) const fn client(&self) -> ClientInfo {
+    pub const fn client(&self) -> ClientInfo {
         self.arrival.client
     }
 
     /// Prepares an operation of S3. Conditions of policies read `values`.
-    pub(crate) fn operation<'a>(
+    pub fn operation<'a>(
         &'a self,
         operation: Operation,
         values: &'a dyn RequestValues,
@@ -123,7 +123,7 @@ impl<'r> Admitted<'r> {
 
     /// Runs a call of IAM, STS or an admin API. An anonymous call that is denied has sent a wrong password or token,
     /// and counts as a failed authentication.
-    pub(crate) async fn call<T>(
+    pub async fn call<T>(
         &self,
         name: &str,
         run: impl AsyncFnOnce(&Service, RequestContext<'_>) -> Result<T, Error>,
@@ -153,7 +153,7 @@ impl<'r> Admitted<'r> {
     }
 
     /// Starts an archive of these keys and folders. The archive authorizes each of its objects.
-    pub(crate) async fn zip(&self, bucket: BucketName, items: Vec<String>) -> Result<ZipStream, Error> {
+    pub async fn zip(&self, bucket: BucketName, items: Vec<String>) -> Result<ZipStream, Error> {
         let (arrival, VerifiedSender { identity, caller, signed, .. }) = (self.arrival, &self.sender);
         let header = |name: &'static str| Some((name, latin1(arrival.request.bytes(name)?).into_owned()));
         let input = zip::Input {
@@ -202,7 +202,7 @@ impl<'r> Admitted<'r> {
 
 impl PendingOperation<'_, '_> {
     /// Authorizes the operation. Returns its context, and the rows of the buckets that it names.
-    pub(crate) async fn authorize<'a>(
+    pub async fn authorize<'a>(
         &'a self,
         request: OperationRequest<'a>,
     ) -> Result<(OperationContext<'a>, RequestBuckets), Error> {

@@ -58,7 +58,7 @@ impl Admitted<'_> {
     }
 
     /// Reserves the memory for a document of this size.
-    pub(crate) async fn reserve_bytes(&self, bytes: usize) -> Result<BudgetUnits, Error> {
+    pub async fn reserve_bytes(&self, bytes: usize) -> Result<BudgetUnits, Error> {
         let units = u32::try_from(bytes).unwrap_or(u32::MAX);
         // Boxed, because its future would enlarge that of every request.
         Box::pin(self.gateway.budgets.documents.reserve(&self.holder(), units)).await

@@ -6,13 +6,13 @@ macro_rules! entrances {
     ($($(#[$doc:meta])* $entrance:ident $name:literal $service:literal $protocol:literal;)*) => {
         /// A way in which a request can enter the server. `api/tests/entrances.rs` tries each of them.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-        pub(crate) enum Entrance {
+        pub enum Entrance {
             $($(#[$doc])* $entrance,)*
         }
 
         impl Entrance {
             #[cfg(test)]
-            pub(crate) const ALL: &[Self] = &[$(Self::$entrance,)*];
+            pub const ALL: &[Self] = &[$(Self::$entrance,)*];
 
             /// Returns the operation in logs and metrics, for requests that are no operation of S3.
             pub(super) const fn name(self) -> &'static str {

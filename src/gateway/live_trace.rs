@@ -39,7 +39,7 @@ const IDLE: Duration = Duration::from_secs(1);
 
 /// A request that has ended, as `docs/openapi.json` describes it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct TracedRequest {
+pub struct TracedRequest {
     /// Time at which the request arrived.
     pub time: String,
     pub request_id: String,
@@ -73,11 +73,11 @@ impl TracedRequest {
 }
 
 /// Decides whether a follower wants an entry. It runs in the request, so it must be quick.
-pub(crate) type TraceFilter = Box<dyn Fn(&TracedRequest) -> bool + Send + Sync>;
+pub type TraceFilter = Box<dyn Fn(&TracedRequest) -> bool + Send + Sync>;
 
 /// Entries for a follower.
 #[derive(Default)]
-pub(crate) struct TraceBatch {
+pub struct TraceBatch {
     pub entries: Vec<Arc<TracedRequest>>,
     /// Number of entries after these that did not fit into the queue.
     pub dropped: u64,
@@ -91,13 +91,13 @@ struct TraceQueue {
 
 /// The followers of a server.
 #[derive(Default)]
-pub(crate) struct LiveTrace {
+pub struct LiveTrace {
     is_followed: AtomicBool,
     queues: Mutex<Vec<Weak<TraceQueue>>>,
 }
 
 /// Gets entries until it is dropped.
-pub(crate) struct TraceFollower {
+pub struct TraceFollower {
     trace: Arc<LiveTrace>,
     queue: Arc<TraceQueue>,
 }
@@ -109,7 +109,7 @@ impl LiveTrace {
     }
 
     /// Adds a follower, which gets the requests that arrive from now on.
-    pub(crate) fn follow(self: &Arc<Self>, filter: TraceFilter) -> Result<TraceFollower, Error> {
+    pub fn follow(self: &Arc<Self>, filter: TraceFilter) -> Result<TraceFollower, Error> {
         let mut queues = self.queues.lock();
         if queues.len() >= FOLLOWERS_MAX {
             let message = format!("{FOLLOWERS_MAX} clients already trace this server.");
@@ -139,7 +139,7 @@ impl LiveTrace {
 
 impl TraceFollower {
     /// Waits for entries. After [`IDLE`], it returns an empty batch.
-    pub(crate) async fn next(&self) -> TraceBatch {
+    pub async fn next(&self) -> TraceBatch {
         let began = timer::now();
         loop {
             timer::sleep(INTERVAL).await;

@@ -19,7 +19,7 @@ mod admitted;
 mod budgets;
 mod client_info;
 mod entrance;
-pub(crate) mod live_trace;
+pub mod live_trace;
 pub(crate) mod proof;
 pub mod query;
 pub mod rate_limit;
@@ -29,7 +29,7 @@ mod refusal;
 pub mod request;
 pub mod request_log;
 mod request_queue;
-pub(crate) mod signed_host;
+pub mod signed_host;
 
 use std::sync::Arc;
 
@@ -60,7 +60,7 @@ pub use client_info::ClientInfo;
 pub(crate) use entrance::Entrance;
 
 /// State that the requests of all entrances share.
-pub(crate) struct Gateway {
+pub struct Gateway {
     service: Arc<Service>,
     verifier: Verifier,
     pub metrics: Arc<Metrics>,
@@ -76,7 +76,7 @@ pub(crate) struct Gateway {
 
 /// A request whose sender is not authenticated yet, as the audit log describes it.
 #[derive(Clone, Copy)]
-pub(crate) struct Arrival<'a> {
+pub struct Arrival<'a> {
     pub id: RequestId,
     pub client: ClientInfo,
     pub request: &'a Request<'a>,
@@ -107,7 +107,7 @@ impl<'a> Arrival<'a> {
 
 impl Gateway {
     /// Creates the gateway. The subdomains of `domains` are bucket names.
-    pub(crate) fn new(
+    pub fn new(
         service: Arc<Service>,
         verifier: Verifier,
         domains: &[String],

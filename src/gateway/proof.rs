@@ -35,7 +35,7 @@ use crate::store::records::SharedAccess;
 
 /// Place of the credentials of a request. Only this file can implement it, because only it creates a
 /// [`VerifiedSender`].
-pub(crate) trait Proof {
+pub trait Proof {
     /// Results of the verification that the entrance needs.
     type Verified;
 
@@ -46,7 +46,7 @@ pub(crate) trait Proof {
 type Verification<P> = Result<(VerifiedSender, <P as Proof>::Verified), Error>;
 
 /// Sender of a request, authenticated or anonymous.
-pub(crate) struct VerifiedSender {
+pub struct VerifiedSender {
     pub(super) identity: Identity,
     /// Contains the policies of the sender.
     pub(super) caller: ClaimedCaller,
@@ -56,7 +56,7 @@ pub(crate) struct VerifiedSender {
 }
 
 /// Credentials are ignored, and the sender is anonymous.
-pub(crate) struct NoCredentials;
+pub struct NoCredentials;
 
 impl Proof for NoCredentials {
     type Verified = ();
@@ -68,7 +68,7 @@ impl Proof for NoCredentials {
 }
 
 /// A signature in the headers or in the query. A request without one is anonymous.
-pub(crate) struct HeadSignature;
+pub struct HeadSignature;
 
 impl Proof for HeadSignature {
     /// The verification of the body that the signature requires.
@@ -111,7 +111,7 @@ fn verify_head(
 }
 
 /// Like [`HeadSignature`], but anonymous requests are refused.
-pub(crate) struct RequiredSignature;
+pub struct RequiredSignature;
 
 impl Proof for RequiredSignature {
     /// The verification of the body, and the secret key of the sender.
@@ -125,7 +125,7 @@ impl Proof for RequiredSignature {
 }
 
 /// The bearer token that `mc admin prometheus generate` makes from an access key. Anonymous requests are refused.
-pub(crate) struct BearerToken;
+pub struct BearerToken;
 
 impl Proof for BearerToken {
     type Verified = ();
@@ -148,7 +148,7 @@ impl Proof for BearerToken {
 }
 
 /// A signature that covers the body, as in IAM and STS. A request without one is anonymous.
-pub(crate) struct BodySignature<F>(pub F);
+pub struct BodySignature<F>(pub F);
 
 impl<F: Future<Output = Result<Vec<u8>, Error>>> Proof for BodySignature<F> {
     /// The body.
@@ -167,7 +167,7 @@ impl<F: Future<Output = Result<Vec<u8>, Error>>> Proof for BodySignature<F> {
 }
 
 /// A signature in the fields of a POST form. The future returns the fields, and the rest of the form.
-pub(crate) struct FormSignature<F>(pub F);
+pub struct FormSignature<F>(pub F);
 
 impl<F, Fields, Rest> Proof for FormSignature<F>
 where
@@ -191,7 +191,7 @@ where
 }
 
 /// The token of a share link for downloads that has no password. The sender is a visitor of the link.
-pub(crate) struct LinkToken<'a>(pub &'a str);
+pub struct LinkToken<'a>(pub &'a str);
 
 impl Proof for LinkToken<'_> {
     /// The link.
@@ -231,7 +231,7 @@ impl Proof for LinkToken<'_> {
 
 /// A name and a secret in the header `Authorization` (RFC 7617), for a path of the sender's drive. Without a path, credentials are
 /// ignored.
-pub(crate) struct BasicCredentials<'a>(pub Option<&'a DrivePath>);
+pub struct BasicCredentials<'a>(pub Option<&'a DrivePath>);
 
 impl Proof for BasicCredentials<'_> {
     /// The place that the path names. It depends on the sender, and decides which bucket logs the request.

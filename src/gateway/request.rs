@@ -54,7 +54,8 @@ const SIGNING: [&str; 7] = [
 
 impl<'a> Request<'a> {
     /// Creates the head. Returns `InvalidURI` if the query cannot be decoded.
-    pub(crate) fn parse(
+    #[doc(hidden)]
+    pub fn parse(
         method: &'a str,
         path: &'a str,
         raw_query: &'a str,

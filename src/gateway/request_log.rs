@@ -35,7 +35,7 @@ use crate::sys::trace::RequestTrace;
 const CLIENT_GONE: u16 = 499;
 
 /// Parts of a request that the log needs, even if the request cannot be parsed.
-pub(crate) trait RequestSummary {
+pub trait RequestSummary {
     /// Returns method and path as the client sent them.
     fn method_and_path(&self) -> (&str, &str);
 
@@ -63,7 +63,8 @@ pub struct RequestLog {
     /// Entrance of the request; `None` until the gateway is asked to admit it.
     pub(super) entrance: Option<Entrance>,
     /// Bucket of the request, as the gateway read it. Its CORS rules also apply to errors.
-    pub(crate) bucket: Option<Arc<Bucket>>,
+    #[doc(hidden)]
+    pub bucket: Option<Arc<Bucket>>,
     /// Address and TLS state of the client.
     pub client: ClientInfo,
     /// Identity of the caller; `None` until the request is authenticated.
@@ -111,7 +112,8 @@ impl RequestFields {
 
 impl RequestLog {
     /// Starts the entry when the request arrives.
-    pub(crate) fn start(
+    #[doc(hidden)]
+    pub fn start(
         metrics: Arc<Metrics>,
         tracer: Option<&SdkTracer>,
         id: RequestId,

@@ -24,7 +24,7 @@ const OTHER_PREFIX: &str = "The server does not try the path prefix in X-Forward
 
 /// Verifies the signature of a request with `verify`. If it does not match, tries the other hosts and paths that the client may have signed.
 /// Returns the first error if none matches. Bucket names are subdomains of `domains`.
-pub(crate) fn verify<T>(
+pub fn verify<T>(
     request: &Request<'_>,
     headers: &[(&str, &[u8])],
     client: &ClientInfo,

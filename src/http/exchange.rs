@@ -32,7 +32,7 @@ use crate::s3::operation::Operation;
 use crate::sys::peer::Peer;
 
 /// The application of a listener.
-pub(crate) trait FrontEnd {
+pub trait FrontEnd {
     /// Lets the gateway admit a request, and answers it.
     async fn handle(
         &self,
@@ -49,7 +49,7 @@ pub(crate) trait FrontEnd {
 }
 
 /// Answers a request. All log lines that it causes have its id, and its stages are part of its trace.
-pub(crate) async fn serve(
+pub async fn serve(
     gateway: &Gateway,
     front_end: &impl FrontEnd,
     head: &HttpRequest,

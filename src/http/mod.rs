@@ -9,7 +9,7 @@
 pub mod body;
 pub(crate) mod exchange;
 pub mod guard;
-pub(crate) mod head;
+pub mod head;
 pub mod limits;
 mod released;
 pub mod reply;

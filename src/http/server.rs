@@ -129,7 +129,7 @@ where
 }
 
 /// Runs a server until it is stopped. `started` gets its handle when all workers exist, and is dropped if one cannot start.
-pub(crate) async fn run(
+pub async fn run(
     mut server: actix_web::dev::Server,
     started: oneshot::Sender<ServerHandle>,
 ) -> io::Result<()> {

@@ -34,7 +34,7 @@ macro_rules! allows {
 pub const EVERYTHING: &str = allows!("*");
 
 /// Returns whether a policy is [`EVERYTHING`], in any spelling.
-pub(crate) fn allows_everything(policy: &str) -> bool {
+pub fn allows_everything(policy: &str) -> bool {
     let parsed = |text: &str| {
         serde_json::from_str::<serde_json::Value>(&text.replace("[\"*\"]", "\"*\"")).unwrap_or_default()
     };

@@ -38,11 +38,11 @@ use crate::sys::timer;
 const RELOAD: Duration = Duration::from_secs(5 * 60);
 
 /// The result of a check of a name and a secret.
-pub(crate) struct BasicCaller {
-    pub(crate) identity: Identity,
-    pub(crate) caller: ClaimedCaller,
+pub struct BasicCaller {
+    pub identity: Identity,
+    pub caller: ClaimedCaller,
     /// `false` for an access key.
-    pub(crate) is_person: bool,
+    pub is_person: bool,
 }
 
 /// A name and a secret that a client has sent.
@@ -116,7 +116,8 @@ fn wrong(login: &str, exists: bool) -> Error {
 
 impl IamService {
     /// Verifies a name and a secret. The name of a user in another account than the main one is `ACCOUNT/USER`.
-    pub(crate) async fn authenticate_basic(
+    #[doc(hidden)]
+    pub async fn authenticate_basic(
         &self,
         login: &str,
         secret: &Secret,

@@ -151,7 +151,8 @@ impl ClaimedCaller {
     }
 
     /// Returns the lineage of the credentials.
-    pub(crate) fn lineage(&self) -> Option<&Lineage> {
+    #[doc(hidden)]
+    pub fn lineage(&self) -> Option<&Lineage> {
         self.caller.as_ref().ok().map(|caller| &caller.lineage)
     }
 

@@ -70,7 +70,7 @@ pub async fn start(service: &IamService, context: &RequestContext<'_>) -> Result
 }
 
 /// Like [`start`]. With `stays`, a new session lasts 30 days; a renewal cannot make a session that long.
-pub(crate) async fn start_with(
+pub async fn start_with(
     service: &IamService,
     context: &RequestContext<'_>,
     stays: bool,

@@ -174,7 +174,8 @@ impl<'a> IamContext<'a> {
     }
 
     /// Refuses a caller whose policies do not mention the action, before the work that it takes to learn the resource.
-    pub(crate) fn require_possible(&self) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub fn require_possible(&self) -> Result<(), Error> {
         match self.context.may_be_allowed(self.action) {
             true => Ok(()),
             false => Err(self.deny(self.action, "*")),
@@ -182,7 +183,8 @@ impl<'a> IamContext<'a> {
     }
 
     /// Checks that no policy denies this action on a bucket that may become a home folder.
-    pub(crate) fn require_no_deny_on_homes(&self, action: &str) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub fn require_no_deny_on_homes(&self, action: &str) -> Result<(), Error> {
         IamContext { action, ..*self }.require_no_deny_below("arn:aws:s3:::home-", &ConditionKeys::default())
     }
 

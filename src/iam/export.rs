@@ -44,22 +44,23 @@ use crate::store::records::User;
 
 /// The identities and bucket settings of a deployment.
 #[derive(Default, Serialize, Deserialize)]
-pub(crate) struct ExportedSetup {
-    pub(crate) setup: SetupFile,
+pub struct ExportedSetup {
+    pub setup: SetupFile,
     /// Number of the things that a setup file cannot have, by their description.
-    pub(crate) left_out: BTreeMap<String, u64>,
+    pub left_out: BTreeMap<String, u64>,
 }
 
 impl ExportedSetup {
     /// Counts a thing that the export lacks.
-    pub(crate) fn leave_out(&mut self, what: &str) {
+    pub fn leave_out(&mut self, what: &str) {
         *self.left_out.entry(what.to_owned()).or_default() += 1;
     }
 }
 
 impl IamService {
     /// Adds all identities of these accounts. The caller has checked that the root user asks.
-    pub(crate) async fn export(
+    #[doc(hidden)]
+    pub async fn export(
         &self,
         accounts: &[Account],
         has_secrets: bool,

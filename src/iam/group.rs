@@ -159,7 +159,7 @@ pub async fn delete(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
 }
 
 /// Deletes a group without users, and detaches its managed policies.
-pub(crate) async fn delete_with_attachments(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
+pub async fn delete_with_attachments(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
     let (group, users) = get(call, name, &Paging::new(None, Some(1))?).await?;
     // A group with users keeps its policies, and the deletion fails.
     for arn in group.policies.attached.iter().filter(|_| users.items.is_empty()) {

@@ -68,7 +68,7 @@ pub async fn of(service: &IamService, caller: &Caller) -> Result<Option<HomeFold
 
 /// Records that the bucket of a home folder exists and has its quota. If another request changes the login meanwhile, the next
 /// sign-in does it.
-pub(crate) async fn confirm(
+pub async fn confirm(
     service: &IamService,
     caller: &Caller,
     created: &HomeFolder,

@@ -256,7 +256,7 @@ pub async fn register(
 }
 
 /// Like [`register`], with the profile of the new user. Also returns the sealed hash of the password.
-pub(crate) async fn register_with(
+pub async fn register_with(
     service: &IamService,
     context: &RequestContext<'_>,
     input: &Registration<'_>,

@@ -22,7 +22,7 @@ use crate::store::records::User;
 const BYTES_MAX: usize = 255;
 
 /// Returns a stored name as clients of MinIO spell it.
-pub(crate) fn original(stored: &str) -> Cow<'_, str> {
+pub fn original(stored: &str) -> Cow<'_, str> {
     percent_decode_str(stored).decode_utf8_lossy()
 }
 
@@ -45,7 +45,7 @@ pub(super) fn escape(name: &str) -> Option<String> {
 }
 
 /// Returns the name under which an entity with exactly this name is stored, or will be.
-pub(crate) async fn stored<E: Entity>(call: &IamContext<'_>, name: &str) -> Result<Name, Error> {
+pub async fn stored<E: Entity>(call: &IamContext<'_>, name: &str) -> Result<Name, Error> {
     Ok(find::<E>(call, name).await?.0)
 }
 
@@ -70,7 +70,7 @@ pub(super) async fn find<E: Entity>(call: &IamContext<'_>, name: &str) -> Result
 }
 
 /// Returns the ARN of a policy. A policy of the account goes before an AWS managed policy with the same name.
-pub(crate) async fn policy_arn(call: &IamContext<'_>, name: &str) -> Result<String, Error> {
+pub async fn policy_arn(call: &IamContext<'_>, name: &str) -> Result<String, Error> {
     Ok(match find::<ManagedPolicy>(call, name).await? {
         (_, Some(record)) => record.arn(call.account),
         (stored, None) => policy::arn_of(call.account, &stored),

@@ -34,14 +34,14 @@ mod context;
 mod derived_key;
 mod document;
 pub mod entity;
-pub(crate) mod export;
-pub(crate) mod external;
+pub mod export;
+pub mod external;
 pub mod federation_token;
 pub mod group;
 pub mod home;
 mod home_policy;
 mod id;
-pub(crate) mod import;
+pub mod import;
 pub mod inline;
 pub mod invitation;
 mod key_uses;
@@ -50,15 +50,15 @@ mod load_caller;
 mod load_session;
 mod login;
 pub mod login_profile;
-pub(crate) mod minio_name;
+pub mod minio_name;
 mod name;
 pub mod oidc_provider;
-pub(crate) mod own_session;
+pub mod own_session;
 mod page;
 mod password_attempts;
 mod password_hasher;
 pub mod password_policy;
-pub(crate) mod people;
+pub mod people;
 pub mod policy;
 pub mod policy_version;
 mod principal_ids;
@@ -110,7 +110,7 @@ pub use page::Paging;
 pub use provider_keys::DocumentFetcher;
 pub use provider_keys::FetchFuture;
 pub use request_context::RequestContext;
-pub(crate) use request_context::budget_holder;
+pub use request_context::budget_holder;
 
 /// Credentials of the operator: the access key of the main account's root user, and the key that encrypts stored secrets.
 pub struct RootCredentials {
@@ -171,7 +171,8 @@ impl IamService {
     }
 
     /// Returns the key that encrypts stored secrets.
-    pub(crate) const fn master_key(&self) -> &MasterKey {
+    #[doc(hidden)]
+    pub const fn master_key(&self) -> &MasterKey {
         &self.root.master_key
     }
 

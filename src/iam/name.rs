@@ -25,7 +25,8 @@ impl Name {
     }
 
     /// Returns the name of an entity that can exist: a name of IAM, or the escaped form of a name from MinIO.
-    pub(crate) fn existing(text: &str, longest: usize) -> Option<Self> {
+    #[doc(hidden)]
+    pub fn existing(text: &str, longest: usize) -> Option<Self> {
         let escaped = || minio_name::escape(&minio_name::original(text)).filter(|escaped| escaped == text);
         Self::new(text, longest).or_else(|| escaped().map(Self))
     }

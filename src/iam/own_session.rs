@@ -19,7 +19,7 @@ const SECONDS_MAX: u32 = 31_536_000;
 /// Returns whether AssumeRole with this ARN asks for a session of the caller itself. An ARN of IAM is a placeholder only for
 /// callers from MinIO, and only if its account does not exist. A role that was deleted must not give way to the caller's own
 /// permissions.
-pub(crate) async fn is_meant(call: &IamContext<'_>, role_arn: Option<&str>) -> Result<bool, Error> {
+pub async fn is_meant(call: &IamContext<'_>, role_arn: Option<&str>) -> Result<bool, Error> {
     let Some(arn) = role_arn.filter(|arn| arn.starts_with("arn:aws:iam:")) else { return Ok(true) };
     let is_from_minio = call.caller.is_operator() || call.context.permissions.has_minio();
     let Some(account) = arn.split(':').nth(4).and_then(|account| account.parse().ok()) else {
@@ -30,7 +30,7 @@ pub(crate) async fn is_meant(call: &IamContext<'_>, role_arn: Option<&str>) -> R
 
 /// Issues the credentials. They need no permission, but a Deny for `sts:AssumeRole` refuses them. As on MinIO, a service account
 /// gets none.
-pub(crate) async fn issue(
+pub async fn issue(
     call: &IamContext<'_>,
     seconds: Option<u32>,
     mut policies: SessionPolicies,

@@ -74,7 +74,8 @@ pub struct CreatePolicyInput {
 
 impl CreatePolicyInput {
     /// Returns the input for a policy without other properties.
-    pub(crate) fn named(name: &Name, document: &str) -> Self {
+    #[doc(hidden)]
+    pub fn named(name: &Name, document: &str) -> Self {
         Self {
             name: name.clone(),
             path: Path::default(),
@@ -145,7 +146,7 @@ pub async fn delete(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
 }
 
 /// Deletes a policy that no entity uses, with all of its versions.
-pub(crate) async fn delete_with_versions(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
+pub async fn delete_with_versions(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
     call.change(async |transaction| {
         let policy: ManagedPolicy = transaction.find(name).await?;
         if policy.versions.len() > 1 {

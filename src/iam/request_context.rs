@@ -40,7 +40,7 @@ pub struct RequestContext<'a> {
 }
 
 /// Returns the name under which budgets and queues count a request with this sender.
-pub(crate) fn budget_holder(identity: &Identity, address: Option<IpAddr>) -> String {
+pub fn budget_holder(identity: &Identity, address: Option<IpAddr>) -> String {
     let Some(caller) = identity.caller() else { return subscriber_address(address).to_string() };
     // The visitors of all links of a user share one budget, which is not that of the user.
     format!("{}{}", caller.user_id(), if is_visitor(caller) { "/visitors" } else { "" })
@@ -59,12 +59,14 @@ impl<'a> RequestContext<'a> {
     }
 
     /// Returns the name under which budgets count the request: that of a user, a role session or an address.
-    pub(crate) fn budget_holder(&self) -> String {
+    #[doc(hidden)]
+    pub fn budget_holder(&self) -> String {
         budget_holder(self.identity, self.source_ip)
     }
 
     /// Returns the values of the condition keys that depend neither on the resource nor on the action.
-    pub(crate) fn conditions(&self, now: Timestamp) -> ConditionContext<'a> {
+    #[doc(hidden)]
+    pub fn conditions(&self, now: Timestamp) -> ConditionContext<'a> {
         ConditionContext {
             now,
             source_ip: self.source_ip,
@@ -92,7 +94,8 @@ impl<'a> RequestContext<'a> {
     }
 
     /// Writes a denied access to the audit log.
-    pub(crate) fn log_denial(&self, access: &RequiredPermission<'_>) {
+    #[doc(hidden)]
+    pub fn log_denial(&self, access: &RequiredPermission<'_>) {
         if audit::logs_denials() {
             let resource = access.resource.arn();
             self.entry(access.action, &resource).refused(ErrorCode::AccessDenied.as_str(), None);

@@ -58,7 +58,7 @@ pub async fn sign_in(
 
 /// Further fields of the sign-in form.
 #[derive(Default, Clone, Copy)]
-pub(crate) struct SignInOptions<'a> {
+pub struct SignInOptions<'a> {
     /// Code of the second factor, or a recovery code.
     pub code: Option<&'a str>,
     /// `true` if the person wants to stay signed in.
@@ -66,7 +66,7 @@ pub(crate) struct SignInOptions<'a> {
 }
 
 /// Like [`sign_in`], with all fields of the form.
-pub(crate) async fn sign_in_with(
+pub async fn sign_in_with(
     service: &IamService,
     context: &RequestContext<'_>,
     credentials: &Credentials,
@@ -98,7 +98,7 @@ pub(crate) async fn sign_in_with(
 
 /// Signs in a person who has registered in this request, if the user still has the hash of that registration. A check of the
 /// password would double the CPU time of a registration, and would wait in the queue of the address.
-pub(crate) async fn after_registration(
+pub async fn after_registration(
     service: &IamService,
     context: &RequestContext<'_>,
     (account, name): (AccountId, &Name),

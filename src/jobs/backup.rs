@@ -17,7 +17,7 @@ use crate::store::Throttle;
 const PAUSE_MAX: Duration = Duration::from_secs(30);
 
 /// Makes backups.
-pub(crate) struct BackupJob {
+pub struct BackupJob {
     store: Arc<Store>,
     pause: Duration,
 }
@@ -33,7 +33,7 @@ impl Throttle for CountingThrottle<'_> {
 }
 
 impl BackupJob {
-    pub(crate) const fn new(store: Arc<Store>) -> Self {
+    pub const fn new(store: Arc<Store>) -> Self {
         Self { store, pause: PAUSE_MAX }
     }
 

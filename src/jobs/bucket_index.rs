@@ -16,14 +16,14 @@ use crate::store::Store;
 const PAUSE: Duration = Duration::from_secs(30);
 
 /// Builds the index of buckets.
-pub(crate) struct BucketIndexJob {
+pub struct BucketIndexJob {
     store: Arc<Store>,
     /// The name after which the running pass continues.
     after: Option<String>,
 }
 
 impl BucketIndexJob {
-    pub(crate) const fn new(store: Arc<Store>) -> Self {
+    pub const fn new(store: Arc<Store>) -> Self {
         Self { store, after: None }
     }
 

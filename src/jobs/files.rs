@@ -19,14 +19,14 @@ const PAUSE: Duration = Duration::from_secs(5);
 const REPORT_TIME: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
 /// Runs the tasks of the file layer.
-pub(crate) struct FileTaskJob {
+pub struct FileTaskJob {
     store: Arc<Store>,
     /// Ids of the tasks that the job has taken.
     taken: Vec<String>,
 }
 
 impl FileTaskJob {
-    pub(crate) const fn new(store: Arc<Store>) -> Self {
+    pub const fn new(store: Arc<Store>) -> Self {
         Self { store, taken: Vec::new() }
     }
 

@@ -25,7 +25,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 const STEP_MAX: Duration = Duration::from_secs(5);
 
 /// Runs on each server in shared mode.
-pub(crate) struct HeartbeatJob {
+pub struct HeartbeatJob {
     store: Arc<Store>,
     description: ServerDescription,
     servers: Vec<KnownServer>,
@@ -33,7 +33,7 @@ pub(crate) struct HeartbeatJob {
 }
 
 impl HeartbeatJob {
-    pub(crate) const fn new(store: Arc<Store>, description: ServerDescription) -> Self {
+    pub const fn new(store: Arc<Store>, description: ServerDescription) -> Self {
         Self { store, description, servers: Vec::new(), last_beat: None }
     }
 
@@ -52,7 +52,7 @@ impl HeartbeatJob {
     }
 
     /// Does the work that is due, within a few seconds.
-    pub(crate) async fn advance(&mut self) {
+    pub async fn advance(&mut self) {
         let work = async {
             self.store.release_expired_blobs().await;
             if self.last_beat.is_none_or(|last| timer::since(last) >= LEASE / 3) {

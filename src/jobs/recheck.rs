@@ -22,7 +22,7 @@ const PAUSE_MIN: Duration = Duration::from_secs(2);
 const PAUSE_MAX: Duration = Duration::from_secs(600);
 
 /// Goes through the repair queue of a part store.
-pub(crate) struct RecheckJob {
+pub struct RecheckJob {
     store: Arc<Store>,
     /// Last row of the running pass, and the start of the pass.
     position: Option<(RowKey, Instant)>,
@@ -32,7 +32,7 @@ pub(crate) struct RecheckJob {
 }
 
 impl RecheckJob {
-    pub(crate) const fn new(store: Arc<Store>) -> Self {
+    pub const fn new(store: Arc<Store>) -> Self {
         Self { store, position: None, is_urgent: false, pause: PAUSE_MIN }
     }
 

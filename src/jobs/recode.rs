@@ -40,7 +40,7 @@ const RETRY_AFTER_MAX: Duration = Duration::from_secs(600);
 const ALL_BLOBS: u8 = 1;
 
 /// Converts blobs.
-pub(crate) struct RecodeJob {
+pub struct RecodeJob {
     store: Arc<Store>,
     /// Pass over the queue. It has priority, because a drain may wait for it.
     queue: RecodePass,
@@ -68,7 +68,7 @@ struct RecodePass {
 }
 
 impl RecodeJob {
-    pub(crate) fn new(store: Arc<Store>) -> Self {
+    pub fn new(store: Arc<Store>) -> Self {
         let placement = store.maintenance().placement();
         Self { store, queue: RecodePass::default(), all: None, placement, is_begun: false }
     }

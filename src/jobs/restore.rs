@@ -16,13 +16,13 @@ use crate::store::Store;
 const PAUSE: Duration = Duration::from_secs(30);
 
 /// Runs restores.
-pub(crate) struct RestoreJob {
+pub struct RestoreJob {
     store: Arc<Store>,
     is_busy: bool,
 }
 
 impl RestoreJob {
-    pub(crate) const fn new(store: Arc<Store>) -> Self {
+    pub const fn new(store: Arc<Store>) -> Self {
         Self { store, is_busy: false }
     }
 

@@ -19,19 +19,19 @@ const PAUSE_ALONE: Duration = Duration::from_secs(30);
 const METRICS_PAUSE: Duration = Duration::from_secs(5);
 
 /// Keeps the standby equal to this site.
-pub(crate) struct SiteJob {
+pub struct SiteJob {
     store: Arc<Store>,
     sender: SiteSender,
 }
 
 /// Updates the metrics of the trash, the backups and the standby. Every server runs it.
-pub(crate) struct RecoveryMetricsJob(pub(crate) Arc<Store>);
+pub struct RecoveryMetricsJob(pub Arc<Store>);
 
 /// A job that changes what a standby gets from its primary, or what both share. It rests unless this site is the primary.
-pub(crate) struct OnPrimary(pub(crate) Arc<Store>, pub(crate) Box<dyn Job>);
+pub struct OnPrimary(pub Arc<Store>, pub Box<dyn Job>);
 
 impl SiteJob {
-    pub(crate) fn new(store: Arc<Store>) -> Self {
+    pub fn new(store: Arc<Store>) -> Self {
         Self { store, sender: SiteSender::default() }
     }
 }

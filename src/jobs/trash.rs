@@ -21,7 +21,7 @@ const PAUSE: Duration = Duration::from_secs(10);
 const REST_FACTOR: u32 = 100;
 
 /// Visits the trash of each bucket.
-pub(crate) struct TrashJob {
+pub struct TrashJob {
     store: Arc<Store>,
     /// Last bucket of this pass that is done.
     after: Option<BucketId>,
@@ -31,7 +31,7 @@ pub(crate) struct TrashJob {
 }
 
 impl TrashJob {
-    pub(crate) fn new(store: Arc<Store>) -> Self {
+    pub fn new(store: Arc<Store>) -> Self {
         Self { store, after: None, total: TrashSize::default(), idle_visits: Duration::ZERO, pause: PAUSE }
     }
 

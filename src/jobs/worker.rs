@@ -118,7 +118,8 @@ impl JobRunner {
     }
 
     /// Like [`Self::start`], but the first steps wait for `delay`. The registry has the jobs at once.
-    pub(crate) fn start_after(
+    #[doc(hidden)]
+    pub fn start_after(
         delay: Duration,
         store: Arc<Store>,
         clock: Arc<dyn Clock>,

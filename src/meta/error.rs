@@ -120,7 +120,8 @@ impl Error {
     }
 
     /// Returns whether a file could not be opened because no file descriptor is free.
-    pub(crate) fn is_too_many_files(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_too_many_files(&self) -> bool {
         match &self.kind {
             MetadataErrorKind::RocksDb(error) => error.as_ref().contains(TOO_MANY_FILES),
             MetadataErrorKind::Io(error) => error.contains(TOO_MANY_FILES),
@@ -136,11 +137,13 @@ impl Error {
         Self::new(operation, what, MetadataErrorKind::RocksDb(error.clone()))
     }
 
-    pub(crate) fn io(operation: &'static str, path: &std::path::Path, error: &std::io::Error) -> Self {
+    #[doc(hidden)]
+    pub fn io(operation: &'static str, path: &std::path::Path, error: &std::io::Error) -> Self {
         Self::new(operation, path.display().to_string(), MetadataErrorKind::Io(error.to_string()))
     }
 
-    pub(crate) fn corrupt(what: impl Into<String>, why: &'static str) -> Self {
+    #[doc(hidden)]
+    pub fn corrupt(what: impl Into<String>, why: &'static str) -> Self {
         Self::new("read", what, MetadataErrorKind::Corrupt(why))
     }
 
@@ -206,16 +209,19 @@ impl Error {
     }
 
     /// Returns whether a change was refused because the server is a read-only trial.
-    pub(crate) const fn is_trial(&self) -> bool {
+    #[doc(hidden)]
+    pub const fn is_trial(&self) -> bool {
         matches!(self.kind, MetadataErrorKind::Trial)
     }
 
-    pub(crate) fn not_primary() -> Self {
+    #[doc(hidden)]
+    pub fn not_primary() -> Self {
         Self::new("commit", "", MetadataErrorKind::NotPrimary)
     }
 
     /// Returns whether a change was refused because another site is the primary.
-    pub(crate) const fn is_not_primary(&self) -> bool {
+    #[doc(hidden)]
+    pub const fn is_not_primary(&self) -> bool {
         matches!(self.kind, MetadataErrorKind::NotPrimary)
     }
 

@@ -21,7 +21,7 @@ const HASHES_MAX: usize = 450_000;
 
 /// The numbers of the last changes of cached rows.
 #[derive(Default)]
-pub(crate) struct Invalidations {
+pub struct Invalidations {
     /// Number of the last change. It increases only under the write lock of the history.
     last: AtomicU64,
     history: RwLock<ChangeHistory>,
@@ -40,11 +40,11 @@ struct ChangeHistory {
 
 /// The rows that a cached value was built from.
 #[derive(Debug)]
-pub(crate) struct Dependencies {
+pub struct Dependencies {
     /// Number of the last change before the rows were read, or were found unchanged.
-    pub(crate) checked_at: AtomicU64,
+    pub checked_at: AtomicU64,
     /// `None` stands for all rows.
-    pub(crate) hashes: Option<Box<[u32]>>,
+    pub hashes: Option<Box<[u32]>>,
 }
 
 /// Servers that share a database exchange these hashes, so the function must not change.
@@ -64,17 +64,17 @@ fn is_cached(key: &RowKey) -> bool {
 }
 
 /// Returns the hashes that a commit must mark if it changes this row.
-pub(crate) fn hashes_of(key: &RowKey) -> impl Iterator<Item = u32> {
+pub fn hashes_of(key: &RowKey) -> impl Iterator<Item = u32> {
     is_cached(key).then(|| prefixes(key).chain([key.bytes()]).map(hash)).into_iter().flatten()
 }
 
 /// Returns the hash on which the read of a row depends. `None` if changes of the row are not numbered.
-pub(crate) fn hash_of_row(key: &RowKey) -> Option<u32> {
+pub fn hash_of_row(key: &RowKey) -> Option<u32> {
     is_cached(key).then(|| hash(key.bytes()))
 }
 
 /// Like [`hash_of_row`], for a scan of the rows that begin with a prefix.
-pub(crate) fn hash_of_scan(prefix: &RowKey) -> Option<u32> {
+pub fn hash_of_scan(prefix: &RowKey) -> Option<u32> {
     prefixes(prefix).next_back().filter(|_| is_cached(prefix)).map(hash)
 }
 
@@ -96,12 +96,12 @@ impl ChangeHistory {
 
 impl Invalidations {
     /// Invalidates the values that depend on these hashes. Their change must be visible, and not acknowledged yet.
-    pub(crate) fn invalidate(&self, hashes: &[u32]) {
+    pub fn invalidate(&self, hashes: &[u32]) {
         self.advance(|history, number| hashes.iter().for_each(|hash| history.add(*hash, number)));
     }
 
     /// Invalidates all values.
-    pub(crate) fn invalidate_all(&self) {
+    pub fn invalidate_all(&self) {
         self.advance(|history, number| history.unknown_until = number);
     }
 
@@ -113,12 +113,12 @@ impl Invalidations {
     }
 
     /// Returns the number of the last change. It must be read before the rows.
-    pub(crate) fn last(&self) -> u64 {
+    pub fn last(&self) -> u64 {
         self.last.load(Ordering::Acquire)
     }
 
     /// Returns whether none of the rows of a value has changed.
-    pub(crate) fn is_valid(&self, value: &Dependencies) -> bool {
+    pub fn is_valid(&self, value: &Dependencies) -> bool {
         let (checked_at, last) = (value.checked_at.load(Ordering::Relaxed), self.last());
         if last <= checked_at {
             return true;

@@ -23,14 +23,14 @@ pub struct RowPage {
 }
 
 /// The rows of a replica at one moment.
-pub(crate) struct ReplicaSnapshot<'a> {
+pub struct ReplicaSnapshot<'a> {
     reader: &'a ReplicaReader,
     snapshot: rocksdb::Snapshot<'a>,
 }
 
 impl ReplicaSnapshot<'_> {
     /// Returns the rows of a column family after `after`. The page ends when it has this many rows or bytes.
-    pub(crate) fn rows(
+    pub fn rows(
         &self,
         family: ColumnFamily,
         after: Option<&RowKey>,
@@ -55,7 +55,7 @@ impl ReplicaSnapshot<'_> {
     }
 
     /// Returns those of the rows that exist.
-    pub(crate) fn existing_rows(&self, keys: &[RowKey]) -> Result<Vec<Row>, Error> {
+    pub fn existing_rows(&self, keys: &[RowKey]) -> Result<Vec<Row>, Error> {
         let mut rows = Vec::with_capacity(keys.len());
         for key in keys {
             let value = self.snapshot.get_cf(self.reader.database.family(key.family())?, key.bytes());
@@ -99,7 +99,8 @@ impl MetadataStore {
     }
 
     /// Returns an error if reads are refused, or if no replica is open.
-    pub(crate) fn check_readable(&self) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub fn check_readable(&self) -> Result<(), Error> {
         self.check_open().and_then(|()| self.leader().map(drop))
     }
 
@@ -126,7 +127,8 @@ impl ReplicaReader {
     }
 
     /// Returns the rows as they are now, whatever is committed later.
-    pub(crate) fn rows_of_now(&self) -> ReplicaSnapshot<'_> {
+    #[doc(hidden)]
+    pub fn rows_of_now(&self) -> ReplicaSnapshot<'_> {
         ReplicaSnapshot { reader: self, snapshot: self.snapshot() }
     }
 

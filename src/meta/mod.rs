@@ -30,7 +30,7 @@ mod event;
 mod files;
 mod gathering;
 mod inline;
-pub(crate) mod invalidation;
+pub mod invalidation;
 pub mod keys;
 mod list;
 mod logs;
@@ -48,7 +48,7 @@ mod space;
 mod sql;
 mod status;
 mod transaction;
-pub(crate) mod transfer;
+pub mod transfer;
 mod uploads;
 mod verify;
 mod versions;
@@ -93,30 +93,30 @@ pub use keys::RowKey;
 pub use list::ListItem;
 pub use list::ListPage;
 pub use list::ListQuery;
-pub(crate) use migration::ReplicaSnapshot;
+pub use migration::ReplicaSnapshot;
 pub use migration::RowPage;
 pub use offline::OfflineDatabase;
 pub use offline::Row;
 pub use offline::Rows;
 pub use offline::awaits_rebuild;
 pub use offline::discard;
-pub(crate) use sql::DatabaseState;
-pub(crate) use sql::Garbage;
-pub(crate) use sql::MarkStore;
+pub use sql::DatabaseState;
+pub use sql::Garbage;
+pub use sql::MarkStore;
 pub use sql::SqlMetadataStore;
-pub(crate) use sql::adoption_of;
-pub(crate) use sql::databases::Coverage;
-pub(crate) use sql::databases::DatabaseSummary;
-pub(crate) use sql::databases::Databases;
-pub(crate) use sql::databases::DatabasesSnapshot;
-pub(crate) use sql::databases::MarkStores;
-pub(crate) use sql::databases::MoveReport;
-pub(crate) use sql::deployment_of;
+pub use sql::adoption_of;
+pub use sql::databases::Coverage;
+pub use sql::databases::DatabaseSummary;
+pub use sql::databases::Databases;
+pub use sql::databases::DatabasesSnapshot;
+pub use sql::databases::MarkStores;
+pub use sql::databases::MoveReport;
+pub use sql::deployment_of;
 pub use status::ReplicaPlace;
 pub use status::ReplicaStatus;
 pub use status::Role;
 pub use transaction::Expect;
-pub(crate) use transaction::RowScope;
+pub use transaction::RowScope;
 pub use transaction::Transaction;
 pub use transaction::UsageDelta;
 pub use uploads::UploadPage;
@@ -359,7 +359,8 @@ impl MetadataStore {
     }
 
     /// Returns the last changes of the rows that are cached.
-    pub(crate) fn invalidations(&self) -> &invalidation::Invalidations {
+    #[doc(hidden)]
+    pub fn invalidations(&self) -> &invalidation::Invalidations {
         &self.set.invalidations
     }
 
@@ -371,7 +372,7 @@ impl MetadataStore {
 }
 
 #[cfg(any(test, feature = "testing"))]
-pub(crate) use sql::fixture::TestDatabase;
+pub use sql::fixture::TestDatabase;
 
 #[cfg(test)]
 mod tests;

@@ -53,7 +53,7 @@ impl UsageDelta {
 
 /// With several databases: the place of the rows whose keys do not name their bucket.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(crate) enum RowScope {
+pub enum RowScope {
     /// They belong to the only bucket that the transaction changes.
     #[default]
     Transaction,
@@ -92,7 +92,8 @@ pub struct Transaction {
     /// `true` if it only waits for the transactions before it.
     pub(super) is_barrier: bool,
     /// `true` if it makes a standby equal to its primary.
-    pub(crate) is_from_primary: bool,
+    #[doc(hidden)]
+    pub is_from_primary: bool,
 }
 
 impl Transaction {
@@ -102,7 +103,8 @@ impl Transaction {
     }
 
     /// Creates a transaction that writes nothing to the volumes. It succeeds when all rows that were visible before it are durable.
-    pub(crate) fn barrier() -> Self {
+    #[doc(hidden)]
+    pub fn barrier() -> Self {
         Self { is_barrier: true, ..Self::default() }
     }
 
@@ -112,7 +114,8 @@ impl Transaction {
     }
 
     /// Sets the scope of the expectations and writes that are added from now on.
-    pub(crate) fn set_scope(&mut self, scope: RowScope) {
+    #[doc(hidden)]
+    pub fn set_scope(&mut self, scope: RowScope) {
         self.scopes.push((scope, self.expects.len(), self.writes.len()));
     }
 
@@ -134,7 +137,8 @@ impl Transaction {
     }
 
     /// Expects that a row still has the revision with which it was read. `None` means that there was no row.
-    pub(crate) fn expect_unchanged(&mut self, key: RowKey, revision: Option<u64>) {
+    #[doc(hidden)]
+    pub fn expect_unchanged(&mut self, key: RowKey, revision: Option<u64>) {
         self.expect(match revision {
             Some(revision) => Expect::Revision(key, revision),
             None => Expect::Absent(key),
@@ -143,7 +147,8 @@ impl Transaction {
 
     /// Expects that the quota of a bucket permits all that the transaction has counted. Changes that add neither objects
     /// nor bytes are always permitted.
-    pub(crate) fn expect_quota(&mut self, bucket: BucketId) {
+    #[doc(hidden)]
+    pub fn expect_quota(&mut self, bucket: BucketId) {
         let add = |sum: UsageDelta, write: &Write| match write {
             Write::AddUsage(counted, more) if *counted == bucket => {
                 UsageDelta::new(sum.objects + more.objects, sum.bytes + more.bytes)
@@ -158,7 +163,8 @@ impl Transaction {
 
     /// Returns the rows that the transaction has read, and then writes or deletes. Only those for which `is_wanted` is
     /// true are searched.
-    pub(crate) fn replaced_rows(&self, is_wanted: impl Fn(&RowKey) -> bool) -> Vec<RowKey> {
+    #[doc(hidden)]
+    pub fn replaced_rows(&self, is_wanted: impl Fn(&RowKey) -> bool) -> Vec<RowKey> {
         let is_written = |key: &RowKey| {
             self.writes
                 .iter()
@@ -172,7 +178,8 @@ impl Transaction {
     }
 
     /// Returns the rows that the transaction writes or deletes. A new quota counts as a change of the bucket's row.
-    pub(crate) fn changed_rows(&self) -> impl Iterator<Item = &RowKey> {
+    #[doc(hidden)]
+    pub fn changed_rows(&self) -> impl Iterator<Item = &RowKey> {
         let sets_quota = self.writes.iter().any(|write| matches!(write, Write::Quota(..)));
         let buckets = self.expects.iter().filter_map(move |expect| match expect {
             Expect::Revision(row, _) if sets_quota && row.family() == ColumnFamily::Bucket => Some(row),
@@ -214,7 +221,8 @@ impl Transaction {
     }
 
     /// Like [`Self::add_event`], with the details of the message.
-    pub(crate) fn add_detailed_event(&mut self, event: &DetailedEvent) {
+    #[doc(hidden)]
+    pub fn add_detailed_event(&mut self, event: &DetailedEvent) {
         self.add_to_queue(&event.event.receiver, codec::encode(event));
     }
 
@@ -230,7 +238,8 @@ impl Transaction {
     }
 
     /// Puts an inline body, which is compressed if it shrinks.
-    pub(crate) fn put_compressed_inline(&mut self, blob: BlobId, body: &Bytes) {
+    #[doc(hidden)]
+    pub fn put_compressed_inline(&mut self, blob: BlobId, body: &Bytes) {
         self.put_inline_value(blob, inline::encode_compressed(body).unwrap_or_else(|| inline::encode(body)));
     }
 
@@ -260,7 +269,8 @@ impl Transaction {
     }
 
     /// Changes the counters of a bucket's trash. This never causes a conflict.
-    pub(crate) fn count_trash(&mut self, bucket: BucketId, delta: UsageDelta) {
+    #[doc(hidden)]
+    pub fn count_trash(&mut self, bucket: BucketId, delta: UsageDelta) {
         self.writes.push(Write::AddToCounters(keys::trash::counters(bucket), delta));
     }
 

@@ -24,7 +24,7 @@ const PLAIN_BYTES_MAX: u64 = 256 << 20;
 
 /// The state that a row must get.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Difference {
+pub enum Difference {
     /// The row is missing or different.
     Write(Row),
     /// The row must not exist.
@@ -32,7 +32,7 @@ pub(crate) enum Difference {
 }
 
 impl Difference {
-    pub(crate) const fn key(&self) -> &RowKey {
+    pub const fn key(&self) -> &RowKey {
         match self {
             Self::Write(row) => &row.key,
             Self::Delete(key) => key,
@@ -42,28 +42,28 @@ impl Difference {
 
 /// Bytes that are encoded in one piece, and not one by one.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub(crate) struct RawBytes(pub(crate) Bytes);
+pub struct RawBytes(pub Bytes);
 
 /// Encodes a document.
-pub(crate) fn encode(document: &impl Serialize) -> Vec<u8> {
+pub fn encode(document: &impl Serialize) -> Vec<u8> {
     // Serialising into memory fails only for types that cannot be serialised at all.
     postcard::to_extend(document, Vec::new()).unwrap_or_default()
 }
 
 /// Decodes a document. Returns `None` if the bytes are not one of this type.
-pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
+pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
     postcard::from_bytes(bytes).ok()
 }
 
 /// Encodes and compresses a document.
-pub(crate) fn compress(document: &impl Serialize) -> Option<Vec<u8>> {
+pub fn compress(document: &impl Serialize) -> Option<Vec<u8>> {
     let plain = encode(document);
     let mut compressed = Vec::with_capacity(zstd_safe::compress_bound(plain.len()));
     zstd_safe::compress(&mut compressed, &plain, LEVEL).ok().map(|_| compressed)
 }
 
 /// Decompresses and decodes a document.
-pub(crate) fn decompress<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
+pub fn decompress<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
     let length =
         zstd_safe::get_frame_content_size(bytes).ok()?.filter(|length| *length <= PLAIN_BYTES_MAX)?;
     let mut plain = Vec::with_capacity(length as usize);
@@ -73,12 +73,14 @@ pub(crate) fn decompress<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
 
 impl Row {
     /// Creates a row without a revision.
-    pub(crate) fn of<R: Record>(key: RowKey, record: &R) -> Self {
+    #[doc(hidden)]
+    pub fn of<R: Record>(key: RowKey, record: &R) -> Self {
         Self::new(key, codec::encode(record))
     }
 
     /// Returns a digest of key and content, without the revision. Rows cannot be chosen to collide without the salt.
-    pub(crate) fn digest(&self, salt: &[u8]) -> u64 {
+    #[doc(hidden)]
+    pub fn digest(&self, salt: &[u8]) -> u64 {
         let (key, value) = (self.key.bytes(), self.value());
         let content = match self.key.family() {
             ColumnFamily::Inline => value,

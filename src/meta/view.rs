@@ -109,7 +109,8 @@ impl ReplicaReader {
     }
 
     /// Returns `true` if the data in memory proves that no key begins with `prefix`. This never blocks the thread.
-    pub(crate) fn is_known_empty(&self, prefix: &RowKey) -> bool {
+    #[doc(hidden)]
+    pub fn is_known_empty(&self, prefix: &RowKey) -> bool {
         let Ok(family) = self.database.family(prefix.family()) else { return false };
         let mut options = up_to_the_end(prefix);
         options.set_read_tier(ReadTier::BlockCache);

@@ -46,7 +46,8 @@ impl Service {
     }
 
     /// Returns texts of which one begins the name of each bucket for which [`Self::may_administer`] allows an action.
-    pub(crate) fn administered_prefixes(&self, context: &RequestContext<'_>, action: &str) -> Vec<String> {
+    #[doc(hidden)]
+    pub fn administered_prefixes(&self, context: &RequestContext<'_>, action: &str) -> Vec<String> {
         policy::bucket_prefixes(&AccessRequest {
             identity: context.identity,
             permissions: context.permissions,
@@ -74,7 +75,8 @@ impl Service {
     }
 
     /// Requires that no policy denies an action, for a call that does the same under another name.
-    pub(crate) fn require_not_denied(
+    #[doc(hidden)]
+    pub fn require_not_denied(
         &self,
         context: &RequestContext<'_>,
         permission: &RequiredPermission<'_>,

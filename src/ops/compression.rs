@@ -10,13 +10,15 @@ use crate::store::records::BucketCompression;
 
 impl Service {
     /// Returns whether a bucket compresses new bodies, or `None` if it follows the server.
-    pub(crate) async fn bucket_compression(&self, bucket: &str) -> Result<Option<bool>, Error> {
+    #[doc(hidden)]
+    pub async fn bucket_compression(&self, bucket: &str) -> Result<Option<bool>, Error> {
         let bucket = self.bucket_by_name(bucket).await?;
         Ok(configured::<BucketCompression>(&bucket.record)?.map(|setting| setting.0))
     }
 
     /// Changes this setting. Stored objects stay as they are.
-    pub(crate) async fn set_bucket_compression(
+    #[doc(hidden)]
+    pub async fn set_bucket_compression(
         &self,
         name: &str,
         is_enabled: Option<bool>,
@@ -35,7 +37,8 @@ impl Service {
     }
 
     /// Returns whether buckets without a setting compress new bodies.
-    pub(crate) fn compresses_by_default(&self) -> bool {
+    #[doc(hidden)]
+    pub fn compresses_by_default(&self) -> bool {
         self.store.compresses_by_default()
     }
 }

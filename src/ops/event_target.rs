@@ -64,7 +64,8 @@ impl Service {
     }
 
     /// Returns the store, which has the events that targets have refused.
-    pub(crate) const fn store(&self) -> &Arc<Store> {
+    #[doc(hidden)]
+    pub const fn store(&self) -> &Arc<Store> {
         &self.store
     }
 
@@ -91,7 +92,8 @@ impl Service {
     }
 
     /// Returns the id and the URL of each target that an administrator has added. A URL that cannot be opened is `None`.
-    pub(crate) async fn event_target_urls(
+    #[doc(hidden)]
+    pub async fn event_target_urls(
         &self,
     ) -> Result<Vec<(String, Option<zeroize::Zeroizing<String>>)>, store::Error> {
         let open = |id: &str, sealed: &[u8]| {

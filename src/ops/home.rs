@@ -47,7 +47,8 @@ impl Service {
     }
 
     /// Gives a user a home folder, or changes its quota. Only callers who may set quotas can change one. Returns the bucket.
-    pub(crate) async fn set_home(
+    #[doc(hidden)]
+    pub async fn set_home(
         &self,
         context: &RequestContext<'_>,
         user: &Name,

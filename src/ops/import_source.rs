@@ -10,13 +10,15 @@ use crate::store::records::BucketImportSource;
 
 impl Service {
     /// Returns the name of the server from which a bucket was imported.
-    pub(crate) async fn import_source(&self, bucket: &str) -> Result<Option<String>, Error> {
+    #[doc(hidden)]
+    pub async fn import_source(&self, bucket: &str) -> Result<Option<String>, Error> {
         let bucket = self.bucket_by_name(bucket).await?;
         Ok(configured::<BucketImportSource>(&bucket.record)?.map(|source| source.0))
     }
 
     /// Sets or removes this name.
-    pub(crate) async fn set_import_source(&self, bucket: &str, source: Option<&str>) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub async fn set_import_source(&self, bucket: &str, source: Option<&str>) -> Result<(), Error> {
         let bucket = self.bucket_by_name(bucket).await?;
         let source = source.map(|source| BucketImportSource(source.to_owned()));
         if configured::<BucketImportSource>(&bucket.record)? == source {

@@ -22,7 +22,7 @@ use crate::s3::operation::Operation;
 const KEPT_HEADERS: [&str; 2] = ["user-agent", "referer"];
 
 /// Sender of a request, with all that policies know about it.
-pub(crate) struct LastingAccess {
+pub struct LastingAccess {
     pub service: Arc<Service>,
     pub identity: Identity,
     pub caller: ClaimedCaller,
@@ -35,7 +35,8 @@ pub(crate) struct LastingAccess {
 
 impl<'a> OperationContext<'a> {
     /// Adds the credentials that the gateway has verified.
-    pub(crate) const fn sent_by(mut self, service: &'a Arc<Service>, caller: &'a ClaimedCaller) -> Self {
+    #[doc(hidden)]
+    pub const fn sent_by(mut self, service: &'a Arc<Service>, caller: &'a ClaimedCaller) -> Self {
         self.sender = Some((service, caller));
         self
     }
@@ -49,7 +50,7 @@ impl<'a> OperationContext<'a> {
 
 impl LastingAccess {
     /// Keeps the sender of a request. `caller` has the credentials that the gateway has verified.
-    pub(crate) fn new(service: &Arc<Service>, caller: &ClaimedCaller, context: &RequestContext<'_>) -> Self {
+    pub fn new(service: &Arc<Service>, caller: &ClaimedCaller, context: &RequestContext<'_>) -> Self {
         let header = |name| Some((name, context.request.header(name)?.into_owned()));
         Self {
             service: Arc::clone(service),
@@ -64,7 +65,7 @@ impl LastingAccess {
     }
 
     /// Requires that the credentials are still valid, and that their policies allow an action on everything of this owner.
-    pub(crate) async fn require(
+    pub async fn require(
         &mut self,
         action: &str,
         owner: &str,
@@ -83,7 +84,7 @@ impl LastingAccess {
     }
 
     /// Returns whether the server stops, so that a reply without an end of its own must end.
-    pub(crate) fn must_end(&self) -> bool {
+    pub fn must_end(&self) -> bool {
         self.service.store.has_ended_listening()
     }
 

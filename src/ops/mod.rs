@@ -20,7 +20,7 @@ mod compression;
 pub mod encryption;
 pub mod event_target;
 mod events;
-pub(crate) mod files;
+pub mod files;
 mod home;
 mod import_source;
 mod lasting_access;
@@ -73,8 +73,8 @@ pub use crate::iam::ClaimedCaller;
 pub use crate::iam::Error;
 pub use crate::iam::RequestContext;
 pub use crate::iam::RootCredentials;
-pub(crate) use lasting_access::LastingAccess;
-pub(crate) use original::copies_original;
+pub use lasting_access::LastingAccess;
+pub use original::copies_original;
 
 pub use authorization::required_permissions::OperationRequest;
 pub use authorization::required_permissions::SourceObject;
@@ -177,7 +177,8 @@ impl Service {
 
     /// Lets the people of a directory and of identity providers sign in.
     #[must_use]
-    pub(crate) fn admitting(mut self, sources: crate::iam::external::IdentitySources) -> Self {
+    #[doc(hidden)]
+    pub fn admitting(mut self, sources: crate::iam::external::IdentitySources) -> Self {
         self.iam = self.iam.with_sources(sources);
         self
     }
@@ -231,12 +232,14 @@ impl Service {
     }
 
     /// Checks that a majority of the metadata replicas accepts commits.
-    pub(crate) fn check_majority(&self) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub fn check_majority(&self) -> Result<(), Error> {
         Ok(self.store.check_majority()?)
     }
 
     /// Refuses all but the operator on a retired site. It does not know which access the other site has taken away.
-    pub(crate) fn check_not_retired(&self, identity: &crate::base::Identity) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub fn check_not_retired(&self, identity: &crate::base::Identity) -> Result<(), Error> {
         match self.store.is_retired() && !identity.caller().is_some_and(crate::base::Caller::is_operator) {
             true => Err(Error::with(
                 ErrorCode::AccessDenied,
@@ -247,12 +250,14 @@ impl Service {
     }
 
     /// Returns whether so few volumes have failed that every blob can still be read.
-    pub(crate) fn has_read_quorum(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_read_quorum(&self) -> bool {
         self.store.has_read_quorum()
     }
 
     /// Returns whether the metadata can be read, and whether a load balancer should send requests here.
-    pub(crate) fn reads_and_serves(&self) -> (bool, bool) {
+    #[doc(hidden)]
+    pub fn reads_and_serves(&self) -> (bool, bool) {
         (self.store.check_readable().is_ok(), self.store.check_serving().is_ok())
     }
 

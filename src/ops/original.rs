@@ -22,7 +22,7 @@ pub(super) const fn permission(operation: Operation) -> Option<&'static str> {
 }
 
 /// Returns whether a request copies an original, so that it needs a permission of replication.
-pub(crate) fn copies_original(operation: Operation, request: &dyn RequestValues) -> bool {
+pub fn copies_original(operation: Operation, request: &dyn RequestValues) -> bool {
     permission(operation).is_some() && request.header(ORIGINAL_HEADER).is_some()
 }
 

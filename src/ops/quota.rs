@@ -39,11 +39,11 @@ pub struct BucketUsage {
 }
 
 /// The buckets among which are all that a caller may see.
-pub(crate) struct BucketScope<'a> {
+pub struct BucketScope<'a> {
     /// Canonical id of their owner; `None` for any.
-    pub(crate) owner: Option<&'a str>,
+    pub owner: Option<&'a str>,
     /// One of these texts begins each name.
-    pub(crate) prefixes: Vec<String>,
+    pub prefixes: Vec<String>,
 }
 
 impl Service {
@@ -57,7 +57,8 @@ impl Service {
     }
 
     /// Like [`Self::list_bucket_usage`], for the buckets with a prefix that a caller may see. If there are more, the page is full.
-    pub(crate) async fn list_visible_usage(
+    #[doc(hidden)]
+    pub async fn list_visible_usage(
         &self,
         scope: BucketScope<'_>,
         (wanted, start): (&str, Option<&str>),
@@ -135,7 +136,8 @@ impl Service {
 
     /// Returns a `QuotaExceeded` error that names the limits of the bucket. It does not name the usage, which a caller who
     /// may only write must not learn. A full disk gets the size of the trash. Other errors stay as they are.
-    pub(crate) async fn naming_quota(&self, error: Error, bucket: Option<&Arc<Bucket>>) -> Error {
+    #[doc(hidden)]
+    pub async fn naming_quota(&self, error: Error, bucket: Option<&Arc<Bucket>>) -> Error {
         if error.code == ErrorCode::InsufficientStorage
             && let Ok(TrashSize { bytes: bytes @ 1.., .. }) = self.store.trash().total().await
         {

@@ -50,12 +50,14 @@ impl Service {
     }
 
     /// Returns the pools of the volumes; none with shared engines.
-    pub(crate) fn pools(&self) -> Vec<PoolStatus> {
+    #[doc(hidden)]
+    pub fn pools(&self) -> Vec<PoolStatus> {
         self.store.volumes().pools()
     }
 
     /// Returns the pool that takes objects of the storage class STANDARD.
-    pub(crate) fn standard_pool(&self) -> Option<PoolStatus> {
+    #[doc(hidden)]
+    pub fn standard_pool(&self) -> Option<PoolStatus> {
         let is_hdd = |class| class == Some(VolumeClass::Hdd);
         let wanted = self.store.volume_class("STANDARD") == VolumeClass::Hdd;
         self.pools().into_iter().find(|pool| pool.class.is_none() || is_hdd(pool.class) == wanted)
@@ -68,11 +70,11 @@ impl Service {
 }
 
 /// A bucket with the number of its keys.
-pub(crate) struct CountedBucket {
-    pub(crate) usage: BucketUsage,
-    pub(crate) has_versions: bool,
+pub struct CountedBucket {
+    pub usage: BucketUsage,
+    pub has_versions: bool,
     /// Number of keys. If the bucket has too many versions to count them, each version counts as a key.
-    pub(crate) keys: u64,
+    pub keys: u64,
 }
 
 /// Maximum number of versions that a request reads to count keys: of one bucket, and of all buckets.
@@ -81,7 +83,8 @@ const COUNTED_MAX: u64 = 100_000;
 
 impl Service {
     /// Returns the usage of the first buckets in the order of their names, and whether there are more.
-    pub(crate) async fn first_bucket_usage(&self, limit: usize) -> Result<(Vec<BucketUsage>, bool), Error> {
+    #[doc(hidden)]
+    pub async fn first_bucket_usage(&self, limit: usize) -> Result<(Vec<BucketUsage>, bool), Error> {
         let mut all: Vec<BucketUsage> = Vec::new();
         loop {
             let (buckets, more) = self.list_bucket_usage(all.last().map(|last| last.name.as_str())).await?;
@@ -93,13 +96,14 @@ impl Service {
     }
 
     /// Begins to count the keys of all buckets.
-    pub(crate) fn count_keys(&self) -> KeyCounter {
+    #[doc(hidden)]
+    pub fn count_keys(&self) -> KeyCounter {
         KeyCounter { store: Arc::clone(&self.store), after: None, versions_left: COUNTED_MAX }
     }
 }
 
 /// Counts the keys of all buckets, a page at a time. The counter of a bucket does not tell keys from versions.
-pub(crate) struct KeyCounter {
+pub struct KeyCounter {
     store: Arc<Store>,
     after: Option<String>,
     versions_left: u64,
@@ -107,7 +111,7 @@ pub(crate) struct KeyCounter {
 
 impl KeyCounter {
     /// Returns the next buckets, and whether there are more.
-    pub(crate) async fn next_page(&mut self) -> Result<(Vec<CountedBucket>, bool), Error> {
+    pub async fn next_page(&mut self) -> Result<(Vec<CountedBucket>, bool), Error> {
         let (rows, has_more) = self.store.buckets().list(self.after.as_deref(), "", BUCKETS_MAX).await?;
         let usages = self.store.buckets().usages(&Vec::from_iter(rows.iter().map(|row| row.id))).await?;
         let mut page = Vec::with_capacity(rows.len());

@@ -50,7 +50,8 @@ impl Service {
 
     /// Returns whether a link leads into a home or team folder in which its owner may no longer use the file. Such a link
     /// follows the renames of other people, so its key must stay hidden.
-    pub(crate) async fn is_link_out_of_reach(
+    #[doc(hidden)]
+    pub async fn is_link_out_of_reach(
         &self,
         context: &RequestContext<'_>,
         link: &ShareLink,

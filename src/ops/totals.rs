@@ -13,7 +13,7 @@ use crate::sys::metrics_traffic::TrafficCounts;
 
 /// Totals of the whole deployment.
 #[derive(Serialize)]
-pub(crate) struct DeploymentTotals {
+pub struct DeploymentTotals {
     #[serde(flatten)]
     counts: TotalCounts,
     /// Time of the daily count, if the totals are from it.
@@ -23,7 +23,8 @@ pub(crate) struct DeploymentTotals {
 
 impl Service {
     /// Returns the totals of the deployment.
-    pub(crate) async fn totals(&self, context: &RequestContext<'_>) -> Result<DeploymentTotals, Error> {
+    #[doc(hidden)]
+    pub async fn totals(&self, context: &RequestContext<'_>) -> Result<DeploymentTotals, Error> {
         self.require_status(context)?;
         let _turn = self.file_calls.reserve(&context.budget_holder(), 1).await?;
         let totals = self.store.totals().await?;
@@ -32,7 +33,8 @@ impl Service {
     }
 
     /// Returns the counters of this server's requests.
-    pub(crate) fn traffic(&self, context: &RequestContext<'_>) -> Result<TrafficCounts, Error> {
+    #[doc(hidden)]
+    pub fn traffic(&self, context: &RequestContext<'_>) -> Result<TrafficCounts, Error> {
         self.require_status(context)?;
         Ok(self.store.metrics().traffic(self.clock.now().as_millis()))
     }

@@ -17,7 +17,8 @@ const BATCH: usize = 1000;
 
 impl Service {
     /// Adds the rows that earlier formats lack.
-    pub(crate) async fn upgrade(&self) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub async fn upgrade(&self) -> Result<(), Error> {
         self.upgrade_to_format_4().await?;
         self.upgrade_files().await
     }

@@ -22,7 +22,8 @@ pub struct PrincipalPolicies {
 
 impl PrincipalPolicies {
     /// Returns whether one of the caller's policies came from MinIO. Such a caller also gets the answers that MinIO gives.
-    pub(crate) fn has_minio(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_minio(&self) -> bool {
         self.identity_policies.iter().chain(self.sessions.iter().flatten()).any(|policy| policy.is_minio())
     }
 }

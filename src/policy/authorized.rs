@@ -60,10 +60,10 @@ pub fn authorize(requests: &[AccessRequest<'_>]) -> Result<Authorized, Denied> {
 /// The patterns of the policies take more steps for a request than one access may.
 #[derive(Debug, thiserror::Error)]
 #[error("Access Denied: the patterns of the policies take more than {STEPS_MAX} steps for this request")]
-pub(crate) struct TooManySteps;
+pub struct TooManySteps;
 
 /// Authorizes one access request of an operation of S3. `None` is a denial.
-pub(crate) fn authorize_one(
+pub fn authorize_one(
     request: &AccessRequest<'_>,
     operation: &str,
 ) -> Result<Option<Authorized>, TooManySteps> {

@@ -83,13 +83,13 @@ pub fn evaluate<'a>(request: &AccessRequest<'a>) -> Decision<'a> {
 }
 
 /// Returns whether no statement denies a request, although none has to allow it.
-pub(crate) fn is_not_denied(request: &AccessRequest<'_>) -> bool {
+pub fn is_not_denied(request: &AccessRequest<'_>) -> bool {
     let decision = evaluate_within_limit(request, "");
     decision.is_some_and(|decision| decision.is_allowed || matches!(decision.reason, Reason::ImplicitDeny(_)))
 }
 
 /// Returns whether a policy of the caller may deny the action on a resource whose ARN begins with that of the request.
-pub(crate) fn may_deny_below(request: &AccessRequest<'_>) -> bool {
+pub fn may_deny_below(request: &AccessRequest<'_>) -> bool {
     let permission = action_and_arn(&request.permission);
     let context = EvaluationContext::new(request, &permission);
     let PrincipalPolicies { identity_policies, boundary, sessions } = request.permissions;
@@ -98,7 +98,7 @@ pub(crate) fn may_deny_below(request: &AccessRequest<'_>) -> bool {
 }
 
 /// Returns texts of which one begins the name of each bucket for which the caller's own policies may allow the action of a request.
-pub(crate) fn bucket_prefixes(request: &AccessRequest<'_>) -> Vec<String> {
+pub fn bucket_prefixes(request: &AccessRequest<'_>) -> Vec<String> {
     if request.identity.caller().is_some_and(crate::base::Caller::is_root) {
         return vec![String::new()];
     }

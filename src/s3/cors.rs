@@ -6,7 +6,7 @@ use super::xml::read::Element;
 use super::xml::read::Malformed;
 
 /// Maximum number of rules of a bucket.
-pub(crate) const RULES_MAX: usize = 100;
+pub const RULES_MAX: usize = 100;
 /// Maximum length of a document in bytes.
 const DOCUMENT_BYTES_MAX: usize = 64 << 10;
 /// Maximum length of an `ID` in characters.

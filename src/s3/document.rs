@@ -83,7 +83,7 @@ pub fn delete(document: &[u8]) -> Result<Delete, Malformed> {
 }
 
 /// Parses a DeleteObjects request like [`delete`]. The error for too many objects names the limit.
-pub(crate) fn limited_delete(document: &[u8]) -> Result<Delete, Error> {
+pub fn limited_delete(document: &[u8]) -> Result<Delete, Error> {
     let root = root(document, "Delete")?;
     let count = root.all("Object").count();
     if count > DELETE_OBJECTS_MAX {
@@ -289,7 +289,7 @@ pub(super) fn root(document: &[u8], name: &str) -> Result<Element, Malformed> {
 
 /// Checks the number of rules in a configuration before they are compared with each other. The parser of the
 /// configuration reports all other faults.
-pub(crate) fn check_rule_count(document: &[u8], max: usize) -> Result<(), Error> {
+pub fn check_rule_count(document: &[u8], max: usize) -> Result<(), Error> {
     let is_rule = |child: &&Element| child.name.ends_with("Rule") || !child.children.is_empty();
     match parse(document).map_or(0, |root| root.children.iter().filter(is_rule).count()) {
         count if count > max => Err(Error::with(

@@ -57,7 +57,7 @@ impl Error {
 }
 
 /// Converts the error about a missing entity to `None`.
-pub(crate) fn existing<T>(result: Result<T, Error>) -> Result<Option<T>, Error> {
+pub fn existing<T>(result: Result<T, Error>) -> Result<Option<T>, Error> {
     match result {
         Err(error) if error.code == ErrorCode::NoSuchEntity => Ok(None),
         result => result.map(Some),

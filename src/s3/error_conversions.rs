@@ -22,27 +22,33 @@ impl Error {
         Self::with(ErrorCode::NotImplemented, format!("{message}: {kind} {name}.")).element(kind, name)
     }
 
-    pub(crate) fn no_such_bucket(name: &str) -> Self {
+    #[doc(hidden)]
+    pub fn no_such_bucket(name: &str) -> Self {
         Self::new(ErrorCode::NoSuchBucket).element("BucketName", name)
     }
 
-    pub(crate) fn no_such_key(key: &str) -> Self {
+    #[doc(hidden)]
+    pub fn no_such_key(key: &str) -> Self {
         Self::new(ErrorCode::NoSuchKey).element("Key", key)
     }
 
-    pub(crate) fn no_such_version(key: &str, version: VersionId) -> Self {
+    #[doc(hidden)]
+    pub fn no_such_version(key: &str, version: VersionId) -> Self {
         Self::new(ErrorCode::NoSuchVersion).element("Key", key).element("VersionId", version.to_string())
     }
 
-    pub(crate) fn no_such_upload(id: &str) -> Self {
+    #[doc(hidden)]
+    pub fn no_such_upload(id: &str) -> Self {
         Self::new(ErrorCode::NoSuchUpload).element("UploadId", id)
     }
 
-    pub(crate) fn precondition(condition: &'static str) -> Self {
+    #[doc(hidden)]
+    pub fn precondition(condition: &'static str) -> Self {
         Self::new(ErrorCode::PreconditionFailed).element("Condition", condition)
     }
 
-    pub(crate) fn write_refusal(refusal: WriteConditionError, key: &str) -> Self {
+    #[doc(hidden)]
+    pub fn write_refusal(refusal: WriteConditionError, key: &str) -> Self {
         match refusal {
             WriteConditionError::Failed(condition) => Self::precondition(condition),
             WriteConditionError::NoSuchKey => Self::no_such_key(key),

@@ -98,33 +98,33 @@ pub struct Event {
 
 /// An event for a notification rule, with everything that its message contains.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct DetailedEvent {
-    pub(crate) event: Event,
+pub struct DetailedEvent {
+    pub event: Event,
     /// `None` in the events of earlier releases.
-    pub(crate) details: Option<EventDetails>,
+    pub details: Option<EventDetails>,
 }
 
 /// The part of a message that [`Event`] does not have.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub(crate) struct EventDetails {
+pub struct EventDetails {
     /// The name in MinIO, if the rule has asked for it and the type has another one.
-    pub(crate) minio_name: Option<String>,
+    pub minio_name: Option<String>,
     /// `true` if only MinIO has the event, so that the name of the type is wrong.
-    pub(crate) has_no_type: bool,
+    pub has_no_type: bool,
     /// `true` if AWS would not send the event for this rule.
-    pub(crate) is_implied: bool,
+    pub is_implied: bool,
     /// Name of the caller in MinIO; `None` if the server caused the event.
-    pub(crate) caller: Option<String>,
-    pub(crate) user_agent: String,
+    pub caller: Option<String>,
+    pub user_agent: String,
     /// The header `Range` of a read.
-    pub(crate) range: Option<String>,
+    pub range: Option<String>,
     /// Number of bytes that a read has selected.
-    pub(crate) length: Option<u64>,
+    pub length: Option<u64>,
     /// Headers of the object, without `Content-Type`.
-    pub(crate) headers: Vec<(String, String)>,
-    pub(crate) storage_class: String,
+    pub headers: Vec<(String, String)>,
+    pub storage_class: String,
     /// Time until which an archived object is restored.
-    pub(crate) restored_until: Option<Timestamp>,
+    pub restored_until: Option<Timestamp>,
 }
 
 /// Format of messages.
@@ -150,24 +150,25 @@ const UNENCODED_BY_MINIO: &AsciiSet = &UNENCODED.add(b'/').add(b'*').remove(b'~'
 
 impl DetailedEvent {
     /// Returns whether a target with this format gets the event.
-    pub(crate) fn is_sent_in(&self, format: MessageFormat) -> bool {
+    pub fn is_sent_in(&self, format: MessageFormat) -> bool {
         format != MessageFormat::Aws || !self.details.as_ref().is_some_and(|details| details.is_implied)
     }
 
     /// Returns the name of the event in a format, with `s3:`.
-    pub(crate) fn name(&self, format: MessageFormat) -> &'static str {
+    pub fn name(&self, format: MessageFormat) -> &'static str {
         self.event.name(self.details.as_ref(), format)
     }
 
     /// Like [`Event::message`].
-    pub(crate) fn message(&self, sequencer: u64, format: MessageFormat) -> String {
+    pub fn message(&self, sequencer: u64, format: MessageFormat) -> String {
         self.event.detailed_message(self.details.as_ref(), sequencer, format)
     }
 }
 
 impl Event {
     /// Returns an event whose other fields are empty.
-    pub(crate) const fn without_object(kind: EventType, at: Timestamp) -> Self {
+    #[doc(hidden)]
+    pub const fn without_object(kind: EventType, at: Timestamp) -> Self {
         Self {
             kind,
             at,

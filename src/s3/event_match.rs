@@ -12,7 +12,7 @@ use super::notification::includes;
 
 /// The names of an event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum EventName {
+pub enum EventName {
     /// An event with a type. MinIO may have another name for it.
     Typed(EventType),
     /// An event that only MinIO has, with the most similar type.
@@ -20,14 +20,14 @@ pub(crate) enum EventName {
 }
 
 impl EventName {
-    pub(crate) const PUT_RETENTION: Self = Self::OfMinio("s3:ObjectCreated:PutRetention", EventType::PutAcl);
-    pub(crate) const PUT_LEGAL_HOLD: Self = Self::OfMinio("s3:ObjectCreated:PutLegalHold", EventType::PutAcl);
-    pub(crate) const GET_RETENTION: Self = Self::OfMinio("s3:ObjectAccessed:GetRetention", EventType::Head);
-    pub(crate) const GET_LEGAL_HOLD: Self = Self::OfMinio("s3:ObjectAccessed:GetLegalHold", EventType::Head);
-    pub(crate) const ATTRIBUTES: Self = Self::OfMinio("s3:ObjectAccessed:Attributes", EventType::Head);
-    pub(crate) const NOTHING_REMOVED: Self = Self::OfMinio("s3:ObjectRemoved:NoOP", EventType::Delete);
+    pub const PUT_RETENTION: Self = Self::OfMinio("s3:ObjectCreated:PutRetention", EventType::PutAcl);
+    pub const PUT_LEGAL_HOLD: Self = Self::OfMinio("s3:ObjectCreated:PutLegalHold", EventType::PutAcl);
+    pub const GET_RETENTION: Self = Self::OfMinio("s3:ObjectAccessed:GetRetention", EventType::Head);
+    pub const GET_LEGAL_HOLD: Self = Self::OfMinio("s3:ObjectAccessed:GetLegalHold", EventType::Head);
+    pub const ATTRIBUTES: Self = Self::OfMinio("s3:ObjectAccessed:Attributes", EventType::Head);
+    pub const NOTHING_REMOVED: Self = Self::OfMinio("s3:ObjectRemoved:NoOP", EventType::Delete);
 
-    pub(crate) const fn kind(self) -> EventType {
+    pub const fn kind(self) -> EventType {
         match self {
             Self::Typed(kind) | Self::OfMinio(_, kind) => kind,
         }
@@ -49,16 +49,16 @@ impl EventName {
 
 /// A rule that an event matches.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct RuleMatch<'a> {
-    pub(crate) rule: &'a NotificationRule,
+pub struct RuleMatch<'a> {
+    pub rule: &'a NotificationRule,
     /// The name in MinIO, if the rule only includes that one.
-    pub(crate) minio_name: Option<&'static str>,
+    pub minio_name: Option<&'static str>,
     /// `true` if AWS would accept the rule, but not send the event.
-    pub(crate) is_implied: bool,
+    pub is_implied: bool,
 }
 
 /// Returns the best match for each target.
-pub(crate) fn matches<'a>(rules: &'a Notifications, name: EventName, key: &str) -> Vec<RuleMatch<'a>> {
+pub fn matches<'a>(rules: &'a Notifications, name: EventName, key: &str) -> Vec<RuleMatch<'a>> {
     let rank = |found: &RuleMatch<'_>| (found.is_implied, found.minio_name.is_some());
     let mut best: Vec<RuleMatch<'a>> = Vec::new();
     for found in rules.rules.iter().filter_map(|rule| match_rule(rule, name, key)) {

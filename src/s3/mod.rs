@@ -15,12 +15,12 @@ mod crc;
 pub mod date;
 pub mod document;
 pub mod encryption;
-pub(crate) mod error;
+pub mod error;
 pub mod error_code;
 mod error_conversions;
 pub mod etag;
 pub mod event;
-pub(crate) mod event_match;
+pub mod event_match;
 pub mod host;
 pub mod inventory;
 pub mod lifecycle;
@@ -36,7 +36,7 @@ pub mod replication;
 pub mod schema;
 mod stored;
 pub mod tagging;
-pub(crate) mod target;
+pub mod target;
 pub mod version_list;
 pub mod versioning;
 pub mod website;
@@ -46,6 +46,6 @@ pub mod xml;
 pub const HOST_ID: &str = "holdall";
 
 /// Returns whether a `User-Agent` is that of `mc` or of one of MinIO's libraries.
-pub(crate) fn is_minio_client(user_agent: &str) -> bool {
+pub fn is_minio_client(user_agent: &str) -> bool {
     user_agent.starts_with("MinIO (")
 }

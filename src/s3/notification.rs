@@ -11,7 +11,7 @@ use super::xml::read::Malformed;
 pub const LOCAL_TARGET: &str = "arn:minio:sqs:";
 
 /// Maximum number of rules of a bucket.
-pub(crate) const RULES_MAX: usize = 100;
+pub const RULES_MAX: usize = 100;
 /// Maximum length of a prefix or suffix in bytes, the same as for keys.
 const FILTER_BYTES_MAX: usize = 1024;
 

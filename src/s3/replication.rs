@@ -17,19 +17,19 @@ pub const TARGET_ARN: &str = "arn:minio:replication:";
 pub const ORIGINAL_HEADER: &str = "x-holdall-original";
 
 /// Header of all requests of replication to another Holdall: the ids of the sites that the change has passed.
-pub(crate) const VIA_HEADER: &str = "x-holdall-via";
+pub const VIA_HEADER: &str = "x-holdall-via";
 
 /// Header of the responses to these requests: the id of the site, and its position in its history.
-pub(crate) const POSITION_HEADER: &str = "x-holdall-position";
+pub const POSITION_HEADER: &str = "x-holdall-position";
 
 /// Key of the object that a source writes and deletes to find out what its target does with version ids. No rule matches it.
-pub(crate) const PROBE: &str = ".holdall-replication-probe";
+pub const PROBE: &str = ".holdall-replication-probe";
 
 /// Beginning of the ARN of a bucket, which AWS has in `Destination`.
 const BUCKET_ARN: &str = "arn:aws:s3:::";
 
 /// Maximum number of rules of a bucket.
-pub(crate) const RULES_MAX: usize = 1000;
+pub const RULES_MAX: usize = 1000;
 
 /// Maximum length of a rule's id in bytes.
 const ID_BYTES_MAX: usize = 255;
@@ -161,7 +161,8 @@ impl Replication {
     }
 
     /// Returns whether one of these rules says that it does not copy objects with SSE-KMS, and does not merely lack the setting.
-    pub(crate) fn disables_kms(&self, rule: &ReplicationRule) -> bool {
+    #[doc(hidden)]
+    pub fn disables_kms(&self, rule: &ReplicationRule) -> bool {
         let element = self.document.all("Rule").zip(&self.rules).find(|(_, other)| *other == rule);
         let selection = element.and_then(|(element, _)| element.child("SourceSelectionCriteria"));
         !rule.copies_kms

@@ -65,7 +65,7 @@ pub fn checked(tags: Tags, max: usize) -> Result<Tags, InvalidTags> {
 
 /// Validates the tags of an object that is copied from another server, and sorts them. Other servers allow more characters, and
 /// keys that begin with `aws:`.
-pub(crate) fn checked_of_copy(tags: Tags) -> Result<Tags, InvalidTags> {
+pub fn checked_of_copy(tags: Tags) -> Result<Tags, InvalidTags> {
     let fits = |text: &str, max| text.chars().count() <= max && !text.contains(char::is_control);
     for (key, value) in &tags {
         if key.is_empty() || !fits(key, KEY_CHARS_MAX) {
@@ -79,7 +79,7 @@ pub(crate) fn checked_of_copy(tags: Tags) -> Result<Tags, InvalidTags> {
 }
 
 /// Parses `x-amz-tagging` of an object that is copied from another server.
-pub(crate) fn of_copy(text: &str) -> Result<Tags, InvalidTags> {
+pub fn of_copy(text: &str) -> Result<Tags, InvalidTags> {
     checked_of_copy(query(text).ok_or(InvalidTags::Encoding)?)
 }
 

@@ -19,7 +19,7 @@ mod aggregate;
 mod bind;
 mod call;
 mod cast;
-pub(crate) mod child;
+pub mod child;
 mod client;
 mod csv;
 mod error;
@@ -59,10 +59,10 @@ use request::ScanRange;
 use source::Meter;
 
 pub use error::Error;
-pub(crate) use message::keep_alive;
+pub use message::keep_alive;
 pub use request::Request;
 pub use source::Source;
-pub(crate) use tokens::check_length;
+pub use tokens::check_length;
 
 /// Stack size of a thread that runs a query, in bytes. Expressions are evaluated recursively, and a long
 /// expression can be as deep as it is long.
@@ -90,7 +90,7 @@ pub fn run(
 
 /// Like [`run`], for a server: the query ends soon after `is_wanted` returns false, and a panic becomes an error.
 /// Parquet is read in a child process if [`child::enable`] was called.
-pub(crate) fn run_guarded(
+pub fn run_guarded(
     request: &Request,
     source: &Arc<dyn Source>,
     client: &mut dyn MessageSink,

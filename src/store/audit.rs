@@ -7,12 +7,13 @@ use crate::store::Store;
 use crate::store::objects::versioned_key::VersionedKey;
 
 /// Target of the audit records of changes in the log.
-pub(crate) const CHANGES: &str = "holdall::audit::changes";
+pub const CHANGES: &str = "holdall::audit::changes";
 
 impl Store {
     /// Sets whether the audit log gets a record for each permanent delete.
     #[must_use]
-    pub(crate) const fn with_audited_deletes(mut self, audits_deletes: bool) -> Self {
+    #[doc(hidden)]
+    pub const fn with_audited_deletes(mut self, audits_deletes: bool) -> Self {
         self.recovery.audits_deletes = audits_deletes;
         self
     }
@@ -51,7 +52,8 @@ impl Store {
     }
 
     /// Records that entries of the trash were deleted. `place` is a bucket, and may have a pattern of keys.
-    pub(crate) fn audit_emptying(
+    #[doc(hidden)]
+    pub fn audit_emptying(
         &self,
         operation: &str,
         place: &str,

@@ -25,7 +25,8 @@ const EMPTY_DATABASE: &str =
 
 impl Store {
     /// Returns the first database and the part store of shared mode.
-    pub(crate) fn shared_engines(&self) -> Option<(&SqlMetadataStore, &RemotePartFiles)> {
+    #[doc(hidden)]
+    pub fn shared_engines(&self) -> Option<(&SqlMetadataStore, &RemotePartFiles)> {
         match (&self.metadata, self.parts.as_ref()) {
             (MetadataEngine::Shared(database), PartEngine::Remote(parts)) => Some((database.first(), parts)),
             _ => None,
@@ -43,7 +44,8 @@ impl Store {
     }
 
     /// Does the same for a part store with this URL.
-    pub(crate) async fn bind_engines(&self, url: &str) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub async fn bind_engines(&self, url: &str) -> Result<(), Error> {
         let Some((database, parts)) = self.shared_engines() else { return Ok(()) };
         if database.is_retired().await? {
             return Err(Error::unavailable(RETIRED));
@@ -90,7 +92,8 @@ impl Store {
 
     /// Checks only that the engines have data of the same deployment, which is enough to read. Returns the reason why a server
     /// would refuse them.
-    pub(crate) async fn inspect_engines(&self, url: &str) -> Result<Option<String>, Error> {
+    #[doc(hidden)]
+    pub async fn inspect_engines(&self, url: &str) -> Result<Option<String>, Error> {
         let Some((database, parts)) = self.shared_engines() else { return Ok(None) };
         if database.is_retired().await? {
             return Err(Error::unavailable(RETIRED));
@@ -119,14 +122,16 @@ impl Store {
     }
 
     /// Returns whether the database has a deployment.
-    pub(crate) async fn has_deployment(&self) -> Result<bool, Error> {
+    #[doc(hidden)]
+    pub async fn has_deployment(&self) -> Result<bool, Error> {
         let has_tables = self.shared_engines().is_none_or(|(database, _)| database.has_tables());
         Ok(has_tables && self.deployment_id().await?.is_some())
     }
 
     /// Makes the engines belong to each other, although a server would refuse them. No part is deleted during `hold`,
     /// which has a default. Returns a sentence for each bucket about which several databases disagreed.
-    pub(crate) async fn adopt_engines(
+    #[doc(hidden)]
+    pub async fn adopt_engines(
         &self,
         url: &str,
         hold: Option<Duration>,
@@ -159,7 +164,8 @@ impl Store {
     }
 
     /// Keeps all parts for this time from now on. The engines must belong to each other.
-    pub(crate) async fn hold_parts(&self, url: &str, time: Duration) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub async fn hold_parts(&self, url: &str, time: Duration) -> Result<(), Error> {
         let Some((database, _)) = self.shared_engines() else { return Ok(()) };
         self.bind_engines(url).await?;
         Ok(database.hold(time).await?)

@@ -66,7 +66,8 @@ impl BucketCache {
 
 impl Store {
     /// Sets the memory for the rows of buckets.
-    pub(crate) fn set_bucket_cache(&self, bytes: u64) {
+    #[doc(hidden)]
+    pub fn set_bucket_cache(&self, bytes: u64) {
         self.buckets.0.set_capacity(bytes);
     }
 }

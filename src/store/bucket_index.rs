@@ -25,7 +25,7 @@ const BATCH: usize = 1000;
 
 /// A property by which buckets can be found.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum BucketTerm<'a> {
+pub enum BucketTerm<'a> {
     /// The bucket belongs to the account with this canonical id.
     Owner(&'a str),
     /// The bucket has configurations, such as those of inventories.
@@ -35,10 +35,10 @@ pub(crate) enum BucketTerm<'a> {
 }
 
 /// Some of the buckets that have a term, in the order of their names.
-pub(crate) struct BucketPage {
-    pub(crate) buckets: Vec<Bucket>,
+pub struct BucketPage {
+    pub buckets: Vec<Bucket>,
     /// The name after which the next page begins. `None` on the last page; an earlier one can be short or empty.
-    pub(crate) next: Option<String>,
+    pub next: Option<String>,
 }
 
 impl BucketTerm<'_> {
@@ -82,7 +82,8 @@ pub(super) fn write_bucket(transaction: &mut Transaction, before: Option<&Bucket
 
 impl BucketCatalog<'_> {
     /// Returns up to `limit` buckets that have a term, and whose names begin with `prefix` and follow `after`.
-    pub(crate) async fn find(
+    #[doc(hidden)]
+    pub async fn find(
         self,
         term: BucketTerm<'_>,
         (prefix, after): (&str, Option<&str>),
@@ -111,12 +112,14 @@ impl BucketCatalog<'_> {
     }
 
     /// Returns whether all buckets have their entries.
-    pub(crate) async fn has_index(self) -> Result<bool, Error> {
+    #[doc(hidden)]
+    pub async fn has_index(self) -> Result<bool, Error> {
         Ok(self.store.metadata.get::<Empty>(&bucket_index::complete()).await?.is_some())
     }
 
     /// Records whether all buckets have their entries.
-    pub(crate) async fn set_has_index(self, has_index: bool) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub async fn set_has_index(self, has_index: bool) -> Result<(), Error> {
         let mut transaction = Transaction::new();
         match has_index {
             true => transaction.put_empty(bucket_index::complete()),
@@ -126,13 +129,15 @@ impl BucketCatalog<'_> {
     }
 
     /// Returns whether a server of an earlier release may create buckets without entries.
-    pub(crate) async fn has_unindexed_writer(self) -> Result<bool, Error> {
+    #[doc(hidden)]
+    pub async fn has_unindexed_writer(self) -> Result<bool, Error> {
         let servers = self.store.servers().await?;
         Ok(servers.iter().any(|server| server.description.as_ref().is_none_or(|it| it.format < FIRST_FORMAT)))
     }
 
     /// Writes the entries of the next buckets. Returns their number, and the name after which the next call continues.
-    pub(crate) async fn add_entries(self, after: Option<&str>) -> Result<(u64, Option<String>), Error> {
+    #[doc(hidden)]
+    pub async fn add_entries(self, after: Option<&str>) -> Result<(u64, Option<String>), Error> {
         let (mut buckets, has_more) = self.list(after, "", BATCH).await?;
         let mut transaction = Transaction::new();
         for bucket in &buckets {

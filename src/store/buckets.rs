@@ -78,7 +78,8 @@ impl<'a> BucketCatalog<'a> {
     }
 
     /// Creates a bucket like [`Self::create`], and sets its quota in the same commit.
-    pub(crate) async fn create_with_quota(
+    #[doc(hidden)]
+    pub async fn create_with_quota(
         self,
         mut bucket: records::Bucket,
         account: Option<&RowKey>,
@@ -174,7 +175,8 @@ impl<'a> BucketCatalog<'a> {
     }
 
     /// Returns the counters of several different buckets, in their order. A shared database is asked once.
-    pub(crate) async fn usages(self, buckets: &[BucketId]) -> Result<Vec<Usage>, Error> {
+    #[doc(hidden)]
+    pub async fn usages(self, buckets: &[BucketId]) -> Result<Vec<Usage>, Error> {
         self.store.metadata.usages(buckets).await
     }
 

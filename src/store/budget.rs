@@ -19,7 +19,7 @@ use crate::sys::timer;
 
 /// Size of a [`Budget`], in units that its user defines.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct BudgetLimits {
+pub struct BudgetLimits {
     /// Units of all holders together.
     pub total: u32,
     /// Units of one holder.
@@ -34,7 +34,7 @@ pub(crate) struct BudgetLimits {
 
 /// A resource that all callers share. A holder, such as a user, waits for its own share first and then in the common
 /// queue. So many requests of one holder delay the others no more than a few do.
-pub(crate) struct Budget {
+pub struct Budget {
     limits: BudgetLimits,
     total: Arc<Semaphore>,
     shares: Shares,
@@ -86,13 +86,13 @@ impl Drop for HolderShare {
 }
 
 /// Units of a budget. They are free again when this value is dropped.
-pub(crate) struct BudgetUnits {
+pub struct BudgetUnits {
     _permits: [OwnedSemaphorePermit; 2],
     _share: Arc<HolderShare>,
 }
 
 impl Budget {
-    pub(crate) fn new(limits: BudgetLimits) -> Self {
+    pub fn new(limits: BudgetLimits) -> Self {
         let total = Arc::new(Semaphore::new(limits.total as usize));
         Self { limits, total, shares: Shares::default(), waiters: WaitingRequests::default() }
     }
@@ -101,7 +101,7 @@ impl Budget {
     ///
     /// # Errors
     /// `SlowDown` if they do not become free in time.
-    pub(crate) async fn reserve(&self, holder: &str, units: u32) -> Result<BudgetUnits, Error> {
+    pub async fn reserve(&self, holder: &str, units: u32) -> Result<BudgetUnits, Error> {
         let (share, units) = (self.share_of(holder), units.min(self.limits.share));
         let own = Arc::clone(&share.units);
         let permits = async {
@@ -119,7 +119,7 @@ impl Budget {
     ///
     /// # Errors
     /// `SlowDown` at once, if a request of this holder or one in the common queue already waits for too long.
-    pub(crate) async fn enqueue(&self, holder: &str) -> Result<BudgetUnits, Error> {
+    pub async fn enqueue(&self, holder: &str) -> Result<BudgetUnits, Error> {
         let share = self.share_of(holder);
         if share.waiters.longest_wait().max(self.waiters.longest_wait()) > self.limits.wait
             || Arc::strong_count(&share) > self.limits.requests

@@ -177,7 +177,8 @@ impl Store {
     }
 
     /// Charges the open uploads of a bucket that has got a quota. An upload that changes meanwhile charges itself.
-    pub(crate) async fn charge_open_uploads(&self, bucket: BucketId) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub async fn charge_open_uploads(&self, bucket: BucketId) -> Result<(), Error> {
         let mut after = None;
         loop {
             let rows =

@@ -26,7 +26,8 @@ use crate::sys::failpoint::failpoint;
 
 impl UploadTable<'_> {
     /// Changes the names of the chunks of an upload. Returns `None` if the upload has ended.
-    pub(crate) async fn name_chunks<T, R>(
+    #[doc(hidden)]
+    pub async fn name_chunks<T, R>(
         self,
         (bucket, key, id): (BucketId, &ObjectKey, &UploadId),
         change: impl Fn(&mut Vec<String>) -> Result<T, R>,
@@ -49,7 +50,8 @@ impl UploadTable<'_> {
 
     /// Makes the parts of an upload the object of another key, also in another bucket, in one commit. `plan` puts the parts in
     /// their order. The object has the attributes of `new`, and the encryption of the upload. Returns `None` if the upload has ended.
-    pub(crate) async fn complete_as<R>(
+    #[doc(hidden)]
+    pub async fn complete_as<R>(
         self,
         (source, from, id): (BucketId, &ObjectKey, &UploadId),
         (bucket, key): (&Bucket, &ObjectKey),

@@ -251,7 +251,8 @@ impl Store {
     ///
     /// # Errors
     /// The metadata accepts no commits, so an earlier one may still take effect or be undone.
-    pub(crate) fn confirm_unchanged(
+    #[doc(hidden)]
+    pub fn confirm_unchanged(
         &self,
         bucket: Option<BucketId>,
     ) -> Pin<Box<impl Future<Output = Result<(), Error>>>> {

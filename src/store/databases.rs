@@ -18,15 +18,16 @@ const BATCH: usize = 1000;
 
 /// The content of a database. Objects and bytes are 0 for one that does not answer.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct DatabaseContent {
-    pub(crate) buckets: u64,
-    pub(crate) objects: u64,
-    pub(crate) bytes: u64,
+pub struct DatabaseContent {
+    pub buckets: u64,
+    pub objects: u64,
+    pub bytes: u64,
 }
 
 impl Store {
     /// Returns the databases of shared mode.
-    pub(crate) const fn databases(&self) -> Option<&Databases> {
+    #[doc(hidden)]
+    pub const fn databases(&self) -> Option<&Databases> {
         match &self.metadata {
             MetadataEngine::Shared(databases) => Some(databases),
             MetadataEngine::Local(_) => None,
@@ -34,17 +35,20 @@ impl Store {
     }
 
     /// Returns the databases, if the settings name more than one.
-    pub(crate) fn several_databases(&self) -> Option<&Databases> {
+    #[doc(hidden)]
+    pub fn several_databases(&self) -> Option<&Databases> {
         self.databases().filter(|databases| !databases.is_single())
     }
 
     /// Returns a revision up to which all rows are older than the cached buckets and permissions.
-    pub(crate) fn authorized_commit(&self) -> u64 {
+    #[doc(hidden)]
+    pub fn authorized_commit(&self) -> u64 {
         self.databases().map_or_else(|| self.newest_commit(), Databases::newest_in_all)
     }
 
     /// Returns the names of the running servers whose settings lack a database.
-    pub(crate) async fn servers_without(&self, database: &str) -> Result<Vec<String>, Error> {
+    #[doc(hidden)]
+    pub async fn servers_without(&self, database: &str) -> Result<Vec<String>, Error> {
         let servers = self.servers().await?.into_iter().filter(|server| server.is_running);
         let lacking = servers.filter_map(|server| {
             let Some(description) = server.description else { return Some(server.id) };
@@ -58,7 +62,8 @@ impl Store {
     }
 
     /// Waits until each running server reports that it can use a database. Returns the names of those that do not.
-    pub(crate) async fn await_servers(&self, database: &str) -> Result<Vec<String>, Error> {
+    #[doc(hidden)]
+    pub async fn await_servers(&self, database: &str) -> Result<Vec<String>, Error> {
         // Afterwards, a server that was killed no longer counts as running.
         let deadline = timer::now() + LEASE * 4 / 3;
         loop {
@@ -96,7 +101,8 @@ impl Store {
     }
 
     /// Counts the content of each database, by its number.
-    pub(crate) async fn database_contents(
+    #[doc(hidden)]
+    pub async fn database_contents(
         &self,
         summaries: &[DatabaseSummary],
     ) -> Result<BTreeMap<u8, DatabaseContent>, Error> {

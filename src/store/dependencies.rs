@@ -16,7 +16,7 @@ tokio::task_local! {
 
 /// Loads values for caches, and checks them.
 #[derive(Clone, Copy)]
-pub(crate) struct ReadTracker<'a>(pub(super) &'a Invalidations);
+pub struct ReadTracker<'a>(pub(super) &'a Invalidations);
 
 /// Adds rows to the dependencies of the value that is being loaded, if there is one.
 fn depend_on<I: IntoIterator<Item = u32>>(hashes: impl FnOnce() -> Option<I>) {
@@ -46,7 +46,7 @@ pub(super) fn note_unknown_read() {
 
 impl ReadTracker<'_> {
     /// Loads a value, and returns it with the rows that were read for it.
-    pub(crate) async fn track<T>(self, load: impl Future<Output = T>) -> (T, Dependencies) {
+    pub async fn track<T>(self, load: impl Future<Output = T>) -> (T, Dependencies) {
         let checked_at = self.0.last().into();
         let tracked = async { (load.await, READ.with(RefCell::take)) };
         let (value, mut hashes) = READ.scope(RefCell::new(Some(Vec::new())), tracked).await;
@@ -59,7 +59,7 @@ impl ReadTracker<'_> {
     }
 
     /// Returns whether a cached value is valid. If so, the value that is being loaded gets its dependencies.
-    pub(crate) fn is_valid(self, value: &Dependencies) -> bool {
+    pub fn is_valid(self, value: &Dependencies) -> bool {
         let is_valid = self.0.is_valid(value);
         if is_valid {
             depend_on(|| value.hashes.as_deref().map(|hashes| hashes.iter().copied()));

@@ -41,7 +41,8 @@ pub enum Error {
 }
 
 impl Error {
-    pub(crate) fn internal(operation: &'static str, reason: impl Into<String>) -> Self {
+    #[doc(hidden)]
+    pub fn internal(operation: &'static str, reason: impl Into<String>) -> Self {
         Self::Internal { operation, reason: reason.into() }
     }
 

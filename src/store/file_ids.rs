@@ -26,13 +26,13 @@ const FOLDER_ID: &str = "folder-id";
 const DIGEST_BYTES: usize = 12;
 
 /// Returns a short digest of some texts.
-pub(crate) fn digest(texts: &[&str]) -> String {
+pub fn digest(texts: &[&str]) -> String {
     let add = |digest: Sha256, text: &&str| digest.chain_update(text.len().to_be_bytes()).chain_update(text);
     hex::encode(&texts.iter().fold(Sha256::new(), add).finalize()[..DIGEST_BYTES])
 }
 
 /// Returns the id of a file.
-pub(crate) fn file_id(bucket: BucketId, key: &str) -> String {
+pub fn file_id(bucket: BucketId, key: &str) -> String {
     digest(&[&bucket.0.to_string(), key])
 }
 
@@ -43,7 +43,8 @@ fn bound_id(id: &str, bucket: BucketId, key: &str, epoch: &FolderEpoch) -> Strin
 
 impl Store {
     /// Returns the id of a folder. Only in a bucket with an epoch does it stay when the folder moves.
-    pub(crate) async fn folder_id(
+    #[doc(hidden)]
+    pub async fn folder_id(
         &self,
         (bucket, epoch): (BucketId, Option<&FolderEpoch>),
         key: &str,

@@ -11,12 +11,14 @@ use crate::meta::records::DriveLocks;
 
 impl Store {
     /// Returns the locks of a bucket that have not expired.
-    pub(crate) async fn file_locks(&self, bucket: BucketId) -> Result<Vec<DriveLock>, Error> {
+    #[doc(hidden)]
+    pub async fn file_locks(&self, bucket: BucketId) -> Result<Vec<DriveLock>, Error> {
         Ok(self.read_locks(bucket).await?.0)
     }
 
     /// Changes the locks of a bucket. After a conflict, `change` is called again with the new locks.
-    pub(crate) async fn change_file_locks<T, R>(
+    #[doc(hidden)]
+    pub async fn change_file_locks<T, R>(
         &self,
         bucket: BucketId,
         change: impl Fn(&mut Vec<DriveLock>) -> Result<T, R>,

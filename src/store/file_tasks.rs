@@ -41,7 +41,7 @@ use crate::store::sharing::is_folder;
 use crate::sys::failpoint::failpoint;
 
 /// Name of the user metadata with the date of a file, in seconds since 1970. rclone uses the same.
-pub(crate) const FILE_DATE: &str = "mtime";
+pub const FILE_DATE: &str = "mtime";
 
 /// Files that are read at once, and least number of files in a step.
 const PAGE: usize = 1000;
@@ -54,20 +54,20 @@ const FAILURES_MAX: usize = 100;
 
 /// Operations on the tasks of the file layer.
 #[derive(Clone, Copy)]
-pub(crate) struct FileTasks<'a> {
+pub struct FileTasks<'a> {
     store: &'a Store,
 }
 
 /// The sender that events name for the changes of a task.
-pub(crate) struct TaskSender {
-    pub(crate) identity: Identity,
-    pub(crate) address: Option<std::net::IpAddr>,
-    pub(crate) request: RequestId,
+pub struct TaskSender {
+    pub identity: Identity,
+    pub address: Option<std::net::IpAddr>,
+    pub request: RequestId,
 }
 
 impl TaskSender {
     /// Returns the root user, as which the job continues tasks.
-    pub(crate) fn root() -> Self {
+    pub fn root() -> Self {
         Self {
             identity: Identity::Authenticated(Arc::new(Caller::main_root(""))),
             address: None,
@@ -95,12 +95,14 @@ struct TaskStep<'a> {
 
 impl Store {
     /// Returns the operations on the tasks of the file layer.
-    pub(crate) const fn file_tasks(&self) -> FileTasks<'_> {
+    #[doc(hidden)]
+    pub const fn file_tasks(&self) -> FileTasks<'_> {
         FileTasks { store: self }
     }
 
     /// Returns up to `limit` current objects whose keys begin with `prefix`, with their keys.
-    pub(crate) async fn current_objects(
+    #[doc(hidden)]
+    pub async fn current_objects(
         &self,
         (bucket, prefix): (BucketId, &str),
         after: Option<&str>,
@@ -118,7 +120,7 @@ impl Store {
 
 impl FileTasks<'_> {
     /// Returns a page of the files that an item of a task has. Those of a restore are entries of the trash.
-    pub(crate) async fn files(
+    pub async fn files(
         self,
         task: &FileTask,
         path: &str,
@@ -140,7 +142,7 @@ impl FileTasks<'_> {
     }
 
     /// Counts the files as failures that a restore leaves in the trash, because other files have their keys now.
-    pub(crate) async fn report_taken_keys(self, task: &mut FileTask) -> Result<(), Error> {
+    pub async fn report_taken_keys(self, task: &mut FileTask) -> Result<(), Error> {
         for item in &task.items {
             let mut after = None::<String>;
             loop {
@@ -161,7 +163,7 @@ impl FileTasks<'_> {
     }
 
     /// Stores a task that has been authorized.
-    pub(crate) async fn add(self, row: RowKey, task: &FileTask) -> Result<(), Error> {
+    pub async fn add(self, row: RowKey, task: &FileTask) -> Result<(), Error> {
         self.store.check_primary().await?;
         // A new folder must not get the links of an earlier one with its name.
         for item in task.items.iter().filter(|item| item.to.ends_with('/')) {
@@ -171,7 +173,7 @@ impl FileTasks<'_> {
     }
 
     /// Returns up to `limit` tasks whose keys begin with `prefix`.
-    pub(crate) async fn list(
+    pub async fn list(
         self,
         prefix: RowKey,
         after: Option<RowKey>,
@@ -182,12 +184,12 @@ impl FileTasks<'_> {
     }
 
     /// Returns a page of the tasks of all users.
-    pub(crate) async fn all(self, after: Option<RowKey>) -> Result<Vec<(RowKey, FileTask)>, Error> {
+    pub async fn all(self, after: Option<RowKey>) -> Result<Vec<(RowKey, FileTask)>, Error> {
         self.list(files::tasks(), after, 100).await
     }
 
     /// Deletes a task. Returns `false` if it does not exist or has not ended.
-    pub(crate) async fn dismiss(self, row: RowKey) -> Result<bool, Error> {
+    pub async fn dismiss(self, row: RowKey) -> Result<bool, Error> {
         match self.store.metadata.get::<FileTask>(&row).await? {
             Some(task) if task.record.has_ended() => self.store.delete_row(row, Some(task.revision)).await,
             _ => Ok(false),
@@ -195,7 +197,7 @@ impl FileTasks<'_> {
     }
 
     /// Does the next step of a task, and returns its new state. A task that ends without failures is deleted.
-    pub(crate) async fn advance(self, row: &RowKey, sender: &TaskSender) -> Result<Option<FileTask>, Error> {
+    pub async fn advance(self, row: &RowKey, sender: &TaskSender) -> Result<Option<FileTask>, Error> {
         let Some(stored) = self.store.metadata.get::<FileTask>(row).await? else { return Ok(None) };
         let (before, mut task) = (&stored.record, stored.record.clone());
         if let (Some(source), Some(target)) =

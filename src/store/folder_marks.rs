@@ -17,9 +17,9 @@ use crate::meta::records::Empty;
 use crate::meta::records::ToldRestores;
 
 /// The period in which sync clients may compare the versions and the ids of the folders of a bucket.
-pub(crate) struct FolderEpoch {
+pub struct FolderEpoch {
     /// Changes when objects may have changed without their marks: with the history, and while a server with volumes was stopped.
-    pub(crate) of_versions: String,
+    pub of_versions: String,
     /// Changes when the bucket may have gone back in time.
     pub(crate) of_ids: String,
 }
@@ -42,7 +42,8 @@ pub(super) fn touch(transaction: &mut Transaction, changed: &VersionedKey<'_>) {
 
 impl Store {
     /// Returns a number that changes with everything below a folder of a home or team folder.
-    pub(crate) async fn folder_version(&self, bucket: BucketId, folder: &str) -> Result<u64, Error> {
+    #[doc(hidden)]
+    pub async fn folder_version(&self, bucket: BucketId, folder: &str) -> Result<u64, Error> {
         let mark = self.metadata.get_in::<Empty>(Some(bucket), &files::folder_mark(bucket, folder)).await?;
         // Marks do not move with their bucket.
         let arrival = self.databases().map_or(0, |databases| databases.arrival_of(bucket));
@@ -50,7 +51,8 @@ impl Store {
     }
 
     /// Returns the epoch of a home or team folder. A standby writes no marks, so it has no epoch.
-    pub(crate) async fn folder_epoch(&self, bucket: &str) -> Result<Option<FolderEpoch>, Error> {
+    #[doc(hidden)]
+    pub async fn folder_epoch(&self, bucket: &str) -> Result<Option<FolderEpoch>, Error> {
         if !self.site_role().await?.is_primary() {
             return Ok(None);
         }
@@ -69,7 +71,8 @@ impl Store {
     /// Returns a text that changes when one of these buckets may have lost its newest files: after a restore of the bucket or of
     /// a backup, and after a change of sites. It stays when the user gets or loses a bucket, unless the lost one was also restored:
     /// a restore can end shares. With `are_all`, the user has no other buckets.
-    pub(crate) async fn restore_fingerprint(
+    #[doc(hidden)]
+    pub async fn restore_fingerprint(
         &self,
         user: &str,
         buckets: &[&str],

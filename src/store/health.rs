@@ -19,21 +19,21 @@ const COMMITS_WAIT: &str = "the database acknowledges no commits: it waits for a
 
 /// State of the database and the part store, as one server sees it.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct EngineHealth {
-    pub(crate) is_trial: bool,
-    pub(crate) database: DatabaseState,
+pub struct EngineHealth {
+    pub is_trial: bool,
+    pub database: DatabaseState,
     /// The databases besides the first one, and the mistakes in their setup.
-    pub(crate) further: Vec<DatabaseSummary>,
-    pub(crate) setup_mistakes: Vec<String>,
+    pub further: Vec<DatabaseSummary>,
+    pub setup_mistakes: Vec<String>,
     /// Reason why the part store does not answer.
-    pub(crate) part_store_failure: Option<String>,
+    pub part_store_failure: Option<String>,
     /// Reason why the part store has refused the last write, although it answers.
-    pub(crate) write_failure: Option<String>,
+    pub write_failure: Option<String>,
     /// `true` until a scrub has read all parts after a restore or a move.
-    pub(crate) is_unverified: bool,
-    pub(crate) servers: Vec<KnownServer>,
+    pub is_unverified: bool,
+    pub servers: Vec<KnownServer>,
     /// The first parts that are missing or damaged.
-    pub(crate) damaged: Vec<DamagedPart>,
+    pub damaged: Vec<DamagedPart>,
 }
 
 /// Returns the promises that do not hold in a further database.
@@ -63,12 +63,12 @@ fn write_failure_of(database: &DatabaseState) -> Option<String> {
 
 impl EngineHealth {
     /// Returns whether all databases can be read.
-    pub(crate) fn is_readable(&self) -> bool {
+    pub fn is_readable(&self) -> bool {
         self.database.failure.is_none() && self.further.iter().all(|further| further.state.failure.is_none())
     }
 
     /// Returns the promises that do not hold now, one sentence each.
-    pub(crate) fn problems(&self) -> Vec<String> {
+    pub fn problems(&self) -> Vec<String> {
         let database = &self.database;
         let mut problems: Vec<String> = self.is_trial.then(|| TRIAL.to_owned()).into_iter().collect();
         problems.extend(database.failure.clone());
@@ -112,7 +112,8 @@ impl Store {
     }
 
     /// Checks that a majority of the metadata replicas accepts commits. Shared engines have no such replicas.
-    pub(crate) fn check_majority(&self) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub fn check_majority(&self) -> Result<(), Error> {
         match !self.is_shared() && self.metadata.has_stopped() {
             true => {
                 Err(Error::unavailable("metadata accepts no commits: too few of its replicas can be written"))
@@ -122,7 +123,8 @@ impl Store {
     }
 
     /// Checks whether clients can write now. A standby cannot, although its engines accept writes.
-    pub(crate) fn check_writable(&self) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub fn check_writable(&self) -> Result<(), Error> {
         if let Some(why) = self.shared_engines().and_then(|(database, _)| write_failure_of(&database.state()))
         {
             return Err(Error::unavailable(why));
@@ -131,7 +133,8 @@ impl Store {
     }
 
     /// Returns why a server with volumes refuses all writes now, and what its operator can do.
-    pub(crate) fn write_refusal(&self) -> Option<String> {
+    #[doc(hidden)]
+    pub fn write_refusal(&self) -> Option<String> {
         let has_room = |()| if self.parts.has_room_for_rows() { Ok(()) } else { Err(Error::NoSpace) };
         match self.check_ready().and_then(has_room).err()? {
             Error::NoSpace => Some("the disks are full; delete objects, or add a volume".to_owned()),
@@ -142,12 +145,14 @@ impl Store {
     }
 
     /// Returns whether the shared engines were opened read-only.
-    pub(crate) fn is_trial(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_trial(&self) -> bool {
         self.shared_engines().is_some_and(|(database, _)| database.is_read_only())
     }
 
     /// Checks whether the metadata can be read, which is enough for listings and small objects.
-    pub(crate) fn check_readable(&self) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub fn check_readable(&self) -> Result<(), Error> {
         match (self.shared_engines(), self.metadata.local()) {
             (Some((database, _)), _) if !database.is_reachable() => {
                 Err(Error::unavailable(database.state().failure.unwrap_or_default()))
@@ -158,13 +163,15 @@ impl Store {
     }
 
     /// Returns whether so few volumes have failed that every blob can still be read. Shared engines have no volumes.
-    pub(crate) fn has_read_quorum(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_read_quorum(&self) -> bool {
         self.local_volumes.members().has_read_quorum()
     }
 
     /// Checks whether a load balancer should send requests here. Commits to a shared database wait on all servers at once, so a
     /// server stays in service for its reads.
-    pub(crate) fn check_serving(&self) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub fn check_serving(&self) -> Result<(), Error> {
         match self.is_shared() {
             true => self.check_readable().and_then(|()| self.parts.check_ready()),
             false => self.check_ready(),
@@ -172,7 +179,8 @@ impl Store {
     }
 
     /// Asks both engines whether they answer, and returns their state. `None` on volumes.
-    pub(crate) async fn engine_health(&self) -> Option<EngineHealth> {
+    #[doc(hidden)]
+    pub async fn engine_health(&self) -> Option<EngineHealth> {
         let ((database, parts), databases) = (self.shared_engines()?, self.databases()?);
         let is_trial = database.is_read_only();
         let rows = async {
@@ -212,7 +220,8 @@ impl Store {
     }
 
     /// Updates the metrics of the shared engines from the results of recent requests.
-    pub(crate) fn update_engine_metrics(&self, servers: &[KnownServer]) {
+    #[doc(hidden)]
+    pub fn update_engine_metrics(&self, servers: &[KnownServer]) {
         let (Some((_, parts)), Some(databases)) = (self.shared_engines(), self.databases()) else { return };
         let (summaries, part_store_answers) = (databases.summaries(), parts.check().is_ok());
         let states = || summaries.iter().map(|summary| &summary.state);
@@ -229,17 +238,20 @@ impl Store {
     }
 
     /// Returns the primary of the shared database as `host:port/database`.
-    pub(crate) fn primary_name(&self) -> Option<String> {
+    #[doc(hidden)]
+    pub fn primary_name(&self) -> Option<String> {
         Some(self.shared_engines()?.0.state().primary?.0)
     }
 
     /// Returns the settings of the shared database with which it can lose acknowledged writes.
-    pub(crate) fn unsafe_database_settings(&self) -> Vec<String> {
+    #[doc(hidden)]
+    pub fn unsafe_database_settings(&self) -> Vec<String> {
         self.shared_engines().map(|(database, _)| database.state().unsafe_settings).unwrap_or_default()
     }
 
     /// Returns problems of the shared engines that keep no server from working.
-    pub(crate) async fn engine_warnings(&self) -> Result<Vec<&'static str>, Error> {
+    #[doc(hidden)]
+    pub async fn engine_warnings(&self) -> Result<Vec<&'static str>, Error> {
         let Some((database, parts)) = self.shared_engines() else { return Ok(Vec::new()) };
         let warnings = [
             (

@@ -28,7 +28,8 @@ impl<'a> IdentityStore<'a> {
     }
 
     /// Returns the tracker for cached values. Unlike [`Self::generation`], it tells which cached values are outdated.
-    pub(crate) fn tracker(self) -> ReadTracker<'a> {
+    #[doc(hidden)]
+    pub fn tracker(self) -> ReadTracker<'a> {
         self.store.metadata.tracker()
     }
 

@@ -42,9 +42,9 @@ const PAGE: usize = 1000;
 
 /// A thing that cannot be used without the master key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub(crate) struct LostItem {
-    pub(crate) kind: &'static str,
-    pub(crate) name: String,
+pub struct LostItem {
+    pub kind: &'static str,
+    pub name: String,
 }
 
 /// One pass over all rows that may need the master key.
@@ -57,7 +57,8 @@ struct LostKeyPass<'a, F> {
 
 impl Store {
     /// Reports all that needs the master key. With `deletes`, it is also deleted.
-    pub(crate) async fn give_up_master_key(
+    #[doc(hidden)]
+    pub async fn give_up_master_key(
         &self,
         deletes: bool,
         report: impl FnMut(LostItem),

@@ -33,34 +33,36 @@ pub(super) struct RecoveryState {
 }
 
 /// Checks that this server can open a stored master key. The error is a message for the operator.
-pub(crate) type MasterKeyCheck = Box<dyn Fn(&[u8]) -> Result<(), String> + Send + Sync>;
+pub type MasterKeyCheck = Box<dyn Fn(&[u8]) -> Result<(), String> + Send + Sync>;
 
 /// The secrets of a running server that backups and the standby need.
-pub(crate) struct RecoveryKeys {
+pub struct RecoveryKeys {
     /// Seals the targets of backups.
-    pub(crate) sealing: MasterKey,
+    pub sealing: MasterKey,
     /// Identifies the master key, and does not reveal it.
-    pub(crate) fingerprint: u64,
+    pub fingerprint: u64,
     /// The root credentials, which a standby has too.
-    pub(crate) root: Credentials,
+    pub root: Credentials,
     /// The file with the root credentials, sealed, if the server has generated them.
-    pub(crate) generated_root: Option<Vec<u8>>,
-    pub(crate) can_open: MasterKeyCheck,
+    pub generated_root: Option<Vec<u8>>,
+    pub can_open: MasterKeyCheck,
 }
 
 impl RecoveryKeys {
     /// Purpose of the key in [`Self::sealing`], and of what it seals.
-    pub(crate) const PURPOSE: &'static str = "recovery";
+    pub const PURPOSE: &'static str = "recovery";
 }
 
 impl Store {
     /// Gives the store the secrets of the server, once.
-    pub(crate) fn set_recovery_keys(&self, keys: RecoveryKeys) {
+    #[doc(hidden)]
+    pub fn set_recovery_keys(&self, keys: RecoveryKeys) {
         let _ = self.recovery.keys.set(keys);
     }
 
     /// Returns the time by the clock that dates objects and entries of the trash.
-    pub(crate) fn now(&self) -> Timestamp {
+    #[doc(hidden)]
+    pub fn now(&self) -> Timestamp {
         self.clock.now()
     }
 
@@ -78,7 +80,8 @@ impl Store {
     }
 
     /// Waits until the server must start again, because its site has got the master key of a primary.
-    pub(crate) async fn restart_requested(&self) {
+    #[doc(hidden)]
+    pub async fn restart_requested(&self) {
         self.recovery.restart.notified().await;
     }
 
@@ -92,7 +95,8 @@ impl Store {
     }
 
     /// Updates the metrics of the trash, the backups and the standby from their rows, which another server may have written.
-    pub(crate) async fn update_recovery_metrics(&self) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub async fn update_recovery_metrics(&self) -> Result<(), Error> {
         let (gauges, total) = (&self.metrics.recovery, self.trash().total().await?);
         gauges.trash(total.entries, total.bytes);
         let (now, plans) = (self.clock.now(), self.backups().plans().await?);

@@ -29,13 +29,15 @@ impl Store {
     }
 
     /// Sets the storage classes whose objects belong on hard disks.
-    pub(crate) fn with_hdd_classes(mut self, storage_classes: Vec<String>) -> Self {
+    #[doc(hidden)]
+    pub fn with_hdd_classes(mut self, storage_classes: Vec<String>) -> Self {
         self.hdd_classes = storage_classes;
         self
     }
 
     /// Returns whether buckets without a setting of their own compress new bodies.
-    pub(crate) const fn compresses_by_default(&self) -> bool {
+    #[doc(hidden)]
+    pub const fn compresses_by_default(&self) -> bool {
         self.compresses_by_default
     }
 
@@ -52,7 +54,8 @@ impl Store {
     }
 
     /// Returns the class of the volumes for a storage class, which is empty for `STANDARD`.
-    pub(crate) fn volume_class(&self, storage_class: &str) -> VolumeClass {
+    #[doc(hidden)]
+    pub fn volume_class(&self, storage_class: &str) -> VolumeClass {
         let name = if storage_class.is_empty() { "STANDARD" } else { storage_class };
         if self.hdd_classes.iter().any(|class| class == name) { VolumeClass::Hdd } else { VolumeClass::Ssd }
     }

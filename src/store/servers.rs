@@ -33,34 +33,34 @@ const LEAVE_MAX: Duration = Duration::from_secs(3);
 /// Description that a server gives the others of itself.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct ServerDescription {
+pub struct ServerDescription {
     /// Name of the machine, and port of the S3 listener.
-    pub(crate) name: String,
-    pub(crate) version: String,
+    pub name: String,
+    pub version: String,
     /// The format that it writes; 0 before format 12.
-    pub(crate) format: u32,
+    pub format: u32,
     /// Start in milliseconds since 1970.
-    pub(crate) started: u64,
-    pub(crate) reclaim_delay_seconds: u64,
+    pub started: u64,
+    pub reclaim_delay_seconds: u64,
     /// URL of the part store.
-    pub(crate) parts: String,
+    pub parts: String,
     /// Values of the settings that must be equal on all servers. Secrets are replaced by fingerprints.
-    pub(crate) settings: BTreeMap<String, String>,
+    pub settings: BTreeMap<String, String>,
     /// The further databases by name, with `true` for those that it can use.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) databases: BTreeMap<String, bool>,
+    pub databases: BTreeMap<String, bool>,
 }
 
 /// A server that has a row.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct KnownServer {
+pub struct KnownServer {
     /// Random id of the process, in hexadecimal digits.
-    pub(crate) id: String,
+    pub id: String,
     /// `None` for a release that does not describe itself. Only its leases show that it runs.
-    pub(crate) description: Option<ServerDescription>,
-    pub(crate) last_seen: Timestamp,
+    pub description: Option<ServerDescription>,
+    pub last_seen: Timestamp,
     /// `true` if the server has renewed its row recently.
-    pub(crate) is_running: bool,
+    pub is_running: bool,
 }
 
 fn server_key(id: &str) -> RowKey {
@@ -96,7 +96,7 @@ fn running(servers: &[KnownServer]) -> impl Iterator<Item = &ServerDescription> 
 }
 
 /// Returns one sentence for each setting in which running servers differ. Another release may compare other settings.
-pub(crate) fn differing_settings(servers: &[KnownServer]) -> Vec<String> {
+pub fn differing_settings(servers: &[KnownServer]) -> Vec<String> {
     let mut values: BTreeMap<&str, BTreeMap<&str, BTreeSet<&str>>> = BTreeMap::new();
     for server in running(servers) {
         for (setting, value) in &server.settings {
@@ -126,13 +126,15 @@ pub(super) fn unusable_databases(servers: &[KnownServer]) -> impl Iterator<Item 
 
 impl Store {
     /// Records the format of this release in the shared database, which fences the servers of earlier releases.
-    pub(crate) async fn raise_shared_format(&self) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub async fn raise_shared_format(&self) -> Result<(), Error> {
         let Some((database, _)) = self.shared_engines() else { return Ok(()) };
         Ok(database.raise_format().await?)
     }
 
     /// Returns all servers of the deployment by their names, also those of earlier releases.
-    pub(crate) async fn servers(&self) -> Result<Vec<KnownServer>, Error> {
+    #[doc(hidden)]
+    pub async fn servers(&self) -> Result<Vec<KnownServer>, Error> {
         let Some((database, _)) = self.shared_engines() else { return Ok(Vec::new()) };
         // A server writes its row before its first lease, and deletes it after its last one.
         let leases = self.metadata.scan::<Lease>(keys::lease("reclaim/"), None, SERVERS_MAX).await?;
@@ -150,7 +152,8 @@ impl Store {
 
     /// Renews the row of this server, and returns all servers that have one. From now on, this server deletes parts after the
     /// longest delay of them.
-    pub(crate) async fn announce(&self, description: &ServerDescription) -> Result<Vec<KnownServer>, Error> {
+    #[doc(hidden)]
+    pub async fn announce(&self, description: &ServerDescription) -> Result<Vec<KnownServer>, Error> {
         let (Some((database, _)), Some(shared_mode)) = (self.shared_engines(), &self.shared_mode) else {
             return Ok(Vec::new());
         };
@@ -178,7 +181,8 @@ impl Store {
     }
 
     /// Gives back what this server has in the shared engines, and marks its last changes. Called when the server stops.
-    pub(crate) async fn leave(&self) {
+    #[doc(hidden)]
+    pub async fn leave(&self) {
         let (Some(databases), Some(shared_mode)) = (self.databases(), &self.shared_mode) else {
             return;
         };

@@ -178,7 +178,8 @@ impl Store {
     }
 
     /// Gives back the rights that are too old to be used. The reclaim job would look for their parts in vain.
-    pub(crate) async fn release_expired_blobs(&self) {
+    #[doc(hidden)]
+    pub async fn release_expired_blobs(&self) {
         self.release_reserved(|since| self.shared_mode.as_ref().is_some_and(|mode| mode.is_due(since))).await;
     }
 

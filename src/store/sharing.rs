@@ -20,20 +20,21 @@ use crate::store::UpdateError;
 use crate::store::objects::versioned_key::VersionedKey;
 
 /// Links and shares that one file or folder can have.
-pub(crate) const BINDINGS_MAX: usize = 2000;
+pub const BINDINGS_MAX: usize = 2000;
 
 /// Rows that are read at once.
 const PAGE: usize = 1000;
 
 /// Operations on the lists of links and shares.
 #[derive(Clone, Copy)]
-pub(crate) struct SharedPaths<'a> {
+pub struct SharedPaths<'a> {
     store: &'a Store,
 }
 
 impl Store {
     /// Returns the operations on the lists of links and shares.
-    pub(crate) const fn sharing(&self) -> SharedPaths<'_> {
+    #[doc(hidden)]
+    pub const fn sharing(&self) -> SharedPaths<'_> {
         SharedPaths { store: self }
     }
 }
@@ -46,13 +47,13 @@ impl ChangeOrigin {
 }
 
 /// Returns whether a key names a folder.
-pub(crate) fn is_folder(key: &str) -> bool {
+pub fn is_folder(key: &str) -> bool {
     key.is_empty() || key.ends_with('/')
 }
 
 impl SharedPaths<'_> {
     /// Makes the deletions in a bucket look for links and shares.
-    pub(crate) async fn enable(self, bucket: &Bucket) -> Result<(), UpdateError<Error>> {
+    pub async fn enable(self, bucket: &Bucket) -> Result<(), UpdateError<Error>> {
         if bucket.record.shared::<BucketFiles>().map_err(Error::from)?.is_some() {
             return Ok(());
         }
@@ -64,13 +65,13 @@ impl SharedPaths<'_> {
     }
 
     /// Returns the links and shares of a file or folder.
-    pub(crate) async fn get(self, bucket: BucketId, key: &str) -> Result<SharedPath, Error> {
+    pub async fn get(self, bucket: BucketId, key: &str) -> Result<SharedPath, Error> {
         let row = self.store.metadata.get::<SharedPath>(&files::shared_path(bucket, key)).await?;
         Ok(row.map(|row| row.record).unwrap_or_default())
     }
 
     /// Returns the keys with links or shares that begin with `prefix`.
-    pub(crate) async fn keys(self, bucket: BucketId, prefix: &str) -> Result<Vec<String>, Error> {
+    pub async fn keys(self, bucket: BucketId, prefix: &str) -> Result<Vec<String>, Error> {
         let (mut keys, mut after) = (Vec::new(), None);
         loop {
             let rows = self
@@ -87,7 +88,7 @@ impl SharedPaths<'_> {
     }
 
     /// Makes a transaction fail if the object of a key is deleted before its commit. Returns whether the object exists.
-    pub(crate) async fn expect_object(
+    pub async fn expect_object(
         self,
         transaction: &mut Transaction,
         bucket: BucketId,
@@ -100,7 +101,7 @@ impl SharedPaths<'_> {
     }
 
     /// Adds a change of the list of a file or folder to a transaction. Returns `false` if the list is too long afterwards.
-    pub(crate) async fn edit(
+    pub async fn edit(
         self,
         transaction: &mut Transaction,
         (bucket, key): (BucketId, &str),
@@ -159,7 +160,7 @@ impl SharedPaths<'_> {
     }
 
     /// Moves the links and shares of a folder and of its subfolders to the prefix `to`, or ends them.
-    pub(crate) async fn follow_folder(
+    pub async fn follow_folder(
         self,
         bucket: BucketId,
         from: &str,

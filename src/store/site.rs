@@ -17,7 +17,7 @@ use crate::meta::records::Cursor;
 use crate::meta::records::Epoch;
 use crate::meta::records::SitePosition;
 use crate::meta::records::site::SITE_DIGITS;
-pub(crate) use crate::meta::records::site::parse_sites;
+pub use crate::meta::records::site::parse_sites;
 
 tokio::task_local! {
     /// Sites that the change of the current request has passed.
@@ -31,7 +31,7 @@ pub(super) struct SiteIdentity {
 }
 
 /// Runs a request whose changes have passed these sites.
-pub(crate) fn coming_via<F: Future>(sites: Vec<String>, request: F) -> impl Future<Output = F::Output> {
+pub fn coming_via<F: Future>(sites: Vec<String>, request: F) -> impl Future<Output = F::Output> {
     VIA.scope(sites, request)
 }
 
@@ -42,7 +42,8 @@ pub(super) fn passed_sites() -> Vec<String> {
 
 impl Store {
     /// Returns the id of a bucket among all deployments. A bucket that is created again has another one.
-    pub(crate) async fn site(&self, bucket: &records::Bucket) -> Result<String, Error> {
+    #[doc(hidden)]
+    pub async fn site(&self, bucket: &records::Bucket) -> Result<String, Error> {
         let digest = Sha256::new()
             .chain_update(&self.site_identity().await?.deployment)
             .chain_update(bucket.created.as_millis().to_be_bytes())
@@ -52,7 +53,8 @@ impl Store {
 
     /// Returns the position of a bucket. It includes all commits that have ended. There is none while the metadata takes no
     /// commits, because this start may not have begun its epoch yet.
-    pub(crate) async fn site_position(
+    #[doc(hidden)]
+    pub async fn site_position(
         &self,
         bucket: &records::Bucket,
     ) -> Result<Option<SitePosition>, Error> {

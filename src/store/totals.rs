@@ -18,15 +18,16 @@ const BATCH: usize = 1000;
 
 /// The totals, and how they were found.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct KnownTotals {
-    pub(crate) counts: TotalCounts,
+pub struct KnownTotals {
+    pub counts: TotalCounts,
     /// Time of the daily count that they are from; `None` if they were counted now.
-    pub(crate) counted: Option<Timestamp>,
+    pub counted: Option<Timestamp>,
 }
 
 impl Store {
     /// Returns the totals of the deployment.
-    pub(crate) async fn totals(&self) -> Result<KnownTotals, Error> {
+    #[doc(hidden)]
+    pub async fn totals(&self) -> Result<KnownTotals, Error> {
         self.totals_within(COUNTED_MAX).await
     }
 

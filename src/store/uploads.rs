@@ -141,7 +141,8 @@ impl<'a> UploadTable<'a> {
     }
 
     /// The same, with an error that tells a full quota from a failure.
-    pub(crate) async fn put_part_within_quota(
+    #[doc(hidden)]
+    pub async fn put_part_within_quota(
         self,
         bucket: BucketId,
         (key, id): (&ObjectKey, &UploadId),
@@ -198,7 +199,8 @@ impl<'a> UploadTable<'a> {
     }
 
     /// Returns the size of a part, or `None` if it does not exist.
-    pub(crate) async fn part_size(
+    #[doc(hidden)]
+    pub async fn part_size(
         self,
         bucket: BucketId,
         id: &UploadId,
@@ -218,7 +220,8 @@ impl<'a> UploadTable<'a> {
     }
 
     /// The same. With the bucket of the upload, only its database is asked.
-    pub(crate) async fn parts_in(
+    #[doc(hidden)]
+    pub async fn parts_in(
         self,
         bucket: Option<BucketId>,
         id: &UploadId,

@@ -7,13 +7,13 @@ use std::mem::MaybeUninit;
 const ENTRY_BYTES: usize = 16 << 10;
 
 /// Returns the name of the user of this process; `None` if it has none, as in some containers.
-pub(crate) fn own_name() -> Option<String> {
+pub fn own_name() -> Option<String> {
     name_of(rustix::process::geteuid().as_raw())
 }
 
 /// Returns the name of the user with this id.
 #[expect(unsafe_code, reason = "no dependency has this call")]
-pub(crate) fn name_of(id: u32) -> Option<String> {
+pub fn name_of(id: u32) -> Option<String> {
     let (mut entry, mut texts) = (MaybeUninit::<libc::passwd>::uninit(), vec![0; ENTRY_BYTES]);
     let mut found = std::ptr::null_mut();
     // SAFETY: the call writes only to `entry`, `found` and `texts`, whose size it gets.

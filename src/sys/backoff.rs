@@ -7,7 +7,7 @@ use super::entropy::SystemEntropy;
 
 /// Delays between attempts. To begin again after a success, assign the initial value.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Backoff {
+pub struct Backoff {
     /// Upper bound of the next delay.
     next: Duration,
     max: Duration,
@@ -15,13 +15,13 @@ pub(crate) struct Backoff {
 
 impl Backoff {
     /// Creates delays whose upper bound doubles from `first` to `max`.
-    pub(crate) const fn new(first: Duration, max: Duration) -> Self {
+    pub const fn new(first: Duration, max: Duration) -> Self {
         Self { next: first, max }
     }
 
     /// Returns the delay before the next attempt: a random time in the upper half of the current bound, so that
     /// clients that failed together do not return together.
-    pub(crate) fn next_delay(&mut self) -> Duration {
+    pub fn next_delay(&mut self) -> Duration {
         let mut random = [0];
         SystemEntropy.fill(&mut random);
         let half = self.next / 2;

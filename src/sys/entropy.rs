@@ -47,7 +47,7 @@ impl SeededEntropy {
 /// Returns a generator for a fixture. Its seed is `HOLDALL_TEST_SEED`, or random, and is printed with the output of a failed test.
 /// Each call in a test gives other bytes, so that two fixtures do not create the same ids.
 #[cfg(any(test, feature = "testing"))]
-pub(crate) fn seeded() -> SeededEntropy {
+pub fn seeded() -> SeededEntropy {
     use std::cell::Cell;
     thread_local! {
         /// The seed of the test on this thread, and the number of its generators.

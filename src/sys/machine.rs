@@ -65,7 +65,7 @@ fn limit_files(groups: &str) -> Vec<PathBuf> {
 }
 
 /// Returns the name of this machine.
-pub(crate) fn host_name() -> String {
+pub fn host_name() -> String {
     let name = std::fs::read_to_string("/proc/sys/kernel/hostname");
     name.map_or_else(|_| "unknown".to_owned(), |name| name.trim().to_owned())
 }
@@ -110,7 +110,7 @@ impl Usage {
 }
 
 /// Returns the number of files that this process may have open.
-pub(crate) fn open_files_max() -> u64 {
+pub fn open_files_max() -> u64 {
     getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX)
 }
 
@@ -158,7 +158,7 @@ pub fn file_system_of(path: &Path) -> io::Result<u64> {
 }
 
 /// Returns the device of a path's file system as `MAJOR:MINOR`; `None` if the path cannot be read.
-pub(crate) fn device_number(path: &Path) -> Option<String> {
+pub fn device_number(path: &Path) -> Option<String> {
     let device = file_system_of(path).ok()?;
     Some(format!("{}:{}", rustix::fs::major(device as _), rustix::fs::minor(device as _)))
 }

@@ -47,8 +47,10 @@ pub struct Metrics {
     /// Cached blocks that were evicted.
     pub hot_blocks_evicted: IntCounter,
     /// Bytes of the bodies that were written with compression on, before and after it.
-    pub(crate) compression_content_bytes: IntCounter,
-    pub(crate) compression_stored_bytes: IntCounter,
+    #[doc(hidden)]
+    pub compression_content_bytes: IntCounter,
+    #[doc(hidden)]
+    pub compression_stored_bytes: IntCounter,
     /// Reads from the cache for content that is read often.
     pub read_cache_hits: IntCounter,
     /// Blobs that got a new copy.
@@ -56,11 +58,14 @@ pub struct Metrics {
     /// Bytes of these new copies.
     pub repaired_bytes: IntCounter,
     /// Bytes of data shards that were calculated from other shards.
-    pub(crate) decoded_bytes: IntCounter,
+    #[doc(hidden)]
+    pub decoded_bytes: IntCounter,
     /// Blobs that the recode job has converted.
-    pub(crate) recoded_blobs: IntCounter,
+    #[doc(hidden)]
+    pub recoded_blobs: IntCounter,
     /// Payload bytes of these blobs.
-    pub(crate) recoded_bytes: IntCounter,
+    #[doc(hidden)]
+    pub recoded_bytes: IntCounter,
     blobs: IntGaugeVec,
     repair_queue: IntGaugeVec,
     /// Blobs without a good copy on any available volume.
@@ -105,28 +110,31 @@ pub struct Metrics {
     engine_up: IntGaugeVec,
     engine_problems: IntGaugeVec,
     servers: IntGaugeVec,
-    pub(crate) protection: ProtectionGauges,
-    pub(crate) recovery: RecoveryGauges,
-    pub(crate) load: LoadMetrics,
+    #[doc(hidden)]
+    pub protection: ProtectionGauges,
+    #[doc(hidden)]
+    pub recovery: RecoveryGauges,
+    #[doc(hidden)]
+    pub load: LoadMetrics,
 }
 
 /// Values shown for the engines of shared mode.
 #[derive(Debug, Clone)]
-pub(crate) struct EngineFigures {
+pub struct EngineFigures {
     /// `true` if the database serves reads, and `true` if it serves writes.
-    pub(crate) database: [bool; 2],
+    pub database: [bool; 2],
     /// The same for the part store.
-    pub(crate) part_store: [bool; 2],
+    pub part_store: [bool; 2],
     /// Number of reasons why no part is deleted.
-    pub(crate) doubts: usize,
+    pub doubts: usize,
     /// Number of settings with which the database can lose acknowledged writes.
-    pub(crate) unsafe_settings: usize,
+    pub unsafe_settings: usize,
     /// Number of settings in which running servers differ.
-    pub(crate) differing_settings: usize,
+    pub differing_settings: usize,
     /// `true` while buckets move between databases.
-    pub(crate) is_moving: bool,
+    pub is_moving: bool,
     /// Number of running servers.
-    pub(crate) servers: usize,
+    pub servers: usize,
 }
 
 /// Values shown for a volume.
@@ -477,7 +485,8 @@ impl Metrics {
     }
 
     /// Sets the number of versions that a replication target lacks for a reason that an operator must remove.
-    pub(crate) fn replication_failures(&self, bucket: &str, target: &str, count: u64) {
+    #[doc(hidden)]
+    pub fn replication_failures(&self, bucket: &str, target: &str, count: u64) {
         self.replication_failures.with_label_values(&[bucket, target]).set(count as i64);
     }
 
@@ -524,7 +533,8 @@ impl Metrics {
     }
 
     /// Sets the metrics of the shared engines.
-    pub(crate) fn engines(&self, figures: &EngineFigures) {
+    #[doc(hidden)]
+    pub fn engines(&self, figures: &EngineFigures) {
         for (engine, serves) in [("database", figures.database), ("part_store", figures.part_store)] {
             for (operation, is_up) in ["read", "write"].into_iter().zip(serves) {
                 self.engine_up.with_label_values(&[engine, operation]).set(i64::from(is_up));
@@ -548,7 +558,8 @@ impl Metrics {
     }
 
     /// Records a request to the part store: `get`, `put` or `delete`.
-    pub(crate) fn part_store_request(&self, operation: &str, has_succeeded: bool, seconds: f64) {
+    #[doc(hidden)]
+    pub fn part_store_request(&self, operation: &str, has_succeeded: bool, seconds: f64) {
         let result = if has_succeeded { "ok" } else { "error" };
         self.part_store_requests.with_label_values(&[operation, result]).inc();
         self.part_store_seconds.with_label_values(&[operation]).observe(seconds);
@@ -570,7 +581,8 @@ impl Metrics {
     }
 
     /// Replaces the numbers of refused events, by the ARN of their target.
-    pub(crate) fn refused_events(&self, targets: &[(String, u64)]) {
+    #[doc(hidden)]
+    pub fn refused_events(&self, targets: &[(String, u64)]) {
         self.event_target_refused.reset();
         for (target, count) in targets {
             self.event_target_refused.with_label_values(&[target.as_str()]).set(clamp(*count));

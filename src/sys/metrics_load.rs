@@ -10,20 +10,20 @@ use prometheus::Registry;
 use super::metrics::register;
 
 /// One counter for each cache, and one gauge for each queue.
-pub(crate) struct LoadMetrics {
-    pub(crate) caller_misses: IntCounter,
-    pub(crate) bucket_misses: IntCounter,
-    pub(crate) requests: QueueGauge,
-    pub(crate) listings: QueueGauge,
-    pub(crate) uploads: QueueGauge,
+pub struct LoadMetrics {
+    pub caller_misses: IntCounter,
+    pub bucket_misses: IntCounter,
+    pub requests: QueueGauge,
+    pub listings: QueueGauge,
+    pub uploads: QueueGauge,
 }
 
 /// Number of the requests in a queue.
-pub(crate) struct QueueGauge(IntGauge);
+pub struct QueueGauge(IntGauge);
 
 /// Counts a request until it is dropped, so that a cancelled one no longer counts.
 #[must_use]
-pub(crate) struct CountedRequest<'a>(&'a IntGauge);
+pub struct CountedRequest<'a>(&'a IntGauge);
 
 impl LoadMetrics {
     pub(super) fn new(registry: &Registry) -> prometheus::Result<Self> {
@@ -44,7 +44,7 @@ impl LoadMetrics {
 
 impl QueueGauge {
     /// Counts a request that begins to wait.
-    pub(crate) fn enter(&self) -> CountedRequest<'_> {
+    pub fn enter(&self) -> CountedRequest<'_> {
         self.0.inc();
         CountedRequest(&self.0)
     }

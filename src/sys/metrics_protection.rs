@@ -8,7 +8,7 @@ use super::metrics::clamp;
 use super::metrics::register;
 
 /// The gauges. Each is a vector, because a vector has no series until it is set.
-pub(crate) struct ProtectionGauges {
+pub struct ProtectionGauges {
     tolerance: IntGaugeVec,
     usable: IntGaugeVec,
     usable_free: IntGaugeVec,
@@ -39,14 +39,14 @@ impl ProtectionGauges {
     }
 
     /// Sets the numbers of further volumes that may fail. `data` is `None` while it is unknown.
-    pub(crate) fn tolerances(&self, data: Option<usize>, metadata: usize) {
+    pub fn tolerances(&self, data: Option<usize>, metadata: usize) {
         for (of, volumes) in data.map(|data| ("data", data)).into_iter().chain([("metadata", metadata)]) {
             self.tolerance.with_label_values(&[of]).set(clamp(volumes as u64));
         }
     }
 
     /// Replaces the metrics of all pools: name, usable bytes, and those of them that are free.
-    pub(crate) fn pools(&self, pools: &[(&str, u64, u64)]) {
+    pub fn pools(&self, pools: &[(&str, u64, u64)]) {
         self.usable.reset();
         self.usable_free.reset();
         for (pool, usable, free) in pools {
@@ -56,7 +56,7 @@ impl ProtectionGauges {
     }
 
     /// Sets the number of blobs with too low a parity, and of those that wait for the job `recode`.
-    pub(crate) fn recodes(&self, weaker: u64, queued: u64) {
+    pub fn recodes(&self, weaker: u64, queued: u64) {
         self.weaker_blobs.with_label_values::<&str>(&[]).set(clamp(weaker));
         self.recode_queue.with_label_values::<&str>(&[]).set(clamp(queued));
     }

@@ -10,7 +10,7 @@ use super::metrics::clamp;
 use super::metrics::register;
 
 /// Gauges that one job of each server sets.
-pub(crate) struct RecoveryGauges {
+pub struct RecoveryGauges {
     trash_entries: IntGaugeVec,
     trash_bytes: IntGaugeVec,
     backup_age: IntGaugeVec,
@@ -45,13 +45,13 @@ impl RecoveryGauges {
     }
 
     /// Sets the size of the trash.
-    pub(crate) fn trash(&self, entries: u64, bytes: u64) {
+    pub fn trash(&self, entries: u64, bytes: u64) {
         self.trash_entries.with_label_values::<&str>(&[]).set(clamp(entries));
         self.trash_bytes.with_label_values::<&str>(&[]).set(clamp(bytes));
     }
 
     /// Replaces the name, the age and the interval of all targets of backups.
-    pub(crate) fn backups(&self, targets: impl Iterator<Item = (String, Duration, Option<Duration>)>) {
+    pub fn backups(&self, targets: impl Iterator<Item = (String, Duration, Option<Duration>)>) {
         self.backup_age.reset();
         self.backup_interval.reset();
         for (name, age, interval) in targets {
@@ -63,7 +63,7 @@ impl RecoveryGauges {
     }
 
     /// Sets the lag of the standby, or removes the gauge if there is none.
-    pub(crate) fn site_lag(&self, lag: Option<Duration>) {
+    pub fn site_lag(&self, lag: Option<Duration>) {
         match lag {
             Some(lag) => self.site_lag.with_label_values::<&str>(&[]).set(clamp(lag.as_secs())),
             None => self.site_lag.reset(),

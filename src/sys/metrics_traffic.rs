@@ -7,7 +7,7 @@ use super::metrics::Metrics;
 
 /// Counters since the start of the server.
 #[derive(Serialize)]
-pub(crate) struct TrafficCounts {
+pub struct TrafficCounts {
     /// Time of the reading in milliseconds.
     millis: u64,
     requests: u64,
@@ -19,7 +19,8 @@ pub(crate) struct TrafficCounts {
 
 impl Metrics {
     /// Reads the counters.
-    pub(crate) fn traffic(&self, millis: u64) -> TrafficCounts {
+    #[doc(hidden)]
+    pub fn traffic(&self, millis: u64) -> TrafficCounts {
         let (mut requests, mut errors) = (0, 0);
         for series in self.requests.collect().iter().flat_map(|family| family.get_metric()) {
             let count = series.get_counter().get_value() as u64;

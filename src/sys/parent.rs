@@ -9,7 +9,7 @@ use rustix::process::test_kill_process;
 
 /// A process whose end is awaited.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct ParentProcess {
+pub struct ParentProcess {
     id: Pid,
     /// `false` if another process, such as a launcher, is between it and this one.
     is_direct: bool,
@@ -17,13 +17,13 @@ pub(crate) struct ParentProcess {
 
 impl ParentProcess {
     /// Returns the process with this id, or else the parent. Returns `None` if there is no such process.
-    pub(crate) fn find(id: Option<i32>) -> Option<Self> {
+    pub fn find(id: Option<i32>) -> Option<Self> {
         let id = id.map_or_else(getppid, Pid::from_raw)?;
         Some(Self { id, is_direct: getppid() == Some(id) }).filter(|parent| !parent.has_ended())
     }
 
     /// A process that has ended keeps its id until its own parent collects it, but its children get a new parent at once.
-    pub(crate) fn has_ended(self) -> bool {
+    pub fn has_ended(self) -> bool {
         if self.is_direct {
             getppid() != Some(self.id)
         } else {

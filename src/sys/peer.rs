@@ -23,7 +23,7 @@ thread_local! {
 }
 
 /// The client of one connection.
-pub(crate) struct Peer {
+pub struct Peer {
     /// `None` after the socket was closed.
     socket: Cell<Option<RawFd>>,
     /// Time at which the first bytes of the current request arrived.
@@ -37,7 +37,7 @@ pub(crate) struct Peer {
 }
 
 /// Makes a peer the [current](Peer::current) one until this value is dropped.
-pub(crate) struct EnteredPeer(Option<Rc<Peer>>);
+pub struct EnteredPeer(Option<Rc<Peer>>);
 
 impl Drop for EnteredPeer {
     fn drop(&mut self) {
@@ -47,7 +47,7 @@ impl Drop for EnteredPeer {
 
 impl Peer {
     /// Creates the peer of a socket. [`Self::forget_socket`] must be called before the socket is closed.
-    pub(crate) fn new(socket: &impl AsRawFd) -> Rc<Self> {
+    pub fn new(socket: &impl AsRawFd) -> Rc<Self> {
         let socket = Cell::new(Some(socket.as_raw_fd()));
         Rc::new(Self {
             socket,
@@ -59,39 +59,39 @@ impl Peer {
     }
 
     /// Returns the client of the request that this thread works on.
-    pub(crate) fn current() -> Option<Rc<Self>> {
+    pub fn current() -> Option<Rc<Self>> {
         CURRENT.with_borrow(Clone::clone)
     }
 
     /// Makes this the current peer, for the request with this id.
-    pub(crate) fn enter(self: &Rc<Self>, request: u64) -> EnteredPeer {
+    pub fn enter(self: &Rc<Self>, request: u64) -> EnteredPeer {
         self.request.set(request);
         EnteredPeer(CURRENT.replace(Some(Rc::clone(self))))
     }
 
     /// Returns the id of the current request.
-    pub(crate) const fn request(&self) -> u64 {
+    pub const fn request(&self) -> u64 {
         self.request.get()
     }
 
     /// Records the `User-Agent` of the current request.
-    pub(crate) fn set_user_agent(&self, text: String) {
+    pub fn set_user_agent(&self, text: String) {
         self.user_agent.replace((self.request(), text));
     }
 
     /// Returns the `User-Agent` of the current request. It is empty if none was recorded.
-    pub(crate) fn user_agent(&self) -> String {
+    pub fn user_agent(&self) -> String {
         let (request, text) = &*self.user_agent.borrow();
         if *request == self.request() { text.clone() } else { String::new() }
     }
 
     /// Records that the socket is about to be closed.
-    pub(crate) fn forget_socket(&self) {
+    pub fn forget_socket(&self) {
         self.socket.set(None);
     }
 
     /// Records that the first bytes of a request can be read. They must not have been read yet.
-    pub(crate) fn note_arrival(&self) {
+    pub fn note_arrival(&self) {
         let now = timer::now();
         let may_have_waited = self.replied.get().is_none_or(|replied| now - replied > WAIT_MIN);
         let stamp = self.socket.get().filter(|_| may_have_waited).and_then(kernel::receive_time);
@@ -100,18 +100,18 @@ impl Peer {
     }
 
     /// Records that a reply has ended.
-    pub(crate) fn note_reply(&self) {
+    pub fn note_reply(&self) {
         self.replied.set(Some(timer::now()));
     }
 
     /// Returns whether the client has closed the connection, or only its sending side.
-    pub(crate) fn has_closed(&self) -> bool {
+    pub fn has_closed(&self) -> bool {
         self.age_if_closed().is_some()
     }
 
     /// Returns the time since the request was sent, if the client [has closed](Self::has_closed). A pipelined request
     /// counts as sent after the previous reply, unless the client has refused that reply.
-    pub(crate) fn age_if_closed(&self) -> Option<Duration> {
+    pub fn age_if_closed(&self) -> Option<Duration> {
         let (is_closed, is_reset) = self.socket.get().map_or((true, true), kernel::closed_and_reset);
         let replied = self.replied.get().filter(|_| !is_reset);
         is_closed.then(|| {
@@ -121,12 +121,12 @@ impl Peer {
 }
 
 /// Lets the kernel note when bytes arrive on the connections of a listener.
-pub(crate) fn record_receive_times(listener: &impl AsRawFd) -> io::Result<()> {
+pub fn record_receive_times(listener: &impl AsRawFd) -> io::Result<()> {
     kernel::record_receive_times(listener.as_raw_fd())
 }
 
 /// Returns the number of bytes that were written to a socket, and that the client has not acknowledged.
-pub(crate) fn unacknowledged_bytes(socket: &impl AsRawFd) -> usize {
+pub fn unacknowledged_bytes(socket: &impl AsRawFd) -> usize {
     kernel::unacknowledged_bytes(socket.as_raw_fd())
 }
 

@@ -251,7 +251,8 @@ impl Pool {
     }
 
     /// Passes the names of all objects to `receive`, up to `page_length` at a time, until it returns `false`. Blocks the thread.
-    pub(crate) fn list(
+    #[doc(hidden)]
+    pub fn list(
         &self,
         page_length: usize,
         mut receive: impl FnMut(Vec<String>) -> bool,

@@ -26,10 +26,10 @@ use crate::sys::confine;
 use crate::sys::timer;
 
 /// Name of the hidden subcommand that calls [`serve`].
-pub(crate) const SUBCOMMAND: &str = "thumbnail-child";
+pub const SUBCOMMAND: &str = "thumbnail-child";
 
 /// Children that run at the same time.
-pub(crate) const PROCESSES: u32 = 2;
+pub const PROCESSES: u32 = 2;
 
 /// CPU time of a child in seconds.
 const CPU_SECONDS: u64 = 15;
@@ -62,12 +62,12 @@ impl Drop for RunningChild {
 }
 
 /// Allows thumbnails, with a quarter of the machine's memory for all children. The running program must have [`SUBCOMMAND`].
-pub(crate) fn enable(machine_memory_bytes: u64) {
+pub fn enable(machine_memory_bytes: u64) {
     MEMORY_BYTES.get_or_init(|| (machine_memory_bytes / 4 / u64::from(PROCESSES)).clamp(96 << 20, 768 << 20));
 }
 
 /// Returns the thumbnail of a file, or `None` if the file is no picture or exceeds a limit.
-pub(crate) async fn run(
+pub async fn run(
     file: impl Stream<Item = Result<Bytes, Error>> + Unpin,
     file_bytes: u64,
     size: ThumbnailSize,
@@ -110,7 +110,7 @@ async fn exchange(
 }
 
 /// Makes the thumbnail of the file on standard input in this process, which is the child. `output` leads to the server.
-pub(crate) fn serve(mut output: impl Write) -> io::Result<()> {
+pub fn serve(mut output: impl Write) -> io::Result<()> {
     let (mut input, mut line) = (io::stdin().lock(), String::new());
     input.read_line(&mut line)?;
     let task: ThumbnailTask = serde_json::from_str(&line)?;

@@ -99,13 +99,15 @@ impl Connector {
     }
 
     /// Makes these settings those of all outgoing connections. It must precede the first connection.
-    pub(crate) fn configure(settings: &config::Loaded) -> Result<Self, Error> {
+    #[doc(hidden)]
+    pub fn configure(settings: &config::Loaded) -> Result<Self, Error> {
         outgoing_files(Some(settings));
         Self::outgoing()
     }
 
     /// Returns the connector with the outgoing settings. The files are read once.
-    pub(crate) fn outgoing() -> Result<Self, Error> {
+    #[doc(hidden)]
+    pub fn outgoing() -> Result<Self, Error> {
         static CONNECTOR: OnceLock<Connector> = OnceLock::new();
         match CONNECTOR.get() {
             Some(connector) => Ok(connector.clone()),
@@ -179,7 +181,7 @@ impl Connector {
 
 /// Adds advice to the message of a failed connection, if the server has refused the client certificate. It
 /// takes text, because the clients of brokers do not pass on the errors of TLS in any other form.
-pub(crate) fn with_advice(message: &str) -> String {
+pub fn with_advice(message: &str) -> String {
     let alerts =
         ["CertificateRequired", "BadCertificate", "UnknownCA", "CertificateUnknown", "CertificateExpired"];
     let advice = match alerts.iter().any(|alert| message.contains(alert)) {

@@ -24,7 +24,7 @@ use super::verifier::DatabaseVerifier;
 
 /// CAs that may issue the certificate of the database.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum DatabaseTrust {
+pub enum DatabaseTrust {
     /// The certificate is not verified.
     Any,
     /// Those in this file.
@@ -34,7 +34,7 @@ pub(crate) enum DatabaseTrust {
 }
 
 /// Certificate of the client.
-pub(crate) enum DatabaseIdentity {
+pub enum DatabaseIdentity {
     /// The client sends none.
     Anonymous,
     /// The one in `outgoing.certificate`, if that is set.
@@ -44,29 +44,29 @@ pub(crate) enum DatabaseIdentity {
 }
 
 /// Demands on one connection.
-pub(crate) struct DatabaseTls {
-    pub(crate) trust: DatabaseTrust,
+pub struct DatabaseTls {
+    pub trust: DatabaseTrust,
     /// Name that the certificate must have; `None` if any will do.
-    pub(crate) host: Option<String>,
+    pub host: Option<String>,
     /// Files with revocation lists.
-    pub(crate) revocations: Vec<PathBuf>,
-    pub(crate) identity: DatabaseIdentity,
+    pub revocations: Vec<PathBuf>,
+    pub identity: DatabaseIdentity,
     /// Lowest and highest `x` of TLS 1.x.
-    pub(crate) versions: std::ops::RangeInclusive<usize>,
+    pub versions: std::ops::RangeInclusive<usize>,
     /// `true` if the connection begins with the handshake, which must then name the protocol.
-    pub(crate) is_direct: bool,
+    pub is_direct: bool,
 }
 
 /// Gives the certificate of the client to a server that asks for it.
 #[derive(Debug)]
-pub(crate) struct OfferedCertificate {
+pub struct OfferedCertificate {
     key: Option<Arc<CertifiedKey>>,
     was_sent: AtomicBool,
 }
 
 impl OfferedCertificate {
     /// Returns whether the server has asked for a certificate, and got one.
-    pub(crate) fn was_sent(&self) -> bool {
+    pub fn was_sent(&self) -> bool {
         self.was_sent.load(Ordering::Acquire)
     }
 }
@@ -85,7 +85,7 @@ impl ResolvesClientCert for OfferedCertificate {
 
 impl DatabaseTls {
     /// Reads the files, and returns a connector for one connection.
-    pub(crate) fn connector(&self) -> Result<(Connector, Arc<OfferedCertificate>), Error> {
+    pub fn connector(&self) -> Result<(Connector, Arc<OfferedCertificate>), Error> {
         let roots = match &self.trust {
             DatabaseTrust::Any => DatabaseRoots::Any,
             DatabaseTrust::File(path) => DatabaseRoots::File(PemFile::read(path)?.certificates()?),
@@ -110,7 +110,7 @@ impl DatabaseTls {
     }
 
     /// Returns the reason and advice if TLS has refused a connection; `None` for errors of the network.
-    pub(crate) fn explain(error: &io::Error) -> Option<String> {
+    pub fn explain(error: &io::Error) -> Option<String> {
         use AlertDescription as Alert;
         let error = error.get_ref()?.downcast_ref::<rustls::Error>()?;
         let advice = match error {

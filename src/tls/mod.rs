@@ -29,12 +29,12 @@ use rustls::crypto::CryptoProvider;
 
 pub use accept::Acceptor;
 pub use client::ClientFiles;
-pub(crate) use client::ClientTls;
+pub use client::ClientTls;
 pub use client::Connector;
-pub(crate) use client::with_advice;
-pub(crate) use database::DatabaseIdentity;
-pub(crate) use database::DatabaseTls;
-pub(crate) use database::DatabaseTrust;
+pub use client::with_advice;
+pub use database::DatabaseIdentity;
+pub use database::DatabaseTls;
+pub use database::DatabaseTrust;
 pub use error::Error;
 pub use listeners::CertificateExpiry;
 pub use listeners::ListenerTls;

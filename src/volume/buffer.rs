@@ -103,12 +103,14 @@ impl BufferPool {
     }
 
     /// Returns an empty buffer for `length` bytes. It is from the pool if these bytes fill more than half of it.
-    pub(crate) fn take_for(self: &Arc<Self>, length: usize) -> AlignedBuffer {
+    #[doc(hidden)]
+    pub fn take_for(self: &Arc<Self>, length: usize) -> AlignedBuffer {
         if self.suits(length) { self.take() } else { AlignedBuffer::with_capacity(length) }
     }
 
     /// Returns whether `length` bytes fit into a buffer of the pool, and fill more than half of it.
-    pub(crate) const fn suits(&self, length: usize) -> bool {
+    #[doc(hidden)]
+    pub const fn suits(&self, length: usize) -> bool {
         self.buffer_bytes / 2 < length && length <= self.buffer_bytes
     }
 }

@@ -19,7 +19,8 @@ impl Volume {
     }
 
     /// The same for a copy or a shard.
-    pub(crate) fn is_writing_file(&self, name: PartName) -> bool {
+    #[doc(hidden)]
+    pub fn is_writing_file(&self, name: PartName) -> bool {
         self.writing.lock().contains(&name)
     }
 
@@ -31,12 +32,14 @@ impl Volume {
     }
 
     /// Lists the files of one blob. This reads its whole directory.
-    pub(crate) fn files_of(&self, blob: BlobId) -> Result<Vec<PartName>, Error> {
+    #[doc(hidden)]
+    pub fn files_of(&self, blob: BlobId) -> Result<Vec<PartName>, Error> {
         Ok(self.list_files(blob.as_bytes()[0])?.into_iter().filter(|name| name.blob == blob).collect())
     }
 
     /// Lists the part files whose ids begin with this byte, in order.
-    pub(crate) fn list_files(&self, first: u8) -> Result<Vec<PartName>, Error> {
+    #[doc(hidden)]
+    pub fn list_files(&self, first: u8) -> Result<Vec<PartName>, Error> {
         let directory = self.shard(first);
         let names = self.names_in_shard(&directory).map_err(|error| match error.kind() {
             // The directories for part files exist on every volume, so the whole volume is missing.
@@ -57,7 +60,8 @@ impl Volume {
     }
 
     /// The same for a copy or a shard. The two names differ only in their blobs.
-    pub(crate) fn adopt_file(&self, written: BlobId, name: PartName) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub fn adopt_file(&self, written: BlobId, name: PartName) -> Result<(), Error> {
         let (id, from, path) = (name.blob, self.path(PartName { blob: written, ..name }), self.path(name));
         let renamed = self.ensure_shard(&path).and_then(|()| self.disk.rename(&from, &path));
         renamed.map_err(|error| Error::io("adopt", &path, error))?;

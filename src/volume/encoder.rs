@@ -13,14 +13,14 @@ use super::Tail;
 use crate::base::ErasureCode;
 
 /// Bytes that must be written to one shard.
-pub(crate) struct ShardWrite {
-    pub(crate) index: usize,
-    pub(crate) offset: u64,
-    pub(crate) bytes: Bytes,
+pub struct ShardWrite {
+    pub index: usize,
+    pub offset: u64,
+    pub bytes: Bytes,
 }
 
 /// Encoder of one blob.
-pub(crate) struct ShardEncoder {
+pub struct ShardEncoder {
     code: ErasureCode,
     /// Number of payload bytes so far.
     length: u64,
@@ -33,13 +33,13 @@ pub(crate) struct ShardEncoder {
 
 impl ShardEncoder {
     /// Creates an encoder. Long parity cells use buffers of `pool`.
-    pub(crate) fn new(code: ErasureCode, pool: Arc<BufferPool>) -> Self {
+    pub fn new(code: ErasureCode, pool: Arc<BufferPool>) -> Self {
         let sums = (0..code.parity).map(|_| BlockSums::new()).collect();
         Self { code, length: 0, parity: Vec::new(), sums, pool }
     }
 
     /// Adds the bytes at `offset`. Returns `None` unless they follow the previous ones.
-    pub(crate) fn add(&mut self, bytes: &Bytes, offset: u64) -> Option<Vec<ShardWrite>> {
+    pub fn add(&mut self, bytes: &Bytes, offset: u64) -> Option<Vec<ShardWrite>> {
         if offset != self.length {
             return None;
         }
@@ -63,7 +63,7 @@ impl ShardEncoder {
     }
 
     /// Adds the rest of the payload, and returns the tail of each shard.
-    pub(crate) fn finish(mut self, tail: Tail) -> Option<Vec<Tail>> {
+    pub fn finish(mut self, tail: Tail) -> Option<Vec<Tail>> {
         let (blob, offset) = (tail.footer().id, tail.offset);
         let (rest, whole) = tail.into_rest_and_tail();
         let whole = super::PartTail::decode(blob, &whole).ok()?;

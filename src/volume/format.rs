@@ -225,7 +225,8 @@ impl Tail {
 
     /// Creates the tail of a shard of the blob with the tail `whole`. `rest` is the end of the shard's payload, in pieces.
     /// Without `sums`, the shard must be a data shard, whose checksums are those of the blob.
-    pub(crate) fn of_shard(
+    #[doc(hidden)]
+    pub fn of_shard(
         shard: ShardId,
         whole: &PartTail,
         rest: &[&[u8]],

@@ -8,7 +8,7 @@
 use std::ops::Range;
 
 /// Bytes of content in each frame but the last.
-pub(crate) const FRAME_BYTES: usize = 256 << 10;
+pub const FRAME_BYTES: usize = 256 << 10;
 
 /// First byte of an owner section with a frame table. No record of an owner has this format number.
 pub(super) const FRAMES_MARK: u8 = 0x80;
@@ -17,7 +17,7 @@ pub(super) const FRAMES_MARK: u8 = 0x80;
 const HEAD_BYTES: usize = 1 + 8;
 
 /// Positions of the frames of a compressed payload.
-pub(crate) struct Frames {
+pub struct Frames {
     content_length: u64,
     /// End of each frame in the payload.
     ends: Vec<u64>,
@@ -25,13 +25,13 @@ pub(crate) struct Frames {
 
 /// One frame. If both ranges have the same length, it is stored without compression.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Frame {
-    pub(crate) content: Range<u64>,
-    pub(crate) stored: Range<u64>,
+pub struct Frame {
+    pub content: Range<u64>,
+    pub stored: Range<u64>,
 }
 
 /// Returns the owner section of a compressed part file.
-pub(crate) fn frames_section(content_length: u64, stored_lengths: &[u32], owner: &[u8]) -> Vec<u8> {
+pub fn frames_section(content_length: u64, stored_lengths: &[u32], owner: &[u8]) -> Vec<u8> {
     let mut section = Vec::with_capacity(HEAD_BYTES + 4 * stored_lengths.len() + owner.len());
     section.push(FRAMES_MARK);
     section.extend(content_length.to_le_bytes());
@@ -66,12 +66,12 @@ impl Frames {
     }
 
     /// Returns the length of the content that the client sent.
-    pub(crate) const fn content_length(&self) -> u64 {
+    pub const fn content_length(&self) -> u64 {
         self.content_length
     }
 
     /// Returns the frame with a byte of the content, or `None` after the end.
-    pub(crate) fn frame_at(&self, content_offset: u64) -> Option<Frame> {
+    pub fn frame_at(&self, content_offset: u64) -> Option<Frame> {
         let number = (content_offset / FRAME_BYTES as u64) as usize;
         let end = *self.ends.get(number).filter(|_| content_offset < self.content_length)?;
         let (start, from) =
@@ -81,7 +81,7 @@ impl Frames {
     }
 
     /// Returns the payload of all frames with bytes of a range. `None` if the range is empty or outside the content.
-    pub(crate) fn stored_range(&self, content: &Range<u64>) -> Option<Range<u64>> {
+    pub fn stored_range(&self, content: &Range<u64>) -> Option<Range<u64>> {
         let last = content.end.checked_sub(1).filter(|last| *last >= content.start)?;
         Some(self.frame_at(content.start)?.stored.start..self.frame_at(last)?.stored.end)
     }

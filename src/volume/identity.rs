@@ -79,7 +79,8 @@ impl VolumeIdentity {
 
     /// Records the format of this release on the volume at `root`, so that earlier releases refuse it. The caller must have
     /// locked the volume, and its metadata replica must be closed: an open one takes a changed file for another disk.
-    pub(crate) fn raise_format(disk: &dyn Disk, root: &Path) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub fn raise_format(disk: &dyn Disk, root: &Path) -> Result<(), Error> {
         match Self::read_with_format(disk, root)? {
             (_, DATA_FORMAT) => Ok(()),
             (identity, _) => identity.write(disk, root),

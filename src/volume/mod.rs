@@ -13,7 +13,7 @@
 //! volume.
 
 mod buffer;
-pub(crate) mod capacity;
+pub mod capacity;
 mod copies;
 mod encoder;
 mod error;
@@ -54,14 +54,14 @@ use crate::sys::disk::minio_data_around;
 use crate::sys::machine::device_number;
 use flushes::SlowFlushes;
 
-pub(crate) use crate::base::erasure::CELL_BLOCKS_MAX;
-pub(crate) use crate::base::erasure::CellPiece;
-pub(crate) use crate::base::erasure::PARITY_SHARDS_MAX;
+pub use crate::base::erasure::CELL_BLOCKS_MAX;
+pub use crate::base::erasure::CellPiece;
+pub use crate::base::erasure::PARITY_SHARDS_MAX;
 pub use buffer::AlignedBuffer;
 pub use buffer::BUFFER_BYTES;
 pub use buffer::BufferPool;
-pub(crate) use encoder::ShardEncoder;
-pub(crate) use encoder::ShardWrite;
+pub use encoder::ShardEncoder;
+pub use encoder::ShardWrite;
 pub use error::Error;
 pub use error::VolumeErrorKind;
 pub use format::BLOCK_BYTES;
@@ -69,33 +69,33 @@ pub use format::BlockSums;
 pub use format::FOOTER_BYTES;
 pub use format::Footer;
 pub use format::Tail;
-pub(crate) use frames::FRAME_BYTES;
-pub(crate) use frames::Frame;
-pub(crate) use frames::Frames;
-pub(crate) use frames::frames_section;
+pub use frames::FRAME_BYTES;
+pub use frames::Frame;
+pub use frames::Frames;
+pub use frames::frames_section;
 pub use health::CircuitState;
 pub use health::DiskOperation;
 pub use health::Health;
 pub use health::PROBE_AFTER;
 pub use identity::VolumeIdentity;
 pub use identity::is_foreign;
-pub(crate) use name::PartName;
-pub(crate) use name::ShardId;
+pub use name::PartName;
+pub use name::ShardId;
 pub use part_reader::PartReader;
 pub use part_tail::PartTail;
 pub use part_writer::PartWriter;
 pub use placement::Ring;
 pub use placement::Weight;
-pub(crate) use placement::order_by_free_space;
+pub use placement::order_by_free_space;
 pub use probe::Probe;
 pub use quarantine::Quarantined;
 pub use roster::Roster;
 pub use roster::RosterMember;
 pub use roster::VOTERS_MAX;
 pub use roster::VolumeState;
-pub(crate) use roster::voters_for;
+pub use roster::voters_for;
 pub use space::has_free_space;
-pub(crate) use space::reserve_bytes;
+pub use space::reserve_bytes;
 
 /// Files of at least this size do not stay in the page cache, because an upload would evict the data that clients
 /// read.
@@ -213,12 +213,14 @@ impl Volume {
     }
 
     /// Returns the device number of the volume's file system, if it is known.
-    pub(crate) fn device(&self) -> Option<&str> {
+    #[doc(hidden)]
+    pub fn device(&self) -> Option<&str> {
         self.device.as_deref()
     }
 
     /// Returns the directory of a MinIO server that contained the volume when it was opened.
-    pub(crate) fn minio_around(&self) -> Option<&Path> {
+    #[doc(hidden)]
+    pub fn minio_around(&self) -> Option<&Path> {
         self.minio_around.as_deref()
     }
 
@@ -234,7 +236,8 @@ impl Volume {
     }
 
     /// The same for a copy or a shard.
-    pub(crate) fn create_file(&self, name: PartName, length_hint: Option<u64>) -> Result<PartWriter, Error> {
+    #[doc(hidden)]
+    pub fn create_file(&self, name: PartName, length_hint: Option<u64>) -> Result<PartWriter, Error> {
         let path = self.path(name);
         self.check_free_space(&path, length_hint.unwrap_or(UNCACHED_FROM_BYTES))?;
         // Shards are short, but their blobs are long.
@@ -275,7 +278,8 @@ impl Volume {
     }
 
     /// The same for a copy or a shard.
-    pub(crate) fn open_file(&self, name: PartName) -> Result<PartReader, Error> {
+    #[doc(hidden)]
+    pub fn open_file(&self, name: PartName) -> Result<PartReader, Error> {
         let opened = PartReader::open(self.disk.as_ref(), self.path(name), name);
         match opened {
             Err(error) if error.is_not_found() && !self.is_there() => {
@@ -301,7 +305,8 @@ impl Volume {
     }
 
     /// The same for a copy or a shard.
-    pub(crate) fn remove_file(&self, name: PartName) -> Result<bool, Error> {
+    #[doc(hidden)]
+    pub fn remove_file(&self, name: PartName) -> Result<bool, Error> {
         let path = self.path(name);
         match self.disk.remove(&path) {
             Ok(()) => Ok(true),
@@ -319,7 +324,8 @@ impl Volume {
     }
 
     /// The same for a copy or a shard.
-    pub(crate) fn stat_file(&self, name: PartName) -> Result<Option<FileStat>, Error> {
+    #[doc(hidden)]
+    pub fn stat_file(&self, name: PartName) -> Result<Option<FileStat>, Error> {
         let path = self.path(name);
         match self.disk.stat(&path) {
             Ok(stat) => Ok(Some(stat)),
@@ -370,7 +376,8 @@ impl Volume {
     }
 
     /// Fails if less than the reserve would stay free with a file of this length.
-    pub(crate) fn check_free_space(&self, path: &Path, bytes: u64) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub fn check_free_space(&self, path: &Path, bytes: u64) -> Result<(), Error> {
         match self.has_free_space(bytes)? {
             true => Ok(()),
             false => Err(Error::new("create", path, VolumeErrorKind::NoSpace)),
@@ -378,7 +385,8 @@ impl Volume {
     }
 
     /// Returns the path of a part file.
-    pub(crate) fn path(&self, name: impl Into<PartName>) -> PathBuf {
+    #[doc(hidden)]
+    pub fn path(&self, name: impl Into<PartName>) -> PathBuf {
         let name = name.into();
         self.shard(name.blob.as_bytes()[0]).join(name.to_string())
     }

@@ -9,38 +9,38 @@ use crate::base::ErasureCode;
 
 /// One of the shards of a blob. The data shards come first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) struct ShardId {
-    pub(crate) code: ErasureCode,
-    pub(crate) index: u8,
+pub struct ShardId {
+    pub code: ErasureCode,
+    pub index: u8,
 }
 
 /// Name of a part file. Names are ordered by their blob.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) struct PartName {
-    pub(crate) blob: BlobId,
+pub struct PartName {
+    pub blob: BlobId,
     /// `None` for a copy.
-    pub(crate) shard: Option<ShardId>,
+    pub shard: Option<ShardId>,
 }
 
 impl ShardId {
-    pub(crate) const fn new(code: ErasureCode, index: usize) -> Self {
+    pub const fn new(code: ErasureCode, index: usize) -> Self {
         Self { code, index: index as u8 }
     }
 }
 
 impl PartName {
     /// Returns the name of a shard.
-    pub(crate) const fn of_shard(blob: BlobId, code: ErasureCode, index: usize) -> Self {
+    pub const fn of_shard(blob: BlobId, code: ErasureCode, index: usize) -> Self {
         Self { blob, shard: Some(ShardId::new(code, index)) }
     }
 
     /// Returns the code of a shard, or `None` for a copy.
-    pub(crate) fn code(self) -> Option<ErasureCode> {
+    pub fn code(self) -> Option<ErasureCode> {
         self.shard.map(|shard| shard.code)
     }
 
     /// Parses a name in a directory. Returns `None` for a name that the server does not write.
-    pub(crate) fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         let (id, suffix) = text.split_at_checked(32)?;
         let blob = id.parse().ok().filter(|_| !id.bytes().any(|byte| byte.is_ascii_uppercase()))?;
         if suffix.is_empty() {

@@ -77,12 +77,14 @@ impl PartReader {
     }
 
     /// Returns whether the file is a copy of a compressed blob.
-    pub(crate) fn is_compressed(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_compressed(&self) -> bool {
         self.kind == PayloadKind::Compressed
     }
 
     /// Returns the tail of the whole blob, also if the file is a shard.
-    pub(crate) fn blob_tail(&self) -> Result<PartTail, Error> {
+    #[doc(hidden)]
+    pub fn blob_tail(&self) -> Result<PartTail, Error> {
         let corrupt = |why| Error::new("read", &self.path, VolumeErrorKind::Corrupt(why));
         let decode = |bytes: Bytes| PartTail::decode(self.name.blob, &bytes).map_err(corrupt);
         let Some(shard) = self.name.shard else { return decode(self.tail()?.into()) };
@@ -114,7 +116,8 @@ impl PartReader {
     }
 
     /// Returns exactly `range` of the payload, verified. `allocate` must return an empty buffer for that many bytes.
-    pub(crate) fn read_range(
+    #[doc(hidden)]
+    pub fn read_range(
         &self,
         range: &Range<u64>,
         allocate: impl FnOnce(usize) -> AlignedBuffer,

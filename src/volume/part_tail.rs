@@ -47,22 +47,26 @@ impl PartTail {
     }
 
     /// Returns the bytes that were decoded.
-    pub(crate) const fn bytes(&self) -> &Bytes {
+    #[doc(hidden)]
+    pub const fn bytes(&self) -> &Bytes {
         &self.bytes
     }
 
     /// Returns the frames of a compressed payload.
-    pub(crate) const fn frames(&self) -> Option<&Frames> {
+    #[doc(hidden)]
+    pub const fn frames(&self) -> Option<&Frames> {
         self.frames.as_ref()
     }
 
     /// Returns the length of the payload before compression.
-    pub(crate) fn content_length(&self) -> u64 {
+    #[doc(hidden)]
+    pub fn content_length(&self) -> u64 {
         self.frames().map_or(self.footer.length, Frames::content_length)
     }
 
     /// Returns the owner section without a frame table.
-    pub(crate) fn blob_owner(&self) -> &[u8] {
+    #[doc(hidden)]
+    pub fn blob_owner(&self) -> &[u8] {
         &self.owner()[self.frames().map_or(0, Frames::table_bytes)..]
     }
 

@@ -94,7 +94,8 @@ impl PartWriter {
     }
 
     /// The same for bytes that are a part of a buffer.
-    pub(crate) fn write_bytes(&self, bytes: &[u8], offset: u64) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub fn write_bytes(&self, bytes: &[u8], offset: u64) -> Result<(), Error> {
         if self.has_unknown_length {
             let space = self.disk.space(&self.path).map_err(|error| self.failed("statvfs", error))?;
             if !space::has_free_space(space, bytes.len() as u64) {

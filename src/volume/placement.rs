@@ -64,7 +64,7 @@ impl Ring {
 /// Returns the indexes of all `volumes`, each with its free bytes, in the order in which they take files of a blob. The
 /// first `count` are a systematic sample: the probability of each volume is proportional to its free bytes, and at most one.
 /// So all volumes become full together, as far as this is possible. The others follow, the freest first.
-pub(crate) fn order_by_free_space(blob: BlobId, volumes: &[(VolumeId, u64)], count: usize) -> Vec<usize> {
+pub fn order_by_free_space(blob: BlobId, volumes: &[(VolumeId, u64)], count: usize) -> Vec<usize> {
     let seed = twox_hash::XxHash3_64::oneshot(blob.as_bytes());
     let mut shuffled: Vec<usize> = (0..volumes.len()).collect();
     shuffled.sort_by_cached_key(|index| {

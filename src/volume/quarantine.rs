@@ -45,7 +45,8 @@ impl Volume {
     }
 
     /// The same for a copy or a shard.
-    pub(crate) fn quarantine_file(&self, file: PartName) -> Result<bool, Error> {
+    #[doc(hidden)]
+    pub fn quarantine_file(&self, file: PartName) -> Result<bool, Error> {
         let id = file.blob;
         if !self.is_there() {
             return Err(Error::new("quarantine", &self.root, VolumeErrorKind::Missing));

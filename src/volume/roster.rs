@@ -28,7 +28,7 @@ const FORMAT: u16 = 1;
 pub const VOTERS_MAX: usize = 5;
 
 /// Returns the number of voters for so many volumes that can vote. Four would survive no more losses than three.
-pub(crate) const fn voters_for(eligible_volumes: usize) -> usize {
+pub const fn voters_for(eligible_volumes: usize) -> usize {
     match eligible_volumes {
         0 => 1,
         4 => 3,

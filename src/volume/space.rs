@@ -15,6 +15,6 @@ pub fn has_free_space(space: Space, bytes: u64) -> bool {
 }
 
 /// Returns the space that stays free on a disk of this size.
-pub(crate) fn reserve_bytes(total_bytes: u64) -> u64 {
+pub fn reserve_bytes(total_bytes: u64) -> u64 {
     RESERVE_BYTES_MAX.min(total_bytes / RESERVE_DIVISOR)
 }

@@ -15,7 +15,7 @@ use super::identity::percent_decode;
 /// Compression of the new objects of a bucket.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum CompressionChoice {
+pub enum CompressionChoice {
     Zstd,
     Off,
     /// The bucket follows `storage.compression`.
@@ -25,16 +25,16 @@ pub(crate) enum CompressionChoice {
 /// Request to change the compression of a bucket.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct CompressionChange {
-    pub(crate) compression: CompressionChoice,
+pub struct CompressionChange {
+    pub compression: CompressionChoice,
 }
 
 /// Setting of a bucket, and its effect on the server that answers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct CompressionStatus {
-    pub(crate) compression: CompressionChoice,
+pub struct CompressionStatus {
+    pub compression: CompressionChoice,
     /// `true` if new objects are compressed.
-    pub(crate) enabled: bool,
+    pub enabled: bool,
 }
 
 /// Handles a request to one of these endpoints.

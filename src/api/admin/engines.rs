@@ -16,71 +16,71 @@ use crate::store::KnownServer;
 
 /// The status of a server, with its engines if they are shared, and otherwise with the protection on its volumes.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct FullStatus {
+pub struct FullStatus {
     #[serde(flatten)]
-    pub(crate) status: Status,
+    pub status: Status,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) engines: Option<EngineStatus>,
+    pub engines: Option<EngineStatus>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) protection: Option<ProtectionReport>,
+    pub protection: Option<ProtectionReport>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) recovery: Option<RecoveryReport>,
+    pub recovery: Option<RecoveryReport>,
 }
 
 /// State of the database and the part store, as one server sees it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct EngineStatus {
+pub struct EngineStatus {
     /// True if the server has opened the engines read-only.
-    pub(crate) trial: bool,
+    pub trial: bool,
     /// The primary as `host:port/database`; null while there is none.
-    pub(crate) primary: Option<String>,
-    pub(crate) timeline: Option<i64>,
-    pub(crate) database_reads: bool,
-    pub(crate) database_writes: bool,
+    pub primary: Option<String>,
+    pub timeline: Option<i64>,
+    pub database_reads: bool,
+    pub database_writes: bool,
     /// The databases besides the first one.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) further: Vec<DatabaseStatus>,
-    pub(crate) part_store_reads: bool,
-    pub(crate) part_store_writes: bool,
+    pub further: Vec<DatabaseStatus>,
+    pub part_store_reads: bool,
+    pub part_store_writes: bool,
     /// End of the time after an adoption in which no part is deleted.
-    pub(crate) hold_until: Option<String>,
-    pub(crate) servers: Vec<ListedServer>,
+    pub hold_until: Option<String>,
+    pub servers: Vec<ListedServer>,
     /// The objects of the first parts that are missing or damaged.
-    pub(crate) damaged: Vec<DamagedPart>,
+    pub damaged: Vec<DamagedPart>,
 }
 
 /// State of a further database.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct DatabaseStatus {
-    pub(crate) name: String,
+pub struct DatabaseStatus {
+    pub name: String,
     /// The primary as `host:port/database`; null while there is none.
-    pub(crate) primary: Option<String>,
-    pub(crate) reads: bool,
-    pub(crate) writes: bool,
+    pub primary: Option<String>,
+    pub reads: bool,
+    pub writes: bool,
 }
 
 /// List of the servers that share the engines.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct ServerList {
-    pub(crate) servers: Vec<ListedServer>,
+pub struct ServerList {
+    pub servers: Vec<ListedServer>,
     /// Settings in which running servers differ, one sentence each.
-    pub(crate) differences: Vec<String>,
+    pub differences: Vec<String>,
 }
 
 /// A server. One of a release that does not describe itself has no name, version and start.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct ListedServer {
+pub struct ListedServer {
     /// Random id of the process.
-    pub(crate) id: String,
-    pub(crate) name: Option<String>,
-    pub(crate) version: Option<String>,
+    pub id: String,
+    pub name: Option<String>,
+    pub version: Option<String>,
     /// URL under which the server uses the part store.
-    pub(crate) parts: Option<String>,
-    pub(crate) running: bool,
-    pub(crate) started: Option<String>,
-    pub(crate) last_seen: String,
+    pub parts: Option<String>,
+    pub running: bool,
+    pub started: Option<String>,
+    pub last_seen: String,
     /// The settings that must be equal on all servers. Secrets are replaced by fingerprints.
-    pub(crate) settings: BTreeMap<String, String>,
+    pub settings: BTreeMap<String, String>,
 }
 
 impl From<KnownServer> for ListedServer {

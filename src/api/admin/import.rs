@@ -22,33 +22,33 @@ const SOURCE_BYTES_MAX: usize = 300;
 
 /// The volumes that take new data. Shared mode has none.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct WritableVolumes {
-    pub(crate) volumes: Vec<VolumeSpace>,
+pub struct WritableVolumes {
+    pub volumes: Vec<VolumeSpace>,
     /// The pool for the storage class STANDARD. Servers of earlier releases do not send it.
     #[serde(default)]
-    pub(crate) pool: Option<PoolReport>,
+    pub pool: Option<PoolReport>,
 }
 
 /// Space on the file system of a volume.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct VolumeSpace {
-    pub(crate) path: String,
+pub struct VolumeSpace {
+    pub path: String,
     /// `MAJOR:MINOR`. Volumes with the same device share their space.
-    pub(crate) device: Option<String>,
-    pub(crate) capacity_bytes: u64,
-    pub(crate) available_bytes: u64,
+    pub device: Option<String>,
+    pub capacity_bytes: u64,
+    pub available_bytes: u64,
     /// `true` if the volume has a replica of the metadata.
-    pub(crate) has_metadata: bool,
+    pub has_metadata: bool,
     /// `true` if the volume takes no part files of the storage class STANDARD, because of its role or its class.
     #[serde(default)]
-    pub(crate) is_outside_pool: bool,
+    pub is_outside_pool: bool,
 }
 
 /// The server from which a bucket was imported.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct BucketSource {
-    pub(crate) source: Option<String>,
+pub struct BucketSource {
+    pub source: Option<String>,
 }
 
 /// Handles a request to one of these endpoints.

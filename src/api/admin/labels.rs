@@ -26,43 +26,43 @@ const NO_CLASS: &str = "none";
 
 /// A volume with its label.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct LabelledVolume {
+pub struct LabelledVolume {
     #[serde(flatten)]
-    pub(crate) volume: Volume,
+    pub volume: Volume,
     /// Servers of earlier releases send no role.
     #[serde(default = "default_role")]
-    pub(crate) role: String,
+    pub role: String,
     #[serde(default)]
-    pub(crate) class: Option<String>,
+    pub class: Option<String>,
 }
 
 /// List of volumes with their labels.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct LabelledVolumes {
-    pub(crate) volumes: Vec<LabelledVolume>,
+pub struct LabelledVolumes {
+    pub volumes: Vec<LabelledVolume>,
 }
 
 /// A volume to add. Fields without a value are not sent, because servers of earlier releases refuse them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct VolumeAddition {
-    pub(crate) path: String,
+pub struct VolumeAddition {
+    pub path: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) role: Option<String>,
+    pub role: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) class: Option<String>,
+    pub class: Option<String>,
 }
 
 /// A new role, a new class, or both, for some volumes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct LabelChange {
+pub struct LabelChange {
     /// Ids of the volumes.
-    pub(crate) volumes: Vec<String>,
+    pub volumes: Vec<String>,
     #[serde(default)]
-    pub(crate) role: Option<String>,
+    pub role: Option<String>,
     #[serde(default)]
-    pub(crate) class: Option<String>,
+    pub class: Option<String>,
 }
 
 fn default_role() -> String {

@@ -15,29 +15,29 @@ mod authenticator;
 mod authorization;
 mod body;
 mod buckets;
-pub(crate) mod compression;
+pub mod compression;
 mod control;
 mod endpoints;
-pub(crate) mod engines;
+pub mod engines;
 mod error;
 mod event_targets;
 mod handler;
 mod health;
 pub mod identity;
-pub(crate) mod import;
-pub(crate) mod labels;
+pub mod import;
+pub mod labels;
 mod process;
-pub(crate) mod protection;
-pub(crate) mod recovery;
-pub(crate) mod refused_events;
+pub mod protection;
+pub mod recovery;
+pub mod refused_events;
 mod remote_targets;
 mod replication;
 mod replication_control;
-pub(crate) mod replication_report;
+pub mod replication_report;
 mod routes;
 mod server_control;
 mod status;
-pub(crate) mod trace;
+pub mod trace;
 pub mod wire;
 
 use std::io;
@@ -80,10 +80,10 @@ pub use routes::ConsoleRequest;
 pub use routes::answer;
 
 pub(crate) use process::metrics_text;
-pub(crate) use remote_targets::ServerTargets;
-pub(crate) use replication_control::ReplicationControl;
-pub(crate) use server_control::RootKey;
-pub(crate) use server_control::ServerControl;
+pub use remote_targets::ServerTargets;
+pub use replication_control::ReplicationControl;
+pub use server_control::RootKey;
+pub use server_control::ServerControl;
 
 /// Maximum number of connections. A few metric scrapers and health probes need no more.
 const CONNECTIONS_MAX: usize = 64;
@@ -132,13 +132,15 @@ impl AdminState {
     }
 
     /// Shows the shared engines of this store, and its readiness for reads and for writes.
-    pub(crate) fn with_store(self, store: &Arc<Store>, ready_for: [ReadinessCheck; 2]) -> Self {
+    #[doc(hidden)]
+    pub fn with_store(self, store: &Arc<Store>, ready_for: [ReadinessCheck; 2]) -> Self {
         Self { store: Arc::downgrade(store), ready_for: Some(ready_for), ..self }
     }
 
     /// Lets the gateway of this pipeline count and audit wrong credentials. Its rate limits do not apply here,
     /// because the operator must reach a server that is overloaded.
-    pub(crate) fn with_pipeline(self, pipeline: &Arc<Pipeline>) -> Self {
+    #[doc(hidden)]
+    pub fn with_pipeline(self, pipeline: &Arc<Pipeline>) -> Self {
         Self { pipeline: Arc::downgrade(pipeline), ..self }
     }
 }

@@ -22,68 +22,68 @@ const GAIN_DIVISOR: u64 = 20;
 const FREE_BYTES_MIN: u64 = 8 << 20;
 
 /// Advice for an operator whose server stores shards, and was started without a parity.
-pub(crate) const PARITY_REMEDY: &str =
+pub const PARITY_REMEDY: &str =
     "restart the server with --parity; to go back to copies instead, run `holdall job start recode`";
 
 /// First words of the reason for a drain that does not go on. The command that waits for the drain looks for them.
-pub(crate) const STALLED_DRAIN: &str = "files cannot be moved from the draining volume";
+pub const STALLED_DRAIN: &str = "files cannot be moved from the draining volume";
 
 /// Advice while a volume is absent or has failed.
 const VOLUME_REMEDY: &str = "if a disk is lost for good, run `holdall volume replace OLD NEW`; its data is then given up (docs/volumes.md)";
 
 /// Protection and space of a deployment on volumes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct ProtectionReport {
+pub struct ProtectionReport {
     /// The smaller one of the two tolerances; null before the first census.
     pub(crate) tolerance: Option<u64>,
     /// Further volumes that may fail without loss of data; null before the first census.
-    pub(crate) data_tolerance: Option<u64>,
+    pub data_tolerance: Option<u64>,
     /// Further volumes that may fail while commits go on.
-    pub(crate) metadata_tolerance: u64,
+    pub metadata_tolerance: u64,
     /// Class of the volumes that a commit waits for; null if too few volumes have a class.
-    pub(crate) commits_wait_for: Option<String>,
-    pub(crate) pools: Vec<PoolReport>,
-    pub(crate) blobs_by_scheme: Vec<SchemeCount>,
+    pub commits_wait_for: Option<String>,
+    pub pools: Vec<PoolReport>,
+    pub blobs_by_scheme: Vec<SchemeCount>,
     /// Complete blobs with a lower parity than the settings ask for.
     pub(crate) weaker_blobs: u64,
     /// Blobs that wait for the job `recode`; 10,000 also if there are more.
-    pub(crate) recode_queued: u64,
+    pub recode_queued: u64,
     /// The first objects that cannot be read now. Only the root user gets them.
-    pub(crate) lost_objects: Vec<DamagedPart>,
+    pub lost_objects: Vec<DamagedPart>,
     /// Facts that an operator should know, and that endanger no data.
-    pub(crate) notices: Vec<String>,
+    pub notices: Vec<String>,
 }
 
 /// Number of blobs that are stored in one way.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct SchemeCount {
+pub struct SchemeCount {
     /// `copies`, or the numbers of data and parity shards, such as `4+2`.
-    pub(crate) scheme: String,
-    pub(crate) blobs: u64,
+    pub scheme: String,
+    pub blobs: u64,
 }
 
 /// Volumes over which the copies or shards of a blob are spread.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct PoolReport {
+pub struct PoolReport {
     /// Null while all volumes form one pool.
-    pub(crate) class: Option<String>,
-    pub(crate) volumes: u64,
+    pub class: Option<String>,
+    pub volumes: u64,
     /// Data shards of a large blob; 1 for copies.
-    pub(crate) data_shards: u8,
+    pub data_shards: u8,
     /// Parity shards, or one less than the number of copies.
-    pub(crate) parity: u8,
+    pub parity: u8,
     /// Content that fits on the empty volumes.
-    pub(crate) usable_bytes: u64,
+    pub usable_bytes: u64,
     /// Content that still fits.
-    pub(crate) free_bytes: u64,
+    pub free_bytes: u64,
     /// The result of shards in place of the copies; null if they gain nothing.
-    pub(crate) with_parity: Option<ParityGain>,
+    pub with_parity: Option<ParityGain>,
 }
 
 /// Shards that survive as many failures as the present copies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct ParityGain {
-    pub(crate) data_shards: u8,
+pub struct ParityGain {
+    pub data_shards: u8,
     pub(crate) usable_bytes: u64,
 }
 
@@ -104,7 +104,7 @@ impl From<PoolStatus> for PoolReport {
 
 impl PoolReport {
     /// Describes empty volumes with copies. `sizes` are their bytes for part files.
-    pub(crate) fn of_copies(sizes: &[u64], copies: usize) -> Self {
+    pub fn of_copies(sizes: &[u64], copies: usize) -> Self {
         let parity = u8::try_from(copies.min(sizes.len()).saturating_sub(1)).unwrap_or(u8::MAX);
         let usable_bytes = capacity::usable_bytes(sizes, 1, parity);
         Self {
@@ -119,7 +119,7 @@ impl PoolReport {
     }
 
     /// Returns the form of large blobs, such as `3 copies` or `4+2 shards`.
-    pub(crate) fn scheme(&self) -> String {
+    pub fn scheme(&self) -> String {
         match self.data_shards {
             0 | 1 => count(u64::from(self.parity) + 1, "copy", "copies"),
             data_shards => format!("{data_shards}+{} shards", self.parity),
@@ -127,7 +127,7 @@ impl PoolReport {
     }
 
     /// Describes the scheme and the space in one line. `size` formats a number of bytes.
-    pub(crate) fn summary(&self, size: fn(u64) -> String) -> String {
+    pub fn summary(&self, size: fn(u64) -> String) -> String {
         let class = self.class.as_ref().map(|class| format!("{class}: ")).unwrap_or_default();
         let (usable, free) = (size(self.usable_bytes), size(self.free_bytes));
         let volumes = count(self.volumes, "volume", "volumes");
@@ -135,7 +135,7 @@ impl PoolReport {
     }
 
     /// Says what a parity would gain, if it gains something.
-    pub(crate) fn advice(&self, size: fn(u64) -> String) -> Option<String> {
+    pub fn advice(&self, size: fn(u64) -> String) -> Option<String> {
         let (ParityGain { data_shards, usable_bytes }, parity) = (self.with_parity?, self.parity);
         let class = self.class.as_ref().map(|class| format!("{class} ")).unwrap_or_default();
         Some(format!(
@@ -202,7 +202,7 @@ impl ProtectionReport {
     }
 
     /// Returns the number of blobs with shards at the last census.
-    pub(crate) fn blobs_with_shards(&self) -> u64 {
+    pub fn blobs_with_shards(&self) -> u64 {
         self.blobs_by_scheme.iter().filter(|group| group.scheme != "copies").map(|group| group.blobs).sum()
     }
 }

@@ -27,48 +27,48 @@ use crate::store::records::RefusedEvent;
 const PAGE: usize = 200;
 
 /// Bucket and key of test messages.
-pub(crate) const TEST_OBJECT: &str = "test/";
+pub const TEST_OBJECT: &str = "test/";
 
 /// Targets of event notifications, with the numbers of their refused events.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct CountedEventTargets {
-    pub(crate) targets: Vec<CountedEventTarget>,
+pub struct CountedEventTargets {
+    pub targets: Vec<CountedEventTarget>,
 }
 
 /// A target with two parts of the events that wait for it. Servers of earlier releases do not have them.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct CountedEventTarget {
+pub struct CountedEventTarget {
     #[serde(flatten)]
-    pub(crate) target: wire::EventTarget,
+    pub target: wire::EventTarget,
     /// Number of events that the target has refused.
     #[serde(default)]
-    pub(crate) refused: u64,
+    pub refused: u64,
     /// Number of events that wait for a refused event of their object.
     #[serde(default)]
-    pub(crate) held: u64,
+    pub held: u64,
 }
 
 /// The events that a request has listed, made due or dropped.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub(crate) struct RefusedEventList {
-    pub(crate) events: Vec<ListedRefusedEvent>,
+pub struct RefusedEventList {
+    pub events: Vec<ListedRefusedEvent>,
     /// Value of `after` for the next page; null on the last one.
-    pub(crate) next: Option<String>,
+    pub next: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct ListedRefusedEvent {
-    pub(crate) id: String,
+pub struct ListedRefusedEvent {
+    pub id: String,
     /// Name of the event in MinIO's format.
-    pub(crate) event: String,
-    pub(crate) bucket: String,
-    pub(crate) key: String,
-    pub(crate) version: Option<String>,
-    pub(crate) time: String,
+    pub event: String,
+    pub bucket: String,
+    pub key: String,
+    pub version: Option<String>,
+    pub time: String,
     /// Number of refusals; 0 if the event waits for an earlier one of its object.
-    pub(crate) attempts: u32,
+    pub attempts: u32,
     pub(crate) last_attempt: Option<String>,
-    pub(crate) reason: Option<String>,
+    pub reason: Option<String>,
 }
 
 /// The events that the query of a request names.

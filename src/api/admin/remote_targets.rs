@@ -22,10 +22,10 @@ use crate::store::records::ReplicationTarget;
 use crate::store::skipped_queue;
 
 /// The replication targets of a running server.
-pub(crate) struct ServerTargets {
-    pub(crate) store: Arc<Store>,
-    pub(crate) service: Arc<Service>,
-    pub(crate) control: ReplicationControl,
+pub struct ServerTargets {
+    pub store: Arc<Store>,
+    pub service: Arc<Service>,
+    pub control: ReplicationControl,
 }
 
 impl RemoteTargets for ServerTargets {

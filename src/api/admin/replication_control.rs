@@ -58,27 +58,27 @@ impl ContentKeys for DeploymentKeys {
 
 /// State that the replication job and the admin API share.
 #[derive(Clone)]
-pub(crate) struct ReplicationControl {
+pub struct ReplicationControl {
     transport: Arc<dyn TargetTransport>,
     results: Arc<ReplicationResults>,
     clock: Arc<dyn Clock>,
 }
 
 impl ReplicationControl {
-    pub(crate) fn new(clock: &Arc<dyn Clock>) -> Self {
+    pub fn new(clock: &Arc<dyn Clock>) -> Self {
         let transport = Arc::new(S3Client::new(Arc::clone(clock)));
         Self { transport, results: Arc::default(), clock: Arc::clone(clock) }
     }
 
     /// Creates the job.
-    pub(crate) fn job(self, store: Arc<Store>, service: Arc<Service>) -> ReplicationJob {
+    pub fn job(self, store: Arc<Store>, service: Arc<Service>) -> ReplicationJob {
         let keys = Arc::new(DeploymentKeys(service));
         let services = ReplicationServices { transport: self.transport, keys, results: self.results };
         ReplicationJob::new(store, self.clock, services)
     }
 
     /// Runs a command of an operator. Returns the targets that it is about.
-    pub(crate) async fn run(
+    pub async fn run(
         &self,
         store: &Store,
         service: &Arc<Service>,

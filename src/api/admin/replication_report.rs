@@ -35,57 +35,57 @@ pub(super) const WITHOUT_RULE: &str = "no enabled replication rule of the bucket
 
 /// List of replication targets.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct TargetReports {
-    pub(crate) targets: Vec<TargetReport>,
+pub struct TargetReports {
+    pub targets: Vec<TargetReport>,
 }
 
 /// A replication target with its problems.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct TargetReport {
+pub struct TargetReport {
     #[serde(flatten)]
-    pub(crate) target: wire::ReplicationTarget,
+    pub target: wire::ReplicationTarget,
     /// Number of versions that the rules are about, but that cannot be copied.
     #[serde(default)]
-    pub(crate) skipped: u64,
+    pub skipped: u64,
     /// Number of versions in the last pass that the rules leave out.
     #[serde(default)]
-    pub(crate) excluded: u64,
+    pub excluded: u64,
     /// Number of differences that the last comparison has left.
     #[serde(default)]
-    pub(crate) differences: u64,
+    pub differences: u64,
     /// Prefixes of the enabled rules that name the target.
     #[serde(default)]
-    pub(crate) prefixes: Vec<String>,
+    pub prefixes: Vec<String>,
     /// Reason why the pass cannot go on now.
     #[serde(default)]
-    pub(crate) pass_error: Option<String>,
+    pub pass_error: Option<String>,
     /// The reasons in the status that are about this target.
     #[serde(default)]
-    pub(crate) problems: Vec<String>,
+    pub problems: Vec<String>,
 }
 
 /// The oldest failures of a target.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct ReplicationFailures {
-    pub(crate) failures: Vec<ReplicationFailure>,
-    pub(crate) truncated: bool,
+pub struct ReplicationFailures {
+    pub failures: Vec<ReplicationFailure>,
+    pub truncated: bool,
 }
 
 /// A change that a target has refused, or a version that was skipped.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct ReplicationFailure {
-    pub(crate) key: String,
-    pub(crate) version: String,
-    pub(crate) time: String,
-    pub(crate) reason: String,
+pub struct ReplicationFailure {
+    pub key: String,
+    pub version: String,
+    pub time: String,
+    pub reason: String,
     /// True if the server tries it again every minute.
-    pub(crate) retried: bool,
+    pub retried: bool,
 }
 
 /// Number of failures that an operator has given up.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct DroppedFailures {
-    pub(crate) dropped: u64,
+pub struct DroppedFailures {
+    pub dropped: u64,
 }
 
 /// Adds their problems to targets.

@@ -41,7 +41,7 @@ use crate::store::migration::MigrationError;
 use crate::store::migration::MigrationTarget;
 
 /// The store and the jobs of a running server.
-pub(crate) struct ServerControl {
+pub struct ServerControl {
     /// A weak reference, because the threads of the admin listener end after the store is closed.
     store: Weak<Store>,
     service: Weak<Service>,
@@ -55,7 +55,7 @@ pub(crate) struct ServerControl {
 type ConnectEngines = fn(wire::Engines) -> Result<MigrationTarget, AdminError>;
 
 impl ServerControl {
-    pub(crate) fn new(
+    pub fn new(
         store: &Arc<Store>,
         service: &Arc<Service>,
         jobs: Arc<JobRegistry>,
@@ -315,9 +315,9 @@ pub(super) fn redundancy_document(redundancy: store::Redundancy) -> wire::Redund
 }
 
 /// The root credentials, which are the only ones that the admin API accepts.
-pub(crate) struct RootKey {
-    pub(crate) access_key: String,
-    pub(crate) secret_key: Secret,
+pub struct RootKey {
+    pub access_key: String,
+    pub secret_key: Secret,
 }
 
 impl CredentialProvider for RootKey {

@@ -25,7 +25,7 @@ const CONDITIONS_MAX: usize = 100;
 /// A line of the trace.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum TraceLine {
+pub enum TraceLine {
     Request(Box<TracedRequest>),
     /// Number of requests that are missing here, because the client reads too slowly.
     Dropped(u64),

@@ -129,7 +129,7 @@ pub(crate) fn replication_deleted(request: &Request<'_>) -> Reply {
 }
 
 /// Builds the reply to GetBucketNotificationConfiguration. `mc` finds the filters of a rule only by names in lower case.
-pub(crate) fn notifications(request: &Request<'_>, notifications: &Notifications) -> Reply {
+pub fn notifications(request: &Request<'_>, notifications: &Notifications) -> Reply {
     match is_of_minio(request) {
         true => reply::configuration::notifications_with_names(notifications, ("prefix", "suffix")),
         false => reply::configuration::notifications(notifications),

@@ -16,13 +16,13 @@ use crate::s3::name::BucketName;
 use crate::s3::target::Route;
 
 /// Progress of the replication targets of the server. `api::admin` implements this trait.
-pub(crate) trait ReplicationProgress: Send + Sync {
+pub trait ReplicationProgress: Send + Sync {
     /// Returns the progress of each target of a bucket.
     fn of_bucket<'a>(&'a self, bucket: &'a BucketName) -> TargetFuture<'a, Vec<TargetProgress>>;
 }
 
 /// Progress of one target.
-pub(crate) struct TargetProgress {
+pub struct TargetProgress {
     pub arn: String,
     /// False if the last attempt has failed, or if no rule uses the target.
     pub is_online: bool,

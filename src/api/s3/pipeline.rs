@@ -72,15 +72,20 @@ const SMALL_REPLY_BYTES: usize = 512 << 10;
 
 /// The application of the S3 listener. The console and websites share its gateway.
 pub struct Pipeline {
-    pub(crate) gateway: Gateway,
+    #[doc(hidden)]
+    pub gateway: Gateway,
     /// For health checks and the facts in replies. Operations get their context from the gateway.
     pub(in crate::api) service: Arc<Service>,
-    pub(crate) large_forms: LargeFormLimit,
+    #[doc(hidden)]
+    pub large_forms: LargeFormLimit,
     cors: ServerCors,
     /// Time at which the server started.
-    pub(crate) started: Timestamp,
-    pub(crate) remote_targets: Option<Arc<dyn RemoteTargets>>,
-    pub(crate) replication_progress: Option<Arc<dyn ReplicationProgress>>,
+    #[doc(hidden)]
+    pub started: Timestamp,
+    #[doc(hidden)]
+    pub remote_targets: Option<Arc<dyn RemoteTargets>>,
+    #[doc(hidden)]
+    pub replication_progress: Option<Arc<dyn ReplicationProgress>>,
 }
 
 impl Pipeline {
@@ -114,13 +119,15 @@ impl Pipeline {
 
     /// Lets pages of these origins use the buckets that have no CORS rules.
     #[must_use]
-    pub(crate) fn allowing_origins(self, origins: Vec<String>) -> Self {
+    #[doc(hidden)]
+    pub fn allowing_origins(self, origins: Vec<String>) -> Self {
         Self { cors: ServerCors::new(origins), ..self }
     }
 
     /// Sets the source of what `mc replicate status` shows.
     #[must_use]
-    pub(crate) fn with_replication_progress(self, progress: Arc<dyn ReplicationProgress>) -> Self {
+    #[doc(hidden)]
+    pub fn with_replication_progress(self, progress: Arc<dyn ReplicationProgress>) -> Self {
         Self { replication_progress: Some(progress), ..self }
     }
 
@@ -137,7 +144,8 @@ impl Pipeline {
     }
 
     /// Authorizes an operation of S3 and runs it.
-    pub(crate) async fn run(
+    #[doc(hidden)]
+    pub async fn run(
         &self,
         admitted: &Admitted<'_>,
         request: &Request<'_>,

@@ -61,7 +61,7 @@ use crate::s3::xml::namespaced::XmlTree;
 use crate::s3::xml::namespaced::escaped;
 
 use route::DavRoute;
-pub(crate) use sync_clients::PublicAddresses;
+pub use sync_clients::PublicAddresses;
 
 /// Largest XML document of a request in bytes.
 const DOCUMENT_BYTES_MAX: usize = 64 << 10;
@@ -74,11 +74,11 @@ const XML_TYPE: &str = "application/xml; charset=utf-8";
 const XML_START: &str = r#"<?xml version="1.0" encoding="utf-8"?>"#;
 
 /// The application of the WebDAV listener.
-pub(crate) struct WebDav {
-    pub(crate) pipeline: Arc<Pipeline>,
-    pub(crate) addresses: PublicAddresses,
+pub struct WebDav {
+    pub pipeline: Arc<Pipeline>,
+    pub addresses: PublicAddresses,
     /// The setting `webdav.fingerprint`.
-    pub(crate) fingerprint: String,
+    pub fingerprint: String,
 }
 
 /// A request of a sender who has signed in.
@@ -94,7 +94,7 @@ struct DavCall<'a, 'r> {
 }
 
 /// Builds the application of one worker.
-pub(crate) fn app(
+pub fn app(
     webdav: Arc<WebDav>,
 ) -> App<
     impl ServiceFactory<
@@ -114,7 +114,7 @@ async fn serve(request: HttpRequest, payload: web::Payload, webdav: web::Data<We
 
 impl WebDav {
     /// Answers a request.
-    pub(crate) async fn serve(&self, head: HttpRequest, payload: dev::Payload) -> HttpResponse {
+    pub async fn serve(&self, head: HttpRequest, payload: dev::Payload) -> HttpResponse {
         exchange::serve(&self.pipeline.gateway, self, &head, payload).await
     }
 }

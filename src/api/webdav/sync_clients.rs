@@ -31,12 +31,12 @@ const FORM_BYTES_MAX: usize = 1024;
 
 /// The addresses at which people reach the server.
 #[derive(Clone, Default)]
-pub(crate) struct PublicAddresses {
+pub struct PublicAddresses {
     /// The setting `webdav.url`.
-    pub(crate) own: Option<String>,
+    pub own: Option<String>,
     /// The setting `console.url`.
-    pub(crate) console: Option<String>,
-    pub(crate) console_port: Option<u16>,
+    pub console: Option<String>,
+    pub console_port: Option<u16>,
 }
 
 impl PublicAddresses {

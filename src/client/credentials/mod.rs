@@ -107,12 +107,12 @@ impl IssuedKeys {
 
 /// Returns whether these keys ask for the credentials of the process. With a secret key, `environment` is an
 /// ordinary access key.
-pub(crate) fn uses_own_credentials(access_key: &str, secret: &Secret) -> bool {
+pub fn uses_own_credentials(access_key: &str, secret: &Secret) -> bool {
     secret.expose().is_empty() && names_credential_source(access_key)
 }
 
 /// Returns the credentials in the settings of another server; `None` if they are incomplete.
-pub(crate) fn configured_credentials(
+pub fn configured_credentials(
     access_key: Option<String>,
     secret_key: Option<Zeroizing<String>>,
     region: String,

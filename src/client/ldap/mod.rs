@@ -42,7 +42,7 @@ const REFUSED_PASSWORD: [usize; 6] = [19, NO_SUCH_ENTRY, 48, 49, 50, 53];
 
 /// Reason why the directory gave no answer.
 #[derive(Debug, Clone, thiserror::Error)]
-pub(crate) enum LdapError {
+pub enum LdapError {
     /// The connection cannot be used any more.
     #[error("{0}")]
     Connection(String),
@@ -81,35 +81,35 @@ const fn meaning(code: usize) -> &'static str {
 
 /// A person in the directory.
 #[derive(Debug, Clone)]
-pub(crate) struct DirectoryPerson {
+pub struct DirectoryPerson {
     /// Text that stays the same when the entry is renamed or moved. It is the name of the entry if there is no such attribute.
-    pub(crate) id: String,
-    pub(crate) dn: Dn,
+    pub id: String,
+    pub dn: Dn,
     /// The name of the entry as the directory writes it.
     raw_dn: String,
     /// The login name as the directory writes it.
-    pub(crate) login: String,
+    pub login: String,
     /// All login names of the entry.
     logins: Vec<String>,
-    pub(crate) is_disabled: bool,
+    pub is_disabled: bool,
 }
 
 impl DirectoryPerson {
     /// Makes another login name of the entry the one that counts. Returns `false` if the entry has no such name.
-    pub(crate) fn choose_login(&mut self, login: &str) -> bool {
+    pub fn choose_login(&mut self, login: &str) -> bool {
         let same = self.logins.iter().find(|other| other.to_lowercase() == login.to_lowercase());
         same.map(|same| self.login.clone_from(same)).is_some()
     }
 }
 
 /// The directory.
-pub(crate) struct LdapDirectory {
-    pub(crate) settings: LdapSettings,
+pub struct LdapDirectory {
+    pub settings: LdapSettings,
     tls: Connector,
 }
 
 /// A connection on which the account for searches has signed in.
-pub(crate) struct DirectorySession<'a> {
+pub struct DirectorySession<'a> {
     settings: &'a LdapSettings,
     connection: LdapConnection,
     now: Timestamp,
@@ -117,13 +117,13 @@ pub(crate) struct DirectorySession<'a> {
 
 impl LdapDirectory {
     /// Reads the certificate files. It does not contact the directory.
-    pub(crate) fn new(settings: LdapSettings) -> Result<Self, tls::Error> {
+    pub fn new(settings: LdapSettings) -> Result<Self, tls::Error> {
         let tls = Connector::new(&ClientFiles { ca: settings.ca.clone(), ..ClientFiles::default() })?;
         Ok(Self { settings, tls })
     }
 
     /// Connects to the first server that answers. `now` decides which accounts have expired.
-    pub(crate) async fn open(&self, now: Timestamp) -> Result<DirectorySession<'_>, LdapError> {
+    pub async fn open(&self, now: Timestamp) -> Result<DirectorySession<'_>, LdapError> {
         let mut reasons = Vec::new();
         for (host, port) in &self.settings.servers {
             let open = async {
@@ -149,7 +149,7 @@ impl DirectorySession<'_> {
     }
 
     /// Checks that all bases of the searches can be read.
-    pub(crate) async fn check_bases(&mut self) -> Result<(), LdapError> {
+    pub async fn check_bases(&mut self) -> Result<(), LdapError> {
         let searches = std::iter::once(&self.settings.users).chain(&self.settings.groups);
         for base in searches.flat_map(|search| &search.bases) {
             let place = (&*base.to_string(), SearchScope::Entry);
@@ -159,7 +159,7 @@ impl DirectorySession<'_> {
     }
 
     /// Returns the person with this login name. A name that several entries have belongs to none of them.
-    pub(crate) async fn person(&mut self, login: &str) -> Result<Option<DirectoryPerson>, LdapError> {
+    pub async fn person(&mut self, login: &str) -> Result<Option<DirectoryPerson>, LdapError> {
         let users = &self.settings.users;
         let (filter, logins) = (users.filter.filled(login, ""), users.filter.login_attributes());
         let mut entries: Vec<LdapEntry> = Vec::new();
@@ -192,7 +192,7 @@ impl DirectorySession<'_> {
     }
 
     /// Returns the person with this entry, if the search for people can find it.
-    pub(crate) async fn person_at(&mut self, dn: &Dn) -> Result<Option<DirectoryPerson>, LdapError> {
+    pub async fn person_at(&mut self, dn: &Dn) -> Result<Option<DirectoryPerson>, LdapError> {
         let users = &self.settings.users;
         let logins = users.filter.login_attributes();
         let entry =
@@ -203,7 +203,7 @@ impl DirectorySession<'_> {
     }
 
     /// Returns the name of a group as the directory writes it, if the entry is within the bases of groups.
-    pub(crate) async fn group_at(&mut self, dn: &Dn) -> Result<Option<Dn>, LdapError> {
+    pub async fn group_at(&mut self, dn: &Dn) -> Result<Option<Dn>, LdapError> {
         let Some(groups) = &self.settings.groups else { return Ok(None) };
         let entry = self.entry_at(dn, &groups.bases, &SearchFilter::everything(), &NO_ATTRIBUTES).await?;
         entry.as_ref().map(dn_of).transpose()
@@ -226,7 +226,7 @@ impl DirectorySession<'_> {
     }
 
     /// Returns the groups of a person, sorted.
-    pub(crate) async fn groups(&mut self, person: &DirectoryPerson) -> Result<Vec<Dn>, LdapError> {
+    pub async fn groups(&mut self, person: &DirectoryPerson) -> Result<Vec<Dn>, LdapError> {
         let Some(search) = &self.settings.groups else { return Ok(Vec::new()) };
         let (filter, mut groups) = (search.filter.filled(&person.login, &person.raw_dn), Vec::new());
         for base in &search.bases {
@@ -242,7 +242,7 @@ impl DirectorySession<'_> {
 
     /// Returns whether this is the password of a person who may sign in. It takes the same number of requests for a
     /// person who does not exist.
-    pub(crate) async fn verify(
+    pub async fn verify(
         &mut self,
         person: Option<&DirectoryPerson>,
         password: &Secret,
@@ -260,7 +260,7 @@ impl DirectorySession<'_> {
     }
 
     /// Ends the connection.
-    pub(crate) async fn close(self) {
+    pub async fn close(self) {
         self.connection.close().await;
     }
 }

@@ -1,11 +1,11 @@
 //! Storage systems that hold part files or the archive, and the clients of those that speak HTTP.
 
-pub(crate) mod azure;
+pub mod azure;
 mod http;
 mod range_body;
 mod refusal;
-pub(crate) mod s3;
-pub(crate) mod url;
+pub mod s3;
+pub mod url;
 
 use std::ops::Range;
 use std::pin::Pin;
@@ -16,7 +16,7 @@ use futures_util::StreamExt as _;
 use futures_util::stream;
 use tokio::sync::mpsc::Sender;
 
-pub(crate) use refusal::StorageRefusal;
+pub use refusal::StorageRefusal;
 
 /// Response of another storage system. The error is a reason for the log.
 pub type RemoteFuture<'a, T> = Pin<Box<dyn Future<Output = Result<T, String>> + 'a>>;

@@ -6,7 +6,7 @@ use std::fmt::Display;
 
 /// Reason why a storage that answers has refused a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum StorageRefusal {
+pub enum StorageRefusal {
     /// A write needs more space than the disks or a quota allow.
     Full,
     /// The storage asks for fewer requests.
@@ -15,12 +15,12 @@ pub(crate) enum StorageRefusal {
 
 impl StorageRefusal {
     /// Returns the refusal that an error describes, if it is one.
-    pub(crate) fn of(reason: &str) -> Option<Self> {
+    pub fn of(reason: &str) -> Option<Self> {
         [Self::Full, Self::Busy].into_iter().find(|refusal| reason.starts_with(refusal.prefix()))
     }
 
     /// Returns the error for this refusal.
-    pub(crate) fn because(self, reason: impl Display) -> String {
+    pub fn because(self, reason: impl Display) -> String {
         format!("{}{reason}", self.prefix())
     }
 

@@ -94,7 +94,8 @@ impl BucketClient {
     }
 
     /// Gives new objects a storage class.
-    pub(crate) fn with_storage_class(self, class: Option<&str>) -> Self {
+    #[doc(hidden)]
+    pub fn with_storage_class(self, class: Option<&str>) -> Self {
         Self { storage_class: class.map(str::to_owned), ..self }
     }
 
@@ -160,7 +161,8 @@ impl BucketClient {
     }
 
     /// Returns the names of all objects that begin with `folder`, without it.
-    pub(crate) fn list_folder<'a>(&'a self, folder: &'a str) -> RemoteFuture<'a, Vec<String>> {
+    #[doc(hidden)]
+    pub fn list_folder<'a>(&'a self, folder: &'a str) -> RemoteFuture<'a, Vec<String>> {
         http::described(self, async move {
             let (mut all, mut token) = (Vec::new(), Some(String::new()));
             while let Some(next) = token {

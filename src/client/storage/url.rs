@@ -5,10 +5,10 @@ use crate::auth::sign::Credentials;
 use crate::s3::name::BucketName;
 
 /// Host of the S3 interface of Google Cloud Storage.
-pub(crate) const GOOGLE: &str = "storage.googleapis.com";
+pub const GOOGLE: &str = "storage.googleapis.com";
 
 /// Returns the bucket of an S3 server that `bucket@endpoint/prefix` names.
-pub(crate) fn remote_bucket(
+pub fn remote_bucket(
     scheme: &str,
     rest: &str,
     credentials: Option<Credentials>,
@@ -34,7 +34,7 @@ fn bucket_name(text: &str) -> Result<String, String> {
 }
 
 /// Checks a name by Google's rules, which also allow underscores, and up to 222 characters in a name with dots.
-pub(crate) fn google_bucket_name(text: &str) -> Result<String, String> {
+pub fn google_bucket_name(text: &str) -> Result<String, String> {
     let is_plain = |char: char| char.is_ascii_lowercase() || char.is_ascii_digit();
     let is_valid = (3..=222).contains(&text.len())
         && text.starts_with(is_plain)
@@ -45,7 +45,7 @@ pub(crate) fn google_bucket_name(text: &str) -> Result<String, String> {
 }
 
 /// Checks a host name or address with an optional port.
-pub(crate) fn endpoint(text: &str) -> Result<&str, String> {
+pub fn endpoint(text: &str) -> Result<&str, String> {
     let is_port = |port: &str| port.parse::<u16>().is_ok();
     let host = match text.rsplit_once(':') {
         Some((host, port)) if !text.ends_with(']') => Some(host).filter(|_| is_port(port)),
@@ -61,7 +61,7 @@ pub(crate) fn endpoint(text: &str) -> Result<&str, String> {
 }
 
 /// Returns the prefix of all names. It is empty or ends with a slash.
-pub(crate) fn prefix_of(path: &str) -> Result<String, String> {
+pub fn prefix_of(path: &str) -> Result<String, String> {
     let path = path.trim_matches('/');
     let is_plain = |segment: &str| {
         !matches!(segment, "" | "." | "..")

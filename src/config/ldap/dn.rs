@@ -10,11 +10,11 @@ const BYTES_MAX: usize = 2048;
 /// A distinguished name: its components from the entry to the root. Each has one or more attributes, with their types
 /// in lower case.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Dn(Vec<Vec<(String, String)>>);
+pub struct Dn(Vec<Vec<(String, String)>>);
 
 impl Dn {
     /// Parses a name. Spaces around separators do not count.
-    pub(crate) fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         let component = |text: &str| {
             let mut attributes = split(text, '+').into_iter().map(attribute).collect::<Option<Vec<_>>>()?;
             attributes.sort();
@@ -25,12 +25,12 @@ impl Dn {
     }
 
     /// Returns a text that is equal for all spellings of the name.
-    pub(crate) fn key(&self) -> String {
+    pub fn key(&self) -> String {
         self.to_string().to_lowercase()
     }
 
     /// Returns the name with only printable ASCII characters. Policies compare this form, as on MinIO.
-    pub(crate) fn ascii(&self) -> String {
+    pub fn ascii(&self) -> String {
         let mut text = String::new();
         for byte in self.to_string().bytes() {
             match byte {
@@ -42,7 +42,7 @@ impl Dn {
     }
 
     /// Returns the value of the first attribute, such as `staff` for `cn=staff,dc=example`.
-    pub(crate) fn first_value(&self) -> &str {
+    pub fn first_value(&self) -> &str {
         self.0.iter().flatten().next().map_or("", |(_, value)| value)
     }
 

@@ -10,7 +10,7 @@ const LOGIN: &str = "%s";
 
 /// A search filter.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum SearchFilter {
+pub enum SearchFilter {
     And(Vec<Self>),
     Or(Vec<Self>),
     Not(Box<Self>),
@@ -29,7 +29,7 @@ pub(crate) enum SearchFilter {
 
 /// Operator of a comparison.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum MatchKind {
+pub enum MatchKind {
     Equal,
     AtLeast,
     AtMost,
@@ -38,15 +38,15 @@ pub(crate) enum MatchKind {
 
 /// An attribute that a filter compares with the login name, as in `(userPrincipalName=%s@example.com)`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct LoginAttribute {
-    pub(crate) name: String,
+pub struct LoginAttribute {
+    pub name: String,
     before: String,
     after: String,
 }
 
 impl LoginAttribute {
     /// Returns the login name in a value of this attribute.
-    pub(crate) fn login_in<'a>(&self, value: &'a str) -> Option<&'a str> {
+    pub fn login_in<'a>(&self, value: &'a str) -> Option<&'a str> {
         let (before, rest) = value.split_at_checked(self.before.len())?;
         let (login, after) = rest.split_at_checked(rest.len().checked_sub(self.after.len())?)?;
         (before.eq_ignore_ascii_case(&self.before) && after.eq_ignore_ascii_case(&self.after))
@@ -56,7 +56,7 @@ impl LoginAttribute {
 
 impl SearchFilter {
     /// Parses a filter with its outer parentheses.
-    pub(crate) fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         let (filter, rest) = parse(text, DEPTH_MAX)?;
         rest.trim().is_empty().then_some(filter)
     }
@@ -71,7 +71,7 @@ impl SearchFilter {
     }
 
     /// Returns the filter with `login` in place of `%s`, and `dn` in place of `%d`.
-    pub(crate) fn filled(&self, login: &str, dn: &str) -> Self {
+    pub fn filled(&self, login: &str, dn: &str) -> Self {
         let fill = |value: &Vec<u8>| {
             let (mut filled, mut rest) = (Vec::new(), value.as_slice());
             loop {

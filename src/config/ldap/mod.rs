@@ -16,7 +16,7 @@ use super::Setting;
 use super::given::Given;
 use super::setting::PLAIN;
 
-pub(crate) use dn::Dn;
+pub use dn::Dn;
 pub(crate) use filter::LoginAttribute;
 pub(crate) use filter::MatchKind;
 pub(crate) use filter::SearchFilter;
@@ -118,7 +118,7 @@ pub(super) const LDAP: [Setting; 10] = [
 
 /// Encryption of the connections to the directory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum LdapTls {
+pub enum LdapTls {
     /// The connection begins with the handshake.
     Direct,
     /// The client asks for the handshake with its first request.
@@ -128,23 +128,23 @@ pub(crate) enum LdapTls {
 
 /// A search below several entries.
 #[derive(Clone)]
-pub(crate) struct LdapSearch {
+pub struct LdapSearch {
     pub(crate) bases: Vec<Dn>,
-    pub(crate) filter: SearchFilter,
+    pub filter: SearchFilter,
 }
 
 /// Settings of the directory.
 #[derive(Clone)]
-pub(crate) struct LdapSettings {
+pub struct LdapSettings {
     /// Hosts and ports.
-    pub(crate) servers: Vec<(String, u16)>,
-    pub(crate) tls: LdapTls,
-    pub(crate) ca: Option<PathBuf>,
+    pub servers: Vec<(String, u16)>,
+    pub tls: LdapTls,
+    pub ca: Option<PathBuf>,
     /// Name and password for searches; `None` for anonymous searches.
-    pub(crate) account: Option<(String, Zeroizing<String>)>,
-    pub(crate) users: LdapSearch,
-    pub(crate) groups: Option<LdapSearch>,
-    pub(crate) check_interval: Duration,
+    pub account: Option<(String, Zeroizing<String>)>,
+    pub users: LdapSearch,
+    pub groups: Option<LdapSearch>,
+    pub check_interval: Duration,
 }
 
 /// Returns the settings; `None` if none of them is set. The error names a setting that is missing.

@@ -87,7 +87,8 @@ impl RequestBody {
     }
 
     /// Returns the decoded body that these headers describe.
-    pub(crate) fn open(&mut self, headers: BodyHeaders) -> Result<&mut DecodedBody, Error> {
+    #[doc(hidden)]
+    pub fn open(&mut self, headers: BodyHeaders) -> Result<&mut DecodedBody, Error> {
         let body = DecodedBody::new(self.take_raw()?, headers).with_socket(self.socket.take());
         Ok(self.body.insert(body))
     }

@@ -68,7 +68,8 @@ impl Reply {
     }
 
     /// Creates a 200 reply with a small body.
-    pub(crate) fn bytes(content_type: &'static str, body: Vec<u8>) -> Self {
+    #[doc(hidden)]
+    pub fn bytes(content_type: &'static str, body: Vec<u8>) -> Self {
         let mut reply = Self::empty(StatusCode::OK);
         reply.headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(content_type));
         reply.body = ReplyBody::Bytes(body);
@@ -81,7 +82,8 @@ impl Reply {
     }
 
     /// Creates a 200 reply with a JSON document.
-    pub(crate) fn json(document: &impl Serialize) -> Self {
+    #[doc(hidden)]
+    pub fn json(document: &impl Serialize) -> Self {
         // Serialization into memory fails only for types that cannot be serialized at all.
         Self::bytes("application/json", serde_json::to_vec(document).unwrap_or_default())
     }

@@ -50,7 +50,7 @@ const WAIT_MAX: Duration = Duration::from_secs(10);
 const BATCH: usize = 200;
 
 /// AssumeRoleWithLDAPIdentity of MinIO: temporary credentials for a name and a password.
-pub(crate) async fn assume(
+pub async fn assume(
     service: &IamService,
     context: &RequestContext<'_>,
     (login, password): (&str, &Secret),
@@ -187,7 +187,7 @@ async fn current_row(
 
 /// Progress of a comparison of all known people with the directory.
 #[derive(Default)]
-pub(crate) struct DirectoryPass {
+pub struct DirectoryPass {
     /// The last person who was compared.
     after: Option<RowKey>,
     /// The last error about a single person. It must not keep the others from being compared.
@@ -217,7 +217,8 @@ impl IamService {
     }
 
     /// Returns the time between two comparisons with the directory, if there is one.
-    pub(crate) fn directory_interval(&self) -> Option<Duration> {
+    #[doc(hidden)]
+    pub fn directory_interval(&self) -> Option<Duration> {
         self.sources.directory.as_ref().map(|directory| directory.settings.check_interval)
     }
 
@@ -225,7 +226,8 @@ impl IamService {
     ///
     /// # Errors
     /// The reason why some people could not be compared. They keep what they have.
-    pub(crate) async fn check_directory(&self, pass: &mut DirectoryPass) -> Result<bool, String> {
+    #[doc(hidden)]
+    pub async fn check_directory(&self, pass: &mut DirectoryPass) -> Result<bool, String> {
         let Some(directory) = &self.sources.directory else { return Ok(true) };
         let prefix = identity_keys::external_user(SourceKind::Directory.mark());
         let rows = self.store.identities().scan::<ExternalUser>(prefix, pass.after.clone(), BATCH).await;

@@ -54,23 +54,23 @@ pub(super) type MappedGroups = HashMap<String, Vec<Group>>;
 
 /// A user or group that stands for an entry of the directory.
 #[derive(Debug, Clone)]
-pub(crate) struct MappedEntry {
-    pub(crate) dn: Dn,
+pub struct MappedEntry {
+    pub dn: Dn,
     /// Name of the user or group.
-    pub(crate) name: Name,
+    pub name: Name,
     /// ARNs of its managed policies.
-    pub(crate) policies: Vec<String>,
+    pub policies: Vec<String>,
     /// `true` if it has a managed or an inline policy.
     pub(crate) has_policies: bool,
     /// Login name of a person; empty for a group.
-    pub(crate) login: String,
+    pub login: String,
     /// Groups of a person in the directory.
-    pub(crate) groups: Vec<Dn>,
+    pub groups: Vec<Dn>,
 }
 
 impl MappedEntry {
     /// Returns whether a text is the distinguished name or the login name of the entry.
-    pub(crate) fn is_called(&self, text: &str) -> bool {
+    pub fn is_called(&self, text: &str) -> bool {
         match Dn::parse(text) {
             Some(dn) => dn.key() == self.dn.key(),
             None => !text.is_empty() && text.to_lowercase() == self.login.to_lowercase(),
@@ -141,7 +141,7 @@ fn name(text: &str) -> Result<Name, Error> {
 }
 
 /// Returns the people who have a user, with what the directory last said about them.
-pub(crate) async fn people(call: &IamContext<'_>) -> Result<Vec<MappedEntry>, Error> {
+pub async fn people(call: &IamContext<'_>) -> Result<Vec<MappedEntry>, Error> {
     authorize(call, User::KIND)?;
     let (mut rows, mut people) = (Vec::new(), Vec::new());
     let prefix = identity_keys::external_user(SourceKind::Directory.mark());
@@ -164,7 +164,7 @@ pub(crate) async fn people(call: &IamContext<'_>) -> Result<Vec<MappedEntry>, Er
 }
 
 /// Returns the groups that stand for groups of the directory.
-pub(crate) async fn groups(call: &IamContext<'_>) -> Result<Vec<MappedEntry>, Error> {
+pub async fn groups(call: &IamContext<'_>) -> Result<Vec<MappedEntry>, Error> {
     authorize(call, Group::KIND)?;
     let mut groups = Vec::new();
     for group in call.service.mapped_groups().await?.values().flatten() {
@@ -186,7 +186,7 @@ pub(crate) async fn groups(call: &IamContext<'_>) -> Result<Vec<MappedEntry>, Er
 
 /// Finds a person in the directory by the distinguished name or the login name. Returns the name of the user, which is
 /// created if the person has none.
-pub(crate) async fn user_for(call: &IamContext<'_>, text: &str) -> Result<Name, Error> {
+pub async fn user_for(call: &IamContext<'_>, text: &str) -> Result<Name, Error> {
     authorize(call, User::KIND)?;
     let service = call.service;
     let found = service.ask_directory(async |directory| {
@@ -202,7 +202,7 @@ pub(crate) async fn user_for(call: &IamContext<'_>, text: &str) -> Result<Name, 
 
 /// Like [`user_for`], for a person who gets an access key. `login` is the name that the key asks for. Also returns the login name
 /// that all credentials of the person have.
-pub(crate) async fn key_owner(
+pub async fn key_owner(
     call: &IamContext<'_>,
     text: &str,
     login: &str,
@@ -227,7 +227,7 @@ async fn find_person(directory: &mut DirectorySession<'_>, text: &str) -> Result
 }
 
 /// Returns the name of the user of a person, if the person has one. The rows also have people who have left the directory.
-pub(crate) async fn known_user(call: &IamContext<'_>, dn: &Dn) -> Result<Option<Name>, Error> {
+pub async fn known_user(call: &IamContext<'_>, dn: &Dn) -> Result<Option<Name>, Error> {
     authorize(call, User::KIND)?;
     match call.service.ask_directory(async |directory| Ok(directory.person_at(dn).await?)).await? {
         Some(person) => {
@@ -248,7 +248,7 @@ fn name_of(entries: Vec<MappedEntry>, dn: &Dn) -> Option<Name> {
 }
 
 /// Finds a group in the directory. Returns the name of the group that stands for it, which is created if there is none.
-pub(crate) async fn group_for(call: &IamContext<'_>, text: &str) -> Result<Name, Error> {
+pub async fn group_for(call: &IamContext<'_>, text: &str) -> Result<Name, Error> {
     if let Some(group) = groups(call).await?.into_iter().find(|group| group.is_called(text)) {
         return Ok(group.name);
     }
@@ -275,7 +275,7 @@ pub(crate) async fn group_with(call: &IamContext<'_>, dn: &Dn) -> Result<Name, E
 }
 
 /// Returns whether a text names the caller as a person of the directory.
-pub(crate) fn is_caller(call: &IamContext<'_>, text: &str) -> bool {
+pub fn is_caller(call: &IamContext<'_>, text: &str) -> bool {
     let key = Dn::parse(text).map(|dn| dn.key());
     call.caller.claims().any(|(name, value)| match name {
         DN_KEY => key.is_some() && Dn::parse(value).map(|dn| dn.key()) == key,
@@ -285,7 +285,7 @@ pub(crate) fn is_caller(call: &IamContext<'_>, text: &str) -> bool {
 }
 
 /// Returns the distinguished name of the caller, if it is a person of the directory.
-pub(crate) fn dn_of_caller(call: &IamContext<'_>) -> Option<Dn> {
+pub fn dn_of_caller(call: &IamContext<'_>) -> Option<Dn> {
     call.caller.claims().find(|(name, _)| *name == DN_KEY).and_then(|(_, value)| Dn::parse(value))
 }
 

@@ -12,9 +12,9 @@
 //!
 //! `api`, `console` and `server` call this module.
 
-pub(crate) mod directory;
-pub(crate) mod mapping;
-pub(crate) mod openid;
+pub mod directory;
+pub mod mapping;
+pub mod openid;
 mod provider;
 mod rights;
 mod user;
@@ -37,8 +37,8 @@ use provider::OpenIdProvider;
 
 pub(crate) use rights::is_renewable;
 pub(super) use rights::minio_key_action;
-pub(crate) use user::SessionRequest;
-pub(crate) use user::display_name;
+pub use user::SessionRequest;
+pub use user::display_name;
 pub(crate) use user::is_external;
 pub(super) use user::row_key;
 
@@ -46,7 +46,7 @@ pub(super) use user::row_key;
 const CONNECTIONS_MAX: usize = 16;
 
 /// The directory and the providers.
-pub(crate) struct IdentitySources {
+pub struct IdentitySources {
     directory: Option<LdapDirectory>,
     connections: Semaphore,
     /// The groups that stand for groups of the directory, and the rows that they were read from.
@@ -73,7 +73,7 @@ impl Default for IdentitySources {
 
 impl IdentitySources {
     /// Reads the certificate files. It contacts no other server.
-    pub(crate) fn new(
+    pub fn new(
         settings: SignInSettings,
         built_in: BTreeMap<String, String>,
     ) -> Result<Self, tls::Error> {
@@ -96,7 +96,8 @@ impl IamService {
     }
 
     /// Returns whether people of a directory can sign in.
-    pub(crate) const fn has_directory(&self) -> bool {
+    #[doc(hidden)]
+    pub const fn has_directory(&self) -> bool {
         self.sources.directory.is_some()
     }
 }

@@ -65,22 +65,22 @@ const NAMES_MAX: usize = 1000;
 const SESSION_MIN: Duration = Duration::from_secs(60);
 
 /// Tokens that a client has from the provider.
-pub(crate) struct ClientTokens<'a> {
-    pub(crate) id_token: &'a str,
+pub struct ClientTokens<'a> {
+    pub id_token: &'a str,
     /// Token for the UserInfo endpoint.
-    pub(crate) access_token: Option<&'a str>,
+    pub access_token: Option<&'a str>,
 }
 
 /// A button of the console.
 #[derive(Serialize)]
-pub(crate) struct ProviderButton<'a> {
+pub struct ProviderButton<'a> {
     client_id: &'a str,
     label: &'a str,
 }
 
 /// The place to which the console sends the browser, with parameters.
 #[derive(Serialize)]
-pub(crate) struct AuthorizationPage {
+pub struct AuthorizationPage {
     authorization_endpoint: String,
     scope: String,
     redirect_uri: Option<String>,
@@ -88,7 +88,7 @@ pub(crate) struct AuthorizationPage {
 
 /// The answer that the browser has brought back from the provider.
 #[derive(Deserialize)]
-pub(crate) struct AuthorizationCode {
+pub struct AuthorizationCode {
     /// `None` for the provider of `console.issuer`.
     client_id: Option<String>,
     code: String,
@@ -98,7 +98,7 @@ pub(crate) struct AuthorizationCode {
 }
 
 /// Result of a redeemed code.
-pub(crate) enum RedeemedCode {
+pub enum RedeemedCode {
     /// The person has signed in.
     Session(Box<ConsoleSession>),
     /// The page must assume `console.role` with this token.
@@ -112,7 +112,7 @@ fn role_id(provider: &OpenIdProvider) -> String {
 
 impl IdentitySources {
     /// Returns client id and role ARN of the providers with a role policy.
-    pub(crate) fn provider_roles(&self) -> impl Iterator<Item = (&str, String)> {
+    pub fn provider_roles(&self) -> impl Iterator<Item = (&str, String)> {
         let providers = self.providers.iter();
         let fixed =
             providers.filter(|provider| matches!(provider.settings.policies, OpenIdPolicies::Fixed(_)));
@@ -122,13 +122,15 @@ impl IdentitySources {
 
 impl IamService {
     /// Returns the buttons of the console.
-    pub(crate) fn provider_buttons(&self) -> Vec<ProviderButton<'_>> {
+    #[doc(hidden)]
+    pub fn provider_buttons(&self) -> Vec<ProviderButton<'_>> {
         let all = self.sources.providers.iter().map(|provider| &provider.settings);
         all.map(|one| ProviderButton { client_id: &one.client_id, label: &one.display_name }).collect()
     }
 
     /// Returns whether the server redeems the codes of the provider in `console.issuer`.
-    pub(crate) const fn has_console_secret(&self) -> bool {
+    #[doc(hidden)]
+    pub const fn has_console_secret(&self) -> bool {
         self.sources.console.is_some()
     }
 
@@ -157,7 +159,7 @@ impl IamService {
 /// the request is for a role of IAM.
 ///
 /// The SDKs of AWS always send a role. So any ARN stands for the provider with a policy claim, unless IAM knows the issuer.
-pub(crate) async fn assume(
+pub async fn assume(
     service: &IamService,
     context: &RequestContext<'_>,
     role: Option<&str>,
@@ -281,7 +283,7 @@ async fn policies_for(
 }
 
 /// Returns where the console must send the browser.
-pub(crate) async fn authorization_page(
+pub async fn authorization_page(
     service: &IamService,
     client_id: &str,
 ) -> Result<AuthorizationPage, Error> {
@@ -308,7 +310,7 @@ pub(crate) async fn authorization_page(
 }
 
 /// Redeems a code that the provider has given to the browser.
-pub(crate) async fn redeem(
+pub async fn redeem(
     service: &IamService,
     context: &RequestContext<'_>,
     answer: &AuthorizationCode,

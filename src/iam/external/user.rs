@@ -117,7 +117,7 @@ pub(in crate::iam) fn row_key(user_id: &str) -> Option<RowKey> {
 }
 
 /// Returns the name under which the console greets a caller.
-pub(crate) fn display_name(caller: &Caller) -> &str {
+pub fn display_name(caller: &Caller) -> &str {
     let name = caller.arn.rsplit(['/', ':']).next().unwrap_or_default();
     name.rsplit_once('@').filter(|_| is_external(&caller.user_id())).map_or(name, |(own, _)| own)
 }
@@ -144,10 +144,10 @@ impl PersonFacts {
 
 /// Wishes of a client for its session.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct SessionRequest {
+pub struct SessionRequest {
     /// Length in seconds; `None` for the default.
-    pub(crate) seconds: Option<u32>,
-    pub(crate) policies: SessionPolicies,
+    pub seconds: Option<u32>,
+    pub policies: SessionPolicies,
 }
 
 impl SessionRequest {

@@ -9,22 +9,22 @@ use zeroize::Zeroizing;
 use crate::config::Dn;
 
 /// Policy of an identity whose own policy did not arrive.
-pub(crate) const NOTHING: &str =
+pub const NOTHING: &str =
     r#"{"Version":"2012-10-17","Statement":{"Effect":"Deny","Action":"*","Resource":"*"}}"#;
 
 /// The difference of a person whom the directory does not have. Nothing is stored for such a person.
-pub(crate) const NOT_IN_DIRECTORY: &str = "not in the directory";
+pub const NOT_IN_DIRECTORY: &str = "not in the directory";
 
 /// The first difference of an identity that was changed or deleted here since its last import, and not at the source.
-pub(crate) const CHANGED_HERE: &str = "changed here";
+pub const CHANGED_HERE: &str = "changed here";
 
 /// The same if the source has changed it, too.
-pub(crate) const CHANGED_ON_BOTH_SIDES: &str = "changed on both sides";
+pub const CHANGED_ON_BOTH_SIDES: &str = "changed on both sides";
 
 /// Kind of an identity. The two kinds of access keys come first, and each kind before those that it depends on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum IdentityKind {
+pub enum IdentityKind {
     ServiceAccount,
     User,
     /// The policies of a person of an LDAP directory.
@@ -36,7 +36,7 @@ pub(crate) enum IdentityKind {
 }
 
 impl IdentityKind {
-    pub(crate) const fn is_of_directory(self) -> bool {
+    pub const fn is_of_directory(self) -> bool {
         matches!(self, Self::DirectoryUser | Self::DirectoryGroup)
     }
 }
@@ -57,7 +57,7 @@ impl fmt::Display for IdentityKind {
 /// A step of the import for one identity.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum ImportStep {
+pub enum ImportStep {
     /// Reports the differences, and changes nothing.
     Compare,
     /// Makes the identity equal to the entry.
@@ -73,7 +73,7 @@ pub(crate) enum ImportStep {
 /// The login name with which a person of a directory has made a service account.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct KeyLogin {
+pub struct KeyLogin {
     /// The name; empty if the source does not show it.
     pub name: String,
     /// `true` if a policy reads the name, so that its case matters.
@@ -83,7 +83,7 @@ pub(crate) struct KeyLogin {
 /// An identity as the source has it. It has no `Debug` implementation, because it contains a secret.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct IdentityEntry {
+pub struct IdentityEntry {
     pub kind: IdentityKind,
     /// The name. For a user or a service account, it is also the id of the access key.
     pub name: String,
@@ -118,7 +118,7 @@ pub(crate) struct IdentityEntry {
 
 impl IdentityEntry {
     /// Returns an entry that has only a name.
-    pub(crate) fn named(kind: IdentityKind, name: &str) -> Self {
+    pub fn named(kind: IdentityKind, name: &str) -> Self {
         Self {
             kind,
             name: name.to_owned(),
@@ -136,7 +136,7 @@ impl IdentityEntry {
     }
 
     /// Returns the name as the list of identities has it. That is one spelling for all forms of a distinguished name.
-    pub(crate) fn listed_name(&self) -> String {
+    pub fn listed_name(&self) -> String {
         let dn = self.kind.is_of_directory().then(|| Dn::parse(&self.name)).flatten();
         dn.map_or_else(|| self.name.clone(), |dn| dn.key())
     }
@@ -145,7 +145,7 @@ impl IdentityEntry {
 /// One step for one identity.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct IdentityImport {
+pub struct IdentityImport {
     /// Name of the source. Only a later import from the same source removes the identity.
     pub source: String,
     pub step: ImportStep,
@@ -154,7 +154,7 @@ pub(crate) struct IdentityImport {
 
 /// An identity of the main account.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct ListedIdentity {
+pub struct ListedIdentity {
     pub kind: IdentityKind,
     pub name: String,
     pub disabled: bool,
@@ -164,6 +164,6 @@ pub(crate) struct ListedIdentity {
 
 /// All identities of the main account.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct ListedIdentities {
+pub struct ListedIdentities {
     pub identities: Vec<ListedIdentity>,
 }

@@ -8,7 +8,7 @@
 //! The admin API calls this module for `holdall import`. It knows nothing about the source besides the entries.
 
 mod directory;
-pub(crate) mod entry;
+pub mod entry;
 mod key;
 mod local_change;
 mod origin;
@@ -46,10 +46,10 @@ use crate::store::records::Group;
 use crate::store::records::ManagedPolicy;
 use crate::store::records::User;
 
-pub(crate) use origin::list;
+pub use origin::list;
 
 /// The action of all calls. As an action of MinIO's admin API, it has the higher quotas of that API.
-pub(crate) const ACTION: &str = "admin:ImportIAM";
+pub const ACTION: &str = "admin:ImportIAM";
 
 /// Longest address of a source in bytes. It can be a list of folders.
 const SOURCE_BYTES_MAX: usize = 16 << 10;
@@ -61,7 +61,7 @@ const MISSING: &str = "missing";
 type ChangedProperties = Vec<&'static str>;
 
 /// Does one step. Returns what was different before.
-pub(crate) async fn run(call: &IamContext<'_>, import: &IdentityImport) -> Result<ChangedProperties, Error> {
+pub async fn run(call: &IamContext<'_>, import: &IdentityImport) -> Result<ChangedProperties, Error> {
     call.authorize("*", &[], &ConditionKeys::default())?;
     let IdentityImport { source, step, entry } = import;
     if source.len() > SOURCE_BYTES_MAX {

@@ -125,7 +125,7 @@ pub(super) async fn set(
 
 /// Returns all users, groups, policies and service accounts of the account. Further access keys of a user count as service
 /// accounts. People and groups of the directory are listed if they have policies.
-pub(crate) async fn list(call: &IamContext<'_>) -> Result<Vec<ListedIdentity>, Error> {
+pub async fn list(call: &IamContext<'_>) -> Result<Vec<ListedIdentity>, Error> {
     call.authorize("*", &[], &ConditionKeys::default())?;
     let (service, account) = (call.service, call.account);
     let (mut found, mut keys) = (Vec::new(), Vec::new());

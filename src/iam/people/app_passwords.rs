@@ -48,7 +48,7 @@ pub(in crate::iam) fn has_form(secret: &Secret) -> bool {
 }
 
 /// Returns the name with which a user signs in over WebDAV.
-pub(crate) fn login_name(caller: &Caller) -> String {
+pub fn login_name(caller: &Caller) -> String {
     match &caller.principal {
         Principal::User { name, .. } if caller.account == AccountId::MAIN => name.clone(),
         Principal::User { name, .. } => format!("{}/{name}", caller.account),
@@ -57,7 +57,7 @@ pub(crate) fn login_name(caller: &Caller) -> String {
 }
 
 /// Returns the caller's app passwords that still work.
-pub(crate) async fn list(call: &IamContext<'_>) -> Result<Vec<AppPassword>, Error> {
+pub async fn list(call: &IamContext<'_>) -> Result<Vec<AppPassword>, Error> {
     read(&mut call.begin()).await
 }
 
@@ -96,7 +96,7 @@ async fn edit(
 }
 
 /// Makes an app password for the caller, and returns it. With the digest of an app's token, that app can fetch it once.
-pub(crate) async fn create(call: &IamContext<'_>, name: &str, grant: Option<&str>) -> Result<Secret, Error> {
+pub async fn create(call: &IamContext<'_>, name: &str, grant: Option<&str>) -> Result<Secret, Error> {
     let invalid = |message| Error::with(ErrorCode::ValidationError, message);
     let name = profile::display_name(name).ok().flatten();
     let name =
@@ -155,7 +155,7 @@ async fn leave_for_app(
 }
 
 /// Ends an app password of the caller.
-pub(crate) async fn revoke(call: &IamContext<'_>, id: &str) -> Result<(), Error> {
+pub async fn revoke(call: &IamContext<'_>, id: &str) -> Result<(), Error> {
     edit(call, async |_, passwords| match passwords.extract_if(.., |password| password.id == id).count() {
         0 => Err(Error::with(ErrorCode::NoSuchEntity, "The app password has ended.")),
         _ => Ok(()),
@@ -165,13 +165,15 @@ pub(crate) async fn revoke(call: &IamContext<'_>, id: &str) -> Result<(), Error>
 
 impl IamService {
     /// Returns the digest of a new token, which an app gives to the browser, and the token, which it keeps. Nothing is stored.
-    pub(crate) fn new_app_token(&self) -> (String, String) {
+    #[doc(hidden)]
+    pub fn new_app_token(&self) -> (String, String) {
         let token = id::link_token(self.entropy.as_ref());
         (id::of_secret(&token), token)
     }
 
     /// Returns the name and the app password that a person has granted to the app with this token, once.
-    pub(crate) async fn take_app_grant(&self, token: &str) -> Result<Option<(String, Secret)>, Error> {
+    #[doc(hidden)]
+    pub async fn take_app_grant(&self, token: &str) -> Result<Option<(String, Secret)>, Error> {
         let digest = id::of_secret(token);
         let row = identity_keys::app_grant(&digest);
         let Some(grant) = self.store.identities().get::<AppGrant>(&row).await? else { return Ok(None) };

@@ -28,7 +28,7 @@ const CONFIRMATION: &str = "confirm-email";
 const VALIDITY: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// A token that has to be mailed.
-pub(crate) struct MailedToken {
+pub struct MailedToken {
     pub to: String,
     pub user: String,
     pub language: String,
@@ -36,7 +36,7 @@ pub(crate) struct MailedToken {
 }
 
 /// Checks an address. Returns `None` for an empty text.
-pub(crate) fn address(text: &str) -> Result<Option<String>, Error> {
+pub fn address(text: &str) -> Result<Option<String>, Error> {
     match text.trim() {
         "" => Ok(None),
         text if crate::config::site::is_mail_address(text) => Ok(Some(text.to_owned())),
@@ -45,7 +45,7 @@ pub(crate) fn address(text: &str) -> Result<Option<String>, Error> {
 }
 
 /// Lets a new address of the caller wait for its confirmation. The old address stays until then. `None` removes both.
-pub(crate) async fn set(
+pub async fn set(
     call: &IamContext<'_>,
     new: Option<String>,
     (password, language): (&Secret, Option<String>),
@@ -64,14 +64,15 @@ pub(crate) async fn set(
 }
 
 /// Removes the addresses of a user for an administrator. Links that were sent to them end.
-pub(crate) async fn remove(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
+pub async fn remove(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
     call.require_unlimited_key().await?;
     profile::edit(call, name, |profile| (profile.email, profile.pending_email) = (None, None)).await.map(drop)
 }
 
 impl IamService {
     /// Returns the token for the address that a user has not confirmed yet.
-    pub(crate) async fn confirmation(
+    #[doc(hidden)]
+    pub async fn confirmation(
         &self,
         context: &RequestContext<'_>,
         (account, name): (AccountId, &str),
@@ -97,7 +98,8 @@ impl IamService {
     }
 
     /// Confirms the address in a token, and returns it.
-    pub(crate) async fn confirm_email(
+    #[doc(hidden)]
+    pub async fn confirm_email(
         &self,
         context: &RequestContext<'_>,
         token: &str,

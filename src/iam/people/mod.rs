@@ -4,13 +4,13 @@
 //! - Whatever could take an account over (its address, its second factor) changes only with its password or by an administrator.
 //! - The tokens in links are sealed and not stored. A token names the state that its use changes, so it works once.
 
-pub(crate) mod app_passwords;
-pub(crate) mod email;
-pub(crate) mod profile;
-pub(crate) mod reset;
-pub(crate) mod search;
-pub(crate) mod second_factor;
-pub(crate) mod sessions;
+pub mod app_passwords;
+pub mod email;
+pub mod profile;
+pub mod reset;
+pub mod search;
+pub mod second_factor;
+pub mod sessions;
 mod token;
 
 use std::sync::Arc;
@@ -31,7 +31,7 @@ use crate::store::records::MailOwner;
 use crate::store::records::User;
 
 /// Element of an error that tells the page what to ask for.
-pub(crate) const REASON: &str = "Reason";
+pub const REASON: &str = "Reason";
 
 fn refusal(reason: &str, message: &'static str) -> Error {
     Error::with(ErrorCode::AccessDenied, message).element(REASON, reason)
@@ -57,7 +57,8 @@ async fn require_password(call: &IamContext<'_>, password: &Secret) -> Result<()
 
 impl IamService {
     /// Returns the time by which keys and tokens expire.
-    pub(crate) fn now(&self) -> crate::base::Timestamp {
+    #[doc(hidden)]
+    pub fn now(&self) -> crate::base::Timestamp {
         self.clock.now()
     }
 

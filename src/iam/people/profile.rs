@@ -23,25 +23,27 @@ const NAME_CHARS_MAX: usize = 64;
 
 impl IamService {
     /// Returns the profile of a user. The caller has checked who may see it.
-    pub(crate) async fn profile(&self, account: AccountId, user: &str) -> Result<UserProfile, Error> {
+    #[doc(hidden)]
+    pub async fn profile(&self, account: AccountId, user: &str) -> Result<UserProfile, Error> {
         Ok(self.record(&identity_keys::profile(account, user)).await?.unwrap_or_default())
     }
 
     /// Returns the display name of a caller.
-    pub(crate) async fn display_name_of(&self, caller: &Caller) -> Result<Option<String>, Error> {
+    #[doc(hidden)]
+    pub async fn display_name_of(&self, caller: &Caller) -> Result<Option<String>, Error> {
         let Principal::User { name, .. } = &caller.principal else { return Ok(None) };
         Ok(self.profile(caller.account, name).await?.display_name)
     }
 }
 
 /// Returns the profile of the caller, and whether the caller has a password.
-pub(crate) async fn own(call: &IamContext<'_>) -> Result<(UserProfile, bool), Error> {
+pub async fn own(call: &IamContext<'_>) -> Result<(UserProfile, bool), Error> {
     let profile = call.service.profile(call.account, own_user(call)?.0).await?;
     Ok((profile, call.service.login_of(call.caller).await?.password.is_some()))
 }
 
 /// Sets the display name or the language of the caller. An empty name removes it.
-pub(crate) async fn update(
+pub async fn update(
     call: &IamContext<'_>,
     name: Option<&str>,
     language: Option<&str>,
@@ -60,7 +62,7 @@ pub(crate) async fn update(
 }
 
 /// Checks a display name. Returns `None` for an empty one. Characters that reorder or break the text around it are refused.
-pub(crate) fn display_name(text: &str) -> Result<Option<String>, Error> {
+pub fn display_name(text: &str) -> Result<Option<String>, Error> {
     let name: String = text.trim().nfc().collect();
     let is_refused =
         |char: char| char.is_control() || matches!(char, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
@@ -74,7 +76,7 @@ pub(crate) fn display_name(text: &str) -> Result<Option<String>, Error> {
 }
 
 /// Checks the language of mail.
-pub(crate) fn language(text: &str) -> Result<String, Error> {
+pub fn language(text: &str) -> Result<String, Error> {
     match text {
         "en" | "zh" => Ok(text.to_owned()),
         _ => Err(Error::with(ErrorCode::ValidationError, "The language is en or zh.")),
@@ -82,7 +84,7 @@ pub(crate) fn language(text: &str) -> Result<String, Error> {
 }
 
 /// Lets a user who has registered sign in. Returns the profile.
-pub(crate) async fn approve(call: &IamContext<'_>, name: &Name) -> Result<UserProfile, Error> {
+pub async fn approve(call: &IamContext<'_>, name: &Name) -> Result<UserProfile, Error> {
     edit(call, name, |profile| profile.awaits_approval = false).await
 }
 

@@ -45,7 +45,7 @@ enum ResetOrigin {
 }
 
 /// Returns the token of a link for a user, and its end. The caller must be allowed to set the password.
-pub(crate) async fn link(call: &IamContext<'_>, name: &Name) -> Result<(String, Timestamp), Error> {
+pub async fn link(call: &IamContext<'_>, name: &Name) -> Result<(String, Timestamp), Error> {
     let (user, login) = login::find(&mut call.begin(), name).await?;
     call.require_unlimited_key().await?;
     let missing =
@@ -61,7 +61,8 @@ pub(crate) async fn link(call: &IamContext<'_>, name: &Name) -> Result<(String, 
 
 impl IamService {
     /// Returns the token for the user with this name or address. The caller must not show whether there is one.
-    pub(crate) async fn reset_by_mail(
+    #[doc(hidden)]
+    pub async fn reset_by_mail(
         &self,
         context: &RequestContext<'_>,
         (account, text): (Option<&str>, &str),
@@ -88,7 +89,8 @@ impl IamService {
     }
 
     /// Checks a token, and sets the password if there is one. Returns account and name of the user.
-    pub(crate) async fn reset_password(
+    #[doc(hidden)]
+    pub async fn reset_password(
         &self,
         context: &RequestContext<'_>,
         token: &str,

@@ -29,7 +29,7 @@ const BATCHES_MAX: usize = 200;
 /// A search.
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub(crate) struct UserQuery {
+pub struct UserQuery {
     text: String,
     state: Option<WantedState>,
     after: Option<String>,
@@ -43,7 +43,7 @@ enum WantedState {
 }
 
 /// A user that a search has found.
-pub(crate) struct FoundUser {
+pub struct FoundUser {
     pub user: User,
     pub profile: UserProfile,
     /// `None` if the caller may not read it.
@@ -80,7 +80,7 @@ impl ProfileScan<'_> {
 }
 
 /// Returns the next users that match, and the name after which the search goes on. `fold` makes texts comparable.
-pub(crate) async fn search(
+pub async fn search(
     call: &IamContext<'_>,
     query: &UserQuery,
     fold: fn(&str) -> String,

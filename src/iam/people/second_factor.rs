@@ -38,7 +38,7 @@ const RECOVERY_CODES: usize = 10;
 
 /// A secret that waits for its first code.
 #[derive(Serialize)]
-pub(crate) struct FactorSetup {
+pub struct FactorSetup {
     secret: String,
     /// The secret as the apps read it from a QR code.
     uri: String,
@@ -76,7 +76,7 @@ fn recovery_codes(service: &IamService) -> (Vec<String>, Vec<String>) {
 }
 
 /// Makes a secret for the caller. Nothing changes until [`enable`] gets a code of it.
-pub(crate) async fn begin(
+pub async fn begin(
     call: &IamContext<'_>,
     password: &Secret,
     site: &str,
@@ -97,7 +97,7 @@ pub(crate) async fn begin(
 }
 
 /// Turns the second factor on, and ends all sessions of the caller. Returns the recovery codes and a new session.
-pub(crate) async fn enable(
+pub async fn enable(
     call: &IamContext<'_>,
     token: &str,
     code: &str,
@@ -127,13 +127,13 @@ pub(crate) async fn enable(
 }
 
 /// Turns the caller's second factor off.
-pub(crate) async fn disable(call: &IamContext<'_>, password: &Secret, code: &str) -> Result<(), Error> {
+pub async fn disable(call: &IamContext<'_>, password: &Secret, code: &str) -> Result<(), Error> {
     require_password(call, password).await?;
     with_code(call, code, |factor| *factor = None).await
 }
 
 /// Replaces the caller's recovery codes.
-pub(crate) async fn renew_codes(
+pub async fn renew_codes(
     call: &IamContext<'_>,
     password: &Secret,
     code: &str,
@@ -148,7 +148,7 @@ pub(crate) async fn renew_codes(
 }
 
 /// Removes the second factor of a user who has lost it.
-pub(crate) async fn remove(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
+pub async fn remove(call: &IamContext<'_>, name: &Name) -> Result<(), Error> {
     call.require_unlimited_key().await?;
     profile::edit(call, name, |profile| profile.second_factor = None).await.map(drop)
 }
@@ -218,7 +218,7 @@ fn use_code(service: &IamService, factor: &mut SecondFactor, user_id: &str, code
 /// Returns the code that an app shows for a secret at a time.
 #[cfg(any(test, feature = "testing"))]
 #[expect(clippy::unwrap_used, reason = "only tests call it")]
-pub(crate) fn code_of(secret: &str, seconds: u64) -> String {
+pub fn code_of(secret: &str, seconds: u64) -> String {
     let secret = totp_rs::Secret::try_from_base32(secret).unwrap();
     totp_rs::Builder::new().with_secret(secret).build_noncompliant().generate(seconds).to_string()
 }

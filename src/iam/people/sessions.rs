@@ -42,7 +42,7 @@ fn current(list: Option<SessionList>, ended_sessions: u32, now: Timestamp) -> Se
 }
 
 /// Returns the open sessions of the caller, the newest first.
-pub(crate) async fn list(call: &IamContext<'_>) -> Result<Vec<ListedSession>, Error> {
+pub async fn list(call: &IamContext<'_>) -> Result<Vec<ListedSession>, Error> {
     let mut transaction = call.begin();
     let user = login::own_id(&mut transaction).await?;
     let ended_sessions = login::read(&mut transaction, &user).await?.ended_sessions;
@@ -51,7 +51,7 @@ pub(crate) async fn list(call: &IamContext<'_>) -> Result<Vec<ListedSession>, Er
 }
 
 /// Ends the caller's session that has started at this time.
-pub(crate) async fn end(call: &IamContext<'_>, started: Timestamp) -> Result<(), Error> {
+pub async fn end(call: &IamContext<'_>, started: Timestamp) -> Result<(), Error> {
     let own =
         call.caller.session.as_ref().and_then(|session| session.sign_in.as_ref()).map(|sign_in| sign_in.at);
     call.change(async |transaction| {

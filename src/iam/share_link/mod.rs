@@ -48,7 +48,7 @@ pub(super) use policy::visitor_policy;
 pub use visitor::VISITOR_KEY;
 pub(crate) use visitor::counted_at;
 pub use visitor::is_visitor;
-pub(crate) use visitor::link_ended;
+pub use visitor::link_ended;
 
 /// Links that one person can have.
 const LINKS_MAX: usize = 1000;
@@ -215,7 +215,7 @@ async fn lineage(
 }
 
 /// Returns a link of the caller.
-pub(crate) async fn own(
+pub async fn own(
     service: &IamService,
     context: &RequestContext<'_>,
     id: &str,
@@ -346,7 +346,8 @@ impl IamService {
     }
 
     /// Returns whether a link has ended with the credentials that have created it, or with its bucket.
-    pub(crate) async fn is_link_revoked(&self, id: &str) -> Result<bool, Error> {
+    #[doc(hidden)]
+    pub async fn is_link_revoked(&self, id: &str) -> Result<bool, Error> {
         self.has_ended(&identity_keys::share_link_state(id)).await
     }
 

@@ -74,7 +74,8 @@ impl IamService {
     }
 
     /// Returns the hash of the password of a link, within the budget of this holder.
-    pub(crate) async fn hash_link_password_for(
+    #[doc(hidden)]
+    pub async fn hash_link_password_for(
         &self,
         holder: &str,
         password: String,

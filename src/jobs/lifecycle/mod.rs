@@ -43,7 +43,7 @@ pub use preview::Preview;
 pub use preview::PreviewOptions;
 pub use preview::PreviewedAction;
 pub use preview::preview;
-pub(crate) use preview::preview_with_keys;
+pub use preview::preview_with_keys;
 
 /// Tasks handled in one step.
 const BATCH: usize = 64;

@@ -78,7 +78,7 @@ pub async fn preview(
 }
 
 /// Like [`preview`], with the actions that delete whole keys for the rules to try out.
-pub(crate) async fn preview_with_keys(
+pub async fn preview_with_keys(
     store: &Store,
     name: &BucketName,
     options: PreviewOptions,

@@ -5,21 +5,21 @@ use super::RowKey;
 use super::system;
 
 /// Returns the key of the entry of a bucket under a term. It is also the prefix of the entries of all longer names.
-pub(crate) fn entry(term: &str, bucket: &str) -> RowKey {
+pub fn entry(term: &str, bucket: &str) -> RowKey {
     system(&format!("bucket-index/{term}/{bucket}"))
 }
 
 /// Returns the name of the bucket in the key of an entry.
-pub(crate) fn bucket_in(row: &RowKey) -> Option<&str> {
+pub fn bucket_in(row: &RowKey) -> Option<&str> {
     std::str::from_utf8(&row.bytes).ok()?.rsplit('/').next()
 }
 
 /// Returns the key of the row that shows that all buckets have their entries.
-pub(crate) fn complete() -> RowKey {
+pub fn complete() -> RowKey {
     system("bucket-index-complete")
 }
 
 /// Returns the key of the totals of the last daily count.
-pub(crate) fn daily_totals() -> RowKey {
+pub fn daily_totals() -> RowKey {
     system("daily-totals")
 }

@@ -208,78 +208,78 @@ pub fn all_keys_of(account: AccountId) -> RowKey {
 }
 
 /// Returns the key of the state of an access key. Rows that format 4 has added are in the column family `system`.
-pub(crate) fn access_key_state(id: &str) -> RowKey {
+pub fn access_key_state(id: &str) -> RowKey {
     system(&format!("credential/key/{id}"))
 }
 
 /// Returns the key of the state of a share link.
-pub(crate) fn share_link_state(id: &str) -> RowKey {
+pub fn share_link_state(id: &str) -> RowKey {
     system(&format!("credential/link/{id}"))
 }
 
 /// Returns the key of the state of an invitation.
-pub(crate) fn invitation_state(account: AccountId, digest: &str) -> RowKey {
+pub fn invitation_state(account: AccountId, digest: &str) -> RowKey {
     system(&format!("credential/invitation/{account}/{digest}"))
 }
 
 /// Returns the key of the root credentials as they were at the first start with format 4.
-pub(crate) fn root_state() -> RowKey {
+pub fn root_state() -> RowKey {
     system("credential/root")
 }
 
 /// Returns the key of the source of an imported identity of the main account. The name is spelled as at the source.
-pub(crate) fn import_origin(kind: &str, name: &str) -> RowKey {
+pub fn import_origin(kind: &str, name: &str) -> RowKey {
     system(&format!("imported/{kind}/{name}"))
 }
 
 /// Returns the key of the facts about a person of a directory or provider. With the first character of the id alone, it is
 /// the prefix of all people of one kind.
-pub(crate) fn external_user(person: &str) -> RowKey {
+pub fn external_user(person: &str) -> RowKey {
     system(&format!("external/{person}"))
 }
 
 /// Returns the key of the unique ids in the trust policy of the role with this unique id.
-pub(crate) fn trusted_ids(account: AccountId, role_id: &str) -> RowKey {
+pub fn trusted_ids(account: AccountId, role_id: &str) -> RowKey {
     system(&format!("principals/{account}/{role_id}"))
 }
 
 /// Returns the key of the unique id for a future user or role. `resource` is the last field of its ARN.
-pub(crate) fn awaited_id(account: AccountId, resource: &str) -> RowKey {
+pub fn awaited_id(account: AccountId, resource: &str) -> RowKey {
     system(&format!("awaited/{account}/{resource}"))
 }
 
 /// Returns the key of the profile of a user. Without a name, it is the prefix of all profiles of the account.
-pub(crate) fn profile(account: AccountId, user: &str) -> RowKey {
+pub fn profile(account: AccountId, user: &str) -> RowKey {
     system(&format!("people/{account}/profile/{}", user.to_ascii_lowercase()))
 }
 
 /// Returns the key of the row that names the user with a confirmed e-mail address.
-pub(crate) fn mail_owner(account: AccountId, address: &str) -> RowKey {
+pub fn mail_owner(account: AccountId, address: &str) -> RowKey {
     system(&format!("people/{account}/email/{}", address.to_ascii_lowercase()))
 }
 
 /// Returns the key of the sessions of the user with this unique id, or of the root user if it is empty.
-pub(crate) fn sessions(account: AccountId, user_id: &str) -> RowKey {
+pub fn sessions(account: AccountId, user_id: &str) -> RowKey {
     system(&format!("people/{account}/sessions/{user_id}"))
 }
 
 /// Returns the key of the app passwords of the user with this unique id.
-pub(crate) fn app_passwords(account: AccountId, user_id: &str) -> RowKey {
+pub fn app_passwords(account: AccountId, user_id: &str) -> RowKey {
     system(&format!("people/{account}/app-passwords/{user_id}"))
 }
 
 /// Returns the key of the names of the shares in the drive of the user with this unique id.
-pub(crate) fn share_names(account: AccountId, user_id: &str) -> RowKey {
+pub fn share_names(account: AccountId, user_id: &str) -> RowKey {
     system(&format!("people/{account}/place-names/{user_id}/shared"))
 }
 
 /// Returns the key of the names of the team folders in that drive.
-pub(crate) fn team_names(account: AccountId, user_id: &str) -> RowKey {
+pub fn team_names(account: AccountId, user_id: &str) -> RowKey {
     system(&format!("people/{account}/place-names/{user_id}/teams"))
 }
 
 /// Returns the key of an app password that waits for its app. Without a digest, it is the prefix of all.
-pub(crate) fn app_grant(digest: &str) -> RowKey {
+pub fn app_grant(digest: &str) -> RowKey {
     system(&format!("app-grant/{digest}"))
 }
 
@@ -309,17 +309,17 @@ pub fn names(key: &RowKey) -> Vec<&str> {
 }
 
 /// Returns the prefix of all rows of a kind, in all accounts.
-pub(crate) fn all_of(kind: Kind) -> RowKey {
+pub fn all_of(kind: Kind) -> RowKey {
     key(kind, None, &[])
 }
 
 /// Returns the key of the login of the user with this row and this unique id.
-pub(crate) fn login_beside(user: &RowKey, user_id: &str) -> RowKey {
+pub fn login_beside(user: &RowKey, user_id: &str) -> RowKey {
     login(account_of_user(user), user_id)
 }
 
 /// Returns the key of the profile of the user with this row and this name.
-pub(crate) fn profile_beside(user: &RowKey, name: &str) -> RowKey {
+pub fn profile_beside(user: &RowKey, name: &str) -> RowKey {
     profile(account_of_user(user), name)
 }
 
@@ -329,7 +329,7 @@ fn account_of_user(user: &RowKey) -> AccountId {
 }
 
 /// Returns the id in the key of an access key or of a share link.
-pub(crate) fn id_in(key: &RowKey) -> String {
+pub fn id_in(key: &RowKey) -> String {
     String::from_utf8_lossy(key.bytes.get(1..).unwrap_or_default()).into_owned()
 }
 
@@ -337,7 +337,7 @@ pub(crate) fn id_in(key: &RowKey) -> String {
 const OF_CALLERS: [&str; 3] = ["credential/", "external/", "people/"];
 
 /// Returns whether identities or permissions of callers depend on this row.
-pub(crate) fn decides(key: &RowKey) -> bool {
+pub fn decides(key: &RowKey) -> bool {
     key.family == ColumnFamily::Identity
         && !matches!(kind(&key.bytes), Some(Kind::AccessKeyUse | Kind::ShareLinkUse))
         || super::files::share_in(key).is_some()

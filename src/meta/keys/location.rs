@@ -8,36 +8,36 @@ const LOCATION: &str = "location/";
 const RECODE: &str = "recode/";
 
 /// Returns the key of the location of a blob.
-pub(crate) fn location(blob: BlobId) -> RowKey {
+pub fn location(blob: BlobId) -> RowKey {
     system(&format!("{LOCATION}{blob}"))
 }
 
 /// Returns the prefix of all locations.
-pub(crate) fn locations() -> RowKey {
+pub fn locations() -> RowKey {
     system(LOCATION)
 }
 
 /// Returns the prefix of the locations of the blobs whose ids begin with this byte.
-pub(crate) fn locations_in(directory: u8) -> RowKey {
+pub fn locations_in(directory: u8) -> RowKey {
     system(&format!("{LOCATION}{directory:02x}"))
 }
 
 /// Returns the key of a blob in the recode queue.
-pub(crate) fn recode(blob: BlobId) -> RowKey {
+pub fn recode(blob: BlobId) -> RowKey {
     system(&format!("{RECODE}{blob}"))
 }
 
 /// Returns the prefix of the recode queue.
-pub(crate) fn recodes() -> RowKey {
+pub fn recodes() -> RowKey {
     system(RECODE)
 }
 
 /// Returns the blob in the key of a location, or of a row of the recode queue.
-pub(crate) fn blob_of_system_row(key: &RowKey) -> Option<BlobId> {
+pub fn blob_of_system_row(key: &RowKey) -> Option<BlobId> {
     std::str::from_utf8(key.bytes()).ok()?.split_once('/')?.1.parse().ok()
 }
 
 /// Returns the key of the labels of all volumes.
-pub(crate) fn volume_labels() -> RowKey {
+pub fn volume_labels() -> RowKey {
     system("volume-labels")
 }

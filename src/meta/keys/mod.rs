@@ -14,22 +14,22 @@ use crate::base::Timestamp;
 use crate::base::UploadId;
 use crate::base::VersionId;
 
-pub(crate) mod bucket_index;
-pub(crate) mod files;
+pub mod bucket_index;
+pub mod files;
 pub(super) mod home;
 pub mod identity;
 mod location;
 mod parsed;
-pub(crate) mod recovery;
-pub(crate) mod trash;
+pub mod recovery;
+pub mod trash;
 
-pub(crate) use location::blob_of_system_row;
-pub(crate) use location::location;
-pub(crate) use location::locations;
-pub(crate) use location::locations_in;
-pub(crate) use location::recode;
-pub(crate) use location::recodes;
-pub(crate) use location::volume_labels;
+pub use location::blob_of_system_row;
+pub use location::location;
+pub use location::locations;
+pub use location::locations_in;
+pub use location::recode;
+pub use location::recodes;
+pub use location::volume_labels;
 pub use parsed::ParsedKey;
 
 macro_rules! families {
@@ -78,7 +78,8 @@ impl RowKey {
         self.family
     }
 
-    pub(crate) fn bytes(&self) -> &[u8] {
+    #[doc(hidden)]
+    pub fn bytes(&self) -> &[u8] {
         &self.bytes
     }
 
@@ -102,12 +103,14 @@ impl RowKey {
     }
 
     /// Returns the length in bytes.
-    pub(crate) const fn length(&self) -> usize {
+    #[doc(hidden)]
+    pub const fn length(&self) -> usize {
         self.bytes.len()
     }
 
     /// Returns the least key that is greater.
-    pub(crate) fn next(&self) -> Self {
+    #[doc(hidden)]
+    pub fn next(&self) -> Self {
         Self::from_parts(self.family, [&self.bytes[..], &[0]].concat())
     }
 
@@ -165,7 +168,7 @@ pub fn versions_of(bucket: BucketId, key: &str) -> RowKey {
 }
 
 /// Returns the prefix of all versions of all keys that begin with `prefix`, except the current objects.
-pub(crate) fn versions_from(bucket: BucketId, prefix: &str) -> RowKey {
+pub fn versions_from(bucket: BucketId, prefix: &str) -> RowKey {
     let mut bytes = Vec::with_capacity(8 + prefix.len() + 18);
     bytes.extend_from_slice(&bucket.0.to_be_bytes());
     escape(prefix, &mut bytes);
@@ -203,12 +206,12 @@ pub fn ended_uploads() -> RowKey {
 }
 
 /// Returns the prefix of the markers of a bucket's ended uploads.
-pub(crate) fn ended_uploads_of(bucket: BucketId) -> RowKey {
+pub fn ended_uploads_of(bucket: BucketId) -> RowKey {
     RowKey::from_parts(ColumnFamily::Upload, [&[ENDED][..], &bucket.0.to_be_bytes()].concat())
 }
 
 /// Returns the prefix of a bucket's open uploads.
-pub(crate) fn open_uploads_of(bucket: BucketId) -> RowKey {
+pub fn open_uploads_of(bucket: BucketId) -> RowKey {
     RowKey::from_parts(ColumnFamily::Upload, [&[OPEN][..], &bucket.0.to_be_bytes()].concat())
 }
 
@@ -225,7 +228,7 @@ pub fn bucket_of_object(key: &RowKey) -> Option<BucketId> {
 }
 
 /// Returns the object key in the key of a version of any kind.
-pub(crate) fn object_key(row: &RowKey) -> Option<String> {
+pub fn object_key(row: &RowKey) -> Option<String> {
     match row.parse()? {
         ParsedKey::Current(_, key) | ParsedKey::DeleteMarker(_, key) | ParsedKey::Version(_, key, _) => {
             Some(key)
@@ -241,7 +244,7 @@ pub fn bucket_of_upload(key: &RowKey) -> Option<BucketId> {
 }
 
 /// Returns the prefix of a bucket's open uploads.
-pub(crate) fn open_uploads(bucket: BucketId) -> RowKey {
+pub fn open_uploads(bucket: BucketId) -> RowKey {
     let mut bytes = vec![OPEN];
     bytes.extend_from_slice(&bucket.0.to_be_bytes());
     RowKey::from_parts(ColumnFamily::Upload, bytes)
@@ -438,23 +441,23 @@ pub fn system(name: &str) -> RowKey {
 }
 
 /// Returns the key of the quota charge of an open upload.
-pub(crate) fn upload_charge(bucket: BucketId, upload: &UploadId) -> RowKey {
+pub fn upload_charge(bucket: BucketId, upload: &UploadId) -> RowKey {
     system(&format!("charge/{:016x}/{}", bucket.0, hex::encode(upload.as_bytes())))
 }
 
 /// Returns the key of the quota charge of a version. `owner` is the [key](owner) by which blobs reference it.
-pub(crate) fn version_charge(bucket: BucketId, owner: &RowKey) -> RowKey {
+pub fn version_charge(bucket: BucketId, owner: &RowKey) -> RowKey {
     let digest = sha2::Sha256::new().chain_update(owner.family.name()).chain_update(&owner.bytes).finalize();
     system(&format!("charge/{:016x}/{}", bucket.0, hex::encode(&digest[..20])))
 }
 
 /// Returns the bucket of the key of a quota charge.
-pub(crate) fn bucket_of_charge(name: &str) -> Option<BucketId> {
+pub fn bucket_of_charge(name: &str) -> Option<BucketId> {
     u64::from_str_radix(name.strip_prefix("charge/")?.get(..16)?, 16).ok().map(BucketId)
 }
 
 /// Returns the key of the last change in the slot of a row. There are 65,536 slots.
-pub(crate) fn last_change(row: &RowKey) -> RowKey {
+pub fn last_change(row: &RowKey) -> RowKey {
     let slot = XxHash64::oneshot(0, &row.bytes);
     let digits = [12, 8, 4, 0].map(|shift| b"0123456789abcdef"[(slot >> shift & 15) as usize]);
     RowKey::from_parts(ColumnFamily::System, [&b"changed/"[..], &digits].concat())
@@ -481,7 +484,7 @@ pub fn event_delivery(arn: &str) -> RowKey {
 }
 
 /// Returns the key of an event that a target has refused, or a prefix of such keys. `name` is the ARN, a slash and the id.
-pub(crate) fn refused_events(name: &str) -> RowKey {
+pub fn refused_events(name: &str) -> RowKey {
     system(&format!("event-refused/{name}"))
 }
 

@@ -29,32 +29,32 @@ const ON_STANDBY: [&str; 10] = [
 const NOT_IN_BACKUP: [&str; 3] = ["backup/", "site/", "restore/"];
 
 /// Returns the key of a restore. Without an id, it is the prefix of all.
-pub(crate) fn restore(id: &str) -> RowKey {
+pub fn restore(id: &str) -> RowKey {
     system(&format!("restore/{id}"))
 }
 
 /// Returns the key of the plan for the backups to one target. Without an id, it is the prefix of all.
-pub(crate) fn backup_plan(id: &str) -> RowKey {
+pub fn backup_plan(id: &str) -> RowKey {
     system(&format!("backup/plan/{id}"))
 }
 
 /// Returns the key of the row that metadata has until a backup is completely restored into it.
-pub(crate) fn unfinished_restore() -> RowKey {
+pub fn unfinished_restore() -> RowKey {
     system("backup/unfinished")
 }
 
 /// Returns the key of the role of this site.
-pub(crate) fn site() -> RowKey {
+pub fn site() -> RowKey {
     system(SITE)
 }
 
 /// Returns the key of the progress of the copy between two sites.
-pub(crate) fn site_progress() -> RowKey {
+pub fn site_progress() -> RowKey {
     system("site/progress")
 }
 
 /// Returns the key of the request to promote a standby, or to compare a primary with its standby.
-pub(crate) fn site_request() -> RowKey {
+pub fn site_request() -> RowKey {
     system("site/request")
 }
 
@@ -67,7 +67,7 @@ pub(in crate::meta) fn is_cached_with_buckets(row: &RowKey) -> bool {
 }
 
 /// Returns whether a standby gets this row from its primary. It derives all other rows itself.
-pub(crate) fn is_on_standby(row: &RowKey) -> bool {
+pub fn is_on_standby(row: &RowKey) -> bool {
     match row.family {
         ColumnFamily::Bucket | ColumnFamily::Current => true,
         ColumnFamily::Version => !trash::is_entry(row),
@@ -78,7 +78,7 @@ pub(crate) fn is_on_standby(row: &RowKey) -> bool {
 }
 
 /// Returns whether only a primary may change this row. A standby counts the downloads of links without a limit itself.
-pub(crate) fn needs_primary(row: &RowKey) -> bool {
+pub fn needs_primary(row: &RowKey) -> bool {
     match row.family {
         ColumnFamily::Identity => identity::decides(row),
         _ => is_on_standby(row),
@@ -86,7 +86,7 @@ pub(crate) fn needs_primary(row: &RowKey) -> bool {
 }
 
 /// Returns whether a backup contains this row.
-pub(crate) fn is_in_backup(row: &RowKey) -> bool {
+pub fn is_in_backup(row: &RowKey) -> bool {
     match row.family {
         ColumnFamily::Usage => true,
         ColumnFamily::System => is_portable(row) && !begins_with(row, &NOT_IN_BACKUP),

@@ -27,7 +27,7 @@ const ID_BYTES: usize = 13;
 
 /// The change that an entry of the trash can undo.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum TrashKind {
+pub enum TrashKind {
     /// A version was deleted or overwritten. The entry has its content.
     Removed = 1,
     /// Tags, ACL or locks of a version were replaced. The entry has the old ones.
@@ -40,7 +40,7 @@ pub(crate) enum TrashKind {
 
 impl TrashKind {
     /// Returns the size for which an entry counts. After a rename, the object shares its part files with the entry.
-    pub(crate) const fn counted_bytes(self, object: &Object) -> u64 {
+    pub const fn counted_bytes(self, object: &Object) -> u64 {
         if matches!(self, Self::Renamed) && !matches!(object.body.layout, Layout::Inline(_)) {
             0
         } else {
@@ -51,20 +51,20 @@ impl TrashKind {
 
 /// Id of an entry. Ids are in the order of time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct TrashId {
+pub struct TrashId {
     /// Time of the change.
-    pub(crate) at: Timestamp,
+    pub at: Timestamp,
     /// Orders the changes of one millisecond.
-    pub(crate) number: u32,
-    pub(crate) kind: TrashKind,
+    pub number: u32,
+    pub kind: TrashKind,
 }
 
 /// The fields in the key of an entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct TrashKey {
-    pub(crate) bucket: BucketId,
-    pub(crate) key: String,
-    pub(crate) id: TrashId,
+pub struct TrashKey {
+    pub bucket: BucketId,
+    pub key: String,
+    pub id: TrashId,
 }
 
 impl TrashId {
@@ -100,14 +100,14 @@ impl FromStr for TrashId {
 
 impl TrashKey {
     /// Returns the key of the entry. References from blobs to the entry contain it.
-    pub(crate) fn entry(&self) -> RowKey {
+    pub fn entry(&self) -> RowKey {
         let mut row = entries_of(self.bucket, &self.key);
         row.bytes.extend(self.id.to_bytes());
         row
     }
 
     /// Returns the key of the row that lists the entry by time.
-    pub(crate) fn by_time(&self) -> RowKey {
+    pub fn by_time(&self) -> RowKey {
         let mut row = by_time(self.bucket);
         row.bytes.extend(self.id.to_bytes());
         row.bytes.extend(self.key.as_bytes());
@@ -115,7 +115,7 @@ impl TrashKey {
     }
 
     /// Parses the key of an entry.
-    pub(crate) fn of_entry(row: &RowKey) -> Option<Self> {
+    pub fn of_entry(row: &RowKey) -> Option<Self> {
         let rest = row.bytes.strip_prefix(&ENTRY).filter(|_| row.family == ColumnFamily::Version)?;
         let (bucket, rest) = rest.split_first_chunk()?;
         let (key, id) = rest.split_last_chunk::<ID_BYTES>()?;
@@ -123,7 +123,7 @@ impl TrashKey {
     }
 
     /// Parses the key of a row that lists an entry by time.
-    pub(crate) fn of_time_row(row: &RowKey) -> Option<Self> {
+    pub fn of_time_row(row: &RowKey) -> Option<Self> {
         let rest = row.bytes.strip_prefix(&[BY_TIME]).filter(|_| row.family == ColumnFamily::Outbox)?;
         let (bucket, rest) = rest.split_first_chunk()?;
         let (id, key) = rest.split_first_chunk::<ID_BYTES>()?;
@@ -137,12 +137,12 @@ impl TrashKey {
 }
 
 /// Returns whether a row is an entry of the trash.
-pub(crate) fn is_entry(row: &RowKey) -> bool {
+pub fn is_entry(row: &RowKey) -> bool {
     row.family == ColumnFamily::Version && row.bytes.starts_with(&ENTRY)
 }
 
 /// Returns the prefix of the entries of all keys that begin with `prefix`.
-pub(crate) fn entries_from(bucket: BucketId, prefix: &str) -> RowKey {
+pub fn entries_from(bucket: BucketId, prefix: &str) -> RowKey {
     let mut bytes = Vec::with_capacity(16 + prefix.len() + 2 + ID_BYTES);
     bytes.extend(ENTRY.into_iter().chain(bucket.0.to_be_bytes()));
     escape(prefix, &mut bytes);
@@ -150,61 +150,61 @@ pub(crate) fn entries_from(bucket: BucketId, prefix: &str) -> RowKey {
 }
 
 /// Returns the prefix of the entries of exactly this key.
-pub(crate) fn entries_of(bucket: BucketId, key: &str) -> RowKey {
+pub fn entries_of(bucket: BucketId, key: &str) -> RowKey {
     let mut row = entries_from(bucket, key);
     row.bytes.extend([0, 0]);
     row
 }
 
 /// Returns the prefix of the rows that list the entries of all buckets by time.
-pub(crate) fn all_by_time() -> RowKey {
+pub fn all_by_time() -> RowKey {
     RowKey::from_parts(ColumnFamily::Outbox, vec![BY_TIME])
 }
 
 /// Returns the prefix of the rows that list the entries of a bucket by time.
-pub(crate) fn by_time(bucket: BucketId) -> RowKey {
+pub fn by_time(bucket: BucketId) -> RowKey {
     RowKey::from_parts(ColumnFamily::Outbox, [&[BY_TIME][..], &bucket.0.to_be_bytes()].concat())
 }
 
 /// Returns a key behind all rows with this prefix whose next field is a time or a version.
-pub(crate) fn behind(mut prefix: RowKey) -> RowKey {
+pub fn behind(mut prefix: RowKey) -> RowKey {
     prefix.bytes.extend([u8::MAX; 17]);
     prefix
 }
 
 /// Returns a key between the entries of a key up to a time, and the later ones.
-pub(crate) fn entries_until(bucket: BucketId, key: &str, until: Timestamp) -> RowKey {
+pub fn entries_until(bucket: BucketId, key: &str, until: Timestamp) -> RowKey {
     let mut row = entries_of(bucket, key);
     row.bytes.extend(until.as_millis().to_be_bytes());
     behind(row)
 }
 
 /// Returns the id under which the counters of a bucket's trash are stored.
-pub(crate) const fn counters(bucket: BucketId) -> BucketId {
+pub const fn counters(bucket: BucketId) -> BucketId {
     BucketId(!bucket.0)
 }
 
 /// Returns the key of the time from which the trash of a bucket is complete.
-pub(crate) fn horizon(bucket: BucketId) -> RowKey {
+pub fn horizon(bucket: BucketId) -> RowKey {
     system(&format!("trash/horizon/{:016x}", bucket.0))
 }
 
 /// Returns the key of the time since which the server has a default for the trash.
-pub(crate) fn default_since() -> RowKey {
+pub fn default_since() -> RowKey {
     system("trash/default")
 }
 
 /// Returns the key of the size of the trash of all buckets.
-pub(crate) fn total() -> RowKey {
+pub fn total() -> RowKey {
     system("trash/total")
 }
 
 /// Returns the key of a deleted bucket, or of replaced settings of a bucket.
-pub(crate) fn bucket(name: &str, id: TrashId) -> RowKey {
+pub fn bucket(name: &str, id: TrashId) -> RowKey {
     system(&format!("trash/bucket/{name}/{id}"))
 }
 
 /// Returns the prefix of these rows, for the buckets with one name or for all.
-pub(crate) fn buckets(name: Option<&str>) -> RowKey {
+pub fn buckets(name: Option<&str>) -> RowKey {
     system(&name.map_or_else(|| "trash/bucket/".to_owned(), |name| format!("trash/bucket/{name}/")))
 }

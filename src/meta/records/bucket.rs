@@ -66,7 +66,8 @@ impl Bucket {
 
     /// Returns the actions that delete whole keys, for those of these lifecycle rules that have any. An older server can have replaced
     /// the rules and left the actions behind.
-    pub(crate) fn key_expirations(
+    #[doc(hidden)]
+    pub fn key_expirations(
         &self,
         lifecycle: &LifecycleConfiguration,
     ) -> Result<Vec<KeyExpiration>, Error> {
@@ -83,7 +84,8 @@ impl Bucket {
     }
 
     /// Makes the documents whose names `is_replaced` accepts equal to those in `other`.
-    pub(crate) fn replace_documents(&mut self, other: &Documents, is_replaced: impl Fn(&str) -> bool) {
+    #[doc(hidden)]
+    pub fn replace_documents(&mut self, other: &Documents, is_replaced: impl Fn(&str) -> bool) {
         let own = self.documents.iter().filter(|(name, _)| !is_replaced(name));
         let others = other.iter().filter(|(name, _)| is_replaced(name));
         self.documents =

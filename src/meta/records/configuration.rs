@@ -91,7 +91,7 @@ configurations! {
 
 /// Marks a bucket that is not the old server's bucket of the same name, because an ordinary user has created it during an import.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct BucketIsLocal;
+pub struct BucketIsLocal;
 
 impl Record for BucketIsLocal {}
 
@@ -101,7 +101,7 @@ impl Configuration for BucketIsLocal {
 
 /// Names the server from which an import of all buckets has copied this one. An import from there may delete the bucket.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct BucketImportSource(pub(crate) String);
+pub struct BucketImportSource(pub String);
 
 impl Record for BucketImportSource {}
 
@@ -111,7 +111,7 @@ impl Configuration for BucketImportSource {
 
 /// The actions of the lifecycle rules that delete whole keys. A server that does not know this document deletes less.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct BucketKeyExpirations(pub(crate) Vec<KeyExpiration>);
+pub struct BucketKeyExpirations(pub Vec<KeyExpiration>);
 
 impl Record for BucketKeyExpirations {}
 
@@ -121,7 +121,7 @@ impl Configuration for BucketKeyExpirations {
 
 /// `true` if new bodies are compressed with zstd, and `false` if they are not. Without it, the server's setting applies.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct BucketCompression(pub(crate) bool);
+pub struct BucketCompression(pub bool);
 
 impl Record for BucketCompression {}
 

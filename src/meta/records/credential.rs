@@ -12,7 +12,7 @@ use crate::base::Timestamp;
 
 /// Origin and history of an access key, share link or invitation. Without this row, all fields have their defaults.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct CredentialState {
+pub struct CredentialState {
     /// The credentials that this one derives from.
     pub lineage: Lineage,
     /// Number of times that all sessions of an access key were ended.
@@ -25,7 +25,7 @@ impl Record for CredentialState {}
 
 /// Last answer of an LDAP directory or an OpenID Connect provider about a person who has a user in the main account.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct ExternalUser {
+pub struct ExternalUser {
     /// Name of the user.
     pub user: String,
     /// Unique id of the user.
@@ -45,7 +45,7 @@ impl Record for ExternalUser {}
 /// Unique ids of the users and roles that a bucket policy or trust policy named when it was stored. The key is the
 /// end of the ARN: `account:resource`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct PrincipalIds(pub BTreeMap<String, String>);
+pub struct PrincipalIds(pub BTreeMap<String, String>);
 
 impl Record for PrincipalIds {}
 
@@ -55,13 +55,13 @@ impl Configuration for PrincipalIds {
 
 /// Unique id for a user or role that a trust policy names and an administrator has not created yet.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct AwaitedId(pub String);
+pub struct AwaitedId(pub String);
 
 impl Record for AwaitedId {}
 
 /// Source of an imported user, group, policy or service account.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct ImportOrigin {
+pub struct ImportOrigin {
     /// Unique id of the identity. For an access key, the time of its creation in milliseconds.
     pub id: String,
     /// Deployment id or address of the server, or its folders.

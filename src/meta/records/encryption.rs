@@ -14,7 +14,8 @@ pub struct Encryption {
 
 impl Encryption {
     /// Returns whether the master key seals the data key, and neither a customer nor Vault, which marks its ciphertexts.
-    pub(crate) fn needs_master_key(&self) -> bool {
+    #[doc(hidden)]
+    pub fn needs_master_key(&self) -> bool {
         self.holder != KeyHolder::Customer && !self.data_key.starts_with(b"vault:")
     }
 }

@@ -11,11 +11,11 @@ use crate::s3::object_lock::Retention;
 
 /// The role of a bucket in the file layer. Only buckets with this document have rows of [`SharedPath`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct BucketFiles {
+pub struct BucketFiles {
     /// `true` for homes and team folders.
-    pub(crate) is_net_disk: bool,
+    pub is_net_disk: bool,
     /// Name that the members of a team folder see.
-    pub(crate) team: Option<String>,
+    pub team: Option<String>,
 }
 
 impl Record for BucketFiles {}
@@ -26,25 +26,25 @@ impl Configuration for BucketFiles {
 
 /// Ids of the links and shares of one file or folder. Some of them may have been deleted with their users.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct SharedPath {
-    pub(crate) links: Vec<String>,
-    pub(crate) shares: Vec<String>,
+pub struct SharedPath {
+    pub links: Vec<String>,
+    pub shares: Vec<String>,
 }
 
 impl Record for SharedPath {}
 
 /// Access of a user or group to a file or folder.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct FileShare {
-    pub(crate) bucket: String,
+pub struct FileShare {
+    pub bucket: String,
     /// Key of a file, or prefix of a folder: empty or with a slash at its end.
-    pub(crate) key: String,
-    pub(crate) may_change: bool,
+    pub key: String,
+    pub may_change: bool,
     /// Name and unique id of the user who shares. `None` for the members of a team folder.
-    pub(crate) owner: Option<(String, String)>,
+    pub owner: Option<(String, String)>,
     /// Name that the recipient had when the share was written.
-    pub(crate) recipient: String,
-    pub(crate) is_group: bool,
+    pub recipient: String,
+    pub is_group: bool,
 }
 
 impl Record for FileShare {}
@@ -52,7 +52,7 @@ impl Record for FileShare {}
 /// The work of a [`FileTask`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum FileTaskKind {
+pub enum FileTaskKind {
     Move,
     Copy,
     Delete,
@@ -61,80 +61,80 @@ pub(crate) enum FileTaskKind {
 
 /// A file or folder of a task.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct FileTaskItem {
+pub struct FileTaskItem {
     /// Key of a file, or prefix of a folder.
-    pub(crate) from: String,
+    pub from: String,
     /// New key or prefix.
-    pub(crate) to: String,
+    pub to: String,
     /// `true` if the caller has agreed to replace the file with the new key.
-    pub(crate) replaces: bool,
+    pub replaces: bool,
 }
 
 /// A change of many files that was authorized as a whole.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct FileTask {
-    pub(crate) id: String,
-    pub(crate) kind: FileTaskKind,
-    pub(crate) source: (String, BucketId),
-    pub(crate) target: (String, BucketId),
-    pub(crate) items: Vec<FileTaskItem>,
+pub struct FileTask {
+    pub id: String,
+    pub kind: FileTaskKind,
+    pub source: (String, BucketId),
+    pub target: (String, BucketId),
+    pub items: Vec<FileTaskItem>,
     /// Canonical id of the caller, who owns copies and delete markers.
-    pub(crate) owner: String,
+    pub owner: String,
     /// Default retention of the target.
-    pub(crate) retention: Option<Retention>,
+    pub retention: Option<Retention>,
     /// Highest revision of the rows that were authorized. The task leaves newer rows alone.
-    pub(crate) checked: u64,
+    pub checked: u64,
     /// A restore only takes files that were deleted from this time on.
-    pub(crate) since: Timestamp,
-    pub(crate) started: Timestamp,
+    pub since: Timestamp,
+    pub started: Timestamp,
     /// Time of the last step.
-    pub(crate) advanced: Timestamp,
+    pub advanced: Timestamp,
     /// Index of the next item, and the last key of this item that is done.
-    pub(crate) position: (usize, Option<String>),
-    pub(crate) total: u64,
-    pub(crate) done: u64,
-    pub(crate) failed: u64,
+    pub position: (usize, Option<String>),
+    pub total: u64,
+    pub done: u64,
+    pub failed: u64,
     /// The first keys that have failed.
-    pub(crate) failures: Vec<String>,
+    pub failures: Vec<String>,
 }
 
 impl Record for FileTask {}
 
 impl FileTask {
     /// Returns whether all items are done.
-    pub(crate) const fn has_ended(&self) -> bool {
+    pub const fn has_ended(&self) -> bool {
         self.position.0 >= self.items.len()
     }
 }
 
 /// A lock of WebDAV on a file or folder.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct DriveLock {
-    pub(crate) token: String,
+pub struct DriveLock {
+    pub token: String,
     /// Key of the file or folder, without a slash at its end.
-    pub(crate) path: String,
+    pub path: String,
     /// `true` if it also locks everything in its folder.
-    pub(crate) is_deep: bool,
-    pub(crate) is_shared: bool,
+    pub is_deep: bool,
+    pub is_shared: bool,
     /// Unique id of the user who may use the token.
-    pub(crate) holder: String,
+    pub holder: String,
     /// XML with which the client describes its user.
-    pub(crate) owner: String,
-    pub(crate) expires: Timestamp,
+    pub owner: String,
+    pub expires: Timestamp,
 }
 
 /// The locks of a bucket. They are one row, so one commit decides between locks that overlap.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct DriveLocks(pub(crate) Vec<DriveLock>);
+pub struct DriveLocks(pub Vec<DriveLock>);
 
 impl Record for DriveLocks {}
 
 /// The restores of which the sync clients of a user were told.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct ToldRestores {
-    pub(crate) count: u64,
+pub struct ToldRestores {
+    pub count: u64,
     /// The buckets that the user could change at the last sync, each with the revision of its last restore.
-    pub(crate) buckets: Vec<(String, u64)>,
+    pub buckets: Vec<(String, u64)>,
 }
 
 impl Record for ToldRestores {}

@@ -11,31 +11,31 @@ use crate::base::VolumeLabel;
 
 /// Volumes of a blob that does not follow the ring. The row only saves a search: if it is wrong, the directories decide.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub(crate) struct BlobLocation {
+pub struct BlobLocation {
     /// Code of the shards; `None` for copies.
-    pub(crate) code: Option<ErasureCode>,
+    pub code: Option<ErasureCode>,
     /// Class of the volumes on which the files belong; `None` for any.
-    pub(crate) class: Option<VolumeClass>,
+    pub class: Option<VolumeClass>,
     /// Volume of each shard in the order of the shards, or of each copy. `None` for a shard that has none.
-    pub(crate) volumes: Vec<Option<VolumeId>>,
+    pub volumes: Vec<Option<VolumeId>>,
 }
 
 impl Record for BlobLocation {}
 
 /// Labels of all volumes that have one.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub(crate) struct VolumeLabels(pub(crate) Vec<(VolumeId, VolumeLabel)>);
+pub struct VolumeLabels(pub Vec<(VolumeId, VolumeLabel)>);
 
 impl Record for VolumeLabels {}
 
 impl VolumeLabels {
     /// Returns the label of a volume.
-    pub(crate) fn get(&self, volume: VolumeId) -> VolumeLabel {
+    pub fn get(&self, volume: VolumeId) -> VolumeLabel {
         self.0.iter().find(|(id, _)| *id == volume).map(|(_, label)| *label).unwrap_or_default()
     }
 
     /// Replaces the label of a volume.
-    pub(crate) fn set(&mut self, volume: VolumeId, label: VolumeLabel) {
+    pub fn set(&mut self, volume: VolumeId, label: VolumeLabel) {
         self.0.retain(|(id, _)| *id != volume);
         self.0.extend((label != VolumeLabel::default()).then_some((volume, label)));
     }

@@ -178,7 +178,8 @@ pub struct ContentHeaders {
 
 impl ContentHeaders {
     /// Returns the size of all values in bytes.
-    pub(crate) fn bytes(&self) -> usize {
+    #[doc(hidden)]
+    pub fn bytes(&self) -> usize {
         let Self {
             content_type,
             cache_control,

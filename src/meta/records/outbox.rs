@@ -63,33 +63,33 @@ impl Record for DetailedEvent {
 
 /// An event that its target has refused, or that waits for such an event of its object.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct RefusedEvent {
-    pub(crate) state: RetryState,
-    pub(crate) event: DetailedEvent,
+pub struct RefusedEvent {
+    pub state: RetryState,
+    pub event: DetailedEvent,
 }
 
 impl Record for RefusedEvent {}
 
 /// The attempts to send an event.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct RetryState {
+pub struct RetryState {
     /// Time of the event.
-    pub(crate) happened: Timestamp,
+    pub happened: Timestamp,
     /// Number of refusals. If it is 0, so are the following times.
-    pub(crate) attempts: u32,
+    pub attempts: u32,
     /// Time of the first refusal.
-    pub(crate) first: Timestamp,
+    pub first: Timestamp,
     /// Time of the last refusal.
-    pub(crate) last: Timestamp,
+    pub last: Timestamp,
     /// Time from which the event is sent again.
-    pub(crate) next: Timestamp,
+    pub next: Timestamp,
     /// Reason of the last refusal.
-    pub(crate) reason: String,
+    pub reason: String,
 }
 
 impl RetryState {
     /// Returns the state of an event that was not sent yet.
-    pub(crate) const fn new(happened: Timestamp) -> Self {
+    pub const fn new(happened: Timestamp) -> Self {
         let never = Timestamp::from_millis(0);
         Self { happened, attempts: 0, first: never, last: never, next: never, reason: String::new() }
     }

@@ -9,102 +9,102 @@ use crate::base::Timestamp;
 
 /// The data of a user beside name and password. Without this row, all fields have their defaults.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct UserProfile {
-    pub(crate) display_name: Option<String>,
+pub struct UserProfile {
+    pub display_name: Option<String>,
     /// The confirmed address.
-    pub(crate) email: Option<String>,
+    pub email: Option<String>,
     /// An address that waits for its confirmation.
-    pub(crate) pending_email: Option<String>,
+    pub pending_email: Option<String>,
     /// Language of mail, such as `zh`. Empty for English.
-    pub(crate) language: String,
-    pub(crate) awaits_approval: bool,
-    pub(crate) second_factor: Option<SecondFactor>,
+    pub language: String,
+    pub awaits_approval: bool,
+    pub second_factor: Option<SecondFactor>,
 }
 
 impl Record for UserProfile {}
 
 /// A secret for time-based one-time passwords, with recovery codes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct SecondFactor {
+pub struct SecondFactor {
     /// The secret, sealed with the master key.
-    pub(crate) secret: Vec<u8>,
+    pub secret: Vec<u8>,
     /// Time step of the last code that was accepted.
-    pub(crate) last_step: u64,
+    pub last_step: u64,
     /// Digests of the unused recovery codes.
-    pub(crate) recovery_codes: Vec<String>,
+    pub recovery_codes: Vec<String>,
 }
 
 /// Name of the user who has confirmed an e-mail address.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct MailOwner(pub(crate) String);
+pub struct MailOwner(pub String);
 
 impl Record for MailOwner {}
 
 /// The latest sessions of a user. The time of its sign-in names a session.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct SessionList {
+pub struct SessionList {
     /// The number in the user's login that these sessions have. After it has changed, all of them have ended.
-    pub(crate) ended_sessions: u32,
-    pub(crate) open: Vec<ListedSession>,
+    pub ended_sessions: u32,
+    pub open: Vec<ListedSession>,
     /// Sessions that were ended one by one, until they would have expired.
-    pub(crate) ended: Vec<Timestamp>,
+    pub ended: Vec<Timestamp>,
 }
 
 impl Record for SessionList {}
 
 /// A session in the list of its user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct ListedSession {
-    pub(crate) started: Timestamp,
+pub struct ListedSession {
+    pub started: Timestamp,
     /// Time of the sign-in or of the last renewal.
-    pub(crate) used: Timestamp,
-    pub(crate) expires: Timestamp,
-    pub(crate) address: Option<String>,
-    pub(crate) user_agent: String,
+    pub used: Timestamp,
+    pub expires: Timestamp,
+    pub address: Option<String>,
+    pub user_agent: String,
 }
 
 /// A password for one program or device.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct AppPassword {
-    pub(crate) id: String,
-    pub(crate) name: String,
+pub struct AppPassword {
+    pub id: String,
+    pub name: String,
     /// Digest of the password. The password is random, so it needs no slow hash.
-    pub(crate) digest: String,
-    pub(crate) created: Timestamp,
-    pub(crate) used: Option<Timestamp>,
+    pub digest: String,
+    pub created: Timestamp,
+    pub used: Option<Timestamp>,
     /// The credentials of the sign-in that has made it. It ends with them.
-    pub(crate) lineage: Lineage,
+    pub lineage: Lineage,
 }
 
 /// The app passwords of a user.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct AppPasswords(pub(crate) Vec<AppPassword>);
+pub struct AppPasswords(pub Vec<AppPassword>);
 
 impl Record for AppPasswords {}
 
 /// The name that a share or team folder has, or had, in the drive of a person.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct PlaceName {
-    pub(crate) name: String,
-    pub(crate) bucket: String,
+pub struct PlaceName {
+    pub name: String,
+    pub bucket: String,
     /// Digest of the bucket and the key of the place.
-    pub(crate) place: String,
+    pub place: String,
 }
 
 /// The names in one list of a drive, oldest first.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct PlaceNames(pub(crate) Vec<PlaceName>);
+pub struct PlaceNames(pub Vec<PlaceName>);
 
 impl Record for PlaceNames {}
 
 /// An app password that a person has granted in the browser, until the app fetches it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct AppGrant {
+pub struct AppGrant {
     /// The name to sign in with.
-    pub(crate) login: String,
+    pub login: String,
     /// The password, sealed with the master key.
-    pub(crate) secret: Vec<u8>,
-    pub(crate) expires: Timestamp,
+    pub secret: Vec<u8>,
+    pub expires: Timestamp,
 }
 
 impl Record for AppGrant {}

@@ -13,60 +13,60 @@ use crate::s3::date;
 
 /// The backups to one target.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct BackupPlan {
+pub struct BackupPlan {
     /// Folder or URL, without secrets.
-    pub(crate) name: String,
+    pub name: String,
     /// The target with its keys and its passphrase, sealed with the master key.
-    pub(crate) target: Vec<u8>,
+    pub target: Vec<u8>,
     /// Time between two backups. `None` if they are only made on request.
-    pub(crate) every: Option<Duration>,
+    pub every: Option<Duration>,
     /// Number of backups that stay. `None` keeps all.
-    pub(crate) keep: Option<u32>,
+    pub keep: Option<u32>,
     /// `true` if each new file is read again.
-    pub(crate) reads_back: bool,
+    pub reads_back: bool,
     /// Time of a request that no backup has answered yet.
-    pub(crate) requested: Option<Timestamp>,
+    pub requested: Option<Timestamp>,
     /// Time at which the plan was created.
-    pub(crate) created: Timestamp,
+    pub created: Timestamp,
     /// The last complete backup.
-    pub(crate) last: Option<BackupSummary>,
+    pub last: Option<BackupSummary>,
     /// Time and reason of a failure since then.
-    pub(crate) failure: Option<(Timestamp, String)>,
+    pub failure: Option<(Timestamp, String)>,
 }
 
 impl Record for BackupPlan {}
 
 /// The figures of a complete backup.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub(crate) struct BackupSummary {
-    pub(crate) id: String,
+pub struct BackupSummary {
+    pub id: String,
     /// The moment that the backup shows.
-    pub(crate) time: Timestamp,
-    pub(crate) buckets: u64,
+    pub time: Timestamp,
+    pub buckets: u64,
     /// Number of versions, without the trash.
-    pub(crate) objects: u64,
+    pub objects: u64,
     /// Size of these versions.
-    pub(crate) bytes: u64,
+    pub bytes: u64,
     /// Number of versions whose content is only in the archive, and not in the backup.
-    pub(crate) archived: u64,
+    pub archived: u64,
     /// Bytes that this backup has written to the target.
-    pub(crate) written: u64,
+    pub written: u64,
     /// Bytes that it has read from the target.
-    pub(crate) read: u64,
+    pub read: u64,
 }
 
 /// The role of a site that has, had or is a standby.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct SiteState {
-    pub(crate) role: SiteRole,
+pub struct SiteState {
+    pub role: SiteRole,
     /// Each promotion increases this number. Of two primaries, the one with the higher term is valid.
-    pub(crate) term: u64,
+    pub term: u64,
     /// Random id of the primary of this term.
-    pub(crate) primary: u64,
+    pub primary: u64,
     /// URL of the admin listener of this site's standby.
-    pub(crate) standby: Option<String>,
+    pub standby: Option<String>,
     /// Fingerprint of the master key that the servers of this site must use.
-    pub(crate) master_key: u64,
+    pub master_key: u64,
 }
 
 impl Record for SiteState {}
@@ -74,7 +74,7 @@ impl Record for SiteState {}
 /// The role of a site.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum SiteRole {
+pub enum SiteRole {
     /// It accepts writes.
     Primary,
     /// It gets all changes from a primary.
@@ -85,13 +85,13 @@ pub(crate) enum SiteRole {
 
 /// The progress of the copy between two sites, as one of them knows it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub(crate) struct SiteProgress {
+pub struct SiteProgress {
     /// `false` until a comparison has found all data on the standby.
-    pub(crate) is_complete: bool,
+    pub is_complete: bool,
     /// The standby has all changes up to this time. A primary uses it only until the copy is complete.
-    pub(crate) equal_at: Timestamp,
+    pub equal_at: Timestamp,
     /// Time of the last message that a standby has received.
-    pub(crate) contact: Timestamp,
+    pub contact: Timestamp,
 }
 
 impl Record for SiteProgress {}
@@ -101,12 +101,12 @@ const RETRY_MAX: Duration = Duration::from_secs(300);
 
 impl BackupPlan {
     /// Returns the id of the plan for a folder or a URL.
-    pub(crate) fn id_of(name: &str) -> String {
+    pub fn id_of(name: &str) -> String {
         hex::encode(&Sha256::digest(name)[..8])
     }
 
     /// Returns the time of the next backup.
-    pub(crate) fn next(&self) -> Option<Timestamp> {
+    pub fn next(&self) -> Option<Timestamp> {
         let scheduled = self.every.map(|every| match (&self.failure, &self.last) {
             (Some((failed, _)), _) => failed.plus(every.min(RETRY_MAX)),
             (None, Some(last)) => last.time.plus(every),
@@ -117,7 +117,7 @@ impl BackupPlan {
 
     /// Returns whether a backup of this time is the first one of its schedule in a week. Backups share their files, so only a
     /// verification finds out that an old one is damaged.
-    pub(crate) fn is_verification_due(&self, time: Timestamp) -> bool {
+    pub fn is_verification_due(&self, time: Timestamp) -> bool {
         let week = |time: Timestamp| time.as_millis() / (7 * 86_400_000);
         self.every.is_some()
             && self.reads_back
@@ -125,7 +125,7 @@ impl BackupPlan {
     }
 
     /// Returns the reason why the backups of this plan cannot be relied on.
-    pub(crate) fn problem(&self, now: Timestamp) -> Option<String> {
+    pub fn problem(&self, now: Timestamp) -> Option<String> {
         let (every, name) = (self.every?, &self.name);
         if let Some((_, reason)) = &self.failure {
             return Some(format!("the last backup to {name} has failed: {reason}"));

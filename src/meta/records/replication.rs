@@ -62,7 +62,8 @@ impl ObjectReplication {
     }
 
     /// Returns whether the tags or the locks have changed since the version was written.
-    pub(crate) fn has_changes(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_changes(&self) -> bool {
         [self.tags_changed, self.retention_changed, self.legal_hold_changed] != [Timestamp::default(); 3]
     }
 
@@ -161,12 +162,14 @@ pub struct ReplicationScan {
 impl Record for ReplicationScan {}
 
 impl ReplicationScan {
-    pub(crate) fn is_running(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_running(&self) -> bool {
         self.ended == Timestamp::default()
     }
 
     /// Returns whether the pass puts versions into the queue.
-    pub(crate) const fn copies(&self) -> bool {
+    #[doc(hidden)]
+    pub const fn copies(&self) -> bool {
         !self.compares || self.repairs
     }
 }

@@ -13,59 +13,59 @@ const NOTES: &str = "replication";
 /// Facts about a change in a queue of replication that its version does not have.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct ChangeNotes {
+pub struct ChangeNotes {
     /// Ids of the sites that the change has passed, if it came from another server. Older releases name none.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) via: Option<Vec<String>>,
+    pub via: Option<Vec<String>>,
     /// A user has shortened, removed or bypassed a retention in governance mode.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) bypass: Option<RetentionBypass>,
+    pub bypass: Option<RetentionBypass>,
     /// `true` if a user has removed a legal hold.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) lifts_hold: bool,
+    pub lifts_hold: bool,
     /// `true` if only the tags or the legal hold have changed.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) keeps_retention: bool,
+    pub keeps_retention: bool,
     /// Version id of the copy whose lock is weakened, if the target has version ids of its own.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) copy: Option<String>,
+    pub copy: Option<String>,
     /// `true` if tags and locks replace later changes at the target, because an operator has asked for a repair.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) forces: bool,
+    pub forces: bool,
     /// `true` if the target has a copy with other content or headers.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) replaces: bool,
+    pub replaces: bool,
     /// Upload that copies a large object.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) upload: Option<String>,
+    pub upload: Option<String>,
     /// Reason why the change is refused or skipped.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) reason: Option<String>,
+    pub reason: Option<String>,
 }
 
 /// The end of a retention in governance mode before and after a user has bypassed it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct RetentionBypass {
-    pub(crate) before: Timestamp,
-    pub(crate) after: Option<Timestamp>,
+pub struct RetentionBypass {
+    pub before: Timestamp,
+    pub after: Option<Timestamp>,
 }
 
 impl ChangeNotes {
     /// Returns the notes of a change. Older releases wrote none.
-    pub(crate) fn of(event: &Event) -> Self {
+    pub fn of(event: &Event) -> Self {
         let text = event.user_metadata.iter().find(|(name, _)| name == NOTES);
         text.and_then(|(_, text)| serde_json::from_str(text).ok()).unwrap_or_default()
     }
 
     /// Returns a change with these notes.
-    pub(crate) fn attach(&self, event: Event) -> Event {
+    pub fn attach(&self, event: Event) -> Event {
         // Numbers and strings always have a JSON form.
         let text = serde_json::to_string(self).unwrap_or_default();
         Event { user_metadata: vec![(NOTES.to_owned(), text)], ..event }
     }
 
     /// Adds the notes of a later change of the same version.
-    pub(crate) fn join(&mut self, later: Self) {
+    pub fn join(&mut self, later: Self) {
         // A site has the joined change only if both changes have passed it.
         self.via = self.via.take().zip(later.via).map(|(mut own, later)| {
             own.retain(|site| later.contains(site));
@@ -89,45 +89,45 @@ impl ChangeNotes {
 /// State of a replication target, which all servers of a deployment show.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct ReplicationState {
+pub struct ReplicationState {
     /// Reason why the target takes no copies now.
-    pub(crate) error: Option<String>,
+    pub error: Option<String>,
     /// Number of times that an operator has asked to try refused changes again.
-    pub(crate) retries: u64,
+    pub retries: u64,
     /// Last known position of a target that is a Holdall.
-    pub(crate) position: Option<SitePosition>,
+    pub position: Option<SitePosition>,
     /// A recent copy at another kind of target. If it disappears, the target may have lost others, too.
-    pub(crate) witness: Option<CopyWitness>,
+    pub witness: Option<CopyWitness>,
     /// Passes that the server must make by itself. A pass stays in the list until it has ended.
-    pub(crate) due: Vec<DuePass>,
+    pub due: Vec<DuePass>,
     /// The current or last pass over the bucket.
-    pub(crate) pass: PassState,
+    pub pass: PassState,
     /// Number of differences that the last comparison has found, and that no queue contains.
-    pub(crate) differences: u64,
+    pub differences: u64,
     /// `true` if these differences remain from a restore of the target.
-    pub(crate) was_restored: bool,
+    pub was_restored: bool,
     /// The log of removals has all deletions after this time.
-    pub(crate) logged_from: Timestamp,
+    pub logged_from: Timestamp,
 }
 
 /// The part of the state of a pass that is not in its [`ReplicationScan`](super::ReplicationScan).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct PassState {
+pub struct PassState {
     /// `None` if an operator has begun the pass.
-    pub(crate) cause: Option<DuePass>,
+    pub cause: Option<DuePass>,
     /// Reason why the pass cannot go on now.
-    pub(crate) error: Option<String>,
+    pub error: Option<String>,
     /// Number of versions that no rule copies.
-    pub(crate) excluded: u64,
+    pub excluded: u64,
     /// Number of differences that no queue contains.
-    pub(crate) differences: u64,
+    pub differences: u64,
 }
 
 /// Reason for a pass that the server makes by itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum DuePass {
+pub enum DuePass {
     /// An older release has added the target, and has left out encrypted versions without a trace.
     Upgrade,
     /// A comparison has replaced a pass that had not put all its versions into the queue.
@@ -142,31 +142,31 @@ pub(crate) enum DuePass {
 
 /// Position of a Holdall in its own history.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct SitePosition {
+pub struct SitePosition {
     /// Id of the bucket among all deployments.
-    pub(crate) site: String,
+    pub site: String,
     /// Number that is the same as long as the metadata cannot have gone back in time.
-    pub(crate) run: u64,
+    pub run: u64,
     /// Epoch of the metadata. Each start begins the next one. It is 0 in a shared database, like the commits.
-    pub(crate) epoch: u64,
+    pub epoch: u64,
     /// The commit that began the epoch.
-    pub(crate) first_commit: u64,
-    pub(crate) last_commit: u64,
+    pub first_commit: u64,
+    pub last_commit: u64,
 }
 
 /// A copy that a target has confirmed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct CopyWitness {
-    pub(crate) key: String,
+pub struct CopyWitness {
+    pub key: String,
     /// Version id of the original.
-    pub(crate) version: String,
-    pub(crate) copied: Timestamp,
+    pub version: String,
+    pub copied: Timestamp,
 }
 
 impl ReplicationState {
     /// Adds a pass to those that are due. If the same kind of pass runs, it begins again, because it may have passed keys
     /// that have changed.
-    pub(crate) fn demand(&mut self, pass: DuePass) {
+    pub fn demand(&mut self, pass: DuePass) {
         let running = usize::from(self.pass.cause == Some(pass));
         if self.due.iter().filter(|due| **due == pass).count() <= running {
             self.due.push(pass);

@@ -44,7 +44,8 @@ impl ShareLink {
     }
 
     /// Returns the keys of all rows of the link with this id.
-    pub(crate) fn rows(&self, id: &str) -> [RowKey; 4] {
+    #[doc(hidden)]
+    pub fn rows(&self, id: &str) -> [RowKey; 4] {
         let of_owner = identity::share_link_of(self.account, &self.owner.id(), id);
         [identity::share_link(id), identity::share_link_use(id), identity::share_link_state(id), of_owner]
     }
@@ -79,7 +80,8 @@ pub enum ShareLinkOwner {
 
 impl ShareLinkOwner {
     /// Returns the unique id in row keys.
-    pub(crate) fn id(&self) -> String {
+    #[doc(hidden)]
+    pub fn id(&self) -> String {
         match self {
             Self::Root => String::new(),
             Self::User { id, .. } => id.clone(),
@@ -112,7 +114,8 @@ impl Record for ShareLinkUse {}
 
 impl ShareLink {
     /// Returns the ARN of the link with this id, for policies and the audit log.
-    pub(crate) fn arn(&self, id: &str) -> String {
+    #[doc(hidden)]
+    pub fn arn(&self, id: &str) -> String {
         format!("arn:aws:iam::{}:share-link/{id}", self.account)
     }
 }

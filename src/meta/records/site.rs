@@ -10,15 +10,15 @@ use super::SitePosition;
 pub(crate) const SITES_MAX: usize = 16;
 
 /// Length of the id of a site in hexadecimal digits.
-pub(crate) const SITE_DIGITS: usize = 16;
+pub const SITE_DIGITS: usize = 16;
 
 /// The text is no list of sites.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("A copy can pass up to {SITES_MAX} sites, whose ids have {SITE_DIGITS} hexadecimal digits")]
-pub(crate) struct InvalidSites;
+pub struct InvalidSites;
 
 /// Reads the ids of sites, with commas between them.
-pub(crate) fn parse_sites(text: &str) -> Result<Vec<String>, InvalidSites> {
+pub fn parse_sites(text: &str) -> Result<Vec<String>, InvalidSites> {
     let sites: Vec<String> = text.splitn(SITES_MAX + 1, ',').map(str::to_owned).collect();
     let is_valid = sites.len() <= SITES_MAX && sites.iter().all(|site| is_site(site));
     if is_valid { Ok(sites) } else { Err(InvalidSites) }
@@ -31,7 +31,7 @@ fn is_site(text: &str) -> bool {
 impl SitePosition {
     /// Returns the pass that a source must make when its target, which was at this position, is at `now`. Returns `None`
     /// if the target has all that it had.
-    pub(crate) fn pass_after(&self, now: &Self) -> Option<DuePass> {
+    pub fn pass_after(&self, now: &Self) -> Option<DuePass> {
         let is_next_start = self.epoch.checked_add(1) == Some(now.epoch);
         // A change between volumes and a shared database keeps the data, but not the numbers of its commits.
         let has_commits = self.epoch > 0 && now.epoch > 0;
@@ -47,7 +47,7 @@ impl SitePosition {
     }
 
     /// Returns the later of two positions. Responses of the same run can overtake each other.
-    pub(crate) fn followed_by(self, now: Self) -> Self {
+    pub fn followed_by(self, now: Self) -> Self {
         let is_same_run = (&self.site, self.run) == (&now.site, now.run);
         if is_same_run && self.last_commit > now.last_commit { self } else { now }
     }

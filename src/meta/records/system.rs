@@ -51,20 +51,23 @@ pub struct Quota {
 
 impl Quota {
     /// Bytes of a quota for each object that it allows, if it has no limit on objects.
-    pub(crate) const BYTES_PER_OBJECT: u64 = 1024;
+    #[doc(hidden)]
+    pub const BYTES_PER_OBJECT: u64 = 1024;
 
     /// Objects that the smallest quota on bytes allows.
-    pub(crate) const OBJECTS_MIN: u64 = 1000;
+    #[doc(hidden)]
+    pub const OBJECTS_MIN: u64 = 1000;
 
     /// Returns the limit on objects. A quota on bytes implies one, because empty objects take space too.
-    pub(crate) fn objects_max(self) -> Option<u64> {
+    #[doc(hidden)]
+    pub fn objects_max(self) -> Option<u64> {
         self.objects.or_else(|| Some((self.bytes? / Self::BYTES_PER_OBJECT).max(Self::OBJECTS_MIN)))
     }
 }
 
 /// Bytes that the usage of a bucket contains for an open upload, or for the metadata of a version.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub(crate) struct QuotaCharge {
+pub struct QuotaCharge {
     /// Bytes in the usage.
     pub bytes: u64,
     /// Number of parts of the upload.
@@ -77,7 +80,7 @@ impl Record for QuotaCharge {}
 
 /// The last deletion or change of any row in one slot. Unlike the date of an object, it remains after a deletion.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct LastChange {
+pub struct LastChange {
     /// Time of the change.
     pub at: Timestamp,
     /// Id of the request that made it.

@@ -14,21 +14,22 @@ use crate::base::Timestamp;
 
 /// The trash setting of a bucket. No request of S3 changes it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub(crate) struct BucketTrash {
+pub struct BucketTrash {
     /// Time for which entries are kept. Zero turns the trash off; `None` follows the server.
-    pub(crate) keep: Option<Duration>,
+    pub keep: Option<Duration>,
     /// Size above which the oldest entries are deleted early, or [uploads are refused](super::Bucket::trash_bytes_for_uploads).
-    pub(crate) bytes_max: Option<u64>,
+    pub bytes_max: Option<u64>,
     /// `true` if the account that owns the bucket may empty the trash.
-    pub(crate) owner_may_empty: bool,
+    pub owner_may_empty: bool,
     /// Time since which the trash has been on without a break, as far as this setting knows.
-    pub(crate) since: Timestamp,
+    pub since: Timestamp,
 }
 
 impl super::Bucket {
     /// Returns the size of the trash above which the bucket takes no uploads. Homes and team folders have promised to keep
     /// each entry for its whole time, so their people empty a full trash themselves.
-    pub(crate) fn trash_bytes_for_uploads(&self) -> Result<Option<u64>, crate::meta::Error> {
+    #[doc(hidden)]
+    pub fn trash_bytes_for_uploads(&self) -> Result<Option<u64>, crate::meta::Error> {
         let trash = self.configuration::<BucketTrash>()?.filter(|trash| trash.owner_may_empty);
         let Some(bytes_max) = trash.and_then(|trash| trash.bytes_max) else { return Ok(None) };
         Ok(self
@@ -46,69 +47,69 @@ impl Configuration for BucketTrash {
 
 /// The row that lists an entry of the trash by time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct TrashExpiry {
+pub struct TrashExpiry {
     /// Name of the bucket.
-    pub(crate) bucket: String,
+    pub bucket: String,
     /// Time until which the entry is kept at least, unless the trash has a size limit.
-    pub(crate) expires: Timestamp,
+    pub expires: Timestamp,
 }
 
 impl Record for TrashExpiry {}
 
 /// A point in time of the trash: its horizon, or the beginning of the server's default.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct TrashSince(pub(crate) Timestamp);
+pub struct TrashSince(pub Timestamp);
 
 impl Record for TrashSince {}
 
 /// Number and size of entries of the trash.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub(crate) struct TrashSize {
-    pub(crate) entries: u64,
-    pub(crate) bytes: u64,
+pub struct TrashSize {
+    pub entries: u64,
+    pub bytes: u64,
 }
 
 impl Record for TrashSize {}
 
 /// A bucket as it was before it was deleted, or before its settings changed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct TrashedBucket {
-    pub(crate) bucket: Bucket,
-    pub(crate) quota: Quota,
+pub struct TrashedBucket {
+    pub bucket: Bucket,
+    pub quota: Quota,
     /// Time of the change.
-    pub(crate) at: Timestamp,
-    pub(crate) expires: Timestamp,
-    pub(crate) is_deleted: bool,
+    pub at: Timestamp,
+    pub expires: Timestamp,
+    pub is_deleted: bool,
     /// Time since which the trash of a deleted bucket had been on. `None` if it was off.
-    pub(crate) trash_since: Option<Timestamp>,
+    pub trash_since: Option<Timestamp>,
 }
 
 impl Record for TrashedBucket {}
 
 /// A restore that the job `restore` runs, or has run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct RestoreTask {
-    pub(crate) source: RestoreSource,
+pub struct RestoreTask {
+    pub source: RestoreSource,
     /// Name of the bucket that gets the objects.
-    pub(crate) bucket: String,
-    pub(crate) bucket_id: BucketId,
+    pub bucket: String,
+    pub bucket_id: BucketId,
     /// No object was changed up to this time, so a restore to it undoes this one.
-    pub(crate) started: Timestamp,
-    pub(crate) ended: Option<Timestamp>,
+    pub started: Timestamp,
+    pub ended: Option<Timestamp>,
     /// Position of the work: the last key that is done. Its meaning depends on the source.
-    pub(crate) after: Option<String>,
-    pub(crate) counts: RestoreCounts,
+    pub after: Option<String>,
+    pub counts: RestoreCounts,
     /// The first objects that were not restored, each with its reason.
-    pub(crate) failures: Vec<String>,
+    pub failures: Vec<String>,
     /// Reason why the restore was given up.
-    pub(crate) error: Option<String>,
+    pub error: Option<String>,
 }
 
 impl Record for RestoreTask {}
 
 /// The place from which a restore takes objects.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum RestoreSource {
+pub enum RestoreSource {
     /// The versions and the trash of a bucket, as they were at a time.
     History { bucket: BucketId, name: String, prefix: String, to: Timestamp },
     /// A bucket in a backup. `target` is sealed with the master key.
@@ -117,15 +118,15 @@ pub(crate) enum RestoreSource {
 
 /// The work of a restore, in keys.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub(crate) struct RestoreCounts {
+pub struct RestoreCounts {
     /// Keys that were examined.
-    pub(crate) keys: u64,
+    pub keys: u64,
     /// Keys whose object, metadata or older versions come back.
-    pub(crate) restored: u64,
+    pub restored: u64,
     /// Size of the versions that come back.
-    pub(crate) bytes: u64,
+    pub bytes: u64,
     /// Keys that lose their object, because they had none at that time.
-    pub(crate) removed: u64,
+    pub removed: u64,
     /// Keys that cannot be restored.
-    pub(crate) failed: u64,
+    pub failed: u64,
 }

@@ -158,7 +158,8 @@ impl Record for Part {
 
 impl Upload {
     /// Returns the names of the chunks, in the order of their part numbers. The name of a deleted chunk is empty.
-    pub(crate) fn chunk_names(&self) -> Vec<&str> {
+    #[doc(hidden)]
+    pub fn chunk_names(&self) -> Vec<&str> {
         self.tags.first().map(|(_, names)| names.split_terminator('/').collect()).unwrap_or_default()
     }
 }

@@ -27,18 +27,18 @@ pub struct UsagePoint {
 
 /// Totals of a deployment. Objects and bytes include all versions, and not the trash.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub(crate) struct TotalCounts {
-    pub(crate) users: u64,
-    pub(crate) buckets: u64,
-    pub(crate) objects: u64,
-    pub(crate) bytes: u64,
+pub struct TotalCounts {
+    pub users: u64,
+    pub buckets: u64,
+    pub objects: u64,
+    pub bytes: u64,
 }
 
 /// The totals of the last daily count.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct DailyTotals {
-    pub(crate) at: Timestamp,
-    pub(crate) counts: TotalCounts,
+pub struct DailyTotals {
+    pub at: Timestamp,
+    pub counts: TotalCounts,
 }
 
 impl Record for UsageHistory {}

@@ -65,7 +65,7 @@ const ADMIT_MAX: Duration = Duration::from_secs(2);
 const DOUBT_FOR: Duration = Duration::from_secs(15 * 60);
 
 /// The object of the part store that has the mark. Errors are reasons for the log.
-pub(crate) trait MarkStore: Send + Sync {
+pub trait MarkStore: Send + Sync {
     /// Returns the URL of the part store, without secrets.
     fn url(&self) -> &str;
     fn read(&self) -> BoxFuture<'static, Result<Option<Vec<u8>>, String>>;

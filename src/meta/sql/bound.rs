@@ -45,7 +45,7 @@ const ADOPTION_HOLD: Duration = Duration::from_secs(24 * 3600);
 
 /// Kind of the parts that a job wants to delete.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Garbage {
+pub enum Garbage {
     /// Parts that have a reclaim row.
     Reclaimed,
     /// Parts of which the database knows nothing.
@@ -54,28 +54,28 @@ pub(crate) enum Garbage {
 
 /// State of the database, as this server knows it.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub(crate) struct DatabaseState {
+pub struct DatabaseState {
     /// The primary as `host:port/database`, and its timeline.
-    pub(crate) primary: Option<(String, i64)>,
+    pub primary: Option<(String, i64)>,
     /// Reason why the database cannot be read.
-    pub(crate) failure: Option<String>,
+    pub failure: Option<String>,
     /// `true` if commits are not acknowledged.
-    pub(crate) commits_wait: bool,
+    pub commits_wait: bool,
     /// Reason why a recent commit has failed, such as a full disk. Others are still tried, because some need no room.
-    pub(crate) write_failure: Option<String>,
+    pub write_failure: Option<String>,
     /// Reasons why no part is deleted until an operator acts.
-    pub(crate) doubts: Vec<String>,
+    pub doubts: Vec<String>,
     /// Settings with which a crash loses acknowledged writes.
-    pub(crate) unsafe_settings: Vec<String>,
+    pub unsafe_settings: Vec<String>,
     /// End of the time after an adoption in which no part is deleted.
-    pub(crate) hold_until: Option<Timestamp>,
+    pub hold_until: Option<Timestamp>,
     /// Parts may be missing until a scrub has ended that began at this time or later.
-    pub(crate) verify_from: Option<Timestamp>,
+    pub verify_from: Option<Timestamp>,
 }
 
 impl DatabaseState {
     /// Returns whether no reason is known why a write would fail.
-    pub(crate) const fn serves_writes(&self) -> bool {
+    pub const fn serves_writes(&self) -> bool {
         self.failure.is_none() && !self.commits_wait && self.write_failure.is_none()
     }
 }
@@ -87,7 +87,8 @@ fn refused(mismatch: &Mismatch) -> Error {
 impl SqlMetadataStore {
     /// Checks that the database belongs to the part store, and keeps them bound from now on. Both must have the id of the
     /// deployment. `others_run` returns whether another server is running. `has_parts` tells whether any object has a part.
-    pub(crate) async fn bind<F: Future<Output = Result<bool, Error>>>(
+    #[doc(hidden)]
+    pub async fn bind<F: Future<Output = Result<bool, Error>>>(
         &self,
         store: Box<dyn MarkStore>,
         has_parts: bool,
@@ -176,7 +177,8 @@ impl SqlMetadataStore {
     }
 
     /// Returns the reason why a server would refuse this database together with this part store. Changes nothing.
-    pub(crate) async fn mismatch(&self, store: Box<dyn MarkStore>) -> Result<Option<String>, Error> {
+    #[doc(hidden)]
+    pub async fn mismatch(&self, store: Box<dyn MarkStore>) -> Result<Option<String>, Error> {
         self.run(|engine| async move {
             let (stored, link) = (read_stored(store.as_ref()).await?, engine.connect().await?);
             let own = read_own(&link).await?;
@@ -192,7 +194,8 @@ impl SqlMetadataStore {
 
     /// Makes this database and this part store belong to each other, whatever either was used with. No part is deleted during
     /// `hold`, or else for a day or until the end of an earlier hold. The caller has checked that both are of one deployment.
-    pub(crate) async fn adopt(&self, store: Box<dyn MarkStore>, hold: Option<Duration>) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub async fn adopt(&self, store: Box<dyn MarkStore>, hold: Option<Duration>) -> Result<(), Error> {
         self.run(|engine| async move {
             let read = async || match read_stored(store.as_ref()).await? {
                 Err(Mismatch::NoMark) => Ok(Mark::default()),
@@ -225,7 +228,8 @@ impl SqlMetadataStore {
     }
 
     /// Keeps all parts for this time from now on, instead of an earlier hold. The engines must be bound.
-    pub(crate) async fn hold(&self, time: Duration) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub async fn hold(&self, time: Duration) -> Result<(), Error> {
         self.run(|engine| async move {
             let Some(binding) = engine.binding.get() else { return Err(refused(&Mismatch::NoMark)) };
             let until = engine.time_after(time).await?;
@@ -239,7 +243,8 @@ impl SqlMetadataStore {
     }
 
     /// Compares the marks, so that [`Self::state`] has what other servers and commands have written.
-    pub(crate) async fn refresh_mark(&self) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub async fn refresh_mark(&self) -> Result<(), Error> {
         self.run(|engine| async move {
             let Some(binding) = engine.binding.get() else { return Ok(()) };
             engine.confirm(Duration::ZERO).await?;
@@ -249,7 +254,8 @@ impl SqlMetadataStore {
     }
 
     /// Returns whether parts may be deleted now: the database belongs to the part store beyond doubt, and no hold is in force.
-    pub(crate) async fn may_delete(&self, garbage: Garbage) -> Result<bool, Error> {
+    #[doc(hidden)]
+    pub async fn may_delete(&self, garbage: Garbage) -> Result<bool, Error> {
         self.run(|engine| async move {
             let Some(binding) = engine.binding.get() else { return Ok(!engine.is_read_only) };
             let from = |mark: &Mark| match garbage {
@@ -262,7 +268,8 @@ impl SqlMetadataStore {
     }
 
     /// Writes a mark at once if none covers the changes of this server. A server calls this when it stops.
-    pub(crate) async fn mark_last_changes(&self) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub async fn mark_last_changes(&self) -> Result<(), Error> {
         self.run(|engine| async move {
             let Some(binding) = engine.binding.get() else { return Ok(()) };
             engine.mark_changes(binding, Duration::ZERO).await
@@ -271,7 +278,8 @@ impl SqlMetadataStore {
     }
 
     /// Returns whether the URL has several hosts, although commits wait for no standby.
-    pub(crate) async fn fails_over_unsafely(&self) -> Result<bool, Error> {
+    #[doc(hidden)]
+    pub async fn fails_over_unsafely(&self) -> Result<bool, Error> {
         self.run(|engine| async move {
             let query =
                 "SELECT (current_setting('synchronous_standby_names') = '' AND NOT pg_is_in_recovery())::int";
@@ -283,7 +291,8 @@ impl SqlMetadataStore {
     }
 
     /// Returns what this server knows of the database. Sends no statement.
-    pub(crate) fn state(&self) -> DatabaseState {
+    #[doc(hidden)]
+    pub fn state(&self) -> DatabaseState {
         let engine = &self.engine;
         let binding = engine.binding.get();
         let rival = |host| format!("{host} is a second primary: stop it, or make it a standby");

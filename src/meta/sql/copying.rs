@@ -73,7 +73,8 @@ impl SqlMetadataStore {
     }
 
     /// Returns the counters of those of these buckets that exist, with one statement.
-    pub(crate) async fn usages(&self, buckets: &[BucketId]) -> Result<BTreeMap<u64, Usage>, Error> {
+    #[doc(hidden)]
+    pub async fn usages(&self, buckets: &[BucketId]) -> Result<BTreeMap<u64, Usage>, Error> {
         let buckets = buckets.iter().map(|bucket| bucket.0 as i64).collect();
         self.summed_usage(Step::new(Statement::Usages, [Param::Numbers(buckets)])).await
     }

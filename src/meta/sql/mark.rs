@@ -106,12 +106,12 @@ impl Mismatch {
 }
 
 /// Returns the id of the deployment in the bytes of a mark.
-pub(crate) fn deployment_of(mark: &[u8]) -> &[u8] {
+pub fn deployment_of(mark: &[u8]) -> &[u8] {
     mark.get(..ID_BYTES).unwrap_or(mark)
 }
 
 /// Returns the time of the last adoption in the bytes of a mark, or 0.
-pub(crate) fn adoption_of(mark: &[u8]) -> u64 {
+pub fn adoption_of(mark: &[u8]) -> u64 {
     Mark::decode(mark).map_or(0, |mark| mark.verify_from)
 }
 

@@ -73,11 +73,11 @@ use listing::Session;
 use statements::Param;
 use statements::Statement;
 
-pub(crate) use binding::MarkStore;
-pub(crate) use bound::DatabaseState;
-pub(crate) use bound::Garbage;
-pub(crate) use mark::adoption_of;
-pub(crate) use mark::deployment_of;
+pub use binding::MarkStore;
+pub use bound::DatabaseState;
+pub use bound::Garbage;
+pub use mark::adoption_of;
+pub use mark::deployment_of;
 
 /// The metadata of a deployment in shared mode.
 #[derive(Clone)]
@@ -108,7 +108,8 @@ impl SqlMetadataStore {
 
     /// Connects like [`Self::connect`], also to a standby, and changes nothing in the database. Every commit fails.
     #[cfg(any(test, feature = "testing"))]
-    pub(crate) fn connect_read_only(url: &str) -> Result<Self, Error> {
+    #[doc(hidden)]
+    pub fn connect_read_only(url: &str) -> Result<Self, Error> {
         Self::open(Engine::new(Address::parse(url)?, true))
     }
 
@@ -159,7 +160,8 @@ impl SqlMetadataStore {
     }
 
     /// Reads several different rows, with one statement for each column family.
-    pub(crate) async fn get_all<R: Record>(&self, keys: &[RowKey]) -> Result<Vec<Option<Stored<R>>>, Error> {
+    #[doc(hidden)]
+    pub async fn get_all<R: Record>(&self, keys: &[RowKey]) -> Result<Vec<Option<Stored<R>>>, Error> {
         let rows = self.existing_rows(keys).await?;
         let mut values: HashMap<RowKey, Vec<u8>> = rows.into_iter().map(super::Row::into_parts).collect();
         keys.iter()
@@ -198,7 +200,8 @@ impl SqlMetadataStore {
     }
 
     /// Returns those of the blobs that no row references.
-    pub(crate) async fn unreferenced(&self, blobs: &[BlobId]) -> Result<Vec<BlobId>, Error> {
+    #[doc(hidden)]
+    pub async fn unreferenced(&self, blobs: &[BlobId]) -> Result<Vec<BlobId>, Error> {
         let ids = blobs.iter().map(|blob| blob.as_bytes().to_vec()).collect();
         let step = Step::new(Statement::Unreferenced, [Param::List(ids)]);
         let rows = self.run(|engine| async move { engine.scan(&step).await }).await?;
@@ -308,7 +311,8 @@ impl SqlMetadataStore {
     }
 
     /// Returns the last changes of the rows that are cached, as far as reads have seen them.
-    pub(crate) fn invalidations(&self) -> &crate::meta::invalidation::Invalidations {
+    #[doc(hidden)]
+    pub fn invalidations(&self) -> &crate::meta::invalidation::Invalidations {
         &self.engine.freshness.invalidations
     }
 
@@ -324,17 +328,20 @@ impl SqlMetadataStore {
     }
 
     /// Counts the commits in these metrics from now on.
-    pub(crate) fn report_to(&self, metrics: &Arc<Metrics>) {
+    #[doc(hidden)]
+    pub fn report_to(&self, metrics: &Arc<Metrics>) {
         let _ = self.engine.metrics.set(Arc::clone(metrics));
     }
 
     /// Returns whether the database was opened read-only.
-    pub(crate) fn is_read_only(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_read_only(&self) -> bool {
         self.engine.is_read_only
     }
 
     /// Returns whether the database has the tables of a deployment. Only a read-only engine does not create them.
-    pub(crate) fn has_tables(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_tables(&self) -> bool {
         !self.is_read_only()
             || self.engine.trust.current().is_some_and(|trusted| trusted.instance.id.tables != 0)
     }

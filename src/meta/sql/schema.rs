@@ -132,7 +132,8 @@ pub(super) fn set_format() -> String {
 
 impl SqlMetadataStore {
     /// Records the format of this release. Servers of earlier releases then stop using the database, and no longer start.
-    pub(crate) async fn raise_format(&self) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub async fn raise_format(&self) -> Result<(), Error> {
         let raise = format!(
             "UPDATE holdall.generation SET format = {DATA_FORMAT} + CASE WHEN format = {OLD_ONE_OF_SEVERAL} OR \
              format >= {ONE_OF_SEVERAL} THEN {ONE_OF_SEVERAL} ELSE 0 END WHERE id = 1 AND format % {ONE_OF_SEVERAL} < {DATA_FORMAT}"

@@ -30,14 +30,15 @@ const BEGIN: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; \
 const STATEMENT_MAX: Duration = Duration::from_secs(60);
 
 /// The rows of one moment. The transaction ends when this is dropped.
-pub(crate) struct SqlSnapshot {
+pub struct SqlSnapshot {
     store: SqlMetadataStore,
     link: Arc<Link>,
 }
 
 impl SqlMetadataStore {
     /// Returns a snapshot with all commits that have ended.
-    pub(crate) async fn snapshot(&self) -> Result<SqlSnapshot, Error> {
+    #[doc(hidden)]
+    pub async fn snapshot(&self) -> Result<SqlSnapshot, Error> {
         let snapshot = SqlSnapshot::connect(self).await?;
         snapshot.begin().await.map(|()| snapshot)
     }
@@ -77,7 +78,7 @@ impl SqlSnapshot {
     }
 
     /// Returns up to `limit` rows of a column family after `after`.
-    pub(crate) async fn rows(
+    pub async fn rows(
         &self,
         family: ColumnFamily,
         after: Option<&RowKey>,
@@ -92,7 +93,7 @@ impl SqlSnapshot {
     }
 
     /// Returns those of the rows that exist, in any order.
-    pub(crate) async fn existing_rows(&self, keys: &[RowKey]) -> Result<Vec<Row>, Error> {
+    pub async fn existing_rows(&self, keys: &[RowKey]) -> Result<Vec<Row>, Error> {
         let mut found = Vec::new();
         for (family, step) in lookup_steps(keys) {
             found.extend(self.read(family, step).await?);

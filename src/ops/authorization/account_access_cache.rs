@@ -29,7 +29,8 @@ impl AccountAccessCache {
 
 impl Service {
     /// Sets the memory for cached callers, and the same for cached buckets with their access settings.
-    pub(crate) fn set_account_caches(&self, bytes: u64) {
+    #[doc(hidden)]
+    pub fn set_account_caches(&self, bytes: u64) {
         self.iam().set_caller_cache(bytes);
         self.store.set_bucket_cache(bytes / 16 * 11);
         self.bucket_access_cache.set_memory(bytes / 4);

@@ -23,7 +23,7 @@ const UPLOAD: [&[&str]; 2] = [
 
 /// Creates a bucket of the main account together with its policy, in one commit. Returns `false` if the bucket exists; it then stays
 /// as it is.
-pub(crate) async fn create(service: &Service, name: &str, access: AnonymousAccess) -> Result<bool, Error> {
+pub async fn create(service: &Service, name: &str, access: AnonymousAccess) -> Result<bool, Error> {
     let name = BucketName::new(name).map_err(|_| Error::new(ErrorCode::InvalidBucketName))?;
     if service.store.buckets().get(&name).await?.is_some() {
         return Ok(false);

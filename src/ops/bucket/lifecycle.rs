@@ -24,7 +24,7 @@ pub async fn get(call: &OperationContext<'_>, bucket: &BucketName) -> Result<Lif
 }
 
 /// Returns the lifecycle rules, and their actions that delete whole keys.
-pub(crate) async fn get_with_keys(
+pub async fn get_with_keys(
     call: &OperationContext<'_>,
     bucket: &BucketName,
 ) -> Result<(LifecycleConfiguration, Vec<KeyExpiration>), Error> {

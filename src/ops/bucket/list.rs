@@ -96,11 +96,11 @@ pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<Output, Er
 }
 
 /// The buckets after the first page.
-pub(crate) type FurtherBuckets = LocalBoxStream<'static, Result<Vec<Entry>, Error>>;
+pub type FurtherBuckets = LocalBoxStream<'static, Result<Vec<Entry>, Error>>;
 
 /// Returns the buckets that follow the first page of a request without parameters. Clients such as mc know no pages, and would
 /// take the first one for the whole list.
-pub(crate) async fn further(call: &OperationContext<'_>, first: &Output) -> Result<FurtherBuckets, Error> {
+pub async fn further(call: &OperationContext<'_>, first: &Output) -> Result<FurtherBuckets, Error> {
     if !call.may_list_all_buckets()? {
         // Each bucket needs a decision, which cannot be made after the handler has returned.
         let (mut pages, mut token) = (Vec::new(), first.next_token.clone());

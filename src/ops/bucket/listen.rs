@@ -74,11 +74,11 @@ pub struct Input {
 }
 
 /// The events that a client wants: [`Input`] without the bucket.
-pub(crate) struct WantedEvents {
-    pub(crate) events: Vec<String>,
-    pub(crate) prefix: Option<String>,
-    pub(crate) suffix: Option<String>,
-    pub(crate) ping: Duration,
+pub struct WantedEvents {
+    pub events: Vec<String>,
+    pub prefix: Option<String>,
+    pub suffix: Option<String>,
+    pub ping: Duration,
 }
 
 /// Messages, each a JSON document and a line end.

@@ -83,7 +83,7 @@ struct AccountListener {
 }
 
 /// Adds the rules, and returns the messages, which only end with an error.
-pub(crate) async fn run(call: &OperationContext<'_>, wanted: WantedEvents) -> Result<Messages, Error> {
+pub async fn run(call: &OperationContext<'_>, wanted: WantedEvents) -> Result<Messages, Error> {
     call.require(&[RequiredPermission::new(ACTION, None, None)], RequestedChange::default()).await?;
     let (store, owner, ping) = (Arc::clone(&call.service.store), call.owner(), wanted.ping);
     let generation = store.buckets().generation();

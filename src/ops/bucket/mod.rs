@@ -2,7 +2,7 @@
 
 pub mod accelerate;
 pub mod acl;
-pub(crate) mod at_start;
+pub mod at_start;
 pub mod configuration;
 pub mod cors;
 pub mod create;
@@ -12,7 +12,7 @@ pub mod head;
 pub mod lifecycle;
 pub mod list;
 pub mod listen;
-pub(crate) mod listen_all;
+pub mod listen_all;
 pub mod logging;
 pub mod notification;
 pub mod object_lock;
@@ -56,6 +56,6 @@ impl OperationContext<'_> {
 }
 
 /// Returns a configuration document of a bucket; `None` if it was never set.
-pub(crate) fn configured<C: records::Configuration>(row: &records::Bucket) -> Result<Option<C>, Error> {
+pub fn configured<C: records::Configuration>(row: &records::Bucket) -> Result<Option<C>, Error> {
     Ok(row.configuration().map_err(crate::store::Error::from)?)
 }

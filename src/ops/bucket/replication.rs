@@ -98,7 +98,8 @@ impl Service {
     }
 
     /// Lets the job look for changes that earlier rules of a target did not copy.
-    pub(crate) async fn catch_up(&self, target: &str) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub async fn catch_up(&self, target: &str) -> Result<(), Error> {
         Ok(self
             .store
             .job_state()
@@ -132,7 +133,8 @@ impl Service {
     }
 
     /// Returns the position of a bucket in its history, for a site that copies to it.
-    pub(crate) async fn site_position(&self, bucket: &Bucket) -> Result<Option<String>, Error> {
+    #[doc(hidden)]
+    pub async fn site_position(&self, bucket: &Bucket) -> Result<Option<String>, Error> {
         Ok(self.store.site_position(&bucket.record).await?.map(|position| position.to_string()))
     }
 

@@ -34,7 +34,7 @@ use crate::store::records::FileTaskKind;
 use crate::store::sharing::is_folder;
 
 /// Files and folders that one call can name.
-pub(crate) const KEYS_MAX: usize = 1000;
+pub const KEYS_MAX: usize = 1000;
 
 /// Files of one task.
 const FILES_MAX: u64 = 1_000_000;
@@ -51,7 +51,7 @@ const COPIES_MAX: usize = 1000;
 /// A request to move, copy, delete or restore files and folders.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct FileChange {
+pub struct FileChange {
     bucket: String,
     keys: Vec<String>,
     to: Option<FolderName>,
@@ -68,7 +68,7 @@ pub(crate) struct FileChange {
 
 /// The state of a task.
 #[derive(Serialize)]
-pub(crate) struct TaskReport {
+pub struct TaskReport {
     pub(super) id: String,
     kind: FileTaskKind,
     bucket: String,
@@ -82,7 +82,7 @@ pub(crate) struct TaskReport {
 }
 
 /// The answer to a change.
-pub(crate) enum ChangeOutcome {
+pub enum ChangeOutcome {
     Started(TaskReport),
     /// Nothing has changed, because the target has these names already.
     NamesTaken(Vec<String>),
@@ -122,7 +122,7 @@ fn outermost(keys: &[String]) -> Result<Vec<String>, Error> {
 
 impl FileLayer<'_> {
     /// Checks a change, stores its task, and works on it for a while.
-    pub(crate) async fn change(
+    pub async fn change(
         &self,
         kind: FileTaskKind,
         change: &FileChange,
@@ -441,7 +441,7 @@ impl FileLayer<'_> {
     }
 
     /// Returns the caller's tasks that are running or have failures.
-    pub(crate) async fn tasks(&self) -> Result<Vec<TaskReport>, Error> {
+    pub async fn tasks(&self) -> Result<Vec<TaskReport>, Error> {
         let tasks = self
             .store()
             .file_tasks()
@@ -451,7 +451,7 @@ impl FileLayer<'_> {
     }
 
     /// Deletes the report of a task that has ended.
-    pub(crate) async fn dismiss(&self, id: &str) -> Result<(), Error> {
+    pub async fn dismiss(&self, id: &str) -> Result<(), Error> {
         let is_deleted =
             self.store().file_tasks().dismiss(file_keys::task(&self.caller.user_id(), id)).await?;
         is_deleted

@@ -31,7 +31,7 @@ const DATE_MAX: f64 = 253_370_764_800.0;
 
 /// A file or folder in a reply.
 #[derive(Serialize)]
-pub(crate) struct FileEntry {
+pub struct FileEntry {
     bucket: String,
     key: String,
     size: u64,
@@ -58,7 +58,7 @@ pub(super) fn date_in(metadata: &[(String, String)]) -> Option<Timestamp> {
 }
 
 /// Parses the date of a file: seconds since 1970.
-pub(crate) fn parse_date(text: &str) -> Option<Timestamp> {
+pub fn parse_date(text: &str) -> Option<Timestamp> {
     let seconds = text.parse::<f64>().ok().filter(|seconds| (0.0..DATE_MAX).contains(seconds))?;
     Some(Timestamp::default().plus(std::time::Duration::from_secs_f64(seconds)))
 }
@@ -101,7 +101,7 @@ struct FolderPosition(u64, String, String);
 /// A request for a page of a folder.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct FolderQuery {
+pub struct FolderQuery {
     bucket: String,
     folder: String,
     #[serde(default)]
@@ -114,7 +114,7 @@ pub(crate) struct FolderQuery {
 
 /// A page of a folder.
 #[derive(Default, Serialize)]
-pub(crate) struct FolderPage {
+pub struct FolderPage {
     entries: Vec<FileEntry>,
     /// Number of entries of the folder, and size of its own files.
     total: u64,
@@ -166,7 +166,7 @@ impl FirstEntries<'_> {
 
 impl FileLayer<'_> {
     /// Returns a page of a folder.
-    pub(crate) async fn list(&self, query: &FolderQuery) -> Result<FolderPage, Error> {
+    pub async fn list(&self, query: &FolderQuery) -> Result<FolderPage, Error> {
         let (bucket, folder) = (self.open(&query.bucket).await?, query.folder.as_str());
         check_folder(folder)?;
         self.require(&bucket, FileAccess::List(folder)).await?;

@@ -5,16 +5,16 @@
 //! - A change of many files is checked completely before the first file changes, and is finished after a crash.
 //! - Folders are never merged, and a file is only replaced if the caller has named it.
 
-pub(crate) mod change;
-pub(crate) mod drive;
-pub(crate) mod list;
-pub(crate) mod names;
+pub mod change;
+pub mod drive;
+pub mod list;
+pub mod names;
 mod net_disk;
 pub(crate) mod places;
-pub(crate) mod search;
+pub mod search;
 pub(crate) mod shares;
-pub(crate) mod thumbnail;
-pub(crate) mod trash;
+pub mod thumbnail;
+pub mod trash;
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -58,7 +58,7 @@ pub(super) const CALLS: BudgetLimits = BudgetLimits {
 };
 
 /// One call of the file layer.
-pub(crate) struct FileLayer<'a> {
+pub struct FileLayer<'a> {
     service: &'a Service,
     context: &'a RequestContext<'a>,
     caller: &'a Caller,
@@ -107,7 +107,8 @@ impl RequestValues for AccessValues<'_> {
 
 impl Service {
     /// Begins a call of the file layer.
-    pub(crate) async fn files<'a>(&'a self, context: &'a RequestContext<'a>) -> Result<FileLayer<'a>, Error> {
+    #[doc(hidden)]
+    pub async fn files<'a>(&'a self, context: &'a RequestContext<'a>) -> Result<FileLayer<'a>, Error> {
         let caller = context.identity.caller().ok_or_else(|| Error::new(ErrorCode::AccessDenied))?;
         let turn = self.file_calls.reserve(&context.budget_holder(), 1).await?;
         Ok(FileLayer { service: self, context, caller, _turn: Some(turn) })
@@ -253,7 +254,7 @@ impl FileLayer<'_> {
     }
 
     /// Prepares a file or folder for a link.
-    pub(crate) async fn prepare_link(&self, bucket: &str, key: &str) -> Result<(), Error> {
+    pub async fn prepare_link(&self, bucket: &str, key: &str) -> Result<(), Error> {
         self.keep_folder(&self.open(bucket).await?, key).await
     }
 }

@@ -8,7 +8,7 @@ pub(super) fn split(key: &str) -> (&str, &str) {
 }
 
 /// Returns a name in lower case, in one Unicode form, and without the accents of Latin, Greek and Cyrillic letters.
-pub(crate) fn fold(name: &str) -> String {
+pub fn fold(name: &str) -> String {
     if name.is_ascii() {
         name.to_ascii_lowercase()
     } else {

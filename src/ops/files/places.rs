@@ -19,7 +19,7 @@ const NAMED_MAX: usize = 200;
 
 /// A home or team folder with its space.
 #[derive(Serialize)]
-pub(crate) struct FileSpace {
+pub struct FileSpace {
     bucket: String,
     name: Option<String>,
     access: ShareAccess,
@@ -43,7 +43,7 @@ struct ReceivedShare {
 
 /// The places of a person.
 #[derive(Default, Serialize)]
-pub(crate) struct Places {
+pub struct Places {
     home: Option<FileSpace>,
     shared: Vec<ReceivedShare>,
     teams: Vec<FileSpace>,
@@ -97,7 +97,7 @@ impl Places {
 
 impl FileLayer<'_> {
     /// Returns the places of the caller.
-    pub(crate) async fn places(&self) -> Result<Places, Error> {
+    pub async fn places(&self) -> Result<Places, Error> {
         let (iam, mut places, mut known) = (self.service.iam(), Places::default(), BTreeSet::new());
         if let Some(bucket) = self.service.home_folder(self.caller).await?
             && let Some(home) = self.find(&bucket).await?

@@ -33,7 +33,7 @@ const TERMS_MAX: usize = 100;
 /// A folder of a bucket.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct FolderName {
+pub struct FolderName {
     pub(super) bucket: String,
     pub(super) folder: String,
 }
@@ -41,7 +41,7 @@ pub(crate) struct FolderName {
 /// A search.
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub(crate) struct SearchQuery {
+pub struct SearchQuery {
     /// Words that all occur in the name.
     text: String,
     extensions: Vec<String>,
@@ -54,7 +54,7 @@ pub(crate) struct SearchQuery {
 
 /// The newest results of a search.
 #[derive(Serialize)]
-pub(crate) struct SearchResults {
+pub struct SearchResults {
     entries: Vec<FileEntry>,
     total: u64,
     /// `false` if the places have more than [`ROWS_MAX`] files.
@@ -155,7 +155,7 @@ impl Search {
 
 impl FileLayer<'_> {
     /// Searches one folder with its subfolders, or all places of the caller.
-    pub(crate) async fn search(&self, query: &SearchQuery) -> Result<SearchResults, Error> {
+    pub async fn search(&self, query: &SearchQuery) -> Result<SearchResults, Error> {
         let mut search = Search::new(query)?;
         if let Some(FolderName { bucket, folder }) = &query.within {
             let bucket = self.open(bucket).await?;

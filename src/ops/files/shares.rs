@@ -37,7 +37,7 @@ const TEAM_NAME_MAX: usize = 100;
 /// The rights that a share gives.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum ShareAccess {
+pub enum ShareAccess {
     Read,
     Change,
 }
@@ -50,7 +50,7 @@ impl ShareAccess {
 
 /// A user or group with its rights.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct Recipient {
+pub struct Recipient {
     #[serde(skip_deserializing)]
     id: String,
     name: String,
@@ -64,7 +64,7 @@ pub(crate) struct Recipient {
 /// The settings of a team folder. A new one has no bucket yet.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct TeamFolder {
+pub struct TeamFolder {
     bucket: Option<String>,
     name: String,
     quota: Option<u64>,
@@ -106,7 +106,7 @@ impl FileLayer<'_> {
     }
 
     /// Returns the users and groups that a file or folder is shared with.
-    pub(crate) async fn recipients(&self, bucket: &str, key: &str) -> Result<Vec<Recipient>, Error> {
+    pub async fn recipients(&self, bucket: &str, key: &str) -> Result<Vec<Recipient>, Error> {
         let bucket = self.open(bucket).await?;
         self.require_owner(&bucket, key).await?;
         let (iam, mut recipients) = (self.service.iam(), Vec::new());
@@ -123,7 +123,7 @@ impl FileLayer<'_> {
     }
 
     /// Shares a file or folder, or changes the rights of its recipient. Returns the id of the share.
-    pub(crate) async fn share(&self, bucket: &str, key: &str, recipient: Recipient) -> Result<String, Error> {
+    pub async fn share(&self, bucket: &str, key: &str, recipient: Recipient) -> Result<String, Error> {
         let (bucket, Recipient { name, is_group, access, .. }) = (self.open(bucket).await?, recipient);
         let owner = self.require_owner(&bucket, key).await?;
         if owner.is_some() {
@@ -187,7 +187,7 @@ impl FileLayer<'_> {
     }
 
     /// Deletes a share, for its owner or for the user who has got it.
-    pub(crate) async fn unshare(&self, bucket: &str, key: &str, id: &str) -> Result<(), Error> {
+    pub async fn unshare(&self, bucket: &str, key: &str, id: &str) -> Result<(), Error> {
         let bucket = self.open(bucket).await?;
         let is_recipient = id.starts_with(&format!("{}/{}/", self.caller.account, self.caller.user_id()));
         if !is_recipient || !self.context.permissions.sessions.is_empty() {
@@ -201,7 +201,7 @@ impl FileLayer<'_> {
     }
 
     /// Returns all team folders.
-    pub(crate) async fn teams(&self) -> Result<Vec<FileSpace>, Error> {
+    pub async fn teams(&self) -> Result<Vec<FileSpace>, Error> {
         self.require_team_manager()?;
         let (mut teams, mut after) = (Vec::new(), None::<String>);
         loop {
@@ -227,7 +227,7 @@ impl FileLayer<'_> {
     }
 
     /// Creates a team folder, or changes its name and quota. Returns its bucket.
-    pub(crate) async fn put_team(&self, team: &TeamFolder) -> Result<String, Error> {
+    pub async fn put_team(&self, team: &TeamFolder) -> Result<String, Error> {
         self.require_team_manager()?;
         if !names::is_valid(&team.name) || team.name.chars().count() > TEAM_NAME_MAX {
             return Err(invalid("The name of a team folder has 1 to 100 characters, and no slash."));
@@ -254,7 +254,7 @@ impl FileLayer<'_> {
     }
 
     /// Deletes an empty team folder.
-    pub(crate) async fn delete_team(&self, bucket: &str) -> Result<(), Error> {
+    pub async fn delete_team(&self, bucket: &str) -> Result<(), Error> {
         self.require_team_manager()?;
         let bucket = self.open_team(bucket).await?;
         if matches!(self.store().buckets().delete(&bucket.name).await?, DeleteBucketOutcome::NotEmpty) {

@@ -69,7 +69,7 @@ impl Thumbnails {
 }
 
 /// A request for a thumbnail.
-pub(crate) struct ThumbnailRequest<'a> {
+pub struct ThumbnailRequest<'a> {
     pub bucket: BucketName,
     pub key: &'a str,
     pub size: ThumbnailSize,
@@ -79,7 +79,8 @@ pub(crate) struct ThumbnailRequest<'a> {
 
 impl Service {
     /// Returns the entity tag of a thumbnail, and the JPEG unless the caller has it.
-    pub(crate) async fn thumbnail(
+    #[doc(hidden)]
+    pub async fn thumbnail(
         &self,
         context: &RequestContext<'_>,
         request: &ThumbnailRequest<'_>,

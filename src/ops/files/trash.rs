@@ -50,7 +50,7 @@ struct DeletionTimes(BTreeMap<u64, Timestamp>);
 
 /// The newest entries of a trash.
 #[derive(Default, Serialize)]
-pub(crate) struct DeletedFiles {
+pub struct DeletedFiles {
     entries: Vec<DeletedEntry>,
     total: u64,
     bytes: u64,
@@ -66,7 +66,7 @@ pub(crate) struct DeletedFiles {
 
 /// An earlier version of a file.
 #[derive(Serialize)]
-pub(crate) struct EarlierVersion {
+pub struct EarlierVersion {
     id: String,
     size: u64,
     date: String,
@@ -153,7 +153,7 @@ impl FileLayer<'_> {
     }
 
     /// Returns the files and folders that were deleted last.
-    pub(crate) async fn deleted(&self, bucket: &str) -> Result<DeletedFiles, Error> {
+    pub async fn deleted(&self, bucket: &str) -> Result<DeletedFiles, Error> {
         let bucket = self.open_trash(bucket).await?;
         let days =
             self.store().trash().keep_of(&bucket.row.record)?.unwrap_or_default().as_secs() / (24 * 60 * 60);
@@ -189,7 +189,7 @@ impl FileLayer<'_> {
     }
 
     /// Deletes the entries of deleted files and folders for good. The empty key stands for the whole trash.
-    pub(crate) async fn purge(&self, bucket: &str, keys: &[String]) -> Result<(), Error> {
+    pub async fn purge(&self, bucket: &str, keys: &[String]) -> Result<(), Error> {
         let bucket = self.open_trash(bucket).await?;
         self.require_purge(&bucket)?;
         let (trash, now, mut after) = (self.store().trash(), self.store().now(), None::<TrashKey>);
@@ -250,7 +250,7 @@ impl FileLayer<'_> {
     }
 
     /// Returns the earlier versions of a file, newest first.
-    pub(crate) async fn versions(&self, bucket: &str, key: &str) -> Result<Vec<EarlierVersion>, Error> {
+    pub async fn versions(&self, bucket: &str, key: &str) -> Result<Vec<EarlierVersion>, Error> {
         let version = |TrashEntry { name, version }: TrashEntry| EarlierVersion {
             id: name.id.to_string(),
             size: version.record.head.size,
@@ -261,7 +261,7 @@ impl FileLayer<'_> {
     }
 
     /// Makes an earlier version the content of a file. The present content becomes an earlier version.
-    pub(crate) async fn restore_version(&self, bucket: &str, key: &str, id: &str) -> Result<(), Error> {
+    pub async fn restore_version(&self, bucket: &str, key: &str, id: &str) -> Result<(), Error> {
         let bucket = self.open_trash(bucket).await?;
         self.require(&bucket, FileAccess::Object(Operation::PutObject, key)).await?;
         let (size, versions) = self.history(&bucket, key).await?;

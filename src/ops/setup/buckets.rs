@@ -61,7 +61,7 @@ pub(crate) const BUCKET_SETTINGS: [(&str, Operation); 15] = [
 ];
 
 /// Reads the time for which a trash keeps entries: a duration, `off` for zero, or `default` for none.
-pub(crate) fn parse_keep(text: &str) -> Result<Option<Duration>, Error> {
+pub fn parse_keep(text: &str) -> Result<Option<Duration>, Error> {
     let invalid = || {
         Error::with(
             ErrorCode::InvalidArgument,
@@ -79,7 +79,7 @@ pub(crate) fn parse_keep(text: &str) -> Result<Option<Duration>, Error> {
 }
 
 /// Returns the text that [`parse_keep`] reads.
-pub(crate) fn show_keep(keep: Option<Duration>) -> String {
+pub fn show_keep(keep: Option<Duration>) -> String {
     match keep {
         None => "default".to_owned(),
         Some(Duration::ZERO) => "off".to_owned(),

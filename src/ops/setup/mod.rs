@@ -3,7 +3,7 @@
 //! name are not changed. Each change is a transaction of its own, so the same
 //! file can be applied again, also after an interruption.
 
-pub(crate) mod buckets;
+pub mod buckets;
 mod entities;
 
 use crate::auth::Secret;
@@ -38,7 +38,7 @@ pub async fn apply(
 }
 
 /// Like [`apply`], with all that a setup file can contain.
-pub(crate) async fn apply_file(
+pub async fn apply_file(
     service: &Service,
     operator: &RequestContext<'_>,
     setup: &SetupFile,

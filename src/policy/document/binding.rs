@@ -11,13 +11,13 @@ use crate::base::AccountId;
 use crate::policy::arn::Arn;
 
 /// Claim of a federated user: the unique id of the user who has issued the session.
-pub(crate) const ISSUER_ID: &str = "holdall:IssuerId";
+pub const ISSUER_ID: &str = "holdall:IssuerId";
 
 /// Characters of a unique id.
 const ID_CHARS: usize = 21;
 
 /// Returns the key of a principal in a map of unique ids. `resource` is the last field of its ARN.
-pub(crate) fn key(account: Option<AccountId>, resource: &str) -> String {
+pub fn key(account: Option<AccountId>, resource: &str) -> String {
     format!("{}:{resource}", account.map(|account| account.to_string()).unwrap_or_default())
 }
 
@@ -32,7 +32,8 @@ pub(super) fn is_unique_id(text: &str) -> bool {
 impl PolicyDocument {
     /// Binds the principals to these unique ids. Principals without an id are compared by name.
     #[must_use]
-    pub(crate) fn bound(mut self, ids: &BTreeMap<String, String>) -> Self {
+    #[doc(hidden)]
+    pub fn bound(mut self, ids: &BTreeMap<String, String>) -> Self {
         let principals =
             self.statements.iter_mut().filter_map(|statement| Arc::make_mut(statement).principals.as_mut());
         principals.for_each(|principals| principals.bind(ids));
@@ -42,7 +43,7 @@ impl PolicyDocument {
 
 /// Returns a policy in which these principals are written as their unique ids. A client that stores the result again
 /// does not give their permissions to the new owners of their names.
-pub(crate) fn show_ids(text: String, ids: &BTreeMap<String, String>) -> String {
+pub fn show_ids(text: String, ids: &BTreeMap<String, String>) -> String {
     let Some(mut policy) = serde_json::from_str::<Value>(&text).ok().filter(|_| !ids.is_empty()) else {
         return text;
     };

@@ -1,11 +1,11 @@
 //! Policy documents: parsed, validated for their type, and compiled once for many evaluations.
 
 mod action;
-pub(crate) mod binding;
+pub mod binding;
 mod elements;
 mod error;
 mod json;
-pub(crate) mod minio;
+pub mod minio;
 mod principal;
 mod public;
 mod reference;
@@ -136,7 +136,8 @@ impl PolicyDocument {
     }
 
     /// Returns a copy whose first statement applies to this bucket and its objects. Both documents share the memory of the rest.
-    pub(crate) fn for_bucket(&self, bucket: &BucketName) -> Self {
+    #[doc(hidden)]
+    pub fn for_bucket(&self, bucket: &BucketName) -> Self {
         let mut document = self.clone();
         if let Some(first) = document.statements.first_mut() {
             Arc::make_mut(first).resources = Some(Resources::of_bucket(bucket));
@@ -145,7 +146,8 @@ impl PolicyDocument {
     }
 
     /// Returns whether the document has the meaning that MinIO gives it.
-    pub(crate) const fn is_minio(&self) -> bool {
+    #[doc(hidden)]
+    pub const fn is_minio(&self) -> bool {
         self.minio.is_some()
     }
 
@@ -181,7 +183,8 @@ impl PolicyDocument {
     }
 
     /// Returns whether a statement allows an action, for any resource and under any condition.
-    pub(crate) fn may_allow(&self, action: &str) -> bool {
+    #[doc(hidden)]
+    pub fn may_allow(&self, action: &str) -> bool {
         let action = action.to_ascii_lowercase();
         if let Some(policy) = &self.minio {
             return policy.mentions(Effect::Allow, &action);
@@ -190,7 +193,8 @@ impl PolicyDocument {
     }
 
     /// Returns the buckets that statements with an Allow name without wildcards.
-    pub(crate) fn named_buckets(&self) -> impl Iterator<Item = &str> {
+    #[doc(hidden)]
+    pub fn named_buckets(&self) -> impl Iterator<Item = &str> {
         self.statements()
             .filter(|statement| statement.effect == Effect::Allow)
             .flat_map(Statement::named_buckets)

@@ -27,7 +27,7 @@ use crate::s3::xml::read::Malformed;
 use crate::s3::xml::write::Writer;
 
 /// Maximum number of rules of a bucket.
-pub(crate) const RULES_MAX: usize = 1000;
+pub const RULES_MAX: usize = 1000;
 
 /// Maximum length of a rule's id in bytes.
 const ID_BYTES_MAX: usize = 255;
@@ -62,7 +62,7 @@ pub fn read(document: &[u8], name: impl FnMut() -> String) -> Read<LifecycleConf
 }
 
 /// Parses a configuration, and its actions that delete whole keys. `name` creates ids for rules without one.
-pub(crate) fn read_with_keys(
+pub fn read_with_keys(
     document: &[u8],
     mut name: impl FnMut() -> String,
 ) -> Read<(LifecycleConfiguration, Vec<KeyExpiration>)> {
@@ -273,7 +273,7 @@ pub fn write(lifecycle: &LifecycleConfiguration) -> Vec<u8> {
 }
 
 /// Writes a configuration with its actions that delete whole keys.
-pub(crate) fn write_with_keys(lifecycle: &LifecycleConfiguration, keys: &[KeyExpiration]) -> Vec<u8> {
+pub fn write_with_keys(lifecycle: &LifecycleConfiguration, keys: &[KeyExpiration]) -> Vec<u8> {
     let mut writer = Writer::document("LifecycleConfiguration", 256 + lifecycle.rules.len() * 512);
     for rule in &lifecycle.rules {
         writer.open("Rule").text("ID", &rule.id);

@@ -161,7 +161,8 @@ impl LifecycleConfiguration {
     }
 
     /// The same without the rules that only abort uploads.
-    pub(crate) fn first_due_for_versions(
+    #[doc(hidden)]
+    pub fn first_due_for_versions(
         &self,
         key: &str,
         calendar: Calendar,
@@ -262,7 +263,7 @@ impl LifecycleRule {
 
 impl KeyExpiration {
     /// Returns when all versions of a key are deleted, if this is its latest version.
-    pub(crate) fn due(
+    pub fn due(
         &self,
         latest: &VersionInfo<'_>,
         state: VersionState,
@@ -281,7 +282,7 @@ impl KeyExpiration {
     }
 
     /// Returns when a delete marker of this date deletes all versions of its key. As on MinIO, a filter on sizes does not exclude it.
-    pub(crate) fn due_after_marker(
+    pub fn due_after_marker(
         &self,
         key: &str,
         date: Timestamp,

@@ -8,11 +8,11 @@ use super::tagging::Tags;
 use crate::base::Timestamp;
 
 pub use document::InvalidLifecycle;
-pub(crate) use document::RULES_MAX;
+pub use document::RULES_MAX;
 pub use document::read;
-pub(crate) use document::read_with_keys;
+pub use document::read_with_keys;
 pub use document::write;
-pub(crate) use document::write_with_keys;
+pub use document::write_with_keys;
 pub use due::Action;
 pub use due::Calendar;
 pub use due::ScheduledAction;
@@ -77,13 +77,13 @@ pub struct LifecycleRule {
 
 /// The actions of a rule that delete a key with all its versions. They are extensions of MinIO.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct KeyExpiration {
+pub struct KeyExpiration {
     /// The rest of the rule. The actions only apply while the bucket has exactly this rule.
-    pub(crate) rule: LifecycleRule,
+    pub rule: LifecycleRule,
     /// `ExpiredObjectAllVersions`: the expiration of the current version deletes all versions.
-    pub(crate) all_versions: bool,
+    pub all_versions: bool,
     /// `DelMarkerExpiration`: number of days after which a delete marker that is the latest version deletes all versions.
-    pub(crate) marker_days: Option<u32>,
+    pub marker_days: Option<u32>,
 }
 
 /// Filter of a rule. An object matches if it meets all conditions.

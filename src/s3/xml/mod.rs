@@ -1,5 +1,5 @@
 //! Reads and writes XML. Only this module uses quick-xml.
 
-pub(crate) mod namespaced;
+pub mod namespaced;
 pub mod read;
 pub mod write;

@@ -27,30 +27,30 @@ const XML: &str = "http://www.w3.org/XML/1998/namespace";
 
 /// A name with its namespace, which may be empty.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct XmlName {
-    pub(crate) space: String,
-    pub(crate) local: String,
+pub struct XmlName {
+    pub space: String,
+    pub local: String,
 }
 
 /// An element with its content.
 #[derive(Debug, Default)]
-pub(crate) struct XmlTree {
-    pub(crate) name: XmlName,
+pub struct XmlTree {
+    pub name: XmlName,
     attributes: Vec<(XmlName, String)>,
     /// Text before the first child.
-    pub(crate) text: String,
+    pub text: String,
     /// Each child with the text that follows it.
     children: Vec<(XmlTree, String)>,
 }
 
 impl XmlName {
     /// Returns whether this is the name of an element of WebDAV itself.
-    pub(crate) fn is_dav(&self, local: &str) -> bool {
+    pub fn is_dav(&self, local: &str) -> bool {
         self.space == "DAV:" && self.local == local
     }
 
     /// Appends an element with this name. `content` is XML. The element declares its own namespace.
-    pub(crate) fn write(&self, out: &mut String, content: &str) {
+    pub fn write(&self, out: &mut String, content: &str) {
         let (local, space) = (&self.local, escaped(&self.space));
         let _ = match content {
             "" => write!(out, r#"<{local} xmlns="{space}"/>"#),
@@ -61,17 +61,17 @@ impl XmlName {
 
 impl XmlTree {
     /// Returns the child elements.
-    pub(crate) fn children(&self) -> impl Iterator<Item = &Self> {
+    pub fn children(&self) -> impl Iterator<Item = &Self> {
         self.children.iter().map(|(child, _)| child)
     }
 
     /// Returns the first child with this name of WebDAV.
-    pub(crate) fn dav(&self, local: &str) -> Option<&Self> {
+    pub fn dav(&self, local: &str) -> Option<&Self> {
         self.children().find(|child| child.name.is_dav(local))
     }
 
     /// Returns the content as XML that needs no declarations from outside.
-    pub(crate) fn content(&self) -> String {
+    pub fn content(&self) -> String {
         let mut out = escaped(&self.text);
         for (child, text) in &self.children {
             let _ = write!(out, r#"<{} xmlns="{}""#, child.name.local, escaped(&child.name.space));
@@ -90,7 +90,7 @@ impl XmlTree {
 }
 
 /// Returns a text as XML. Characters that XML cannot contain are replaced.
-pub(crate) fn escaped(text: &str) -> String {
+pub fn escaped(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for char in text.chars() {
         match char {
@@ -201,7 +201,7 @@ impl TreeBuilder {
 }
 
 /// Parses a document and returns its root element.
-pub(crate) fn parse(document: &[u8]) -> Result<XmlTree, Malformed> {
+pub fn parse(document: &[u8]) -> Result<XmlTree, Malformed> {
     let text = decode_text(document).ok_or(Malformed)?;
     let (mut reader, mut builder) = (Reader::from_str(&text), TreeBuilder::default());
     loop {

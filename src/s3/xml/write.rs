@@ -138,7 +138,8 @@ impl Writer {
     }
 
     /// Returns the text since the last call, for a document that is sent in pieces.
-    pub(crate) fn take(&mut self) -> Vec<u8> {
+    #[doc(hidden)]
+    pub fn take(&mut self) -> Vec<u8> {
         std::mem::take(&mut self.out)
     }
 

@@ -31,17 +31,17 @@ const PAGE_SEGMENTS: usize = 256;
 
 /// The root of a complete backup.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct BackupManifest {
-    pub(crate) summary: BackupSummary,
+pub struct BackupManifest {
+    pub summary: BackupSummary,
     /// The files with the segments, in order.
     pub(super) pages: Vec<BlobId>,
     /// Sequencers of later events must be higher than this.
     pub(super) sequencer: u64,
     pub(super) key_fingerprint: u64,
     /// The master key as its row has it, which may be sealed with the operator's key.
-    pub(crate) stored_master_key: Vec<u8>,
+    pub stored_master_key: Vec<u8>,
     /// The file with the root credentials, sealed with the master key, if the server had generated them.
-    pub(crate) generated_root: Option<Vec<u8>>,
+    pub generated_root: Option<Vec<u8>>,
 }
 
 /// The rows after the previous segment of the same column family, up to and including `last`.
@@ -101,7 +101,7 @@ pub(super) fn file(folder: &str, id: BlobId) -> String {
 
 impl Repository {
     /// Returns the ids of the complete backups, oldest first.
-    pub(crate) async fn backup_ids(&self) -> Result<Vec<String>, RecoveryError> {
+    pub async fn backup_ids(&self) -> Result<Vec<String>, RecoveryError> {
         let mut ids = self.files.list(MANIFESTS).await?;
         ids.retain(|id| id.ends_with('Z'));
         ids.sort();
@@ -109,7 +109,7 @@ impl Repository {
     }
 
     /// Returns the manifest of a backup, or of the newest one.
-    pub(crate) async fn manifest(&self, id: Option<&str>) -> Result<BackupManifest, RecoveryError> {
+    pub async fn manifest(&self, id: Option<&str>) -> Result<BackupManifest, RecoveryError> {
         let ids = self.backup_ids().await?;
         match ids.iter().rfind(|known| id.is_none_or(|id| id == *known)) {
             Some(id) => self.get(&format!("{MANIFESTS}/{id}")).await,

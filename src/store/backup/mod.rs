@@ -17,12 +17,12 @@ pub(crate) mod catalog;
 mod create;
 mod parts;
 mod prune;
-pub(crate) mod repository;
+pub mod repository;
 mod restore_all;
 mod restore_bucket;
 mod segments;
-pub(crate) mod target;
-pub(crate) mod verify;
+pub mod target;
+pub mod verify;
 
 use std::path::Path;
 use std::time::Duration;
@@ -46,30 +46,31 @@ const PLANS_MAX: usize = 32;
 
 /// Operations on backups.
 #[derive(Clone, Copy)]
-pub(crate) struct Backups<'a> {
+pub struct Backups<'a> {
     pub(in crate::store) store: &'a Store,
 }
 
 /// The options of `holdall backup create`. A schedule that is not given stays as it is.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct BackupOptions {
-    pub(crate) every: Option<Duration>,
-    pub(crate) keep: Option<u32>,
-    pub(crate) reads_back: bool,
+pub struct BackupOptions {
+    pub every: Option<Duration>,
+    pub keep: Option<u32>,
+    pub reads_back: bool,
     /// `true` if the target may have backups of another deployment.
-    pub(crate) takes_over: bool,
+    pub takes_over: bool,
 }
 
 impl Store {
     /// Returns the operations on backups.
-    pub(crate) const fn backups(&self) -> Backups<'_> {
+    #[doc(hidden)]
+    pub const fn backups(&self) -> Backups<'_> {
         Backups { store: self }
     }
 }
 
 impl Backups<'_> {
     /// Returns the plans of all targets.
-    pub(crate) async fn plans(self) -> Result<Vec<BackupPlan>, Error> {
+    pub async fn plans(self) -> Result<Vec<BackupPlan>, Error> {
         let rows =
             self.store.metadata.scan::<BackupPlan>(recovery::backup_plan(""), None, PLANS_MAX * 2).await?;
         Ok(rows.into_iter().map(|(_, row)| row.record).collect())
@@ -77,7 +78,7 @@ impl Backups<'_> {
 
     /// Prepares a target, and asks the job for a backup to it. Only this creates a repository, so a schedule never writes to
     /// the mount point of a disk that is away.
-    pub(crate) async fn request(
+    pub async fn request(
         self,
         target: &BackupTarget,
         options: BackupOptions,
@@ -116,7 +117,7 @@ impl Backups<'_> {
     }
 
     /// Deletes a plan. The backups stay.
-    pub(crate) async fn forget(self, id: &str) -> Result<(), RecoveryError> {
+    pub async fn forget(self, id: &str) -> Result<(), RecoveryError> {
         let row = recovery::backup_plan(id);
         let plan = self.store.metadata.get::<BackupPlan>(&row).await?;
         let plan = plan
@@ -125,7 +126,7 @@ impl Backups<'_> {
     }
 
     /// Makes the next backup of a plan, deletes old ones, and records the result in the plan.
-    pub(crate) async fn run<P: Throttle>(self, plan: &BackupPlan, throttle: &P) -> Result<(), Error> {
+    pub async fn run<P: Throttle>(self, plan: &BackupPlan, throttle: &P) -> Result<(), Error> {
         let backup = async {
             // Its backups would push out those with newer data.
             if self.store.is_retired() {

@@ -46,7 +46,7 @@ struct RepositoryDescription {
 }
 
 /// An open repository.
-pub(crate) struct Repository {
+pub struct Repository {
     pub(super) files: TargetFiles,
     pub(super) salt: String,
     key: Option<Arc<MasterKey>>,
@@ -60,7 +60,7 @@ pub(crate) struct Repository {
 
 impl Repository {
     /// Opens the repository in a target.
-    pub(crate) async fn open(target: &BackupTarget, machine: &Machine) -> Result<Self, RecoveryError> {
+    pub async fn open(target: &BackupTarget, machine: &Machine) -> Result<Self, RecoveryError> {
         let (files, place) = (TargetFiles::new(target, Arc::clone(&machine.clock))?, &target.location);
         let Some(bytes) = files.get(DESCRIPTION).await? else {
             return Err(RecoveryError::Unknown(format!(
@@ -168,7 +168,7 @@ impl Repository {
     }
 
     /// Returns the bytes that were written and read.
-    pub(crate) fn transferred(&self) -> (u64, u64) {
+    pub fn transferred(&self) -> (u64, u64) {
         (self.written.load(Ordering::Relaxed), self.read.load(Ordering::Relaxed))
     }
 

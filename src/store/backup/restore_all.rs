@@ -50,7 +50,7 @@ const PAUSED_JOBS: [&str; 2] = ["replication", "archive"];
 impl Backups<'_> {
     /// Writes all rows and parts of a backup into this store, which must be new. No client may use it. Returns the names of
     /// the jobs that are paused. With `skipped`, damaged parts are added to it, and their objects cannot be read.
-    pub(crate) async fn restore_all(
+    pub async fn restore_all(
         self,
         repository: &Repository,
         manifest: &BackupManifest,
@@ -93,7 +93,7 @@ impl Backups<'_> {
     }
 
     /// Returns the backup whose restore into this store has not ended.
-    pub(crate) async fn unfinished_restore(self) -> Result<Option<String>, Error> {
+    pub async fn unfinished_restore(self) -> Result<Option<String>, Error> {
         let mark = self.store.metadata.get::<Cursor>(&recovery::unfinished_restore()).await?;
         Ok(mark.map(|mark| String::from_utf8_lossy(&mark.record.position).into_owned()))
     }

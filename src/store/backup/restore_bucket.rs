@@ -188,7 +188,7 @@ impl BackupRows {
 
 impl Backups<'_> {
     /// Checks that a backup has a bucket and that its new name is free, and stores the restore for the job.
-    pub(crate) async fn start_restore(
+    pub async fn start_restore(
         self,
         (target, backup): (&BackupTarget, Option<&str>),
         name: &BucketName,

@@ -30,14 +30,14 @@ const LOCATION_BYTES_MAX: usize = 1024;
 /// A target with all that is needed to use it. It has no `Debug` implementation, because it contains secrets.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct BackupTarget {
+pub struct BackupTarget {
     /// An absolute path, `s3://bucket@endpoint/prefix` or `s3+http://bucket@endpoint/prefix`.
-    pub(crate) location: String,
-    pub(crate) access_key: Option<String>,
-    pub(crate) secret_key: Option<Zeroizing<String>>,
-    pub(crate) region: Option<String>,
+    pub location: String,
+    pub access_key: Option<String>,
+    pub secret_key: Option<Zeroizing<String>>,
+    pub region: Option<String>,
     /// Passphrase of encrypted backups.
-    pub(crate) passphrase: Option<Zeroizing<String>>,
+    pub passphrase: Option<Zeroizing<String>>,
 }
 
 /// The files of a target, by their names below it.

@@ -31,13 +31,13 @@ const DAMAGE_MARK: &str = "damaged";
 
 /// The result of a verification.
 #[derive(Debug, Default, Serialize)]
-pub(crate) struct BackupFindings {
+pub struct BackupFindings {
     /// Number of files that are missing or damaged.
-    pub(crate) damaged: u64,
+    pub damaged: u64,
     /// The first of them, one sentence each.
-    pub(crate) problems: Vec<String>,
+    pub problems: Vec<String>,
     /// Number of damaged files that were deleted.
-    pub(crate) removed: u64,
+    pub removed: u64,
 }
 
 /// A running verification.
@@ -51,7 +51,7 @@ struct BackupCheck<'a> {
 
 impl Repository {
     /// Verifies a backup. With `removes`, damaged files are deleted, so that the next backup writes their content again.
-    pub(crate) async fn verify(
+    pub async fn verify(
         &self,
         manifest: &BackupManifest,
         removes: bool,
@@ -99,7 +99,7 @@ impl Repository {
     }
 
     /// Deletes the manifests that cannot be read, and returns their names.
-    pub(crate) async fn remove_damaged_manifests(&self) -> Result<Vec<String>, RecoveryError> {
+    pub async fn remove_damaged_manifests(&self) -> Result<Vec<String>, RecoveryError> {
         let mut removed = Vec::new();
         for id in self.backup_ids().await? {
             if let Err(RecoveryError::Damaged { name, .. }) = self.manifest(Some(&id)).await {

@@ -223,7 +223,8 @@ impl Census {
     }
 
     /// Lets this census choose files that should move, from the counts of a complete one. Returns their number.
-    pub(crate) fn balance_after(&mut self, counted: &Self) -> u64 {
+    #[doc(hidden)]
+    pub fn balance_after(&mut self, counted: &Self) -> u64 {
         let listed = counted.volumes.iter().filter(|volume| volume.is_listed);
         self.balance =
             Balance::plan(&self.placement.members, &listed.map(|it| (it.id, it.located)).collect());
@@ -231,7 +232,8 @@ impl Census {
     }
 
     /// Returns the blobs that should move to other volumes, as far as they were counted since the last call.
-    pub(crate) fn take_moves(&mut self) -> Vec<(BlobId, BlobLocation)> {
+    #[doc(hidden)]
+    pub fn take_moves(&mut self) -> Vec<(BlobId, BlobLocation)> {
         std::mem::take(&mut self.moves)
     }
 

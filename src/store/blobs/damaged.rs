@@ -27,15 +27,15 @@ const BATCH: usize = 1000;
 
 /// A part that cannot be read, and one object that needs it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct DamagedPart {
+pub struct DamagedPart {
     /// Name of the part in the part store.
-    pub(crate) part: String,
-    pub(crate) bucket: String,
-    pub(crate) key: String,
+    pub part: String,
+    pub bucket: String,
+    pub key: String,
     /// Id of the version, or `null` as in S3. `None` for an unfinished upload.
-    pub(crate) version: Option<String>,
+    pub version: Option<String>,
     /// Id of the unfinished upload.
-    pub(crate) upload: Option<String>,
+    pub upload: Option<String>,
 }
 
 impl fmt::Display for DamagedPart {
@@ -58,7 +58,8 @@ impl BlobMaintenance<'_> {
     }
 
     /// Returns the objects and uploads that reference these blobs.
-    pub(crate) async fn owners_of(self, blobs: &[BlobId]) -> Result<Vec<DamagedPart>, Error> {
+    #[doc(hidden)]
+    pub async fn owners_of(self, blobs: &[BlobId]) -> Result<Vec<DamagedPart>, Error> {
         let mut owners = Vec::new();
         for blob in blobs {
             for (reference, _) in

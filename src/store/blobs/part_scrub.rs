@@ -28,7 +28,7 @@ const RECHECK_MAX: Duration = Duration::from_secs(3600);
 
 /// Result of reading a part to its end.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum PartVerdict {
+pub enum PartVerdict {
     /// All of these bytes are unchanged.
     Sound(u64),
     /// The part is missing or damaged, for this reason.
@@ -41,7 +41,8 @@ pub(crate) enum PartVerdict {
 
 impl BlobMaintenance<'_> {
     /// Returns up to `limit` referenced blobs after `after`, in the order of their ids.
-    pub(crate) async fn referenced_blob_page(
+    #[doc(hidden)]
+    pub async fn referenced_blob_page(
         self,
         after: Option<BlobId>,
         limit: usize,
@@ -60,7 +61,8 @@ impl BlobMaintenance<'_> {
     ///
     /// # Errors
     /// An engine does not answer.
-    pub(crate) async fn read_part<P: Throttle>(
+    #[doc(hidden)]
+    pub async fn read_part<P: Throttle>(
         self,
         blob: BlobId,
         throttle: &P,
@@ -94,7 +96,8 @@ impl BlobMaintenance<'_> {
     }
 
     /// Verifies a part like [`Self::verify_copy`]. A damaged part gets a repair row.
-    pub(crate) async fn verify_part<P: Throttle>(
+    #[doc(hidden)]
+    pub async fn verify_part<P: Throttle>(
         self,
         blob: BlobId,
         throttle: &P,
@@ -118,7 +121,8 @@ impl BlobMaintenance<'_> {
 
     /// Deletes the repair row of a part if no row references the part, or if it can be read again. The part is only read if that
     /// is due or `is_urgent`.
-    pub(crate) async fn recheck_part<P: Throttle>(
+    #[doc(hidden)]
+    pub async fn recheck_part<P: Throttle>(
         self,
         (key, row): &(RowKey, Stored<RepairTask>),
         is_urgent: bool,

@@ -14,26 +14,28 @@ use crate::store::remote::PartListing;
 use crate::store::remote::blob_of_name;
 
 /// A part without a row, and those of its objects that one page of a listing names.
-pub(crate) struct Orphan {
+pub struct Orphan {
     blob: BlobId,
     names: Vec<String>,
 }
 
 impl Orphan {
     /// Returns whether the page names the last object, which each complete part has once.
-    pub(crate) fn has_last_object(&self) -> bool {
+    pub fn has_last_object(&self) -> bool {
         self.names.contains(&self.blob.to_string())
     }
 }
 
 impl BlobMaintenance<'_> {
     /// Starts to list the part store. Returns `None` on volumes.
-    pub(crate) fn list_parts(self) -> Option<PartListing> {
+    #[doc(hidden)]
+    pub fn list_parts(self) -> Option<PartListing> {
         self.store.shared_engines().map(|(_, parts)| parts.list())
     }
 
     /// Returns the orphans among some objects of the part store. Objects with other names are left alone.
-    pub(crate) async fn orphans_among(self, names: Vec<String>) -> Result<Vec<Orphan>, Error> {
+    #[doc(hidden)]
+    pub async fn orphans_among(self, names: Vec<String>) -> Result<Vec<Orphan>, Error> {
         let Some(database) = self.store.databases() else { return Ok(Vec::new()) };
         let mut listed: BTreeMap<BlobId, Vec<String>> = BTreeMap::new();
         for name in names {
@@ -56,7 +58,8 @@ impl BlobMaintenance<'_> {
     }
 
     /// Hands the orphans among some objects to the reclaim job, and returns their number.
-    pub(crate) async fn sweep_parts(self, names: Vec<String>) -> Result<usize, Error> {
+    #[doc(hidden)]
+    pub async fn sweep_parts(self, names: Vec<String>) -> Result<usize, Error> {
         let Some((_, parts)) = self.store.shared_engines() else { return Ok(0) };
         let orphans = self.orphans_among(names).await?;
         if orphans.is_empty() || !self.store.may_delete(Garbage::Orphans).await? {

@@ -25,19 +25,19 @@ const LOCATIONS_SAMPLED: usize = 1000;
 
 /// Protection of the data on the volumes.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub(crate) struct Protection {
+pub struct Protection {
     /// Number of further volumes that may fail without a loss of data. `None` before the first census.
-    pub(crate) data_tolerance: Option<usize>,
+    pub data_tolerance: Option<usize>,
     /// Number of further volumes that may fail while commits go on.
-    pub(crate) metadata_tolerance: usize,
+    pub metadata_tolerance: usize,
     /// Number of blobs with `copies`, and with each code such as `4+2`, at the last census, or so far in the first one.
-    pub(crate) blobs_by_scheme: Vec<(String, u64)>,
+    pub blobs_by_scheme: Vec<(String, u64)>,
     /// Number of blobs with fewer copies or parity shards than the settings ask for.
-    pub(crate) weaker_blobs: u64,
+    pub weaker_blobs: u64,
     /// Length of the recode queue, up to [`ROWS_MAX`].
-    pub(crate) recode_queued: u64,
+    pub recode_queued: u64,
     /// The first objects that cannot be read now.
-    pub(crate) lost_objects: Vec<DamagedPart>,
+    pub lost_objects: Vec<DamagedPart>,
 }
 
 /// Numbers of blobs by their form.
@@ -57,7 +57,8 @@ impl BlobCounts {
 impl BlobMaintenance<'_> {
     /// Reports what a running census has found, until the first one is complete. It can take long, and a start with a wrong
     /// parity must not look healthy meanwhile.
-    pub(crate) fn report_first_counts(self, running: &Census) {
+    #[doc(hidden)]
+    pub fn report_first_counts(self, running: &Census) {
         if self.census().is_none() {
             *self.store.first_counts.write() = BlobCounts::of(running);
         }
@@ -65,7 +66,8 @@ impl BlobMaintenance<'_> {
 
     /// Returns the codes of the shards in the first locations. Blobs have random ids, so these are a fair sample. Blobs that wait
     /// for their deletion are left out.
-    pub(crate) async fn sample_codes(self) -> Result<Vec<ErasureCode>, Error> {
+    #[doc(hidden)]
+    pub async fn sample_codes(self) -> Result<Vec<ErasureCode>, Error> {
         let rows =
             self.store.metadata.scan::<BlobLocation>(keys::locations(), None, LOCATIONS_SAMPLED).await?;
         let mut codes = Vec::new();
@@ -98,7 +100,8 @@ impl BlobMaintenance<'_> {
     }
 
     /// Writes the protection and the usable space to the metrics. `redundancy` must be recent.
-    pub(crate) async fn update_protection_metrics(self, redundancy: &Redundancy) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub async fn update_protection_metrics(self, redundancy: &Redundancy) -> Result<(), Error> {
         let (protection, gauges) = (self.protection(redundancy).await?, &self.store.metrics.protection);
         gauges.tolerances(protection.data_tolerance, protection.metadata_tolerance);
         gauges.recodes(protection.weaker_blobs, protection.recode_queued);
@@ -110,7 +113,8 @@ impl BlobMaintenance<'_> {
     }
 
     /// Returns the protection of the data. `redundancy` must be recent.
-    pub(crate) async fn protection(self, redundancy: &Redundancy) -> Result<Protection, Error> {
+    #[doc(hidden)]
+    pub async fn protection(self, redundancy: &Redundancy) -> Result<Protection, Error> {
         let census = self.census();
         let counts = self.counts(census.as_deref()).await?;
         let name = |scheme: Option<(u8, u8)>| {

@@ -43,7 +43,8 @@ pub(in crate::store) fn enqueue_recodes(
 
 impl BlobMaintenance<'_> {
     /// Returns up to `limit` rows of the recode queue after `after`.
-    pub(crate) async fn recodes(
+    #[doc(hidden)]
+    pub async fn recodes(
         self,
         after: Option<RowKey>,
         limit: usize,
@@ -52,7 +53,8 @@ impl BlobMaintenance<'_> {
     }
 
     /// Adds a blob to the recode queue.
-    pub(crate) async fn enqueue_recode(self, blob: BlobId) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub async fn enqueue_recode(self, blob: BlobId) -> Result<(), Error> {
         match self.store.metadata.get::<Empty>(&keys::recode(blob)).await? {
             Some(_) => Ok(()),
             None => self.store.put_row(keys::recode(blob), &Empty).await,
@@ -73,7 +75,8 @@ impl BlobMaintenance<'_> {
     }
 
     /// The same with the reason why a blob must wait. Unless it must, its row in the queue is deleted.
-    pub(crate) async fn recode<P: Throttle>(
+    #[doc(hidden)]
+    pub async fn recode<P: Throttle>(
         self,
         blob: BlobId,
         throttle: &P,
@@ -99,12 +102,14 @@ impl BlobMaintenance<'_> {
     }
 
     /// Makes the rebalance job count all files again.
-    pub(crate) fn request_census(self) {
+    #[doc(hidden)]
+    pub fn request_census(self) {
         self.store.needs_census.store(true, Ordering::Relaxed);
     }
 
     /// Returns whether a census was requested since the last call.
-    pub(crate) fn take_census_request(self) -> bool {
+    #[doc(hidden)]
+    pub fn take_census_request(self) -> bool {
         self.store.needs_census.swap(false, Ordering::Relaxed)
     }
 

@@ -77,7 +77,8 @@ impl<'a> BlobMaintenance<'a> {
     }
 
     /// The same. With a `target`, its volumes become the home volumes.
-    pub(crate) async fn move_blob<P: Throttle>(
+    #[doc(hidden)]
+    pub async fn move_blob<P: Throttle>(
         self,
         blob: BlobId,
         target: Option<&BlobLocation>,

@@ -104,7 +104,8 @@ impl ReadProgress {
 
 impl BlobStore<'_> {
     /// Opens a range like [`Self::open_with`], and reads its first bytes.
-    pub(crate) async fn open_for_reply(
+    #[doc(hidden)]
+    pub async fn open_for_reply(
         self,
         bucket: &Arc<Bucket>,
         object: &Object,

@@ -24,10 +24,10 @@ const PARALLEL: usize = 16;
 
 /// Rows that contradict others.
 #[derive(Debug, Default, serde::Serialize)]
-pub(crate) struct RowFindings {
-    pub(crate) count: u64,
+pub struct RowFindings {
+    pub count: u64,
     /// The first ones, one sentence each.
-    pub(crate) examples: Vec<String>,
+    pub examples: Vec<String>,
     #[serde(skip)]
     examples_max: usize,
 }
@@ -38,7 +38,8 @@ type Lack = Result<Option<&'static str>, Error>;
 impl BlobMaintenance<'_> {
     /// Checks the first `pages_max` thousand rows of each table. A restore loads each table completely or not at all, so one page
     /// is enough to find such a gap. Servers may run meanwhile.
-    pub(crate) async fn check_rows(
+    #[doc(hidden)]
+    pub async fn check_rows(
         self,
         pages_max: usize,
         examples_max: usize,

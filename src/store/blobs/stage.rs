@@ -136,7 +136,8 @@ impl<'a> BlobStore<'a> {
     }
 
     /// The same for the caller `holder`, who takes turns with others when buffers are scarce. Unless `may_be_inline` is set, even a short body gets a part file.
-    pub(crate) async fn stage_with(
+    #[doc(hidden)]
+    pub async fn stage_with(
         self,
         source: &mut dyn ByteSource,
         options: StageOptions,

@@ -15,7 +15,7 @@ use crate::store::BucketCatalog;
 use crate::store::Error;
 
 /// Maximum number of clients that listen to all buckets of an account. They leave room for the listeners of single buckets.
-pub(crate) const ACCOUNT_LISTENERS_MAX: usize = 20;
+pub const ACCOUNT_LISTENERS_MAX: usize = 20;
 
 fn key(owner: &str) -> RowKey {
     keys::system(&format!("listeners/{owner}"))
@@ -23,12 +23,14 @@ fn key(owner: &str) -> RowKey {
 
 impl BucketCatalog<'_> {
     /// Returns a number that changes with each change of a bucket.
-    pub(crate) fn generation(self) -> u64 {
+    #[doc(hidden)]
+    pub fn generation(self) -> u64 {
         self.store.metadata.bucket_generation()
     }
 
     /// Sets or removes the rule with this ARN that new buckets of `owner` get. Returns `false` if the account has too many.
-    pub(crate) async fn set_account_listener(
+    #[doc(hidden)]
+    pub async fn set_account_listener(
         self,
         owner: &str,
         arn: &str,

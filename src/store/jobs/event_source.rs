@@ -33,7 +33,7 @@ pub(super) struct EventSource<'a> {
 }
 
 /// Returns whether a bucket has notification rules or listeners.
-pub(crate) fn has_event_rules(bucket: &records::Bucket) -> Result<bool, Error> {
+pub fn has_event_rules(bucket: &records::Bucket) -> Result<bool, Error> {
     Ok(bucket.shared::<BucketNotifications>()?.is_some() || bucket.shared::<BucketListeners>()?.is_some())
 }
 

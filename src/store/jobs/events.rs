@@ -186,12 +186,12 @@ pub fn listens_until(rule: &NotificationRule) -> Timestamp {
 }
 
 /// A request that has read an object.
-pub(crate) struct ObjectRead {
-    pub(crate) name: EventName,
+pub struct ObjectRead {
+    pub name: EventName,
     /// The header `Range`.
-    pub(crate) range: Option<String>,
+    pub range: Option<String>,
     /// Number of bytes of the content that the request selects.
-    pub(crate) length: Option<u64>,
+    pub length: Option<u64>,
 }
 
 impl Store {
@@ -229,7 +229,8 @@ impl<'a> JobState<'a> {
 
     /// Like [`Self::events_for`], with the choice of the record: [`Event`] or [`DetailedEvent`]. It leaves out the events of
     /// a database that is away, but not for the standby, to which an empty queue means that it has everything.
-    pub(crate) async fn queued<R: Record>(
+    #[doc(hidden)]
+    pub async fn queued<R: Record>(
         self,
         arn: &str,
         after: Option<RowKey>,
@@ -274,7 +275,8 @@ impl<'a> JobState<'a> {
     }
 
     /// Returns how many events of reads were dropped since the last call, by the ARN of their target.
-    pub(crate) fn take_lost_reads(self) -> BTreeMap<String, u64> {
+    #[doc(hidden)]
+    pub fn take_lost_reads(self) -> BTreeMap<String, u64> {
         std::mem::take(&mut self.store.read_events.lock().lost)
     }
 
@@ -300,7 +302,8 @@ impl<'a> JobState<'a> {
     }
 
     /// Like [`Self::note_read`], for any kind of read.
-    pub(crate) fn note_object_read(
+    #[doc(hidden)]
+    pub fn note_object_read(
         self,
         (bucket, key): (&records::Bucket, &str),
         read: &ObjectRead,
@@ -327,7 +330,8 @@ impl<'a> JobState<'a> {
 
     /// Records that a client has deleted a key or version that does not exist, if a notification rule asks for it. There is no
     /// event if the key was created meanwhile, because it would follow the event of the new object.
-    pub(crate) async fn note_nothing_removed(
+    #[doc(hidden)]
+    pub async fn note_nothing_removed(
         self,
         (bucket, key): (&records::Bucket, &str),
         version: Option<VersionId>,

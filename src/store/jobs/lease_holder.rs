@@ -11,7 +11,7 @@ use crate::store::Store;
 use crate::sys::timer;
 
 /// Acquires, renews and releases one lease.
-pub(crate) struct LeaseHolder {
+pub struct LeaseHolder {
     store: Arc<Store>,
     name: String,
     /// Shard of this server, if each server has a lease of its own under this name.
@@ -23,31 +23,33 @@ pub(crate) struct LeaseHolder {
 impl Store {
     /// Returns the holder of a lease that one server at a time has, or `None` if the work needs no lease,
     /// because no other server can do it.
-    pub(crate) fn lease(self: &Arc<Self>, name: &str) -> Option<LeaseHolder> {
+    #[doc(hidden)]
+    pub fn lease(self: &Arc<Self>, name: &str) -> Option<LeaseHolder> {
         let holder =
             || LeaseHolder { store: Arc::clone(self), name: name.to_owned(), shard: None, renewed: None };
         self.is_shared().then(holder)
     }
 
     /// Returns the holder of this server's lease for a shard of a job, like [`Self::lease`].
-    pub(crate) fn shard_lease(self: &Arc<Self>, job: &str) -> Option<LeaseHolder> {
+    #[doc(hidden)]
+    pub fn shard_lease(self: &Arc<Self>, job: &str) -> Option<LeaseHolder> {
         self.lease(job).map(|holder| LeaseHolder { shard: Some(Shard::ALL), ..holder })
     }
 }
 
 impl LeaseHolder {
     /// Returns the shard of this server at the last renewal, or `None` if the lease is for all of the work.
-    pub(crate) const fn shard(&self) -> Option<Shard> {
+    pub const fn shard(&self) -> Option<Shard> {
         self.shard
     }
 
     /// Returns whether this server has the lease.
-    pub(crate) const fn is_held(&self) -> bool {
+    pub const fn is_held(&self) -> bool {
         self.renewed.is_some()
     }
 
     /// Acquires the lease, or renews it if a third of it is over.
-    pub(crate) async fn hold(&mut self) -> Result<LeaseOutcome, Error> {
+    pub async fn hold(&mut self) -> Result<LeaseOutcome, Error> {
         if self.renewed.is_some_and(|renewed| timer::since(renewed) < LEASE / 3) {
             return Ok(LeaseOutcome::Held);
         }
@@ -72,7 +74,7 @@ impl LeaseHolder {
     }
 
     /// Gives up the lease, so that another server continues at once.
-    pub(crate) async fn release(&mut self) {
+    pub async fn release(&mut self) {
         if self.renewed.take().is_none() {
             return;
         }

@@ -45,7 +45,8 @@ pub struct DueLifecycleTask {
 
 impl DueLifecycleTask {
     /// First character of the cursor of a scan that has reached the uploads.
-    pub(crate) const UPLOADS: char = 'u';
+    #[doc(hidden)]
+    pub const UPLOADS: char = 'u';
 
     /// Returns the name of the bucket.
     pub fn bucket_name(&self) -> &str {

@@ -18,12 +18,12 @@ const TARGETS_MAX: usize = 10_000;
 
 /// The events that one target has lost recently.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct LostEvents {
+pub struct LostEvents {
     /// ARN of the target.
-    pub(crate) arn: String,
-    pub(crate) count: u64,
+    pub arn: String,
+    pub count: u64,
     /// Time at which the server last dropped an event.
-    pub(crate) last: Timestamp,
+    pub last: Timestamp,
 }
 
 impl LostEvents {
@@ -51,7 +51,8 @@ fn key(arn: &str) -> RowKey {
 
 impl JobState<'_> {
     /// Returns the losses of the targets that have lost an event in the last day, also of targets that no longer exist.
-    pub(crate) async fn lost_events(self) -> Result<Vec<LostEvents>, Error> {
+    #[doc(hidden)]
+    pub async fn lost_events(self) -> Result<Vec<LostEvents>, Error> {
         let (rows, now) =
             (self.store.metadata.scan::<Cursor>(key(""), None, TARGETS_MAX).await?, self.store.clock.now());
         Ok(rows.iter().filter_map(|(_, row)| LostEvents::recent(&row.record, now)).collect())
@@ -59,7 +60,8 @@ impl JobState<'_> {
 
     /// Deletes the rows of events that were never delivered, and counts the loss in the same commit. `target` is the main ARN of
     /// their target, if one exists.
-    pub(crate) async fn drop_events(self, target: Option<&str>, rows: Vec<RowKey>) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub async fn drop_events(self, target: Option<&str>, rows: Vec<RowKey>) -> Result<(), Error> {
         let count = rows.len() as u64;
         match target {
             Some(arn) => self.count_lost_events(arn, count, &rows).await?,
@@ -70,7 +72,8 @@ impl JobState<'_> {
     }
 
     /// Adds to the number of lost events of a target, and deletes these rows.
-    pub(crate) async fn count_lost_events(self, arn: &str, count: u64, rows: &[RowKey]) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub async fn count_lost_events(self, arn: &str, count: u64, rows: &[RowKey]) -> Result<(), Error> {
         loop {
             let (stored, now) = (self.store.metadata.get::<Cursor>(&key(arn)).await?, self.store.clock.now());
             let before = stored.as_ref().and_then(|row| LostEvents::recent(&row.record, now));

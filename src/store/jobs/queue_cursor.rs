@@ -21,7 +21,7 @@ const REORDERING_MICROS: u64 = 60_000_000;
 
 /// Position in one queue. A pass over the queue returns each row once, and the rows of an object in order.
 #[derive(Default)]
-pub(crate) struct QueueCursor {
+pub struct QueueCursor {
     queue: String,
     /// Row after which a pass begins. All rows up to it are deleted.
     start: Option<RowKey>,
@@ -35,18 +35,18 @@ pub(crate) struct QueueCursor {
 
 impl QueueCursor {
     /// Creates a cursor at the first row of the queue with this name.
-    pub(crate) fn new(queue: String) -> Self {
+    pub fn new(queue: String) -> Self {
         Self { queue, ..Self::default() }
     }
 
     /// Begins a new pass, which returns all rows that are still in the queue.
-    pub(crate) fn rewind(&mut self) {
+    pub fn rewind(&mut self) {
         (self.after, self.remaining) = (self.start.clone(), 0);
         self.returned.clear();
     }
 
     /// Records that the reader has deleted these rows of the current pass from the queue.
-    pub(crate) fn acknowledge(&mut self, rows: &[RowKey]) {
+    pub fn acknowledge(&mut self, rows: &[RowKey]) {
         self.remaining -= rows.len();
         for row in rows {
             self.returned.remove(row);
@@ -54,19 +54,21 @@ impl QueueCursor {
     }
 
     /// Returns whether rows that this pass has returned are still in the queue.
-    pub(crate) const fn has_remaining(&self) -> bool {
+    pub const fn has_remaining(&self) -> bool {
         self.remaining > 0
     }
 }
 
 impl JobState<'_> {
     /// Returns the time between two reads of an empty queue. A shared database gets the reads of all servers.
-    pub(crate) const fn queue_poll_interval(self) -> Duration {
+    #[doc(hidden)]
+    pub const fn queue_poll_interval(self) -> Duration {
         Duration::from_millis(if self.store.is_shared() { 1000 } else { 200 })
     }
 
     /// Returns the next rows of the pass, about `limit` of them. The list is empty if there are none now.
-    pub(crate) async fn read_queue<R: Record>(
+    #[doc(hidden)]
+    pub async fn read_queue<R: Record>(
         self,
         cursor: &mut QueueCursor,
         limit: usize,

@@ -25,26 +25,26 @@ use crate::store::JobState;
 
 /// Identifies an event among the refused ones of its target. The text has 34 hexadecimal digits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct EventId {
+pub struct EventId {
     /// Hash of bucket and key.
-    pub(crate) object: u64,
-    pub(crate) sequencer: u64,
+    pub object: u64,
+    pub sequencer: u64,
     /// Index among the events of the commit.
-    pub(crate) number: u8,
+    pub number: u8,
 }
 
 impl EventId {
     /// Returns the hash of `bucket/key`. It is cryptographic, because objects with the same hash wait for each other.
-    pub(crate) fn hash(object: &str) -> u64 {
+    pub fn hash(object: &str) -> u64 {
         sha2::Sha256::digest(object).iter().take(8).fold(0, |hash, byte| hash << 8 | u64::from(*byte))
     }
 
     /// Returns an id behind all events of an object.
-    pub(crate) const fn end_of(object: u64) -> Self {
+    pub const fn end_of(object: u64) -> Self {
         Self { object, sequencer: u64::MAX, number: u8::MAX }
     }
 
-    pub(crate) fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         let bytes = hex::decode(text).ok()?;
         let (object, rest) = bytes.split_first_chunk()?;
         let (sequencer, &[number]) = rest.split_first_chunk()? else { return None };
@@ -52,7 +52,7 @@ impl EventId {
     }
 
     /// Returns the key of the row for the target with this ARN.
-    pub(crate) fn row(self, arn: &str) -> RowKey {
+    pub fn row(self, arn: &str) -> RowKey {
         keys::refused_events(&format!("{arn}/{self}"))
     }
 }
@@ -73,13 +73,13 @@ impl Record for RefusedEventHead {
 
 /// Numbers of the events that a target has refused. No more than [`WAITING_MAX`] rows are counted.
 #[derive(Debug, Default)]
-pub(crate) struct RefusedCount {
-    pub(crate) refused: u64,
+pub struct RefusedCount {
+    pub refused: u64,
     /// Number of events that wait for an earlier one of their object.
-    pub(crate) held: u64,
-    pub(crate) oldest: Option<Timestamp>,
+    pub held: u64,
+    pub oldest: Option<Timestamp>,
     /// Reason of the latest refusal.
-    pub(crate) reason: Option<String>,
+    pub reason: Option<String>,
 }
 
 /// Returns the ARN of the target and the id in the key of a row.
@@ -96,7 +96,8 @@ fn prefix(arn: &str, object: Option<u64>) -> RowKey {
 
 impl JobState<'_> {
     /// Returns up to `limit` events of a target after `after`, either of one object or of all.
-    pub(crate) async fn refused_events(
+    #[doc(hidden)]
+    pub async fn refused_events(
         self,
         arn: &str,
         object: Option<u64>,
@@ -108,7 +109,8 @@ impl JobState<'_> {
     }
 
     /// Returns one event of a target.
-    pub(crate) async fn refused_event(
+    #[doc(hidden)]
+    pub async fn refused_event(
         self,
         arn: &str,
         id: EventId,
@@ -117,7 +119,8 @@ impl JobState<'_> {
     }
 
     /// Returns up to `limit` rows of all targets after `after`, each with the ARN of its target and the time of its event.
-    pub(crate) async fn refused_event_times(
+    #[doc(hidden)]
+    pub async fn refused_event_times(
         self,
         after: Option<RowKey>,
         limit: usize,
@@ -132,7 +135,8 @@ impl JobState<'_> {
     }
 
     /// Counts the events of a target.
-    pub(crate) async fn count_refused_events(self, arn: &str) -> Result<RefusedCount, Error> {
+    #[doc(hidden)]
+    pub async fn count_refused_events(self, arn: &str) -> Result<RefusedCount, Error> {
         let rows = self.store.metadata.scan::<RefusedEventHead>(prefix(arn, None), None, WAITING_MAX).await?;
         let states = || rows.iter().map(|(_, head)| &head.record.0);
         let refused = || states().filter(|state| state.attempts > 0);
@@ -145,7 +149,8 @@ impl JobState<'_> {
     }
 
     /// Moves events out of their queue, in this order. Each has its row in the queue.
-    pub(crate) async fn set_events_aside(
+    #[doc(hidden)]
+    pub async fn set_events_aside(
         self,
         arn: &str,
         events: &[(RowKey, EventId, RefusedEvent)],
@@ -162,7 +167,8 @@ impl JobState<'_> {
     }
 
     /// Writes events that were read with these revisions. It leaves out those that were changed or deleted since.
-    pub(crate) async fn update_refused_events(
+    #[doc(hidden)]
+    pub async fn update_refused_events(
         self,
         arn: &str,
         events: &[(EventId, Stored<RefusedEvent>)],

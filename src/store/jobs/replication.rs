@@ -45,7 +45,7 @@ const PARALLEL: usize = 32;
 pub const EXISTING: &str = "existing";
 
 /// Maximum number of targets.
-pub(crate) const REPLICATION_TARGETS_MAX: usize = 10_000;
+pub const REPLICATION_TARGETS_MAX: usize = 10_000;
 
 /// Returns the name of the queue with the changes that the target with this ARN has refused.
 pub fn refused_queue(arn: &str) -> String {
@@ -53,7 +53,7 @@ pub fn refused_queue(arn: &str) -> String {
 }
 
 /// Returns the name of the queue with the versions that cannot be copied to the target with this ARN.
-pub(crate) fn skipped_queue(arn: &str) -> String {
+pub fn skipped_queue(arn: &str) -> String {
     format!("{arn}/skipped")
 }
 
@@ -104,11 +104,11 @@ pub(super) fn change_of(
 }
 
 /// A version that a pass over the bucket puts into a queue.
-pub(crate) struct ExistingVersion {
-    pub(crate) key: ObjectKey,
-    pub(crate) version: VersionId,
-    pub(crate) effect: RuleEffect,
-    pub(crate) notes: ChangeNotes,
+pub struct ExistingVersion {
+    pub key: ObjectKey,
+    pub version: VersionId,
+    pub effect: RuleEffect,
+    pub notes: ChangeNotes,
 }
 
 /// A change that was processed, with the version as it was read for that.
@@ -162,7 +162,8 @@ impl<'a> JobState<'a> {
     }
 
     /// Gives up the changes that a target has refused and the versions that were skipped. Returns their number.
-    pub(crate) async fn drop_replication_failures(self, arn: &str) -> Result<u64, Error> {
+    #[doc(hidden)]
+    pub async fn drop_replication_failures(self, arn: &str) -> Result<u64, Error> {
         let state = |copy: &ObjectCopy| match copy.state {
             // Only a change of the metadata was refused, and the id of the copy must stay.
             CopyState::Failed => copy.version.is_some().then_some(CopyState::Completed),
@@ -217,7 +218,8 @@ impl<'a> JobState<'a> {
     }
 
     /// Returns the version that a change is about, if it exists.
-    pub(crate) async fn changed_version(self, event: &Event) -> Result<Option<Object>, Error> {
+    #[doc(hidden)]
+    pub async fn changed_version(self, event: &Event) -> Result<Option<Object>, Error> {
         let (Ok(key), Some(version)) = (ObjectKey::new(&event.key), event.version) else { return Ok(None) };
         let Some(bucket) = self.store.buckets().get_by_name(&event.bucket).await? else { return Ok(None) };
         self.store.objects().version(bucket.record.id, &key, version).await
@@ -240,7 +242,8 @@ impl<'a> JobState<'a> {
     }
 
     /// The same for versions with notes. Versions of one key that follow each other keep their order.
-    pub(crate) async fn enqueue_existing(
+    #[doc(hidden)]
+    pub async fn enqueue_existing(
         self,
         bucket: &records::Bucket,
         target: &str,
@@ -299,7 +302,8 @@ impl<'a> JobState<'a> {
     }
 
     /// The same for a change that may belong into the [log of removals](super::replication_removals).
-    pub(crate) async fn finish_and_log(
+    #[doc(hidden)]
+    pub async fn finish_and_log(
         self,
         change: ProcessedChange<'_>,
         logged: Option<&Event>,
@@ -322,7 +326,8 @@ impl<'a> JobState<'a> {
     }
 
     /// Replaces changes by one in the queue of refused changes or of skipped versions, which its receiver names.
-    pub(crate) async fn fail_copy(self, change: ProcessedChange<'_>, failed: Event) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub async fn fail_copy(self, change: ProcessedChange<'_>, failed: Event) -> Result<(), Error> {
         loop {
             let mut transaction = Transaction::new();
             change.rows.iter().for_each(|row| transaction.delete(row.clone()));
@@ -335,7 +340,8 @@ impl<'a> JobState<'a> {
     }
 
     /// Replaces changes that the target has refused again by one change, at the place of the first.
-    pub(crate) async fn renew_refusal(self, rows: &[RowKey], refused: &Event) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub async fn renew_refusal(self, rows: &[RowKey], refused: &Event) -> Result<(), Error> {
         let Some((first, others)) = rows.split_first() else { return Ok(()) };
         let stored = self.store.metadata.get::<Event>(first).await?;
         let Some(old) = stored.filter(|old| !others.is_empty() || old.record != *refused) else {

@@ -37,7 +37,7 @@ const WITHOUT_KMS: &str = "it is encrypted with SSE-KMS, and the rule has no Sse
 
 /// Effect of a rule on a version that matches its filter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum RuleEffect {
+pub enum RuleEffect {
     Copies,
     /// The rule is about this version, but cannot copy it for this reason. Operators must know that.
     Skips(&'static str),
@@ -46,7 +46,7 @@ pub(crate) enum RuleEffect {
 }
 
 /// Returns what a rule does with a version that matches its filter.
-pub(crate) fn rule_effect(
+pub fn rule_effect(
     rules: &Replication,
     rule: &ReplicationRule,
     object: &records::Object,

@@ -16,14 +16,15 @@ use super::events::EVENTS_OF_COMMIT;
 const KEPT_FOR: Duration = Duration::from_secs(7 * 86_400);
 
 /// Returns the name of the queue that is the log of the target with this ARN.
-pub(crate) fn removals_queue(arn: &str) -> String {
+pub fn removals_queue(arn: &str) -> String {
     format!("{arn}/removals")
 }
 
 impl JobState<'_> {
     /// Moves the changes that were logged before `begun` back to the queue of the target, with that time. Without `unlocks`, it
     /// moves only deletions.
-    pub(crate) async fn repeat_removals(
+    #[doc(hidden)]
+    pub async fn repeat_removals(
         self,
         arn: &str,
         begun: Timestamp,
@@ -49,7 +50,8 @@ impl JobState<'_> {
     }
 
     /// Deletes the changes that the log of a target has kept long enough.
-    pub(crate) async fn prune_removals(self, arn: &str, id: &str) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub async fn prune_removals(self, arn: &str, id: &str) -> Result<(), Error> {
         let (now, mut after) = (self.store.clock.now(), None);
         loop {
             let mut old = self.events_for(&removals_queue(arn), after, EVENTS_OF_COMMIT).await?;

@@ -65,12 +65,14 @@ impl JobState<'_> {
     }
 
     /// Returns the state of a target.
-    pub(crate) async fn replication_state(self, id: &str) -> Result<ReplicationState, Error> {
+    #[doc(hidden)]
+    pub async fn replication_state(self, id: &str) -> Result<ReplicationState, Error> {
         state_of(self.store.metadata.get::<Cursor>(&state_key(id)).await?.as_ref())
     }
 
     /// Changes the state of a target and its pass in one commit. After a conflict, `change` runs again with the new rows.
-    pub(crate) async fn change_replication_state(
+    #[doc(hidden)]
+    pub async fn change_replication_state(
         self,
         id: &str,
         change: impl Fn(&mut ReplicationState, &mut Option<ReplicationScan>),
@@ -102,7 +104,8 @@ impl JobState<'_> {
     }
 
     /// Begins the first pass that is due, unless a pass runs.
-    pub(crate) async fn begin_due_pass(self, id: &str) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub async fn begin_due_pass(self, id: &str) -> Result<(), Error> {
         let begun = self.store.clock.now();
         let begin = |state: &mut ReplicationState, scan: &mut Option<ReplicationScan>| {
             let is_free = !scan.as_ref().is_some_and(ReplicationScan::is_running);
@@ -118,7 +121,8 @@ impl JobState<'_> {
 
     /// Returns whether a target must still get this version, or a change of it. The lifecycle then leaves the version alone.
     /// Only versions with SSE-C never wait, because nothing that an operator does can copy them.
-    pub(crate) async fn awaits_copy(
+    #[doc(hidden)]
+    pub async fn awaits_copy(
         self,
         bucket: &records::Bucket,
         object: &records::Object,

@@ -30,7 +30,8 @@ impl<'a> JobState<'a> {
     }
 
     /// Returns whether another server has asked for a pass.
-    pub(crate) async fn has_request(self, name: &str) -> Result<bool, Error> {
+    #[doc(hidden)]
+    pub async fn has_request(self, name: &str) -> Result<bool, Error> {
         Ok(self.store.metadata.get::<Empty>(&keys::job_request(name)).await?.is_some())
     }
 

@@ -47,14 +47,15 @@ impl ClientActivity {
     }
 
     /// Counts a client operation until the returned guard is dropped.
-    pub(crate) fn enter(self: &Arc<Self>) -> ActivityGuard {
+    #[doc(hidden)]
+    pub fn enter(self: &Arc<Self>) -> ActivityGuard {
         self.state.lock().in_progress += 1;
         ActivityGuard(Arc::clone(self))
     }
 }
 
 /// Client operation in progress.
-pub(crate) struct ActivityGuard(Arc<ClientActivity>);
+pub struct ActivityGuard(Arc<ClientActivity>);
 
 impl Drop for ActivityGuard {
     fn drop(&mut self) {

@@ -54,7 +54,8 @@ impl<'a> ObjectIndex<'a> {
     }
 
     /// Like [`Self::rename`]. With `keeps_shares`, the links and shares of a file follow it.
-    pub(crate) async fn rename_shared<R>(
+    #[doc(hidden)]
+    pub async fn rename_shared<R>(
         self,
         input: RenameInput<'_>,
         keeps_shares: bool,

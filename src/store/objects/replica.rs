@@ -57,7 +57,8 @@ const IMPORT: &str = "import";
 
 impl Original {
     /// Checks that the date is not in the future. Later versions and changes cannot have an earlier one.
-    pub(crate) fn check_date(&self, now: Timestamp) -> Result<(), UpdateError<std::convert::Infallible>> {
+    #[doc(hidden)]
+    pub fn check_date(&self, now: Timestamp) -> Result<(), UpdateError<std::convert::Infallible>> {
         match self.modified <= now.plus(CLOCK_DIFFERENCE_MAX) {
             true => Ok(()),
             false => Err(UpdateError::CannotReplicate("its date is in the future; compare the clocks")),
@@ -134,7 +135,8 @@ impl ChangeOrigin {
 
     /// Returns whether a change of an object's metadata must be stored. A copied change is also stored if the object has its values
     /// already: its time protects these values from older changes, here and at the sites that this one copies to.
-    pub(crate) fn changes(&self, old: &records::Object, new: &records::Object) -> bool {
+    #[doc(hidden)]
+    pub fn changes(&self, old: &records::Object, new: &records::Object) -> bool {
         let is_copy = self.original().is_some_and(|original| !original.is_import);
         (is_copy || old != new) && self.supersedes(old, new)
     }

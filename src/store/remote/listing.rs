@@ -11,7 +11,7 @@ use crate::base::BlobId;
 use crate::store::Error;
 
 /// A running listing. It ends when this is dropped.
-pub(crate) struct PartListing {
+pub struct PartListing {
     pages: mpsc::Receiver<Vec<String>>,
     end: Option<Response<()>>,
 }
@@ -25,7 +25,7 @@ impl PartListing {
     }
 
     /// Returns the next names in any order, or `None` after the last ones. A listing that breaks off is an error.
-    pub(crate) async fn next(&mut self) -> Result<Option<Vec<String>>, Error> {
+    pub async fn next(&mut self) -> Result<Option<Vec<String>>, Error> {
         match (self.pages.recv().await, &mut self.end) {
             (Some(page), _) => Ok(Some(page)),
             (None, end) => match end.take() {

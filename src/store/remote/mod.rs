@@ -46,7 +46,7 @@ pub(super) use download::RemoteDownload;
 pub(super) use format::ObjectRange;
 #[cfg(feature = "hdfs")]
 pub use hdfs::HdfsStorage;
-pub(crate) use listing::PartListing;
+pub use listing::PartListing;
 pub(in crate::store) use listing::blob_of_name;
 pub(super) use opening::PartLocation;
 pub(super) use opening::PartOpener;

@@ -146,7 +146,8 @@ impl RemotePartFiles {
     }
 
     /// Asks the storage now whether it answers, within five seconds.
-    pub(crate) async fn probe(&self) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub async fn probe(&self) -> Result<(), Error> {
         self.connection.probe().await
     }
 

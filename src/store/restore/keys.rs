@@ -55,23 +55,23 @@ const ATTEMPTS_MAX: usize = 8;
 
 /// The keys, the time and the buckets of a restore.
 #[derive(Debug, Clone)]
-pub(crate) struct RestoreScope {
-    pub(crate) source: BucketId,
+pub struct RestoreScope {
+    pub source: BucketId,
     /// In a preview, this can be a bucket that does not exist yet.
-    pub(crate) target: Arc<Bucket>,
-    pub(crate) prefix: String,
-    pub(crate) to: Timestamp,
+    pub target: Arc<Bucket>,
+    pub prefix: String,
+    pub to: Timestamp,
 }
 
 /// The result of one page of keys.
 #[derive(Debug, Default)]
-pub(crate) struct RestorePage {
-    pub(crate) counts: RestoreCounts,
+pub struct RestorePage {
+    pub counts: RestoreCounts,
     /// The keys that change, with `true` for those that lose their object.
-    pub(crate) changes: Vec<(String, bool)>,
-    pub(crate) failures: Vec<String>,
+    pub changes: Vec<(String, bool)>,
+    pub failures: Vec<String>,
     /// Key after which the next page begins.
-    pub(crate) next: Option<String>,
+    pub next: Option<String>,
 }
 
 /// Keys in order, with `true` for those that may have changed since the time of the restore.
@@ -96,7 +96,7 @@ impl KeyPage {
 
 impl Restores<'_> {
     /// Finds the changes that the keys after `after` need, and makes them if `applies`.
-    pub(crate) async fn page(
+    pub async fn page(
         self,
         scope: &RestoreScope,
         after: Option<&str>,
@@ -193,7 +193,7 @@ impl Restores<'_> {
     }
 
     /// Brings back the version or the metadata in one entry of the trash. With versioning, it takes its old place among the versions.
-    pub(crate) async fn restore_entry(self, bucket: &Bucket, name: &TrashKey) -> Result<(), RecoveryError> {
+    pub async fn restore_entry(self, bucket: &Bucket, name: &TrashKey) -> Result<(), RecoveryError> {
         let key = ObjectKey::new(name.key.as_str()).or_else(|error| refuse(error.to_string()))?;
         for _ in 0..ATTEMPTS_MAX {
             let entry =
@@ -230,7 +230,7 @@ impl Restores<'_> {
     }
 
     /// Makes the content of an entry of the trash the object of a key, in a bucket without versioning.
-    pub(crate) async fn put_back_as(
+    pub async fn put_back_as(
         self,
         bucket: &Bucket,
         key: &ObjectKey,

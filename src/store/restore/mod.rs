@@ -10,9 +10,9 @@
 //! - A key that is right already gets no commit. So every step can be repeated.
 
 mod direct;
-pub(crate) mod keys;
-pub(crate) mod plan;
-pub(crate) mod request;
+pub mod keys;
+pub mod plan;
+pub mod request;
 mod shares;
 
 use crate::base::BucketId;
@@ -41,13 +41,13 @@ const FAILURES_MAX: usize = 100;
 
 /// Operations on restores.
 #[derive(Clone, Copy)]
-pub(crate) struct Restores<'a> {
+pub struct Restores<'a> {
     pub(in crate::store) store: &'a Store,
 }
 
 /// Error of a restore, a backup or a change of sites.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum RecoveryError {
+pub enum RecoveryError {
     /// The request names something that does not exist.
     #[error("{0}")]
     Unknown(String),
@@ -95,14 +95,15 @@ pub(in crate::store) fn refuse<T>(reason: impl Into<String>) -> Result<T, Recove
 
 impl Store {
     /// Returns the operations on restores.
-    pub(crate) const fn restores(&self) -> Restores<'_> {
+    #[doc(hidden)]
+    pub const fn restores(&self) -> Restores<'_> {
         Restores { store: self }
     }
 }
 
 impl Restores<'_> {
     /// Returns the running restores and the last ones that have ended, with their ids, oldest first.
-    pub(crate) async fn list(self) -> Result<Vec<(String, RestoreTask)>, Error> {
+    pub async fn list(self) -> Result<Vec<(String, RestoreTask)>, Error> {
         let rows =
             self.store.metadata.scan::<RestoreTask>(recovery::restore(""), None, usize::MAX >> 1).await?;
         let named = |(row, task): (RowKey, Stored<RestoreTask>)| match row.parse() {
@@ -113,7 +114,7 @@ impl Restores<'_> {
     }
 
     /// Returns one restore.
-    pub(crate) async fn get(self, id: &str) -> Result<Option<RestoreTask>, Error> {
+    pub async fn get(self, id: &str) -> Result<Option<RestoreTask>, Error> {
         Ok(self.store.metadata.get::<RestoreTask>(&recovery::restore(id)).await?.map(|row| row.record))
     }
 
@@ -156,7 +157,7 @@ impl Restores<'_> {
     }
 
     /// Makes the job give up a restore. The keys that it has restored from versions and the trash stay restored.
-    pub(crate) async fn cancel(self, id: &str) -> Result<(), RecoveryError> {
+    pub async fn cancel(self, id: &str) -> Result<(), RecoveryError> {
         loop {
             let row = self.store.metadata.get::<RestoreTask>(&recovery::restore(id)).await?;
             let mut row = row.ok_or_else(|| RecoveryError::Unknown(format!("there is no restore {id:?}")))?;
@@ -171,7 +172,7 @@ impl Restores<'_> {
     }
 
     /// Does the next part of a restore, and returns its new state. After an error, the same call continues.
-    pub(crate) async fn advance<P: Throttle>(
+    pub async fn advance<P: Throttle>(
         self,
         id: &str,
         throttle: &P,
@@ -223,7 +224,7 @@ impl Restores<'_> {
 }
 
 /// Adds counts to a sum.
-pub(crate) const fn add_counts(sum: &mut RestoreCounts, more: RestoreCounts) {
+pub const fn add_counts(sum: &mut RestoreCounts, more: RestoreCounts) {
     sum.keys += more.keys;
     sum.restored += more.restored;
     sum.bytes += more.bytes;

@@ -61,24 +61,24 @@ const FOR_NEW_NAME: [&str; 7] = [
 
 /// A restore to a time, as an administrator asks for it.
 #[derive(Debug, Clone)]
-pub(crate) struct TimeRestore {
-    pub(crate) bucket: BucketName,
-    pub(crate) prefix: String,
-    pub(crate) to: Timestamp,
+pub struct TimeRestore {
+    pub bucket: BucketName,
+    pub prefix: String,
+    pub to: Timestamp,
     /// Name of a new bucket for the objects.
-    pub(crate) into: Option<BucketName>,
+    pub into: Option<BucketName>,
     /// `true` if a bucket that exists also gets the settings of that time.
-    pub(crate) settings: bool,
+    pub settings: bool,
 }
 
 /// A restore that can be done.
 #[derive(Debug)]
-pub(crate) struct CheckedRestore {
-    pub(crate) scope: RestoreScope,
+pub struct CheckedRestore {
+    pub scope: RestoreScope,
     /// Quota of the target, if the restore creates the target.
-    pub(crate) creates: Option<Quota>,
+    pub creates: Option<Quota>,
     /// Facts that the administrator must know, one sentence each.
-    pub(crate) notes: Vec<String>,
+    pub notes: Vec<String>,
     /// The source with the settings of that time.
     past: records::Bucket,
     /// Keys whose links and shares end first.
@@ -94,7 +94,7 @@ struct PastBucket {
 
 impl Restores<'_> {
     /// Checks a restore, and changes nothing.
-    pub(crate) async fn check(self, request: &TimeRestore) -> Result<CheckedRestore, RecoveryError> {
+    pub async fn check(self, request: &TimeRestore) -> Result<CheckedRestore, RecoveryError> {
         let TimeRestore { bucket: name, prefix, to, into, settings } = request;
         if *to > self.store.clock.now() {
             return refuse(format!("{} is in the future", date::iso(*to)));
@@ -150,7 +150,7 @@ impl Restores<'_> {
     }
 
     /// Creates the target or restores its settings, and stores the restore for the job.
-    pub(crate) async fn start(self, request: &TimeRestore) -> Result<(String, RestoreTask), RecoveryError> {
+    pub async fn start(self, request: &TimeRestore) -> Result<(String, RestoreTask), RecoveryError> {
         self.store.check_primary().await?;
         let CheckedRestore { scope, creates, past, unshared, .. } = self.check(request).await?;
         let target = &scope.target.record;

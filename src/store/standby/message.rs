@@ -34,7 +34,7 @@ const PATH: &str = "/admin/v1/site/messages";
 pub(super) const PROTOCOL: u8 = crate::base::DATA_FORMAT as u8;
 
 /// Maximum length of a message: a slice with its tail, or a batch of rows with one very long row.
-pub(crate) const SITE_MESSAGE_BYTES_MAX: usize = 16 << 20;
+pub const SITE_MESSAGE_BYTES_MAX: usize = 16 << 20;
 
 /// Time limit of a message without content, and the lowest rate in bytes per second for the rest.
 const TIME_MAX: Duration = Duration::from_secs(20);

@@ -15,10 +15,10 @@
 
 mod batch;
 mod compare;
-pub(crate) mod message;
+pub mod message;
 mod receive;
-pub(crate) mod role;
-pub(crate) mod send;
+pub mod role;
+pub mod send;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -43,24 +43,24 @@ use message::SiteReply;
 use message::SiteRequest;
 
 /// Name of the queue of the changes that the standby lacks.
-pub(crate) const STANDBY_QUEUE: &str = "holdall:standby";
+pub const STANDBY_QUEUE: &str = "holdall:standby";
 
 /// Time without a message after which a standby does not wait for its primary. An idle primary sends one each second.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
 
 /// The state of a site, for operators.
 #[derive(Debug, Clone)]
-pub(crate) struct SiteStatus {
-    pub(crate) state: Arc<SiteState>,
+pub struct SiteStatus {
+    pub state: Arc<SiteState>,
     /// `false` until the standby has got all data once.
-    pub(crate) is_complete: bool,
+    pub is_complete: bool,
     /// Age of the oldest change that the standby may lack. `None` if this site neither has nor is a standby.
-    pub(crate) lag: Option<Duration>,
+    pub lag: Option<Duration>,
 }
 
 /// Result of a request to promote a site.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Promotion {
+pub enum Promotion {
     /// The primary is stopping its writes, and sends the last changes.
     Waiting,
     /// This site is the primary. It may lack the changes of this time, if it has not waited for the old primary.
@@ -69,7 +69,8 @@ pub(crate) enum Promotion {
 
 impl Store {
     /// Returns the state of this site, or `None` if it never had a standby.
-    pub(crate) async fn site_status(&self) -> Result<Option<SiteStatus>, Error> {
+    #[doc(hidden)]
+    pub async fn site_status(&self) -> Result<Option<SiteStatus>, Error> {
         let Some(state) = self.site_role().await?.state else { return Ok(None) };
         let (progress, now) = (self.site_progress().await?, self.clock.now());
         let lag = match (state.role, &state.standby) {
@@ -85,7 +86,8 @@ impl Store {
     }
 
     /// Makes the server at a URL the standby of this site. With `force`, it may have data that is not known to be older.
-    pub(crate) async fn add_standby(&self, url: &str, force: bool) -> Result<(), RecoveryError> {
+    #[doc(hidden)]
+    pub async fn add_standby(&self, url: &str, force: bool) -> Result<(), RecoveryError> {
         self.check_primary().await?;
         if self.site_role().await?.state.is_none() {
             let primary = self.new_bucket_id().0;
@@ -119,7 +121,8 @@ impl Store {
     }
 
     /// Stops the copy to the standby. That site stays a standby until it is promoted.
-    pub(crate) async fn remove_standby(&self) -> Result<(), RecoveryError> {
+    #[doc(hidden)]
+    pub async fn remove_standby(&self) -> Result<(), RecoveryError> {
         let Stored { revision, record: state } = self.site_row().await?;
         if state.standby.is_none() {
             return refuse("this site has no standby");
@@ -128,7 +131,8 @@ impl Store {
     }
 
     /// Makes this site the primary. While the old one answers, it hands over, so that no write is missed. `force` does not wait for it.
-    pub(crate) async fn promote(&self, force: bool) -> Result<Promotion, RecoveryError> {
+    #[doc(hidden)]
+    pub async fn promote(&self, force: bool) -> Result<Promotion, RecoveryError> {
         let (row, progress, now) = (self.site_row().await?, self.site_progress().await?, self.clock.now());
         match row.record.role {
             SiteRole::Primary => return Ok(Promotion::Done(None)),

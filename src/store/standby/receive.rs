@@ -58,7 +58,8 @@ fn from_primary() -> Transaction {
 
 impl Store {
     /// Answers an encoded message of a primary.
-    pub(crate) async fn answer_primary(&self, body: &[u8]) -> Result<Vec<u8>, RecoveryError> {
+    #[doc(hidden)]
+    pub async fn answer_primary(&self, body: &[u8]) -> Result<Vec<u8>, RecoveryError> {
         let Some((PROTOCOL, message)) = transfer::decode::<(u8, SiteMessage)>(body) else {
             return refuse("the message is not that of a Holdall of this release; upgrade both sites");
         };

@@ -19,18 +19,18 @@ use crate::store::standby::STANDBY_QUEUE;
 
 /// The role of this site, read at one generation of the bucket rows. A change of the role increases that generation.
 #[derive(Default)]
-pub(crate) struct RoleCache(RwLock<Option<(u64, CachedRole)>>);
+pub struct RoleCache(RwLock<Option<(u64, CachedRole)>>);
 
 /// The role of this site.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct CachedRole {
+pub struct CachedRole {
     /// `None` if the site never had a standby.
-    pub(crate) state: Option<Arc<SiteState>>,
+    pub state: Option<Arc<SiteState>>,
 }
 
 impl CachedRole {
     /// Returns whether this site accepts writes.
-    pub(crate) fn is_primary(&self) -> bool {
+    pub fn is_primary(&self) -> bool {
         self.state.as_ref().is_none_or(|state| state.role == SiteRole::Primary)
     }
 
@@ -61,7 +61,8 @@ impl RoleCache {
 
 impl Store {
     /// Returns whether the other site has taken over and no longer tells this one of changes, as the role was read last.
-    pub(crate) fn is_retired(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_retired(&self) -> bool {
         let is_retired = |state: &Arc<SiteState>| state.role == SiteRole::Retired && state.standby.is_none();
         self.recovery
             .role
@@ -72,7 +73,8 @@ impl Store {
     }
 
     /// Checks that the metadata can be read, and that this site serves reads.
-    pub(crate) fn check_reads(&self) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub fn check_reads(&self) -> Result<(), Error> {
         if self.is_retired() {
             Err(Error::unavailable("this site is retired"))
         } else {
@@ -81,7 +83,8 @@ impl Store {
     }
 
     /// Returns the role of this site, as new as the cached rows of buckets.
-    pub(crate) async fn site_role(&self) -> Result<CachedRole, Error> {
+    #[doc(hidden)]
+    pub async fn site_role(&self) -> Result<CachedRole, Error> {
         let generation = self.metadata.bucket_generation();
         if let Some(role) = self.recovery.role.get(generation) {
             return Ok(role);

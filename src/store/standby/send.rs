@@ -50,7 +50,7 @@ const QUEUE_AGE_MAX: Duration = Duration::from_secs(24 * 3600);
 
 /// The work of a primary for its standby. It is idle while there is none.
 #[derive(Default)]
-pub(crate) struct SiteSender {
+pub struct SiteSender {
     session: Option<SiteSession>,
 }
 
@@ -79,7 +79,7 @@ pub(super) struct SiteSession {
 
 impl SiteSender {
     /// Does the next piece of work. Returns the number of rows that were sent or compared, or `None` if there is nothing to do now.
-    pub(crate) async fn step<P: Throttle>(
+    pub async fn step<P: Throttle>(
         &mut self,
         store: &Store,
         throttle: &P,
@@ -119,7 +119,7 @@ impl SiteSender {
     }
 
     /// Returns whether this site has a standby, as far as the last step has seen.
-    pub(crate) const fn is_active(&self) -> bool {
+    pub const fn is_active(&self) -> bool {
         self.session.is_some()
     }
 }

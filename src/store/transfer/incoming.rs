@@ -22,7 +22,7 @@ use crate::store::blobs::uncommitted_blobs::BlobGuard;
 /// Inline bodies and blobs, by the ids that they have at their source. The sender bounds them: it sends only what the
 /// versions of one batch lack.
 #[derive(Default)]
-pub(crate) struct IncomingContent {
+pub struct IncomingContent {
     pub(super) inline: Mutex<HashMap<BlobId, Bytes>>,
     pub(super) blobs: Mutex<HashMap<BlobId, BlobGuard>>,
     writers: Mutex<HashMap<BlobId, BlobWriter>>,

@@ -88,7 +88,7 @@ impl Trash<'_> {
     }
 
     /// Returns the deleted buckets with a name, or all, by name and then oldest first. A bucket that was restored is not among them.
-    pub(crate) async fn deleted_buckets(self, name: Option<&str>) -> Result<Vec<TrashedBucket>, Error> {
+    pub async fn deleted_buckets(self, name: Option<&str>) -> Result<Vec<TrashedBucket>, Error> {
         let (mut found, mut deleted) = (Vec::new(), Vec::<TrashedBucket>::new());
         self.visit_buckets(name, |row| found.extend(Some(row).filter(|row| row.is_deleted))).await?;
         for row in found {

@@ -25,10 +25,10 @@ const RENAMED_FROM: &str = "from";
 
 /// An entry of the trash.
 #[derive(Debug, Clone)]
-pub(crate) struct TrashEntry {
-    pub(crate) name: TrashKey,
+pub struct TrashEntry {
+    pub name: TrashKey,
     /// The version, with the row and the revision of the entry.
-    pub(crate) version: Object,
+    pub version: Object,
 }
 
 impl Trash<'_> {
@@ -119,7 +119,7 @@ impl Trash<'_> {
     }
 
     /// Returns up to `limit` entries of the keys that begin with `prefix`, by key and then oldest first.
-    pub(crate) async fn list(
+    pub async fn list(
         self,
         bucket: BucketId,
         prefix: &str,
@@ -130,13 +130,13 @@ impl Trash<'_> {
     }
 
     /// Returns one entry.
-    pub(crate) async fn entry(self, name: &TrashKey) -> Result<Option<TrashEntry>, Error> {
+    pub async fn entry(self, name: &TrashKey) -> Result<Option<TrashEntry>, Error> {
         let version = self.store.objects().read_row(name.entry()).await?;
         Ok(version.map(|version| TrashEntry { name: name.clone(), version }))
     }
 
     /// Returns the last entry of a key that has an object.
-    pub(crate) async fn last_removed(self, bucket: BucketId, key: &str) -> Result<Option<TrashEntry>, Error> {
+    pub async fn last_removed(self, bucket: BucketId, key: &str) -> Result<Option<TrashEntry>, Error> {
         let (mut last, mut after) = (None, None);
         loop {
             let entries = self.scan(trash::entries_of(bucket, key), after, 1000).await?;

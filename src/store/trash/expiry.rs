@@ -27,7 +27,7 @@ const PARTS_PER_COMMIT: usize = 2000;
 
 impl Trash<'_> {
     /// Returns the id and the name of the next bucket that has entries, in the order of ids. It may have been deleted.
-    pub(crate) async fn next_bucket(
+    pub async fn next_bucket(
         self,
         after: Option<BucketId>,
     ) -> Result<Option<(BucketId, String)>, Error> {
@@ -39,7 +39,7 @@ impl Trash<'_> {
     }
 
     /// Deletes the oldest entries of a bucket that have expired, or that exceed its size limit. Returns what was deleted.
-    pub(crate) async fn expire(self, id: BucketId, name: &str) -> Result<TrashSize, Error> {
+    pub async fn expire(self, id: BucketId, name: &str) -> Result<TrashSize, Error> {
         let bucket = self.store.buckets().get_by_name(name).await?.filter(|bucket| bucket.record.id == id);
         let (keep, bytes_max) = match &bucket {
             Some(bucket) => {
@@ -72,7 +72,7 @@ impl Trash<'_> {
 
     /// Deletes some of the entries that were written up to `until`, of the keys that begin with `prefix` and follow `after`.
     /// Returns what was deleted, and the entry after which the next call continues.
-    pub(crate) async fn empty(
+    pub async fn empty(
         self,
         (bucket, prefix): (BucketId, &str),
         until: Timestamp,
@@ -87,7 +87,7 @@ impl Trash<'_> {
     }
 
     /// Deletes entries of one bucket, and moves its horizon forward to this time.
-    pub(crate) async fn delete_entries(
+    pub async fn delete_entries(
         self,
         mut entries: &[TrashEntry],
         horizon: Option<Timestamp>,
@@ -137,7 +137,7 @@ impl Trash<'_> {
 
     /// Deletes the expired rows among a page of deleted buckets and replaced settings. A deleted bucket stays as long as it has
     /// entries. Returns the last row of the page.
-    pub(crate) async fn expire_buckets(self, after: Option<RowKey>) -> Result<Option<RowKey>, Error> {
+    pub async fn expire_buckets(self, after: Option<RowKey>) -> Result<Option<RowKey>, Error> {
         let rows = self.bucket_rows(None, after).await?;
         for (row, trashed) in rows.iter().filter(|(_, row)| row.record.expires <= self.store.clock.now()) {
             let (id, mut transaction) = (trashed.record.bucket.id, Transaction::new());

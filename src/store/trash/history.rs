@@ -31,7 +31,7 @@ impl TrashEntry {
 
 impl Trash<'_> {
     /// Returns a page of the deleted files of a folder, or one deleted file, and the key after which the next page begins.
-    pub(crate) async fn deleted(
+    pub async fn deleted(
         self,
         bucket: BucketId,
         path: &str,
@@ -41,7 +41,7 @@ impl Trash<'_> {
     }
 
     /// Like [`Self::deleted`], for the files whose key has another content now.
-    pub(crate) async fn replaced(
+    pub async fn replaced(
         self,
         bucket: BucketId,
         path: &str,
@@ -85,7 +85,7 @@ impl Trash<'_> {
     }
 
     /// Returns the earlier versions of a file, newest first. Those from before a rename have its earlier key.
-    pub(crate) async fn versions(self, bucket: BucketId, key: &str) -> Result<Vec<TrashEntry>, Error> {
+    pub async fn versions(self, bucket: BucketId, key: &str) -> Result<Vec<TrashEntry>, Error> {
         let (mut versions, mut next) = (Vec::new(), Some((key.to_owned(), None)));
         for _ in 0..=RENAMES_MAX {
             let Some((key, before)) = next.take() else { break };

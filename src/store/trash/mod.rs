@@ -9,8 +9,8 @@
 //!   [`Trash::complete_since`] has an entry, unless an administrator has emptied its prefix.
 //! - An entry expires no earlier than the setting said when it was written. Only a size limit or an emptying is faster.
 
-pub(crate) mod buckets;
-pub(crate) mod entries;
+pub mod buckets;
+pub mod entries;
 pub(crate) mod expiry;
 mod history;
 
@@ -33,19 +33,21 @@ use crate::store::UpdateError;
 
 /// Operations on the trash of all buckets.
 #[derive(Clone, Copy)]
-pub(crate) struct Trash<'a> {
+pub struct Trash<'a> {
     pub(in crate::store) store: &'a Store,
 }
 
 impl Store {
     /// Returns the operations on the trash.
-    pub(crate) const fn trash(&self) -> Trash<'_> {
+    #[doc(hidden)]
+    pub const fn trash(&self) -> Trash<'_> {
         Trash { store: self }
     }
 
     /// Gives all buckets without a setting of their own a trash that keeps entries for this time.
     #[must_use]
-    pub(crate) fn with_trash(mut self, keep: Option<Duration>) -> Self {
+    #[doc(hidden)]
+    pub fn with_trash(mut self, keep: Option<Duration>) -> Self {
         self.recovery.default_trash = keep;
         self
     }
@@ -53,18 +55,18 @@ impl Store {
 
 impl Trash<'_> {
     /// Returns the time for which a bucket keeps new entries, or `None` if its trash is off.
-    pub(crate) fn keep_of(self, bucket: &records::Bucket) -> Result<Option<Duration>, Error> {
+    pub fn keep_of(self, bucket: &records::Bucket) -> Result<Option<Duration>, Error> {
         let own = bucket.shared::<BucketTrash>()?.and_then(|setting| setting.keep);
         Ok(own.or(self.store.recovery.default_trash).filter(|keep| !keep.is_zero()))
     }
 
     /// Returns the time for buckets without a setting of their own.
-    pub(crate) const fn default_keep(self) -> Option<Duration> {
+    pub const fn default_keep(self) -> Option<Duration> {
         self.store.recovery.default_trash
     }
 
     /// Changes the setting of a bucket. The time in `setting` is ignored.
-    pub(crate) async fn configure(
+    pub async fn configure(
         self,
         bucket: &Bucket,
         setting: BucketTrash,
@@ -79,7 +81,7 @@ impl Trash<'_> {
     }
 
     /// Records since when the server has a default, or that it has none. Called at each start.
-    pub(crate) async fn note_default(self) -> Result<(), Error> {
+    pub async fn note_default(self) -> Result<(), Error> {
         let row = self.store.metadata.get::<TrashSince>(&trash::default_since()).await?;
         let now = TrashSince(self.store.clock.now());
         // After a conflict, another server has done the same.
@@ -93,13 +95,13 @@ impl Trash<'_> {
     }
 
     /// Returns the earliest time to which the trash can restore a bucket, or `None` if its trash is off.
-    pub(crate) async fn complete_since(self, bucket: &records::Bucket) -> Result<Option<Timestamp>, Error> {
+    pub async fn complete_since(self, bucket: &records::Bucket) -> Result<Option<Timestamp>, Error> {
         let since = self.on_since(bucket, self.default_since().await?)?;
         self.after_horizon(bucket.id, since).await
     }
 
     /// Returns the later of a time and the time of the last entry of a bucket that has expired.
-    pub(crate) async fn after_horizon(
+    pub async fn after_horizon(
         self,
         bucket: BucketId,
         since: Option<Timestamp>,
@@ -127,7 +129,7 @@ impl Trash<'_> {
     }
 
     /// Returns the exact size of the trash of a bucket.
-    pub(crate) async fn size(self, bucket: BucketId) -> Result<TrashSize, Error> {
+    pub async fn size(self, bucket: BucketId) -> Result<TrashSize, Error> {
         let usage = self.store.buckets().usage(trash::counters(bucket)).await?;
         Ok(TrashSize {
             entries: usage.objects.max(0).unsigned_abs(),
@@ -136,7 +138,7 @@ impl Trash<'_> {
     }
 
     /// Returns the size of the trash of all buckets, as the last pass of the job `trash` has found it.
-    pub(crate) async fn total(self) -> Result<TrashSize, Error> {
+    pub async fn total(self) -> Result<TrashSize, Error> {
         Ok(self
             .store
             .metadata
@@ -147,7 +149,7 @@ impl Trash<'_> {
     }
 
     /// Stores the size of the trash of all buckets, if it has changed.
-    pub(crate) async fn set_total(self, total: TrashSize) -> Result<(), Error> {
+    pub async fn set_total(self, total: TrashSize) -> Result<(), Error> {
         if self.total().await? == total { Ok(()) } else { self.store.put_row(trash::total(), &total).await }
     }
 

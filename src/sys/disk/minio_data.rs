@@ -5,11 +5,11 @@ use std::path::Path;
 use std::path::PathBuf;
 
 /// Name of the directory in which MinIO keeps its own data.
-pub(crate) const MINIO: &str = ".minio.sys";
+pub const MINIO: &str = ".minio.sys";
 
 /// Returns the directory of MinIO that contains a path, which need not exist. MinIO takes everything in there for buckets. The path
 /// counts as it is written, and with its symbolic links resolved.
-pub(crate) fn minio_data_around(path: &Path) -> Option<PathBuf> {
+pub fn minio_data_around(path: &Path) -> Option<PathBuf> {
     let resolved = path.ancestors().find_map(|existing| {
         Some(std::fs::canonicalize(existing).ok()?.join(path.strip_prefix(existing).ok()?))
     });
@@ -19,7 +19,7 @@ pub(crate) fn minio_data_around(path: &Path) -> Option<PathBuf> {
 }
 
 /// Returns the danger for a volume inside a directory of MinIO.
-pub(crate) fn danger_inside(minio: &Path) -> String {
+pub fn danger_inside(minio: &Path) -> String {
     format!(
         "lies inside {}, the data of a MinIO server. MinIO takes it for a bucket, and deletes it together with its buckets",
         minio.display()

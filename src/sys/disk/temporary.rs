@@ -29,14 +29,14 @@ const REMOVE_ATTEMPTS: usize = 10;
 static CURRENT: OnceLock<PathBuf> = OnceLock::new();
 
 /// A locked directory that is deleted when this value is dropped.
-pub(crate) struct TemporaryDirectory {
+pub struct TemporaryDirectory {
     path: PathBuf,
     _lock: File,
 }
 
 impl TemporaryDirectory {
     /// Creates a directory in `parent` that only this user can open, and deletes those that killed processes have left there.
-    pub(crate) fn create(parent: &Path) -> io::Result<Self> {
+    pub fn create(parent: &Path) -> io::Result<Self> {
         let parent = parent.canonicalize()?;
         remove_abandoned(&parent);
         loop {
@@ -54,11 +54,11 @@ impl TemporaryDirectory {
     }
 
     /// Ends syncs and preallocation below this directory. A process can do this for one directory.
-    pub(crate) fn make_current(&self) {
+    pub fn make_current(&self) {
         let _ = CURRENT.set(self.path.clone());
     }
 
-    pub(crate) fn path(&self) -> &Path {
+    pub fn path(&self) -> &Path {
         &self.path
     }
 }
@@ -70,17 +70,17 @@ impl Drop for TemporaryDirectory {
 }
 
 /// Returns whether a path is in the temporary directory of this process.
-pub(crate) fn is_temporary(path: &Path) -> bool {
+pub fn is_temporary(path: &Path) -> bool {
     CURRENT.get().is_some_and(|directory| path.starts_with(directory))
 }
 
 /// Returns whether this process is a temporary server.
-pub(crate) fn has_temporary_directory() -> bool {
+pub fn has_temporary_directory() -> bool {
     CURRENT.get().is_some()
 }
 
 /// Deletes the temporary directory of this process, if it has one. This is for an exit that drops nothing.
-pub(crate) fn remove_temporary_directory() {
+pub fn remove_temporary_directory() {
     CURRENT.get().inspect(|path| remove(path));
 }
 

@@ -19,7 +19,7 @@ pub(crate) fn read_short_text_file(path: &Path, bytes_max: u64) -> io::Result<St
 }
 
 /// Reads a file of at most `bytes_max` bytes.
-pub(crate) fn read_short_file(path: &Path, bytes_max: u64) -> io::Result<Zeroizing<Vec<u8>>> {
+pub fn read_short_file(path: &Path, bytes_max: u64) -> io::Result<Zeroizing<Vec<u8>>> {
     let mut bytes = Zeroizing::new(Vec::new());
     if std::fs::File::open(path)?.take(bytes_max + 1).read_to_end(&mut bytes)? as u64 > bytes_max {
         return Err(io::Error::new(

@@ -12,13 +12,13 @@ use portable as system;
 
 pub(super) use system::DIRECT_IO;
 pub(super) use system::abstract_address;
-pub(crate) use system::acknowledge_at_once;
-pub(crate) use system::avoid_huge_pages;
+pub use system::acknowledge_at_once;
+pub use system::avoid_huge_pages;
 pub(super) use system::direct_io_alignment;
-pub(crate) use system::discard_received;
+pub use system::discard_received;
 pub(super) use system::drop_from_page_cache;
 pub(super) use system::forbid_core_dumps;
-pub(crate) use system::open_beneath;
+pub use system::open_beneath;
 pub(super) use system::own_program;
 pub(super) use system::preallocate;
 pub(super) use system::read_from_page_cache;

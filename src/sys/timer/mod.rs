@@ -14,15 +14,15 @@ use std::time::Instant;
 use crossbeam_channel::Receiver;
 use crossbeam_channel::RecvTimeoutError;
 
-pub(crate) use sleep::Sleep;
-pub(crate) use sleep::TimedOut;
-pub(crate) use sleep::Timeout;
-pub(crate) use sleep::sleep;
-pub(crate) use sleep::sleep_until;
-pub(crate) use sleep::timeout;
-pub(crate) use sleep::timeout_at;
+pub use sleep::Sleep;
+pub use sleep::TimedOut;
+pub use sleep::Timeout;
+pub use sleep::sleep;
+pub use sleep::sleep_until;
+pub use sleep::timeout;
+pub use sleep::timeout_at;
 #[cfg(any(test, feature = "testing"))]
-pub(crate) use test_clock::TestClock;
+pub use test_clock::TestClock;
 
 /// Interval in which a blocked thread looks whether a test has moved the clock.
 const TEST_POLL: Duration = Duration::from_millis(5);
@@ -38,19 +38,19 @@ pub(super) fn skipped() -> Option<Duration> {
 
 /// Returns the monotonic time.
 #[inline]
-pub(crate) fn now() -> Instant {
+pub fn now() -> Instant {
     let now = tokio::time::Instant::now().into_std();
     skipped().map_or(now, |skipped| now + skipped)
 }
 
 /// Returns the time that has passed since an instant; zero for one in the future.
 #[inline]
-pub(crate) fn since(earlier: impl Borrow<Instant>) -> Duration {
+pub fn since(earlier: impl Borrow<Instant>) -> Duration {
     now().saturating_duration_since(*earlier.borrow())
 }
 
 /// Blocks the thread for a time.
-pub(crate) fn block_for(time: Duration) {
+pub fn block_for(time: Duration) {
     match skipped() {
         None => std::thread::sleep(time),
         Some(_) => drop(receive_within(&crossbeam_channel::never::<()>(), time)),
@@ -58,7 +58,7 @@ pub(crate) fn block_for(time: Duration) {
 }
 
 /// Blocks the thread until a message arrives, for at most this time.
-pub(crate) fn receive_within<T>(channel: &Receiver<T>, time: Duration) -> Result<T, RecvTimeoutError> {
+pub fn receive_within<T>(channel: &Receiver<T>, time: Duration) -> Result<T, RecvTimeoutError> {
     match now().checked_add(time) {
         Some(deadline) => receive_by(channel, deadline),
         None => Ok(channel.recv()?),
@@ -66,7 +66,7 @@ pub(crate) fn receive_within<T>(channel: &Receiver<T>, time: Duration) -> Result
 }
 
 /// Blocks the thread until a message arrives, at most until the deadline.
-pub(crate) fn receive_by<T>(channel: &Receiver<T>, deadline: Instant) -> Result<T, RecvTimeoutError> {
+pub fn receive_by<T>(channel: &Receiver<T>, deadline: Instant) -> Result<T, RecvTimeoutError> {
     loop {
         let left = deadline.saturating_duration_since(now());
         let step = if skipped().is_some() { left.min(TEST_POLL) } else { left };

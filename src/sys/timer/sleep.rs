@@ -19,7 +19,7 @@ const SLEEP_MAX: Duration = Duration::from_secs(30 * 365 * 86_400);
 pin_project! {
     /// A future that ends at its deadline.
     #[must_use = "a future does nothing unless it is awaited"]
-    pub(crate) struct Sleep {
+    pub struct Sleep {
         #[pin]
         timer: tokio::time::Sleep,
         deadline: Instant,
@@ -29,7 +29,7 @@ pin_project! {
 pin_project! {
     /// A future with a deadline.
     #[must_use = "a future does nothing unless it is awaited"]
-    pub(crate) struct Timeout<F> {
+    pub struct Timeout<F> {
         #[pin]
         work: F,
         #[pin]
@@ -40,7 +40,7 @@ pin_project! {
 /// The deadline of a [`Timeout`] has passed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("deadline has elapsed")]
-pub(crate) struct TimedOut;
+pub struct TimedOut;
 
 impl From<TimedOut> for io::Error {
     fn from(_: TimedOut) -> Self {
@@ -49,28 +49,28 @@ impl From<TimedOut> for io::Error {
 }
 
 /// Sleeps for a time, which begins with this call.
-pub(crate) fn sleep(time: Duration) -> Sleep {
+pub fn sleep(time: Duration) -> Sleep {
     sleep_until(now() + time.min(SLEEP_MAX))
 }
 
 /// Sleeps until a deadline.
-pub(crate) fn sleep_until(deadline: Instant) -> Sleep {
+pub fn sleep_until(deadline: Instant) -> Sleep {
     Sleep { timer: tokio::time::sleep_until(deadline.into()), deadline }
 }
 
 /// Runs a future for at most this time, which begins with this call.
-pub(crate) fn timeout<F: IntoFuture>(time: Duration, work: F) -> Timeout<F::IntoFuture> {
+pub fn timeout<F: IntoFuture>(time: Duration, work: F) -> Timeout<F::IntoFuture> {
     Timeout { work: work.into_future(), limit: sleep(time) }
 }
 
 /// Runs a future at most until a deadline.
-pub(crate) fn timeout_at<F: IntoFuture>(deadline: Instant, work: F) -> Timeout<F::IntoFuture> {
+pub fn timeout_at<F: IntoFuture>(deadline: Instant, work: F) -> Timeout<F::IntoFuture> {
     Timeout { work: work.into_future(), limit: sleep_until(deadline) }
 }
 
 impl Sleep {
     /// Sets a new deadline, also after the old one has passed.
-    pub(crate) fn reset(self: Pin<&mut Self>, deadline: Instant) {
+    pub fn reset(self: Pin<&mut Self>, deadline: Instant) {
         let this = self.project();
         *this.deadline = deadline;
         this.timer.reset(deadline.into());

@@ -18,7 +18,7 @@ static SLEEPERS: Mutex<Vec<Waker>> = Mutex::new(Vec::new());
 
 /// Control of the time of the whole process: monotonic time, wall time, sleeps and timeouts. Between two moves, the time passes
 /// as on the machine.
-pub(crate) struct TestClock(());
+pub struct TestClock(());
 
 impl TestClock {
     /// Takes control of the time. Call it first in a test: `let Some(clock) = TestClock::take() else { return };`
@@ -27,7 +27,7 @@ impl TestClock {
     ///
     /// # Panics
     /// The test has failed in that process.
-    pub(crate) fn take() -> Option<Self> {
+    pub fn take() -> Option<Self> {
         let (thread, arguments) = (std::thread::current(), std::env::args().skip(1).collect::<Vec<_>>());
         let test = thread.name().expect("the thread of a test has its name");
         let filters: Vec<_> = arguments.iter().filter(|argument| !argument.starts_with("--")).collect();
@@ -44,7 +44,7 @@ impl TestClock {
     }
 
     /// Moves the time forward, and wakes what sleeps. Running calls to disks and servers seem to take this time too.
-    pub(crate) fn advance(&self, time: Duration) {
+    pub fn advance(&self, time: Duration) {
         SKIPPED_NANOS.fetch_add(time.as_nanos().try_into().expect("less than 584 years"), Ordering::SeqCst);
         let sleepers = std::mem::take(&mut *SLEEPERS.lock());
         sleepers.into_iter().for_each(Waker::wake);

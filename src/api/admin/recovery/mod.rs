@@ -6,7 +6,7 @@ mod backups;
 mod restores;
 mod site;
 mod trash;
-pub(crate) mod wire;
+pub mod wire;
 
 use std::sync::Arc;
 use std::time::Duration;

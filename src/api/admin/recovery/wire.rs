@@ -16,226 +16,226 @@ use crate::store::standby::SiteStatus;
 
 /// The part of the status that is about these subjects.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct RecoveryReport {
-    pub(crate) trash_entries: u64,
-    pub(crate) trash_bytes: u64,
-    pub(crate) backups: Vec<BackupPlanDocument>,
-    pub(crate) site: Option<SiteDocument>,
+pub struct RecoveryReport {
+    pub trash_entries: u64,
+    pub trash_bytes: u64,
+    pub backups: Vec<BackupPlanDocument>,
+    pub site: Option<SiteDocument>,
 }
 
 /// A change of the trash of a bucket. What it does not name stays as it is.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct TrashChange {
+pub struct TrashChange {
     /// A duration, `off` or `default`.
-    pub(crate) keep: Option<String>,
+    pub keep: Option<String>,
     /// 0 removes the limit.
-    pub(crate) bytes_max: Option<u64>,
-    pub(crate) owner_may_empty: Option<bool>,
+    pub bytes_max: Option<u64>,
+    pub owner_may_empty: Option<bool>,
 }
 
 /// The trash of a bucket.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct TrashDocument {
-    pub(crate) bucket: String,
+pub struct TrashDocument {
+    pub bucket: String,
     /// Time at which the bucket was deleted.
-    pub(crate) deleted: Option<String>,
+    pub deleted: Option<String>,
     /// The setting: a duration, `off` or `default`.
-    pub(crate) keep: String,
+    pub keep: String,
     /// The time for which new entries are kept; null if the trash is off.
-    pub(crate) keep_seconds: Option<u64>,
-    pub(crate) bytes_max: Option<u64>,
-    pub(crate) owner_may_empty: bool,
-    pub(crate) entries: u64,
-    pub(crate) bytes: u64,
+    pub keep_seconds: Option<u64>,
+    pub bytes_max: Option<u64>,
+    pub owner_may_empty: bool,
+    pub entries: u64,
+    pub bytes: u64,
     /// Earliest time to which the bucket can be restored.
-    pub(crate) complete_since: Option<String>,
+    pub complete_since: Option<String>,
 }
 
 /// A page of the buckets that have a trash.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct TrashList {
-    pub(crate) buckets: Vec<TrashDocument>,
-    pub(crate) next: Option<String>,
+pub struct TrashList {
+    pub buckets: Vec<TrashDocument>,
+    pub next: Option<String>,
 }
 
 /// A version in the trash.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct TrashedVersion {
-    pub(crate) id: String,
-    pub(crate) key: String,
-    pub(crate) version: String,
-    pub(crate) delete_marker: bool,
+pub struct TrashedVersion {
+    pub id: String,
+    pub key: String,
+    pub version: String,
+    pub delete_marker: bool,
     /// `true` if the entry has only the tags, the ACL and the locks that the version had.
-    pub(crate) metadata_only: bool,
-    pub(crate) bytes: u64,
-    pub(crate) modified: String,
+    pub metadata_only: bool,
+    pub bytes: u64,
+    pub modified: String,
     /// Time at which it was deleted or overwritten.
-    pub(crate) deleted: String,
+    pub deleted: String,
 }
 
 /// A page of the versions in a trash, by key and then oldest first.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct TrashPage {
-    pub(crate) entries: Vec<TrashedVersion>,
-    pub(crate) next: Option<String>,
+pub struct TrashPage {
+    pub entries: Vec<TrashedVersion>,
+    pub next: Option<String>,
 }
 
 /// The result of one request to empty a trash.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct EmptiedTrash {
-    pub(crate) entries: u64,
-    pub(crate) bytes: u64,
+pub struct EmptiedTrash {
+    pub entries: u64,
+    pub bytes: u64,
     /// Entries after this time stay. The next request must name it.
-    pub(crate) until: String,
-    pub(crate) next: Option<String>,
+    pub until: String,
+    pub next: Option<String>,
 }
 
 /// The entry that must come back. Without an id, it is the last one of the key that is no delete marker.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct EntryChoice {
-    pub(crate) key: String,
-    pub(crate) id: Option<String>,
+pub struct EntryChoice {
+    pub key: String,
+    pub id: Option<String>,
 }
 
 /// A restore to a time.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct NewRestore {
+pub struct NewRestore {
     /// A date, or a duration before now.
-    pub(crate) to: String,
+    pub to: String,
     #[serde(default)]
-    pub(crate) prefix: String,
-    pub(crate) into: Option<String>,
+    pub prefix: String,
+    pub into: Option<String>,
     #[serde(default)]
-    pub(crate) settings: bool,
+    pub settings: bool,
     /// Key after which a preview continues.
-    pub(crate) after: Option<String>,
+    pub after: Option<String>,
 }
 
 /// The effect that a restore would have on a page of keys.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct RestorePreview {
+pub struct RestorePreview {
     /// The time as a date.
-    pub(crate) to: String,
-    pub(crate) creates_bucket: bool,
-    pub(crate) counts: RestoreCounts,
+    pub to: String,
+    pub creates_bucket: bool,
+    pub counts: RestoreCounts,
     /// The first keys that come back, and that lose their object.
-    pub(crate) restored: Vec<String>,
-    pub(crate) removed: Vec<String>,
-    pub(crate) failures: Vec<String>,
-    pub(crate) notes: Vec<String>,
-    pub(crate) next: Option<String>,
+    pub restored: Vec<String>,
+    pub removed: Vec<String>,
+    pub failures: Vec<String>,
+    pub notes: Vec<String>,
+    pub next: Option<String>,
 }
 
 /// A restore that runs or has run.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct RestoreDocument {
-    pub(crate) id: String,
-    pub(crate) bucket: String,
+pub struct RestoreDocument {
+    pub id: String,
+    pub bucket: String,
     /// The bucket with its prefix and the time, or the backup.
-    pub(crate) source: String,
+    pub source: String,
     /// `running`, `done` or `failed`.
-    pub(crate) state: String,
-    pub(crate) started: String,
-    pub(crate) ended: Option<String>,
-    pub(crate) counts: RestoreCounts,
-    pub(crate) failures: Vec<String>,
-    pub(crate) error: Option<String>,
+    pub state: String,
+    pub started: String,
+    pub ended: Option<String>,
+    pub counts: RestoreCounts,
+    pub failures: Vec<String>,
+    pub error: Option<String>,
 }
 
 /// The running restores, and the last ones that have ended.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct RestoreList {
-    pub(crate) restores: Vec<RestoreDocument>,
+pub struct RestoreList {
+    pub restores: Vec<RestoreDocument>,
 }
 
 /// A request for a backup.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct NewBackup {
-    pub(crate) target: BackupTarget,
-    pub(crate) every: Option<String>,
-    pub(crate) keep: Option<u32>,
+pub struct NewBackup {
+    pub target: BackupTarget,
+    pub every: Option<String>,
+    pub keep: Option<u32>,
     #[serde(default)]
-    pub(crate) skip_read_back: bool,
+    pub skip_read_back: bool,
     #[serde(default)]
-    pub(crate) take_over: bool,
+    pub take_over: bool,
 }
 
 /// A request to restore one bucket of a backup.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct NewBucketRestore {
-    pub(crate) target: BackupTarget,
+pub struct NewBucketRestore {
+    pub target: BackupTarget,
     /// Id of the backup; null for the newest.
-    pub(crate) backup: Option<String>,
-    pub(crate) bucket: String,
-    pub(crate) into: Option<String>,
+    pub backup: Option<String>,
+    pub bucket: String,
+    pub into: Option<String>,
 }
 
 /// The backups to one target.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct BackupPlanDocument {
-    pub(crate) id: String,
-    pub(crate) target: String,
-    pub(crate) every: Option<String>,
-    pub(crate) keep: Option<u32>,
+pub struct BackupPlanDocument {
+    pub id: String,
+    pub target: String,
+    pub every: Option<String>,
+    pub keep: Option<u32>,
     /// `true` until the backup that an operator has asked for has ended.
-    pub(crate) requested: bool,
-    pub(crate) next: Option<String>,
-    pub(crate) last: Option<BackupDocument>,
+    pub requested: bool,
+    pub next: Option<String>,
+    pub last: Option<BackupDocument>,
     /// Reason why the last attempt has failed.
-    pub(crate) error: Option<String>,
+    pub error: Option<String>,
 }
 
 /// All targets of a server.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct BackupPlanList {
-    pub(crate) plans: Vec<BackupPlanDocument>,
+pub struct BackupPlanList {
+    pub plans: Vec<BackupPlanDocument>,
 }
 
 /// A complete backup.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct BackupDocument {
-    pub(crate) id: String,
-    pub(crate) time: String,
-    pub(crate) buckets: u64,
-    pub(crate) objects: u64,
-    pub(crate) bytes: u64,
-    pub(crate) archived: u64,
-    pub(crate) written_bytes: u64,
+pub struct BackupDocument {
+    pub id: String,
+    pub time: String,
+    pub buckets: u64,
+    pub objects: u64,
+    pub bytes: u64,
+    pub archived: u64,
+    pub written_bytes: u64,
     pub(crate) read_bytes: u64,
 }
 
 /// The role of a site.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct SiteDocument {
-    pub(crate) role: SiteRole,
-    pub(crate) term: u64,
-    pub(crate) standby: Option<String>,
+pub struct SiteDocument {
+    pub role: SiteRole,
+    pub term: u64,
+    pub standby: Option<String>,
     /// `true` if the standby has got all data once.
-    pub(crate) complete: bool,
-    pub(crate) lag_seconds: Option<f64>,
+    pub complete: bool,
+    pub lag_seconds: Option<f64>,
 }
 
 /// A request to add a standby.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct NewStandby {
-    pub(crate) url: String,
+pub struct NewStandby {
+    pub url: String,
     #[serde(default)]
-    pub(crate) force: bool,
+    pub force: bool,
 }
 
 /// The result of a request to promote a site.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct PromotionDocument {
+pub struct PromotionDocument {
     /// `false` while the primary hands over. The request must be repeated then.
-    pub(crate) promoted: bool,
+    pub promoted: bool,
     /// The time whose changes this site may lack; null if it lacks none.
-    pub(crate) missed_seconds: Option<f64>,
+    pub missed_seconds: Option<f64>,
 }
 
 impl From<(String, RestoreTask)> for RestoreDocument {

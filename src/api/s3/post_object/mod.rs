@@ -56,7 +56,7 @@ use multipart_form::FormFile;
 use multipart_form::PostForm;
 
 /// Processes a POST form and stores its file.
-pub(crate) async fn upload(
+pub async fn upload(
     pipeline: &Pipeline,
     request: &Request<'_>,
     route: &Route,

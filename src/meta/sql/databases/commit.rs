@@ -84,7 +84,7 @@ impl FencedBranch {
 
 impl Databases {
     /// Commits a transaction and returns its revision. It runs to its end even if the caller stops waiting.
-    pub(crate) async fn commit(&self, transaction: Transaction) -> Result<u64, CommitError> {
+    pub async fn commit(&self, transaction: Transaction) -> Result<u64, CommitError> {
         if self.is_single() || self.first().is_read_only() {
             return self.first().commit(transaction).await;
         }
@@ -94,7 +94,7 @@ impl Databases {
     }
 
     /// Starts a commit whose result nobody needs. It may be lost.
-    pub(crate) fn start_commit(&self, transaction: Transaction) {
+    pub fn start_commit(&self, transaction: Transaction) {
         if self.is_single() {
             return self.first().start_commit(transaction);
         }

@@ -75,7 +75,7 @@ pub(super) async fn id_of(database: &SqlMetadataStore) -> Result<Option<String>,
 impl Databases {
     /// Opens the further databases, binds each to its mark in the part store, and starts to resolve commits in doubt. The first
     /// database must be bound.
-    pub(crate) async fn bind(&self, marks: MarkStores) -> Result<(), Error> {
+    pub async fn bind(&self, marks: MarkStores) -> Result<(), Error> {
         if self.is_single() || self.0.marks.set(marks).is_err() {
             return Ok(());
         }
@@ -87,7 +87,7 @@ impl Databases {
     }
 
     /// Fails if a database has turned out to be the wrong one, but not if one is away.
-    pub(crate) fn check_refusals(&self) -> Result<(), Error> {
+    pub fn check_refusals(&self) -> Result<(), Error> {
         let map = self.known_map();
         map.members()
             .into_iter()
@@ -97,7 +97,7 @@ impl Databases {
     }
 
     /// Returns whether this server can use each further database that it has tried, by name.
-    pub(crate) fn usable(&self) -> BTreeMap<String, bool> {
+    pub fn usable(&self) -> BTreeMap<String, bool> {
         let map = self.known_map();
         let tried = map.members().into_iter().skip(1).filter(|number| self.opened(&map, *number).is_some());
         tried.map(|number| (map.database(number).name.clone(), self.is_reachable(&map, number))).collect()

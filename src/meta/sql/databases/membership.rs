@@ -104,7 +104,7 @@ impl Databases {
     }
 
     /// Makes a database of the setting a member without a share, unless it is a member.
-    pub(crate) async fn add(&self, name: &str) -> Result<(), Error> {
+    pub async fn add(&self, name: &str) -> Result<(), Error> {
         let (map, role) = (self.fresh_map().await?, DatabaseRole::Reserved);
         if map.number_of(name).is_some() {
             return Ok(());
@@ -158,7 +158,7 @@ impl Databases {
     }
 
     /// Decides whether [`Self::balance`] gives a database a share.
-    pub(crate) async fn set_balanced(&self, name: &str, is_balanced: bool) -> Result<(), Error> {
+    pub async fn set_balanced(&self, name: &str, is_balanced: bool) -> Result<(), Error> {
         self.set_role(name, if is_balanced { DatabaseRole::Balanced } else { DatabaseRole::Reserved }).await
     }
 
@@ -193,12 +193,12 @@ impl Databases {
     }
 
     /// Moves buckets until the databases have their shares.
-    pub(crate) async fn balance(&self, report: &dyn Fn(MoveReport)) -> Result<(), Error> {
+    pub async fn balance(&self, report: &dyn Fn(MoveReport)) -> Result<(), Error> {
         self.run_moves(BucketMap::next_move, report).await
     }
 
     /// Moves one bucket, and keeps it there.
-    pub(crate) async fn pin(
+    pub async fn pin(
         &self,
         bucket: BucketId,
         name: &str,
@@ -224,7 +224,7 @@ impl Databases {
     }
 
     /// Moves all buckets out of a database.
-    pub(crate) async fn drain(&self, name: &str, report: &dyn Fn(MoveReport)) -> Result<(), Error> {
+    pub async fn drain(&self, name: &str, report: &dyn Fn(MoveReport)) -> Result<(), Error> {
         self.set_role(name, DatabaseRole::Reserved).await?;
         let from = number_of(&self.known_map(), name)?;
         let unpin = |map: &BucketMap| {
@@ -236,7 +236,7 @@ impl Databases {
     }
 
     /// Drains a database, gives its events and tasks to the first one, and ends its use.
-    pub(crate) async fn remove(&self, name: &str, report: &dyn Fn(MoveReport)) -> Result<(), Error> {
+    pub async fn remove(&self, name: &str, report: &dyn Fn(MoveReport)) -> Result<(), Error> {
         let map = self.fresh_map().await?;
         let database = self.open(&map, number_of(&map, name)?).await?;
         if database.number == FIRST {
@@ -262,7 +262,7 @@ impl Databases {
     }
 
     /// Ends the use of a database that has no buckets and cannot be used, and a move that it is part of. Its events and tasks are lost.
-    pub(crate) async fn remove_lost(&self, name: &str) -> Result<(), Error> {
+    pub async fn remove_lost(&self, name: &str) -> Result<(), Error> {
         let map = self.fresh_map().await?;
         let number = number_of(&map, name)?;
         if self.is_reachable(&map, number) {
@@ -295,7 +295,7 @@ impl Databases {
     }
 
     /// Ends a move that has not ended. Returns whether its buckets stay in their source, or `None` if there is no move.
-    pub(crate) async fn cancel_move(&self) -> Result<Option<bool>, Error> {
+    pub async fn cancel_move(&self) -> Result<Option<bool>, Error> {
         let map = self.fresh_map().await?;
         let Some(moving) = map.moving.clone() else { return Ok(None) };
         BucketMover::begin(self, &map, moving).await?.cancel().await.map(Some)

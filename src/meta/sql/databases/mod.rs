@@ -50,17 +50,17 @@ use connections::OpenDatabase;
 use map::BucketMap;
 use map::FIRST;
 
-pub(crate) use moves::MoveReport;
-pub(crate) use read::Coverage;
-pub(crate) use snapshot::DatabasesSnapshot;
-pub(crate) use status::DatabaseSummary;
+pub use moves::MoveReport;
+pub use read::Coverage;
+pub use snapshot::DatabasesSnapshot;
+pub use status::DatabaseSummary;
 
 /// Returns the object of the part store that has the mark of the further database with this name.
-pub(crate) type MarkStores = Box<dyn Fn(&str) -> Box<dyn MarkStore> + Send + Sync>;
+pub type MarkStores = Box<dyn Fn(&str) -> Box<dyn MarkStore> + Send + Sync>;
 
 /// All databases of a deployment. Cloning it is cheap.
 #[derive(Clone)]
-pub(crate) struct Databases(Arc<DatabasesState>);
+pub struct Databases(Arc<DatabasesState>);
 
 struct DatabasesState {
     first: Arc<OpenDatabase>,
@@ -93,7 +93,7 @@ fn random_id() -> String {
 
 impl Databases {
     /// Connects to the first database, and blocks the thread for that. The others are opened when they are needed.
-    pub(crate) fn connect(
+    pub fn connect(
         first: &str,
         further: &[NamedDatabase],
         is_read_only: bool,
@@ -117,17 +117,17 @@ impl Databases {
     }
 
     /// Returns the database of identities and of the names of buckets.
-    pub(crate) fn first(&self) -> &SqlMetadataStore {
+    pub fn first(&self) -> &SqlMetadataStore {
         &self.0.first.store
     }
 
     /// Returns whether the settings name only one database.
-    pub(crate) fn is_single(&self) -> bool {
+    pub fn is_single(&self) -> bool {
         self.0.further.is_empty()
     }
 
     /// Returns the names of the further databases in the settings.
-    pub(crate) fn configured(&self) -> Vec<String> {
+    pub fn configured(&self) -> Vec<String> {
         self.0.further.iter().map(|further| further.setting.name.clone()).collect()
     }
 
@@ -168,17 +168,17 @@ impl Databases {
     }
 
     /// Returns the number of the database that has a bucket, as far as this server knows.
-    pub(crate) fn database_of(&self, bucket: BucketId) -> u8 {
+    pub fn database_of(&self, bucket: BucketId) -> u8 {
         self.known_map().place(bucket).database
     }
 
     /// Returns a revision that is higher than all from before the last move of a bucket, and lower than all later ones.
-    pub(crate) fn arrival_of(&self, bucket: BucketId) -> u64 {
+    pub fn arrival_of(&self, bucket: BucketId) -> u64 {
         self.known_map().place(bucket).since
     }
 
     /// Reads the generations of the first database, like [`SqlMetadataStore::refresh`].
-    pub(crate) async fn refresh(&self) -> Result<(), Error> {
+    pub async fn refresh(&self) -> Result<(), Error> {
         let earliest = self
             .open_further()
             .filter(|open| open.store.is_reachable())
@@ -190,12 +190,12 @@ impl Databases {
     }
 
     /// Returns a revision up to which the rows of every database are older than the cached permissions, whatever its clock says.
-    pub(crate) fn newest_in_all(&self) -> u64 {
+    pub fn newest_in_all(&self) -> u64 {
         self.newest_up_to(&self.0.refreshed_after)
     }
 
     /// Returns the time by which the age of reclaim rows is measured. It stands still while a reference could be overlooked.
-    pub(crate) fn settled_time(&self) -> u64 {
+    pub fn settled_time(&self) -> u64 {
         self.newest_up_to(&self.0.settled)
     }
 

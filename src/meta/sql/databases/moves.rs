@@ -50,13 +50,13 @@ const CLOCK_LEAD_MAX: Duration = Duration::from_secs(1);
 
 /// A move that has ended.
 #[derive(Debug)]
-pub(crate) struct MoveReport {
-    pub(crate) from: String,
-    pub(crate) to: String,
+pub struct MoveReport {
+    pub from: String,
+    pub to: String,
     /// Number of rows that were copied, with repetitions.
-    pub(crate) rows: u64,
+    pub rows: u64,
     /// Time for which writes to the buckets have waited.
-    pub(crate) pause: Duration,
+    pub pause: Duration,
 }
 
 /// The treatment of rows that were found in the source.

@@ -30,7 +30,7 @@ use crate::meta::sql::decoded;
 
 /// The databases that a scan needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Coverage {
+pub enum Coverage {
     /// The read fails if a database is away.
     Complete,
     /// The read leaves out the databases that are away. A job finds their rows in a later pass.
@@ -145,7 +145,7 @@ impl Databases {
     }
 
     /// Runs a listing or a scan in the database of a bucket.
-    pub(crate) async fn read_bucket<T, F: Future<Output = Result<T, Error>>>(
+    pub async fn read_bucket<T, F: Future<Output = Result<T, Error>>>(
         &self,
         bucket: BucketId,
         read: impl Fn(SqlMetadataStore) -> F,
@@ -159,7 +159,7 @@ impl Databases {
     }
 
     /// Reads a row. `bucket` is for a row whose key does not name its bucket.
-    pub(crate) async fn get<R: Record>(
+    pub async fn get<R: Record>(
         &self,
         bucket: Option<BucketId>,
         key: &RowKey,
@@ -176,7 +176,7 @@ impl Databases {
     }
 
     /// Reads the row of a current object, with its inline body if `reads_body`. Afterwards the generations are as new as this call.
-    pub(crate) async fn refresh_with<R: Record>(
+    pub async fn refresh_with<R: Record>(
         &self,
         key: &RowKey,
         reads_body: bool,
@@ -194,7 +194,7 @@ impl Databases {
     }
 
     /// Reads several different rows.
-    pub(crate) async fn get_all<R: Record>(&self, keys: &[RowKey]) -> Result<Vec<Option<Stored<R>>>, Error> {
+    pub async fn get_all<R: Record>(&self, keys: &[RowKey]) -> Result<Vec<Option<Stored<R>>>, Error> {
         if self.is_single() || keys.iter().all(|key| home_of(key) == RowHome::Database(FIRST)) {
             return self.first().get_all(keys).await;
         }
@@ -202,7 +202,7 @@ impl Databases {
     }
 
     /// Reads an inline body. It never changes, so without its bucket, the first database that has it can answer.
-    pub(crate) async fn inline(
+    pub async fn inline(
         &self,
         bucket: Option<BucketId>,
         blob: BlobId,
@@ -229,7 +229,7 @@ impl Databases {
     }
 
     /// Returns up to `limit` rows whose keys begin with `prefix` and are greater than `after`, in order.
-    pub(crate) async fn scan<R: Record>(
+    pub async fn scan<R: Record>(
         &self,
         coverage: Coverage,
         prefix: &RowKey,
@@ -257,7 +257,7 @@ impl Databases {
     }
 
     /// Returns the counters of those of these buckets that exist.
-    pub(crate) async fn usages(&self, buckets: &[BucketId]) -> Result<BTreeMap<u64, Usage>, Error> {
+    pub async fn usages(&self, buckets: &[BucketId]) -> Result<BTreeMap<u64, Usage>, Error> {
         if self.is_single() {
             return self.first().usages(buckets).await;
         }
@@ -270,7 +270,7 @@ impl Databases {
     }
 
     /// Returns all counters.
-    pub(crate) async fn all_usage(&self) -> Result<BTreeMap<u64, Usage>, Error> {
+    pub async fn all_usage(&self) -> Result<BTreeMap<u64, Usage>, Error> {
         let read = |database: SqlMetadataStore| async move { database.all_usage().await };
         self.read_each(Coverage::Complete, BucketMap::members, read)
             .await
@@ -278,7 +278,7 @@ impl Databases {
     }
 
     /// Returns those of the blobs that no row of any database references.
-    pub(crate) async fn unreferenced(&self, blobs: &[BlobId]) -> Result<Vec<BlobId>, Error> {
+    pub async fn unreferenced(&self, blobs: &[BlobId]) -> Result<Vec<BlobId>, Error> {
         if self.is_single() {
             return self.first().unreferenced(blobs).await;
         }

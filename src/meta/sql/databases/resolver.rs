@@ -145,7 +145,7 @@ impl Databases {
     }
 
     /// Ends the transactions that are in doubt, and deletes the decisions that no database needs any more.
-    pub(crate) async fn resolve(&self) -> Result<(), Error> {
+    pub async fn resolve(&self) -> Result<(), Error> {
         // All branches of these decisions were prepared before the databases are asked.
         let decisions = self.first().scan::<Cursor>(home::decision(""), None, DECISIONS_MAX).await?;
         self.refresh().await?;

@@ -17,14 +17,14 @@ use crate::meta::sql::snapshot::SqlSnapshot;
 use crate::meta::sql::statements::MAP_LOCK;
 
 /// The rows of one moment. The transactions end when this is dropped.
-pub(crate) struct DatabasesSnapshot {
+pub struct DatabasesSnapshot {
     map: Arc<BucketMap>,
     snapshots: Vec<(u8, SqlSnapshot)>,
 }
 
 impl Databases {
     /// Returns a snapshot with all commits that have ended.
-    pub(crate) async fn snapshot(&self) -> Result<DatabasesSnapshot, Error> {
+    pub async fn snapshot(&self) -> Result<DatabasesSnapshot, Error> {
         if self.is_single() {
             return Ok(DatabasesSnapshot {
                 map: self.known_map(),
@@ -69,7 +69,7 @@ impl Databases {
 
 impl DatabasesSnapshot {
     /// Returns the next rows of the column family of `after`, up to `limit` from each database.
-    pub(crate) async fn rows(&self, mut after: RowKey, limit: usize) -> Result<RowPage, Error> {
+    pub async fn rows(&self, mut after: RowKey, limit: usize) -> Result<RowPage, Error> {
         let family = after.family();
         // The keys of these rows do not show which of their copies count.
         if matches!(family, ColumnFamily::Part | ColumnFamily::Inline | ColumnFamily::BlobRef) {
@@ -88,7 +88,7 @@ impl DatabasesSnapshot {
     }
 
     /// Returns those of the rows that exist, in any order.
-    pub(crate) async fn existing_rows(&self, keys: &[RowKey]) -> Result<Vec<Row>, Error> {
+    pub async fn existing_rows(&self, keys: &[RowKey]) -> Result<Vec<Row>, Error> {
         let mut rows = Vec::new();
         for (number, snapshot) in &self.snapshots {
             rows.extend(

@@ -27,15 +27,15 @@ const CLOCK_SKEW_MAX: u64 = 1_000_000;
 
 /// A database of the deployment.
 #[derive(Debug, Clone)]
-pub(crate) struct DatabaseSummary {
-    pub(crate) number: u8,
-    pub(crate) name: String,
+pub struct DatabaseSummary {
+    pub number: u8,
+    pub name: String,
     /// Its share of the buckets that are not pinned, from 0 to 1.
-    pub(crate) share: f64,
-    pub(crate) pinned: usize,
+    pub share: f64,
+    pub pinned: usize,
     /// `false` if it only gets pinned buckets.
-    pub(crate) is_balanced: bool,
-    pub(crate) state: DatabaseState,
+    pub is_balanced: bool,
+    pub state: DatabaseState,
 }
 
 impl BucketMap {
@@ -57,37 +57,37 @@ impl Databases {
     }
 
     /// Returns whether all databases have answered recently.
-    pub(crate) fn are_reachable(&self) -> bool {
+    pub fn are_reachable(&self) -> bool {
         let map = self.known_map();
         map.members().into_iter().all(|number| self.is_reachable(&map, number))
     }
 
     /// Returns whether the database of a bucket can acknowledge commits now.
-    pub(crate) fn accepts_commits(&self, bucket: BucketId) -> bool {
+    pub fn accepts_commits(&self, bucket: BucketId) -> bool {
         let map = self.known_map();
         self.opened(&map, map.place(bucket).database)
             .is_none_or(|opened| opened.is_ok_and(|open| !open.store.has_stopped()))
     }
 
     /// Returns whether a new bucket with this id would be in a database that serves all writes.
-    pub(crate) fn accepts_new(&self, bucket: BucketId) -> bool {
+    pub fn accepts_new(&self, bucket: BucketId) -> bool {
         let map = self.known_map();
         self.summary(&map, map.place(bucket).database).state.serves_writes()
     }
 
     /// Describes the move that has not ended, as far as this server knows.
-    pub(crate) fn unfinished_move(&self) -> Option<String> {
+    pub fn unfinished_move(&self) -> Option<String> {
         self.known_map().check_at_rest().err().map(|error| error.to_string())
     }
 
     /// Fails while buckets move. Otherwise returns a number that changes with the next move.
-    pub(crate) async fn check_at_rest(&self) -> Result<u64, Error> {
+    pub async fn check_at_rest(&self) -> Result<u64, Error> {
         let map = self.fresh_map().await?;
         map.check_at_rest().map(|()| map.version)
     }
 
     /// Returns what this server knows of each database. Sends no statement.
-    pub(crate) fn summaries(&self) -> Vec<DatabaseSummary> {
+    pub fn summaries(&self) -> Vec<DatabaseSummary> {
         let map = self.known_map();
         map.members().into_iter().map(|number| self.summary(&map, number)).collect()
     }
@@ -109,7 +109,7 @@ impl Databases {
     }
 
     /// Asks each further database whether it answers. Returns the summaries of all databases, and the mistakes in their setup.
-    pub(crate) async fn probe(&self) -> Result<(Vec<DatabaseSummary>, Vec<String>), Error> {
+    pub async fn probe(&self) -> Result<(Vec<DatabaseSummary>, Vec<String>), Error> {
         let map = &if self.is_single() { self.known_map() } else { self.fresh_map().await? };
         let probe = |number| async move {
             let silent = |_| Err(Error::database("read", "the database", "no answer"));
@@ -151,7 +151,7 @@ impl Databases {
     }
 
     /// Returns whether each database allows the deletion of parts now. The first one has the hold.
-    pub(crate) async fn may_delete(&self, garbage: Garbage) -> Result<bool, Error> {
+    pub async fn may_delete(&self, garbage: Garbage) -> Result<bool, Error> {
         for (_, database) in self.all_further().await? {
             if !database.may_delete(garbage).await? {
                 return Ok(false);
@@ -161,7 +161,7 @@ impl Databases {
     }
 
     /// Writes the marks that cover the changes of this server.
-    pub(crate) async fn mark_last_changes(&self) -> Result<(), Error> {
+    pub async fn mark_last_changes(&self) -> Result<(), Error> {
         let all = self.open_further().chain([self.0.first.clone()]);
         join_all(all.map(|open| async move { open.store.mark_last_changes().await }))
             .await
@@ -170,7 +170,7 @@ impl Databases {
     }
 
     /// Returns the reason why a server would refuse a further database.
-    pub(crate) async fn further_mismatch(&self, marks: &MarkStores) -> Result<Option<String>, Error> {
+    pub async fn further_mismatch(&self, marks: &MarkStores) -> Result<Option<String>, Error> {
         for (name, database) in self.all_further().await? {
             if let Some(mismatch) = database.mismatch(marks(&name)).await? {
                 return Ok(Some(format!("the database {name}: {mismatch}")));
@@ -180,7 +180,7 @@ impl Databases {
     }
 
     /// Refuses databases between whose states buckets have moved: the map would point to rows that are not there.
-    pub(crate) async fn check_same_map(&self) -> Result<(), Error> {
+    pub async fn check_same_map(&self) -> Result<(), Error> {
         let (map, _) = read_map(self.first()).await?;
         for (name, database) in self.all_further().await? {
             if map.number_of(&name).map(|number| map.database(number).version)
@@ -196,7 +196,7 @@ impl Databases {
     }
 
     /// Makes each further database and the part store belong to each other.
-    pub(crate) async fn adopt_further(&self, marks: &MarkStores) -> Result<(), Error> {
+    pub async fn adopt_further(&self, marks: &MarkStores) -> Result<(), Error> {
         for (name, database) in self.all_further().await? {
             database
                 .adopt(marks(&name), Some(Duration::ZERO))

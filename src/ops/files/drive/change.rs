@@ -44,7 +44,7 @@ const ROWS: usize = 1000;
 
 /// The work of a request with a source and a destination.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum DriveWork {
+pub enum DriveWork {
     Move,
     Copy,
     /// Copies a folder without its content.
@@ -71,7 +71,7 @@ impl ChangeSide<'_> {
 
 impl Drive<'_> {
     /// Deletes a file, or a folder with everything in it.
-    pub(crate) async fn delete(&self, at: &DriveLocation, met: &MetConditions) -> Result<(), Error> {
+    pub async fn delete(&self, at: &DriveLocation, met: &MetConditions) -> Result<(), Error> {
         let side = self.side(at.member()?).await?;
         side.occupant.as_ref().ok_or_else(not_found)?;
         let ChangeSide { bucket, path, .. } = &side;
@@ -93,7 +93,7 @@ impl Drive<'_> {
     }
 
     /// Moves or copies a file or folder. Without `overwrites`, the destination must not exist.
-    pub(crate) async fn relocate(
+    pub async fn relocate(
         &self,
         (from, to): (&DriveLocation, &DriveLocation),
         (work, overwrites): (DriveWork, bool),

@@ -112,7 +112,7 @@ impl Drive<'_> {
     }
 
     /// Begins an upload. If the client knows its length, a full quota refuses it now.
-    pub(crate) async fn begin_chunks(&self, id: &str, length: Option<u64>) -> Result<(), Error> {
+    pub async fn begin_chunks(&self, id: &str, length: Option<u64>) -> Result<(), Error> {
         let ChunkFolder { home, key, upload } = self.chunk_folder(id).await?;
         let created =
             self.files.operate(&home, Operation::CreateMultipartUpload, key.as_str(), async |call| {
@@ -137,7 +137,7 @@ impl Drive<'_> {
     }
 
     /// Stores a chunk, or replaces the one with this name.
-    pub(crate) async fn write_chunk(
+    pub async fn write_chunk(
         &self,
         (id, name): (&str, &str),
         body: &mut dyn ByteSource,
@@ -184,7 +184,7 @@ impl Drive<'_> {
     }
 
     /// Returns the entry of an upload, and then those of its chunks.
-    pub(crate) async fn chunks(&self, id: &str) -> Result<Vec<DriveEntry>, Error> {
+    pub async fn chunks(&self, id: &str) -> Result<Vec<DriveEntry>, Error> {
         let folder = self.chunk_folder(id).await?;
         let listed =
             self.files.operate(&folder.home, Operation::ListParts, folder.key.as_str(), async |_| {
@@ -214,7 +214,7 @@ impl Drive<'_> {
     }
 
     /// Deletes one chunk, or the whole upload. The space of a single chunk is free when the upload ends.
-    pub(crate) async fn delete_chunks(&self, id: &str, name: Option<&str>) -> Result<(), Error> {
+    pub async fn delete_chunks(&self, id: &str, name: Option<&str>) -> Result<(), Error> {
         let folder = self.chunk_folder(id).await?;
         let forget = |names: &mut Vec<String>| {
             names
@@ -236,7 +236,7 @@ impl Drive<'_> {
     }
 
     /// Makes the chunks of an upload a file, which has `length` bytes if that is known.
-    pub(crate) async fn join_chunks(
+    pub async fn join_chunks(
         &self,
         (id, length): (&str, Option<u64>),
         (to, new): (&DriveLocation, FileDetails),

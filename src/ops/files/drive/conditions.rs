@@ -16,7 +16,7 @@ use crate::s3::operation::Operation;
 
 /// One test of the state of a file or folder.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum StateTest {
+pub enum StateTest {
     /// A lock with this token covers it.
     Token(String),
     /// It has this ETag, without quotes. `*` stands for any.
@@ -26,15 +26,15 @@ pub(crate) enum StateTest {
 
 /// Tests that must all have their expected result.
 #[derive(Default)]
-pub(crate) struct StateTests {
+pub struct StateTests {
     /// `None` for the path of the request.
-    pub(crate) path: Option<DrivePath>,
-    pub(crate) tests: Vec<(StateTest, bool)>,
+    pub path: Option<DrivePath>,
+    pub tests: Vec<(StateTest, bool)>,
 }
 
 /// Conditions that were true when the request began.
 #[derive(Default)]
-pub(crate) struct MetConditions {
+pub struct MetConditions {
     /// All tokens that the client has named.
     pub(super) tokens: Vec<String>,
     /// The ETags of the files that were tested. `None` if there was nothing.
@@ -71,7 +71,7 @@ pub(super) fn gone_as_failed(error: Error) -> Error {
 
 impl Drive<'_> {
     /// Checks conditions. In each of them, one of the alternatives must be true.
-    pub(crate) async fn check(
+    pub async fn check(
         &self,
         at: &DriveLocation,
         conditions: &[Vec<StateTests>],

@@ -60,33 +60,33 @@ const TYPES: [(&str, &str); 16] = [
 ];
 
 /// The type of content that nobody knows more about.
-pub(crate) const ANY_TYPE: &str = "application/octet-stream";
+pub const ANY_TYPE: &str = "application/octet-stream";
 
 /// The facts that a client sends with a file.
 #[derive(Default)]
-pub(crate) struct FileDetails {
-    pub(crate) content_type: Option<String>,
-    pub(crate) date: Option<Timestamp>,
+pub struct FileDetails {
+    pub content_type: Option<String>,
+    pub date: Option<Timestamp>,
 }
 
 /// A file or folder that was written.
-pub(crate) struct WrittenEntry {
-    pub(crate) id: String,
+pub struct WrittenEntry {
+    pub id: String,
     /// `None` for a folder.
-    pub(crate) etag: Option<ETag>,
+    pub etag: Option<ETag>,
     /// `false` if it has replaced another one.
-    pub(crate) is_new: bool,
+    pub is_new: bool,
 }
 
 /// The content of a file, or only its description.
-pub(crate) enum FileContent {
+pub enum FileContent {
     Get(get::Output),
     Head(head::Output),
 }
 
 impl FileContent {
     /// Returns the date of the file, as listings show it.
-    pub(crate) fn date(&self) -> Option<Timestamp> {
+    pub fn date(&self) -> Option<Timestamp> {
         match self {
             Self::Get(get::Output::Found(info, ..) | get::Output::NotModified(info))
             | Self::Head(head::Output::Found(info, _) | head::Output::NotModified(info)) => {
@@ -126,7 +126,7 @@ fn taken() -> Error {
 
 impl Drive<'_> {
     /// Opens a file, with its content unless `operation` is HeadObject. Returns `None` for a folder.
-    pub(crate) async fn read(
+    pub async fn read(
         &self,
         at: &DriveLocation,
         operation: Operation,
@@ -156,7 +156,7 @@ impl Drive<'_> {
     }
 
     /// Reads a file, and returns its SHA-1.
-    pub(crate) async fn sha1(&self, at: &DriveLocation) -> Result<Checksum, Error> {
+    pub async fn sha1(&self, at: &DriveLocation) -> Result<Checksum, Error> {
         let _turn = self.files.service.files(self.files.context).await?;
         let read = self.read(at, Operation::GetObject, Default::default()).await?;
         let Some(FileContent::Get(get::Output::Found(_, _, mut reader))) = read else {
@@ -192,7 +192,7 @@ impl Drive<'_> {
     }
 
     /// Writes a file.
-    pub(crate) async fn write(
+    pub async fn write(
         &self,
         at: &DriveLocation,
         (new, body): (FileDetails, &mut dyn ByteSource),
@@ -207,7 +207,7 @@ impl Drive<'_> {
     }
 
     /// Creates a folder.
-    pub(crate) async fn create_folder(
+    pub async fn create_folder(
         &self,
         at: &DriveLocation,
         met: &MetConditions,

@@ -35,30 +35,30 @@ use crate::store::records::DriveLock;
 
 /// A file or folder of a drive.
 #[derive(Default)]
-pub(crate) struct DriveEntry {
+pub struct DriveEntry {
     /// Empty for the entry that a call names.
-    pub(crate) name: String,
+    pub name: String,
     /// That of a folder stays when it moves.
-    pub(crate) id: String,
-    pub(crate) is_folder: bool,
-    pub(crate) size: u64,
+    pub id: String,
+    pub is_folder: bool,
+    pub size: u64,
     /// The date that the file had before its upload, or else the time of the upload.
-    pub(crate) date: Timestamp,
+    pub date: Timestamp,
     /// Without quotes. That of a folder changes with everything below it.
-    pub(crate) etag: String,
-    pub(crate) content_type: Option<String>,
+    pub etag: String,
+    pub content_type: Option<String>,
     /// Such as `SHA1:…`.
-    pub(crate) checksum: Option<String>,
-    pub(crate) properties: Vec<CustomProperty>,
-    pub(crate) may_change: bool,
+    pub checksum: Option<String>,
+    pub properties: Vec<CustomProperty>,
+    pub may_change: bool,
     /// `false` for a list and for the top of a place.
-    pub(crate) may_remove: bool,
+    pub may_remove: bool,
     /// The locks that cover it, each with the number of levels by which its root is higher.
-    pub(crate) locks: Vec<(usize, DriveLock)>,
+    pub locks: Vec<(usize, DriveLock)>,
     /// Used bytes of its bucket, and the quota. Only for the folder that a call names, and for the top of a place.
-    pub(crate) space: Option<(u64, Option<u64>)>,
+    pub space: Option<(u64, Option<u64>)>,
     /// Changes when files may have gone back in time. Only for the entry that a sync client names.
-    pub(crate) fingerprint: Option<String>,
+    pub fingerprint: Option<String>,
 }
 
 /// Describes the files and folders of one bucket. It can outlast its request.
@@ -128,7 +128,7 @@ async fn space_of(store: &Store, bucket: &OpenBucket) -> Result<(u64, Option<u64
 
 impl Drive<'_> {
     /// Returns the entry at a location, or `NoSuchKey`.
-    pub(crate) async fn entry(&self, at: &DriveLocation) -> Result<DriveEntry, Error> {
+    pub async fn entry(&self, at: &DriveLocation) -> Result<DriveEntry, Error> {
         Ok(self.entry_with_places(at).await?.0)
     }
 
@@ -283,7 +283,7 @@ impl Drive<'_> {
 }
 
 /// Returns the id of an entry under the setting `webdav.fingerprint`. A new value stands for a restore, so it changes the ids too.
-pub(crate) fn client_id(id: &str, fingerprint: &str) -> String {
+pub fn client_id(id: &str, fingerprint: &str) -> String {
     if fingerprint.is_empty() { id.to_owned() } else { digest(&[id, fingerprint]) }
 }
 

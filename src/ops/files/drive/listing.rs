@@ -21,7 +21,7 @@ const ROWS: (usize, usize) = (256, 8);
 const PARALLEL: usize = 16;
 
 /// The entries of a folder. The caller was allowed to list it when the listing began.
-pub(crate) struct DriveListing {
+pub struct DriveListing {
     /// Entries for the next page.
     ready: Vec<DriveEntry>,
     /// `None` after the last row.
@@ -50,7 +50,7 @@ impl<T> UndecidedFiles<T> {
 
 impl DriveListing {
     /// Returns the next entries, which may be none, or `None` at the end.
-    pub(crate) async fn next(&mut self) -> Result<Option<Vec<DriveEntry>>, Error> {
+    pub async fn next(&mut self) -> Result<Option<Vec<DriveEntry>>, Error> {
         let mut page = std::mem::take(&mut self.ready);
         let Some(maker) = &self.maker else { return Ok(Some(page).filter(|page| !page.is_empty())) };
         tokio::task::yield_now().await;
@@ -96,7 +96,7 @@ impl DriveListing {
 impl Drive<'_> {
     /// Returns the entry at a location, and the entries in it. The ETag of the folder is read before them, so a change during
     /// the listing leads to another one.
-    pub(crate) async fn list(&self, at: &DriveLocation) -> Result<(DriveEntry, DriveListing), Error> {
+    pub async fn list(&self, at: &DriveLocation) -> Result<(DriveEntry, DriveListing), Error> {
         let (entry, ready, maker) = self.entry_with_places(at).await?;
         let (mut maker, mut folder) = (maker.filter(|_| entry.is_folder), String::new());
         if let (Some(maker), Some(path)) = (&mut maker, &at.stored) {

@@ -40,10 +40,10 @@ const OVERLAPS_MAX: usize = 32;
 const OWNER_BYTES_MAX: usize = 1024;
 
 /// A request for a lock.
-pub(crate) struct WantedLock {
-    pub(crate) is_deep: bool,
-    pub(crate) is_shared: bool,
-    pub(crate) owner: String,
+pub struct WantedLock {
+    pub is_deep: bool,
+    pub is_shared: bool,
+    pub owner: String,
 }
 
 /// The effect of a request on a path.
@@ -110,7 +110,7 @@ impl Drive<'_> {
     }
 
     /// Locks a file or folder. A name that does not exist becomes an empty file, and the second result is then `true`.
-    pub(crate) async fn lock(
+    pub async fn lock(
         &self,
         at: &DriveLocation,
         (wanted, time): (WantedLock, Duration),
@@ -156,7 +156,7 @@ impl Drive<'_> {
     }
 
     /// Gives a lock of the caller a new end. Returns it with the number of levels by which its root is higher.
-    pub(crate) async fn refresh_lock(
+    pub async fn refresh_lock(
         &self,
         at: &DriveLocation,
         time: Duration,
@@ -181,7 +181,7 @@ impl Drive<'_> {
     }
 
     /// Ends a lock of the caller. People who may change all of a home or team folder can end any lock in it.
-    pub(crate) async fn unlock(&self, at: &DriveLocation, token: &str) -> Result<(), Error> {
+    pub async fn unlock(&self, at: &DriveLocation, token: &str) -> Result<(), Error> {
         let path = at.stored()?;
         let bucket = self.files.open(&path.bucket).await?;
         let ends_any = self.files.has_trash(&bucket).await?;

@@ -16,16 +16,16 @@
 //!
 //! `api::webdav` calls this module. It knows neither HTTP nor XML.
 
-pub(crate) mod change;
+pub mod change;
 mod chunks;
-pub(crate) mod conditions;
-pub(crate) mod content;
-pub(crate) mod entry;
-pub(crate) mod listing;
-pub(crate) mod locks;
+pub mod conditions;
+pub mod content;
+pub mod entry;
+pub mod listing;
+pub mod locks;
 mod mounts;
 mod place_names;
-pub(crate) mod properties;
+pub mod properties;
 
 use super::FileLayer;
 use super::OpenBucket;
@@ -42,11 +42,11 @@ use crate::s3::target::Target;
 use crate::store::Object;
 
 /// Element of an error with the name of the condition of WebDAV that it violates.
-pub(crate) const CONDITION: &str = "Condition";
+pub const CONDITION: &str = "Condition";
 
 /// A path in a drive.
 #[derive(Clone, Default)]
-pub(crate) struct DrivePath {
+pub struct DrivePath {
     names: Vec<String>,
     /// `true` in the tree of sync clients. It has no list of buckets, whose folders do not show their changes.
     is_sync: bool,
@@ -54,7 +54,7 @@ pub(crate) struct DrivePath {
 
 impl DrivePath {
     /// Returns the path with these names, or an error if one of them cannot be the name of a file.
-    pub(crate) fn new(names: Vec<String>, is_sync: bool) -> Result<Self, Error> {
+    pub fn new(names: Vec<String>, is_sync: bool) -> Result<Self, Error> {
         match names.iter().all(|name| names::is_valid(name)) {
             true => Ok(Self { names, is_sync }),
             false => Err(super::invalid(
@@ -83,7 +83,7 @@ struct BucketPath {
 
 /// The meaning of a path for one caller.
 #[derive(Clone)]
-pub(crate) struct DriveLocation {
+pub struct DriveLocation {
     path: DrivePath,
     is_person: bool,
     stored: Option<BucketPath>,
@@ -95,7 +95,7 @@ pub(crate) struct DriveLocation {
 
 impl DriveLocation {
     /// Returns bucket and key, for the access log.
-    pub(crate) fn target(&self) -> Option<Target> {
+    pub fn target(&self) -> Option<Target> {
         let BucketPath { bucket, stem } = self.stored.as_ref()?;
         Some(Target {
             bucket: BucketName::new(bucket.as_str()).ok(),
@@ -136,13 +136,14 @@ enum Occupant {
 }
 
 /// The drive of one caller, for one request.
-pub(crate) struct Drive<'a> {
+pub struct Drive<'a> {
     files: FileLayer<'a>,
 }
 
 impl Service {
     /// Opens the drive of the caller.
-    pub(crate) fn drive<'a>(&'a self, context: &'a RequestContext<'a>) -> Result<Drive<'a>, Error> {
+    #[doc(hidden)]
+    pub fn drive<'a>(&'a self, context: &'a RequestContext<'a>) -> Result<Drive<'a>, Error> {
         let caller = context.identity.caller().ok_or_else(|| Error::new(ErrorCode::AccessDenied))?;
         Ok(Drive { files: FileLayer { service: self, context, caller, _turn: None } })
     }
@@ -164,7 +165,7 @@ fn is_inside(path: &str, folder: &str) -> bool {
 
 impl Drive<'_> {
     /// Returns the time by which locks expire.
-    pub(crate) fn now(&self) -> Timestamp {
+    pub fn now(&self) -> Timestamp {
         self.files.store().now()
     }
 

@@ -43,7 +43,7 @@ pub(super) struct Mount {
 
 impl Drive<'_> {
     /// Returns what a path means for the caller. `is_person` is `false` for an access key.
-    pub(crate) async fn locate(&self, path: &DrivePath, is_person: bool) -> Result<DriveLocation, Error> {
+    pub async fn locate(&self, path: &DrivePath, is_person: bool) -> Result<DriveLocation, Error> {
         let located =
             |stored, list, is_mount| DriveLocation { path: path.clone(), is_person, stored, list, is_mount };
         let below = |BucketPath { bucket, stem }, rest: &[String]| {
@@ -79,7 +79,7 @@ impl Drive<'_> {
     }
 
     /// Returns what another path of the same request means.
-    pub(crate) async fn locate_beside(
+    pub async fn locate_beside(
         &self,
         at: &DriveLocation,
         path: &DrivePath,

@@ -33,10 +33,10 @@ const BYTES_MAX: usize = 2048 - 32;
 const ESCAPED: &AsciiSet = &CONTROLS.add(b' ').add(b'%').add(b',').add(b';');
 
 /// The name of a property, and its content as XML.
-pub(crate) type CustomProperty = (XmlName, String);
+pub type CustomProperty = (XmlName, String);
 
 /// One change of a property.
-pub(crate) enum PropertyChange {
+pub enum PropertyChange {
     Set(CustomProperty),
     Remove(XmlName),
     Date(Timestamp),
@@ -94,7 +94,7 @@ fn apply(metadata: &mut Vec<(String, String)>, changes: &[PropertyChange]) -> Re
 
 impl Drive<'_> {
     /// Makes all changes in one commit, which creates no version.
-    pub(crate) async fn change_properties(
+    pub async fn change_properties(
         &self,
         at: &DriveLocation,
         changes: &[PropertyChange],

@@ -33,10 +33,10 @@ use crate::policy::EvaluationContext;
 use crate::policy::arn::Arn;
 
 /// Name of the element that marks a document.
-pub(crate) const DIALECT: &str = "Dialect";
+pub const DIALECT: &str = "Dialect";
 
 /// Tag of a caller that is a service account of the root user: the name of that user. No tag of a client can begin so.
-pub(crate) const ROOT_NAME: &str = "aws:root-name";
+pub const ROOT_NAME: &str = "aws:root-name";
 
 /// Beginning of a document that this server has marked.
 const MARK: &str = r#"{"Dialect":"MinIO","#;
@@ -54,17 +54,17 @@ const SELF_SERVICE: [&str; 5] = [
 ];
 
 /// Returns the document with the mark.
-pub(crate) fn mark(text: &str) -> String {
+pub fn mark(text: &str) -> String {
     text.trim_start().strip_prefix('{').map_or_else(|| text.to_owned(), |rest| [MARK, rest].concat())
 }
 
 /// Returns the document as it was before [`mark`].
-pub(crate) fn unmark(text: &str) -> Cow<'_, str> {
+pub fn unmark(text: &str) -> Cow<'_, str> {
     text.strip_prefix(MARK).map_or(Cow::Borrowed(text), |rest| Cow::Owned(["{", rest].concat()))
 }
 
 /// Returns a document in one spelling. MinIO writes lists of texts in a random order.
-pub(crate) fn normalized(mut document: Value) -> Value {
+pub fn normalized(mut document: Value) -> Value {
     match &mut document {
         Value::Array(list) if list.iter().all(Value::is_string) => {
             list.sort_by(|one, other| one.as_str().cmp(&other.as_str()))
@@ -77,21 +77,21 @@ pub(crate) fn normalized(mut document: Value) -> Value {
 }
 
 /// Returns whether a stored document is a text with the mark, in any spelling.
-pub(crate) fn is_marked_form(stored: &str, text: &str) -> bool {
+pub fn is_marked_form(stored: &str, text: &str) -> bool {
     let read = |text: &str| serde_json::from_str(text).ok().map(normalized);
     stored.starts_with(MARK) && read(text).is_some_and(|document| read(&unmark(stored)) == Some(document))
 }
 
 /// Returns whether the policy of a service account stands for all permissions of its user. With a version, a policy without
 /// statements allows nothing.
-pub(crate) fn limits_nothing(policy: &Value) -> bool {
+pub fn limits_nothing(policy: &Value) -> bool {
     let is_empty =
         |value: &Value| value.is_null() || value == "" || value.as_array().is_some_and(Vec::is_empty);
     policy.is_null() || policy.as_object().is_some_and(|elements| elements.values().all(is_empty))
 }
 
 /// Marks an identity-based policy that a client of MinIO has sent. A document that only AWS's language can express stays as it is.
-pub(crate) fn adopt(text: &str) -> String {
+pub fn adopt(text: &str) -> String {
     let is_valid = |text: &str| PolicyDocument::parse(text, PolicyType::Identity).is_ok();
     let marked = mark(text);
     if !is_valid(&marked) && is_valid(text) { text.to_owned() } else { marked }

@@ -24,11 +24,11 @@ use crate::volume::PartName;
 
 /// Files of one blob on all volumes that answered.
 #[derive(Default)]
-pub(crate) struct BlobFiles(pub(crate) Vec<(VolumeId, PartName)>);
+pub struct BlobFiles(pub Vec<(VolumeId, PartName)>);
 
 impl BlobFiles {
     /// Returns the volumes with a copy, or with shards of this code. Each volume and each shard counts once.
-    pub(crate) fn holders(&self, code: Option<ErasureCode>) -> Vec<VolumeId> {
+    pub fn holders(&self, code: Option<ErasureCode>) -> Vec<VolumeId> {
         let (mut holders, mut indexes) = (Vec::new(), 0_u32);
         for (volume, name) in self.0.iter().filter(|(_, name)| name.code() == code) {
             let bit = name.shard.map_or(0, |shard| 1 << shard.index);
@@ -42,7 +42,7 @@ impl BlobFiles {
 
     /// Returns the number of copies that would survive as many lost volumes as the files of this code; 0 if they are too
     /// few to read the blob.
-    pub(crate) fn strength(&self, code: Option<ErasureCode>) -> usize {
+    pub fn strength(&self, code: Option<ErasureCode>) -> usize {
         (self.holders(code).len() + 1).saturating_sub(code.map_or(1, ErasureCode::needed))
     }
 
@@ -58,12 +58,12 @@ impl BlobFiles {
     }
 
     /// Returns the code with the greatest strength, or `None` if that is of copies.
-    pub(crate) fn strongest_code(&self) -> Option<ErasureCode> {
+    pub fn strongest_code(&self) -> Option<ErasureCode> {
         self.codes(None).into_iter().max_by_key(|code| self.strength(*code)).flatten()
     }
 
     /// Returns the location of the files of one code.
-    pub(crate) fn location(&self, code: Option<ErasureCode>, class: Option<VolumeClass>) -> BlobLocation {
+    pub fn location(&self, code: Option<ErasureCode>, class: Option<VolumeClass>) -> BlobLocation {
         let holder =
             |name: PartName| self.0.iter().find(|(_, other)| *other == name).map(|(volume, _)| *volume);
         let volumes = match code.zip(self.0.first()) {

@@ -24,14 +24,14 @@ mod sink;
 mod slot;
 mod volume_map;
 
-pub(crate) use locations::BlobFiles;
+pub use locations::BlobFiles;
 pub(in crate::store) use locations::files_at;
 pub(in crate::store) use metadata::LocalMetadata;
 pub(in crate::store) use open_blob::OpenBlob;
 pub(in crate::store) use parts::AT_ONCE_BYTES;
 pub(in crate::store) use parts::LocalPartFiles;
 pub(in crate::store) use pool::VolumePool;
-pub(crate) use recode::RecodeOutcome;
+pub use recode::RecodeOutcome;
 pub(in crate::store) use repair::RepairRequest;
 pub(in crate::store) use repair::temporary_id;
 pub(in crate::store) use scrub::FileVerdict;

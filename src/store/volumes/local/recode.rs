@@ -44,7 +44,7 @@ const FREE_DIVISOR: u64 = 50;
 
 /// Result of recoding a blob.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum RecodeOutcome {
+pub enum RecodeOutcome {
     /// The blob was converted. Contains the length of its payload.
     Converted(u64),
     /// The blob needs no change, or was deleted.

@@ -22,7 +22,7 @@ use crate::volume::capacity;
 
 /// Reason why labels were not changed.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum LabelError {
+pub enum LabelError {
     /// Too few volumes would be left for part files or for metadata.
     #[error("{0}")]
     Refused(String),
@@ -32,20 +32,20 @@ pub(crate) enum LabelError {
 
 /// Volumes that share new blobs, and the space that they give.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct PoolStatus {
+pub struct PoolStatus {
     /// `None` if classes are not in effect.
-    pub(crate) class: Option<VolumeClass>,
-    pub(crate) volumes: usize,
+    pub class: Option<VolumeClass>,
+    pub volumes: usize,
     /// Number of data shards of long blobs; 1 for copies.
-    pub(crate) data_shards: u8,
+    pub data_shards: u8,
     /// Number of parity shards, or of copies after the first.
-    pub(crate) parity: u8,
+    pub parity: u8,
     /// Bytes of content that fit into the empty volumes.
-    pub(crate) usable_bytes: u64,
+    pub usable_bytes: u64,
     /// Bytes of content that still fit.
-    pub(crate) free_bytes: u64,
+    pub free_bytes: u64,
     /// Bytes for part files on each volume.
-    pub(crate) sizes: Vec<u64>,
+    pub sizes: Vec<u64>,
 }
 
 /// The file system of a volume.
@@ -140,23 +140,27 @@ impl MembershipService {
 
 impl Volumes<'_> {
     /// Returns the role and the class of a volume.
-    pub(crate) fn label(self, id: VolumeId) -> VolumeLabel {
+    #[doc(hidden)]
+    pub fn label(self, id: VolumeId) -> VolumeLabel {
         self.store.local_volumes.members().rules().labels.get(id)
     }
 
     /// Returns the number of parity shards of new blobs; 0 without erasure coding.
-    pub(crate) fn parity(self) -> u8 {
+    #[doc(hidden)]
+    pub fn parity(self) -> u8 {
         self.store.local_volumes.members().rules().parity
     }
 
     /// Changes the labels of some volumes together. Jobs then move part files and metadata replicas.
-    pub(crate) async fn set_labels(self, labels: Vec<(VolumeId, VolumeLabel)>) -> Result<(), LabelError> {
+    #[doc(hidden)]
+    pub async fn set_labels(self, labels: Vec<(VolumeId, VolumeLabel)>) -> Result<(), LabelError> {
         let change = self.service()?.run(move |membership| Ok(membership.set_labels(&labels)))?;
         change.answer().await.map_err(MembershipError::from)??
     }
 
     /// Returns the pools, that of SSDs first. This waits for no disk.
-    pub(crate) fn pools(self) -> Vec<PoolStatus> {
+    #[doc(hidden)]
+    pub fn pools(self) -> Vec<PoolStatus> {
         let members = self.store.local_volumes.members();
         let disk = |(slot, size): &(Arc<VolumeSlot>, u64)| VolumeDisk {
             volume: slot.id(),

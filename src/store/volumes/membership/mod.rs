@@ -58,8 +58,8 @@ use watch::VolumePresence;
 
 pub use crate::volume::VolumeState;
 pub use error::MembershipError;
-pub(crate) use labels::LabelError;
-pub(crate) use labels::PoolStatus;
+pub use labels::LabelError;
+pub use labels::PoolStatus;
 pub use status::VolumeHealth;
 pub use status::VolumeStatus;
 
@@ -189,7 +189,8 @@ impl<'a> Volumes<'a> {
     }
 
     /// Adds a file that each volume gets before it votes, like [`DiscoveredVolumes::private_file`].
-    pub(crate) fn give_to_new_voters(self, file: PrivateFile) {
+    #[doc(hidden)]
+    pub fn give_to_new_voters(self, file: PrivateFile) {
         if let Some(service) = &self.store.membership_service {
             service.membership.private_files.lock().push(Arc::new(file));
         }
@@ -204,12 +205,14 @@ impl<'a> Volumes<'a> {
     }
 
     /// Returns the device number of a volume's file system; `None` if it is unknown or the volume is absent.
-    pub(crate) fn device(self, id: VolumeId) -> Option<String> {
+    #[doc(hidden)]
+    pub fn device(self, id: VolumeId) -> Option<String> {
         self.store.local_volumes.members().slot(id)?.volume()?.device().map(str::to_owned)
     }
 
     /// Returns a sentence for each volume that lay inside the data of a MinIO server when it was opened.
-    pub(crate) fn inside_minio(self) -> Vec<String> {
+    #[doc(hidden)]
+    pub fn inside_minio(self) -> Vec<String> {
         let members = self.store.local_volumes.members();
         let present = members.slots().iter().filter_map(|slot| slot.volume());
         let dangers = present.filter_map(|volume| {
@@ -245,7 +248,8 @@ impl<'a> Volumes<'a> {
     }
 
     /// The same for a volume with a role or a class.
-    pub(crate) async fn add_labelled(
+    #[doc(hidden)]
+    pub async fn add_labelled(
         self,
         path: &Path,
         label: VolumeLabel,

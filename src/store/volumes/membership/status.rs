@@ -44,7 +44,8 @@ impl VolumeHealth {
     }
 
     /// Returns whether the volume can be read and written.
-    pub(crate) const fn is_usable(self) -> bool {
+    #[doc(hidden)]
+    pub const fn is_usable(self) -> bool {
         matches!(self, Self::Healthy | Self::Suspect)
     }
 }
