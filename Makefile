@@ -49,7 +49,7 @@ test-all:
 	@$(environment) && tests/run.sh $(or $(ARGS),test extra)
 
 select:
-	@$(environment) && cargo test --locked --features failpoints,select,hdfs --lib --test it -- select $(ARGS)
+	@$(environment) && cargo test --locked --workspace --features failpoints,select,hdfs --lib --test it -- select $(ARGS)
 
 conformance:
 	@$(quick) && conformance/run.sh $(ARGS)

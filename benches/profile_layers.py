@@ -51,10 +51,10 @@ NAMES = [
     (RUNTIME, r"^<?(tokio|mio|futures|crossbeam|parking_lot|socket2)|\bas (tokio|futures)"),
 ]
 
-OURS = re.compile(r"\bholdall::(\w+)(?:::(\w+))?")
-SOURCES = pathlib.Path(__file__).resolve().parent.parent / "src"
-MODULES = "|".join(sorted(module.name for module in SOURCES.iterdir() if module.is_dir()))
-OUR_FILE = re.compile(rf"(?:^|/)(src/(?:{MODULES})/(?:[\w.-]+/)*[\w.-]+\.rs)$")
+OURS = re.compile(r"\bholdall(?:_\w+)?::(\w+)(?:::(\w+))?")
+ROOT = pathlib.Path(__file__).resolve().parent.parent
+MODULES = "|".join(sorted({module.name for module in [*ROOT.glob("src/*"), *ROOT.glob("crates/*/src/*")] if module.is_dir()}))
+OUR_FILE = re.compile(rf"(?:^|/)((?:crates/\w+/)?src/(?:{MODULES})/(?:[\w.-]+/)*[\w.-]+\.rs)$")
 CRATE_FILE = re.compile(r"/registry/src/[^/]+/([\w-]+?)-\d[^/]*/")
 
 # A function in a stack. `path` is empty if its source file is unknown.
@@ -80,7 +80,7 @@ def layer_of_frame(frame):
     """Returns the layer of a user-space function; None if its time counts for the caller."""
     ours = our_file(frame.path)
     if ours:
-        parts = ours.split("/")
+        parts = ours[ours.index("src/"):].split("/")
         if parts[1:4] == ["store", "blobs", "md5"]:
             return MD5
         return layer_of_module(parts[1], parts[2])

@@ -1,6 +1,11 @@
 # A small image with the one binary. Build from the root of the repository: `make image`.
 # With `--build-context build=FOLDER`, it takes the finished FOLDER/programs/amd64/holdall or FOLDER/programs/arm64/holdall.
 ARG RUST_VERSION=1.95
+FROM docker.io/library/rust:${RUST_VERSION}-bookworm AS manifests
+# The internal crates without their code, which cargo needs to find the sources of RocksDB.
+COPY crates /source/crates
+RUN for crate in /source/crates/*; do rm -r "$crate/src" && mkdir "$crate/src" && touch "$crate/src/lib.rs"; done
+
 FROM docker.io/library/rust:${RUST_VERSION}-bookworm AS build
 
 WORKDIR /source
@@ -10,10 +15,12 @@ RUN apt-get update \
 # RocksDB first: its layer changes only with its version.
 COPY Cargo.toml Cargo.lock ./
 COPY setup ./setup
+COPY --from=manifests /source/crates ./crates
 # The manifest names a test by its path.
 RUN mkdir -p src tests/crash && touch src/lib.rs && echo 'fn main() {}' | tee src/main.rs > tests/crash/main.rs \
     && HOLDALL_CACHE=/cache setup/rocksdb.sh > /rocksdb.env
 COPY src ./src
+COPY crates ./crates
 COPY docs/openapi.json ./docs/
 ARG TARGETARCH
 RUN . /rocksdb.env && cargo build --release --locked --features select,hdfs \

@@ -4,8 +4,6 @@
 //! after `crate::`, no globs, no `super::super`. Comments and the contents of strings are removed before the search.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "tests")]
 
-#[path = "tidy/compat.rs"]
-mod compat;
 #[path = "tidy/gateway.rs"]
 mod gateway;
 #[path = "tidy/homes.rs"]
@@ -18,6 +16,8 @@ mod security;
 mod terminal;
 #[path = "tidy/time.rs"]
 mod time;
+#[path = "tidy/workspace.rs"]
+mod workspace;
 
 use std::fmt::Write as _;
 use std::fs;
@@ -83,7 +83,7 @@ const SYNCHRONOUS: [&str; 10] =
 /// Asynchronous code in these modules: the client of a database on other machines, and the timer.
 const ASYNCHRONOUS: [&str; 2] = ["meta/sql/", "sys/timer/"];
 
-/// Folder of the released paths. A module re-exports its own with one glob, which the other rules do not see.
+/// Folder of the released paths.
 const COMPAT: &str = "src/compat/";
 
 /// Maximum number of lines in a source file.
@@ -109,7 +109,7 @@ const REGISTRIES: [&str; 8] = [
 ];
 
 /// Folders whose comments are checked for plain language.
-const PLAIN_LANGUAGE: [&str; 3] = ["benches/", "src/", "tests/"];
+const PLAIN_LANGUAGE: [&str; 4] = ["benches/", "crates/", "src/", "tests/"];
 
 /// Words that must not begin a comment. A comment on a type begins with a noun, a comment on a function with a verb
 /// such as "Returns", and a comment on a boolean field with "`true` if".
@@ -165,7 +165,7 @@ fn files_are_short_and_have_clear_names() {
             problems.push(format!("{path}: {lines} lines, the cap is {cap}"));
         }
         for part in path.split('/').map(|part| part.split('.').next().unwrap_or(part)) {
-            if path.starts_with("src/") && VAGUE_NAMES.contains(&part) {
+            if in_package(&path).starts_with("src/") && VAGUE_NAMES.contains(&part) {
                 problems.push(format!("{path}: the name '{part}' does not describe the content"));
             }
         }
@@ -223,6 +223,7 @@ fn every_rule_can_fail() {
         ranks("src/jobs/scrub.rs", "use crate::ops::Error;"),
         ranks("src/meta/db.rs", "fn f() -> crate::store::Error {}"),
         ranks("src/volume/format.rs", "use crate::s3::name::ObjectKey;"),
+        ranks("src/server/mod.rs", "use holdall_front::cli::Args;"),
         ranks("src/wardrobe/mod.rs", "fn f() {}"),
         ranks("src/base/id.rs", "use crate::sys::clock::Clock;"),
         homes("src/store/commit.rs", "use rocksdb::DB;"),
@@ -259,11 +260,16 @@ fn ranks(path: &str, code: &str) -> Vec<String> {
         return vec![format!("{path}: {module} has no rank")];
     };
     let mut problems = Vec::new();
-    for (at, _) in code.match_indices("crate::") {
+    // The program names the modules of the internal crates as `holdall_store::store`.
+    for (at, start) in code.match_indices("crate::").chain(code.match_indices("holdall_")) {
         if code[..at].ends_with(|before: char| before.is_alphanumeric() || before == '_' || before == '$') {
             continue;
         }
-        let rest = &code[at + "crate::".len()..];
+        let rest = if start == "crate::" {
+            &code[at + start.len()..]
+        } else {
+            code[at..].split_once("::").unwrap_or_default().1
+        };
         let target = rest.split(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap_or_default();
         let Some(other) = rank(target) else { continue };
         if target != module && other >= own {
@@ -373,8 +379,18 @@ fn machine_paths(path: &str, text: &str) -> Vec<String> {
 /// Finds paths in backquotes and relative links to files that do not exist.
 fn dead_names(path: &str, text: &str) -> Vec<String> {
     let folder = Path::new(path).parent().unwrap_or_else(|| Path::new(""));
-    let tops =
-        ["src/", "tests/", "docs/", "setup/", "conformance/", "s3-tests/", "benches/", "docker/", "deploy/"];
+    let tops = [
+        "src/",
+        "crates/",
+        "tests/",
+        "docs/",
+        "setup/",
+        "conformance/",
+        "s3-tests/",
+        "benches/",
+        "docker/",
+        "deploy/",
+    ];
     let quoted =
         text.split('`').skip(1).step_by(2).filter(|name| tops.iter().any(|top| name.starts_with(top)));
     // Shell commands and patterns are no paths.
@@ -512,24 +528,34 @@ fn root() -> PathBuf {
 /// Returns all sources of the product without tests: path from the root, and text.
 fn sources() -> Vec<(String, String)> {
     let mut files = tree(&root(), &["rs"]);
-    files.retain(|(path, _)| path.starts_with("src/") && !is_unit_test(path));
+    files.retain(|(path, _)| in_package(path).starts_with("src/") && !is_unit_test(path));
     assert!(files.len() > 50, "the walk found {} sources", files.len());
     files
 }
 
 /// Returns whether a file has unit tests or their fixtures.
 fn is_unit_test(path: &str) -> bool {
-    let has_name = ["_tests.rs", "/tests.rs", "/fixture.rs"].iter().any(|end| path.ends_with(end));
+    let has_name =
+        ["_tests.rs", "/tests.rs", "/fixture.rs", "/fuzzing.rs"].iter().any(|end| path.ends_with(end));
     !path.starts_with("tests/") && (has_name || path.contains("/tests/") || path.contains("/fixture/"))
 }
 
+/// Applies a rule to the code of each source. The rule gets the path within the package, such as `src/store/mod.rs`.
 fn each_source(rule: impl Fn(&str, &str) -> Vec<String>) -> Vec<String> {
-    sources().iter().flat_map(|(path, text)| rule(path, &without_released_paths(&blank(text)))).collect()
+    let apply = |(path, text): &(String, String)| {
+        let found = rule(in_package(path), &without_released_paths(&blank(text)));
+        found.into_iter().map(|problem| problem.replacen(in_package(path), path, 1)).collect::<Vec<_>>()
+    };
+    sources().iter().flat_map(apply).collect()
+}
+
+/// Returns a path without the folder of an internal crate.
+fn in_package(path: &str) -> &str {
+    path.strip_prefix("crates/").and_then(|below| below.split_once('/')).map_or(path, |(_, rest)| rest)
 }
 
 fn without_released_paths(code: &str) -> String {
-    let is_glob = |line: &str| line.starts_with("pub use crate::compat::") && line.ends_with("::*;");
-    code.lines().filter(|line| !is_glob(line)).collect::<Vec<_>>().join("\n")
+    code.lines().filter(|line| !line.starts_with("pub use crate::compat::")).collect::<Vec<_>>().join("\n")
 }
 
 /// Returns the text files below `directory` with one of these extensions, or with any: path from the root, and text.

@@ -5,4 +5,4 @@ work=${CONFORMANCE_CLIENTS:?}/console/${name:?}
 rm -rf "$work"
 mkdir -p "$work"
 cp -r "$home"/conformance/console/*.mjs "$home"/conformance/console/*.json "$home/conformance/console/checks" "$work/"
-cp -r "$home/src/console/page" "$work/page"
+cp -r "$home/crates/front/src/console/page" "$work/page"

@@ -3,15 +3,16 @@
 import pathlib
 import re
 
-SOURCE = pathlib.Path(__file__).resolve().parents[2] / "src"
+CRATES = pathlib.Path(__file__).resolve().parents[2] / "crates"
 METHODS = ("GET", "PUT", "POST", "DELETE")
 
 
 def search(file: str, pattern: str) -> list[tuple[str, ...]]:
     """Returns the groups of all matches. A table that has moved or has a new form ends the program."""
-    found = [match.groups() for match in re.finditer(pattern, (SOURCE / file).read_text(), re.MULTILINE | re.DOTALL)]
+    [source] = CRATES.glob(f"*/src/{file}")
+    found = [match.groups() for match in re.finditer(pattern, source.read_text(), re.MULTILINE | re.DOTALL)]
     if not found:
-        raise SystemExit(f"src/{file} has no routes that match {pattern}")
+        raise SystemExit(f"{source} has no routes that match {pattern}")
     return found
 
 

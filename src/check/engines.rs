@@ -8,15 +8,15 @@ use futures_util::stream;
 use serde::Serialize;
 
 use super::ProgressReporter;
-use crate::config::Loaded;
 use crate::server::Error;
 use crate::server::engines;
-use crate::store;
-use crate::store::DamagedPart;
-use crate::store::PartVerdict;
-use crate::store::RowFindings;
-use crate::store::Store;
-use crate::store::Throttle;
+use holdall_core::config::Loaded;
+use holdall_store::store;
+use holdall_store::store::DamagedPart;
+use holdall_store::store::PartVerdict;
+use holdall_store::store::RowFindings;
+use holdall_store::store::Store;
+use holdall_store::store::Throttle;
 
 /// References read at once, and parts that are read in parallel.
 const BATCH: usize = 1000;

@@ -4,12 +4,12 @@
 
 use std::sync::Arc;
 
-use crate::base::BlobId;
-use crate::store::BlobFiles;
-use crate::volume::Error;
-use crate::volume::PartName;
-use crate::volume::ShardId;
-use crate::volume::Volume;
+use holdall_core::base::BlobId;
+use holdall_engines::volume::Error;
+use holdall_engines::volume::PartName;
+use holdall_engines::volume::ShardId;
+use holdall_engines::volume::Volume;
+use holdall_store::store::BlobFiles;
 
 /// Part files of one volume that are opened in parallel. A disk answers several small reads in the time of
 /// one.

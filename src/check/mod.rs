@@ -30,9 +30,9 @@ mod rows;
 mod tally;
 pub mod vote;
 
-use crate::config::Config;
 use crate::server::Error;
-use crate::volume::Volume;
+use holdall_core::config::Config;
+use holdall_engines::volume::Volume;
 
 use blobs::BlobCheck;
 use findings::Findings;
@@ -128,7 +128,7 @@ fn check_replica(
     report: &mut Report,
     options: Options,
     progress: &dyn ProgressReporter,
-) -> Result<Findings, crate::meta::Error> {
+) -> Result<Findings, holdall_engines::meta::Error> {
     report.volumes = opened.volumes.iter().map(|volume| summary(volume)).collect();
     let findings = Findings::new(options.examples_max);
     let mut rows = RowCheck::new(&replica.meta, options.deep, progress, findings);

@@ -5,18 +5,18 @@ use std::path::Path;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use crate::base::DeploymentId;
 use crate::server::Error;
 use crate::server::observe::absolute_path;
 use crate::server::plan::PlanError;
-use crate::store::METADATA;
-use crate::sys::disk::Disk;
-use crate::sys::disk::FileLock;
-use crate::sys::disk::RealDisk;
-use crate::volume::Roster;
-use crate::volume::Volume;
-use crate::volume::VolumeErrorKind;
-use crate::volume::VolumeState;
+use holdall_core::base::DeploymentId;
+use holdall_core::sys::disk::Disk;
+use holdall_core::sys::disk::FileLock;
+use holdall_core::sys::disk::RealDisk;
+use holdall_engines::volume::Roster;
+use holdall_engines::volume::Volume;
+use holdall_engines::volume::VolumeErrorKind;
+use holdall_engines::volume::VolumeState;
+use holdall_store::store::METADATA;
 
 /// The volumes of a deployment, locked for a check.
 pub(super) struct LockedDeployment {

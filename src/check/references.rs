@@ -2,25 +2,25 @@
 
 use md5::Digest as _;
 
-use crate::base::BlobId;
-use crate::base::Md5Digest;
-use crate::base::VersionId;
-use crate::crypto::sealed_bytes;
-use crate::meta::ColumnFamily;
-use crate::meta::Error;
-use crate::meta::OfflineDatabase;
-use crate::meta::ParsedKey;
-use crate::meta::Row;
-use crate::meta::RowKey;
-use crate::meta::keys;
-use crate::meta::records::Layout;
-use crate::meta::records::Object;
-use crate::meta::records::Part;
-use crate::meta::records::PartBody;
-use crate::meta::records::PartEntry;
-use crate::meta::records::decode_manifest;
-use crate::s3::etag::ETag;
-use crate::store::Cipher;
+use holdall_core::base::BlobId;
+use holdall_core::base::Md5Digest;
+use holdall_core::base::VersionId;
+use holdall_core::crypto::sealed_bytes;
+use holdall_core::s3::etag::ETag;
+use holdall_engines::meta::ColumnFamily;
+use holdall_engines::meta::Error;
+use holdall_engines::meta::OfflineDatabase;
+use holdall_engines::meta::ParsedKey;
+use holdall_engines::meta::Row;
+use holdall_engines::meta::RowKey;
+use holdall_engines::meta::keys;
+use holdall_engines::meta::records::Layout;
+use holdall_engines::meta::records::Object;
+use holdall_engines::meta::records::Part;
+use holdall_engines::meta::records::PartBody;
+use holdall_engines::meta::records::PartEntry;
+use holdall_engines::meta::records::decode_manifest;
+use holdall_store::store::Cipher;
 
 /// Referenced bytes, with the expected length and MD5.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -8,15 +8,15 @@ use super::ProgressReporter;
 use super::findings::FindingKind;
 use super::findings::Findings;
 use super::report::ReplicaSummary;
-use crate::base::DeploymentId;
-use crate::meta::ColumnFamily;
-use crate::meta::Error;
-use crate::meta::OfflineDatabase;
-use crate::meta::RowKey;
-use crate::meta::Rows;
-use crate::meta::awaits_rebuild;
-use crate::meta::keys;
-use crate::meta::records::Commit;
+use holdall_core::base::DeploymentId;
+use holdall_engines::meta::ColumnFamily;
+use holdall_engines::meta::Error;
+use holdall_engines::meta::OfflineDatabase;
+use holdall_engines::meta::RowKey;
+use holdall_engines::meta::Rows;
+use holdall_engines::meta::awaits_rebuild;
+use holdall_engines::meta::keys;
+use holdall_engines::meta::records::Commit;
 
 /// Maximum number of differences between two replicas that are described. Further ones are only counted.
 const DIFFERENCES_NAMED_MAX: u64 = 1000;

@@ -10,12 +10,12 @@ use super::references::RowReferences;
 use super::references::md5_of;
 use super::rows::RowCheck;
 use super::tally::DifferingCells;
-use crate::meta::ColumnFamily;
-use crate::meta::Error;
-use crate::meta::ParsedKey;
-use crate::meta::RowKey;
-use crate::meta::keys;
-use crate::volume::Volume;
+use holdall_engines::meta::ColumnFamily;
+use holdall_engines::meta::Error;
+use holdall_engines::meta::ParsedKey;
+use holdall_engines::meta::RowKey;
+use holdall_engines::meta::keys;
+use holdall_engines::volume::Volume;
 
 /// Cells in which the tallies differ.
 struct Differences {

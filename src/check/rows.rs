@@ -17,54 +17,54 @@ use super::references::RowReferences;
 use super::references::md5_of;
 use super::report::Counts;
 use super::tally::Tally;
-use crate::base::BlobId;
-use crate::base::BucketId;
-use crate::base::UploadId;
-use crate::base::printable;
-use crate::meta::ColumnFamily;
-use crate::meta::Error;
-use crate::meta::OfflineDatabase;
-use crate::meta::ParsedKey;
-use crate::meta::Row;
-use crate::meta::RowKey;
-use crate::meta::keys;
-use crate::meta::keys::identity;
-use crate::meta::keys::trash::TrashKey;
-use crate::meta::records::AccessKey;
-use crate::meta::records::AccessKeyUse;
-use crate::meta::records::Account;
-use crate::meta::records::AccountName;
-use crate::meta::records::AccountPublicAccess;
-use crate::meta::records::AwaitedId;
-use crate::meta::records::BlobLocation;
-use crate::meta::records::Bucket;
-use crate::meta::records::CredentialState;
-use crate::meta::records::Empty;
-use crate::meta::records::EndedUpload;
-use crate::meta::records::ExternalUser;
-use crate::meta::records::Group;
-use crate::meta::records::ImportOrigin;
-use crate::meta::records::Invitation;
-use crate::meta::records::LifecycleTask;
-use crate::meta::records::Login;
-use crate::meta::records::ManagedPolicy;
-use crate::meta::records::Object;
-use crate::meta::records::OidcProvider;
-use crate::meta::records::Part;
-use crate::meta::records::PasswordPolicy;
-use crate::meta::records::PrincipalIds;
-use crate::meta::records::QuotaCharge;
-use crate::meta::records::Record;
-use crate::meta::records::Role;
-use crate::meta::records::ShareLink;
-use crate::meta::records::ShareLinkUse;
-use crate::meta::records::TrashedBucket;
-use crate::meta::records::Upload;
-use crate::meta::records::Usage;
-use crate::meta::records::UsageHistory;
-use crate::meta::records::User;
-use crate::meta::records::VolumeLabels;
-use crate::s3::name::ObjectKey;
+use holdall_core::base::BlobId;
+use holdall_core::base::BucketId;
+use holdall_core::base::UploadId;
+use holdall_core::base::printable;
+use holdall_core::s3::name::ObjectKey;
+use holdall_engines::meta::ColumnFamily;
+use holdall_engines::meta::Error;
+use holdall_engines::meta::OfflineDatabase;
+use holdall_engines::meta::ParsedKey;
+use holdall_engines::meta::Row;
+use holdall_engines::meta::RowKey;
+use holdall_engines::meta::keys;
+use holdall_engines::meta::keys::identity;
+use holdall_engines::meta::keys::trash::TrashKey;
+use holdall_engines::meta::records::AccessKey;
+use holdall_engines::meta::records::AccessKeyUse;
+use holdall_engines::meta::records::Account;
+use holdall_engines::meta::records::AccountName;
+use holdall_engines::meta::records::AccountPublicAccess;
+use holdall_engines::meta::records::AwaitedId;
+use holdall_engines::meta::records::BlobLocation;
+use holdall_engines::meta::records::Bucket;
+use holdall_engines::meta::records::CredentialState;
+use holdall_engines::meta::records::Empty;
+use holdall_engines::meta::records::EndedUpload;
+use holdall_engines::meta::records::ExternalUser;
+use holdall_engines::meta::records::Group;
+use holdall_engines::meta::records::ImportOrigin;
+use holdall_engines::meta::records::Invitation;
+use holdall_engines::meta::records::LifecycleTask;
+use holdall_engines::meta::records::Login;
+use holdall_engines::meta::records::ManagedPolicy;
+use holdall_engines::meta::records::Object;
+use holdall_engines::meta::records::OidcProvider;
+use holdall_engines::meta::records::Part;
+use holdall_engines::meta::records::PasswordPolicy;
+use holdall_engines::meta::records::PrincipalIds;
+use holdall_engines::meta::records::QuotaCharge;
+use holdall_engines::meta::records::Record;
+use holdall_engines::meta::records::Role;
+use holdall_engines::meta::records::ShareLink;
+use holdall_engines::meta::records::ShareLinkUse;
+use holdall_engines::meta::records::TrashedBucket;
+use holdall_engines::meta::records::Upload;
+use holdall_engines::meta::records::Usage;
+use holdall_engines::meta::records::UsageHistory;
+use holdall_engines::meta::records::User;
+use holdall_engines::meta::records::VolumeLabels;
 
 /// Results of the check of one metadata replica.
 pub(super) struct RowCheck<'a> {
@@ -374,7 +374,7 @@ impl<'a> RowCheck<'a> {
         let Some(ParsedKey::System(name)) = parsed else { return Ok(()) };
         match name.split('/').next() {
             Some("usage-history") => drop(self.decode::<UsageHistory>(row)),
-            Some("daily-totals") => drop(self.decode::<crate::meta::records::DailyTotals>(row)),
+            Some("daily-totals") => drop(self.decode::<holdall_engines::meta::records::DailyTotals>(row)),
             Some("credential") => drop(self.decode::<CredentialState>(row)),
             Some("imported") => drop(self.decode::<ImportOrigin>(row)),
             Some("external") => drop(self.decode::<ExternalUser>(row)),
@@ -385,15 +385,15 @@ impl<'a> RowCheck<'a> {
                 let trashed = self.decode::<TrashedBucket>(row);
                 self.deleted_buckets.extend(trashed.map(|trashed| trashed.bucket.id));
             }
-            Some("share") => drop(self.decode::<crate::meta::records::FileShare>(row)),
-            Some("shared-path") => drop(self.decode::<crate::meta::records::SharedPath>(row)),
-            Some("file-locks") => drop(self.decode::<crate::meta::records::DriveLocks>(row)),
-            Some("app-grant") => drop(self.decode::<crate::meta::records::AppGrant>(row)),
+            Some("share") => drop(self.decode::<holdall_engines::meta::records::FileShare>(row)),
+            Some("shared-path") => drop(self.decode::<holdall_engines::meta::records::SharedPath>(row)),
+            Some("file-locks") => drop(self.decode::<holdall_engines::meta::records::DriveLocks>(row)),
+            Some("app-grant") => drop(self.decode::<holdall_engines::meta::records::AppGrant>(row)),
             Some("people") if name.split('/').nth(2) == Some("app-passwords") => {
-                drop(self.decode::<crate::meta::records::AppPasswords>(row))
+                drop(self.decode::<holdall_engines::meta::records::AppPasswords>(row))
             }
             Some("people") if name.split('/').nth(2) == Some("place-names") => {
-                drop(self.decode::<crate::meta::records::PlaceNames>(row))
+                drop(self.decode::<holdall_engines::meta::records::PlaceNames>(row))
             }
             Some("awaited") => drop(self.decode::<AwaitedId>(row)),
             Some("charge") => {

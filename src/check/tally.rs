@@ -9,7 +9,7 @@ use std::hash::DefaultHasher;
 use std::hash::Hash;
 use std::hash::Hasher as _;
 
-use crate::base::BlobId;
+use holdall_core::base::BlobId;
 
 /// Number of cells: they need 2 MiB, and each contains one 65,536th of the items.
 const CELLS: usize = 1 << 16;

@@ -14,13 +14,13 @@ use super::open;
 use super::open::LockedDeployment;
 use super::replicas;
 use super::replicas::Replica;
-use crate::base::VolumeId;
-use crate::config::Config;
 use crate::server::Error;
 use crate::server::observe::absolute_path;
-use crate::store::METADATA;
-use crate::sys::disk::Disk as _;
-use crate::sys::disk::RealDisk;
+use holdall_core::base::VolumeId;
+use holdall_core::config::Config;
+use holdall_core::sys::disk::Disk as _;
+use holdall_core::sys::disk::RealDisk;
+use holdall_store::store::METADATA;
 
 /// Result of making one replica the only voter.
 #[derive(Debug, Clone, Serialize)]

@@ -8,10 +8,10 @@ use super::remote::AdminClient;
 use super::remote::RemoteArgs;
 use super::terminal::Lines;
 use super::terminal::say;
-use crate::api::admin::identity::wire::Account;
-use crate::api::admin::identity::wire::AccountNames;
-use crate::api::admin::identity::wire::Accounts;
-use crate::auth::sign::encoded;
+use holdall_core::auth::sign::encoded;
+use holdall_front::api::admin::identity::wire::Account;
+use holdall_front::api::admin::identity::wire::AccountNames;
+use holdall_front::api::admin::identity::wire::Accounts;
 
 /// Manage the accounts of a running server
 #[derive(Debug, Args)]

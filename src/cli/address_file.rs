@@ -8,11 +8,11 @@
 use std::net::SocketAddr;
 use std::path::Path;
 
-use crate::config::Loaded;
 use crate::server::RunningServer;
 use crate::server::banner::reachable;
-use crate::sys::disk::read_text_file;
-use crate::sys::disk::replace_private_file;
+use holdall_core::config::Loaded;
+use holdall_core::sys::disk::read_text_file;
+use holdall_core::sys::disk::replace_private_file;
 
 /// Writes the file, if the settings name one. The server also works without it.
 pub(super) fn write(loaded: &Loaded, running: &RunningServer) {

@@ -9,8 +9,8 @@ use super::remote::AdminClient;
 use super::remote::RemoteArgs;
 use super::terminal::say;
 use super::terminal::say_aside;
-use crate::api::admin::identity::wire::Applied;
-use crate::config::setup_file::SetupFile;
+use holdall_core::config::setup_file::SetupFile;
+use holdall_front::api::admin::identity::wire::Applied;
 
 /// Create or update accounts, policies, groups, users, keys, buckets and event targets from a file
 #[derive(Debug, Args)]

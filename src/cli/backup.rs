@@ -18,21 +18,21 @@ use super::restore::follow;
 use super::restore::report_obstacle;
 use super::terminal::Lines;
 use super::terminal::say_aside;
-use crate::api::admin::recovery::wire::BackupDocument;
-use crate::api::admin::recovery::wire::BackupPlanDocument;
-use crate::api::admin::recovery::wire::BackupPlanList;
-use crate::api::admin::recovery::wire::NewBackup;
-use crate::api::admin::recovery::wire::NewBucketRestore;
 use crate::cli::human;
 use crate::cli::settings;
-use crate::config;
 use crate::server;
-use crate::store::backup::repository::Repository;
-use crate::store::backup::target::BackupTarget;
-use crate::store::records::BackupPlan;
-use crate::store::restore::RecoveryError;
-use crate::sys::machine::Machine;
-use crate::sys::timer;
+use holdall_core::config;
+use holdall_core::sys::machine::Machine;
+use holdall_core::sys::timer;
+use holdall_front::api::admin::recovery::wire::BackupDocument;
+use holdall_front::api::admin::recovery::wire::BackupPlanDocument;
+use holdall_front::api::admin::recovery::wire::BackupPlanList;
+use holdall_front::api::admin::recovery::wire::NewBackup;
+use holdall_front::api::admin::recovery::wire::NewBucketRestore;
+use holdall_store::store::backup::repository::Repository;
+use holdall_store::store::backup::target::BackupTarget;
+use holdall_store::store::records::BackupPlan;
+use holdall_store::store::restore::RecoveryError;
 
 /// Save a running deployment to a folder or to a bucket of another server, and restore it
 #[derive(Args)]

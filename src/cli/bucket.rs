@@ -15,16 +15,16 @@ use super::remote::RemoteArgs;
 use super::terminal;
 use super::terminal::Lines;
 use super::terminal::say;
-use crate::api::admin::compression::CompressionChange;
-use crate::api::admin::compression::CompressionChoice;
-use crate::api::admin::compression::CompressionStatus;
-use crate::api::admin::wire::Bucket;
-use crate::api::admin::wire::Buckets;
-use crate::api::admin::wire::LifecyclePreview;
-use crate::api::admin::wire::LifecyclePreviewRequest;
-use crate::api::admin::wire::PreviewedLifecycleAction;
-use crate::api::admin::wire::Quota;
-use crate::auth::sign::encoded;
+use holdall_core::auth::sign::encoded;
+use holdall_front::api::admin::compression::CompressionChange;
+use holdall_front::api::admin::compression::CompressionChoice;
+use holdall_front::api::admin::compression::CompressionStatus;
+use holdall_front::api::admin::wire::Bucket;
+use holdall_front::api::admin::wire::Buckets;
+use holdall_front::api::admin::wire::LifecyclePreview;
+use holdall_front::api::admin::wire::LifecyclePreviewRequest;
+use holdall_front::api::admin::wire::PreviewedLifecycleAction;
+use holdall_front::api::admin::wire::Quota;
 
 /// Manage the buckets of a running server
 #[derive(Debug, Args)]

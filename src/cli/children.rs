@@ -7,10 +7,10 @@ const ONLY_FOR_SERVERS: &str = "this command only answers a server";
 /// Runs `holdall select-child`.
 #[cfg(feature = "select")]
 pub(super) fn select() -> anyhow::Result<()> {
-    crate::select::child::serve(std::io::stdout()).context(ONLY_FOR_SERVERS)
+    holdall_content::select::child::serve(std::io::stdout()).context(ONLY_FOR_SERVERS)
 }
 
 /// Runs `holdall thumbnail-child`.
 pub(super) fn thumbnail() -> anyhow::Result<()> {
-    crate::thumbnail::child::serve(std::io::stdout()).context(ONLY_FOR_SERVERS)
+    holdall_content::thumbnail::child::serve(std::io::stdout()).context(ONLY_FOR_SERVERS)
 }

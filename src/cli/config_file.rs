@@ -16,10 +16,10 @@ use super::terminal::Lines;
 use super::terminal::print_json;
 use super::terminal::say;
 use super::terminal::say_aside;
-use crate::config;
-use crate::config::EffectiveSetting;
-use crate::config::Origin;
-use crate::sys::machine::Machine;
+use holdall_core::config;
+use holdall_core::config::EffectiveSetting;
+use holdall_core::config::Origin;
+use holdall_core::sys::machine::Machine;
 
 #[derive(Debug, Args)]
 pub(super) struct ConfigArgs {

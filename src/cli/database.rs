@@ -12,12 +12,12 @@ use super::human;
 use super::terminal;
 use super::terminal::say;
 use super::terminal::say_aside;
-use crate::base::BucketId;
-use crate::meta::Databases;
-use crate::meta::MoveReport;
-use crate::s3::name::BucketName;
 use crate::server;
-use crate::store::Store;
+use holdall_core::base::BucketId;
+use holdall_core::s3::name::BucketName;
+use holdall_engines::meta::Databases;
+use holdall_engines::meta::MoveReport;
+use holdall_store::store::Store;
 
 #[derive(Debug, Args)]
 #[command(after_help = "\

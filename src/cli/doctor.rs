@@ -14,18 +14,18 @@ use super::terminal;
 use super::terminal::Lines;
 use super::terminal::print_json;
 use super::terminal::say_aside;
-use crate::api::admin::engines::FullStatus;
-use crate::api::admin::protection::PoolReport;
-use crate::auth::sign::Credentials;
-use crate::config;
-use crate::config::Config;
 use crate::server::banner::reachable;
 use crate::server::doctor;
 use crate::server::doctor::Diagnosis;
 use crate::server::doctor::ServerState;
 use crate::server::doctor::Urgency;
-use crate::sys::machine::Machine;
-use crate::sys::network;
+use holdall_core::auth::sign::Credentials;
+use holdall_core::config;
+use holdall_core::config::Config;
+use holdall_core::sys::machine::Machine;
+use holdall_core::sys::network;
+use holdall_front::api::admin::engines::FullStatus;
+use holdall_front::api::admin::protection::PoolReport;
 
 /// Exit code if there are warnings, but no errors.
 const WARNINGS: u8 = 1;

@@ -14,14 +14,14 @@ use super::remote::RemoteArgs;
 use super::settings;
 use super::terminal::Lines;
 use super::terminal::say;
-use crate::api::admin::engines::ListedServer;
-use crate::api::admin::engines::ServerList;
-use crate::base::Timestamp;
-use crate::config;
 use crate::server::engines;
-use crate::sys::clock::Clock as _;
-use crate::sys::clock::SystemClock;
-use crate::sys::machine::Machine;
+use holdall_core::base::Timestamp;
+use holdall_core::config;
+use holdall_core::sys::clock::Clock as _;
+use holdall_core::sys::clock::SystemClock;
+use holdall_core::sys::machine::Machine;
+use holdall_front::api::admin::engines::ListedServer;
+use holdall_front::api::admin::engines::ServerList;
 
 /// Longest time for which an adoption keeps all parts.
 const HOLD_MAX: Duration = Duration::from_secs(365 * 86_400);

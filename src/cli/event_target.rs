@@ -18,17 +18,17 @@ use super::remote::NOTHING;
 use super::remote::RemoteArgs;
 use super::terminal::Lines;
 use super::terminal::say;
-use crate::api::admin::refused_events::CountedEventTarget;
-use crate::api::admin::refused_events::CountedEventTargets;
-use crate::api::admin::refused_events::TEST_OBJECT;
-use crate::api::admin::wire::EventTarget;
-use crate::api::admin::wire::EventTargetUrl;
-use crate::api::admin::wire::EventTargets;
-use crate::auth::sign::encoded;
-use crate::base::Timestamp;
-use crate::sys::clock::Clock as _;
-use crate::sys::clock::SystemClock;
-use crate::sys::timer;
+use holdall_core::auth::sign::encoded;
+use holdall_core::base::Timestamp;
+use holdall_core::sys::clock::Clock as _;
+use holdall_core::sys::clock::SystemClock;
+use holdall_core::sys::timer;
+use holdall_front::api::admin::refused_events::CountedEventTarget;
+use holdall_front::api::admin::refused_events::CountedEventTargets;
+use holdall_front::api::admin::refused_events::TEST_OBJECT;
+use holdall_front::api::admin::wire::EventTarget;
+use holdall_front::api::admin::wire::EventTargetUrl;
+use holdall_front::api::admin::wire::EventTargets;
 
 /// Time to wait for the delivery of a test message.
 const DELIVERY_MAX: Duration = Duration::from_secs(20);

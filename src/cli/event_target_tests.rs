@@ -14,7 +14,8 @@ fn the_table_shows_what_waits() {
         last_delivered: None,
         last_error: Some("refused".to_owned()),
     };
-    let now = crate::s3::date::parse_iso("2026-01-31T12:05:00.000Z").unwrap_or(Timestamp::from_secs(0));
+    let now =
+        holdall_core::s3::date::parse_iso("2026-01-31T12:05:00.000Z").unwrap_or(Timestamp::from_secs(0));
     let table = table(&[target], now).to_owned();
     let line = table.lines().nth(1).unwrap_or_default();
     let words: Vec<&str> = line.split_whitespace().collect();

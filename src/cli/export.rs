@@ -12,11 +12,11 @@ use super::remote::AdminClient;
 use super::remote::RemoteArgs;
 use super::terminal::Lines;
 use crate::cli::terminal::say_aside;
-use crate::iam::export::ExportedSetup;
-use crate::sys::disk::Disk as _;
-use crate::sys::disk::RealDisk;
-use crate::sys::disk::create_private_file;
-use crate::sys::machine;
+use holdall_core::sys::disk::Disk as _;
+use holdall_core::sys::disk::RealDisk;
+use holdall_core::sys::disk::create_private_file;
+use holdall_core::sys::machine;
+use holdall_service::iam::export::ExportedSetup;
 
 /// Names of the setup file, and of the folder with the secrets beside it.
 const SETUP: &str = "setup.toml";

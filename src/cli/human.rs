@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use super::terminal::Lines;
-use crate::base::Timestamp;
-use crate::base::printable;
-use crate::s3::date;
+use holdall_core::base::Timestamp;
+use holdall_core::base::printable;
+use holdall_core::s3::date;
 
-pub(super) use crate::config::about_size as size;
+pub(super) use holdall_core::config::about_size as size;
 
 /// Formats the rate limit of a job.
 pub(super) fn rate(bytes_per_second: u64) -> String {

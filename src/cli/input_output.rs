@@ -11,8 +11,8 @@ use super::remote::RemoteArgs;
 use super::terminal;
 use super::terminal::Lines;
 use super::terminal::print_json;
-use crate::config;
-use crate::sys::disk::read_text_file;
+use holdall_core::config;
+use holdall_core::sys::disk::read_text_file;
 
 impl RemoteArgs {
     /// Prints a reply of the admin API: the document with `--json`, otherwise the text. A `String` is one line.

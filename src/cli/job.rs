@@ -11,13 +11,13 @@ use super::remote::AdminClient;
 use super::remote::NOTHING;
 use super::remote::RemoteArgs;
 use super::terminal::Lines;
-use crate::api::admin::wire::Job;
-use crate::api::admin::wire::Jobs;
-use crate::api::admin::wire::Rate;
-use crate::auth::sign::encoded;
-use crate::base::Timestamp;
-use crate::sys::clock::Clock as _;
-use crate::sys::clock::SystemClock;
+use holdall_core::auth::sign::encoded;
+use holdall_core::base::Timestamp;
+use holdall_core::sys::clock::Clock as _;
+use holdall_core::sys::clock::SystemClock;
+use holdall_front::api::admin::wire::Job;
+use holdall_front::api::admin::wire::Jobs;
+use holdall_front::api::admin::wire::Rate;
 
 /// Show and control the background jobs of a running server
 #[derive(Debug, Args)]

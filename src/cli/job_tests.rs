@@ -46,7 +46,7 @@ fn progress_is_shown_in_bytes_or_items() {
 
 #[test]
 fn the_table_is_aligned() {
-    let now = crate::s3::date::parse_iso("2026-01-31T12:00:00.000Z").unwrap();
+    let now = holdall_core::s3::date::parse_iso("2026-01-31T12:00:00.000Z").unwrap();
     let text = table(&[job()], now).to_owned();
     let (titles, line) = text.split_once('\n').unwrap();
     assert_eq!(titles, "JOB    STATE          RATE                DONE   LEFT  FINISHED  ERROR");

@@ -11,11 +11,11 @@ use super::remote::AdminClient;
 use super::remote::RemoteArgs;
 use super::terminal::Lines;
 use super::terminal::say;
-use crate::api::admin::identity::wire::AccessKey;
-use crate::api::admin::identity::wire::AccessKeys;
-use crate::api::admin::identity::wire::KeyState;
-use crate::api::admin::identity::wire::NewAccessKey;
-use crate::auth::sign::encoded;
+use holdall_core::auth::sign::encoded;
+use holdall_front::api::admin::identity::wire::AccessKey;
+use holdall_front::api::admin::identity::wire::AccessKeys;
+use holdall_front::api::admin::identity::wire::KeyState;
+use holdall_front::api::admin::identity::wire::NewAccessKey;
 
 /// Manage the access keys of a running server
 #[derive(Debug, Args)]

@@ -10,9 +10,9 @@ use super::remote::AdminClient;
 use super::remote::RemoteArgs;
 use super::settings;
 use super::terminal::say;
-use crate::api::admin::wire::Engines;
-use crate::api::admin::wire::Job;
 use crate::server;
+use holdall_front::api::admin::wire::Engines;
+use holdall_front::api::admin::wire::Job;
 
 /// Move the data of a running server to a database and a part store that several servers can share
 #[derive(Args)]

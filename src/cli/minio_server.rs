@@ -12,8 +12,8 @@ use clap::FromArgMatches;
 
 use super::serve;
 use super::serve::ServeArgs;
-use crate::config;
-use crate::config::Sources;
+use holdall_core::config;
+use holdall_core::config::Sources;
 
 /// Options of MinIO that have a value and no effect here, with what to use instead.
 const WITHOUT_EFFECT: [(&str, &str); 15] = [

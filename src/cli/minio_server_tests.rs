@@ -4,7 +4,7 @@ use clap::Parser as _;
 
 use super::*;
 use crate::cli::Cli;
-use crate::sys::machine::Machine;
+use holdall_core::sys::machine::Machine;
 
 fn parse(line: &str) -> MinioServerArgs {
     let arguments = with_command_first(line.split(' ').map(OsString::from).collect());

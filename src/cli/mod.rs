@@ -53,9 +53,9 @@ use clap::CommandFactory as _;
 use clap::Parser;
 use clap::Subcommand;
 
-use crate::config;
-use crate::sys::allocator;
-use crate::sys::os;
+use holdall_core::config;
+use holdall_core::sys::allocator;
+use holdall_core::sys::os;
 
 /// Exit code if the command line or the settings are not valid.
 const USAGE: u8 = 2;
@@ -128,10 +128,10 @@ enum Command {
     Manual(manual::ManualArgs),
     /// Run one query over a Parquet file for a server
     #[cfg(feature = "select")]
-    #[command(hide = true, name = crate::select::child::SUBCOMMAND)]
+    #[command(hide = true, name = holdall_content::select::child::SUBCOMMAND)]
     SelectChild,
     /// Make one thumbnail for a server
-    #[command(hide = true, name = crate::thumbnail::child::SUBCOMMAND)]
+    #[command(hide = true, name = holdall_content::thumbnail::child::SUBCOMMAND)]
     ThumbnailChild,
 }
 

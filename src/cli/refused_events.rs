@@ -8,11 +8,11 @@ use super::human;
 use super::remote::AdminClient;
 use super::remote::NOTHING;
 use super::remote::RemoteArgs;
-use crate::api::admin::refused_events::ListedRefusedEvent;
-use crate::api::admin::refused_events::RefusedEventList;
-use crate::auth::sign::encoded;
-use crate::sys::clock::Clock as _;
-use crate::sys::clock::SystemClock;
+use holdall_core::auth::sign::encoded;
+use holdall_core::sys::clock::Clock as _;
+use holdall_core::sys::clock::SystemClock;
+use holdall_front::api::admin::refused_events::ListedRefusedEvent;
+use holdall_front::api::admin::refused_events::RefusedEventList;
 
 /// Selects refused events.
 #[derive(Debug, Args)]

@@ -16,22 +16,22 @@ use super::remote::NOTHING;
 use super::remote::RemoteArgs;
 use super::terminal::Lines;
 use super::terminal::say;
-use crate::api::admin::replication_report::DroppedFailures;
-use crate::api::admin::replication_report::ReplicationFailure;
-use crate::api::admin::replication_report::ReplicationFailures;
-use crate::api::admin::replication_report::TargetReport;
-use crate::api::admin::replication_report::TargetReports;
-use crate::api::admin::wire::Job;
-use crate::api::admin::wire::NewReplicationPass;
-use crate::api::admin::wire::NewReplicationTarget;
-use crate::api::admin::wire::Rate;
-use crate::api::admin::wire::ReplicationPass;
-use crate::auth::sign::encoded;
-use crate::base::Timestamp;
-use crate::sys::clock::Clock as _;
-use crate::sys::clock::SystemClock;
-use crate::sys::disk::read_text_file;
-use crate::sys::timer;
+use holdall_core::auth::sign::encoded;
+use holdall_core::base::Timestamp;
+use holdall_core::sys::clock::Clock as _;
+use holdall_core::sys::clock::SystemClock;
+use holdall_core::sys::disk::read_text_file;
+use holdall_core::sys::timer;
+use holdall_front::api::admin::replication_report::DroppedFailures;
+use holdall_front::api::admin::replication_report::ReplicationFailure;
+use holdall_front::api::admin::replication_report::ReplicationFailures;
+use holdall_front::api::admin::replication_report::TargetReport;
+use holdall_front::api::admin::replication_report::TargetReports;
+use holdall_front::api::admin::wire::Job;
+use holdall_front::api::admin::wire::NewReplicationPass;
+use holdall_front::api::admin::wire::NewReplicationTarget;
+use holdall_front::api::admin::wire::Rate;
+use holdall_front::api::admin::wire::ReplicationPass;
 
 /// Path of the targets in the admin API.
 const TARGETS: &str = "/admin/v1/replication-targets";
@@ -173,7 +173,7 @@ impl Add {
             (None, Some(variable)) => {
                 std::env::var(variable).with_context(|| format!("the variable {variable} cannot be read"))?
             }
-            (None, None) if crate::config::names_credential_source(&self.access_key) => String::new(),
+            (None, None) if holdall_core::config::names_credential_source(&self.access_key) => String::new(),
             (None, None) => bail!("the secret key is missing; use --secret-key-file or --secret-key-env"),
         };
         Ok(NewReplicationTarget {

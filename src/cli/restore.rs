@@ -13,17 +13,17 @@ use super::remote::NOTHING;
 use super::remote::RemoteArgs;
 use super::terminal::Lines;
 use super::trash::split_place;
-use crate::api::admin::recovery::wire::NewRestore;
-use crate::api::admin::recovery::wire::RestoreDocument;
-use crate::api::admin::recovery::wire::RestoreList;
-use crate::api::admin::recovery::wire::RestorePreview;
-use crate::api::admin::wire::Job;
-use crate::auth::sign::encoded;
 use crate::cli::human;
 use crate::cli::terminal;
 use crate::cli::terminal::say_aside;
-use crate::store::restore::add_counts;
-use crate::sys::timer;
+use holdall_core::auth::sign::encoded;
+use holdall_core::sys::timer;
+use holdall_front::api::admin::recovery::wire::NewRestore;
+use holdall_front::api::admin::recovery::wire::RestoreDocument;
+use holdall_front::api::admin::recovery::wire::RestoreList;
+use holdall_front::api::admin::recovery::wire::RestorePreview;
+use holdall_front::api::admin::wire::Job;
+use holdall_store::store::restore::add_counts;
 
 /// Keys of each kind that the plan names.
 const EXAMPLES_MAX: usize = 10;

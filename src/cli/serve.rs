@@ -18,20 +18,20 @@ use super::settings;
 use super::temporary;
 use super::terminal;
 use super::terminal::Lines;
-use crate::config;
-use crate::config::Loaded;
-use crate::config::Sources;
-use crate::s3::name::BucketName;
 use crate::server;
 use crate::server::SettingsReloader;
 use crate::server::telemetry;
 use crate::server::telemetry::LogFilters;
-use crate::sys::disk::remove_temporary_directory;
-use crate::sys::machine;
-use crate::sys::machine::Machine;
-use crate::sys::parent::ParentProcess;
-use crate::sys::service_manager::ServiceManager;
-use crate::sys::timer;
+use holdall_core::config;
+use holdall_core::config::Loaded;
+use holdall_core::config::Sources;
+use holdall_core::s3::name::BucketName;
+use holdall_core::sys::disk::remove_temporary_directory;
+use holdall_core::sys::machine;
+use holdall_core::sys::machine::Machine;
+use holdall_core::sys::parent::ParentProcess;
+use holdall_core::sys::service_manager::ServiceManager;
+use holdall_core::sys::timer;
 
 /// Time between two checks whether the parent process has ended.
 const PARENT_CHECK_INTERVAL: Duration = Duration::from_millis(100);
@@ -243,8 +243,8 @@ pub(super) fn run_with(mut sources: Sources, warnings: &[String], mode: ServeMod
     settings::apply_outgoing(&loaded).context("the server could not start")?;
     machine::keep_files_private();
     #[cfg(feature = "select")]
-    crate::select::child::enable(machine.memory_bytes);
-    crate::thumbnail::child::enable(machine.memory_bytes);
+    holdall_content::select::child::enable(machine.memory_bytes);
+    holdall_content::thumbnail::child::enable(machine.memory_bytes);
     if serve((sources, machine, loaded), &log.filters, mode, (runtime, signals))? == Ending::Restart {
         anyhow::ensure!(
             directory.is_none(),

@@ -4,7 +4,7 @@ use clap::CommandFactory as _;
 use clap::Parser;
 
 use super::*;
-use crate::config::SETTINGS;
+use holdall_core::config::SETTINGS;
 
 #[derive(Parser)]
 struct Command {

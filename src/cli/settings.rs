@@ -2,13 +2,13 @@
 
 use std::path::PathBuf;
 
-use crate::config::Loaded;
-use crate::config::MINIO_VARIABLES;
-use crate::config::Sources;
-use crate::config::unquoted;
-use crate::sys::machine;
-use crate::sys::machine::Machine;
-use crate::tls::Connector;
+use holdall_core::config::Loaded;
+use holdall_core::config::MINIO_VARIABLES;
+use holdall_core::config::Sources;
+use holdall_core::config::unquoted;
+use holdall_core::sys::machine;
+use holdall_core::sys::machine::Machine;
+use holdall_core::tls::Connector;
 
 /// Applies the settings of outgoing connections to this process.
 ///
@@ -53,8 +53,8 @@ pub(super) fn for_storage(
     flags: Vec<(&'static str, Vec<String>)>,
 ) -> anyhow::Result<Loaded> {
     let machine = Machine::observe();
-    let mut loaded = crate::config::load(&without_listener(file, flags), &machine)?;
-    let state_directories = crate::config::default_state_directories(|name| std::env::var(name).ok());
+    let mut loaded = holdall_core::config::load(&without_listener(file, flags), &machine)?;
+    let state_directories = holdall_core::config::default_state_directories(|name| std::env::var(name).ok());
     loaded.config.storage.state_directories.extend(state_directories);
     loaded.config.check(&machine)?;
     apply_outgoing(&loaded)?;

@@ -16,15 +16,15 @@ use super::remote::RemoteArgs;
 use super::restore::POLL;
 use super::restore::report_obstacle;
 use super::terminal::Lines;
-use crate::api::admin::recovery::wire::NewStandby;
-use crate::api::admin::recovery::wire::PromotionDocument;
-use crate::api::admin::recovery::wire::SiteDocument;
 use crate::cli::human;
 use crate::cli::terminal::say_aside;
-use crate::store::records::SiteRole;
-use crate::sys::clock::Clock as _;
-use crate::sys::clock::SystemClock;
-use crate::sys::timer;
+use holdall_core::sys::clock::Clock as _;
+use holdall_core::sys::clock::SystemClock;
+use holdall_core::sys::timer;
+use holdall_front::api::admin::recovery::wire::NewStandby;
+use holdall_front::api::admin::recovery::wire::PromotionDocument;
+use holdall_front::api::admin::recovery::wire::SiteDocument;
+use holdall_store::store::records::SiteRole;
 
 /// Keep a second Holdall equal to this one, and let it take over
 #[derive(Debug, Args)]

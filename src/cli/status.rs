@@ -15,17 +15,17 @@ use super::remote::AdminClient;
 use super::remote::RemoteArgs;
 use super::terminal::Lines;
 use super::volume::table_of;
-use crate::api::admin::engines::EngineStatus;
-use crate::api::admin::engines::FullStatus;
-use crate::api::admin::protection::ProtectionReport;
-use crate::api::admin::recovery::wire::RecoveryReport;
-use crate::api::admin::wire::Job;
-use crate::api::admin::wire::Redundancy;
-use crate::api::admin::wire::Status;
-use crate::base::Timestamp;
-use crate::store::DamagedPart;
-use crate::sys::clock::Clock as _;
-use crate::sys::clock::SystemClock;
+use holdall_core::base::Timestamp;
+use holdall_core::sys::clock::Clock as _;
+use holdall_core::sys::clock::SystemClock;
+use holdall_front::api::admin::engines::EngineStatus;
+use holdall_front::api::admin::engines::FullStatus;
+use holdall_front::api::admin::protection::ProtectionReport;
+use holdall_front::api::admin::recovery::wire::RecoveryReport;
+use holdall_front::api::admin::wire::Job;
+use holdall_front::api::admin::wire::Redundancy;
+use holdall_front::api::admin::wire::Status;
+use holdall_store::store::DamagedPart;
 
 /// Exit code if the server has a problem.
 const DEGRADED: u8 = 1;

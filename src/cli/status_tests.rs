@@ -19,7 +19,7 @@ fn status() -> Status {
 }
 
 fn screen_of(status: &Status) -> String {
-    screen(status, None, crate::s3::date::parse_iso("2026-01-31T12:00:00.000Z").unwrap()).to_owned()
+    screen(status, None, holdall_core::s3::date::parse_iso("2026-01-31T12:00:00.000Z").unwrap()).to_owned()
 }
 
 #[test]

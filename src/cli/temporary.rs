@@ -5,13 +5,13 @@ use serde_json::json;
 
 use super::address_file::url;
 use super::terminal;
-use crate::config;
-use crate::config::Config;
-use crate::config::Sources;
 use crate::server::RunningServer;
 use crate::server::StartupBanner;
-use crate::sys::disk::TemporaryDirectory;
-use crate::sys::machine::Machine;
+use holdall_core::config;
+use holdall_core::config::Config;
+use holdall_core::config::Sources;
+use holdall_core::sys::disk::TemporaryDirectory;
+use holdall_core::sys::machine::Machine;
 
 /// Addresses of the listeners that no source has. A container keeps its usual ports, because they are published before the start.
 const FREE_PORTS: [(&str, &str); 3] = [

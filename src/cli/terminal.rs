@@ -11,7 +11,7 @@ use std::ops::Deref;
 use anyhow::Context as _;
 use serde::Serialize;
 
-use crate::base::printable;
+use holdall_core::base::printable;
 
 /// Exit code if the reader has closed standard output, as `head` does. Shells report this code for a program that SIGPIPE ends.
 const CLOSED_PIPE: i32 = 141;

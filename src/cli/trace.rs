@@ -10,9 +10,9 @@ use super::remote::AdminClient;
 use super::remote::RemoteArgs;
 use super::terminal;
 use super::terminal::Lines;
-use crate::api::admin::trace::TraceLine;
-use crate::auth::sign::encoded;
-use crate::gateway::live_trace::TracedRequest;
+use holdall_core::auth::sign::encoded;
+use holdall_front::api::admin::trace::TraceLine;
+use holdall_front::gateway::live_trace::TracedRequest;
 
 /// Show the requests of a running server as they end
 #[derive(Debug, Args)]

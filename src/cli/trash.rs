@@ -12,18 +12,18 @@ use super::remote::AdminClient;
 use super::remote::NOTHING;
 use super::remote::RemoteArgs;
 use super::terminal::Lines;
-use crate::api::admin::recovery::wire::EmptiedTrash;
-use crate::api::admin::recovery::wire::EntryChoice;
-use crate::api::admin::recovery::wire::TrashChange;
-use crate::api::admin::recovery::wire::TrashDocument;
-use crate::api::admin::recovery::wire::TrashList;
-use crate::api::admin::recovery::wire::TrashPage;
-use crate::api::admin::recovery::wire::TrashedVersion;
-use crate::auth::sign::encoded;
 use crate::cli::human;
 use crate::cli::terminal;
 use crate::cli::terminal::say;
 use crate::cli::terminal::say_aside;
+use holdall_core::auth::sign::encoded;
+use holdall_front::api::admin::recovery::wire::EmptiedTrash;
+use holdall_front::api::admin::recovery::wire::EntryChoice;
+use holdall_front::api::admin::recovery::wire::TrashChange;
+use holdall_front::api::admin::recovery::wire::TrashDocument;
+use holdall_front::api::admin::recovery::wire::TrashList;
+use holdall_front::api::admin::recovery::wire::TrashPage;
+use holdall_front::api::admin::recovery::wire::TrashedVersion;
 
 /// List, restore or delete the objects and buckets in the trash
 #[derive(Debug, Args)]

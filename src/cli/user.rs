@@ -8,10 +8,10 @@ use super::remote::AdminClient;
 use super::remote::RemoteArgs;
 use super::terminal::Lines;
 use super::terminal::say;
-use crate::api::admin::identity::wire::NewUser;
-use crate::api::admin::identity::wire::User;
-use crate::api::admin::identity::wire::Users;
-use crate::auth::sign::encoded;
+use holdall_core::auth::sign::encoded;
+use holdall_front::api::admin::identity::wire::NewUser;
+use holdall_front::api::admin::identity::wire::User;
+use holdall_front::api::admin::identity::wire::Users;
 
 /// Manage the users of a running server
 #[derive(Debug, Args)]

@@ -1,23 +1,23 @@
 //! Steps of admission that were public functions before the gateway, with their released signatures.
 
-use crate::api::s3::pipeline::Pipeline;
-use crate::api::s3::post_object;
-use crate::auth::AuthError;
-use crate::auth::RequestHead;
-use crate::gateway::ClientInfo;
-use crate::gateway::access_log;
-use crate::gateway::access_log::PendingLogEntry;
-use crate::gateway::request::Request;
-use crate::gateway::request_log::RequestLog;
-use crate::gateway::signed_host;
-use crate::http::body::request_body::RequestBody;
-use crate::http::reply::Reply;
-use crate::ops::RequestBuckets;
-use crate::ops::Service;
-use crate::s3::error::Error;
-use crate::s3::target::Route;
-use crate::s3::target::Target;
-use crate::store::Bucket;
+use holdall_core::auth::AuthError;
+use holdall_core::auth::RequestHead;
+use holdall_core::s3::error::Error;
+use holdall_core::s3::target::Route;
+use holdall_core::s3::target::Target;
+use holdall_front::api::s3::pipeline::Pipeline;
+use holdall_front::api::s3::post_object;
+use holdall_front::gateway::ClientInfo;
+use holdall_front::gateway::access_log;
+use holdall_front::gateway::access_log::PendingLogEntry;
+use holdall_front::gateway::request::Request;
+use holdall_front::gateway::request_log::RequestLog;
+use holdall_front::gateway::signed_host;
+use holdall_front::http::body::request_body::RequestBody;
+use holdall_front::http::reply::Reply;
+use holdall_service::ops::RequestBuckets;
+use holdall_service::ops::Service;
+use holdall_store::store::Bucket;
 
 pub fn begin_entry(
     service: &Service,

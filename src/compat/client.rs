@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use crate::client::OutgoingRequest;
-use crate::client::S3Client;
-use crate::client::S3Endpoint;
-use crate::jobs::TargetTransport;
-use crate::jobs::TransportFuture;
-use crate::sys::clock::Clock;
+use holdall_core::client::OutgoingRequest;
+use holdall_core::client::S3Client;
+use holdall_core::client::S3Endpoint;
+use holdall_core::sys::clock::Clock;
+use holdall_jobs::jobs::TargetTransport;
+use holdall_jobs::jobs::TransportFuture;
 
 /// HTTP client for replication targets.
 pub struct ReplicationTransport(S3Client);

@@ -7,15 +7,15 @@ use super::server::persist;
 use super::setting_documents;
 use super::source::SourceBucket;
 use super::sources::Source;
-use crate::policy::PolicyDocument;
-use crate::policy::PolicyType;
-use crate::s3::cors;
-use crate::s3::encryption::BucketEncryption;
-use crate::s3::lifecycle;
-use crate::s3::name::BucketName;
-use crate::s3::xml::read::Element;
-use crate::s3::xml::read::parse;
-use crate::s3::xml::write::Writer;
+use holdall_core::policy::PolicyDocument;
+use holdall_core::policy::PolicyType;
+use holdall_core::s3::cors;
+use holdall_core::s3::encryption::BucketEncryption;
+use holdall_core::s3::lifecycle;
+use holdall_core::s3::name::BucketName;
+use holdall_core::s3::xml::read::Element;
+use holdall_core::s3::xml::read::parse;
+use holdall_core::s3::xml::write::Writer;
 
 /// Settings that a bucket gets before its objects.
 const FIRST: [&str; 5] = ["versioning", "policy", "tagging", "encryption", "cors"];

@@ -2,11 +2,11 @@
 
 use super::server::header;
 use super::source::SourceObject;
-use crate::client::HeaderList;
-use crate::client::text_header;
-use crate::s3::checksum::Checksum;
-use crate::s3::checksum::ChecksumAlgorithm;
-use crate::s3::checksum::ChecksumType;
+use holdall_core::client::HeaderList;
+use holdall_core::client::text_header;
+use holdall_core::s3::checksum::Checksum;
+use holdall_core::s3::checksum::ChecksumAlgorithm;
+use holdall_core::s3::checksum::ChecksumType;
 
 /// Checksum of an original.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -3,8 +3,8 @@
 use twox_hash::XxHash64;
 
 use super::source::SourceVersion;
-use crate::base::VersionId;
-use crate::s3::etag::ETag;
+use holdall_core::base::VersionId;
+use holdall_core::s3::etag::ETag;
 
 /// Differences of one key.
 #[derive(Debug, Default, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 use super::*;
-use crate::base::Timestamp;
+use holdall_core::base::Timestamp;
 
 fn version(id: &str, millis: u64, size: u64) -> SourceVersion {
     SourceVersion {

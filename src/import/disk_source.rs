@@ -22,7 +22,7 @@ use super::source::Part;
 use super::source::SourceBucket;
 use super::source::SourceObject;
 use super::source::SourceVersion;
-use crate::s3::version_list::Marker;
+use holdall_core::s3::version_list::Marker;
 
 /// Number of keys that are listed at a time.
 const KEYS_PER_PAGE: usize = 1000;

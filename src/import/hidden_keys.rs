@@ -21,7 +21,7 @@ use super::server::header;
 use super::server::persist;
 use super::server::retry;
 use super::source::SourceVersion;
-use crate::s3::version_list::Marker;
+use holdall_core::s3::version_list::Marker;
 
 /// Number of listed keys that are searched together. MinIO sends nothing while it reads their folders, which must end before the
 /// request does.

@@ -11,14 +11,14 @@ use super::identities::Identities;
 use super::identities::KeyLogins;
 use super::identities::PolicyMapping;
 use super::identities::ServiceAccount;
-use crate::config::Dn;
-use crate::iam::aws_managed::EVERYTHING;
-use crate::iam::import::entry::IdentityEntry;
-use crate::iam::import::entry::IdentityKind;
-use crate::iam::import::entry::KeyLogin;
-use crate::policy::PolicyDocument;
-use crate::policy::PolicyType;
-use crate::policy::minio;
+use holdall_core::config::Dn;
+use holdall_core::policy::PolicyDocument;
+use holdall_core::policy::PolicyType;
+use holdall_core::policy::minio;
+use holdall_service::iam::aws_managed::EVERYTHING;
+use holdall_service::iam::import::entry::IdentityEntry;
+use holdall_service::iam::import::entry::IdentityKind;
+use holdall_service::iam::import::entry::KeyLogin;
 
 /// All identities of a source.
 #[derive(Default)]

@@ -10,11 +10,11 @@ use serde_json::json;
 use super::identities::Identities;
 use super::identities::PolicyMapping;
 use super::identities::ServiceAccount;
-use crate::api::admin::identity::wire::NewAccessKey;
-use crate::iam::Name;
-use crate::iam::aws_managed::EVERYTHING;
-use crate::policy::PolicyDocument;
-use crate::policy::PolicyType;
+use holdall_core::policy::PolicyDocument;
+use holdall_core::policy::PolicyType;
+use holdall_front::api::admin::identity::wire::NewAccessKey;
+use holdall_service::iam::Name;
+use holdall_service::iam::aws_managed::EVERYTHING;
 
 /// Maximum number of service accounts of a user.
 const SERVICE_ACCOUNTS_MAX: usize = 100;

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use super::server::RequestError;
 use super::source::SourceVersion;
-use crate::s3::version_list::Marker;
+use holdall_core::s3::version_list::Marker;
 
 /// A page of versions, and the marker of the next one.
 pub type Page = (Vec<SourceVersion>, Option<Marker>);

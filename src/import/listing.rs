@@ -4,9 +4,9 @@ use super::key_versions::Page;
 use super::server::Request;
 use super::server::RequestError;
 use super::server::Server;
-use crate::s3::version_list;
-use crate::s3::version_list::Marker;
-use crate::s3::xml::read::Element;
+use holdall_core::s3::version_list;
+use holdall_core::s3::version_list::Marker;
+use holdall_core::s3::xml::read::Element;
 
 /// Lists the versions whose keys have a prefix. Returns `None` if the server does not have ListObjectVersions.
 pub(super) async fn versions(

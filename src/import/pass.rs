@@ -23,8 +23,8 @@ use super::server::RequestError;
 use super::server::persist;
 use super::server::repeat;
 use super::source::SourceVersion;
-use crate::base::VersionId;
-use crate::s3::version_list::Marker;
+use holdall_core::base::VersionId;
+use holdall_core::s3::version_list::Marker;
 
 /// Number of keys that are copied at the same time.
 const PARALLEL: usize = 32;

@@ -12,15 +12,15 @@ use md5::Digest as _;
 use parking_lot::Mutex;
 
 use super::*;
-use crate::auth::Secret;
-use crate::auth::sign::Credentials;
 use crate::import::s3_source::S3Source;
 use crate::import::server::Server;
 use crate::import::sources::Source;
-use crate::jobs::Bandwidth;
-use crate::jobs::Connection;
-use crate::s3::etag::ETag;
-use crate::sys::clock::SystemClock;
+use holdall_core::auth::Secret;
+use holdall_core::auth::sign::Credentials;
+use holdall_core::s3::etag::ETag;
+use holdall_core::sys::clock::SystemClock;
+use holdall_jobs::jobs::Bandwidth;
+use holdall_jobs::jobs::Connection;
 
 /// Status, additional headers, and body. A response to HEAD only has the length of the body.
 type Answer = (u16, String, String);

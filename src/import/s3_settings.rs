@@ -7,7 +7,7 @@ use super::server::RequestError;
 use super::server::Server;
 use super::server::retry;
 use super::source::SourceBucket;
-use crate::s3::xml::read::parse;
+use holdall_core::s3::xml::read::parse;
 
 /// Settings of buckets, by the parameters that read them.
 const SETTINGS: [&str; 9] = [

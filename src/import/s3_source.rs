@@ -25,12 +25,12 @@ use super::source::Loss;
 use super::source::Part;
 use super::source::SourceObject;
 use super::source::SourceVersion;
-use crate::client::StreamedResponse;
-use crate::client::byte_range;
-use crate::client::text_header;
-use crate::s3::tagging::Tags;
-use crate::s3::version_list::Marker;
-use crate::s3::xml::read::Element;
+use holdall_core::client::StreamedResponse;
+use holdall_core::client::byte_range;
+use holdall_core::client::text_header;
+use holdall_core::s3::tagging::Tags;
+use holdall_core::s3::version_list::Marker;
+use holdall_core::s3::xml::read::Element;
 
 /// MinIO's export of identities.
 const EXPORT: &str = "minio/admin/v3/export-iam";

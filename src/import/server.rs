@@ -5,21 +5,21 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use crate::client::ClientError;
-use crate::client::S3Client;
-use crate::client::S3Endpoint;
-pub use crate::client::S3Request as Request;
-use crate::client::StreamedResponse;
-pub use crate::client::header;
-use crate::client::is_transient;
-use crate::client::text_header;
-use crate::ops::old_server::OFF;
-use crate::ops::old_server::READ_THROUGH_HEADER;
-use crate::s3::xml::read::Element;
-use crate::s3::xml::read::parse;
-use crate::sys::backoff::Backoff;
-use crate::sys::clock::Clock;
-use crate::sys::timer;
+use holdall_core::client::ClientError;
+use holdall_core::client::S3Client;
+use holdall_core::client::S3Endpoint;
+pub use holdall_core::client::S3Request as Request;
+use holdall_core::client::StreamedResponse;
+pub use holdall_core::client::header;
+use holdall_core::client::is_transient;
+use holdall_core::client::text_header;
+use holdall_core::s3::xml::read::Element;
+use holdall_core::s3::xml::read::parse;
+use holdall_core::sys::backoff::Backoff;
+use holdall_core::sys::clock::Clock;
+use holdall_core::sys::timer;
+use holdall_service::ops::old_server::OFF;
+use holdall_service::ops::old_server::READ_THROUGH_HEADER;
 
 /// Time for which requests are repeated while a server is away. An operator can restart it in the meantime.
 const AWAY_MAX: Duration = Duration::from_secs(600);

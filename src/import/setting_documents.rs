@@ -1,12 +1,12 @@
 //! Takes out of the settings of a bucket what this server would refuse, so that the rest arrives. Pure.
 
-use crate::client::s3_documents;
-use crate::s3::document;
-use crate::s3::lifecycle;
-use crate::s3::tagging;
-use crate::s3::xml::read::Element;
-use crate::s3::xml::read::parse;
-use crate::s3::xml::write::Writer;
+use holdall_core::client::s3_documents;
+use holdall_core::s3::document;
+use holdall_core::s3::lifecycle;
+use holdall_core::s3::tagging;
+use holdall_core::s3::xml::read::Element;
+use holdall_core::s3::xml::read::parse;
+use holdall_core::s3::xml::write::Writer;
 
 /// A document, and a sentence for each part that was taken out.
 pub(super) type Reduced = (Vec<u8>, Vec<String>);

@@ -4,8 +4,8 @@ use std::cell::RefCell;
 use std::ops::Range;
 use std::rc::Rc;
 
-use crate::client::BodyStream;
-pub use crate::s3::version_list::ListedVersion as SourceVersion;
+use holdall_core::client::BodyStream;
+pub use holdall_core::s3::version_list::ListedVersion as SourceVersion;
 
 /// A bucket of the source.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -15,7 +15,7 @@ use super::source::Part;
 use super::source::SourceBucket;
 use super::source::SourceObject;
 use super::source::SourceVersion;
-use crate::s3::version_list::Marker;
+use holdall_core::s3::version_list::Marker;
 
 /// Place whose data is copied.
 pub enum Source {

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::api::admin::import::VolumeSpace;
-use crate::volume::reserve_bytes;
+use holdall_engines::volume::reserve_bytes;
+use holdall_front::api::admin::import::VolumeSpace;
 
 /// Objects up to this size are a part of the metadata, with the default settings.
 const INLINE_BYTES_MAX: u64 = 64 << 10;

@@ -13,9 +13,9 @@ use std::time::Instant;
 use crossbeam_channel::Receiver;
 use crossbeam_channel::Sender;
 
-use crate::config::Audit;
-use crate::sys::disk::LogFile;
-use crate::sys::timer;
+use holdall_core::config::Audit;
+use holdall_core::sys::disk::LogFile;
+use holdall_core::sys::timer;
 
 /// Maximum number of queued records, which need a few MiB.
 const QUEUE_MAX: usize = 16 << 10;

@@ -15,14 +15,14 @@ use super::plan::Absent;
 use super::storage::OpenedStorage;
 use super::storage::runtime;
 use super::volumes::OpenedDeployment;
-use crate::api::admin::protection::PARITY_REMEDY;
-use crate::api::admin::protection::PoolReport;
-use crate::config::Config;
-use crate::config::DataLayout;
-use crate::store::Store;
-use crate::sys::disk::Space;
-use crate::sys::machine;
-use crate::volume::VolumeState;
+use holdall_core::config::Config;
+use holdall_core::config::DataLayout;
+use holdall_core::sys::disk::Space;
+use holdall_core::sys::machine;
+use holdall_engines::volume::VolumeState;
+use holdall_front::api::admin::protection::PARITY_REMEDY;
+use holdall_front::api::admin::protection::PoolReport;
+use holdall_store::store::Store;
 
 /// Text for standard output. After the first start it contains the secret key, so it must never be logged.
 pub struct StartupBanner {

@@ -80,8 +80,8 @@ fn the_secret_is_shown_by_the_start_that_made_it_alone() {
 fn the_line_reads_the_secret_from_its_file() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("it's a file.toml");
-    let text = crate::config::write_credentials_file("ROOT", "wonderful-secret");
-    crate::sys::disk::create_private_file(&path, text.as_bytes()).unwrap();
+    let text = holdall_core::config::write_credentials_file("ROOT", "wonderful-secret");
+    holdall_core::sys::disk::create_private_file(&path, text.as_bytes()).unwrap();
     let line = banner(CredentialOrigin::Stored(path), None).connect();
     let shell = line.replace("aws --endpoint-url", "env; true");
     let output = std::process::Command::new("sh").args(["-c", &shell]).env_clear().output().unwrap();

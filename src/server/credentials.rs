@@ -4,14 +4,14 @@ use std::path::Path;
 use std::path::PathBuf;
 
 use super::Error;
-use crate::auth::Secret;
-use crate::config;
-use crate::config::Credentials;
-use crate::store;
-use crate::sys::disk::create_private_file;
-use crate::sys::disk::read_private_file;
-use crate::sys::entropy::Entropy;
-use crate::sys::entropy::random_text;
+use holdall_core::auth::Secret;
+use holdall_core::config;
+use holdall_core::config::Credentials;
+use holdall_core::sys::disk::create_private_file;
+use holdall_core::sys::disk::read_private_file;
+use holdall_core::sys::entropy::Entropy;
+use holdall_core::sys::entropy::random_text;
+use holdall_store::store;
 
 /// Name of the credentials file on the first volumes.
 pub(super) const NAME: &str = "credentials.toml";

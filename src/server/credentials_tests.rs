@@ -3,8 +3,8 @@
 use std::os::unix::fs::PermissionsExt as _;
 
 use super::*;
-use crate::sys::entropy::SeededEntropy;
-use crate::sys::entropy::seeded;
+use holdall_core::sys::entropy::SeededEntropy;
+use holdall_core::sys::entropy::seeded;
 
 fn mode(path: &Path) -> u32 {
     std::fs::metadata(path).unwrap().permissions().mode() & 0o7777

@@ -4,12 +4,12 @@ use std::collections::HashMap;
 
 use super::Error;
 use super::storage;
-use crate::config::AnonymousAccess;
-use crate::config::DefaultBucket;
-use crate::config::Loaded;
-use crate::ops::Service;
-use crate::ops::bucket::at_start;
-use crate::sys::disk::has_temporary_directory;
+use holdall_core::config::AnonymousAccess;
+use holdall_core::config::DefaultBucket;
+use holdall_core::config::Loaded;
+use holdall_core::sys::disk::has_temporary_directory;
+use holdall_service::ops::Service;
+use holdall_service::ops::bucket::at_start;
 
 /// Creates the missing buckets. A bucket that cannot be created does not stop the start: a server with full disks must start, so that
 /// its users can delete objects. Only a temporary server fails, because it has none.

@@ -11,17 +11,17 @@ use super::storage;
 use super::storage::EngineAccess;
 use super::storage::SharedEngines;
 use super::storage::runtime;
-use crate::config::Config;
-use crate::config::DATABASES;
-use crate::config::Loaded;
-use crate::config::show_duration;
-use crate::jobs::HeartbeatJob;
-use crate::meta::Databases;
-use crate::ops::RootCredentials;
-use crate::store::Machine;
-use crate::store::ServerDescription;
-use crate::store::Store;
-use crate::sys::machine;
+use holdall_core::config::Config;
+use holdall_core::config::DATABASES;
+use holdall_core::config::Loaded;
+use holdall_core::config::show_duration;
+use holdall_core::sys::machine;
+use holdall_engines::meta::Databases;
+use holdall_jobs::jobs::HeartbeatJob;
+use holdall_service::ops::RootCredentials;
+use holdall_store::store::Machine;
+use holdall_store::store::ServerDescription;
+use holdall_store::store::Store;
 
 /// Returns the URL of the part store.
 pub(super) fn parts_url(config: &Config) -> &str {
@@ -86,7 +86,7 @@ pub(super) fn announce(
     let description = ServerDescription {
         name,
         version: env!("CARGO_PKG_VERSION").to_owned(),
-        format: crate::base::DATA_FORMAT.into(),
+        format: holdall_core::base::DATA_FORMAT.into(),
         started: machine.clock.now().as_millis(),
         reclaim_delay_seconds: config.storage.engines.reclaim_delay.as_secs(),
         parts: parts_url(config).to_owned(),

@@ -35,16 +35,16 @@ pub enum Error {
     Volumes(#[from] PlanError),
     /// A volume cannot be opened or formatted.
     #[error("volume: {0}")]
-    Volume(#[from] crate::volume::Error),
+    Volume(#[from] holdall_engines::volume::Error),
     /// A certificate or a key cannot be used.
     #[error(transparent)]
-    Tls(#[from] crate::tls::Error),
+    Tls(#[from] holdall_core::tls::Error),
     /// The metadata cannot be opened.
     #[error(transparent)]
-    Metadata(#[from] crate::meta::Error),
+    Metadata(#[from] holdall_engines::meta::Error),
     /// The store cannot be opened.
     #[error(transparent)]
-    Store(#[from] crate::store::Error),
+    Store(#[from] holdall_store::store::Error),
     /// The credentials file cannot be used.
     #[error("the root credentials in {} cannot be used: {reason}", path.display())]
     Credentials {

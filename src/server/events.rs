@@ -2,25 +2,25 @@
 
 use std::sync::Arc;
 
-use crate::brokers;
-use crate::brokers::webhook;
-use crate::brokers::webhook::Webhook;
-use crate::client::HttpClient;
-use crate::config::EventTarget;
-use crate::config::LiveSetting;
-use crate::jobs::Connect;
-use crate::jobs::EventDeliveryJob;
-use crate::jobs::EventLimits;
-use crate::jobs::EventRetentionJob;
-use crate::jobs::EventSender;
-use crate::jobs::EventTargets;
-use crate::jobs::ReadEventTargets;
-use crate::jobs::worker::Job;
-use crate::ops::Service;
-use crate::store::Store;
-use crate::sys::clock::Clock;
-use crate::tls::ClientFiles;
-use crate::tls::Connector;
+use holdall_core::client::HttpClient;
+use holdall_core::config::EventTarget;
+use holdall_core::config::LiveSetting;
+use holdall_core::sys::clock::Clock;
+use holdall_core::tls::ClientFiles;
+use holdall_core::tls::Connector;
+use holdall_jobs::brokers;
+use holdall_jobs::brokers::webhook;
+use holdall_jobs::brokers::webhook::Webhook;
+use holdall_jobs::jobs::Connect;
+use holdall_jobs::jobs::EventDeliveryJob;
+use holdall_jobs::jobs::EventLimits;
+use holdall_jobs::jobs::EventRetentionJob;
+use holdall_jobs::jobs::EventSender;
+use holdall_jobs::jobs::EventTargets;
+use holdall_jobs::jobs::ReadEventTargets;
+use holdall_jobs::jobs::worker::Job;
+use holdall_service::ops::Service;
+use holdall_store::store::Store;
 
 /// Returns the jobs that deliver events and limit their queues.
 pub(super) fn jobs(

@@ -9,11 +9,11 @@ use super::tests::config;
 use super::tests::get;
 use super::tests::stop;
 use super::*;
-use crate::meta::Role;
-use crate::store::VolumeStatus;
-use crate::sys::disk::RealDisk;
-use crate::sys::timer;
-use crate::volume::Roster;
+use holdall_core::sys::disk::RealDisk;
+use holdall_core::sys::timer;
+use holdall_engines::meta::Role;
+use holdall_engines::volume::Roster;
+use holdall_store::store::VolumeStatus;
 
 /// Maximum time for one background change on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(120);

@@ -8,15 +8,15 @@ use super::storage;
 use super::storage::EngineAccess;
 use super::storage::OpenedStorage;
 use super::store_settings;
-use crate::config::Config;
-use crate::config::DataLayout;
-use crate::config::MINIO_PARITY;
-use crate::config::NamedDatabase;
-use crate::store::Machine;
-use crate::store::Store;
-use crate::store::VolumeRole;
-use crate::store::VolumeStatus;
-use crate::volume::VolumeState;
+use holdall_core::config::Config;
+use holdall_core::config::DataLayout;
+use holdall_core::config::MINIO_PARITY;
+use holdall_core::config::NamedDatabase;
+use holdall_engines::volume::VolumeState;
+use holdall_store::store::Machine;
+use holdall_store::store::Store;
+use holdall_store::store::VolumeRole;
+use holdall_store::store::VolumeStatus;
 
 /// Advice for an operator who has too few volumes for the parity.
 pub(super) const MORE_VOLUMES: &str = "lower --parity, or add volumes first";

@@ -13,9 +13,9 @@ use listenfd::ListenFd;
 use parking_lot::Mutex;
 
 use super::Error;
-use crate::config::Config;
-use crate::http;
-use crate::sys::service_manager::ServiceManager;
+use holdall_core::config::Config;
+use holdall_core::sys::service_manager::ServiceManager;
+use holdall_front::http;
 
 /// Addresses of the S3, admin, website and console listeners.
 pub(super) type Addresses = (SocketAddr, SocketAddr, Option<SocketAddr>, Option<SocketAddr>);

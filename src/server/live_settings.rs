@@ -1,14 +1,14 @@
-//! Settings that change while the server runs: those with [`Setting::is_live`](crate::config::Setting), except for the log.
+//! Settings that change while the server runs: those with [`Setting::is_live`](holdall_core::config::Setting), except for the log.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::config::Config;
-use crate::config::LiveSetting;
-use crate::gateway::rate_limit::RateLimiter;
-use crate::jobs::EventLimits;
-use crate::jobs::SweepSettings;
-use crate::sys::metrics::Metrics;
+use holdall_core::config::Config;
+use holdall_core::config::LiveSetting;
+use holdall_core::sys::metrics::Metrics;
+use holdall_front::gateway::rate_limit::RateLimiter;
+use holdall_jobs::jobs::EventLimits;
+use holdall_jobs::jobs::SweepSettings;
 
 /// Settings that requests and jobs read again each time. Clones share the values.
 #[derive(Clone)]

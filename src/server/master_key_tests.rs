@@ -5,12 +5,12 @@ use std::sync::Arc;
 use tempfile::TempDir;
 
 use super::*;
-use crate::meta::Durability;
-use crate::meta::Options;
-use crate::meta::ReplicaPlace;
-use crate::sys::clock::SystemClock;
-use crate::sys::entropy::seeded;
-use crate::sys::metrics::Metrics;
+use holdall_core::sys::clock::SystemClock;
+use holdall_core::sys::entropy::seeded;
+use holdall_core::sys::metrics::Metrics;
+use holdall_engines::meta::Durability;
+use holdall_engines::meta::Options;
+use holdall_engines::meta::ReplicaPlace;
 
 fn open(directory: &TempDir) -> MetadataStore {
     let options = Options {

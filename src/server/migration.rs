@@ -12,19 +12,19 @@ use super::open_store;
 use super::storage;
 use super::storage::EngineAccess;
 use super::storage::SharedEngines;
-use crate::api::admin::AdminError;
-use crate::api::admin::AdminErrorKind;
-use crate::api::admin::wire;
-use crate::config::Config;
-use crate::config::DataLayout;
-use crate::config::Engines;
-use crate::meta::MetadataStore;
-use crate::store::migration::CopiedBack;
-use crate::store::migration::MigrationTarget;
-use crate::store::migration::Moved;
-use crate::store::migration::is_unfinished;
-use crate::store::migration::moved;
-use crate::sys::clock::SystemClock;
+use holdall_core::config::Config;
+use holdall_core::config::DataLayout;
+use holdall_core::config::Engines;
+use holdall_core::sys::clock::SystemClock;
+use holdall_engines::meta::MetadataStore;
+use holdall_front::api::admin::AdminError;
+use holdall_front::api::admin::AdminErrorKind;
+use holdall_front::api::admin::wire;
+use holdall_store::store::migration::CopiedBack;
+use holdall_store::store::migration::MigrationTarget;
+use holdall_store::store::migration::Moved;
+use holdall_store::store::migration::is_unfinished;
+use holdall_store::store::migration::moved;
 
 /// Connects to the engines in a request of an operator. Blocks the thread.
 pub(super) fn connect(engines: wire::Engines) -> Result<MigrationTarget, AdminError> {

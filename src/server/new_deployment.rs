@@ -14,12 +14,12 @@ use super::roster;
 use super::volumes::Locks;
 use super::volumes::OpenedDeployment;
 use super::volumes::StartContext;
-use crate::base::DeploymentId;
-use crate::base::VolumeId;
-use crate::volume::Roster;
-use crate::volume::RosterMember;
-use crate::volume::Volume;
-use crate::volume::VolumeIdentity;
+use holdall_core::base::DeploymentId;
+use holdall_core::base::VolumeId;
+use holdall_engines::volume::Roster;
+use holdall_engines::volume::RosterMember;
+use holdall_engines::volume::Volume;
+use holdall_engines::volume::VolumeIdentity;
 
 /// Creates a deployment, or continues an interrupted creation.
 pub(super) fn create(

@@ -10,20 +10,20 @@ use std::sync::atomic::Ordering;
 
 use super::super::volumes;
 use super::super::volumes::OpenedDeployment;
-use crate::config::Config;
-use crate::store::Machine;
-use crate::sys::clock::SystemClock;
-use crate::sys::disk::Disk;
-use crate::sys::disk::DiskFile;
-use crate::sys::disk::FileLock;
-use crate::sys::disk::FileStat;
-use crate::sys::disk::NewFile;
-use crate::sys::disk::RealDisk;
-use crate::sys::disk::Space;
-use crate::sys::entropy::seeded;
-use crate::sys::machine;
-use crate::sys::metrics::Metrics;
-use crate::sys::timer;
+use holdall_core::config::Config;
+use holdall_core::sys::clock::SystemClock;
+use holdall_core::sys::disk::Disk;
+use holdall_core::sys::disk::DiskFile;
+use holdall_core::sys::disk::FileLock;
+use holdall_core::sys::disk::FileStat;
+use holdall_core::sys::disk::NewFile;
+use holdall_core::sys::disk::RealDisk;
+use holdall_core::sys::disk::Space;
+use holdall_core::sys::entropy::seeded;
+use holdall_core::sys::machine;
+use holdall_core::sys::metrics::Metrics;
+use holdall_core::sys::timer;
+use holdall_store::store::Machine;
 
 /// A disk on which a number of changing operations succeed and all later ones fail.
 #[derive(Clone)]

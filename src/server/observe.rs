@@ -9,16 +9,16 @@ use super::Error;
 use super::plan::DirectoryState;
 use super::plan::ObservedDirectory;
 use super::plan::Plan;
-use crate::store::METADATA;
-use crate::sys::disk::Disk;
-use crate::sys::disk::MINIO;
-use crate::sys::disk::danger_inside;
-use crate::sys::disk::is_on_root;
-use crate::sys::disk::minio_data_around;
-use crate::volume::Roster;
-use crate::volume::Volume;
-use crate::volume::VolumeErrorKind;
-use crate::volume::is_foreign;
+use holdall_core::sys::disk::Disk;
+use holdall_core::sys::disk::MINIO;
+use holdall_core::sys::disk::danger_inside;
+use holdall_core::sys::disk::is_on_root;
+use holdall_core::sys::disk::minio_data_around;
+use holdall_engines::volume::Roster;
+use holdall_engines::volume::Volume;
+use holdall_engines::volume::VolumeErrorKind;
+use holdall_engines::volume::is_foreign;
+use holdall_store::store::METADATA;
 
 /// Subdirectory of a volume with the part files.
 const PARTS: &str = "blobs";

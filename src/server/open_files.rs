@@ -2,10 +2,10 @@
 
 use super::Error;
 use super::listeners::Addresses;
-use crate::config::Config;
-use crate::config::Limits;
-use crate::sys::machine::Machine as Hardware;
-use crate::sys::machine::Usage;
+use holdall_core::config::Config;
+use holdall_core::config::Limits;
+use holdall_core::sys::machine::Machine as Hardware;
+use holdall_core::sys::machine::Usage;
 
 /// File descriptors reserved for part files and RocksDB's tables and logs.
 pub(super) const OTHER_FILES: u64 = 512;

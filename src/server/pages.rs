@@ -6,22 +6,22 @@ use std::sync::Arc;
 
 use super::Error;
 use super::listeners::local_address;
-use crate::api;
-use crate::api::s3::pipeline::Pipeline;
-use crate::api::s3::website::Websites;
-use crate::api::webdav::PublicAddresses;
-use crate::api::webdav::WebDav;
-use crate::config::Config;
-use crate::config::Loaded;
-use crate::console;
-use crate::console::AdminApi;
-use crate::console::Console;
-use crate::console::PublicSite;
-use crate::http;
-use crate::http::server::Server;
-use crate::store::Machine;
-use crate::tls::Acceptor;
-use crate::tls::ListenerTls;
+use holdall_core::config::Config;
+use holdall_core::config::Loaded;
+use holdall_core::tls::Acceptor;
+use holdall_core::tls::ListenerTls;
+use holdall_front::api;
+use holdall_front::api::s3::pipeline::Pipeline;
+use holdall_front::api::s3::website::Websites;
+use holdall_front::api::webdav::PublicAddresses;
+use holdall_front::api::webdav::WebDav;
+use holdall_front::console;
+use holdall_front::console::AdminApi;
+use holdall_front::console::Console;
+use holdall_front::console::PublicSite;
+use holdall_front::http;
+use holdall_front::http::server::Server;
+use holdall_store::store::Machine;
 
 /// The bound listeners with their checked settings.
 pub(super) struct PageListeners {

@@ -2,20 +2,20 @@
 
 use std::sync::Arc;
 
-use crate::auth::azure::AzureAccount;
-use crate::auth::sign::Credentials;
-use crate::client::storage::azure::AzureClient;
-use crate::client::storage::s3::BucketClient;
-use crate::client::storage::s3::RemoteBucket;
-use crate::client::storage::url::GOOGLE;
-use crate::client::storage::url::endpoint;
-use crate::client::storage::url::google_bucket_name;
-use crate::client::storage::url::prefix_of;
-use crate::client::storage::url::remote_bucket;
-use crate::store::CephPool;
-use crate::store::CephStorage;
-use crate::store::RemoteStorage;
-use crate::sys::clock::Clock;
+use holdall_core::auth::azure::AzureAccount;
+use holdall_core::auth::sign::Credentials;
+use holdall_core::client::storage::azure::AzureClient;
+use holdall_core::client::storage::s3::BucketClient;
+use holdall_core::client::storage::s3::RemoteBucket;
+use holdall_core::client::storage::url::GOOGLE;
+use holdall_core::client::storage::url::endpoint;
+use holdall_core::client::storage::url::google_bucket_name;
+use holdall_core::client::storage::url::prefix_of;
+use holdall_core::client::storage::url::remote_bucket;
+use holdall_core::sys::clock::Clock;
+use holdall_store::store::CephPool;
+use holdall_store::store::CephStorage;
+use holdall_store::store::RemoteStorage;
 
 /// Forms of the URL, for messages.
 const FORMS: &str = "s3://bucket@endpoint/prefix, s3+http://bucket@endpoint/prefix, rados:/etc/ceph/ceph.conf#pool, \
@@ -116,7 +116,7 @@ fn azure_container(
 fn hdfs(rest: &str) -> Result<Storage, String> {
     let (host, path) = rest.split_once('/').unwrap_or((rest, ""));
     let directory = format!("/{}", prefix_of(path)?);
-    Ok(Arc::new(crate::store::HdfsStorage::new(format!("hdfs://{}", endpoint(host)?), directory)?))
+    Ok(Arc::new(holdall_store::store::HdfsStorage::new(format!("hdfs://{}", endpoint(host)?), directory)?))
 }
 
 #[cfg(not(feature = "hdfs"))]

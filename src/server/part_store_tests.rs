@@ -1,8 +1,8 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 use super::*;
-use crate::auth::Secret;
-use crate::sys::clock::SystemClock;
+use holdall_core::auth::Secret;
+use holdall_core::sys::clock::SystemClock;
 
 fn refusal(url: &str) -> Option<String> {
     let secret = Secret::new("c2VjcmV0".to_owned());

@@ -17,22 +17,22 @@ use super::storage::EngineAccess;
 use super::storage::OpenedStorage;
 use super::storage::runtime;
 use super::system_machine;
-use crate::auth::Secret;
-use crate::auth::sign::Credentials;
-use crate::config;
-use crate::config::Config;
-use crate::config::Loaded;
-use crate::crypto::MasterKey;
-use crate::meta::records::BackupSummary;
-use crate::ops::RootCredentials;
 use crate::server::Error;
-use crate::store::Machine;
-use crate::store::Store;
-use crate::store::backup::repository::Repository;
-use crate::store::backup::target::BackupTarget;
-use crate::store::lost_key::LostItem;
-use crate::store::recovery::RecoveryKeys;
-use crate::store::restore::RecoveryError;
+use holdall_core::auth::Secret;
+use holdall_core::auth::sign::Credentials;
+use holdall_core::config;
+use holdall_core::config::Config;
+use holdall_core::config::Loaded;
+use holdall_core::crypto::MasterKey;
+use holdall_engines::meta::records::BackupSummary;
+use holdall_service::ops::RootCredentials;
+use holdall_store::store::Machine;
+use holdall_store::store::Store;
+use holdall_store::store::backup::repository::Repository;
+use holdall_store::store::backup::target::BackupTarget;
+use holdall_store::store::lost_key::LostItem;
+use holdall_store::store::recovery::RecoveryKeys;
+use holdall_store::store::restore::RecoveryError;
 
 /// The result of the restore of a whole backup.
 pub(crate) struct RestoredBackup {
@@ -125,8 +125,9 @@ pub(crate) fn give_up_master_key(
     report: impl FnMut(LostItem),
 ) -> Result<(), Error> {
     let (config, machine) = (&loaded.config, system_machine()?);
-    let is_volume =
-        |path: &PathBuf| crate::volume::Volume::open(Arc::new(crate::sys::disk::RealDisk), path).is_ok();
+    let is_volume = |path: &PathBuf| {
+        holdall_engines::volume::Volume::open(Arc::new(holdall_core::sys::disk::RealDisk), path).is_ok()
+    };
     if !config.storage.engines.are_distributed() && !config.storage.volumes.iter().any(is_volume) {
         return Err(Error::Other(
             "there is no volume in these directories; check that the disks are mounted".to_owned(),

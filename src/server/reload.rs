@@ -2,12 +2,12 @@
 
 use super::LiveSettings;
 use super::telemetry::LogFilters;
-use crate::config;
-use crate::config::Loaded;
-use crate::config::Log;
-use crate::config::Setting;
-use crate::config::Sources;
-use crate::sys::machine::Machine;
+use holdall_core::config;
+use holdall_core::config::Loaded;
+use holdall_core::config::Log;
+use holdall_core::config::Setting;
+use holdall_core::config::Sources;
+use holdall_core::sys::machine::Machine;
 
 /// Reads the sources of the settings again, and applies those that can change at run time.
 pub struct SettingsReloader {

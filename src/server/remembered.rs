@@ -9,11 +9,11 @@ use std::path::Path;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::sys::disk::Disk;
-use crate::sys::disk::FileLock;
-use crate::sys::disk::read_file;
-use crate::sys::disk::replace_file;
-use crate::sys::timer;
+use holdall_core::sys::disk::Disk;
+use holdall_core::sys::disk::FileLock;
+use holdall_core::sys::disk::read_file;
+use holdall_core::sys::disk::replace_file;
+use holdall_core::sys::timer;
 
 /// Name of the file in the state directory.
 const NAME: &str = "volumes.json";

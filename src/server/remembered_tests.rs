@@ -2,8 +2,8 @@
 #![allow(clippy::disallowed_methods, reason = "they play the operator, who changes files")]
 
 use super::*;
-use crate::sys::disk::RealDisk;
-use crate::sys::timer;
+use holdall_core::sys::disk::RealDisk;
+use holdall_core::sys::timer;
 
 fn volume(path: &Path, id: &str) -> RememberedVolume {
     let (deployment, volume) = ("d".to_owned(), id.to_owned());

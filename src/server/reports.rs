@@ -3,11 +3,11 @@
 
 use std::sync::Arc;
 
-use crate::jobs::Encrypted;
-use crate::jobs::ReportEncryption;
-use crate::ops::Service;
-use crate::store::Bucket;
-use crate::store::Error;
+use holdall_jobs::jobs::Encrypted;
+use holdall_jobs::jobs::ReportEncryption;
+use holdall_service::ops::Service;
+use holdall_store::store::Bucket;
+use holdall_store::store::Error;
 
 /// Encrypts reports with the default encryption of their target bucket.
 pub struct ReportEncryptor(pub Arc<Service>);

@@ -6,13 +6,13 @@
 use std::path::PathBuf;
 
 use super::Error;
-use crate::base::VolumeId;
-use crate::meta::CommitError;
-use crate::meta::MetadataStore;
-use crate::meta::ReadLevel;
-use crate::meta::Transaction;
-use crate::meta::keys;
-use crate::meta::records::Cursor;
+use holdall_core::base::VolumeId;
+use holdall_engines::meta::CommitError;
+use holdall_engines::meta::MetadataStore;
+use holdall_engines::meta::ReadLevel;
+use holdall_engines::meta::Transaction;
+use holdall_engines::meta::keys;
+use holdall_engines::meta::records::Cursor;
 
 /// Id and last path of a volume.
 type FirstReleaseVolume = (VolumeId, PathBuf);

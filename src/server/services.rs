@@ -4,26 +4,26 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::client::S3Endpoint;
-use crate::client::configured_credentials;
-use crate::client::storage::s3::BucketClient;
-use crate::client::storage::s3::RemoteBucket;
-use crate::config;
-use crate::jobs::JobControl;
-use crate::jobs::worker::Job;
-use crate::jobs::worker::Step;
-use crate::jobs::worker::StepFuture;
-use crate::ops::Service;
-use crate::ops::old_server::OldServerClient;
-use crate::ops::old_server::OldServerTransport;
-use crate::s3::date;
-use crate::store::ArchiveTier;
-use crate::store::Error;
-use crate::store::Machine;
-use crate::sys::clock::Clock;
-use crate::sys::metrics::Metrics;
-use crate::tls::ListenerTls;
-use crate::tls::Reload;
+use holdall_core::client::S3Endpoint;
+use holdall_core::client::configured_credentials;
+use holdall_core::client::storage::s3::BucketClient;
+use holdall_core::client::storage::s3::RemoteBucket;
+use holdall_core::config;
+use holdall_core::s3::date;
+use holdall_core::sys::clock::Clock;
+use holdall_core::sys::metrics::Metrics;
+use holdall_core::tls::ListenerTls;
+use holdall_core::tls::Reload;
+use holdall_jobs::jobs::JobControl;
+use holdall_jobs::jobs::worker::Job;
+use holdall_jobs::jobs::worker::Step;
+use holdall_jobs::jobs::worker::StepFuture;
+use holdall_service::ops::Service;
+use holdall_service::ops::old_server::OldServerClient;
+use holdall_service::ops::old_server::OldServerTransport;
+use holdall_store::store::ArchiveTier;
+use holdall_store::store::Error;
+use holdall_store::store::Machine;
 
 /// Time between two checks.
 const PAUSE: Duration = Duration::from_secs(10);

@@ -4,17 +4,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::Error;
-use crate::api::minio::canned_policies;
-use crate::config::SignInSettings;
-use crate::iam::external::IdentitySources;
-use crate::iam::external::directory::DirectoryPass;
-use crate::jobs::JobControl;
-use crate::jobs::worker::Job;
-use crate::jobs::worker::Sharing;
-use crate::jobs::worker::Step;
-use crate::jobs::worker::StepFuture;
-use crate::ops::Service;
-use crate::store;
+use holdall_core::config::SignInSettings;
+use holdall_front::api::minio::canned_policies;
+use holdall_jobs::jobs::JobControl;
+use holdall_jobs::jobs::worker::Job;
+use holdall_jobs::jobs::worker::Sharing;
+use holdall_jobs::jobs::worker::Step;
+use holdall_jobs::jobs::worker::StepFuture;
+use holdall_service::iam::external::IdentitySources;
+use holdall_service::iam::external::directory::DirectoryPass;
+use holdall_service::ops::Service;
+use holdall_store::store;
 
 /// Returns the directory and the providers. Tokens can name the policies that MinIO has built in.
 pub(super) fn sources(settings: SignInSettings) -> Result<IdentitySources, Error> {

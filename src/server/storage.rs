@@ -11,19 +11,19 @@ use super::part_store;
 use super::volumes;
 use super::volumes::OpenHandles;
 use super::volumes::OpenedDeployment;
-use crate::client::configured_credentials;
-use crate::config::Config;
-use crate::config::Engines;
-use crate::config::NamedDatabase;
-use crate::crypto::MasterKey;
-use crate::meta::Databases;
-use crate::store;
-use crate::store::Machine;
-use crate::store::RemoteStorage;
-use crate::store::Settings;
-use crate::store::Store;
-use crate::sys::clock::Clock;
-use crate::sys::disk::RealDisk;
+use holdall_core::client::configured_credentials;
+use holdall_core::config::Config;
+use holdall_core::config::Engines;
+use holdall_core::config::NamedDatabase;
+use holdall_core::crypto::MasterKey;
+use holdall_core::sys::clock::Clock;
+use holdall_core::sys::disk::RealDisk;
+use holdall_engines::meta::Databases;
+use holdall_store::store;
+use holdall_store::store::Machine;
+use holdall_store::store::RemoteStorage;
+use holdall_store::store::Settings;
+use holdall_store::store::Store;
 
 /// Open storage, before the store uses it.
 pub(super) enum OpenedStorage {
@@ -201,7 +201,7 @@ impl OpenedStorage {
     pub(super) fn is_master_key_lost(
         &self,
         files: &CredentialFiles,
-        credentials: &crate::config::Credentials,
+        credentials: &holdall_core::config::Credentials,
     ) -> Result<bool, Error> {
         match self {
             Self::Volumes(opened) => master_key::is_lost(opened.meta.as_ref(), files, credentials),

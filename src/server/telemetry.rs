@@ -30,14 +30,14 @@ use tracing_subscriber::util::SubscriberInitExt as _;
 
 use super::audit_file;
 use super::audit_file::AuditFlushGuard;
-use crate::base::Escaping;
-use crate::config::Audit;
-use crate::config::Level;
-use crate::config::Log;
-use crate::config::Records;
-use crate::iam::audit;
-use crate::sys::trace;
-use crate::sys::trace::RequestScope;
+use holdall_core::base::Escaping;
+use holdall_core::config::Audit;
+use holdall_core::config::Level;
+use holdall_core::config::Log;
+use holdall_core::config::Records;
+use holdall_core::sys::trace;
+use holdall_core::sys::trace::RequestScope;
+use holdall_service::iam::audit;
 
 /// Log target of the access log (`http::access_log`).
 const ACCESS: &str = "holdall::access";
@@ -115,8 +115,44 @@ pub fn start(log: &Log, audit: &Audit) -> Result<RunningLog, String> {
 }
 
 /// Returns the format of the text log.
-fn text_layer<S>(has_colors: bool) -> fmt::Layer<S, PrintableFields> {
-    fmt::layer().with_ansi(has_colors).fmt_fields(PrintableFields)
+fn text_layer<S>(has_colors: bool) -> fmt::Layer<S, PrintableFields, TextLine>
+where
+    S: Subscriber + for<'a> LookupSpan<'a>,
+{
+    let line = TextLine(fmt::format().with_ansi(has_colors));
+    fmt::layer().with_ansi(has_colors).fmt_fields(PrintableFields).event_format(line)
+}
+
+/// Removes the name of an internal crate from the target in a line, so that filters and alerts on `holdall::store` do not depend
+/// on the crate of a module. `before` is the text in front of the target.
+fn with_stable_target(line: String, before: &str, event: &Event<'_>) -> String {
+    let target = event.metadata().target();
+    match target.split_once("::").filter(|(name, _)| name.starts_with("holdall_")) {
+        Some((_, module)) => {
+            line.replacen(&format!("{before}{target}"), &format!("{before}holdall::{module}"), 1)
+        }
+        None => line,
+    }
+}
+
+/// Format of an event in the text log.
+struct TextLine(fmt::format::Format);
+
+impl<S, N> FormatEvent<S, N> for TextLine
+where
+    S: Subscriber + for<'a> LookupSpan<'a>,
+    N: for<'a> FormatFields<'a> + 'static,
+{
+    fn format_event(
+        &self,
+        context: &FmtContext<'_, S, N>,
+        mut writer: Writer<'_>,
+        event: &Event<'_>,
+    ) -> std::fmt::Result {
+        let mut line = String::with_capacity(256);
+        self.0.format_event(context, Writer::new(&mut line), event)?;
+        writer.write_str(&with_stable_target(line, "", event))
+    }
 }
 
 /// Returns the filter of the server log, without audit records.
@@ -130,6 +166,7 @@ fn filter(log: &Log) -> Targets {
         if level >= LevelFilter::DEBUG { LevelFilter::INFO } else { level.min(LevelFilter::WARN) };
     Targets::new()
         .with_default(libraries)
+        // A target matches by its beginning, so this includes the internal crates.
         .with_target(env!("CARGO_PKG_NAME"), level)
         .with_target(ACCESS, access)
 }
@@ -190,6 +227,7 @@ where
     ) -> std::fmt::Result {
         let mut line = String::with_capacity(512);
         self.0.format_event(context, Writer::new(&mut line), event)?;
+        let line = with_stable_target(line, "\"target\":\"", event);
         writer.write_str(&with_request(line.trim_end(), trace::current()))?;
         writer.write_char('\n')
     }

@@ -8,18 +8,18 @@ use std::path::Path;
 use std::path::PathBuf;
 
 use super::*;
-use crate::base::DeploymentId;
-use crate::base::VolumeId;
-use crate::meta::Durability;
-use crate::meta::MetadataStore;
-use crate::meta::Options;
-use crate::meta::ReplicaPlace;
-use crate::sys::clock::Clock as _;
-use crate::sys::disk::Disk;
-use crate::sys::disk::RealDisk;
-use crate::sys::machine::Machine as Hardware;
-use crate::volume::Volume;
-use crate::volume::VolumeIdentity;
+use holdall_core::base::DeploymentId;
+use holdall_core::base::VolumeId;
+use holdall_core::sys::clock::Clock as _;
+use holdall_core::sys::disk::Disk;
+use holdall_core::sys::disk::RealDisk;
+use holdall_core::sys::machine::Machine as Hardware;
+use holdall_engines::meta::Durability;
+use holdall_engines::meta::MetadataStore;
+use holdall_engines::meta::Options;
+use holdall_engines::meta::ReplicaPlace;
+use holdall_engines::volume::Volume;
+use holdall_engines::volume::VolumeIdentity;
 
 /// Creates settings for volumes in `directory`, with ports that the kernel chooses.
 pub(super) fn config(directory: &Path, volumes: &[&str]) -> Config {

@@ -9,11 +9,11 @@ use std::time::Duration;
 
 use percent_encoding::percent_decode_str;
 
-use crate::client::HeaderList;
-use crate::client::Uri;
-use crate::client::text_header;
-use crate::config::Traces;
-use crate::config::unquoted;
+use holdall_core::client::HeaderList;
+use holdall_core::client::Uri;
+use holdall_core::client::text_header;
+use holdall_core::config::Traces;
+use holdall_core::config::unquoted;
 
 /// Path of the receiver for traces.
 const PATH: &str = "/v1/traces";

@@ -14,8 +14,8 @@ use opentelemetry_sdk::trace::SdkTracerProvider;
 
 use super::Error;
 use super::trace_variables::TraceExport;
-use crate::client::TraceTransport;
-use crate::config::Traces;
+use holdall_core::client::TraceTransport;
+use holdall_core::config::Traces;
 
 /// Starts the export of traces, if the settings or the variables of OpenTelemetry name a receiver.
 pub(super) fn start(config: &Traces) -> Result<Option<SdkTracerProvider>, Error> {

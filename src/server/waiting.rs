@@ -11,13 +11,13 @@ use tokio::net::TcpStream;
 
 use super::Error;
 use super::listeners::bind_for_now;
-use crate::config::Config;
-use crate::http;
-use crate::meta::SqlMetadataStore;
-use crate::store::migration::has_ended;
-use crate::store::migration::is_incoming;
-use crate::sys::timer::sleep;
-use crate::sys::timer::timeout;
+use holdall_core::config::Config;
+use holdall_core::sys::timer::sleep;
+use holdall_core::sys::timer::timeout;
+use holdall_engines::meta::SqlMetadataStore;
+use holdall_front::http;
+use holdall_store::store::migration::has_ended;
+use holdall_store::store::migration::is_incoming;
 
 /// Interval between two looks at the database.
 const INTERVAL: Duration = Duration::from_millis(250);

@@ -58,7 +58,7 @@ fn place(trace: &str) -> String {
         let file = lines.peek().map_or("", |line| line.trim_start());
         let is_below = SKIPPED_FUNCTIONS.iter().any(|below| function.starts_with(below))
             || SKIPPED_FILES.iter().any(|below| file.starts_with(below));
-        match file.strip_prefix("at ./src/") {
+        match file.split_once("src/").filter(|_| file.starts_with("at ./") && !is_below).map(|(_, at)| at) {
             // The column number is removed.
             Some(at) => {
                 let at = at.rsplit_once(':').map_or(at, |(line, _)| line);

@@ -88,7 +88,7 @@ def discover(artifacts: str, manifest: str) -> list[Test]:
         artifact = json.loads(line)
         if artifact.get("executable") and artifact["profile"]["test"]:
             target, program = artifact["target"], artifact["executable"]
-            title = target["name"] if target["kind"] == ["test"] else target["kind"][0]
+            title = target["kind"][0] if target["name"] == "holdall" else target["name"].removeprefix("holdall_")
             programs.append([Test(title, (program,), None, PROGRAM_FACTOR)] if title in without_harness else tests_of(title, program))
     return [test for tests in sorted(programs, key=len) for test in tests]
 

@@ -12,7 +12,7 @@ from schedule import Step
 CHECK, TEST, EXTRA = ("check", "test"), ("test",), ("extra",)
 
 # All steps of `make test` use the same features, so that everything is compiled once.
-FEATURES = "--locked --features failpoints,select,hdfs"
+FEATURES = "--locked --workspace --features failpoints,select,hdfs"
 LINT = "--quiet -- -D warnings"
 # Seconds for a build on a new machine, with all dependencies.
 BUILD_LIMIT = 5400
@@ -151,7 +151,7 @@ STEPS = [
     part_store("hdfs", "HOLDALL_TEST_HDFS", EXTRA, JAVA),
     part_store("azure", "HOLDALL_TEST_AZURE", EXTRA),
     Step("packages", 'deploy/packages/check.sh "$HOLDALL_BIN"', EXTRA, Kind.CHECK, needs=("server",), packages=("systemd-analyze:systemd",)),
-    check("format", "cargo fmt --check"),
+    check("format", "cargo fmt --all --check"),
     check("tidy", TIDY, ("check",)),
     check("ruff", 'python=$(setup/python.sh); "$python/ruff" check --no-cache --quiet .'),
     check("mypy", 'python=$(setup/python.sh); "$python/mypy" --cache-dir "$CARGO_TARGET_DIR/mypy"'),
@@ -168,7 +168,7 @@ STEPS = [
     lint("clippy-disk", f"clippy --locked --manifest-path benches/slow_disk/Cargo.toml {LINT}", CHECK, ("clippy",)),
     # The product as it is released, and without its optional parts.
     lint("clippy-release", f"clippy --locked --features select,hdfs --lib --bins {LINT}", EXTRA, ("clippy-disk",)),
-    lint("clippy-plain", f"clippy --locked --features failpoints --all-targets {LINT}", EXTRA, ("clippy-release",)),
+    lint("clippy-plain", f"clippy --locked --workspace --features failpoints --all-targets {LINT}", EXTRA, ("clippy-release",)),
     lint("doc-tests", f"test {FEATURES} --doc", EXTRA, ("clippy-plain",), Kind.BUILD),
 ]
 

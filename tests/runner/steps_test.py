@@ -16,15 +16,17 @@ COMMANDS = "\n".join(step.command for step in EVERYTHING)
 TEST = re.compile(r"^#\[(?:\w+::)?test\b.*?^(?:async )?fn (\w+)(.*?)^\}", re.MULTILINE | re.DOTALL)
 # `return` in an `if` or a `let … else` directly in the body. In a loop it ends a search, after its assertions.
 EARLY_RETURN = re.compile(r"^    (?:let .* else \{ return\b|(?:if |let |else |\} else ).*\{\n(?:        \w+ln!.*\n)?        return\b)", re.MULTILINE)
+# This returns after the test has passed in a process of its own.
+OWN_PROCESS = "let Some(clock) = TestClock::take() else { return };"
 
 
 def rust_sources():
-    return [(path, path.read_text(encoding="utf-8")) for folder in ("src", "tests") for path in (ROOT / folder).rglob("*.rs")
+    return [(path, path.read_text(encoding="utf-8")) for folder in ("src", "crates", "tests") for path in (ROOT / folder).rglob("*.rs")
             if "target" not in path.relative_to(ROOT).parts]
 
 
 def early_returns(text):
-    return [name for name, body in TEST.findall(text) if EARLY_RETURN.search(body)]
+    return [name for name, body in TEST.findall(text) if EARLY_RETURN.search(body.replace(OWN_PROCESS, ""))]
 
 
 class Steps(unittest.TestCase):

@@ -49,11 +49,11 @@ const ATTACKS: [Attack; 25] = [
         tests: &[
             ("tests/it/security/signatures.rs", &["additional_headers_of_presigned_requests_must_be_signed"]),
             (
-                "src/gateway/signed_host_tests.rs",
+                "crates/front/src/gateway/signed_host_tests.rs",
                 &["a_prefix_is_tried_only_if_it_cannot_move_a_signature_to_another_object"],
             ),
             (
-                "src/auth/refusal_tests.rs",
+                "crates/core/src/auth/refusal_tests.rs",
                 &["a_request_without_a_declared_payload_has_an_unsigned_body_and_is_no_presigned_url"],
             ),
         ],
@@ -84,7 +84,7 @@ const ATTACKS: [Attack; 25] = [
         tests: &[
             ("tests/it/identity/keys.rs", &["keys_created_by_a_service_account_have_the_same_limits"]),
             ("tests/it/identity/sessions.rs", &["temporary_credentials_cannot_create_other_credentials"]),
-            ("src/policy/decision_tests.rs", &["a_narrower_session_never_gains"]),
+            ("crates/core/src/policy/decision_tests.rs", &["a_narrower_session_never_gains"]),
         ],
         not_tested: "",
     },
@@ -99,7 +99,7 @@ const ATTACKS: [Attack; 25] = [
         description: "all installations have the same credentials",
         tests: &[
             ("tests/it/security/signatures.rs", &["well_known_credentials_are_rejected"]),
-            ("src/auth/refusal_tests.rs", &["no_default_or_empty_credentials_are_known"]),
+            ("crates/core/src/auth/refusal_tests.rs", &["no_default_or_empty_credentials_are_known"]),
             (
                 "src/server/credentials_tests.rs",
                 &[
@@ -115,7 +115,10 @@ const ATTACKS: [Attack; 25] = [
         description: "a route without authentication returns the root secret",
         tests: &[
             ("tests/it/security/signatures.rs", &["replies_contain_no_secret_key"]),
-            ("src/api/admin/tests/refusals.rs", &["nothing_but_the_open_pages_answers_without_a_signature"]),
+            (
+                "crates/front/src/api/admin/tests/refusals.rs",
+                &["nothing_but_the_open_pages_answers_without_a_signature"],
+            ),
             ("tests/it/security/matrix.rs", &["every_operation_is_authenticated_with_all_signature_types"]),
         ],
         not_tested: "",
@@ -126,7 +129,7 @@ const ATTACKS: [Attack; 25] = [
         tests: &[
             ("tests/it/security/attacks.rs", &["s10_copy_sources_and_versions_need_their_own_permissions"]),
             (
-                "src/ops/authorization/required_permissions_tests.rs",
+                "crates/service/src/ops/authorization/required_permissions_tests.rs",
                 &["a_copy_reads_its_source", "a_version_takes_an_action_of_its_own"],
             ),
         ],
@@ -171,8 +174,11 @@ const ATTACKS: [Attack; 25] = [
         description: "a header sets a condition key; quantifiers of conditions are evaluated wrongly",
         tests: &[
             ("tests/it/security/attacks.rs", &["s15_requests_cannot_set_principal_condition_keys"]),
-            ("src/policy/condition/key_tests.rs", &["a_request_cannot_set_what_the_server_derives"]),
-            ("src/policy/cases_tests.rs", &["decisions_are_those_of_aws"]),
+            (
+                "crates/core/src/policy/condition/key_tests.rs",
+                &["a_request_cannot_set_what_the_server_derives"],
+            ),
+            ("crates/core/src/policy/cases_tests.rs", &["decisions_are_those_of_aws"]),
         ],
         not_tested: "",
     },
@@ -182,11 +188,11 @@ const ATTACKS: [Attack; 25] = [
         tests: &[
             ("tests/it/security/forms.rs", &["s16_a_form_is_limited_by_its_policy"]),
             (
-                "src/auth/form_tests.rs",
+                "crates/core/src/auth/form_tests.rs",
                 &["conditions_are_held_against_the_fields", "the_bucket_must_be_covered"],
             ),
             (
-                "src/api/s3/post_object/tests.rs",
+                "crates/front/src/api/s3/post_object/tests.rs",
                 &["conditions_read_the_client_from_headers_and_the_object_from_fields"],
             ),
         ],
@@ -197,14 +203,14 @@ const ATTACKS: [Attack; 25] = [
         description: "tokens without a valid signature or without an expiry are accepted",
         tests: &[
             (
-                "src/auth/oidc_tests.rs",
+                "crates/core/src/auth/oidc_tests.rs",
                 &[
                     "the_key_decides_on_the_algorithm",
                     "a_changed_token_is_refused",
                     "a_token_is_for_somebody_and_for_a_while",
                 ],
             ),
-            ("src/auth/session_token_tests.rs", &["nobody_can_make_or_change_one"]),
+            ("crates/core/src/auth/session_token_tests.rs", &["nobody_can_make_or_change_one"]),
             ("tests/it/identity/sessions.rs", &["a_session_token_is_valid_only_with_its_own_key"]),
             ("tests/it/identity/web_identity.rs", &["a_valid_token_gives_the_role_that_trusts_its_provider"]),
         ],
@@ -220,7 +226,7 @@ const ATTACKS: [Attack; 25] = [
         number: 19,
         description: "an unreadable policy is ignored",
         tests: &[(
-            "src/ops/authorization/bucket_access_cache_tests.rs",
+            "crates/service/src/ops/authorization/bucket_access_cache_tests.rs",
             &["a_policy_that_cannot_be_read_keeps_everybody_out"],
         )],
         not_tested: "",
@@ -231,7 +237,7 @@ const ATTACKS: [Attack; 25] = [
         tests: &[
             ("tests/it/security/attacks.rs", &["s20_a_private_bucket_does_not_reveal_which_objects_exist"]),
             (
-                "src/api/tests/access.rs",
+                "crates/front/src/api/tests/access.rs",
                 &["a_public_policy_opens_a_bucket_unless_that_is_blocked", "public_lists_open_what_they_say"],
             ),
         ],
@@ -302,7 +308,7 @@ const ATTACKS: [Attack; 25] = [
             ("tests/it/security/attacks.rs", &["s25_only_the_operator_can_use_the_admin_api"]),
             ("tests/it/identity/tenants.rs", &["only_the_operator_can_manage_accounts"]),
             (
-                "src/iam/provider_keys_tests.rs",
+                "crates/service/src/iam/provider_keys_tests.rs",
                 &[
                     "without_tls_a_provider_is_on_this_machine",
                     "nobody_is_led_from_elsewhere_to_this_machine",

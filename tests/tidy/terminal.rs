@@ -4,8 +4,9 @@ use crate::each_source;
 use crate::report;
 
 /// Files that write to standard output or standard error themselves: the output of commands, the log, and the pipe from
-/// a child process to its server.
-const WRITERS: [&str; 3] = ["src/cli/terminal.rs", "src/server/telemetry.rs", "src/cli/children.rs"];
+/// a child process to its server. A test also prints its seed.
+const WRITERS: [&str; 4] =
+    ["src/cli/terminal.rs", "src/server/telemetry.rs", "src/cli/children.rs", "src/sys/entropy.rs"];
 
 /// Code that writes there. The first two also match the macros for standard error.
 const WRITES: [&str; 5] = ["print!(", "println!(", ".println(", "stdout()", "stderr()"];

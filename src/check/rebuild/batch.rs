@@ -10,34 +10,34 @@ use std::collections::hash_map::Entry;
 
 use super::FoundBlob;
 use super::Rebuilt;
-use crate::base::BlobId;
-use crate::base::BucketId;
-use crate::base::Timestamp;
-use crate::base::VersionId;
-use crate::base::printable;
-use crate::meta::CommitError;
-use crate::meta::MetadataStore;
-use crate::meta::ReadLevel;
-use crate::meta::RowKey;
-use crate::meta::Transaction;
-use crate::meta::UsageDelta;
-use crate::meta::keys;
-use crate::meta::records::BlobOwner;
-use crate::meta::records::Layout;
-use crate::meta::records::Object;
-use crate::meta::records::ObjectBody;
-use crate::meta::records::ObjectHead;
-use crate::meta::records::Part;
-use crate::meta::records::PartBody;
-use crate::meta::records::RepairTask;
-use crate::meta::records::Upload;
-use crate::s3::checksum::ObjectChecksum;
-use crate::s3::etag::ETag;
-use crate::s3::name::BucketName;
-use crate::s3::name::ObjectKey;
 use crate::server::Error;
-use crate::sys::clock::Clock as _;
-use crate::sys::clock::SystemClock;
+use holdall_core::base::BlobId;
+use holdall_core::base::BucketId;
+use holdall_core::base::Timestamp;
+use holdall_core::base::VersionId;
+use holdall_core::base::printable;
+use holdall_core::s3::checksum::ObjectChecksum;
+use holdall_core::s3::etag::ETag;
+use holdall_core::s3::name::BucketName;
+use holdall_core::s3::name::ObjectKey;
+use holdall_core::sys::clock::Clock as _;
+use holdall_core::sys::clock::SystemClock;
+use holdall_engines::meta::CommitError;
+use holdall_engines::meta::MetadataStore;
+use holdall_engines::meta::ReadLevel;
+use holdall_engines::meta::RowKey;
+use holdall_engines::meta::Transaction;
+use holdall_engines::meta::UsageDelta;
+use holdall_engines::meta::keys;
+use holdall_engines::meta::records::BlobOwner;
+use holdall_engines::meta::records::Layout;
+use holdall_engines::meta::records::Object;
+use holdall_engines::meta::records::ObjectBody;
+use holdall_engines::meta::records::ObjectHead;
+use holdall_engines::meta::records::Part;
+use holdall_engines::meta::records::PartBody;
+use holdall_engines::meta::records::RepairTask;
+use holdall_engines::meta::records::Upload;
 
 /// Blobs in one transaction: enough to share a sync, and few enough to keep their metadata in memory.
 const BLOBS: usize = 1000;
@@ -251,7 +251,7 @@ fn object_of(found_blob: FoundBlob) -> Object {
     }
 }
 
-fn upload_of(owner: &BlobOwner, id: crate::base::UploadId) -> Upload {
+fn upload_of(owner: &BlobOwner, id: holdall_core::base::UploadId) -> Upload {
     Upload {
         headers: owner.headers.clone(),
         user_metadata: owner.user_metadata.clone(),

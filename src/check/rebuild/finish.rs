@@ -7,35 +7,35 @@ use super::Rebuilt;
 use super::RowBatch;
 use super::batch::commit;
 use super::batch::drop_blob;
-use crate::base::BlobId;
-use crate::base::BucketId;
-use crate::base::VersionId;
-use crate::base::printable;
 use crate::check::ProgressReporter;
-use crate::config::Config;
-use crate::meta::MetadataStore;
-use crate::meta::ReadLevel;
-use crate::meta::RowKey;
-use crate::meta::Stored;
-use crate::meta::Transaction;
-use crate::meta::UsageDelta;
-use crate::meta::keys;
-use crate::meta::records;
-use crate::meta::records::Bucket;
-use crate::meta::records::Layout;
-use crate::meta::records::Object;
-use crate::meta::records::ObjectBody;
-use crate::meta::records::ObjectHead;
-use crate::meta::records::Part;
-use crate::meta::records::PartBody;
-use crate::meta::records::PartEntry;
-use crate::meta::records::RepairTask;
-use crate::meta::records::Upload;
-use crate::s3::checksum::ChecksumType;
-use crate::s3::checksum::ObjectChecksum;
-use crate::s3::etag::ETag;
 use crate::server::Error;
-use crate::sys::entropy::Entropy;
+use holdall_core::base::BlobId;
+use holdall_core::base::BucketId;
+use holdall_core::base::VersionId;
+use holdall_core::base::printable;
+use holdall_core::config::Config;
+use holdall_core::s3::checksum::ChecksumType;
+use holdall_core::s3::checksum::ObjectChecksum;
+use holdall_core::s3::etag::ETag;
+use holdall_core::sys::entropy::Entropy;
+use holdall_engines::meta::MetadataStore;
+use holdall_engines::meta::ReadLevel;
+use holdall_engines::meta::RowKey;
+use holdall_engines::meta::Stored;
+use holdall_engines::meta::Transaction;
+use holdall_engines::meta::UsageDelta;
+use holdall_engines::meta::keys;
+use holdall_engines::meta::records;
+use holdall_engines::meta::records::Bucket;
+use holdall_engines::meta::records::Layout;
+use holdall_engines::meta::records::Object;
+use holdall_engines::meta::records::ObjectBody;
+use holdall_engines::meta::records::ObjectHead;
+use holdall_engines::meta::records::Part;
+use holdall_engines::meta::records::PartBody;
+use holdall_engines::meta::records::PartEntry;
+use holdall_engines::meta::records::RepairTask;
+use holdall_engines::meta::records::Upload;
 
 /// Rows read at once.
 const PAGE: usize = 1000;
@@ -263,7 +263,7 @@ impl Candidate {
     }
 
     /// Returns the date of the last part.
-    fn written(&self) -> crate::base::Timestamp {
+    fn written(&self) -> holdall_core::base::Timestamp {
         self.parts.iter().map(|(_, part)| part.record.modified).max().unwrap_or_default()
     }
 

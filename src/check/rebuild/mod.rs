@@ -22,9 +22,9 @@ use super::findings::Findings;
 use super::open;
 use super::replicas;
 use super::vote;
-use crate::config::Config;
 use crate::server::Error;
-use crate::sys::entropy::SystemEntropy;
+use holdall_core::config::Config;
+use holdall_core::sys::entropy::SystemEntropy;
 
 use batch::RowBatch;
 use place::Database;

@@ -3,22 +3,22 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use crate::base::DeploymentId;
 use crate::check::open::LockedDeployment;
 use crate::check::vote::lost_path;
 use crate::check::vote::rename;
-use crate::config::Config;
-use crate::meta;
-use crate::meta::Durability;
-use crate::meta::MetadataStore;
-use crate::meta::ReplicaPlace;
 use crate::server::Error;
-use crate::store::METADATA;
-use crate::sys::clock::SystemClock;
-use crate::sys::disk::Disk;
-use crate::sys::disk::RealDisk;
-use crate::sys::metrics::Metrics;
-use crate::volume::Volume;
+use holdall_core::base::DeploymentId;
+use holdall_core::config::Config;
+use holdall_core::sys::clock::SystemClock;
+use holdall_core::sys::disk::Disk;
+use holdall_core::sys::disk::RealDisk;
+use holdall_core::sys::metrics::Metrics;
+use holdall_engines::meta;
+use holdall_engines::meta::Durability;
+use holdall_engines::meta::MetadataStore;
+use holdall_engines::meta::ReplicaPlace;
+use holdall_engines::volume::Volume;
+use holdall_store::store::METADATA;
 
 /// Directory in which the new metadata is created.
 const REBUILDING: &str = "meta.rebuilding";

@@ -3,17 +3,17 @@
 use std::sync::Arc;
 use std::sync::mpsc::SyncSender;
 
-use crate::base::BlobId;
-use crate::base::Md5Digest;
-use crate::base::Timestamp;
 use crate::check::files;
 use crate::check::files::Copy;
-use crate::crypto::opened_bytes;
-use crate::meta::records::BlobLocation;
-use crate::meta::records::BlobOwner;
-use crate::volume::Error;
-use crate::volume::PartName;
-use crate::volume::Volume;
+use holdall_core::base::BlobId;
+use holdall_core::base::Md5Digest;
+use holdall_core::base::Timestamp;
+use holdall_core::crypto::opened_bytes;
+use holdall_engines::meta::records::BlobLocation;
+use holdall_engines::meta::records::BlobOwner;
+use holdall_engines::volume::Error;
+use holdall_engines::volume::PartName;
+use holdall_engines::volume::Volume;
 
 /// A blob with a valid copy and a readable owner section.
 pub(super) struct FoundBlob {

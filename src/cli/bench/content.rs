@@ -6,10 +6,10 @@
 use sha2::Digest as _;
 use sha2::Sha256;
 
-use crate::base::Sha256Digest;
-use crate::sys::entropy::Entropy as _;
-use crate::sys::entropy::SeededEntropy;
-use crate::sys::entropy::SystemEntropy;
+use holdall_core::base::Sha256Digest;
+use holdall_core::sys::entropy::Entropy as _;
+use holdall_core::sys::entropy::SeededEntropy;
+use holdall_core::sys::entropy::SystemEntropy;
 
 /// Size of the segments that are generated, sent or compared. It fits the second-level cache of current
 /// machines.

@@ -1,7 +1,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "tests")]
 
 use super::*;
-use crate::sys::timer;
+use holdall_core::sys::timer;
 
 #[test]
 fn process_names_can_contain_spaces_and_brackets() {

@@ -7,7 +7,6 @@ use std::rc::Rc;
 use anyhow::Context as _;
 use serde::Serialize;
 
-use crate::base::printable;
 use crate::cli::bench::args::ClientArgs;
 use crate::cli::bench::args::Operation;
 use crate::cli::bench::args::SingleArgs;
@@ -24,8 +23,9 @@ use crate::cli::bench::workload::RunState;
 use crate::cli::bench::workload::Workload;
 use crate::cli::terminal;
 use crate::cli::terminal::Lines;
-use crate::sys::disk;
-use crate::sys::disk::RealDisk;
+use holdall_core::base::printable;
+use holdall_core::sys::disk;
+use holdall_core::sys::disk::RealDisk;
 
 /// Latencies in milliseconds.
 #[derive(Debug, Clone, Copy, Default, Serialize)]

@@ -18,7 +18,7 @@ use crate::cli::bench::target::Target;
 use crate::cli::bench::units::mebibytes;
 use crate::cli::bench::workload::RunState;
 use crate::cli::bench::workload::Task;
-use crate::sys::timer;
+use holdall_core::sys::timer;
 
 /// Time between two updates of the progress bar.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(200);

@@ -12,8 +12,8 @@ use crate::cli::bench::client::Endpoint;
 use crate::cli::bench::client::Options;
 use crate::cli::bench::client::Signer;
 use crate::cli::bench::process::Processes;
-use crate::tls::ClientFiles;
-use crate::tls::Connector;
+use holdall_core::tls::ClientFiles;
+use holdall_core::tls::Connector;
 
 /// Address, credentials and processes of a server.
 pub struct Target {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::config;
+use holdall_core::config;
 
 /// Parses `4096`, `4KiB`, `1.5MiB` and `50MB` like the settings, and also `64k`, where a single letter means
 /// a power of 1024.

@@ -6,7 +6,6 @@
 
 use anyhow::Context as _;
 
-use crate::auth::sign::encoded;
 use crate::cli::bench::client::Body;
 use crate::cli::bench::client::Call;
 use crate::cli::bench::client::Connection;
@@ -16,8 +15,9 @@ use crate::cli::bench::prepare;
 use crate::cli::bench::progress;
 use crate::cli::bench::target::Target;
 use crate::cli::bench::workload::ObjectPath;
-use crate::s3::xml::read::Element;
-use crate::s3::xml::read::parse;
+use holdall_core::auth::sign::encoded;
+use holdall_core::s3::xml::read::Element;
+use holdall_core::s3::xml::read::parse;
 
 const ENABLED: &str = "<VersioningConfiguration xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">\
                        <Status>Enabled</Status></VersioningConfiguration>";

@@ -5,8 +5,8 @@ use crate::cli::input_output::is_confirmed;
 use crate::cli::terminal;
 use crate::cli::terminal::say;
 use crate::cli::terminal::say_aside;
-use crate::config::Loaded;
 use crate::server;
+use holdall_core::config::Loaded;
 
 /// Text that the operator must type to confirm.
 const CONFIRMATION: &str = "give up";

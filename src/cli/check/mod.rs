@@ -19,11 +19,11 @@ use crate::check::rebuild::RebuildOptions;
 use crate::check::vote;
 use crate::cli::terminal;
 use crate::cli::terminal::say_aside;
-use crate::config;
-use crate::config::Config;
-use crate::sys::machine;
-use crate::sys::machine::Machine;
-use crate::sys::timer;
+use holdall_core::config;
+use holdall_core::config::Config;
+use holdall_core::sys::machine;
+use holdall_core::sys::machine::Machine;
+use holdall_core::sys::timer;
 
 use progress::Bar;
 

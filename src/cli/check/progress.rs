@@ -11,7 +11,7 @@ use indicatif::ProgressStyle;
 
 use crate::check::ProgressReporter;
 use crate::cli::human::size;
-use crate::sys::timer;
+use holdall_core::sys::timer;
 
 /// The progress bar of a check.
 pub(super) struct Bar {

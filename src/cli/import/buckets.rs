@@ -10,9 +10,6 @@ use super::print_list;
 use super::progress;
 use super::progress::Totals;
 use super::space;
-use crate::api::admin::wire::Bucket;
-use crate::api::admin::wire::Quota;
-use crate::auth::sign::encoded;
 use crate::cli::human;
 use crate::cli::remote::AdminClient;
 use crate::cli::terminal::say;
@@ -20,6 +17,9 @@ use crate::import::copy::Copier;
 use crate::import::s3_source::ServerKind;
 use crate::import::server::RequestError;
 use crate::import::source::SourceBucket;
+use holdall_core::auth::sign::encoded;
+use holdall_front::api::admin::wire::Bucket;
+use holdall_front::api::admin::wire::Quota;
 
 /// Limits of an import from a server that is neither MinIO nor Holdall.
 const OTHER_SERVERS: [&str; 2] = [

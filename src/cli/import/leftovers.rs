@@ -8,9 +8,6 @@ use actix_rt::SystemRunner;
 use super::Sides;
 use super::buckets::set_quota;
 use super::print_list;
-use crate::api::admin::import::BucketSource;
-use crate::api::admin::wire::Bucket;
-use crate::auth::sign::encoded;
 use crate::cli::remote::AdminClient;
 use crate::cli::terminal::say;
 use crate::import::copy::Copier;
@@ -20,6 +17,9 @@ use crate::import::server::Request;
 use crate::import::server::RequestError;
 use crate::import::server::persist;
 use crate::import::source::SourceBucket;
+use holdall_core::auth::sign::encoded;
+use holdall_front::api::admin::import::BucketSource;
+use holdall_front::api::admin::wire::Bucket;
 
 /// Name of the quota among the settings.
 const QUOTA: &str = "quota";

@@ -17,7 +17,7 @@ use crate::import::pass::Progress;
 use crate::import::server::RequestError;
 use crate::import::source::SourceBucket;
 use crate::import::space::SpaceNeed;
-use crate::sys::timer;
+use holdall_core::sys::timer;
 
 /// Time between two updates of the progress bar.
 const INTERVAL: Duration = Duration::from_millis(500);

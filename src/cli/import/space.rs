@@ -5,18 +5,18 @@ use std::net::IpAddr;
 use anyhow::bail;
 
 use super::Sides;
-use crate::api::admin::import::VolumeSpace;
-use crate::api::admin::import::WritableVolumes;
-use crate::api::admin::protection::PoolReport;
-use crate::api::admin::wire::Redundancy;
 use crate::cli::human;
 use crate::cli::remote::AdminClient;
 use crate::cli::terminal::say;
-use crate::client::Uri;
 use crate::import::minio_deployment::MinioDeployment;
 use crate::import::space::Shortage;
 use crate::import::space::SpaceNeed;
 use crate::import::space::StoredForm;
+use holdall_core::client::Uri;
+use holdall_front::api::admin::import::VolumeSpace;
+use holdall_front::api::admin::import::WritableVolumes;
+use holdall_front::api::admin::protection::PoolReport;
+use holdall_front::api::admin::wire::Redundancy;
 
 /// Advice for the operator if the space is not enough.
 const ADVICE: &str = "Nothing was copied. Add volumes, use a parity or fewer copies, or move one bucket after the other (docs/import.md). \

@@ -6,10 +6,10 @@ use anyhow::Context as _;
 use anyhow::bail;
 use zeroize::Zeroizing;
 
-use crate::auth::Secret;
 use crate::cli::settings::sources;
-use crate::config;
-use crate::sys::disk::read_private_file;
+use holdall_core::auth::Secret;
+use holdall_core::config;
+use holdall_core::sys::disk::read_private_file;
 
 /// Access key and secret key of the root user.
 type RootKeys = (String, Secret);

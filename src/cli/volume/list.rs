@@ -1,10 +1,10 @@
 //! Table of volumes.
 
-use crate::api::admin::labels::LabelledVolume;
-use crate::api::admin::wire::Replica;
-use crate::api::admin::wire::Volume;
 use crate::cli::human;
 use crate::cli::terminal::Lines;
+use holdall_front::api::admin::labels::LabelledVolume;
+use holdall_front::api::admin::wire::Replica;
+use holdall_front::api::admin::wire::Volume;
 
 const TITLES: [&str; 7] = ["ID", "PATH", "SIZE", "FREE", "STATE", "HEALTH", "METADATA"];
 

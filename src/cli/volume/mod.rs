@@ -16,15 +16,15 @@ use super::input_output::force_query;
 use super::remote::AdminClient;
 use super::remote::NOTHING;
 use super::remote::RemoteArgs;
-use crate::api::admin::labels::LabelChange;
-use crate::api::admin::labels::LabelledVolume;
-use crate::api::admin::labels::LabelledVolumes;
-use crate::api::admin::labels::VolumeAddition;
-use crate::api::admin::wire::Place;
-use crate::api::admin::wire::Volume;
-use crate::api::admin::wire::Volumes;
 use crate::cli::terminal::say;
 use crate::cli::terminal::say_aside;
+use holdall_front::api::admin::labels::LabelChange;
+use holdall_front::api::admin::labels::LabelledVolume;
+use holdall_front::api::admin::labels::LabelledVolumes;
+use holdall_front::api::admin::labels::VolumeAddition;
+use holdall_front::api::admin::wire::Place;
+use holdall_front::api::admin::wire::Volume;
+use holdall_front::api::admin::wire::Volumes;
 
 use obstacle::RepairObstacle;
 

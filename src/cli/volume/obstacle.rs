@@ -2,11 +2,11 @@
 
 use std::fmt;
 
-use crate::api::admin::protection::STALLED_DRAIN;
-use crate::api::admin::wire::Job;
-use crate::api::admin::wire::Redundancy;
-use crate::api::admin::wire::Volume;
 use crate::cli::human::count;
+use holdall_front::api::admin::protection::STALLED_DRAIN;
+use holdall_front::api::admin::wire::Job;
+use holdall_front::api::admin::wire::Redundancy;
+use holdall_front::api::admin::wire::Volume;
 
 /// Reason why blobs stay in the repair queue.
 #[derive(Debug, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "tests")]
 
 use super::*;
-use crate::api::admin::wire::Replica;
+use holdall_front::api::admin::wire::Replica;
 
 pub(super) fn volume(id: &str, path: &str) -> Volume {
     Volume {

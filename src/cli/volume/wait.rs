@@ -9,14 +9,14 @@ use indicatif::ProgressStyle;
 
 use super::obstacle::RepairObstacle;
 use super::obstacle::RepairWatch;
-use crate::api::admin::labels::LabelledVolume;
-use crate::api::admin::wire::Progress;
-use crate::api::admin::wire::Status;
-use crate::base::printable;
 use crate::cli::human;
 use crate::cli::remote::AdminClient;
 use crate::cli::terminal::say_aside;
-use crate::sys::timer;
+use holdall_core::base::printable;
+use holdall_core::sys::timer;
+use holdall_front::api::admin::labels::LabelledVolume;
+use holdall_front::api::admin::wire::Progress;
+use holdall_front::api::admin::wire::Status;
 
 /// Time between two requests for the progress.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);

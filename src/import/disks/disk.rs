@@ -16,7 +16,7 @@ use rustix::fs::OFlags;
 use rustix::io::Errno;
 
 use super::error::DiskError;
-use crate::sys::os;
+use holdall_core::sys::os;
 
 /// An open folder.
 #[derive(Debug)]

@@ -11,13 +11,13 @@ use serde_json::Value;
 use zeroize::Zeroizing;
 
 use super::encryption::ServerKey;
-use crate::auth::decrypt_segments;
 use crate::import::identities::Group;
 use crate::import::identities::Identities;
 use crate::import::identities::PolicyMapping;
 use crate::import::identities::ServiceAccount;
 use crate::import::identities::User;
 use crate::import::identities::login_in;
+use holdall_core::auth::decrypt_segments;
 
 /// Folder of the files.
 pub const FOLDER: &str = "config/iam/";

@@ -14,9 +14,9 @@ use zip::ZipArchive;
 
 use super::records::VersionRecord;
 use super::xl_meta;
-use crate::auth::decrypt_segments;
-use crate::base::Timestamp;
 use crate::import::source::SourceVersion;
+use holdall_core::auth::decrypt_segments;
+use holdall_core::base::Timestamp;
 
 /// Maximum length of one `xl.meta` with its inline content. It is enough for thousands of small versions.
 const FILE_BYTES_MAX: u64 = 512 << 20;

@@ -75,7 +75,7 @@ use super::source::Loss;
 use super::source::SourceBucket;
 use super::source::SourceObject;
 use super::source::SourceVersion;
-use crate::api::minio::canned_policies;
+use holdall_front::api::minio::canned_policies;
 
 /// Bucket with the server's own data.
 const SYSTEM: &str = ".minio.sys";

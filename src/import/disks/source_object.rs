@@ -7,12 +7,12 @@ use super::encryption::Key;
 use super::encryption::ServerKey;
 use super::key_versions::StoredVersion;
 use super::records::ObjectRecord;
-use crate::base::Timestamp;
 use crate::import::source::SourceObject;
 use crate::import::source::SourceVersion;
-use crate::s3::checksum::Checksum;
-use crate::s3::checksum::ChecksumAlgorithm;
-use crate::s3::checksum::ChecksumType;
+use holdall_core::base::Timestamp;
+use holdall_core::s3::checksum::Checksum;
+use holdall_core::s3::checksum::ChecksumAlgorithm;
+use holdall_core::s3::checksum::ChecksumType;
 
 /// Length of an MD5 digest in hexadecimal digits.
 const MD5_DIGITS: usize = 32;

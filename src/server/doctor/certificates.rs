@@ -1,9 +1,9 @@
 //! Certificate files, while no server runs that looks at them itself.
 
 use super::Diagnosis;
-use crate::base::Timestamp;
-use crate::config::Tls;
-use crate::tls::ListenerTls;
+use holdall_core::base::Timestamp;
+use holdall_core::config::Tls;
+use holdall_core::tls::ListenerTls;
 
 pub(super) fn examine(settings: &Tls, now: Timestamp) -> Vec<Diagnosis> {
     let loaded = match ListenerTls::load(settings) {

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use super::*;
 use crate::server::doctor::Urgency;
-use crate::sys::clock::Clock as _;
-use crate::sys::clock::SystemClock;
+use holdall_core::sys::clock::Clock as _;
+use holdall_core::sys::clock::SystemClock;
 
 #[test]
 fn files_that_cannot_be_used_and_old_certificates_are_found() {

@@ -2,10 +2,10 @@
 
 use super::Diagnosis;
 use super::of_warning;
-use crate::config::Loaded;
 use crate::server::engines;
 use crate::server::master_key;
 use crate::server::storage::runtime;
+use holdall_core::config::Loaded;
 
 /// Opens both engines read-only, and returns their problems. A running server reports its own in its status.
 pub(crate) fn examine(loaded: &Loaded) -> Vec<Diagnosis> {

@@ -1,11 +1,11 @@
 //! Clock and limits of the machine.
 
 use super::Diagnosis;
-use crate::config::Config;
 use crate::server::open_files::OTHER_FILES;
 use crate::server::open_files::limit_of_connections;
 use crate::server::open_files::wanted_connections;
-use crate::sys::machine;
+use holdall_core::config::Config;
+use holdall_core::sys::machine;
 
 /// `is_synchronized`: as the kernel says, if it does.
 pub(super) fn examine_clock(is_synchronized: Option<bool>) -> Option<Diagnosis> {

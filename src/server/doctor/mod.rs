@@ -15,15 +15,15 @@ use std::net::SocketAddr;
 
 use serde::Serialize;
 
-use crate::api::admin::protection::PoolReport;
-use crate::auth::Secret;
-use crate::config;
-use crate::config::Config;
-use crate::config::Loaded;
-use crate::config::Report;
 use crate::server::credentials;
-use crate::sys::clock::Clock as _;
-use crate::sys::clock::SystemClock;
+use holdall_core::auth::Secret;
+use holdall_core::config;
+use holdall_core::config::Config;
+use holdall_core::config::Loaded;
+use holdall_core::config::Report;
+use holdall_core::sys::clock::Clock as _;
+use holdall_core::sys::clock::SystemClock;
+use holdall_front::api::admin::protection::PoolReport;
 
 pub use network::answers_at;
 
@@ -98,11 +98,11 @@ pub fn examine(
     if !config.storage.engines.are_distributed() {
         found.extend(volumes::examine(config, &loaded.data_layout(), server.is_some()));
     }
-    found.extend(machine::examine_clock(crate::sys::clock::is_synchronized()));
+    found.extend(machine::examine_clock(holdall_core::sys::clock::is_synchronized()));
     let open_files_max = server.and_then(|server| server.open_files_max);
     found.extend(machine::examine_open_files(
         config,
-        &crate::sys::machine::Machine::observe(),
+        &holdall_core::sys::machine::Machine::observe(),
         open_files_max,
     ));
     found.extend(network::examine(loaded, listening, server.is_some()));

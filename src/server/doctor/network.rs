@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 
 use super::Diagnosis;
-use crate::config::Loaded;
+use holdall_core::config::Loaded;
 
 /// Returns whether a program in `listening` accepts connections to `address`.
 pub fn answers_at(address: SocketAddr, listening: &[SocketAddr]) -> bool {

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use super::Diagnosis;
-use crate::config::Loaded;
-use crate::config::Origin;
 use crate::server::credentials;
-use crate::sys::disk::mode_of;
+use holdall_core::config::Loaded;
+use holdall_core::config::Origin;
+use holdall_core::sys::disk::mode_of;
 
 /// Permissions of the group and of all other users.
 const OTHERS: u32 = 0o077;

@@ -1,9 +1,9 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 use super::*;
-use crate::config::Sources;
-use crate::config::load_checked;
-use crate::sys::machine::Machine;
+use holdall_core::config::Sources;
+use holdall_core::config::load_checked;
+use holdall_core::sys::machine::Machine;
 
 const MACHINE: Machine = Machine { cores: 2, memory_bytes: 8 << 30 };
 

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::server::doctor::Urgency;
-use crate::sys::machine::Machine;
+use holdall_core::sys::machine::Machine;
 
 const SYSTEM: FileSystem = FileSystem {
     device: 0,

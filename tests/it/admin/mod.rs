@@ -7,7 +7,7 @@ mod crowd;
 mod doctor;
 mod event_targets;
 mod parity;
-#[path = "../../../src/api/admin/tests/schema.rs"]
+#[path = "../../../crates/front/src/api/admin/tests/schema.rs"]
 mod schema;
 mod settings;
 mod terminal;

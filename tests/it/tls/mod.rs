@@ -1,6 +1,6 @@
 //! TLS on the listeners of a complete server.
 
-#[path = "../../../src/tls/tests/authority.rs"]
+#[path = "../../../crates/core/src/tls/tests/authority.rs"]
 #[allow(dead_code, reason = "the unit tests use more of it")]
 pub mod authority;
 mod tunnel;

@@ -13,14 +13,14 @@ use super::reply;
 use super::reply::Framing;
 use super::signer::Signed;
 use super::signer::Signer;
-use crate::base::Sha256Digest;
 use crate::cli::bench::content::Content;
 use crate::cli::bench::content::SEGMENT_BYTES;
-use crate::sys::clock::Clock as _;
-use crate::sys::clock::SystemClock;
-use crate::sys::os;
-use crate::tls::Connector;
-use crate::tls::Socket;
+use holdall_core::base::Sha256Digest;
+use holdall_core::sys::clock::Clock as _;
+use holdall_core::sys::clock::SystemClock;
+use holdall_core::sys::os;
+use holdall_core::tls::Connector;
+use holdall_core::tls::Socket;
 
 /// Size of a read. It fits a small object with its reply head. Most of a large body is not copied to user
 /// space.
@@ -441,7 +441,7 @@ impl Connection {
     }
 
     fn status_error(&self, status: u16) -> Failure {
-        let code = crate::s3::xml::read::parse(&self.body).ok();
+        let code = holdall_core::s3::xml::read::parse(&self.body).ok();
         let code = code.as_ref().and_then(|error| error.text_of("Code")).unwrap_or_default();
         Failure::Status(status, code.to_owned())
     }

@@ -9,9 +9,9 @@ use hmac::Mac as _;
 use sha2::Digest as _;
 use sha2::Sha256;
 
-use crate::base::Sha256Digest;
-use crate::base::Timestamp;
-use crate::s3::date;
+use holdall_core::base::Sha256Digest;
+use holdall_core::base::Timestamp;
+use holdall_core::s3::date;
 
 type HmacSha256 = Hmac<Sha256>;
 

@@ -8,7 +8,7 @@ use tokio::net::TcpListener;
 
 use super::*;
 use crate::cli::bench::content::Content;
-use crate::sys::timer;
+use holdall_core::sys::timer;
 
 /// Runs a server that reads one request for each of `replies`, sends that reply in pieces, and then closes
 /// the connection. Returns the received requests.

@@ -22,7 +22,7 @@ use crate::cli::bench::workload::Workload;
 use crate::cli::terminal;
 use crate::cli::terminal::Lines;
 use crate::cli::terminal::say_aside;
-use crate::sys::timer;
+use holdall_core::sys::timer;
 
 /// The standard workloads: operations on small, medium and large objects. The defaults for connections and
 /// number of objects are in [`Workload::new`].

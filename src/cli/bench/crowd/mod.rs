@@ -24,8 +24,8 @@ use super::client::Signer;
 use super::process::Processes;
 use super::units::parse_duration;
 use super::units::parse_size;
-use crate::tls::ClientFiles;
-use crate::tls::Connector;
+use holdall_core::tls::ClientFiles;
+use holdall_core::tls::Connector;
 
 /// Largest file of a person.
 const SIZE_MAX: u64 = 64 << 20;

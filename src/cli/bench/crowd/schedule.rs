@@ -22,7 +22,7 @@ use crate::cli::bench::content::mix;
 use crate::cli::bench::content::random_number;
 use crate::cli::bench::process::CpuTimes;
 use crate::cli::bench::process::Processes;
-use crate::sys::timer;
+use holdall_core::sys::timer;
 
 /// Time after the end of the measurement at which unfinished actions count as errors.
 const PATIENCE: Duration = Duration::from_secs(30);

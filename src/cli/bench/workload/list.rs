@@ -5,12 +5,12 @@ use std::fmt::Write as _;
 use memchr::memmem;
 
 use super::RunState;
-use crate::auth::sign::encoded;
 use crate::cli::bench::client::Body;
 use crate::cli::bench::client::Call;
 use crate::cli::bench::client::Connection;
 use crate::cli::bench::client::Failure;
 use crate::cli::bench::client::Keep;
+use holdall_core::auth::sign::encoded;
 
 /// Lists the prepared objects and checks their number.
 pub struct List {
@@ -90,5 +90,5 @@ pub(in crate::cli::bench) fn text_of(document: &[u8], name: &str) -> Option<Stri
     let length = memmem::find(&document[start..], b"</")?;
     let element =
         [open.as_bytes(), &document[start..start + length], format!("</{name}>").as_bytes()].concat();
-    Some(crate::s3::xml::read::parse(&element).ok()?.text)
+    Some(holdall_core::s3::xml::read::parse(&element).ok()?.text)
 }

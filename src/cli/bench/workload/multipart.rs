@@ -4,15 +4,15 @@ use std::fmt::Write as _;
 
 use super::ObjectPath;
 use super::RunState;
-use crate::auth::sign::encoded;
 use crate::cli::bench::client::Body;
 use crate::cli::bench::client::Call;
 use crate::cli::bench::client::Connection;
 use crate::cli::bench::client::Failure;
 use crate::cli::bench::client::Keep;
 use crate::cli::bench::content::mix;
-use crate::s3::xml::read::Element;
-use crate::s3::xml::read::parse;
+use holdall_core::auth::sign::encoded;
+use holdall_core::s3::xml::read::Element;
+use holdall_core::s3::xml::read::parse;
 
 /// Writes the next object with a multipart upload.
 pub(super) async fn upload(

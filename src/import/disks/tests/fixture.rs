@@ -10,8 +10,8 @@ use serde::Deserialize;
 use crate::import::disks::DiskError;
 use crate::import::disks::Disks;
 use crate::import::source::SourceVersion;
-use crate::s3::checksum::ChecksumAlgorithm;
-use crate::s3::checksum::Hasher;
+use holdall_core::s3::checksum::ChecksumAlgorithm;
+use holdall_core::s3::checksum::Hasher;
 
 /// Keys below an object. MinIO stores and returns them, but does not list them.
 pub const UNLISTED: &str = "a/b";

@@ -1,0 +1,85 @@
+//! Home folders: a bucket for each user, with a quota.
+//!
+//! The transaction that gives a user a home folder writes the permissions, and the name of the bucket into the user's
+//! [`Login`]. The bucket is created afterwards (`ops::home`). If a crash prevents this, the next sign-in does it.
+
+use super::Error;
+use super::IamService;
+use super::context::IamContext;
+use super::entity::Entity as _;
+use super::home_policy;
+use super::login;
+use super::name::Name;
+use super::transaction::no_such;
+use crate::base::Caller;
+use crate::base::Principal;
+use crate::store::Expect;
+use crate::store::Transaction;
+use crate::store::identity_keys;
+use crate::store::records::HomeFolder;
+use crate::store::records::Login;
+use crate::store::records::User;
+
+/// Name of the inline policy that allows a user to use the home folder.
+const POLICY: &str = "home";
+
+/// Characters of the user's name in the name of the bucket.
+const NAME_CHARS_MAX: usize = 40;
+
+/// Characters of the user's unique id in the name of the bucket. Fifty random bits: nobody can create the bucket before.
+const ID_CHARS: usize = 10;
+
+/// Gives a user a home folder. The caller writes the rows of the user and of the login.
+pub(super) fn give(user: &mut User, quota: Option<u64>) -> HomeFolder {
+    let bucket = bucket_name(user);
+    user.policies.inline.insert(POLICY.to_owned(), home_policy::text(&bucket));
+    HomeFolder { bucket, quota, is_created: false }
+}
+
+fn bucket_name(user: &User) -> String {
+    let letter = |char: char| if char.is_ascii_alphanumeric() { char.to_ascii_lowercase() } else { '-' };
+    let name: String = user.name.chars().take(NAME_CHARS_MAX).map(letter).collect();
+    let id = &user.id[user.id.len().saturating_sub(ID_CHARS)..];
+    format!("home-{name}-{}", id.to_ascii_lowercase())
+}
+
+/// Gives a user a home folder, or sets the quota of the one that the user has. Returns the user. The bucket follows with
+/// `ops::home`.
+pub async fn set(call: &IamContext<'_>, name: &Name, quota: Option<u64>) -> Result<Caller, Error> {
+    call.change(async |transaction| {
+        let (mut user, mut login) = login::find(transaction, name).await?;
+        login.home = Some(match login.home {
+            Some(home) => HomeFolder { quota, is_created: false, ..home },
+            None => give(&mut user, quota),
+        });
+        transaction.put(&user);
+        login::put(transaction, &user.id, &login);
+        Ok(())
+    })
+    .await?;
+    let user = call.service.load_user_by_name(call.account, name).await?;
+    Ok(user.ok_or_else(|| no_such(User::KIND, name))?.caller)
+}
+
+/// Returns the home folder of a caller.
+pub async fn of(service: &IamService, caller: &Caller) -> Result<Option<HomeFolder>, Error> {
+    Ok(service.login_of(caller).await?.home)
+}
+
+/// Records that the bucket of a home folder exists and has its quota. If another request changes the login meanwhile, the next
+/// sign-in does it.
+pub async fn confirm(service: &IamService, caller: &Caller, created: &HomeFolder) -> Result<(), Error> {
+    let Principal::User { id, .. } = &caller.principal else { return Ok(()) };
+    let key = identity_keys::login(caller.account, id);
+    let Some(row) = service.store.identities().get::<Login>(&key).await? else { return Ok(()) };
+    let mut login = row.record;
+    if login.home.as_ref() != Some(created) {
+        return Ok(());
+    }
+    login.home = Some(HomeFolder { is_created: true, ..created.clone() });
+    let mut transaction = Transaction::new();
+    transaction.expect(Expect::Revision(key.clone(), row.revision));
+    transaction.put(key, &login);
+    service.store.identities().commit(transaction).await?;
+    Ok(())
+}

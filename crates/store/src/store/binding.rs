@@ -1,0 +1,187 @@
+//! Makes sure that a database and a part store belong to each other, before a server or a command uses them.
+
+use std::time::Duration;
+
+use super::Error;
+use super::RemotePartFiles;
+use super::Store;
+use super::engines::MetadataEngine;
+use super::engines::PartEngine;
+use super::migration::RETIRED;
+use super::migration::is_incoming;
+use super::servers;
+use crate::meta::ColumnFamily;
+use crate::meta::Garbage;
+use crate::meta::SqlMetadataStore;
+use crate::meta::deployment_of;
+use crate::meta::keys;
+use crate::meta::records::Cursor;
+use crate::meta::records::Empty;
+
+const OTHER_DEPLOYMENT: &str = "the database and the part store belong to different deployments";
+
+const EMPTY_DATABASE: &str =
+    "the database is empty, but the part store belongs to a deployment: is this the right database?";
+
+impl Store {
+    /// Returns the first database and the part store of shared mode.
+    #[doc(hidden)]
+    pub fn shared_engines(&self) -> Option<(&SqlMetadataStore, &RemotePartFiles)> {
+        match (&self.metadata, self.parts.as_ref()) {
+            (MetadataEngine::Shared(database), PartEngine::Remote(parts)) => Some((database.first(), parts)),
+            _ => None,
+        }
+    }
+
+    /// Checks that the part store belongs to the database, and binds new ones to each other. Otherwise, a server with the
+    /// wrong part store would write parts that the other servers do not find, and a server with a copy of the database would
+    /// delete parts of the original.
+    ///
+    /// # Errors
+    /// They do not belong to each other, or one of them does not answer.
+    pub async fn check_shared_engines(&self) -> Result<(), Error> {
+        self.bind_engines("the part store").await
+    }
+
+    /// Does the same for a part store with this URL.
+    #[doc(hidden)]
+    pub async fn bind_engines(&self, url: &str) -> Result<(), Error> {
+        let Some((database, parts)) = self.shared_engines() else { return Ok(()) };
+        if database.is_retired().await? {
+            return Err(Error::unavailable(RETIRED));
+        }
+        let deployment = loop {
+            if let Some(deployment) = self.deployment_id().await? {
+                break deployment;
+            }
+            // Another new server may have written both since the first read.
+            if parts.deployment().await?.is_some() && self.deployment_id().await?.is_none() {
+                return Err(Error::unavailable(EMPTY_DATABASE));
+            }
+            // After a conflict, another new server has written the row.
+            let row = Cursor { position: self.random_bytes().to_vec() };
+            self.replace_row(keys::system("deployment"), None, &row).await?;
+        };
+        // The row of the deployment and the marker of a migration are written together.
+        if is_incoming(database).await? {
+            return Err(Error::unavailable(
+                "a migration to this database has just begun; start the server again",
+            ));
+        }
+        // Read before the part store, because another new server writes it after the part store.
+        let note = keys::system("part-store");
+        let has_part_store = self.metadata.get::<Empty>(&note).await?.is_some();
+        let has_parts = !database.scan::<Empty>(keys::all(ColumnFamily::BlobRef), None, 1).await?.is_empty();
+        match parts.deployment().await? {
+            Some(bound) if bound == deployment => {}
+            Some(_) => return Err(Error::unavailable(OTHER_DEPLOYMENT)),
+            None if has_part_store || has_parts => {
+                return Err(Error::unavailable(
+                    "the part store is empty, but the database has another one: is this the right part store? If it has only \
+                     lost its object `deployment`, run `holdall engines adopt`",
+                ));
+            }
+            None => parts.bind(deployment).await?,
+        }
+        database.bind(parts.mark_object(url), has_parts, || servers::is_any_running(database)).await?;
+        if let Some(databases) = self.databases() {
+            databases.bind(parts.further_marks(url)).await?;
+        }
+        if has_part_store { Ok(()) } else { self.put_row(note, &Empty).await }
+    }
+
+    /// Checks only that the engines have data of the same deployment, which is enough to read. Returns the reason why a server
+    /// would refuse them.
+    #[doc(hidden)]
+    pub async fn inspect_engines(&self, url: &str) -> Result<Option<String>, Error> {
+        let Some((database, parts)) = self.shared_engines() else { return Ok(None) };
+        if database.is_retired().await? {
+            return Err(Error::unavailable(RETIRED));
+        }
+        let own = if database.has_tables() { self.deployment_id().await? } else { None };
+        match (own, parts.deployment().await?) {
+            (None, None) => return Ok(None),
+            (None, Some(_)) => return Err(Error::unavailable(EMPTY_DATABASE)),
+            (Some(own), Some(bound)) if own != bound => return Err(Error::unavailable(OTHER_DEPLOYMENT)),
+            (Some(_), Some(_)) => {}
+            (Some(_), None) => {
+                // Without its mark, only a part shows that this is the part store of the deployment.
+                if let Some(blob) = self.first_reference().await?
+                    && parts.open(blob).await?.is_none()
+                {
+                    return Err(Error::unavailable(
+                        "the part store lacks the parts of this database: is this the right part store?",
+                    ));
+                }
+            }
+        }
+        match (database.mismatch(parts.mark_object(url)).await?, self.several_databases()) {
+            (None, Some(databases)) => Ok(databases.further_mismatch(&parts.further_marks(url)).await?),
+            (mismatch, _) => Ok(mismatch),
+        }
+    }
+
+    /// Returns whether the database has a deployment.
+    #[doc(hidden)]
+    pub async fn has_deployment(&self) -> Result<bool, Error> {
+        let has_tables = self.shared_engines().is_none_or(|(database, _)| database.has_tables());
+        Ok(has_tables && self.deployment_id().await?.is_some())
+    }
+
+    /// Makes the engines belong to each other, although a server would refuse them. No part is deleted during `hold`,
+    /// which has a default. Returns a sentence for each bucket about which several databases disagreed.
+    #[doc(hidden)]
+    pub async fn adopt_engines(&self, url: &str, hold: Option<Duration>) -> Result<Vec<String>, Error> {
+        let (Some((database, parts)), Some(databases)) = (self.shared_engines(), self.databases()) else {
+            return Ok(Vec::new());
+        };
+        self.inspect_engines(url).await?;
+        if is_incoming(database).await? {
+            return Err(Error::unavailable("a migration to this database has not ended"));
+        }
+        let mut reconciled = Vec::new();
+        if !databases.is_single() {
+            databases.resolve().await?;
+            databases.check_same_map().await?;
+            reconciled = self.reconcile_buckets(databases).await?;
+        }
+        // The copies of a move would look like rows without their objects.
+        if databases.unfinished_move().is_none()
+            && let Some(example) = self.maintenance().check_rows(1, 1).await?.examples.first()
+        {
+            return Err(Error::unavailable(format!(
+                "the database is incomplete, as after a restore that broke off: {example}. Restore it again"
+            )));
+        }
+        // The hold of the first database begins before servers accept any other.
+        database.adopt(parts.mark_object(url), hold).await?;
+        databases.adopt_further(&parts.further_marks(url)).await?;
+        Ok(reconciled)
+    }
+
+    /// Keeps all parts for this time from now on. The engines must belong to each other.
+    #[doc(hidden)]
+    pub async fn hold_parts(&self, url: &str, time: Duration) -> Result<(), Error> {
+        let Some((database, _)) = self.shared_engines() else { return Ok(()) };
+        self.bind_engines(url).await?;
+        Ok(database.hold(time).await?)
+    }
+
+    /// Returns whether parts may be deleted now. On volumes, they always may.
+    pub(super) async fn may_delete(&self, garbage: Garbage) -> Result<bool, Error> {
+        match self.databases() {
+            Some(databases) => Ok(databases.may_delete(garbage).await?),
+            None => Ok(true),
+        }
+    }
+
+    pub(super) async fn deployment_id(&self) -> Result<Option<Vec<u8>>, Error> {
+        let row = self.metadata.get::<Cursor>(&keys::system("deployment")).await?;
+        Ok(row.map(|row| deployment_of(&row.record.position).to_vec()))
+    }
+
+    async fn first_reference(&self) -> Result<Option<crate::base::BlobId>, Error> {
+        let rows = self.metadata.scan::<Empty>(keys::all(ColumnFamily::BlobRef), None, 1).await?;
+        Ok(rows.first().and_then(|(key, _)| keys::blob_of_reference(key)))
+    }
+}

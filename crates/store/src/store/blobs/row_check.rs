@@ -1,0 +1,171 @@
+//! Checks that the tables of a shared database agree with each other. After a restore that broke off they do not, and the sweep
+//! would delete the parts of objects whose references are missing.
+
+use futures_util::StreamExt as _;
+use futures_util::TryStreamExt as _;
+use futures_util::stream;
+
+use crate::meta::ColumnFamily;
+use crate::meta::RowKey;
+use crate::meta::Stored;
+use crate::meta::keys;
+use crate::meta::keys::ParsedKey;
+use crate::meta::records;
+use crate::meta::records::Empty;
+use crate::meta::records::Layout;
+use crate::meta::records::PartBody;
+use crate::meta::records::Record;
+use crate::store::BlobMaintenance;
+use crate::store::Error;
+
+/// Rows read at once, and rows that are checked in parallel.
+const BATCH: usize = 1000;
+const PARALLEL: usize = 16;
+
+/// Rows that contradict others.
+#[derive(Debug, Default, serde::Serialize)]
+pub struct RowFindings {
+    pub count: u64,
+    /// The first ones, one sentence each.
+    pub examples: Vec<String>,
+    #[serde(skip)]
+    examples_max: usize,
+}
+
+/// Result of the check of one row: what it lacks, if anything.
+type Lack = Result<Option<&'static str>, Error>;
+
+impl BlobMaintenance<'_> {
+    /// Checks the first `pages_max` thousand rows of each table. A restore loads each table completely or not at all, so one page
+    /// is enough to find such a gap. Servers may run meanwhile.
+    #[doc(hidden)]
+    pub async fn check_rows(self, pages_max: usize, examples_max: usize) -> Result<RowFindings, Error> {
+        let mut findings = RowFindings { examples_max, ..RowFindings::default() };
+        let object = async |key: &RowKey, object: &records::Object| self.lack_of_object(key, object).await;
+        self.check_table(ColumnFamily::Current, pages_max, &mut findings, object).await?;
+        self.check_table(ColumnFamily::Version, pages_max, &mut findings, object).await?;
+        let part = async |key: &RowKey, part: &records::Part| self.lack_of_body(part.body, key).await;
+        self.check_table(ColumnFamily::Part, pages_max, &mut findings, part).await?;
+        let reference = async |key: &RowKey, _: &Empty| self.lack_of_reference(key).await;
+        self.check_table(ColumnFamily::BlobRef, pages_max, &mut findings, reference).await?;
+        let bucket = async |_: &RowKey, bucket: &records::Bucket| self.lack_of_bucket(bucket).await;
+        self.check_table(ColumnFamily::Bucket, pages_max, &mut findings, bucket).await?;
+        if !self.has_row::<records::Bucket>(keys::all(ColumnFamily::Bucket)).await?
+            && self.has_row::<records::Object>(keys::all(ColumnFamily::Current)).await?
+        {
+            findings.add(|| "there are objects, but no bucket".to_owned());
+        }
+        Ok(findings)
+    }
+
+    async fn check_table<R: Record>(
+        self,
+        family: ColumnFamily,
+        pages_max: usize,
+        findings: &mut RowFindings,
+        lack_of: impl AsyncFn(&RowKey, &R) -> Lack,
+    ) -> Result<(), Error> {
+        let check = async |(key, row): &(RowKey, Stored<R>)| {
+            let Some(lack) = lack_of(key, &row.record).await? else { return Ok(None) };
+            // A row that was changed meanwhile proves nothing.
+            let again = self.store.metadata.get::<R>(key).await?;
+            let is_unchanged = again.is_some_and(|again| again.revision == row.revision);
+            let is_confirmed = is_unchanged && lack_of(key, &row.record).await?.is_some();
+            Ok::<_, Error>(is_confirmed.then(|| format!("{} lacks {lack}", describe(key))))
+        };
+        let mut after = None;
+        for _ in 0..pages_max {
+            let rows = self.store.metadata.scan::<R>(keys::all(family), after, BATCH).await?;
+            let found: Vec<_> = stream::iter(&rows).map(&check).buffered(PARALLEL).try_collect().await?;
+            found.into_iter().flatten().for_each(|sentence| findings.add(|| sentence));
+            let Some((last, _)) = rows.into_iter().last() else { break };
+            after = Some(last);
+        }
+        Ok(())
+    }
+
+    async fn lack_of_object(self, row: &RowKey, object: &records::Object) -> Lack {
+        let owner = match row.parse() {
+            Some(ParsedKey::Current(bucket, key) | ParsedKey::Version(bucket, key, _)) => {
+                keys::owner(bucket, &key, object.head.version)
+            }
+            _ if keys::trash::is_entry(row) => row.clone(),
+            _ => return Ok(None),
+        };
+        let Some(parts) = self.store.objects().part_entries(&object.body.layout).await? else {
+            return Ok(Some("its list of parts"));
+        };
+        let whole = match object.body.layout {
+            Layout::Blob(id) => PartBody::Blob(id),
+            Layout::Inline(id) => PartBody::Inline(id),
+            _ => PartBody::Empty,
+        };
+        for body in parts.iter().map(|part| part.body).chain([whole]) {
+            if let Some(lack) = self.lack_of_body(body, &owner).await? {
+                return Ok(Some(lack));
+            }
+        }
+        Ok(None)
+    }
+
+    async fn lack_of_body(self, body: PartBody, owner: &RowKey) -> Lack {
+        let metadata = &self.store.metadata;
+        Ok(match body {
+            PartBody::Empty => None,
+            PartBody::Inline(id) => metadata.inline(None, id).await?.is_none().then_some("its content"),
+            PartBody::Blob(id) => metadata
+                .get::<Empty>(&keys::blobref(id, owner))
+                .await?
+                .is_none()
+                .then_some("the reference to its part"),
+        })
+    }
+
+    async fn lack_of_reference(self, reference: &RowKey) -> Lack {
+        let Some(ParsedKey::BlobRef(_, owner)) = reference.parse() else { return Ok(None) };
+        let has_owner = match owner.parse() {
+            Some(ParsedKey::Part(..)) => self.store.metadata.get::<records::Part>(&owner).await?.is_some(),
+            _ => self.version_of_owner(&owner).await?.is_some(),
+        };
+        Ok((!has_owner).then_some("its object"))
+    }
+
+    async fn lack_of_bucket(self, bucket: &records::Bucket) -> Lack {
+        let Some(usage) = self.store.metadata.usage(bucket.id).await? else {
+            return Ok(Some("its counters"));
+        };
+        let has_current = self.has_row::<records::Object>(keys::objects(bucket.id)).await?;
+        // The counters also include the versions that are not the latest.
+        let has_others = self
+            .has_row::<records::Object>(keys::of_blobs(
+                &keys::all(ColumnFamily::Version),
+                &bucket.id.0.to_be_bytes(),
+            ))
+            .await?;
+        Ok((usage.objects > 0 && !has_current && !has_others).then_some("the objects that it counts"))
+    }
+
+    async fn has_row<R: Record>(self, prefix: RowKey) -> Result<bool, Error> {
+        Ok(!self.store.metadata.scan::<R>(prefix, None, 1).await?.is_empty())
+    }
+}
+
+/// Names a row for an operator.
+fn describe(row: &RowKey) -> String {
+    match row.parse() {
+        Some(ParsedKey::Current(_, key) | ParsedKey::Version(_, key, _)) => format!("the object {key:?}"),
+        Some(ParsedKey::BlobRef(blob, _)) => format!("a reference to the part {blob}"),
+        Some(ParsedKey::Part(upload, number)) => format!("part {number} of the upload {upload}"),
+        Some(ParsedKey::Bucket(name)) => format!("the bucket {name}"),
+        _ => format!("the row {}", row.describe()),
+    }
+}
+
+impl RowFindings {
+    fn add(&mut self, sentence: impl FnOnce() -> String) {
+        self.count += 1;
+        if self.examples.len() < self.examples_max {
+            self.examples.push(sentence());
+        }
+    }
+}

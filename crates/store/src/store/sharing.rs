@@ -1,0 +1,222 @@
+//! Binds share links and shares to files and folders. They follow a rename, and end in the commit that deletes the object.
+//!
+//! The object of a folder is its marker, the empty object whose key ends with a slash.
+
+use crate::base::BucketId;
+use crate::meta::Transaction;
+use crate::meta::keys;
+use crate::meta::keys::files;
+use crate::meta::keys::identity;
+use crate::meta::records::BucketFiles;
+use crate::meta::records::FileShare;
+use crate::meta::records::ShareLink;
+use crate::meta::records::SharedPath;
+use crate::s3::operation::Operation;
+use crate::store::Bucket;
+use crate::store::ChangeOrigin;
+use crate::store::Error;
+use crate::store::Store;
+use crate::store::UpdateError;
+use crate::store::objects::versioned_key::VersionedKey;
+
+/// Links and shares that one file or folder can have.
+pub const BINDINGS_MAX: usize = 2000;
+
+/// Rows that are read at once.
+const PAGE: usize = 1000;
+
+/// Operations on the lists of links and shares.
+#[derive(Clone, Copy)]
+pub struct SharedPaths<'a> {
+    store: &'a Store,
+}
+
+impl Store {
+    /// Returns the operations on the lists of links and shares.
+    #[doc(hidden)]
+    pub const fn sharing(&self) -> SharedPaths<'_> {
+        SharedPaths { store: self }
+    }
+}
+
+impl ChangeOrigin {
+    /// Returns whether the removal of an object is part of a rename.
+    pub(in crate::store) const fn is_rename(&self) -> bool {
+        matches!(self, Self::Request { operation: Operation::RenameObject, .. })
+    }
+}
+
+/// Returns whether a key names a folder.
+pub fn is_folder(key: &str) -> bool {
+    key.is_empty() || key.ends_with('/')
+}
+
+impl SharedPaths<'_> {
+    /// Makes the deletions in a bucket look for links and shares.
+    pub async fn enable(self, bucket: &Bucket) -> Result<(), UpdateError<Error>> {
+        if bucket.record.shared::<BucketFiles>().map_err(Error::from)?.is_some() {
+            return Ok(());
+        }
+        let add = |row: &mut crate::meta::records::Bucket| {
+            row.configure(&row.configuration::<BucketFiles>()?.unwrap_or_default());
+            Ok::<_, Error>(())
+        };
+        self.store.buckets().change(bucket, add).await
+    }
+
+    /// Returns the links and shares of a file or folder.
+    pub async fn get(self, bucket: BucketId, key: &str) -> Result<SharedPath, Error> {
+        let row = self.store.metadata.get::<SharedPath>(&files::shared_path(bucket, key)).await?;
+        Ok(row.map(|row| row.record).unwrap_or_default())
+    }
+
+    /// Returns the keys with links or shares that begin with `prefix`.
+    pub async fn keys(self, bucket: BucketId, prefix: &str) -> Result<Vec<String>, Error> {
+        let (mut keys, mut after) = (Vec::new(), None);
+        loop {
+            let rows = self
+                .store
+                .metadata
+                .scan::<SharedPath>(files::shared_path(bucket, prefix), after, PAGE)
+                .await?;
+            keys.extend(rows.iter().filter_map(|(row, _)| files::path_in(row).map(str::to_owned)));
+            after = rows.get(PAGE - 1).map(|(row, _)| row.clone());
+            if after.is_none() {
+                return Ok(keys);
+            }
+        }
+    }
+
+    /// Makes a transaction fail if the object of a key is deleted before its commit. Returns whether the object exists.
+    pub async fn expect_object(
+        self,
+        transaction: &mut Transaction,
+        bucket: BucketId,
+        key: &str,
+    ) -> Result<bool, Error> {
+        let object = self.store.objects().read_row(keys::current(bucket, key)).await?;
+        transaction
+            .expect_unchanged(keys::current(bucket, key), object.as_ref().map(|object| object.revision));
+        Ok(object.is_some())
+    }
+
+    /// Adds a change of the list of a file or folder to a transaction. Returns `false` if the list is too long afterwards.
+    pub async fn edit(
+        self,
+        transaction: &mut Transaction,
+        (bucket, key): (BucketId, &str),
+        edit: impl FnOnce(&mut SharedPath),
+    ) -> Result<bool, Error> {
+        let mut path = self.take(transaction, bucket, key).await?;
+        let length = |path: &SharedPath| path.links.len() + path.shares.len();
+        if length(&path) >= BINDINGS_MAX {
+            path.links = self.existing(path.links, identity::share_link).await?;
+            path.shares = self.existing(path.shares, files::share).await?;
+        }
+        edit(&mut path);
+        if length(&path) > 0 {
+            transaction.put(files::shared_path(bucket, key), &path);
+        }
+        Ok(length(&path) <= BINDINGS_MAX)
+    }
+
+    async fn existing(self, ids: Vec<String>, row: fn(&str) -> keys::RowKey) -> Result<Vec<String>, Error> {
+        let mut existing = Vec::new();
+        for id in ids {
+            if self.store.metadata.get::<crate::meta::records::Empty>(&row(&id)).await?.is_some() {
+                existing.push(id);
+            }
+        }
+        Ok(existing)
+    }
+
+    /// Reads the list of a file or folder, and adds its deletion to a transaction.
+    async fn take(
+        self,
+        transaction: &mut Transaction,
+        bucket: BucketId,
+        key: &str,
+    ) -> Result<SharedPath, Error> {
+        let row = files::shared_path(bucket, key);
+        let found = self.store.metadata.get::<SharedPath>(&row).await?;
+        transaction.expect_unchanged(row.clone(), found.as_ref().map(|found| found.revision));
+        let Some(found) = found else { return Ok(SharedPath::default()) };
+        transaction.delete(row);
+        Ok(found.record)
+    }
+
+    /// Moves the links and shares of an object that a transaction removes to the key `to`, or ends them.
+    pub(in crate::store) async fn follow(
+        self,
+        transaction: &mut Transaction,
+        from: &VersionedKey<'_>,
+        to: Option<&str>,
+    ) -> Result<(), Error> {
+        if from.bucket().shared::<BucketFiles>()?.is_none() {
+            return Ok(());
+        }
+        // Its future would enlarge that of every request.
+        Box::pin(self.rebind(transaction, (from.bucket, from.key.as_str()), to)).await
+    }
+
+    /// Moves the links and shares of a folder and of its subfolders to the prefix `to`, or ends them.
+    pub async fn follow_folder(self, bucket: BucketId, from: &str, to: Option<&str>) -> Result<(), Error> {
+        for key in self.keys(bucket, from).await?.into_iter().filter(|key| is_folder(key)) {
+            self.follow_path(bucket, &key, to.map(|to| key.replacen(from, to, 1)).as_deref()).await?;
+        }
+        Ok(())
+    }
+
+    /// Moves the links and shares of one key to the key `to`, or ends them.
+    pub(in crate::store) async fn follow_path(
+        self,
+        bucket: BucketId,
+        from: &str,
+        to: Option<&str>,
+    ) -> Result<(), Error> {
+        let mut retry = self.store.commit_retry(&from);
+        loop {
+            retry.next_attempt().await?;
+            let mut transaction = Transaction::new();
+            self.rebind(&mut transaction, (bucket, from), to).await?;
+            if self.store.try_commit(transaction).await? {
+                return Ok(());
+            }
+        }
+    }
+
+    async fn rebind(
+        self,
+        transaction: &mut Transaction,
+        (bucket, from): (BucketId, &str),
+        to: Option<&str>,
+    ) -> Result<(), Error> {
+        let path = self.take(transaction, bucket, from).await?;
+        for id in &path.links {
+            let row = identity::share_link(id);
+            let Some(link) = self.store.metadata.get::<ShareLink>(&row).await? else { continue };
+            transaction.expect_unchanged(row.clone(), Some(link.revision));
+            match to {
+                Some(to) => transaction.put(row, &ShareLink { key: to.to_owned(), ..link.record }),
+                None => link.record.rows(id).into_iter().for_each(|row| transaction.delete(row)),
+            }
+        }
+        for id in &path.shares {
+            let row = files::share(id);
+            let Some(share) = self.store.metadata.get::<FileShare>(&row).await? else { continue };
+            transaction.expect_unchanged(row.clone(), Some(share.revision));
+            match to {
+                Some(to) => transaction.put(row, &FileShare { key: to.to_owned(), ..share.record }),
+                None => transaction.delete(row),
+            }
+        }
+        if let Some(to) = to.filter(|_| path != SharedPath::default()) {
+            let join = |target: &mut SharedPath| {
+                target.links.extend(path.links);
+                target.shares.extend(path.shares);
+            };
+            self.edit(transaction, (bucket, to), join).await?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,154 @@
+//! Deletes entries of the trash for good: when their time is over, when the trash is too large, or on request.
+
+use std::time::Duration;
+
+use crate::base::BucketId;
+use crate::base::Timestamp;
+use crate::meta::Expect;
+use crate::meta::RowKey;
+use crate::meta::Transaction;
+use crate::meta::keys::trash;
+use crate::meta::keys::trash::TrashKey;
+use crate::meta::records::BucketTrash;
+use crate::meta::records::TrashExpiry;
+use crate::meta::records::TrashSince;
+use crate::meta::records::TrashSize;
+use crate::store::Error;
+use crate::store::Object;
+use crate::store::trash::Trash;
+use crate::store::trash::entries::TrashEntry;
+use crate::sys::failpoint::failpoint;
+
+/// Maximum number of entries in one call.
+const BATCH: usize = 500;
+
+/// Number of parts from which a transaction takes no further entry.
+const PARTS_PER_COMMIT: usize = 2000;
+
+impl Trash<'_> {
+    /// Returns the id and the name of the next bucket that has entries, in the order of ids. It may have been deleted.
+    pub async fn next_bucket(self, after: Option<BucketId>) -> Result<Option<(BucketId, String)>, Error> {
+        let after = after.map(|bucket| trash::behind(trash::by_time(bucket)));
+        let mut rows = self.store.metadata.scan::<TrashExpiry>(trash::all_by_time(), after, 1).await?;
+        Ok(rows
+            .pop()
+            .and_then(|(row, expiry)| Some((TrashKey::of_time_row(&row)?.bucket, expiry.record.bucket))))
+    }
+
+    /// Deletes the oldest entries of a bucket that have expired, or that exceed its size limit. Returns what was deleted.
+    pub async fn expire(self, id: BucketId, name: &str) -> Result<TrashSize, Error> {
+        let bucket = self.store.buckets().get_by_name(name).await?.filter(|bucket| bucket.record.id == id);
+        let (keep, bytes_max) = match &bucket {
+            Some(bucket) => {
+                let setting = bucket.record.configuration::<BucketTrash>()?.unwrap_or_default();
+                let drops_early = bucket.record.trash_bytes_for_uploads()?.is_none();
+                (self.keep_of(&bucket.record)?.unwrap_or_default(), setting.bytes_max.filter(|_| drops_early))
+            }
+            None => (Duration::ZERO, None),
+        };
+        let mut surplus = match bytes_max {
+            Some(bytes_max) => self.size(id).await?.bytes.saturating_sub(bytes_max),
+            None => 0,
+        };
+        let (now, mut due) = (self.store.clock.now(), Vec::new());
+        for (row, expiry) in self.store.metadata.scan::<TrashExpiry>(trash::by_time(id), None, BATCH).await? {
+            let name = TrashKey::of_time_row(&row)
+                .ok_or_else(|| Error::internal("read the trash", row.describe()))?;
+            if surplus == 0 && expiry.record.expires.max(name.id.at.plus(keep)) > now {
+                break;
+            }
+            let Some(entry) = self.entry(&name).await? else { break };
+            surplus = surplus.saturating_sub(entry.counted_bytes());
+            due.push(entry);
+        }
+        let horizon = due.last().map(|entry| entry.name.id.at);
+        let deleted = self.delete_entries(&due, horizon).await?;
+        self.store.audit_emptying("ExpireTrash", name, deleted);
+        Ok(deleted)
+    }
+
+    /// Deletes some of the entries that were written up to `until`, of the keys that begin with `prefix` and follow `after`.
+    /// Returns what was deleted, and the entry after which the next call continues.
+    pub async fn empty(
+        self,
+        (bucket, prefix): (BucketId, &str),
+        until: Timestamp,
+        after: Option<&TrashKey>,
+    ) -> Result<(TrashSize, Option<TrashKey>), Error> {
+        let mut entries = self.list(bucket, prefix, after, BATCH).await?;
+        let next = entries.get(BATCH - 1).map(|last| last.name.clone());
+        entries.retain(|entry| entry.name.id.at <= until);
+        // The other keys keep their history.
+        let horizon = prefix.is_empty().then_some(until);
+        Ok((self.delete_entries(&entries, horizon).await?, next))
+    }
+
+    /// Deletes entries of one bucket, and moves its horizon forward to this time.
+    pub async fn delete_entries(
+        self,
+        mut entries: &[TrashEntry],
+        horizon: Option<Timestamp>,
+    ) -> Result<TrashSize, Error> {
+        let mut deleted = TrashSize::default();
+        while let Some(first) = entries.first() {
+            let (mut transaction, mut parts) = (Transaction::new(), 0);
+            if let Some(horizon) = horizon {
+                let row = trash::horizon(first.name.bucket);
+                let old = self.store.metadata.get::<TrashSince>(&row).await?;
+                transaction.expect_unchanged(row.clone(), old.as_ref().map(|old| old.revision));
+                transaction.put(row, &TrashSince(old.map_or(horizon, |old| old.record.0.max(horizon))));
+            }
+            while let Some((entry, rest)) = entries.split_first().filter(|_| parts < PARTS_PER_COMMIT) {
+                self.delete_entry(&mut transaction, entry).await?;
+                parts += entry.version.record.body.layout.parts_count().unwrap_or(1);
+                (deleted.entries, deleted.bytes) =
+                    (deleted.entries + 1, deleted.bytes + entry.counted_bytes());
+                entries = rest;
+            }
+            failpoint!("store::trash::before_delete");
+            if !self.store.try_commit(transaction).await? {
+                return Err(Error::unavailable("the trash has changed meanwhile; try again"));
+            }
+        }
+        Ok(deleted)
+    }
+
+    async fn delete_entry(self, transaction: &mut Transaction, entry: &TrashEntry) -> Result<(), Error> {
+        let (objects, Object { row, record, .. }) = (self.store.objects(), &entry.version);
+        entry.delete_rows(transaction);
+        let has_files = objects.release_content(transaction, || row.clone(), record).await?;
+        if has_files && record.body.archived.is_some() && self.owns_archived(entry).await? {
+            objects.release_archived(transaction, record);
+        }
+        Ok(())
+    }
+
+    /// Returns whether an entry is the only user of its files in the archive. A standby shares them with its primary, which
+    /// may also have sent it the version again.
+    async fn owns_archived(self, entry: &TrashEntry) -> Result<bool, Error> {
+        let id = |object: &Object| object.record.body.archived.as_ref().map(|archived| archived.id);
+        let live = self.store.objects().all_versions(entry.name.bucket, &entry.name.key).await?;
+        Ok(self.store.site_role().await?.is_primary()
+            && live.iter().all(|version| id(version) != id(&entry.version)))
+    }
+
+    /// Deletes the expired rows among a page of deleted buckets and replaced settings. A deleted bucket stays as long as it has
+    /// entries. Returns the last row of the page.
+    pub async fn expire_buckets(self, after: Option<RowKey>) -> Result<Option<RowKey>, Error> {
+        let rows = self.bucket_rows(None, after).await?;
+        for (row, trashed) in rows.iter().filter(|(_, row)| row.record.expires <= self.store.clock.now()) {
+            let (id, mut transaction) = (trashed.record.bucket.id, Transaction::new());
+            if trashed.record.is_deleted && self.store.metadata.usage(id).await?.is_none() {
+                if self.size(id).await?.entries > 0 {
+                    continue;
+                }
+                transaction.drop_usage(trash::counters(id));
+                transaction.delete(trash::horizon(id));
+            }
+            transaction.expect(Expect::Revision(row.clone(), trashed.revision));
+            transaction.delete(row.clone());
+            self.store.try_commit(transaction).await?;
+        }
+        Ok(rows.into_iter().last().map(|(row, _)| row))
+    }
+}

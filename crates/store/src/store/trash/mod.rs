@@ -1,0 +1,159 @@
+//! The trash: versions that were deleted or overwritten stay for a time, invisible to S3 and outside the quota.
+//!
+//! The trash of a bucket is an undo log. `entries` writes it in the commits of the changes, `buckets` keeps the rows of
+//! deleted buckets and replaced settings, and `expiry` deletes old entries. [`super::restore`] reads the log.
+//!
+//! Invariants:
+//! - An entry owns the content of its version. Only rows and references move; no bytes are copied.
+//! - The entries of a bucket expire in the order of time, and the horizon moves in the same commit. So every change after
+//!   [`Trash::complete_since`] has an entry, unless an administrator has emptied its prefix.
+//! - An entry expires no earlier than the setting said when it was written. Only a size limit or an emptying is faster.
+
+pub mod buckets;
+pub mod entries;
+pub(crate) mod expiry;
+mod history;
+
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use crate::base::BucketId;
+use crate::base::Timestamp;
+use crate::meta::keys::trash;
+use crate::meta::keys::trash::TrashId;
+use crate::meta::keys::trash::TrashKind;
+use crate::meta::records;
+use crate::meta::records::BucketTrash;
+use crate::meta::records::TrashSince;
+use crate::meta::records::TrashSize;
+use crate::store::Bucket;
+use crate::store::Error;
+use crate::store::Store;
+use crate::store::UpdateError;
+
+/// Operations on the trash of all buckets.
+#[derive(Clone, Copy)]
+pub struct Trash<'a> {
+    pub(in crate::store) store: &'a Store,
+}
+
+impl Store {
+    /// Returns the operations on the trash.
+    #[doc(hidden)]
+    pub const fn trash(&self) -> Trash<'_> {
+        Trash { store: self }
+    }
+
+    /// Gives all buckets without a setting of their own a trash that keeps entries for this time.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn with_trash(mut self, keep: Option<Duration>) -> Self {
+        self.recovery.default_trash = keep;
+        self
+    }
+}
+
+impl Trash<'_> {
+    /// Returns the time for which a bucket keeps new entries, or `None` if its trash is off.
+    pub fn keep_of(self, bucket: &records::Bucket) -> Result<Option<Duration>, Error> {
+        let own = bucket.shared::<BucketTrash>()?.and_then(|setting| setting.keep);
+        Ok(own.or(self.store.recovery.default_trash).filter(|keep| !keep.is_zero()))
+    }
+
+    /// Returns the time for buckets without a setting of their own.
+    pub const fn default_keep(self) -> Option<Duration> {
+        self.store.recovery.default_trash
+    }
+
+    /// Changes the setting of a bucket. The time in `setting` is ignored.
+    pub async fn configure(self, bucket: &Bucket, setting: BucketTrash) -> Result<(), UpdateError<Error>> {
+        let default_since = self.default_since().await?;
+        let change = |row: &mut records::Bucket| {
+            let since = self.on_since(row, default_since)?.unwrap_or_else(|| self.store.clock.now());
+            row.configure(&BucketTrash { since, ..setting });
+            Ok(())
+        };
+        self.store.buckets().change(bucket, change).await
+    }
+
+    /// Records since when the server has a default, or that it has none. Called at each start.
+    pub async fn note_default(self) -> Result<(), Error> {
+        let row = self.store.metadata.get::<TrashSince>(&trash::default_since()).await?;
+        let now = TrashSince(self.store.clock.now());
+        // After a conflict, another server has done the same.
+        match (row, self.store.recovery.default_trash) {
+            (None, Some(_)) => self.store.replace_row(trash::default_since(), None, &now).await.map(drop),
+            (Some(row), None) => {
+                self.store.delete_row(trash::default_since(), Some(row.revision)).await.map(drop)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns the earliest time to which the trash can restore a bucket, or `None` if its trash is off.
+    pub async fn complete_since(self, bucket: &records::Bucket) -> Result<Option<Timestamp>, Error> {
+        let since = self.on_since(bucket, self.default_since().await?)?;
+        self.after_horizon(bucket.id, since).await
+    }
+
+    /// Returns the later of a time and the time of the last entry of a bucket that has expired.
+    pub async fn after_horizon(
+        self,
+        bucket: BucketId,
+        since: Option<Timestamp>,
+    ) -> Result<Option<Timestamp>, Error> {
+        let horizon = self.store.metadata.get::<TrashSince>(&trash::horizon(bucket)).await?;
+        Ok(since.map(|since| horizon.map_or(since, |horizon| since.max(horizon.record.0))))
+    }
+
+    /// Returns the time since which the trash of a bucket has been on.
+    fn on_since(
+        self,
+        bucket: &records::Bucket,
+        default_since: Option<Timestamp>,
+    ) -> Result<Option<Timestamp>, Error> {
+        let setting = bucket.configuration::<BucketTrash>()?.unwrap_or_default();
+        let since = match setting.keep {
+            Some(_) => setting.since,
+            None => setting.since.max(default_since.unwrap_or_else(|| self.store.clock.now())),
+        };
+        Ok(self.keep_of(bucket)?.map(|_| since.max(bucket.created)))
+    }
+
+    async fn default_since(self) -> Result<Option<Timestamp>, Error> {
+        Ok(self.store.metadata.get::<TrashSince>(&trash::default_since()).await?.map(|row| row.record.0))
+    }
+
+    /// Returns the exact size of the trash of a bucket.
+    pub async fn size(self, bucket: BucketId) -> Result<TrashSize, Error> {
+        let usage = self.store.buckets().usage(trash::counters(bucket)).await?;
+        Ok(TrashSize {
+            entries: usage.objects.max(0).unsigned_abs(),
+            bytes: usage.bytes.max(0).unsigned_abs(),
+        })
+    }
+
+    /// Returns the size of the trash of all buckets, as the last pass of the job `trash` has found it.
+    pub async fn total(self) -> Result<TrashSize, Error> {
+        Ok(self
+            .store
+            .metadata
+            .get::<TrashSize>(&trash::total())
+            .await?
+            .map(|row| row.record)
+            .unwrap_or_default())
+    }
+
+    /// Stores the size of the trash of all buckets, if it has changed.
+    pub async fn set_total(self, total: TrashSize) -> Result<(), Error> {
+        if self.total().await? == total { Ok(()) } else { self.store.put_row(trash::total(), &total).await }
+    }
+
+    fn new_id(self, kind: TrashKind) -> TrashId {
+        let number = self.store.recovery.trash_counter.fetch_add(1, Ordering::Relaxed);
+        TrashId { at: self.store.clock.now(), number, kind }
+    }
+}
+
+#[cfg(test)]
+pub(in crate::store) mod tests;

@@ -1,0 +1,462 @@
+//! Multipart uploads: their parts, and the step that creates an object from them.
+//!
+//! ```text
+//!             create           complete
+//!   (none) ──────────▶ open ──────────────▶ ended: completed ──▶ (deleted by the sweep, a day later)
+//!                      │  ▲ put_part             ▲ complete again: the same reply
+//!                      └──▶ ended: aborted ──▶ (deleted by the sweep)
+//! ```
+//!
+//! - An open upload has one row, an ended upload has another. One transaction replaces the first with the second.
+//! - Every new part requires the row of the open upload, so parts are refused after the upload has ended.
+//! - A completion requires that the part rows are unchanged. If a part is replaced in the meantime, the completion starts again.
+//! - A completion writes the object's row in the same transaction, so there is no time when only one of the two is visible.
+//! - If a part is committed at the same time as a completion or an abort, the sweep finds it through the row of the ended upload.
+
+use super::ChangeOrigin;
+use super::CurrentRow;
+use super::Error;
+use super::Staged;
+use super::Store;
+use super::UpdateError;
+use super::blobs::stage::StagedBody;
+use super::buckets::Bucket;
+use super::commit::CommitOutcome;
+use super::commit::StagedBlobs;
+use super::commit::bucket_transaction;
+use super::commit::versioned_transaction;
+use super::objects::object::CommittedObject;
+use super::objects::object::NewObject;
+use super::objects::object::PendingObject;
+use crate::base::BucketId;
+use crate::base::Timestamp;
+use crate::base::UploadId;
+use crate::meta::Coverage;
+use crate::meta::Expect;
+use crate::meta::RowKey;
+use crate::meta::Stored;
+use crate::meta::Transaction;
+use crate::meta::UploadPage;
+use crate::meta::UploadQuery;
+use crate::meta::keys;
+use crate::meta::records::EndedUpload;
+use crate::meta::records::ObjectHead;
+use crate::meta::records::Part;
+use crate::meta::records::PartBody;
+use crate::meta::records::PartEntry;
+use crate::meta::records::Upload;
+use crate::meta::records::UploadOutcome;
+use crate::s3::checksum::ObjectChecksum;
+use crate::s3::etag::ETag;
+use crate::s3::name::ObjectKey;
+
+/// Operations on multipart uploads and their parts.
+#[derive(Clone, Copy)]
+pub struct UploadTable<'a> {
+    pub(in crate::store) store: &'a Store,
+}
+
+/// Maximum number of parts of an upload.
+pub const PARTS_MAX: usize = 10_000;
+
+/// Result of UploadPart.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum PutPartOutcome {
+    /// The part is durable.
+    Done {
+        /// Date of the part.
+        modified: Timestamp,
+    },
+    /// The upload never existed, or was completed or aborted.
+    NoSuchUpload,
+}
+
+/// The object that a completion creates from the parts.
+#[derive(Debug, Clone)]
+pub struct Completion {
+    /// Entity tag of the object.
+    pub etag: ETag,
+    /// Checksum of the object.
+    pub checksum: Option<ObjectChecksum>,
+    /// The parts that the client has chosen, in order.
+    pub parts: Vec<PartEntry>,
+}
+
+/// Result of CompleteMultipartUpload.
+#[derive(Debug, Clone)]
+pub enum CompleteOutcome {
+    /// The object was created.
+    Done(CommittedObject),
+    /// An earlier completion of the same upload created the object.
+    Already(CommittedObject),
+    /// The upload never existed, or was aborted.
+    NoSuchUpload,
+}
+
+impl<'a> UploadTable<'a> {
+    /// Starts an upload.
+    pub async fn create(
+        self,
+        bucket: &Bucket,
+        upload: &Upload,
+    ) -> Result<(), UpdateError<std::convert::Infallible>> {
+        self.store.check_room()?;
+        let mut transaction = bucket_transaction(bucket.record.id);
+        transaction.put(keys::open_upload(bucket.record.id, &upload.key, &upload.id), upload);
+        self.store.outbox().schedule_abortion(&mut transaction, &bucket.record, upload)?;
+        self.store.charge_upload(&mut transaction, (bucket.record.id, upload), None, None).await?;
+        transaction.expect_quota(bucket.record.id);
+        match self.store.commit_with_blobs(transaction, &mut StagedBlobs::default()).await? {
+            CommitOutcome::Committed => Ok(()),
+            CommitOutcome::OverQuota => Err(UpdateError::OverQuota),
+            CommitOutcome::BucketChanged => Err(UpdateError::NoSuchBucket),
+            // Another request has just started the same copy of a replicated object.
+            CommitOutcome::Conflict => Err(Error::Overloaded.into()),
+        }
+    }
+
+    /// Returns an upload if it is open.
+    pub async fn get(
+        self,
+        bucket: BucketId,
+        key: &ObjectKey,
+        id: &UploadId,
+    ) -> Result<Option<Stored<Upload>>, Error> {
+        self.store.metadata.get(&keys::open_upload(bucket, key.as_str(), id)).await
+    }
+
+    /// Stores `staged` as part `number` and replaces any earlier part with this number.
+    pub async fn put_part(
+        self,
+        bucket: BucketId,
+        key: &ObjectKey,
+        id: &UploadId,
+        number: u16,
+        staged: Staged,
+    ) -> Result<PutPartOutcome, Error> {
+        self.put_part_within_quota(bucket, (key, id), number, staged).await.map_err(|error| match error {
+            UpdateError::Store(error) => error,
+            _ => Error::unavailable("the part exceeds the quota of its bucket"),
+        })
+    }
+
+    /// The same, with an error that tells a full quota from a failure.
+    #[doc(hidden)]
+    pub async fn put_part_within_quota(
+        self,
+        bucket: BucketId,
+        (key, id): (&ObjectKey, &UploadId),
+        number: u16,
+        staged: Staged,
+    ) -> Result<PutPartOutcome, UpdateError<std::convert::Infallible>> {
+        let Staged { size, digests, body } = staged;
+        let (body, inline, guard) = match body {
+            StagedBody::Empty => (PartBody::Empty, None, None),
+            StagedBody::Inline(id, bytes) => (PartBody::Inline(id), Some((id, bytes)), None),
+            StagedBody::Blob(guard) => (PartBody::Blob(guard.id()), None, Some(guard)),
+        };
+        let modified = self.store.clock.now();
+        let checksum = Some(digests.checksum);
+        let mut part = Part { number, size, md5: digests.md5, modified, checksum, body, is_encrypted: false };
+        let mut staged_blobs = StagedBlobs::new(guard);
+        let row = keys::part(id, number);
+        // All parts of an upload change its charge.
+        let mut retry = self.store.commit_retry(&keys::upload_charge(bucket, id));
+        loop {
+            retry.next_attempt().await?;
+            let Some(upload) = self.get(bucket, key, id).await? else {
+                return Ok(PutPartOutcome::NoSuchUpload);
+            };
+            part.is_encrypted = upload.record.encryption.is_some();
+            let mut transaction = bucket_transaction(bucket);
+            transaction
+                .expect(Expect::Revision(keys::open_upload(bucket, key.as_str(), id), upload.revision));
+            let old = self.store.metadata.get_in::<Part>(Some(bucket), &row).await?;
+            transaction.expect_unchanged(row.clone(), old.as_ref().map(|old| old.revision));
+            let old = old.map(|old| old.record);
+            if let Some(old) = &old {
+                self.store.objects().release_part(&mut transaction, &old.body, &row);
+            }
+            self.store
+                .charge_upload(&mut transaction, (bucket, &upload.record), Some(&part), old.as_ref())
+                .await?;
+            transaction.expect_quota(bucket);
+            if let PartBody::Blob(blob) = part.body {
+                transaction.put_empty(keys::blobref(blob, &row));
+            }
+            if let Some((blob, bytes)) = &inline {
+                transaction.put_inline(*blob, bytes);
+            }
+            transaction.put(row.clone(), &part);
+            match self.store.commit_with_blobs(transaction, &mut staged_blobs).await? {
+                CommitOutcome::Committed => return Ok(PutPartOutcome::Done { modified }),
+                // Uploads are deleted with their bucket.
+                CommitOutcome::BucketChanged => return Ok(PutPartOutcome::NoSuchUpload),
+                CommitOutcome::Conflict => {}
+                CommitOutcome::OverQuota => return Err(UpdateError::OverQuota),
+            }
+        }
+    }
+
+    /// Returns the size of a part, or `None` if it does not exist.
+    #[doc(hidden)]
+    pub async fn part_size(self, bucket: BucketId, id: &UploadId, number: u16) -> Result<Option<u64>, Error> {
+        Ok(self
+            .store
+            .metadata
+            .get_in::<Part>(Some(bucket), &keys::part(id, number))
+            .await?
+            .map(|part| part.record.size))
+    }
+
+    /// Lists the parts with numbers above `after`, in order. The boolean is `true` if there are more.
+    pub async fn parts(self, id: &UploadId, after: u16, limit: usize) -> Result<(Vec<Part>, bool), Error> {
+        self.parts_in(None, id, after, limit).await
+    }
+
+    /// The same. With the bucket of the upload, only its database is asked.
+    #[doc(hidden)]
+    pub async fn parts_in(
+        self,
+        bucket: Option<BucketId>,
+        id: &UploadId,
+        after: u16,
+        limit: usize,
+    ) -> Result<(Vec<Part>, bool), Error> {
+        let rows = self.part_rows(bucket, id, after, limit + 1).await?;
+        let more = rows.len() > limit;
+        Ok((rows.into_iter().take(limit).map(|(_, row)| row.record).collect(), more))
+    }
+
+    pub(super) async fn part_rows(
+        self,
+        bucket: Option<BucketId>,
+        id: &UploadId,
+        after: u16,
+        limit: usize,
+    ) -> Result<Vec<(RowKey, Stored<Part>)>, Error> {
+        let after = (after > 0).then(|| keys::part(id, after));
+        self.store
+            .metadata
+            .scan_in::<Part>(
+                bucket.map_or(Coverage::Complete, Coverage::Bucket),
+                keys::parts(id),
+                after,
+                limit,
+            )
+            .await
+    }
+
+    /// Lists a page of the open uploads.
+    pub async fn list(self, bucket: BucketId, query: UploadQuery) -> Result<UploadPage, Error> {
+        self.store.metadata.list_uploads(bucket, query).await
+    }
+
+    /// Creates an object from an upload. `plan` gets the upload with all its parts and chooses those of the
+    /// object. `check` gets the current object, as in [`super::ObjectIndex::put`].
+    pub async fn complete<R>(
+        self,
+        bucket: &Bucket,
+        (key, id): (&ObjectKey, &UploadId),
+        cause: &ChangeOrigin,
+        plan: impl Fn(&Upload, &[Part]) -> Result<Completion, R>,
+        check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
+    ) -> Result<CompleteOutcome, UpdateError<R>> {
+        let mut versioned_key = self.store.objects().versioned_key(bucket, key).await?;
+        let mut retry = self.store.commit_retry(&versioned_key.lock());
+        loop {
+            retry.next_attempt().await?;
+            let Some(upload) = self.get(bucket.record.id, key, id).await? else {
+                return self.earlier_completion(bucket.record.id, key, id).await;
+            };
+            let rows = self.part_rows(Some(bucket.record.id), id, 0, PARTS_MAX).await?;
+            let parts: Vec<Part> = rows.iter().map(|(_, row)| row.record.clone()).collect();
+            let completion = plan(&upload.record, &parts).map_err(UpdateError::Refused)?;
+            let mut pending = self.pending_object(&upload.record, completion, cause);
+            let objects = self.store.objects();
+            if let Some(original) = cause.original()
+                && let Some(existing) =
+                    Box::pin(objects.existing_copy(&versioned_key, original, &pending.object.head)).await?
+            {
+                self.abort(bucket.record.id, key, id).await?;
+                return Ok(CompleteOutcome::Done(CommittedObject::of(&versioned_key, &existing)));
+            }
+            let mut transaction = versioned_transaction(&versioned_key);
+            self.consume_parts(&mut transaction, &rows, &pending.parts);
+            let was_charged = self.store.discharge_upload(&mut transaction, bucket.record.id, id).await?;
+            self.store
+                .objects()
+                .put_latest_within_quota(&mut transaction, &versioned_key, &mut pending, &check)
+                .await?;
+            let committed = CommittedObject::of(&versioned_key, &pending.object);
+            self.end_upload(&mut transaction, bucket.record.id, &upload, completed_outcome(&committed));
+            match self.store.commit_with_blobs(transaction, &mut StagedBlobs::default()).await? {
+                CommitOutcome::Committed => {
+                    self.limit_ended_uploads(bucket.record.id, was_charged).await;
+                    return Ok(CompleteOutcome::Done(committed));
+                }
+                CommitOutcome::BucketChanged => {
+                    versioned_key = self.store.objects().versioned_key(bucket, key).await?
+                }
+                CommitOutcome::Conflict => {}
+                CommitOutcome::OverQuota => return Err(UpdateError::OverQuota),
+            }
+        }
+    }
+
+    /// Trims the rows of ended uploads after every 16th upload that had a charge, on average.
+    pub(super) async fn limit_ended_uploads(self, bucket: BucketId, was_charged: bool) {
+        if was_charged
+            && self.store.new_inline_id().as_bytes()[15].is_multiple_of(16)
+            && let Err(error) = Box::pin(self.store.trim_ended_uploads(bucket)).await
+        {
+            tracing::warn!(%error, "the rows of ended uploads cannot be deleted; the sweep will delete them");
+        }
+    }
+
+    /// Returns the outcome of a completion if the upload is no longer open.
+    async fn earlier_completion<R>(
+        self,
+        bucket: BucketId,
+        key: &ObjectKey,
+        id: &UploadId,
+    ) -> Result<CompleteOutcome, UpdateError<R>> {
+        let ended =
+            self.store.metadata.get::<EndedUpload>(&keys::ended_upload(bucket, key.as_str(), id)).await?;
+        self.store.confirm_unchanged(Some(bucket)).await?;
+        match ended.map(|ended| ended.record.outcome) {
+            Some(UploadOutcome::Completed { etag, size, modified, checksum, version }) => {
+                Ok(CompleteOutcome::Already(CommittedObject {
+                    etag,
+                    modified,
+                    size,
+                    checksum,
+                    version,
+                    encryption: None,
+                }))
+            }
+            Some(UploadOutcome::Aborted) | None => Ok(CompleteOutcome::NoSuchUpload),
+        }
+    }
+
+    /// Replaces the row of the open upload with the row of the ended upload.
+    pub(super) fn end_upload(
+        self,
+        transaction: &mut Transaction,
+        bucket: BucketId,
+        upload: &Stored<Upload>,
+        outcome: UploadOutcome,
+    ) {
+        let Upload { key, id, .. } = &upload.record;
+        let open = keys::open_upload(bucket, key, id);
+        transaction.expect(Expect::Revision(open.clone(), upload.revision));
+        transaction.delete(open);
+        let ended = EndedUpload { id: *id, at: self.store.clock.now(), outcome };
+        transaction.put(keys::ended_upload(bucket, key, id), &ended);
+    }
+
+    pub(super) fn pending_object(
+        self,
+        upload: &Upload,
+        completion: Completion,
+        cause: &ChangeOrigin,
+    ) -> PendingObject {
+        let mut inline = Vec::new();
+        let size = completion.parts.iter().map(|part| part.size).sum();
+        let layout = self.store.objects().layout_of(&completion.parts, &mut inline);
+        let new = NewObject {
+            headers: upload.headers.clone(),
+            user_metadata: upload.user_metadata.clone(),
+            storage_class: upload.storage_class.clone(),
+            owner: upload.owner.clone(),
+            acl: upload.acl.clone(),
+            tags: upload.tags.clone(),
+            retention: upload.retention,
+            legal_hold: upload.legal_hold,
+            encryption: upload.encryption.clone(),
+            cause: ChangeOrigin::default(),
+            known_current: CurrentRow::default(),
+        };
+        let object =
+            self.store.objects().object_record(new, (size, completion.etag), completion.checksum, layout);
+        PendingObject { object, parts: completion.parts, inline, cause: cause.clone() }
+    }
+
+    /// Deletes the part rows. The blobs of the chosen parts lose the reference of the part; the object
+    /// references them in the same transaction. All other blobs are released.
+    pub(super) fn consume_parts(
+        self,
+        transaction: &mut Transaction,
+        rows: &[(RowKey, Stored<Part>)],
+        chosen: &[PartEntry],
+    ) {
+        for (row, part) in rows {
+            transaction.expect(Expect::Revision(row.clone(), part.revision));
+            transaction.delete(row.clone());
+            let is_chosen = chosen.binary_search_by_key(&part.record.number, |entry| entry.number).is_ok();
+            match part.record.body {
+                PartBody::Blob(blob) if is_chosen => transaction.delete(keys::blobref(blob, row)),
+                PartBody::Inline(_) if is_chosen => {}
+                _ => self.store.objects().release_part(transaction, &part.record.body, row),
+            }
+        }
+    }
+
+    /// Aborts an upload and frees its parts. Returns `false` if the upload was not open.
+    pub async fn abort(self, bucket: BucketId, key: &ObjectKey, id: &UploadId) -> Result<bool, Error> {
+        let mut retry = self.store.commit_retry(&keys::open_upload(bucket, key.as_str(), id));
+        loop {
+            retry.next_attempt().await?;
+            let Some(upload) = self.get(bucket, key, id).await? else {
+                self.store.confirm_unchanged(Some(bucket)).await?;
+                return Ok(false);
+            };
+            let rows = self.part_rows(Some(bucket), id, 0, PARTS_MAX).await?;
+            let mut transaction = Transaction::new();
+            self.consume_parts(&mut transaction, &rows, &[]);
+            self.end_upload(&mut transaction, bucket, &upload, UploadOutcome::Aborted);
+            let was_charged = self.store.discharge_upload(&mut transaction, bucket, id).await?;
+            if self.store.try_commit(transaction).await? {
+                self.limit_ended_uploads(bucket, was_charged).await;
+                return Ok(true);
+            }
+        }
+    }
+
+    /// Deletes the row `key` of an upload that accepts no more parts, with all its parts. Does nothing if the
+    /// row no longer has this revision. Used by the sweep.
+    pub async fn forget(self, key: &RowKey, id: UploadId, revision: u64) -> Result<(), Error> {
+        let rows = self.part_rows(keys::bucket_of_upload(key), &id, 0, PARTS_MAX).await?;
+        let mut transaction = Transaction::new();
+        transaction.expect(Expect::Revision(key.clone(), revision));
+        self.consume_parts(&mut transaction, &rows, &[]);
+        transaction.delete(key.clone());
+        if let Some(bucket) = keys::bucket_of_upload(key) {
+            self.store.discharge_upload(&mut transaction, bucket, &id).await?;
+        }
+        // After a conflict, the next pass of the sweep finds the row again.
+        self.store.try_commit(transaction).await.map(|_| ())
+    }
+
+    /// Deletes the uploads of a deleted bucket that the sweep has not reached yet, so that they do not return with the bucket.
+    pub(super) async fn forget_all(self, bucket: BucketId) -> Result<(), Error> {
+        let prefix = keys::open_uploads_of(bucket);
+        while let Some((key, upload)) =
+            self.store.metadata.scan::<Upload>(prefix.clone(), None, 1).await?.pop()
+        {
+            self.forget(&key, upload.record.id, upload.revision).await?;
+        }
+        Ok(())
+    }
+}
+
+/// Returns the outcome that is stored, so that a repeated completion gets the same reply.
+pub(super) fn completed_outcome(committed: &CommittedObject) -> UploadOutcome {
+    UploadOutcome::Completed {
+        etag: committed.etag,
+        size: committed.size,
+        modified: committed.modified,
+        checksum: committed.checksum.clone(),
+        version: committed.version,
+    }
+}

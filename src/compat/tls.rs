@@ -1,0 +1,5 @@
+//! The released items of `tls`.
+
+pub use holdall_core::tls::{
+    Acceptor, CertificateExpiry, ClientFiles, Connector, Error, ListenerTls, Reload, Socket,
+};
