@@ -33,6 +33,11 @@ const TEXTS: [&str; 12] = [
 ];
 
 #[test]
+fn certificates() {
+    fuzz("certificates", targets::certificates::run);
+}
+
+#[test]
 fn chunks() {
     fuzz("chunks", targets::chunks::run);
 }
@@ -40,6 +45,11 @@ fn chunks() {
 #[test]
 fn documents() {
     fuzz("documents", targets::documents::run);
+}
+
+#[test]
+fn ldap() {
+    fuzz("ldap", targets::ldap::run);
 }
 
 #[test]
@@ -76,6 +86,11 @@ fn sql() {
 #[test]
 fn values() {
     fuzz("values", targets::values::run);
+}
+
+#[test]
+fn webdav() {
+    fuzz("webdav", targets::webdav::run);
 }
 
 fn fuzz(name: &str, target: Target) {

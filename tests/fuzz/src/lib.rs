@@ -4,6 +4,7 @@
 //! `tests/fuzz/main.rs` includes this file and runs the targets on a stable compiler. The programs in `fuzz_targets/` run
 //! them with cargo-fuzz.
 
+pub mod certificates;
 pub mod chunks;
 pub mod documents;
 pub mod minio_disk;
@@ -16,6 +17,10 @@ pub mod sql;
 pub mod values;
 
 use std::str::from_utf8;
+
+// These two need private items, so they are beside their parsers.
+pub use holdall_core::client::ldap::fuzzing as ldap;
+pub use holdall_front::api::webdav::fuzzing as webdav;
 
 /// Splits the first line off.
 fn split_line(input: &[u8]) -> Option<(&str, &[u8])> {

@@ -16,6 +16,8 @@ mod chain;
 mod client;
 mod database;
 mod error;
+#[cfg(feature = "testing")]
+pub mod fuzzing;
 mod listeners;
 mod pem;
 mod private_key;

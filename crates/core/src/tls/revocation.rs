@@ -36,7 +36,7 @@ impl RevocationList {
         })
     }
 
-    fn parse(der: CertificateRevocationListDer<'static>) -> Option<Self> {
+    pub(super) fn parse(der: CertificateRevocationListDer<'static>) -> Option<Self> {
         let signed = chain::content(chain::elements(&der)?.first()?)?;
         let version: &[u8] = if signed.starts_with(&FIRST_VERSION[..1]) { &[] } else { &FIRST_VERSION };
         let fields = Any::new(Tag::Sequence, [version, signed].concat()).ok()?.decode_as().ok()?;

@@ -182,15 +182,13 @@ impl LdapConnection {
             loop {
                 let message = self.receive(room).await?;
                 room -= message.len();
-                let mut reader = BerReader(&message);
-                let id = reader.take(INTEGER).and_then(ber::unsigned);
-                match reader.any().filter(|_| id == Some(self.id as usize)).ok_or_else(malformed)? {
-                    (SEARCH_ENTRY, content) => {
-                        entries.push(LdapEntry::decode(content).ok_or_else(malformed)?)
+                match decode(&message, self.id)? {
+                    LdapMessage::Entry(entry) => entries.push(entry),
+                    LdapMessage::Other(SEARCH_REFERRAL, _) => {}
+                    LdapMessage::Other(tag, content) if tag == last => {
+                        return check_result(what, content).map(|()| entries);
                     }
-                    (SEARCH_REFERRAL, _) => {}
-                    (tag, content) if tag == last => return check_result(what, content).map(|()| entries),
-                    _ => return Err(malformed()),
+                    LdapMessage::Other(..) => return Err(malformed()),
                 }
             }
         };
@@ -219,9 +217,31 @@ impl LdapConnection {
     }
 }
 
-fn check_result(what: &str, content: &[u8]) -> Result<(), LdapError> {
+/// A message from the directory.
+pub(super) enum LdapMessage<'a> {
+    Entry(LdapEntry),
+    /// The tag and the content of any other message.
+    Other(u8, &'a [u8]),
+}
+
+/// Decodes the content of a message, which must answer the request with this id.
+pub(super) fn decode(message: &[u8], request: u32) -> Result<LdapMessage<'_>, LdapError> {
+    let mut reader = BerReader(message);
+    let id = reader.take(INTEGER).and_then(ber::unsigned);
+    match reader.any().filter(|_| id == Some(request as usize)).ok_or_else(malformed)? {
+        (SEARCH_ENTRY, content) => LdapEntry::decode(content).map(LdapMessage::Entry).ok_or_else(malformed),
+        (tag, content) => Ok(LdapMessage::Other(tag, content)),
+    }
+}
+
+pub(super) fn check_result(what: &str, content: &[u8]) -> Result<(), LdapError> {
     let mut reader = BerReader(content);
-    let code = reader.take(ENUMERATED).and_then(ber::unsigned).ok_or_else(malformed)?;
+    // A code without digits would count as 0, the success.
+    let code = reader
+        .take(ENUMERATED)
+        .filter(|digits| !digits.is_empty())
+        .and_then(ber::unsigned)
+        .ok_or_else(malformed)?;
     if code == 0 {
         return Ok(());
     }

@@ -9,6 +9,8 @@
 
 mod ber;
 mod connection;
+#[cfg(feature = "testing")]
+pub mod fuzzing;
 
 use crate::auth::Secret;
 use crate::base::Timestamp;

@@ -42,7 +42,7 @@ fn tag(text: &str) -> StateTest {
 }
 
 /// Parses the header `If`.
-fn lists(text: &str) -> Result<Vec<StateTests>, Error> {
+pub(super) fn lists(text: &str) -> Result<Vec<StateTests>, Error> {
     let malformed = || invalid("The header If cannot be read.");
     let (mut rest, mut path, mut lists) = (text, None, Vec::new());
     // The tests of the list that is open, and the result that the next test must have.

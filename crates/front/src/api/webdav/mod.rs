@@ -17,6 +17,8 @@ mod chunks;
 mod conditions;
 mod content;
 mod find;
+#[cfg(feature = "testing")]
+pub mod fuzzing;
 mod lock;
 mod patch;
 mod route;

@@ -17,7 +17,7 @@ use crate::s3::error_code::ErrorCode;
 use crate::s3::xml::namespaced::XmlTree;
 
 /// Returns the change that one element asks for, or the status that refuses it.
-fn change(property: &XmlTree, is_set: bool) -> Result<PropertyChange, &'static str> {
+pub(super) fn change(property: &XmlTree, is_set: bool) -> Result<PropertyChange, &'static str> {
     let (name, text) = (&property.name, property.text.trim());
     let date = match (name.space.as_str(), name.local.as_str()) {
         _ if find::live(name).is_some() => return Err("403 Forbidden"),
