@@ -22,7 +22,6 @@ use std::collections::BTreeMap;
 use std::panic::AssertUnwindSafe;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering;
-use std::time::Duration;
 use std::time::Instant;
 
 use futures_util::FutureExt as _;
@@ -31,9 +30,6 @@ use rig::Storage;
 use rig::world::Shape;
 use rig::world::Step;
 use rig::world::World;
-
-/// Maximum time of the short form.
-const SHORT_TIME: Duration = Duration::from_secs(12);
 
 /// Number of parallel runs. Most steps wait for threads of the store.
 const PARALLEL_RUNS: usize = 4;
@@ -44,8 +40,8 @@ struct Series {
     shapes: &'static [Shape],
     /// Number of steps in a run: enough for combinations of faults, and few enough to shorten the trace.
     steps: usize,
-    /// Number of steps in the short form, and its maximum time.
-    short_form: (usize, Duration),
+    /// Number of steps in the short form: enough to reach every shape.
+    short_form: usize,
 }
 
 const COPIES: Series = Series {
@@ -58,10 +54,9 @@ const COPIES: Series = Series {
         Shape { metadata_replicas: 3, ..Shape::new(3, Storage::copies(3)) },
     ],
     steps: 4000,
-    short_form: (100_000, SHORT_TIME),
+    short_form: 48_000,
 };
 
-/// The short form has no time limit, because it must reach every shape.
 const CODED: Series = Series {
     shapes: &[
         Shape::new(3, Storage::copies(3).compressed()),
@@ -73,13 +68,13 @@ const CODED: Series = Series {
         Shape::new(5, Storage::parity(1).compressed()),
     ],
     steps: 1000,
-    short_form: (7000, Duration::MAX),
+    short_form: 7000,
 };
 
 const TRASH: Series = Series {
     shapes: &[Shape::new(3, Storage::copies(3).with_trash()), Shape::new(1, Storage::copies(1).with_trash())],
     steps: 1000,
-    short_form: (8000, Duration::MAX),
+    short_form: 8000,
 };
 
 /// Parameters of a run.
@@ -136,16 +131,20 @@ fn setting(name: &str) -> Option<u64> {
     std::env::var(name).ok().map(|text| text.parse().expect("a number"))
 }
 
-/// Does runs with consecutive seeds until the number of operations or the time is reached.
+/// Returns the first seed, if the environment has one for the model or for all tests.
+fn chosen_seed() -> Option<u64> {
+    setting("HOLDALL_MODEL_SEED").or_else(|| setting("HOLDALL_TEST_SEED"))
+}
+
+/// Does runs with consecutive seeds until the number of operations is reached.
 fn run_seeds(series: &Series) -> Tally {
-    let seed = setting("HOLDALL_MODEL_SEED").unwrap_or(1);
-    let long_form =
-        setting("HOLDALL_MODEL_OPERATIONS").map(|operations| (operations as usize, Duration::MAX));
-    let (operations, time) = long_form.unwrap_or(series.short_form);
+    let seed = chosen_seed().unwrap_or(1);
+    let operations =
+        setting("HOLDALL_MODEL_OPERATIONS").map_or(series.short_form, |operations| operations as usize);
     let tally = Mutex::new(Tally::new());
     let (runs, done, begun) = (AtomicU64::new(0), AtomicU64::new(0), Instant::now());
     let worker = || {
-        while begun.elapsed() < time {
+        loop {
             let run = runs.fetch_add(1, Ordering::Relaxed);
             let steps = series.steps.min(operations.saturating_sub(run as usize * series.steps)) as u64;
             if steps == 0 {
@@ -186,7 +185,7 @@ fn the_store_and_the_model_give_the_same_results() {
 fn the_results_are_the_same_with_shards_and_compression() {
     let tally = run_seeds(&CODED);
     // A single repeated run cannot have every event.
-    let is_repeated = setting("HOLDALL_MODEL_SEED").is_some();
+    let is_repeated = chosen_seed().is_some();
     for event in [
         "blobs verified as shards",
         "blobs verified as compressed shards",
@@ -204,7 +203,7 @@ fn the_results_are_the_same_with_shards_and_compression() {
 
 #[test]
 fn a_restored_bucket_has_the_objects_that_the_model_had() {
-    let (tally, is_repeated) = (run_seeds(&TRASH), setting("HOLDALL_MODEL_SEED").is_some());
+    let (tally, is_repeated) = (run_seeds(&TRASH), chosen_seed().is_some());
     for event in ["buckets restored", "deleted buckets restored", "restores interrupted", "trash emptied"] {
         assert!(is_repeated || tally.get(event).is_some_and(|count| *count > 0), "no {event}");
     }
