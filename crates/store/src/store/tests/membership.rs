@@ -292,6 +292,18 @@ async fn an_unreachable_volume_is_not_replaced_while_a_blob_may_need_it() {
 }
 
 #[tokio::test]
+async fn a_volume_that_has_just_vanished_is_replaced_or_removed_at_once() {
+    let fixture = Fixture::new(4, 2);
+    let id = |number| VolumeId::from_bytes([number; 16]);
+    lose(&fixture.root(3));
+    fixture.store.volumes().replace(id(3), &fixture.directory.path().join("new")).await.unwrap();
+    lose(&fixture.root(2));
+    fixture.store.volumes().remove(id(2), true).await.unwrap();
+    let left = fixture.store.volumes().ids();
+    assert!(!left.contains(&id(2)) && !left.contains(&id(3)), "{left:?}");
+}
+
+#[tokio::test]
 async fn replacing_a_present_volume_drains_it() {
     let fixture = Fixture::new(3, 2);
     let old = VolumeId::from_bytes([2; 16]);

@@ -278,6 +278,7 @@ impl<'a> Volumes<'a> {
     /// # Errors
     /// The volume does not belong to the deployment, is still needed, or too few volumes accepted the change.
     pub async fn remove(self, volume: VolumeId, force: bool) -> Result<(), MembershipError> {
+        self.check_now().await?;
         if !force {
             self.check_removable(volume).await?;
         }
@@ -292,6 +293,8 @@ impl<'a> Volumes<'a> {
     /// accepted the change. [`MembershipError::Silent`] if the old volume is unreachable and may be needed for a blob.
     pub async fn replace(self, volume: VolumeId, path: &Path) -> Result<VolumeId, MembershipError> {
         let (service, path): (_, PathBuf) = (self.service()?, path.to_owned());
+        // A disk that has just vanished would count as readable, and be drained for ever.
+        self.check_now().await?;
         let is_dispensable = self.is_dispensable(volume).await?;
         service.run(move |membership| membership.replace(volume, &path, is_dispensable))?.answer().await?
     }
