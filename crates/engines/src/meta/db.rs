@@ -358,7 +358,9 @@ impl Database {
 }
 
 /// Opens a checkpoint for reading with a separate, empty cache. So the first read of a table verifies its index.
-pub(super) fn open_to_verify(path: &Path) -> Result<DB, Error> {
+///
+/// The options have the statistics of the database.
+pub(super) fn open_to_verify(path: &Path) -> Result<(DB, rocksdb::Options), Error> {
     let cache = Cache::new_hyper_clock_cache(1 << 20, 0);
     let families = ColumnFamily::ALL.iter().map(|family| {
         let mut options = family_options(*family, &cache, 1 << 20);
@@ -374,8 +376,9 @@ pub(super) fn open_to_verify(path: &Path) -> Result<DB, Error> {
     options.set_table_cache_num_shard_bits(0);
     // The page cache may have good bytes of a block that is damaged on the disk.
     options.set_use_direct_reads(files::supports_direct_io(&RealDisk, path)?);
-    DB::open_cf_descriptors_read_only(&options, path, families, false)
-        .map_err(|error| Error::rocksdb("verify", path.display().to_string(), &error))
+    options.enable_statistics();
+    let db = DB::open_cf_descriptors_read_only(&options, path, families, false);
+    Ok((db.map_err(|error| Error::rocksdb("verify", path.display().to_string(), &error))?, options))
 }
 
 /// When the logs reach this size, the column families that still need the oldest log are flushed.

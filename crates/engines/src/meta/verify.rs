@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use rocksdb::ReadOptions;
 use rocksdb::checkpoint::Checkpoint;
+use rocksdb::statistics::Ticker;
 
 use super::Error;
 use super::MetadataStore;
@@ -180,7 +181,7 @@ impl VerifyPass<'_> {
     }
 
     fn tables(&mut self, links: &Path) -> Result<(), Error> {
-        let db = db::open_to_verify(links)?;
+        let (db, statistics) = db::open_to_verify(links)?;
         for family in ColumnFamily::ALL {
             let handle = db.cf_handle(family.name());
             let handle =
@@ -196,6 +197,12 @@ impl VerifyPass<'_> {
             }
             rows.status().map_err(|error| Error::rocksdb("verify", family.name(), &error))?;
         }
-        Ok(())
+        // RocksDB reads the filter of a table when it opens the table. It goes on without a damaged one, and only counts it.
+        match statistics.get_ticker_count(Ticker::BlockChecksumMismatchCount) {
+            0 => Ok(()),
+            _ => {
+                Err(Error::corrupt(links.display().to_string(), "the filter of a table has a wrong checksum"))
+            }
+        }
     }
 }

@@ -253,3 +253,24 @@ fn nothing_is_written_to_a_missing_volume() {
     wait_for_all(&meta, 3);
     check(&meta, 0..30);
 }
+
+/// A table also has a filter, an index and properties, which no scan of its rows needs.
+#[test]
+#[expect(clippy::disallowed_methods, reason = "damage from outside")]
+fn the_scrub_finds_damage_anywhere_in_a_table() {
+    let places = Places::new("anywhere", 1);
+    let meta = places.open();
+    write(&meta, 0..40).unwrap();
+    flush(&meta);
+    drop(meta);
+    let path = files(places.path(0), ".sst").remove(0);
+    let sound = std::fs::read(&path).unwrap();
+    let is_missed = |at: &usize| {
+        let mut bytes = sound.clone();
+        bytes[*at] ^= 0x21;
+        std::fs::write(&path, bytes).unwrap();
+        crate::meta::verify::check_copy(places.path(0)).is_ok()
+    };
+    let missed: Vec<usize> = (0..sound.len()).step_by(16).filter(is_missed).collect();
+    assert!(missed.is_empty(), "{missed:?} of {}", sound.len());
+}
