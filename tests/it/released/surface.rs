@@ -82,7 +82,7 @@ type Lines = BTreeSet<String>;
 #[test]
 fn the_surfaces_of_all_releases_stay() {
     let found = collect();
-    for release in ["644ea6e", "ebf53def"] {
+    for release in ["644ea6e", "ebf53def", "803f7a82"] {
         compare(release, &found);
     }
 }
