@@ -166,8 +166,11 @@ STEPS = [
     Step("bench-tests", f"{UNITTESTS} benches", CHECK, load=0.5),
     lint("clippy", f"clippy {FEATURES} --all-targets {LINT}", CHECK, ()),
     lint("clippy-disk", f"clippy --locked --manifest-path benches/slow_disk/Cargo.toml {LINT}", CHECK, ("clippy",)),
-    # The product as it is released, and without its optional parts.
-    lint("clippy-release", f"clippy --locked --features select,hdfs --lib --bins {LINT}", EXTRA, ("clippy-disk",)),
+    # `cargo install` without options builds this.
+    lint("clippy-default", f"clippy --locked --workspace --lib --bins {LINT}", CHECK, ("clippy-disk",)),
+    replace(lint("rustdoc", "", CHECK, ("clippy-default",)), command="nice -n 19 tests/rustdoc.sh"),
+    # The product as it is released, and its tests without its optional parts.
+    lint("clippy-release", f"clippy --locked --features select,hdfs --lib --bins {LINT}", EXTRA, ("rustdoc",)),
     lint("clippy-plain", f"clippy --locked --workspace --features failpoints --all-targets {LINT}", EXTRA, ("clippy-release",)),
     lint("doc-tests", f"test {FEATURES} --doc", EXTRA, ("clippy-plain",), Kind.BUILD),
 ]
