@@ -56,7 +56,7 @@ build() {
     trap 'rm -rf "$work"' EXIT
     units "$work"
     local total; total=$(ls "$work"/unit-*.cc | wc -l)
-    echo "holdall: compiling RocksDB once for this machine (about 5 minutes on two cores)" >&2
+    echo "holdall: compiling RocksDB once for this machine (5 to 10 minutes on two cores)" >&2
     ls "$work"/unit-*.cc | xargs -P "$jobs" -I{} sh -c '
         "$0" "$@" -c {} -o {}.o && echo "  compiled $(ls "$(dirname {})"/*.o | wc -l) of '"$total"' units" >&2' \
         "$cxx" "${flags[@]}" -I"$rocksdb" -I"$rocksdb/rocksdb" -I"$rocksdb/rocksdb/include" -I"$lz4/liblz4/lib" -I"$zstd/zstd/lib"
