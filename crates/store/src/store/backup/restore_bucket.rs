@@ -76,12 +76,8 @@ struct BackedUpPart<'a> {
 }
 
 impl BlobSource for BackedUpPart<'_> {
-    fn count(&self) -> Result<u32, RecoveryError> {
-        self.slices.count(self.blob)
-    }
-
     async fn slice(&self, number: u32) -> Result<BlobSlice, RecoveryError> {
-        self.repository.slice(self.blob, number, self.count()?).await
+        self.repository.slice(self.blob, number, self.slices.count(self.blob)?).await
     }
 }
 

@@ -27,6 +27,7 @@ use crate::store::fixture::LARGE;
 use crate::store::fixture::body;
 use crate::store::recovery::RecoveryKeys;
 use crate::store::restore::RecoveryError;
+use crate::store::volumes::local::temporary_id;
 
 use super::catalog::RowSegment;
 use super::repository::Repository;
@@ -170,7 +171,11 @@ async fn restore_after(
     let (name, into) = (BucketName::new("bucket").unwrap(), BucketName::new("restored").unwrap());
     let (id, mut task) = backups.start_restore((&target, None), &name, Some(&into)).await.unwrap();
     while task.ended.is_none() {
-        task = fixture.store.restores().advance(&id, &Unthrottled).await.unwrap().unwrap();
+        match fixture.store.restores().advance(&id, &Unthrottled).await {
+            Ok(advanced) => task = advanced.unwrap(),
+            // The job would try again.
+            Err(error) => return Some(error.to_string()),
+        }
     }
     task.error
 }
@@ -199,6 +204,20 @@ async fn a_restored_bucket_has_sound_content_although_the_server_has_lost_it() {
         }
         assert_eq!(fixture.files().len(), 2);
     }
+}
+
+#[tokio::test]
+async fn a_restore_keeps_a_damaged_file_if_no_new_one_can_be_written() {
+    let fixture = with_keys(Fixture::new(1, 1));
+    let block_the_new_file = |_: &Path, files: &[PathBuf]| {
+        rot(files);
+        let blob = files[0].file_name().unwrap().to_str().unwrap().parse().unwrap();
+        std::fs::create_dir(files[0].with_file_name(temporary_id(blob).to_string())).unwrap();
+    };
+    assert!(restore_after(&fixture, &body(1, TWO_SLICES), block_the_new_file).await.is_some());
+    let bucket = fixture.store.buckets().get_by_name("bucket").await.unwrap().unwrap();
+    let object = fixture.object(&bucket, "key").await.unwrap();
+    assert!(fixture.read(&object, 0..1000).await.unwrap() == body(1, 1000), "the sound blocks stay");
 }
 
 #[tokio::test]

@@ -2,30 +2,30 @@
 //!
 //! The steps of a rewrite, and the state if the server stops after a step:
 //!
-//! 1. The blob is read, and then the source, both to their ends. Nothing has changed.
-//! 2. The remaining files are deleted. The blob is lost as before, and the source is known to be complete.
-//! 3. The new files are written and synced. A read or the census finds them, also without their location.
-//! 4. The location is committed. The repair job removes the blob from its queue.
+//! 1. The blob is read to its end. Nothing has changed.
+//! 2. The source is written under a temporary id, and deleted again. This shows that it is sound, and that the volumes take it.
+//!    Files with that id are orphans, which the sweep deletes.
+//! 3. The remaining files are deleted. The blob is lost as before, and the restore continues at the next start.
+//! 4. The new files are written and synced. A read or the census finds them, also without their location.
+//! 5. The location is committed. The repair job removes the blob from its queue.
 
 use super::blob::BlobSlice;
 use super::blob::BlobWriter;
-use super::blob::SLICE_BYTES;
 use super::blob::SliceReader;
 use crate::base::BlobId;
 use crate::meta::Transaction;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::Throttle;
+use crate::store::blobs::uncommitted_blobs::BlobGuard;
 use crate::store::restore::RecoveryError;
 use crate::store::restore::refuse;
+use crate::store::volumes::local::temporary_id;
 use crate::sys::failpoint::failpoint;
 use crate::sys::timer;
 
 /// A copy of a blob outside this store.
 pub(in crate::store) trait BlobSource {
-    /// Returns the number of slices.
-    fn count(&self) -> Result<u32, RecoveryError>;
-
     /// Reads a slice.
     async fn slice(&self, number: u32) -> Result<BlobSlice, RecoveryError>;
 }
@@ -51,13 +51,17 @@ impl Store {
         if !matches!(error, Error::Damaged { .. }) {
             return Err(error.into());
         }
-        verify_source(blob, source).await?;
         self.rewrite(blob, source, throttle).await?;
         tracing::warn!(%blob, %error, "a lost part was written again from a backup");
         Ok(true)
     }
 
-    async fn read_whole<P: Throttle>(&self, blob: BlobId, throttle: &P) -> Result<(), Error> {
+    /// Reads and verifies all bytes of a blob.
+    pub(in crate::store) async fn read_whole<P: Throttle>(
+        &self,
+        blob: BlobId,
+        throttle: &P,
+    ) -> Result<(), Error> {
         let mut reader = SliceReader::open(self, blob).await?;
         for number in 0..reader.count() {
             let (begun, slice) = (timer::now(), reader.read(number).await?);
@@ -72,39 +76,50 @@ impl Store {
         source: &impl BlobSource,
         throttle: &P,
     ) -> Result<(), RecoveryError> {
-        let mut slice = source.slice(0).await?;
-        self.local_volumes.remove_listed(blob).await?;
-        failpoint!("store::rewrite::after_remove");
-        let mut writer = BlobWriter::create(self, blob, slice.part_tail()?).await?;
-        loop {
-            let begun = timer::now();
-            writer.write(self, &slice.payload.0).await?;
-            throttle.spent(slice.payload.0.len() as u64, timer::since(begun)).await;
-            let Some(next) = writer.next_slice() else { break };
-            slice = source.slice(next).await?;
+        let trial = self.write_from(temporary_id(blob), source, throttle).await.map(drop);
+        self.remove_files(temporary_id(blob)).await;
+        if let Err(RecoveryError::Store(Error::Damaged { .. })) = trial {
+            return refuse(format!("the part {blob} is damaged on this server and in the backup"));
         }
-        let guard = writer.finish(self).await?;
+        trial?;
+        self.remove_files(blob).await;
+        failpoint!("store::rewrite::after_remove");
+        let guard = self.write_from(blob, source, throttle).await?;
         failpoint!("store::rewrite::before_location");
-        let mut transaction = Transaction::new();
-        guard.replace_rows_of_copy(self, &mut transaction);
         if !self.is_shared() {
+            let mut transaction = Transaction::new();
+            guard.replace_rows_of_copy(self, &mut transaction);
             self.try_commit(transaction).await?;
         }
         Ok(())
     }
-}
 
-/// Compares all slices of a source with the checksums in its first one.
-async fn verify_source(blob: BlobId, source: &impl BlobSource) -> Result<(), RecoveryError> {
-    let (tail, mut length) = (source.slice(0).await?.part_tail()?, 0);
-    for number in 0..source.count()? {
-        let payload = source.slice(number).await?.payload.0;
-        if tail.is_sound(&payload, u64::from(number) * SLICE_BYTES) {
-            length += payload.len() as u64;
+    /// Writes the source as a blob with this id.
+    async fn write_from<P: Throttle>(
+        &self,
+        id: BlobId,
+        source: &impl BlobSource,
+        throttle: &P,
+    ) -> Result<BlobGuard, RecoveryError> {
+        let mut slice = source.slice(0).await?;
+        let mut writer = BlobWriter::create(self, id, slice.part_tail()?).await?;
+        loop {
+            let begun = timer::now();
+            writer.write(self, &slice.payload.0).await?;
+            throttle.spent(slice.payload.0.len() as u64, timer::since(begun)).await;
+            let Some(next) = writer.next_slice() else { return Ok(writer.finish(self).await?) };
+            slice = source.slice(next).await?;
         }
     }
-    match length == tail.footer().length {
-        true => Ok(()),
-        false => refuse(format!("the part {blob} is damaged on this server and in the backup")),
+
+    /// Deletes the files of a blob as far as possible. One that a read-only volume keeps must not prevent new ones on the others.
+    async fn remove_files(&self, blob: BlobId) {
+        let removed = match self.is_shared() {
+            true => self.parts.remove(blob).await,
+            false => self.local_volumes.remove_listed(blob).await,
+        };
+        if let Err(error) = removed {
+            tracing::warn!(%blob, %error, "a file of a part could not be deleted");
+        }
     }
 }
