@@ -130,6 +130,9 @@ Examples:
         selector: VolumeSelector,
         /// Path of the new directory on the server's machine
         path: String,
+        /// Replace an unreachable volume although objects cannot be read without it; they are lost
+        #[arg(long)]
+        force: bool,
         #[command(flatten)]
         waiting: WaitArgs,
     },
@@ -211,11 +214,12 @@ pub(super) fn run(args: &VolumeArgs) -> anyhow::Result<()> {
             remote.delete(&path, force_query(*force))?;
             done(&volume, "was removed from the deployment")
         }
-        Command::Replace { selector, path, waiting } => {
+        Command::Replace { selector, path, force, waiting } => {
             let place = Place { path: absolute(path)? };
             let old = find(&mut remote, &selector.volume)?.id;
             remote.set_timeout(LISTING_TIMEOUT);
-            let new = remote.change("POST", &format!("/admin/v1/volumes/{old}/replace"), Some(&place))?;
+            let target = format!("/admin/v1/volumes/{old}/replace?{}", force_query(*force));
+            let new = remote.change("POST", &target, Some(&place))?;
             let (new, obstacle) = finish(&mut remote, new, *waiting, is_json)?;
             done(&new, "has replaced the old volume")?;
             let Volumes { volumes } = remote.get("/admin/v1/volumes")?;

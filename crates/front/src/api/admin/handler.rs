@@ -316,6 +316,7 @@ impl<'a> AdminRequest<'a> {
                 StatusCode::NO_CONTENT,
             ),
         };
+        let is_forced = matches!(change, MembershipChange::Replace(..)) && self.force()?;
         let record = ChangeRecord { kind, at: date::iso(self.state.authenticator.now()) };
         let (backend, store) = (Arc::clone(&self.state.backend), self.state.store.upgrade());
         // The change runs in its own task, so that it also finishes when the client closes the connection.
@@ -323,6 +324,14 @@ impl<'a> AdminRequest<'a> {
             match change {
                 MembershipChange::Add(path) if label != VolumeLabel::default() => {
                     labels::add(store, path, label).await
+                }
+                MembershipChange::Replace(id, path) if is_forced => {
+                    let store = store.ok_or_else(labels::interrupted)?;
+                    store
+                        .volumes()
+                        .replace_by_force(id, path)
+                        .await
+                        .map_err(super::server_control::membership_error)
                 }
                 change => backend.change(change).await,
             }

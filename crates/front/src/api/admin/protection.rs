@@ -29,7 +29,8 @@ pub const PARITY_REMEDY: &str =
 pub const STALLED_DRAIN: &str = "files cannot be moved from the draining volume";
 
 /// Advice while a volume is absent or has failed.
-const VOLUME_REMEDY: &str = "if a disk is lost for good, run `holdall volume replace OLD NEW`; its data is then given up (docs/volumes.md)";
+const VOLUME_REMEDY: &str =
+    "if a disk is lost for good, run `holdall volume replace OLD NEW` (docs/volumes.md)";
 
 /// Protection and space of a deployment on volumes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -88,8 +88,8 @@ pub struct Census {
     pub(super) weaker: u64,
     /// The first blobs that could not be read, because volumes did not respond.
     unreadable: Vec<BlobId>,
-    /// The first blob with too few files on the volumes that were listed, whether or not it is in the repair queue.
-    first_incomplete: Option<BlobId>,
+    /// Blobs of the last directory that may be unreadable: they have too few files, or damage is known.
+    pub(super) doubtful: Vec<BlobId>,
     /// Moves that this census may choose.
     balance: Balance,
     /// Blobs whose files should move, with their new locations.
@@ -269,8 +269,9 @@ impl Census {
             homes.iter().take(width).filter_map(|slot| self.index_of(slot.id())).map(home).collect();
         let holders: Vec<u16> = holders.iter().filter_map(|id| self.index_of(*id)).collect();
         let missing = members.missing_copies(files.strength(code));
-        if files.strength(code) == 0 {
-            self.first_incomplete.get_or_insert(blob);
+        if files.strength(code) == 0 || queued.is_some_and(|queued| usize::from(queued) >= members.replicas())
+        {
+            self.doubtful.push(blob);
         }
         let is_too_wide =
             code.is_some() && width > members.pool(location.and_then(|it| it.class)).members.len();
@@ -371,7 +372,7 @@ impl<'a> BlobMaintenance<'a> {
             blobs_by_scheme: BTreeMap::new(),
             weaker: 0,
             unreadable: Vec::new(),
-            first_incomplete: None,
+            doubtful: Vec::new(),
             balance: Balance::default(),
             moves: Vec::new(),
             queued: 0,
@@ -383,18 +384,6 @@ impl<'a> BlobMaintenance<'a> {
         }
     }
 
-    /// Lists all volumes that respond now, and returns a blob of which they have too few files for a read.
-    pub(in crate::store) async fn find_incomplete_blob(self) -> Result<Option<BlobId>, Error> {
-        let mut census = self.begin_census();
-        for shard in 0..=u8::MAX {
-            self.census_shard(&mut census, shard).await?;
-            if census.first_incomplete.is_some() {
-                break;
-            }
-        }
-        Ok(census.first_incomplete)
-    }
-
     /// Counts the blobs whose ids begin with the byte `shard`, and adds blobs with missing copies to the repair queue.
     /// Returns the blobs that have enough copies, but not all of them on their home volumes.
     ///
@@ -402,6 +391,8 @@ impl<'a> BlobMaintenance<'a> {
     /// Metadata cannot be read or written. A volume that cannot be read is left out and causes no error.
     pub async fn census_shard(self, census: &mut Census, shard: u8) -> Result<Vec<BlobId>, Error> {
         let contents = self.read_directory(census, shard).await?;
+        census.doubtful.clone_from(&contents.blobs);
+        census.doubtful.retain(|blob| self.store.suspect_blobs.contains(*blob));
         let mut positions = vec![0; census.volumes.len()];
         let mut repairs = Vec::new();
         let mut misplaced_blobs = Vec::new();

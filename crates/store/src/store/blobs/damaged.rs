@@ -18,6 +18,7 @@ use crate::meta::records::Empty;
 use crate::store::BlobMaintenance;
 use crate::store::Error;
 use crate::store::TrashKey;
+use crate::store::Unthrottled;
 
 /// Maximum number of objects that are named for one part. Copies of an object share its parts.
 const OWNERS_MAX: usize = 100;
@@ -55,6 +56,23 @@ impl BlobMaintenance<'_> {
         let mut damaged = self.owners_of(&blobs).await?;
         damaged.truncate(limit);
         Ok(damaged)
+    }
+
+    /// Lists all volumes that respond now, and returns a blob that cannot be read from them. Only blobs with too few files or with
+    /// known damage are read.
+    pub(in crate::store) async fn find_unreadable_blob(self) -> Result<Option<BlobId>, Error> {
+        let mut census = self.begin_census();
+        for shard in 0..=u8::MAX {
+            self.census_shard(&mut census, shard).await?;
+            for &blob in &census.doubtful {
+                if self.store.read_whole(blob, &Unthrottled).await.is_err()
+                    && self.is_referenced(blob).await?
+                {
+                    return Ok(Some(blob));
+                }
+            }
+        }
+        Ok(None)
     }
 
     /// Returns the objects and uploads that reference these blobs.

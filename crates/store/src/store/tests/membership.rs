@@ -278,7 +278,7 @@ async fn an_unreachable_volume_is_not_replaced_while_a_blob_may_need_it() {
         rename(&fixture.root(2), &unplugged);
         fixture.look().await;
         let refused = volumes.replace(loose, &spare).await.unwrap_err();
-        assert!(matches!(refused, MembershipError::Silent(_)) && !spare.exists(), "{refused}");
+        assert!(refused.to_string().contains("bucket bucket, key") && !spare.exists(), "{refused}");
 
         rename(&unplugged, &fixture.root(2));
         fixture.look().await;
@@ -289,6 +289,27 @@ async fn an_unreachable_volume_is_not_replaced_while_a_blob_may_need_it() {
             assert!(fixture.get(&bucket, &format!("k{number}")).await.unwrap() == body(number, 40_000));
         }
     }
+}
+
+#[tokio::test]
+#[expect(clippy::disallowed_methods, reason = "damage from outside")]
+async fn only_force_replaces_the_volume_with_the_last_sound_copy() {
+    let fixture = Fixture::new(3, 3);
+    let (bucket, volumes) = (fixture.bucket("bucket").await, fixture.store.volumes());
+    fixture.put(&bucket, "key", &body(1, 40_000)).await;
+    for (_, path) in fixture.files().into_iter().filter(|(volume, _)| *volume != 2) {
+        let mut bytes = std::fs::read(&path).unwrap();
+        bytes[100] ^= 1;
+        std::fs::write(path, bytes).unwrap();
+    }
+    let (id, root) = (VolumeId::from_bytes([2; 16]), fixture.root(2));
+    lose(&root);
+    // The damage is known only after a read.
+    assert!(fixture.read(&fixture.object(&bucket, "key").await.unwrap(), 0..40_000).await.is_err());
+    let refused = volumes.replace(id, &root).await.unwrap_err();
+    assert!(refused.to_string().contains("key \"key\""), "{refused}");
+    volumes.replace_by_force(id, root).await.unwrap();
+    assert!(!volumes.ids().contains(&id));
 }
 
 #[tokio::test]

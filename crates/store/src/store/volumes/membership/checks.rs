@@ -171,17 +171,22 @@ fn has_parts(membership: &Membership, path: &Path) -> io::Result<bool> {
 }
 
 impl<'a> Volumes<'a> {
-    /// Returns whether a volume is unreachable, and the others have enough files of every blob. A removed volume cannot
+    /// Checks that every blob can be read without an unreachable volume, which `path` is to replace. A removed volume cannot
     /// return, and the server cannot tell a dead disk from one with a loose cable.
-    pub(super) async fn is_dispensable(self, volume: VolumeId) -> Result<bool, MembershipError> {
-        if self.store.local_volumes.members().slot(volume).is_none_or(|slot| slot.answers()) {
-            return Ok(false);
-        }
-        let incomplete = self.store.maintenance().find_incomplete_blob().await?;
-        if let Some(blob) = incomplete {
-            tracing::warn!(%volume, %blob, "the volume is not replaced, because the others have too few files of a blob");
-        }
-        Ok(incomplete.is_none())
+    pub(super) async fn check_dispensable(
+        self,
+        volume: VolumeId,
+        path: &Path,
+    ) -> Result<(), MembershipError> {
+        let Some(blob) = self.store.maintenance().find_unreadable_blob().await? else { return Ok(()) };
+        let owner = self.store.maintenance().owners_of(&[blob]).await?.into_iter().next();
+        let lost =
+            owner.map_or_else(|| format!("the part {blob} is missing or damaged"), |owner| owner.to_string());
+        let reason = format!(
+            "the volume {volume} is unreachable and may be needed, because {lost}. Mount an absent disk first. If none will \
+             return, replace the volume with force, which gives up its data"
+        );
+        Err(MembershipError::Path { path: path.to_owned(), reason })
     }
 
     /// Checks that a volume can be removed without force: it answers, is drained, and has no copy of a blob

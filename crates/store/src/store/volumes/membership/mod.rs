@@ -290,13 +290,31 @@ impl<'a> Volumes<'a> {
     ///
     /// # Errors
     /// The volume does not belong to the deployment, the directory cannot become a volume, or too few volumes
-    /// accepted the change. [`MembershipError::Silent`] if the old volume is unreachable and may be needed for a blob.
+    /// accepted the change. The old volume is unreachable, and a blob cannot be read without it.
     pub async fn replace(self, volume: VolumeId, path: &Path) -> Result<VolumeId, MembershipError> {
-        let (service, path): (_, PathBuf) = (self.service()?, path.to_owned());
         // A disk that has just vanished would count as readable, and be drained for ever.
         self.check_now().await?;
-        let is_dispensable = self.is_dispensable(volume).await?;
-        service.run(move |membership| membership.replace(volume, &path, is_dispensable))?.answer().await?
+        let is_unreachable =
+            self.store.local_volumes.members().slot(volume).is_some_and(|slot| !slot.answers());
+        if is_unreachable {
+            self.check_dispensable(volume, path).await?;
+        }
+        let path: PathBuf = path.to_owned();
+        self.service()?
+            .run(move |membership| membership.replace(volume, &path, is_unreachable))?
+            .answer()
+            .await?
+    }
+
+    /// The same, but the data that only an unreachable volume has is given up.
+    #[doc(hidden)]
+    pub async fn replace_by_force(
+        self,
+        volume: VolumeId,
+        path: PathBuf,
+    ) -> Result<VolumeId, MembershipError> {
+        self.check_now().await?;
+        self.service()?.run(move |membership| membership.replace(volume, &path, true))?.answer().await?
     }
 
     /// Takes one step towards a metadata replica on each of up to five volumes. Returns whether another step
