@@ -128,19 +128,22 @@ impl LocalPartFiles {
 impl VolumeMap {
     /// Lists the files of a blob. This reads a directory of each volume, so it is only for blobs whose location is wrong.
     pub(super) async fn list_blob(&self, blob: BlobId) -> BlobFiles {
-        self.collect_files(async |slot| slot.files_of(blob).await).await
+        let listings = self.slots().iter().map(|slot| slot.files_of(blob)).collect();
+        self.collect_files(listings).await
     }
 
     /// Looks for these files on every volume.
     pub(super) async fn find(&self, names: &[PartName]) -> BlobFiles {
-        self.collect_files(async |slot| slot.existing(names.to_vec()).await).await
+        let listings = self.slots().iter().map(|slot| slot.existing(names.to_vec())).collect();
+        self.collect_files(listings).await
     }
 
+    /// Awaits one listing for each volume. With an async closure, the compiler could not prove that reads are `Send`.
     async fn collect_files(
         &self,
-        list: impl AsyncFn(&Arc<VolumeSlot>) -> Result<Vec<PartName>, VolumeFailure>,
+        listings: Vec<impl Future<Output = Result<Vec<PartName>, VolumeFailure>>>,
     ) -> BlobFiles {
-        let listings = join_all(self.slots().iter().map(|slot| list(slot))).await;
+        let listings = join_all(listings).await;
         let of_volume = |(slot, names): (&Arc<VolumeSlot>, Result<Vec<PartName>, _>)| {
             let volume = slot.id();
             names.unwrap_or_default().into_iter().map(move |name| (volume, name))
