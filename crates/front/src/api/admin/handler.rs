@@ -326,7 +326,7 @@ impl<'a> AdminRequest<'a> {
                     labels::add(store, path, label).await
                 }
                 MembershipChange::Replace(id, path) if is_forced => {
-                    let store = store.ok_or_else(labels::interrupted)?;
+                    let store = store.ok_or_else(super::server_control::stopping)?;
                     store
                         .volumes()
                         .replace_by_force(id, path)
