@@ -199,8 +199,8 @@ async fn headers_in_a_presigned_query_have_an_effect() {
     let server = Server::with_bucket().await;
     let right = server.presigned("PUT", "/bkt/k?x-amz-checksum-crc32=NhCmhg%3D%3D", &[], b"hello").await;
     assert_eq!((right.status, right.header("x-amz-checksum-crc32")), (200, Some("NhCmhg==")));
-    let of_nothing = "/bkt/k?x-amz-checksum-crc32=AAAAAA%3D%3D&x-amz-sdk-checksum-algorithm=CRC32";
-    let wrong = server.presigned("PUT", of_nothing, &[], b"hello").await;
+    let of_another = "/bkt/k?x-amz-checksum-crc32=AAAAAQ%3D%3D&x-amz-sdk-checksum-algorithm=CRC32";
+    let wrong = server.presigned("PUT", of_another, &[], b"hello").await;
     assert_eq!(wrong.error(), (400, "BadDigest".to_owned()));
     for (parameter, refusal) in [
         ("x-amz-acl=public-read", (400, "AccessControlListNotSupported")),
