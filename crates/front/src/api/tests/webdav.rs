@@ -6,6 +6,9 @@ use std::sync::Arc;
 use actix_web::test::TestRequest;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
+use futures_util::future::Either;
+use futures_util::future::join_all;
+use futures_util::future::select;
 use serde_json::json;
 
 use super::Response;
@@ -36,10 +39,12 @@ async fn an_address_over_the_limit_cannot_tell_a_cached_password_from_a_wrong_on
         server.get_from_drive(host, &format!("ada:{password}"), "file").await.status
     };
     assert_eq!(status(1, PASSWORD).await, 200);
-    // The right password comes last among requests that are all in progress.
-    let guesses = (0..11).map(|number| format!("wrong-{number}")).chain([PASSWORD.to_owned()]);
-    let answers = futures_util::future::join_all(guesses.map(async |guess| status(2, &guess).await)).await;
-    assert_eq!(answers, [[401; 11].as_slice(), &[503]].concat());
+    assert_eq!(status(3, "wrong").await, 401);
+    // The right password arrives while the guesses still wait for their hashes. Then they are abandoned.
+    let guesses = join_all((0..11).map(async |number| status(2, &format!("wrong-{number}")).await));
+    let first = select(Box::pin(guesses), Box::pin(status(2, PASSWORD))).await;
+    assert!(matches!(first, Either::Right((503, _))));
+    drop(first);
     assert_eq!((status(2, "wrong").await, status(2, PASSWORD).await), (503, 503));
     // A change of the person's rows makes the next request load them again.
     server.call("iam", "Action=TagUser&UserName=ada&Tags.member.1.Key=a&Tags.member.1.Value=b").await;

@@ -100,7 +100,7 @@ async fn a_download_returns_to_the_page_cache_after_it_has_opened_or_decoded_a_s
     }
 }
 
-/// An open file can be read after its deletion, and a closed one is missed and queued for repair.
+/// An open file can be read after its deletion, and a closed one cannot. Without parity, no hedged read can avoid the file.
 #[tokio::test]
 async fn a_download_keeps_its_shards_open_only_if_file_descriptors_are_spare() {
     for spare in [3, 2] {
@@ -110,12 +110,16 @@ async fn a_download_keeps_its_shards_open_only_if_file_descriptors_are_spare() {
         let (object, volumes) = (fixture.object(&bucket, "key").await.unwrap(), &fixture.store.local_volumes);
         volumes.spare_files.forget_permits(usize::MAX);
         volumes.spare_files.add_permits(spare);
+        for (.., parity) in &fixture.part_files()[4..] {
+            replace(parity, None);
+        }
         let mut reader = fixture.store.blobs().open(&object, 0..content.len() as u64).await.unwrap();
-        let mut read = std::future::poll_fn(|cx| reader.poll_next(cx)).await.unwrap().unwrap().to_vec();
+        let first = std::future::poll_fn(|cx| reader.poll_next(cx)).await.unwrap().unwrap().to_vec();
         replace(&fixture.part_files()[0].2, None);
-        read.extend(drain(&mut reader).await.unwrap());
-        assert!(read == content);
-        assert_eq!(fixture.repairs().len(), usize::from(spare < 3), "{spare} spare files");
+        match drain(&mut reader).await {
+            Ok(rest) => assert!(spare == 3 && [first, rest].concat() == content, "{spare} spare files"),
+            Err(error) => assert_eq!((spare, fixture.repairs().len()), (2, 1), "{error}"),
+        }
     }
 }
 

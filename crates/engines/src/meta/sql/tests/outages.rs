@@ -147,13 +147,16 @@ fn a_session_that_still_waits_counts_as_a_connection() {
     let database = TestDatabase::create("sessions");
     let meta = database.connect();
     database.run(async {
+        let holder = meta.engine.connect().await.unwrap();
+        holder.batch("SELECT pg_advisory_lock(-1, -1)").await.unwrap();
         for _ in 0..16 {
             let link = meta.engine.committing().await.unwrap();
-            let sleep = link.batch("SELECT pg_sleep(2)");
-            assert!(timer::timeout(Duration::from_millis(10), sleep).await.is_err());
+            let waiting = link.batch("SELECT pg_advisory_xact_lock_shared(-1, -1)");
+            assert!(timer::timeout(Duration::from_millis(10), waiting).await.is_err());
         }
         let another = timer::timeout(Duration::from_millis(200), meta.engine.committing()).await;
         assert!(another.is_err(), "the database has more sessions than it should");
+        holder.batch("SELECT pg_advisory_unlock(-1, -1)").await.unwrap();
         meta.commit(put("a", 1)).await.unwrap();
     });
 }

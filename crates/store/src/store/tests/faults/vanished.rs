@@ -32,7 +32,9 @@ async fn nothing_is_written_to_the_mount_point_of_a_vanished_volume() {
     assert_eq!(std::fs::read_dir(&root).unwrap().count(), 0, "nothing was written where no volume is");
     std::fs::remove_dir(&root).unwrap();
     rename(&away, &root);
-    assert_eq!(ward.probe(1, &clock).await, VolumeHealth::Suspect);
+    // If the periodic check has found the volume absent by now, it takes another check to attach it again.
+    ward.fixture.store.volumes().check_now().await.unwrap();
+    assert!(ward.probe(1, &clock).await.is_usable());
     let rows = ward.missing().len();
     ward.put("e", &body_of("e")).await;
     assert_eq!(ward.missing().len(), rows, "it takes copies again");
