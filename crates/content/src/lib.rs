@@ -3,6 +3,7 @@
 //! This crate is internal. Its items can change in any release; the package `holdall` has the stable interface.
 
 // Modules of lower crates. Every file of the workspace names a module as `crate::…`.
+#[cfg(feature = "select")]
 use holdall_core::base;
 use holdall_core::s3;
 use holdall_core::sys;
