@@ -1,7 +1,6 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "tests")]
 
 use super::*;
-use holdall_core::sys::timer;
 
 #[test]
 fn process_names_can_contain_spaces_and_brackets() {
@@ -29,9 +28,9 @@ fn memory_fields_are_found_by_name() {
 fn cpu_time_and_memory_of_this_process_are_measured() {
     let this = Processes::new(&[std::process::id()], true);
     let before = this.cpu();
-    let begun = timer::now();
+    // A fixed amount of work, which takes several ticks of the kernel on any machine.
     let mut sum = 0_u64;
-    while timer::since(begun).as_millis() < 60 {
+    for _ in 0..50_000_000 {
         sum = std::hint::black_box(sum.wrapping_add(1));
     }
     let spent = this.cpu().since(before);

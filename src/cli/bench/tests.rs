@@ -32,12 +32,12 @@ fn run_local<T>(test: impl Future<Output = T>) -> T {
 }
 
 /// Runs a command line against the fake server and returns its JSON report.
-async fn run(fake: &Rc<FakeServer>, words: &[&str]) -> serde_json::Value {
+async fn run(fake: &Rc<FakeServer>, duration: &str, words: &[&str]) -> serde_json::Value {
     let url = fake.listen().await;
     let directory = tempfile::tempdir().unwrap();
     let json = directory.path().join("report.json");
     let fixed =
-        ["--endpoint", &url, "--warm-up", "20ms", "--duration", "150ms", "--json", json.to_str().unwrap()];
+        ["--endpoint", &url, "--warm-up", "20ms", "--duration", duration, "--json", json.to_str().unwrap()];
     let keys = ["--access-key", "a", "--secret-key", "s", "--bucket", "b"];
     let (operation, args) = single(&[words, &fixed, &keys].concat());
     super::report::run(operation, args).await.unwrap();
@@ -64,7 +64,7 @@ fn each_operation_is_measured_and_deletes_its_objects() {
             let objects = if operation == "list" { "2500" } else { "40" };
             let words =
                 [operation, "--size", size, "--objects", objects, "--verify", "--part-size", "128KiB"];
-            let report = run(&fake, &words).await;
+            let report = run(&fake, "150ms", &words).await;
             assert!(report["operations"].as_u64().unwrap() > 0, "{report}");
             assert_eq!(report["errors"].as_object().unwrap().len(), 0, "{report}");
             assert!(report["latency_ms"]["p99"].as_f64().unwrap() > 0.0, "{report}");
@@ -78,9 +78,9 @@ fn each_operation_is_measured_and_deletes_its_objects() {
 fn delete_counts_each_object_once() {
     run_local(async {
         let fake = Rc::new(FakeServer::default());
-        let report = run(&fake, &["delete", "--objects", "77"]).await;
+        let report = run(&fake, "3600s", &["delete", "--objects", "77"]).await;
         assert_eq!(report["operations"], 77);
-        assert!(report["seconds"].as_f64().unwrap() < 0.15, "{report}");
+        assert!(report["seconds"].as_f64().unwrap() < 3600.0, "it ends with the last object: {report}");
     });
 }
 

@@ -151,7 +151,8 @@ fn a_session_that_still_waits_counts_as_a_connection() {
         holder.batch("SELECT pg_advisory_lock(-1, -1)").await.unwrap();
         for _ in 0..16 {
             let link = meta.engine.committing().await.unwrap();
-            let waiting = link.batch("SELECT pg_advisory_xact_lock_shared(-1, -1)");
+            let waiting =
+                link.batch("SET LOCAL lock_timeout = 0; SELECT pg_advisory_xact_lock_shared(-1, -1)");
             assert!(timer::timeout(Duration::from_millis(10), waiting).await.is_err());
         }
         let another = timer::timeout(Duration::from_millis(200), meta.engine.committing()).await;
