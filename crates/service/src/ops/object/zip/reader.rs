@@ -1,5 +1,5 @@
 //! Reads archives in tests, by their directory and again from front to back.
-#![cfg_attr(not(test), expect(clippy::unwrap_used, reason = "only tests call it"))]
+#![expect(clippy::unwrap_used, reason = "only tests call it")]
 
 /// A file in an archive.
 #[derive(Debug, Clone, PartialEq, Eq)]
