@@ -91,7 +91,8 @@ STEPS = [
     Step("build", f"cargo test {FEATURES} --no-run --message-format=json-render-diagnostics >{ARTIFACTS}", kind=Kind.BUILD,
          load=1.5, needs=("server",), limit=BUILD_LIMIT),
     Step("cargo", WITH_POSTGRES + RUST, TEST, load=2, needs=("build",), limit=3600),
-    Step("s3-tests", "s3-tests/run.sh", TEST, needs=("server",), packages=("git:git",)),
+    # It shares the processors with the build and the Rust tests, so it has their limit. Each case has a limit of its own.
+    Step("s3-tests", "s3-tests/run.sh", TEST, needs=("server",), packages=("git:git",), limit=3600),
     # The drills of several databases need failpoints.
     Step("optimised", "cargo build --profile quick --locked --features failpoints,select,hdfs", kind=Kind.BUILD, load=2, after=("build",),
          limit=BUILD_LIMIT),
