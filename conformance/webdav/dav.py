@@ -178,6 +178,8 @@ class Site:
         self.url = f"http://127.0.0.1:{self.port}"
         self.server = self.place.server
         self.server.settings |= {"HOLDALL_WEBDAV_ADDRESS": f"127.0.0.1:{self.port}"}
+        # With days of one second, the chunks of an upload would expire during a few restarts.
+        del self.server.settings["HOLDALL_LIFECYCLE_DAY"]
         self.server.start(120)
 
     def restart(self, failpoints: str = "") -> None:
