@@ -103,7 +103,7 @@ pub(super) fn set_voters(opened: &LockedDeployment, votes: impl Fn(VolumeId) -> 
     }
     roster.revision += 1;
     for volume in &opened.volumes {
-        volume.write_roster(&roster)?;
+        volume.store_roster(&roster)?;
     }
     Ok(())
 }

@@ -16,7 +16,7 @@ use holdall_core::sys::disk::replace_private_file;
 
 /// Writes the file, if the settings name one. The server also works without it.
 pub(super) fn write(loaded: &Loaded, running: &RunningServer) {
-    let Some(path) = loaded.address_file() else { return };
+    let Some(path) = &loaded.config.address_file else { return };
     let tls = &loaded.config.tls;
     let (s3, admin) =
         (url(tls.is_used(), running.address), url(tls.is_used_by_admin(), running.admin_address));

@@ -359,7 +359,7 @@ fn restore_all(target: &BackupTarget, options: &RemoteArgs, args: &BackupRestore
         loaded.names_storage(),
         "name the new volumes, a configuration file with --config, or one bucket with --bucket"
     );
-    let restored = server::restore_backup(&loaded, target, args.id.as_deref(), args.skip_damaged);
+    let restored = server::restore_backup(&loaded.config, target, args.id.as_deref(), args.skip_damaged);
     if restored.as_ref().is_err_and(|error| error.to_string().starts_with("the file ")) {
         say_aside!(
             "holdall: --id selects another backup. If the name of the file begins with parts/, --skip-damaged restores all other objects"

@@ -102,7 +102,7 @@ fn examine(args: &ServeArgs) -> Document {
     let (server, pools) = ask_server(&loaded.config, &listening).unzip();
     let pools = pools.flatten().unwrap_or_else(|| doctor::pool_of_copies(&loaded).into_iter().collect());
     let advice = pools.iter().filter_map(|pool| pool.advice(human::size)).collect();
-    let found = doctor::examine((&loaded, &report), &listening, server.as_ref());
+    let found = doctor::diagnose((&loaded, &report), &listening, server.as_ref());
     let findings = outgoing.into_iter().chain(doctor::engines::examine(&loaded)).chain(found).collect();
     Document { server_is_running: server.is_some(), findings, advice }
 }
@@ -114,7 +114,7 @@ fn ask_server(config: &Config, listening: &[SocketAddr]) -> Option<(ServerState,
         return None;
     }
     let region = config.s3.region.clone();
-    let credentials = doctor::root_credentials(config).map(|(access_key, secret)| Credentials {
+    let credentials = doctor::find_root_credentials(config).map(|(access_key, secret)| Credentials {
         access_key,
         secret,
         region,

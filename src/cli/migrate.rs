@@ -93,7 +93,7 @@ fn move_back(args: &MigrateArgs) -> anyhow::Result<()> {
     ];
     let loaded = settings::for_storage(None, flags)?;
     say!("Copying all data. The servers can be used meanwhile.");
-    let copied = server::migrate_with_layout(&loaded.config, loaded.data_layout(), args.to_volumes.clone());
+    let copied = server::migration::migrate_to_volumes(&loaded.config, args.to_volumes.clone());
     let copied = copied.context("the data could not be moved; run the command again to continue, after `holdall check` if a part is damaged")?;
     say!(
         "{} rows and {} in parts were copied, and writes paused for {:.1} s. Start `holdall serve` with these volumes.",

@@ -19,7 +19,7 @@ use super::temporary;
 use super::terminal;
 use super::terminal::Lines;
 use crate::server;
-use crate::server::SettingsReloader;
+use crate::server::reload::SettingsReloader;
 use crate::server::telemetry;
 use crate::server::telemetry::LogFilters;
 use holdall_core::config;
@@ -271,13 +271,13 @@ fn serve(
             return Some(Ok(()));
         }
         tokio::select! {
-            waited = server::wait_for_migration(config) => Some(waited),
+            waited = server::waiting::wait_for_migration(config) => Some(waited),
             _ = signals.stop() => None,
         }
     });
     let Some(waited) = waited else { return Ok(Ending::Stop) };
     waited.context("the server could not start")?;
-    let started = if is_trial { server::start_trial(&settings.2) } else { server::start_loaded(&settings.2) };
+    let started = if is_trial { server::start_trial(config) } else { server::start_serving(config) };
     let (running, startup_message) = started.context("the server could not start")?;
     address_file::write(&settings.2, &running);
     tracing::info!("{}", startup_message.copies());

@@ -59,7 +59,7 @@ fn every_option_sets_its_setting() {
     let machine = Machine { cores: 1, memory_bytes: 1 << 30 };
     let sources = Sources { environment: Vec::new(), ..parse(&arguments).sources() };
     let loaded = config::load(&sources, &machine).unwrap();
-    assert_eq!((loaded.data_layout().parity, loaded.data_layout().compresses), (1, true));
+    assert_eq!((loaded.config.layout.parity, loaded.config.layout.compresses), (1, true));
     let config = loaded.config;
     assert_eq!((config.listen.address.port(), config.listen.admin_address.port()), (1, 2));
     assert_eq!((config.storage.volumes.len(), config.storage.copies(), config.storage.strict), (3, 2, false));

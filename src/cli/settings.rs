@@ -15,7 +15,7 @@ use holdall_core::tls::Connector;
 /// # Errors
 /// One of their files cannot be used.
 pub(super) fn apply_outgoing(loaded: &Loaded) -> anyhow::Result<()> {
-    Ok(Connector::configure(loaded).map(drop)?)
+    Ok(Connector::configure(&loaded.config.outgoing).map(drop)?)
 }
 
 /// Returns the sources of settings. Flags override the others; flags without a value are omitted.

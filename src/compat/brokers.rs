@@ -1,3 +1,12 @@
 //! The released items of `brokers`.
 
-pub use holdall_jobs::brokers::{Tls, client};
+use holdall_core::config::released::EventTarget;
+use holdall_jobs::brokers;
+use holdall_jobs::jobs::EventSender;
+
+pub use holdall_jobs::brokers::Tls;
+
+/// Creates the client of a message broker; `None` for a webhook.
+pub fn client(target: &EventTarget, tls: Tls) -> Result<Option<Box<dyn EventSender>>, String> {
+    brokers::client(&target.internal(), tls)
+}

@@ -302,7 +302,12 @@ pub mod trace_transport {
 #[doc(hidden)]
 pub mod webhook {
     #[doc(hidden)]
-    pub use holdall_jobs::brokers::webhook::{Webhook, url};
+    pub use holdall_jobs::brokers::webhook::Webhook;
+
+    /// Returns the URL of a webhook, without user and password.
+    pub fn url(target: &crate::config::EventTarget) -> Result<holdall_core::client::Uri, String> {
+        holdall_jobs::brokers::webhook::url(&target.internal())
+    }
 }
 
 #[doc(hidden)]

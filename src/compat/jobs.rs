@@ -1,14 +1,14 @@
 //! The released items of `jobs`.
 
+pub use holdall_jobs::jobs::released::{Connect, EventTargetStatus, ReadEventTargets};
 pub use holdall_jobs::jobs::{
-    AccessLogJob, ArchiveJob, Bandwidth, BodyStream, Command, Connect, Connection, ContentKeys, CopyError,
-    DataKeyFuture, Encrypted, EventDeliveryJob, EventLimits, EventRetentionJob, EventSender,
-    EventTargetStatus, EventTargets, InventoryJob, JobControl, JobRegistry, JobStatus, LifecycleJob, Message,
-    MetadataReplicaJob, MigrationJob, NoSuchJob, OrphanSweepJob, ProbeSource, Progress, ReadEventTargets,
-    ReadProtectionJob, RebalanceJob, ReclaimJob, RepairJob, ReplicationJob, ReplicationResults,
-    ReplicationServices, ReportEncryption, ScrubJob, SendError, SendFuture, State, SweepSettings, TargetBody,
-    TargetRequest, TargetResponse, TargetResults, TargetTransport, TransportFuture, UsageHistoryJob,
-    probe_target, replication_connection,
+    AccessLogJob, ArchiveJob, Bandwidth, BodyStream, Command, Connection, ContentKeys, CopyError,
+    DataKeyFuture, Encrypted, EventDeliveryJob, EventLimits, EventRetentionJob, EventSender, EventTargets,
+    InventoryJob, JobControl, JobRegistry, JobStatus, LifecycleJob, Message, MetadataReplicaJob,
+    MigrationJob, NoSuchJob, OrphanSweepJob, ProbeSource, Progress, ReadProtectionJob, RebalanceJob,
+    ReclaimJob, RepairJob, ReplicationJob, ReplicationResults, ReplicationServices, ReportEncryption,
+    ScrubJob, SendError, SendFuture, State, SweepSettings, TargetBody, TargetRequest, TargetResponse,
+    TargetResults, TargetTransport, TransportFuture, UsageHistoryJob, probe_target, replication_connection,
 };
 
 pub mod lifecycle {

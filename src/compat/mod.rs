@@ -3,10 +3,15 @@
 //! The lists are frozen. `tests/library/main.rs` checks that they keep all paths and signatures. A method or field that is
 //! `#[doc(hidden)]` and in no release is public only because another internal crate needs it, and can change. The program itself
 //! never uses these paths.
+//!
+//! A released type that the server has outgrown is a frozen copy with a conversion. It is here, or in a module `released` of an
+//! internal crate if a method of a type there takes it.
 #![expect(missing_docs, reason = "the items are documented where they are defined")]
 
 mod admission;
 mod client;
+pub(crate) mod server;
+mod settings;
 
 pub mod admin;
 pub mod auth;
@@ -26,9 +31,3 @@ pub mod store;
 pub mod sys;
 pub mod tls;
 pub mod volume;
-
-/// `holdall::server::check`.
-#[doc(hidden)]
-pub mod released_check {
-    pub use crate::check::*;
-}

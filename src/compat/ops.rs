@@ -1,8 +1,9 @@
 //! The released items of `ops`.
 
+pub use holdall_service::ops::released::Settings;
 pub use holdall_service::ops::{
     ClaimedCaller, Error, OperationContext, OperationRequest, RequestBuckets, RequestContext,
-    RootCredentials, Service, Settings, SourceObject,
+    RootCredentials, Service, SourceObject,
 };
 
 pub mod account {
@@ -115,7 +116,8 @@ pub mod encryption {
 }
 
 pub mod event_target {
-    pub use holdall_service::ops::event_target::{CheckEventTarget, PutEventTargetOutcome};
+    pub use holdall_service::ops::event_target::PutEventTargetOutcome;
+    pub use holdall_service::ops::released::CheckEventTarget;
 }
 
 pub mod multipart {

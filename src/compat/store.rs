@@ -2,20 +2,20 @@
 
 #[cfg(feature = "hdfs")]
 pub use holdall_store::store::HdfsStorage;
+pub use holdall_store::store::released::{ChangeOrigin, DiscoveredVolumes, NewObject, RenameInput};
 pub use holdall_store::store::{
     AccessLogs, AppendOutcome, ArchiveQueue, ArchiveTier, BlobMaintenance, BlobStore, BodyError, Bucket,
-    BucketCatalog, ByteSource, Census, CephPool, CephStorage, ChangeOrigin, Cipher, ClientActivity,
-    CommittedObject, CompleteOutcome, Completion, CopyOutcome, CountedUsage, CurrentRow, DeleteBucketOutcome,
-    DeleteOutcome, Digests, DiscoveredVolumes, DueArchiveTask, DueLifecycleTask, EXISTING, Error,
-    EventTargetTable, Expect, ExpectedDigests, IdentityStore, JobState, LEASE, LISTENER, LeaseOutcome,
-    ListItem, ListQuery, ListVersionsQuery, METADATA, Machine, MembershipError, NewObject, Object,
-    ObjectIndex, ObjectReader, OpenError, Original, PARTS_MAX, PendingTask, Placement, PrivateFile,
-    ProcessedChange, PutPartOutcome, Redundancy, RemoteChunks, RemoteFuture, RemotePartFiles, RemoteStorage,
-    RenameInput, RepairOutcome, RepairSummary, RowKey, ScrubResult, ScrubSummary, Settings, Shard,
-    StageError, StageOptions, Staged, Store, Stored, Taken, ThreadPool, Throttle, Transaction, Unthrottled,
-    UpdateError, UploadPage, UploadQuery, UploadTable, UsageHistoryTable, UsageOf, VersionItem, VersionPage,
-    VolumeHealth, VolumeState, VolumeStatus, Volumes, listens_until, md5_of_many, refused_queue,
-    replication_queue,
+    BucketCatalog, ByteSource, Census, CephPool, CephStorage, Cipher, ClientActivity, CommittedObject,
+    CompleteOutcome, Completion, CopyOutcome, CountedUsage, CurrentRow, DeleteBucketOutcome, DeleteOutcome,
+    Digests, DueArchiveTask, DueLifecycleTask, EXISTING, Error, EventTargetTable, Expect, ExpectedDigests,
+    IdentityStore, JobState, LEASE, LISTENER, LeaseOutcome, ListItem, ListQuery, ListVersionsQuery, METADATA,
+    Machine, MembershipError, Object, ObjectIndex, ObjectReader, OpenError, Original, PARTS_MAX, PendingTask,
+    Placement, PrivateFile, ProcessedChange, PutPartOutcome, Redundancy, RemoteChunks, RemoteFuture,
+    RemotePartFiles, RemoteStorage, RepairOutcome, RepairSummary, RowKey, ScrubResult, ScrubSummary,
+    Settings, Shard, StageError, StageOptions, Staged, Store, Stored, Taken, ThreadPool, Throttle,
+    Transaction, Unthrottled, UpdateError, UploadPage, UploadQuery, UploadTable, UsageHistoryTable, UsageOf,
+    VersionItem, VersionPage, VolumeHealth, VolumeState, VolumeStatus, Volumes, listens_until, md5_of_many,
+    refused_queue, replication_queue,
 };
 
 pub mod identity_keys {

@@ -6,24 +6,23 @@ use super::Error;
 use super::storage;
 use holdall_core::config::AnonymousAccess;
 use holdall_core::config::DefaultBucket;
-use holdall_core::config::Loaded;
 use holdall_core::sys::disk::has_temporary_directory;
 use holdall_service::ops::Service;
 use holdall_service::ops::bucket::at_start;
 
 /// Creates the missing buckets. A bucket that cannot be created does not stop the start: a server with full disks must start, so that
 /// its users can delete objects. Only a temporary server fails, because it has none.
-pub(super) fn create(loaded: &Loaded, service: &Service) -> Result<(), Error> {
+pub(super) fn create(buckets: &[DefaultBucket], service: &Service) -> Result<(), Error> {
     let runtime = storage::runtime()?;
     let mut first_access = HashMap::new();
-    for DefaultBucket { name: bucket, access: wanted } in loaded.default_buckets() {
+    for DefaultBucket { name: bucket, access: wanted, stays_private } in buckets.iter().cloned() {
         if *first_access.entry(bucket.clone()).or_insert(wanted) != wanted {
             tracing::warn!(
                 bucket,
                 "setup.buckets names a bucket twice with different access; the first counts"
             );
         }
-        let access = if loaded.insists_on_private_buckets() { AnonymousAccess::Private } else { wanted };
+        let access = if stays_private { AnonymousAccess::Private } else { wanted };
         match runtime.block_on(at_start::create(service, &bucket, access)) {
             Ok(false) => {}
             Ok(true) if access == wanted => {

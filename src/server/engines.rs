@@ -107,8 +107,12 @@ pub(super) fn announce(
 /// Opens the shared engines of the configuration without a server. The store is not bound, so it must not take part in requests.
 fn open_unbound(loaded: &Loaded, access: EngineAccess) -> Result<Store, Error> {
     let (config, machine) = (&loaded.config, super::system_machine()?);
-    let engines =
-        storage::connect(&config.storage.engines, &loaded.databases(), Arc::clone(&machine.clock), access)?;
+    let engines = storage::connect(
+        &config.storage.engines,
+        &loaded.config.databases,
+        Arc::clone(&machine.clock),
+        access,
+    )?;
     let Some(SharedEngines { metadata, parts }) = engines else {
         return Err(Error::Other(
             "storage.engines is not set; give this command the configuration file and the variables of a server".to_owned(),

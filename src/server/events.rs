@@ -38,9 +38,10 @@ pub(super) fn jobs(
         let connect: Connect = Box::new(move |target| connect(target, &http_client));
         let read_targets: ReadEventTargets = Box::new(move || {
             let service = Arc::clone(&service);
-            Box::pin(async move { service.added_event_targets().await })
+            Box::pin(async move { service.event_targets_of_administrators().await })
         });
-        let delivery = EventDeliveryJob::new(Arc::clone(&store), Arc::clone(&targets), read_targets, connect);
+        let delivery =
+            EventDeliveryJob::with_clients(Arc::clone(&store), Arc::clone(&targets), read_targets, connect);
         [Box::new(delivery), Box::new(EventRetentionJob::new(store, clock, targets, limits))]
     }
 }
@@ -55,7 +56,7 @@ pub(super) fn check(target: &EventTarget, http_client: &HttpClient) -> Result<()
 
 /// Returns a client with the certificates of a target, if it has its own.
 fn own_client(target: &EventTarget) -> Result<Option<HttpClient>, String> {
-    let [ca, certificate, key] = target.tls_files();
+    let [ca, certificate, key] = target.tls_files.clone();
     if ca.is_none() && certificate.is_none() {
         return Ok(None);
     }
@@ -69,6 +70,6 @@ fn connect(target: &EventTarget, http_client: &HttpClient) -> Result<Box<dyn Eve
     let http_client = own.as_ref().unwrap_or(http_client);
     match brokers::client(target, http_client.tls()?)? {
         Some(client) => Ok(client),
-        None => Ok(Box::new(Webhook::new(target, http_client)?)),
+        None => Ok(Box::new(Webhook::of(target, http_client)?)),
     }
 }

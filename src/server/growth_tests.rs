@@ -50,7 +50,7 @@ fn is_ready(running: &RunningServer) -> bool {
 fn one_volume_grows_to_three_and_then_any_may_be_lost() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path();
-    let (running, _) = start(&config(path, &["1"])).unwrap_or_else(|error| panic!("{error}"));
+    let (running, _) = start_serving(&config(path, &["1"])).unwrap_or_else(|error| panic!("{error}"));
     for (name, replicas) in [("2", 2), ("3", 3)] {
         add(&running, &path.join(name));
         wait(&running, "a replica more", |volumes| current(volumes) == replicas);
@@ -62,7 +62,8 @@ fn one_volume_grows_to_three_and_then_any_may_be_lost() {
     for lost in ["1", "2", "3"] {
         std::fs::rename(path.join(lost), path.join("hidden")).unwrap();
         let given = if lost == "1" { "2" } else { "1" };
-        let (running, banner) = start(&config(path, &[given])).unwrap_or_else(|error| panic!("{error}"));
+        let (running, banner) =
+            start_serving(&config(path, &[given])).unwrap_or_else(|error| panic!("{error}"));
         assert!(banner.warnings().join("").contains(&format!("/{lost}: ")), "{:?}", banner.warnings());
         wait(&running, "two of three", |volumes| current(volumes) == 2);
         assert!(is_ready(&running));
@@ -75,7 +76,7 @@ fn one_volume_grows_to_three_and_then_any_may_be_lost() {
     for lost in ["1", "3"] {
         std::fs::rename(path.join(lost), path.join(format!("hidden{lost}"))).unwrap();
     }
-    let refused = start(&config(path, &["2"])).err().unwrap().to_string();
+    let refused = start_serving(&config(path, &["2"])).err().unwrap().to_string();
     assert!(refused.contains("/1 (") && refused.contains("/3 ("), "{refused}");
 }
 
@@ -86,7 +87,7 @@ fn a_vote_moves_away_from_a_lost_volume() {
     let path = directory.path();
     let mut config = config(path, &["1", "2", "3", "4"]);
     config.storage.volume_out_after = Duration::from_secs(1);
-    let (running, _) = start(&config).unwrap_or_else(|error| panic!("{error}"));
+    let (running, _) = start_serving(&config).unwrap_or_else(|error| panic!("{error}"));
     wait(&running, "three replicas", |volumes| current(volumes) == 3);
     std::fs::remove_dir_all(path.join("2")).unwrap();
     wait(&running, "the vote moved", |volumes| {
@@ -100,7 +101,7 @@ fn a_vote_moves_away_from_a_lost_volume() {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     runtime.block_on(running.store.volumes().replace(lost, &path.join("2"))).unwrap();
     stop(running);
-    let (running, banner) = start(&config).unwrap_or_else(|error| panic!("{error}"));
+    let (running, banner) = start_serving(&config).unwrap_or_else(|error| panic!("{error}"));
     assert!(!banner.warnings().join("").contains("absent"));
     wait(&running, "three replicas again", |volumes| current(volumes) == 3);
     stop(running);

@@ -11,7 +11,6 @@ use super::store_settings;
 use holdall_core::config::Config;
 use holdall_core::config::DataLayout;
 use holdall_core::config::MINIO_PARITY;
-use holdall_core::config::NamedDatabase;
 use holdall_engines::volume::VolumeState;
 use holdall_store::store::Machine;
 use holdall_store::store::Store;
@@ -24,14 +23,14 @@ pub(super) const MORE_VOLUMES: &str = "lower --parity, or add volumes first";
 /// Opens the storage. With too few volumes for the parity, nothing is formatted.
 pub(super) fn open_storage(
     config: &Config,
-    (layout, further): (&DataLayout, &[NamedDatabase]),
     machine: &Machine,
     access: EngineAccess,
 ) -> Result<OpenedStorage, Error> {
+    let layout = &config.layout;
     if layout.is_parity_optional {
-        return storage::open(config, further, machine, access);
+        return storage::open(config, machine, access);
     }
-    storage::open(&layout.applied_to(config), further, machine, access).map_err(|error| {
+    storage::open(&layout.applied_to(config), machine, access).map_err(|error| {
         let Error::Volumes(PlanError::TooFewVolumes { volumes, .. }) = &error else { return error };
         layout.shortage(*volumes).map_or(error, |shortage| refusal(&shortage))
     })
@@ -52,11 +51,10 @@ pub(super) fn open_store(
         Ok(if layout.parity > 0 { store.with_parity(layout.parity) } else { store })
     };
     let OpenedStorage::Volumes(deployment) = opened else { return open(layout) };
-    let active = deployment.roster.belonging().filter(|member| member.state == VolumeState::Active);
-    let shortage = match layout.shortage(active.count()) {
+    let shortage = match layout.shortage(deployment.roster.data_volumes().count()) {
         Some(shortage) => shortage,
         None => {
-            // Only the store knows the roles of the volumes.
+            // In the first start after an upgrade, only the store knows the roles of the volumes.
             let store = open(layout)?;
             let Some(shortage) = layout.shortage(data_volumes(&store)) else { return Ok(store) };
             shortage

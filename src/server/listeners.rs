@@ -31,7 +31,7 @@ pub(super) struct Listeners {
 
 impl Listeners {
     /// Binds all addresses of the settings.
-    pub(super) fn bind(config: &Config, webdav: Option<SocketAddr>) -> Result<Self, Error> {
+    pub(super) fn bind(config: &Config) -> Result<Self, Error> {
         let mut binder = Binder::new();
         let bind = http::server::bind;
         let listeners = Self {
@@ -41,7 +41,7 @@ impl Listeners {
                 Some(address) => Some(binder.bind("website", address, bind)?),
                 None => None,
             },
-            webdav: webdav.map(|address| binder.bind("WebDAV", address, bind)).transpose()?,
+            webdav: config.webdav.address.map(|address| binder.bind("WebDAV", address, bind)).transpose()?,
             console: binder.bind_console(config.console.address)?,
         };
         binder.forget_others();

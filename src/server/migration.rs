@@ -13,7 +13,6 @@ use super::storage;
 use super::storage::EngineAccess;
 use super::storage::SharedEngines;
 use holdall_core::config::Config;
-use holdall_core::config::DataLayout;
 use holdall_core::config::Engines;
 use holdall_core::sys::clock::SystemClock;
 use holdall_engines::meta::MetadataStore;
@@ -84,16 +83,7 @@ pub(super) fn check_moved(metadata: &MetadataStore) -> Result<bool, Error> {
 ///
 /// # Errors
 /// The message tells the operator what is wrong. The same call continues.
-pub fn migrate_to_volumes(config: &Config, volumes: Vec<PathBuf>) -> Result<CopiedBack, Error> {
-    migrate_with_layout(config, DataLayout::default(), volumes)
-}
-
-/// Like [`migrate_to_volumes`], also with the settings that [`Config`] has no field for.
-pub(crate) fn migrate_with_layout(
-    config: &Config,
-    mut layout: DataLayout,
-    volumes: Vec<PathBuf>,
-) -> Result<CopiedBack, Error> {
+pub(crate) fn migrate_to_volumes(config: &Config, volumes: Vec<PathBuf>) -> Result<CopiedBack, Error> {
     let machine = super::system_machine()?;
     // The data leaves this database, so its settings do not matter.
     let engines =
@@ -103,10 +93,10 @@ pub(crate) fn migrate_with_layout(
     };
     let mut config = config.clone();
     (config.storage.engines, config.storage.volumes) = (Engines::default(), volumes);
-    let opened = open_storage(&config, (&layout, &[]), &machine, EngineAccess::of(&config))?;
+    let opened = open_storage(&config, &machine, EngineAccess::of(&config))?;
     let files = opened.credential_files();
     let root = credentials::load_or_generate(&config.credentials, &files, machine.entropy.as_ref())?;
-    let store = open_store(&config, &opened, &root, &machine, (&mut layout, None))?;
+    let (store, _) = open_store(&config, &opened, &root, &machine)?;
     let copied = storage::runtime()?.block_on(store.copy_from_shared(metadata.first().clone(), parts));
     drop(store);
     if let Some(handles) = opened.into_handles() {

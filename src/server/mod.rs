@@ -27,7 +27,7 @@ mod layout;
 mod listeners;
 mod live_settings;
 mod master_key;
-mod migration;
+pub(crate) mod migration;
 mod new_deployment;
 pub(crate) mod observe;
 mod open_files;
@@ -35,7 +35,7 @@ mod pages;
 pub mod part_store;
 pub(crate) mod plan;
 mod recovery;
-mod reload;
+pub(crate) mod reload;
 mod remembered;
 mod reports;
 mod roster;
@@ -46,7 +46,7 @@ pub mod telemetry;
 mod trace_variables;
 mod traces;
 mod volumes;
-mod waiting;
+pub(crate) mod waiting;
 
 use std::net::SocketAddr;
 use std::net::TcpListener;
@@ -112,17 +112,14 @@ use volumes::OpenHandles;
 
 pub use banner::StartupBanner;
 pub use error::Error;
-use live_settings::LiveSettings;
-pub use migration::migrate_to_volumes;
-pub(crate) use migration::migrate_with_layout;
+pub(crate) use live_settings::LiveSettings;
 pub(crate) use recovery::give_up_master_key;
 pub(crate) use recovery::restore_backup;
-pub use reload::SettingsReloader;
 pub(crate) use storage::runtime;
-pub use waiting::wait_for_migration;
 
 #[doc(hidden)]
-pub use crate::compat::released_check as check;
+pub use crate::compat::server::check;
+pub use crate::compat::server::{SettingsReloader, migrate_to_volumes, start, wait_for_migration};
 
 /// Maximum time to write the last server access logs during a stop.
 const LAST_LOGS_TIMEOUT: Duration = Duration::from_secs(5);
@@ -163,23 +160,25 @@ pub struct RunningServer {
 ///
 /// # Errors
 /// The message tells the operator why the server cannot start. Nothing runs in that case.
-pub fn start(config: &Config) -> Result<(RunningServer, StartupBanner), Error> {
-    start_with(config, (EngineAccess::of(config), &[]), None)
-}
-
-/// Like [`start`], also with the settings that [`Config`] has no field for.
-pub(crate) fn start_loaded(loaded: &config::Loaded) -> Result<(RunningServer, StartupBanner), Error> {
-    start_with(&loaded.config, (EngineAccess::of(&loaded.config), &loaded.databases()), Some(loaded))
+pub(crate) fn start_serving(config: &Config) -> Result<(RunningServer, StartupBanner), Error> {
+    start_with(config, EngineAccess::of(config))
 }
 
 /// Starts a server that changes nothing in its shared engines, and that accepts a copy of the database.
-pub(crate) fn start_trial(loaded: &config::Loaded) -> Result<(RunningServer, StartupBanner), Error> {
-    if !loaded.config.storage.engines.are_distributed() {
+pub(crate) fn start_trial(config: &Config) -> Result<(RunningServer, StartupBanner), Error> {
+    if !config.storage.engines.are_distributed() {
         return Err(Error::Other(
             "--trial needs storage.engines; to try a copy of volumes, start a server on the copy".to_owned(),
         ));
     }
-    start_with(&loaded.config, (EngineAccess::ReadOnly, &loaded.databases()), None)
+    // A trial can run beside the real server. It is only for the operator, so it sends no mail and offers no sign-in or sync.
+    let config = Config {
+        site: Default::default(),
+        sign_in: Default::default(),
+        webdav: Default::default(),
+        ..config.clone()
+    };
+    start_with(&config, EngineAccess::ReadOnly)
 }
 
 /// Returns the real clock and entropy, and new metrics.
@@ -188,29 +187,27 @@ pub(crate) fn system_machine() -> Result<Machine, Error> {
     Ok(Machine { clock: Arc::new(SystemClock), entropy: Arc::new(SystemEntropy), metrics })
 }
 
-fn start_with(
-    config: &Config,
-    (access, databases): (EngineAccess, &[config::NamedDatabase]),
-    loaded: Option<&config::Loaded>,
-) -> Result<(RunningServer, StartupBanner), Error> {
-    let sources = sign_in::sources(loaded.map(|loaded| loaded.sign_in.clone()).unwrap_or_default())?;
+fn start_with(config: &Config, access: EngineAccess) -> Result<(RunningServer, StartupBanner), Error> {
+    let sources = sign_in::sources(config.sign_in.clone())?;
     let config = &open_files::limit_connections(
         config.clone(),
         &machine::Machine::observe(),
         machine::raise_open_files(),
     );
     let tls = ListenerTls::load(&config.tls)?;
-    let listeners = Listeners::bind(config, loaded.and_then(config::Loaded::webdav_address))?;
+    let listeners = Listeners::bind(config)?;
     let addresses @ (address, admin_address, website_address, console_address) = listeners.addresses()?;
     let Listeners { s3: s3_listener, admin: admin_listener, website, console, webdav } = listeners;
-    let (machine, pages) = (system_machine()?, PageListeners::new([website, console, webdav], loaded)?);
-    let mut layout = loaded.map(config::Loaded::data_layout).unwrap_or_default();
-    let opened = layout::open_storage(config, (&layout, databases), &machine, access)?;
+    let (machine, pages) = (system_machine()?, PageListeners::new([website, console, webdav], config)?);
+    let opened = layout::open_storage(config, &machine, access)?;
     let is_moving = opened.check_moved()?;
     let credential_files = opened.credential_files();
     let root =
         credentials::load_or_generate(&config.credentials, &credential_files, machine.entropy.as_ref())?;
-    let store = open_store(config, &opened, &root, &machine, (&mut layout, loaded))?;
+    let (store, layout) = open_store(config, &opened, &root, &machine)?;
+    let store = Arc::new(
+        store.with_trash(config.recovery.trash).with_audited_deletes(config.recovery.audits_deletes),
+    );
     let mut banner = StartupBanner::new(config, &opened, &root, addresses).with_layout(layout, &store)?;
     banner.webdav = pages.webdav_address;
     let is_stopping = Arc::new(AtomicBool::new(false));
@@ -220,9 +217,9 @@ fn start_with(
     let service = service(config, (root, sources), &store, &machine);
     if !is_moving && !store.is_trial() && prepare_store(&store)? {
         apply_setup(config, &service)?;
-        loaded.map_or(Ok(()), |loaded| default_buckets::create(loaded, &service))?;
+        default_buckets::create(&config.default_buckets, &service)?;
     }
-    let targets = Arc::new(EventTargets::new(&config.events.targets));
+    let targets = Arc::new(EventTargets::of_settings(&config.events.targets));
     let replication = ReplicationControl::new(&machine.clock);
     let live_settings = LiveSettings::new(config, &machine.metrics);
     let work = (&store, &targets, &replication);
@@ -232,7 +229,7 @@ fn start_with(
     }
     let traces = traces::start(&config.traces)?;
     let pipeline = pipeline(config, (&store, &service, &replication), &live_settings, &machine);
-    let pipeline = pipeline.allowing_origins(loaded.map(config::Loaded::cors_origins).unwrap_or_default());
+    let pipeline = pipeline.allowing_origins(config.cors_origins.clone());
     let pipeline = Arc::new(pipeline.tracing(traces.as_ref().map(|traces| traces.tracer("holdall"))));
     open_files::check_room_for_listeners(config, addresses, pages.webdav_address.is_some())?;
     let http = start_http(config, &pipeline, &machine, (s3_listener, tls.clone()))?;
@@ -357,23 +354,20 @@ fn store_settings(config: &Config) -> store::Settings {
     }
 }
 
+/// Opens the store. Also returns the layout that is in force.
 fn open_store(
     config: &Config,
     opened: &OpenedStorage,
     root: &LoadedCredentials,
     machine: &Machine,
-    (layout, loaded): (&mut DataLayout, Option<&config::Loaded>),
-) -> Result<Arc<Store>, Error> {
-    let archive =
-        services::archive(&config.archive, loaded.and_then(config::Loaded::remote_storage_class), machine);
-    let store = layout::open_store(config, layout, opened, root, machine)?
-        .with_read_cache(config.read_cache_bytes())
-        .with_trash(loaded.and_then(config::Loaded::default_trash))
-        .with_audited_deletes(loaded.is_some_and(config::Loaded::audits_deletes));
-    Ok(Arc::new(match archive {
-        Some(archive) => store.with_archive(archive),
-        None => store,
-    }))
+) -> Result<(Store, DataLayout), Error> {
+    let mut layout = config.layout.clone();
+    let store = layout::open_store(config, &mut layout, opened, root, machine)?
+        .with_read_cache(config.read_cache_bytes());
+    match services::archive(&config.archive, config.remote_storage_class.as_deref(), machine) {
+        Some(archive) => Ok((store.with_archive(archive), layout)),
+        None => Ok((store, layout)),
+    }
 }
 
 fn service(
@@ -396,10 +390,10 @@ fn service(
     };
     let http_client = Arc::new(client::HttpClient::default());
     let http_client_of_targets = Arc::clone(&http_client);
-    let service = Service::new(Arc::clone(store), machine, root, settings)
+    let service = Service::with_settings(Arc::clone(store), machine, root, settings)
         .admitting(sources)
         .fetching(Arc::clone(&http_client) as _)
-        .checking_event_targets(Box::new(move |target| events::check(target, &http_client_of_targets)));
+        .with_event_target_check(Box::new(move |target| events::check(target, &http_client_of_targets)));
     service.set_account_caches(config.account_cache_bytes());
     let service = match services::old_server(&config.import, machine) {
         Some(client) => service.importing_from(client, Arc::clone(&machine.metrics)),

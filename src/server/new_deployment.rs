@@ -51,7 +51,7 @@ pub(super) fn create(
     }
     for number in &plan.format {
         let path = &observed[*number].path;
-        Volume::prepare(start.disk.as_ref(), path, &new_roster)?;
+        Volume::prepare_directory(start.disk.as_ref(), path, &new_roster)?;
         let identity = VolumeIdentity {
             volume_id: new_roster.members[*number].volume,
             deployment_id: new_roster.deployment,
@@ -69,7 +69,7 @@ pub(super) fn create(
     roster::mark(&meta)?;
     let formed = Roster { revision: 1, ..new_roster };
     for volume in &volumes {
-        volume.write_roster(&formed)?;
+        volume.store_roster(&formed)?;
     }
     let disk = Arc::clone(start.disk);
     Ok(OpenedDeployment {
@@ -112,7 +112,7 @@ pub(super) fn adopt(
         }
     }
     for directory in observed.iter().filter(|directory| directory.state.is_volume()) {
-        Volume::open(Arc::clone(start.disk), &directory.path)?.write_roster(&adopted)?;
+        Volume::open(Arc::clone(start.disk), &directory.path)?.store_roster(&adopted)?;
     }
     tracing::info!(volumes = adopted.members.len(), "wrote the rosters of a deployment of the first release");
     Ok(())

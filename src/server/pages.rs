@@ -7,7 +7,6 @@ use std::sync::Arc;
 use super::Error;
 use super::listeners::local_address;
 use holdall_core::config::Config;
-use holdall_core::config::Loaded;
 use holdall_core::tls::Acceptor;
 use holdall_core::tls::ListenerTls;
 use holdall_front::api;
@@ -38,19 +37,17 @@ impl PageListeners {
     /// Checks the settings of the site, and reads its logo.
     pub(super) fn new(
         [websites, console, webdav]: [Option<TcpListener>; 3],
-        loaded: Option<&Loaded>,
+        config: &Config,
     ) -> Result<Self, Error> {
-        let settings = loaded.map(Loaded::site).transpose().map_err(str::to_owned);
-        let mut site = settings
-            .and_then(|settings| PublicSite::load(settings.unwrap_or_default()))
-            .map_err(Error::Other)?;
-        let (own, console_url) = loaded.map(Loaded::public_urls).unwrap_or_default();
+        let mut site =
+            config.site.checked().map_err(str::to_owned).and_then(PublicSite::load).map_err(Error::Other)?;
+        let (own, console_url) = (config.webdav.url.clone(), config.site.url.clone());
         let address = |listener: &Option<TcpListener>| listener.as_ref().map(local_address).transpose();
         let (webdav_address, console_port) =
             (address(&webdav)?, address(&console)?.map(|address| address.port()));
         site.webdav = webdav_address.map(|address| (own.clone(), address.port()));
         let addresses = PublicAddresses { own, console: console_url, console_port };
-        let fingerprint = loaded.map(Loaded::webdav_fingerprint).unwrap_or_default().to_owned();
+        let fingerprint = config.webdav.fingerprint.clone();
         Ok(Self { websites, console, webdav, webdav_address, site, addresses, fingerprint })
     }
 

@@ -22,7 +22,6 @@ use holdall_core::auth::Secret;
 use holdall_core::auth::sign::Credentials;
 use holdall_core::config;
 use holdall_core::config::Config;
-use holdall_core::config::Loaded;
 use holdall_core::crypto::MasterKey;
 use holdall_engines::meta::records::BackupSummary;
 use holdall_service::ops::RootCredentials;
@@ -77,7 +76,7 @@ pub(super) fn load_keys(
 
 /// Restores a backup into the new volumes or engines of these settings. Blocks the thread.
 pub(crate) fn restore_backup(
-    loaded: &Loaded,
+    config: &Config,
     target: &BackupTarget,
     id: Option<&str>,
     skips_damaged: bool,
@@ -88,7 +87,7 @@ pub(crate) fn restore_backup(
         .map_err(|error| Error::Other(format!("a runtime cannot be started: {error}")))?;
     let repository = runtime.block_on(Repository::open(target, &machine)).map_err(failed)?;
     let manifest = runtime.block_on(repository.manifest(id)).map_err(failed)?;
-    let (config, mut notes, mut skipped) = (&loaded.config, Vec::new(), 0);
+    let (mut notes, mut skipped) = (Vec::new(), 0);
     let key = master_key::open(&manifest.stored_master_key, &config.credentials);
     if key.is_err() {
         notes.push(
@@ -97,7 +96,7 @@ pub(crate) fn restore_backup(
     }
     let root =
         key.ok().zip(manifest.generated_root.as_ref()).and_then(|(key, sealed)| generated_root(&key, sealed));
-    with_store(loaded, &machine, |store, opened| {
+    with_store(config, &machine, |store, opened| {
         let blobs = RefCell::new(Vec::new());
         let restore = store.backups().restore_all(&repository, &manifest, skips_damaged.then_some(&blobs));
         let paused = runtime.block_on(restore).map_err(failed)?;
@@ -120,11 +119,11 @@ pub(crate) fn restore_backup(
 
 /// Reports all that needs a master key which is lost. With `deletes`, it is deleted, and a new key is stored. Blocks the thread.
 pub(crate) fn give_up_master_key(
-    loaded: &Loaded,
+    config: &Config,
     deletes: bool,
     report: impl FnMut(LostItem),
 ) -> Result<(), Error> {
-    let (config, machine) = (&loaded.config, system_machine()?);
+    let machine = system_machine()?;
     let is_volume = |path: &PathBuf| {
         holdall_engines::volume::Volume::open(Arc::new(holdall_core::sys::disk::RealDisk), path).is_ok()
     };
@@ -133,7 +132,7 @@ pub(crate) fn give_up_master_key(
             "there is no volume in these directories; check that the disks are mounted".to_owned(),
         ));
     }
-    with_store(loaded, &machine, |store, opened| {
+    with_store(config, &machine, |store, opened| {
         let (files, runtime) = (opened.credential_files(), runtime()?);
         if runtime.block_on(store.servers())?.iter().any(|server| server.is_running) {
             return Err(Error::Other(
@@ -154,21 +153,18 @@ pub(crate) fn give_up_master_key(
 
 /// Opens the store without root credentials and without a master key, and closes it after `work`.
 fn with_store(
-    loaded: &Loaded,
+    config: &Config,
     machine: &Machine,
     work: impl FnOnce(&Store, &OpenedStorage) -> Result<(), Error>,
 ) -> Result<(), Error> {
-    let (config, mut data_layout) = (&loaded.config, loaded.data_layout());
-    let opened =
-        layout::open_storage(config, (&data_layout, &loaded.databases()), machine, EngineAccess::of(config))?;
+    let opened = layout::open_storage(config, machine, EngineAccess::of(config))?;
     opened.check_moved()?;
     let root = LoadedCredentials {
         access_key: String::new(),
         secret_key: Secret::new(String::new()),
         origin: CredentialOrigin::Configured,
     };
-    let result = open_store(config, &opened, &root, machine, (&mut data_layout, None))
-        .and_then(|store| work(&store, &opened));
+    let result = open_store(config, &opened, &root, machine).and_then(|(store, _)| work(&store, &opened));
     if let Some(handles) = opened.into_handles() {
         handles.close();
     }

@@ -10,7 +10,7 @@ use holdall_core::config::Sources;
 use holdall_core::sys::machine::Machine;
 
 /// Reads the sources of the settings again, and applies those that can change at run time.
-pub struct SettingsReloader {
+pub(crate) struct SettingsReloader {
     sources: Sources,
     machine: Machine,
     /// Values in force. Those that need a restart are the values of the start.
@@ -21,7 +21,7 @@ pub struct SettingsReloader {
 
 impl SettingsReloader {
     /// `loaded` are the settings with which the server was started, from the same sources.
-    pub fn new(
+    pub(crate) fn new(
         (sources, machine, loaded): (Sources, Machine, Loaded),
         log: LogFilters,
         live: LiveSettings,
@@ -31,7 +31,7 @@ impl SettingsReloader {
 
     /// Reloads the settings, and logs for each changed one whether it applies now or after a restart. If one of them is not
     /// valid, nothing changes.
-    pub fn reload(&mut self) {
+    pub(crate) fn reload(&mut self) {
         let (newer, report) = match config::load_checked(&self.sources, &self.machine) {
             Ok(loaded) => loaded,
             Err(error) => {

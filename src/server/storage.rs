@@ -58,13 +58,8 @@ impl EngineAccess {
 }
 
 /// Opens the storage of the configuration.
-pub(super) fn open(
-    config: &Config,
-    further: &[NamedDatabase],
-    machine: &Machine,
-    access: EngineAccess,
-) -> Result<OpenedStorage, Error> {
-    match connect(&config.storage.engines, further, Arc::clone(&machine.clock), access)? {
+pub(super) fn open(config: &Config, machine: &Machine, access: EngineAccess) -> Result<OpenedStorage, Error> {
+    match connect(&config.storage.engines, &config.databases, Arc::clone(&machine.clock), access)? {
         Some(engines) => Ok(OpenedStorage::Shared(engines)),
         None => volumes::open(config, Arc::new(RealDisk), machine).map(OpenedStorage::Volumes),
     }
@@ -148,7 +143,7 @@ impl OpenedStorage {
         let engines = match self {
             Self::Volumes(opened) => {
                 let volumes = opened.discovered_volumes(config, root);
-                return Ok(Store::new(Arc::clone(&opened.meta), volumes, machine, settings)?);
+                return Ok(Store::on_volumes(Arc::clone(&opened.meta), volumes, machine, settings)?);
             }
             Self::Shared(engines) => engines,
         };

@@ -36,13 +36,13 @@ pub(super) fn stop(running: RunningServer) {
 }
 
 fn start_and_stop(config: &Config) -> String {
-    let (running, banner) = start(config).unwrap_or_else(|error| panic!("{error}"));
+    let (running, banner) = start_serving(config).unwrap_or_else(|error| panic!("{error}"));
     stop(running);
     banner.to_string()
 }
 
 fn refusal(config: &Config) -> String {
-    start(config).err().expect("the start should have been refused").to_string()
+    start_serving(config).err().expect("the start should have been refused").to_string()
 }
 
 pub(super) fn get(address: SocketAddr, path: &str) -> String {
@@ -71,7 +71,7 @@ fn tree(directory: &Path) -> Vec<PathBuf> {
 fn it_starts_serves_stops_and_starts_again() {
     let directory = tempfile::tempdir().unwrap();
     let config = config(directory.path(), &["1", "2"]);
-    let (running, banner) = start(&config).unwrap_or_else(|error| panic!("{error}"));
+    let (running, banner) = start_serving(&config).unwrap_or_else(|error| panic!("{error}"));
     assert!(banner.to_string().contains("a new deployment"));
     assert!(get(running.admin_address, "/health/ready").starts_with("HTTP/1.1 200"));
     let refused = get(running.address, "/");
@@ -116,7 +116,7 @@ fn a_missing_volume_is_absent_and_its_place_left_alone() {
         if is_empty {
             std::fs::create_dir(path.join("4")).unwrap();
         }
-        let (running, banner) = start(&config).unwrap_or_else(|error| panic!("{error}"));
+        let (running, banner) = start_serving(&config).unwrap_or_else(|error| panic!("{error}"));
         let warning = banner.warnings().join("\n");
         assert!(warning.contains("/4: ") && warning.contains("absent"), "{warning}");
         let line = format!("ABSENT       {}  (the directory ", path.join("4").display());
@@ -128,7 +128,7 @@ fn a_missing_volume_is_absent_and_its_place_left_alone() {
     assert_eq!(tree(&path.join("4")), Vec::<PathBuf>::new());
     std::fs::remove_dir(path.join("4")).unwrap();
     unhide(path, "4");
-    let (running, banner) = start(&config).unwrap_or_else(|error| panic!("{error}"));
+    let (running, banner) = start_serving(&config).unwrap_or_else(|error| panic!("{error}"));
     assert!(!banner.warnings().join("").contains("absent"));
     stop(running);
 }
@@ -139,14 +139,14 @@ fn a_forgotten_volume_is_found() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path();
     start_and_stop(&config(path, &["1", "2", "3"]));
-    let (running, banner) = start(&config(path, &["2"])).unwrap_or_else(|error| panic!("{error}"));
+    let (running, banner) = start_serving(&config(path, &["2"])).unwrap_or_else(|error| panic!("{error}"));
     assert!(banner.to_string().contains("/3 "), "{banner}");
     assert_eq!(running.store.volumes().list().len(), 3);
     stop(running);
     // Volumes are recognized by their identity, not by their path.
     std::fs::rename(path.join("2"), path.join("moved")).unwrap();
     start_and_stop(&config(path, &["moved", "1", "3"]));
-    let (running, _) = start(&config(path, &["1"])).unwrap_or_else(|error| panic!("{error}"));
+    let (running, _) = start_serving(&config(path, &["1"])).unwrap_or_else(|error| panic!("{error}"));
     let volumes = running.store.volumes().list();
     assert!(volumes.iter().any(|volume| volume.path.ends_with("moved") && volume.reason.is_none()));
     stop(running);
@@ -157,13 +157,13 @@ fn swapped_paths_are_recognised() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path();
     let config = config(path, &["1", "2"]);
-    let (running, _) = start(&config).unwrap_or_else(|error| panic!("{error}"));
+    let (running, _) = start_serving(&config).unwrap_or_else(|error| panic!("{error}"));
     let before = running.store.volumes().list();
     stop(running);
     hide(path, "1");
     std::fs::rename(path.join("2"), path.join("1")).unwrap();
     unhide(path, "2");
-    let (running, banner) = start(&config).unwrap_or_else(|error| panic!("{error}"));
+    let (running, banner) = start_serving(&config).unwrap_or_else(|error| panic!("{error}"));
     assert!(!banner.warnings().join("").contains("absent"));
     let after = running.store.volumes().list();
     assert_eq!((before[0].id, before[1].id), (after[0].id, after[1].id));
@@ -254,7 +254,8 @@ fn the_list_of_used_volumes_is_outside_the_volumes() {
 #[test]
 fn two_servers_cannot_share_a_volume() {
     let directory = tempfile::tempdir().unwrap();
-    let (running, _) = start(&config(directory.path(), &["1"])).unwrap_or_else(|error| panic!("{error}"));
+    let (running, _) =
+        start_serving(&config(directory.path(), &["1"])).unwrap_or_else(|error| panic!("{error}"));
     let refused = refusal(&config(directory.path(), &["1"]));
     assert!(refused.contains("in use by another process"), "{refused}");
     stop(running);

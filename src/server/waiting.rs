@@ -33,7 +33,7 @@ const REASON: &str = "the data of this deployment is still being copied to this 
 ///
 /// # Errors
 /// A listener cannot use its address.
-pub async fn wait_for_migration(config: &Config) -> Result<(), Error> {
+pub(crate) async fn wait_for_migration(config: &Config) -> Result<(), Error> {
     let Some(url) =
         config.storage.engines.metadata.as_ref().filter(|_| config.storage.engines.are_distributed())
     else {

@@ -13,7 +13,11 @@ const LISTED_MAX: usize = 393;
 
 /// Returns the names of the structs, enums, traits and type aliases in a file. Associated types and types within
 /// functions are indented.
-fn defined(_: &str, code: &str) -> Vec<String> {
+fn defined(path: &str, code: &str) -> Vec<String> {
+    // A frozen copy has the name of its internal counterpart.
+    if crate::workspace::is_frozen(path) {
+        return Vec::new();
+    }
     let name = |line: &str| {
         let mut words = line.split(' ').skip_while(|word| word.starts_with("pub") || word.ends_with(')'));
         words.next().filter(|word| ["struct", "enum", "trait", "type"].contains(word))?;

@@ -11,8 +11,9 @@ use crate::sources;
 #[test]
 fn the_program_does_not_use_the_released_paths() {
     let sources = sources();
-    let modules: Vec<&str> =
-        sources.iter().filter_map(|(path, _)| path.strip_prefix(COMPAT)?.strip_suffix(".rs")).collect();
+    let modules = sources.iter().filter_map(|(path, _)| path.strip_prefix(COMPAT)?.strip_suffix(".rs"));
+    // The program has this module itself.
+    let modules: Vec<&str> = modules.filter(|module| *module != "server").collect();
     assert!(modules.contains(&"store"), "{modules:?}");
     let mut problems = Vec::new();
     for (path, text) in
@@ -22,6 +23,21 @@ fn the_program_does_not_use_the_released_paths() {
         problems.extend(used.map(|module| format!("{path}: import {module} from its internal crate")));
     }
     report(problems);
+}
+
+/// Returns whether a file has only released items.
+pub fn is_frozen(path: &str) -> bool {
+    path.starts_with(COMPAT) || path.ends_with("/released.rs") || path.ends_with("/released_tests.rs")
+}
+
+/// A frozen copy drops the fields that its counterpart has gained.
+#[test]
+fn the_server_does_not_use_the_frozen_copies() {
+    let uses_copy = |(path, text): &(String, String)| !is_frozen(path) && text.contains("::released");
+    let users = sources().into_iter().filter(uses_copy);
+    report(
+        users.map(|(path, _)| format!("{path}: use the internal counterpart of the released type")).collect(),
+    );
 }
 
 #[test]

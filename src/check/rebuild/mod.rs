@@ -47,15 +47,13 @@ pub const MISSING: [&str; 7] = [
 ];
 
 /// Versions and settings that a rebuild cannot restore either. They are apart, because the length of [`MISSING`] is public.
-pub(crate) const MISSING_SETTINGS: [&str; 7] = [
+pub(crate) const MISSING_SETTINGS: [&str; 6] = [
     "object locks: no object keeps its retention or its legal hold, so clients can delete it",
     "the trash: the objects in it come back into their buckets, unless a newer part file has the same key",
     "tags and ACLs of objects, the schedules of backups, and the standby",
     "versions: each key gets only its newest part file, without a version id, even if a delete marker of any age hid it",
     "users, groups, roles, policies and access keys",
     "the compression setting of each bucket: set it again with `holdall bucket compression`; compressed objects stay readable",
-    "roles and classes of volumes: set them again with `holdall volume set` right after the start, because part files \
-     begin to move to volumes that had only metadata",
 ];
 
 /// Options of a rebuild.

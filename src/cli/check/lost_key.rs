@@ -14,7 +14,7 @@ const CONFIRMATION: &str = "give up";
 /// Returns `false` if the operator has not confirmed.
 pub(super) fn run(loaded: &Loaded, json: bool, yes: bool) -> anyhow::Result<bool> {
     let (mut count, mut printed) = (0, Ok(()));
-    server::give_up_master_key(loaded, false, |item| {
+    server::give_up_master_key(&loaded.config, false, |item| {
         count += 1;
         match json {
             true => {
@@ -33,7 +33,7 @@ pub(super) fn run(loaded: &Loaded, json: bool, yes: bool) -> anyhow::Result<bool
         say_aside!("Nothing was changed. Use --yes to confirm.");
         return Ok(false);
     }
-    server::give_up_master_key(loaded, true, drop)?;
+    server::give_up_master_key(&loaded.config, true, drop)?;
     say_aside!(
         "The deployment has a new master key. Start the server, and create keys, passwords and targets again."
     );

@@ -124,7 +124,7 @@ fn config_of(args: &CheckArgs) -> anyhow::Result<(Config, config::Loaded)> {
     let machine = Machine::observe();
     let loaded = config::load(&settings::without_listener(args.config.as_ref(), flags_of(args)), &machine)?;
     loaded.config.check(&machine)?;
-    if let Some(problem) = loaded.parity_problem() {
+    if let Some(problem) = loaded.config.parity_problem() {
         anyhow::bail!(problem);
     }
     if loaded.config.storage.engines.are_distributed() {
@@ -132,7 +132,7 @@ fn config_of(args: &CheckArgs) -> anyhow::Result<(Config, config::Loaded)> {
     }
     machine::raise_open_files();
     machine::keep_files_private();
-    let layout = loaded.data_layout();
+    let layout = &loaded.config.layout;
     let keeps_copies =
         layout.is_parity_optional && layout.shortage(loaded.config.storage.volumes.len()).is_some();
     Ok((if keeps_copies { loaded.config.clone() } else { layout.applied_to(&loaded.config) }, loaded))

@@ -27,6 +27,8 @@ use holdall_front::api::admin::protection::PoolReport;
 
 pub use network::answers_at;
 
+pub use crate::compat::server::{examine, root_credentials};
+
 /// Importance of a diagnosis.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
@@ -73,7 +75,7 @@ pub struct ServerState {
 }
 
 /// Returns access key and secret key of the root user, if this process can read them.
-pub fn root_credentials(config: &Config) -> Option<(String, Secret)> {
+pub(crate) fn find_root_credentials(config: &Config) -> Option<(String, Secret)> {
     credentials::find(&config.credentials, &config.storage.volumes)
 }
 
@@ -87,7 +89,7 @@ pub fn of_invalid_settings(error: &config::Error) -> Vec<Diagnosis> {
 
 /// Looks for problems. `listening` has the addresses on which programs of this machine accept connections. `server` is `None` if
 /// the server does not run.
-pub fn examine(
+pub(crate) fn diagnose(
     (loaded, report): (&Loaded, &Report),
     listening: &[SocketAddr],
     server: Option<&ServerState>,
@@ -96,7 +98,7 @@ pub fn examine(
     let warnings = loaded.warnings.iter().chain(&report.warnings);
     let mut found: Vec<Diagnosis> = warnings.map(|warning| of_warning(warning)).collect();
     if !config.storage.engines.are_distributed() {
-        found.extend(volumes::examine(config, &loaded.data_layout(), server.is_some()));
+        found.extend(volumes::examine(config, &loaded.config.layout, server.is_some()));
     }
     found.extend(machine::examine_clock(holdall_core::sys::clock::is_synchronized()));
     let open_files_max = server.and_then(|server| server.open_files_max);
@@ -118,7 +120,7 @@ pub fn examine(
 /// Returns the pool that a server with these settings would have, if it keeps copies on volumes.
 pub(crate) fn pool_of_copies(loaded: &Loaded) -> Option<PoolReport> {
     let storage = &loaded.config.storage;
-    let has_copies = !storage.engines.are_distributed() && loaded.data_layout().parity == 0;
+    let has_copies = !storage.engines.are_distributed() && loaded.config.layout.parity == 0;
     has_copies.then(|| PoolReport::of_copies(&volumes::sizes(&storage.volumes), storage.copies()))
 }
 

@@ -22,7 +22,7 @@ pub(super) fn examine(loaded: &Loaded, listening: &[SocketAddr], is_running: boo
         ("listen.admin_address", Some(listen.admin_address)),
         ("website.address", config.website.address),
         ("console.address", config.console.address),
-        ("webdav.address", loaded.webdav_address()),
+        ("webdav.address", loaded.config.webdav.address),
     ];
     for (key, address) in listeners.into_iter().filter_map(|(key, address)| Some((key, address?))) {
         if !is_running && answers_at(address, listening) {

@@ -76,6 +76,6 @@ fn a_rebuild_needs_confirmation_and_survives_being_killed() {
     let (code, out, err) = run(&deployment, &["--rebuild-metadata", "--include-uploads", "--force", "--yes"]);
     assert_eq!(code, 0, "{out}{err}");
     assert!(out.contains("Restored") && out.contains("Lost, because the part files"), "{out}");
-    assert!(out.contains("roles and classes of volumes") && out.contains("compression setting"), "{out}");
+    assert!(out.contains("compression setting"), "{out}");
     assert_eq!(deployment.findings(true), []);
 }

@@ -146,6 +146,36 @@ fn a_rebuild_restores_all_objects_in_part_files() {
     assert_eq!(client.delete(&targets[0]).status, 204);
 }
 
+#[test]
+fn a_rebuild_keeps_the_roles_and_classes_of_volumes() {
+    let mut server = Server::with(4, |config| config.storage.replicas = Some(2));
+    let admin = |server: &Server| server.client().at(server.admin_address());
+    let last_volume = |server: &Server| {
+        let listed: serde_json::Value =
+            serde_json::from_slice(&admin(server).get("/admin/v1/volumes").body).unwrap();
+        listed["volumes"][3].clone()
+    };
+    let change =
+        serde_json::json!({ "volumes": [last_volume(&server)["id"]], "role": "data", "class": "hdd" });
+    let reply = admin(&server)
+        .request("POST", "/admin/v1/volume-labels")
+        .header("content-type", "application/json")
+        .body(change.to_string())
+        .send();
+    assert_eq!(reply.status, 200, "{reply:?}");
+    assert_eq!(server.client_with_bucket("bucket").put("/bucket/key", body(1, 100_000)).status, 200);
+    server.stop();
+    for volume in server.config().storage.volumes.iter().filter(|volume| volume.join("meta").exists()) {
+        std::fs::remove_dir_all(volume.join("meta")).unwrap();
+    }
+
+    rebuild(server.config(), false);
+
+    server.resume();
+    let volume = last_volume(&server);
+    assert_eq!((volume["role"].as_str(), volume["class"].as_str()), (Some("data"), Some("hdd")));
+}
+
 fn multipart(client: &Client, target: &str, complete: bool, parts: &[&[u8]]) {
     let begun =
         client.request("POST", &format!("{target}?uploads")).header("x-amz-meta-kind", "parts").send().text();

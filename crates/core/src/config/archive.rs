@@ -5,14 +5,10 @@ use std::fmt;
 use zeroize::Zeroizing;
 
 use super::Config;
-use super::Loaded;
 use super::given::Given;
 
 /// Beginning of an access key that names a profile in the shared credentials file.
 pub(crate) const PROFILE_PREFIX: &str = "profile:";
-
-/// Key of the setting for the storage class at the other server. [`Archive`] has no field for it.
-pub(super) const REMOTE_STORAGE_CLASS: &str = "archive.remote_storage_class";
 
 /// A bucket on another S3 server that stores the objects of some storage classes.
 #[derive(Clone, PartialEq, Eq)]
@@ -149,18 +145,12 @@ pub(super) fn apply_storage_classes(config: &mut Config, given: &Given) -> Optio
 }
 
 /// Accepts any name, because providers have classes of their own, except those of AWS that need a restore before a read.
-pub(super) fn check_remote_storage_class(_: &mut Config, given: &Given) -> Option<()> {
+pub(super) fn apply_remote_storage_class(config: &mut Config, given: &Given) -> Option<()> {
     let needs_restore =
         |class: &str| ["GLACIER", "DEEP_ARCHIVE"].iter().any(|cold| cold.eq_ignore_ascii_case(class));
-    given.text().filter(|class| is_name(class, b"") && class.len() <= 64 && !needs_restore(class)).map(drop)
-}
-
-impl Loaded {
-    /// Returns the storage class that objects get in the bucket of the archive.
-    #[doc(hidden)]
-    pub fn remote_storage_class(&self) -> Option<&str> {
-        self.text(REMOTE_STORAGE_CLASS)
-    }
+    let class =
+        given.text().filter(|class| is_name(class, b"") && class.len() <= 64 && !needs_restore(class));
+    class.map(|class| config.remote_storage_class = Some(class.to_owned()))
 }
 
 fn is_name(text: &str, extra: &[u8]) -> bool {

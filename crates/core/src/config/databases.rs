@@ -1,11 +1,10 @@
-//! The setting for further databases of the metadata. [`Config`] has no field for it.
+//! The setting for further databases of the metadata.
 
 use std::fmt;
 
 use zeroize::Zeroizing;
 
 use super::Config;
-use super::Loaded;
 use super::connection_string::ConnectionString;
 use super::given::Given;
 
@@ -28,16 +27,10 @@ impl fmt::Debug for NamedDatabase {
     }
 }
 
-impl Loaded {
-    /// Returns the further databases.
-    #[doc(hidden)]
-    pub fn databases(&self) -> Vec<NamedDatabase> {
-        parse(self.texts(DATABASES)).unwrap_or_default()
-    }
-
+impl Config {
     /// Describes further databases without a first one.
     pub(super) fn databases_problem(&self) -> Option<String> {
-        (!self.databases().is_empty() && self.config.storage.engines.metadata.is_none())
+        (!self.databases.is_empty() && self.storage.engines.metadata.is_none())
             .then(|| format!("{DATABASES} names further databases, but storage.engines.metadata does not name the first one"))
     }
 }
@@ -74,8 +67,8 @@ fn is_name(name: &str) -> bool {
     (1..=32).contains(&name.len()) && name.bytes().all(is_allowed) && !name.starts_with('-')
 }
 
-pub(super) fn check(_: &mut Config, given: &Given) -> Option<()> {
-    parse(given.list()).map(drop)
+pub(super) fn apply(config: &mut Config, given: &Given) -> Option<()> {
+    parse(given.list()).map(|databases| config.databases = databases)
 }
 
 #[cfg(test)]

@@ -29,6 +29,8 @@ pub struct DefaultBucket {
     /// The name is checked when the bucket is created.
     pub name: String,
     pub access: AnonymousAccess,
+    /// `true` if the operator has chosen to block public access to new buckets. The default alone does not count.
+    pub stays_private: bool,
 }
 
 /// Parses `name` or `name:access`.
@@ -41,24 +43,17 @@ pub(super) fn parse(text: &str) -> Option<DefaultBucket> {
         "public" => AnonymousAccess::Public,
         _ => return None,
     };
-    (!name.is_empty()).then(|| DefaultBucket { name: name.to_owned(), access })
+    (!name.is_empty()).then(|| DefaultBucket { name: name.to_owned(), access, stays_private: false })
 }
 
-pub(super) fn check(_: &mut Config, given: &Given) -> Option<()> {
-    let is_valid = |text: &String| text.is_empty() || parse(text).is_some();
-    (given.list().len() <= BUCKETS_MAX && given.list().iter().all(is_valid)).then_some(())
+pub(super) fn apply(config: &mut Config, given: &Given) -> Option<()> {
+    let buckets = given.list().iter().filter(|text| !text.is_empty()).map(|text| parse(text));
+    let buckets = buckets.collect::<Option<_>>().filter(|_| given.list().len() <= BUCKETS_MAX);
+    buckets.map(|buckets| config.default_buckets = buckets)
 }
 
-impl Loaded {
-    /// Returns the buckets of the setting.
-    #[doc(hidden)]
-    pub fn default_buckets(&self) -> Vec<DefaultBucket> {
-        self.texts(KEY).iter().filter_map(|text| parse(text)).collect()
-    }
-
-    /// Returns whether the operator has chosen to block public access to new buckets. The default alone does not count.
-    #[doc(hidden)]
-    pub fn insists_on_private_buckets(&self) -> bool {
-        self.config.s3.block_public_access && self.origin("s3.block_public_access").is_some()
-    }
+/// Sets [`DefaultBucket::stays_private`], after all sources were read.
+pub(super) fn apply_block(loaded: &mut Loaded) {
+    let is_chosen = loaded.config.s3.block_public_access && loaded.is_set("s3.block_public_access");
+    loaded.config.default_buckets.iter_mut().for_each(|bucket| bucket.stays_private = is_chosen);
 }

@@ -35,7 +35,6 @@ impl Loaded {
     }
 
     /// Returns whether the defaults are those of a container.
-    #[doc(hidden)]
     pub fn has_container_defaults(&self) -> bool {
         self.turned_on_by(CONTAINER).is_some()
     }
@@ -109,7 +108,7 @@ fn free_port(loaded: &Loaded, first: u16) -> u16 {
         ("listen.admin_address", Some(config.listen.admin_address)),
         ("website.address", config.website.address),
         ("console.address", config.console.address),
-        ("webdav.address", loaded.webdav_address()),
+        ("webdav.address", config.webdav.address),
     ];
     let given = listeners.into_iter().filter_map(|(key, address)| loaded.origin(key).and(address));
     let taken: Vec<u16> = given.map(|address| address.port()).collect();

@@ -7,7 +7,6 @@ use crate::base::Version2Requests;
 use crate::config::Error;
 use crate::config::Sources;
 use crate::config::load_checked;
-use crate::config::outgoing_paths;
 use crate::sys::machine::Machine;
 
 /// Loads settings from words: `NAME=value` is a variable, and `section.name=value` an option.
@@ -63,7 +62,11 @@ fn listeners_get_the_addresses_that_no_source_has_chosen() {
 fn only_the_defaults_of_minio_open_the_server_and_settings_close_it_again() {
     let openness = |words: &str| {
         let loaded = try_load(words).unwrap();
-        (loaded.cors_origins().join(" "), loaded.config.s3.signature_v2, loaded.config.s3.block_public_access)
+        (
+            loaded.config.cors_origins.join(" "),
+            loaded.config.s3.signature_v2,
+            loaded.config.s3.block_public_access,
+        )
     };
     for words in ["", IN_CONTAINER, "MINIO_ROOT_USER=admin MINIO_ROOT_PASSWORD=correct-horse"] {
         assert_eq!(openness(words), (String::new(), Version2Requests::PresignedUrls, true), "{words}");
@@ -113,7 +116,7 @@ fn the_directory_of_certificates_counts_only_if_it_is_asked_for() {
         let paths = |name| [directory.join(name), directory.join("b.example").join(name)];
         assert_eq!(loaded.config.tls.certificates, paths("public.crt"));
         assert_eq!(loaded.config.tls.keys, paths("private.key"));
-        assert_eq!(outgoing_paths(Some(&loaded))[0], Some(directory.join("CAs")));
+        assert_eq!(loaded.config.outgoing.ca, Some(directory.join("CAs")));
         assert_eq!(loaded.config.tls.admin, !words.contains(AS_MINIO));
     }
     let own = try_load(&format!("{home} {AS_MINIO} HOLDALL_TLS_CERTIFICATE=/own.pem")).unwrap().config.tls;

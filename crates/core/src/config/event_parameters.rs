@@ -3,21 +3,11 @@
 //! [`EventTarget::parse`] does not check them. An earlier release may have stored a target with any parameter, and that target must keep
 //! its ARN and its events.
 
-use std::path::PathBuf;
-
-use percent_encoding::NON_ALPHANUMERIC;
-use percent_encoding::percent_decode_str;
-use percent_encoding::utf8_percent_encode;
-
 use super::EventTarget;
 use super::TargetKind;
 
 /// Maximum length of a name in bytes. AMQP has one byte for the length, and Kafka's topics are shorter.
 const NAME_BYTES_MAX: usize = 255;
-
-/// Names of the files with the CAs, the client certificate and its key. The fields of [`EventTarget`] are public and cannot change, so
-/// it keeps them at the end of its query, each after a `#`. No URL can put them there.
-const TLS_FILES: [&str; 3] = ["#ca=", "#certificate=", "#key="];
 
 /// Values of a parameter.
 #[derive(Clone, Copy)]
@@ -75,37 +65,17 @@ pub(super) fn switch(text: &str) -> Option<bool> {
 }
 
 impl EventTarget {
-    /// Gives the target its own files with CAs, client certificate and key.
-    pub(super) fn set_tls_files(&mut self, paths: [Option<&str>; 3]) {
-        for (name, path) in TLS_FILES.into_iter().zip(paths) {
-            self.query
-                .extend(path.map(|path| format!("{name}{}", utf8_percent_encode(path, NON_ALPHANUMERIC))));
-        }
-    }
-
-    /// Returns these files. They replace those of `outgoing.*`.
-    #[doc(hidden)]
-    pub fn tls_files(&self) -> [Option<PathBuf>; 3] {
-        TLS_FILES.map(|name| {
-            let path = self.query.split_once(name)?.1.split('#').next()?;
-            Some(PathBuf::from(percent_decode_str(path).decode_utf8_lossy().as_ref()))
-        })
-    }
-
     /// Returns the value of a parameter that is one of several words, in lower case.
-    #[doc(hidden)]
     pub fn choice(&self, name: &str) -> Option<String> {
         self.parameter(name).map(|value| value.to_ascii_lowercase())
     }
 
     /// Returns the value of a parameter that is true or false.
-    #[doc(hidden)]
     pub fn switch(&self, name: &str) -> Option<bool> {
         switch(&self.parameter(name)?)
     }
 
     /// Checks that every part of the URL has an effect. The error shows no value, because it may be a secret.
-    #[doc(hidden)]
     pub fn check(&self) -> Result<(), String> {
         use TargetKind as K;
         // The parameters of a webhook are those of its own server.
@@ -132,8 +102,7 @@ impl EventTarget {
     fn check_parameters(&self) -> Result<(), String> {
         let known = || PARAMETERS.iter().filter(|(kind, ..)| *kind == self.kind);
         let mut seen = Vec::new();
-        let query = self.query.split('#').next().unwrap_or_default();
-        for pair in query.split('&').filter(|pair| !pair.is_empty()) {
+        for pair in self.query.split('&').filter(|pair| !pair.is_empty()) {
             let name = pair.split_once('=').map_or(pair, |(name, _)| name);
             let Some((.., values)) = known().find(|(_, other, _)| *other == name) else {
                 let names: Vec<&str> = known().map(|(_, name, _)| *name).collect();

@@ -1,11 +1,13 @@
 //! Targets of event notifications.
 
 use std::fmt;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use zeroize::Zeroizing;
 
 use super::Config;
+use super::WebhookOptions;
 use super::given::Given;
 
 /// Event notifications.
@@ -90,7 +92,7 @@ pub struct EventTarget {
     pub hosts: Vec<String>,
     /// Path without the first slash: the topic, exchange, subject or stream.
     pub path: String,
-    /// Parameters after the question mark, still encoded. A webhook's `timeout` and `parallel` follow, each after a `#`.
+    /// Parameters after the question mark, still encoded.
     pub query: String,
     /// `true` if messages have the format of AWS, and not that of MinIO.
     pub is_aws: bool,
@@ -98,6 +100,10 @@ pub struct EventTarget {
     pub other_arns: Vec<String>,
     /// Setting or variable that defines the target. `None` if an administrator has added it at run time.
     pub setting: Option<String>,
+    /// Options of a webhook.
+    pub webhook: WebhookOptions,
+    /// Files with the CAs, the client certificate and its key. They replace those of `outgoing.*`.
+    pub tls_files: [Option<PathBuf>; 3],
 }
 
 /// Name of the setting that defines targets, as messages show it.
@@ -167,6 +173,8 @@ impl EventTarget {
             is_aws: false,
             other_arns: Vec::new(),
             setting: None,
+            webhook: WebhookOptions::default(),
+            tls_files: Default::default(),
         };
         for option in options.split('&').filter(|option| !option.is_empty()) {
             target.set_option(option)?;
@@ -205,7 +213,7 @@ impl EventTarget {
         let value = |pair: &str| {
             pair.split_once('=').filter(|(key, _)| *key == name).map(|(_, value)| decoded(value))
         };
-        self.url_query().split('&').find_map(value)
+        self.query.split('&').find_map(value)
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
+use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::Duration;
 
@@ -33,6 +34,11 @@ impl Given {
     /// Returns the text, if it is not empty and has only visible ASCII characters.
     pub(super) fn visible(&self) -> Option<&str> {
         self.text().filter(|text| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_graphic()))
+    }
+
+    /// Returns the text as a path, if it is not empty.
+    pub(super) fn path(&self) -> Option<PathBuf> {
+        self.text().filter(|path| !path.is_empty()).map(PathBuf::from)
     }
 
     pub(super) fn parsed<T: FromStr>(&self) -> Option<T> {

@@ -1,18 +1,15 @@
-//! Settings for the form in which part files are stored: parity, compression and classes of volumes. [`Config`] has no fields
-//! for them.
+//! Settings for the form in which part files are stored: parity, compression and classes of volumes.
 
 use super::Config;
 use super::archive::STORAGE_CLASSES;
 use super::given::Given;
 use super::loaded::Loaded;
 use super::minio_variables;
-use super::origin::Origin;
 use super::variable::unquoted;
 
-/// Keys of the settings.
-pub(super) const PARITY: &str = "storage.parity";
-pub(super) const COMPRESSION: &str = "storage.compression";
-pub(super) const HDD_CLASSES: &str = "storage.hdd_classes";
+/// Keys of the settings that MinIO has variables for.
+const PARITY: &str = "storage.parity";
+const COMPRESSION: &str = "storage.compression";
 
 /// Default of `storage.hdd_classes`: the storage classes for data that is seldom read.
 pub(super) const HDD_CLASSES_DEFAULT: &str = "STANDARD_IA, ONEZONE_IA, GLACIER_IR, GLACIER, DEEP_ARCHIVE";
@@ -68,50 +65,28 @@ impl DataLayout {
     }
 }
 
-impl Loaded {
-    /// Returns the form in which new part files are stored.
-    #[doc(hidden)]
-    pub fn data_layout(&self) -> DataLayout {
-        let mut layout = DataLayout {
-            parity: self.given(PARITY).and_then(|given| parity(&given)).unwrap_or(0),
-            is_parity_optional: matches!(self.origin(PARITY), Some(Origin::Variable(name)) if name == MINIO_PARITY),
-            compresses: self.given(COMPRESSION).and_then(|given| compresses(&given)).unwrap_or(false),
-            ..DataLayout::default()
-        };
-        if let Some(given) = self.given(HDD_CLASSES) {
-            layout.hdd_classes = given.list().to_vec();
-        }
-        layout
-    }
-
+impl Config {
     /// Returns the contradiction between the parity and other settings, if there is one.
-    #[doc(hidden)]
     pub fn parity_problem(&self) -> Option<String> {
-        let parity = self.data_layout().parity;
-        let why = obstacle(&self.config, parity)?;
+        let parity = self.layout.parity;
+        let why = obstacle(self, parity)?;
         Some(format!("storage.parity is {parity}, but {why}; remove one of them"))
     }
 }
 
-fn parity(given: &Given) -> Option<u8> {
-    given.parsed().filter(|parity| *parity <= PARITY_MAX)
+pub(super) fn apply_parity(config: &mut Config, given: &Given) -> Option<()> {
+    given.parsed().filter(|parity| *parity <= PARITY_MAX).map(|parity| config.layout.parity = parity)
 }
 
-fn compresses(given: &Given) -> Option<bool> {
-    given.choice(&[("zstd", true), ("off", false)])
+pub(super) fn apply_compression(config: &mut Config, given: &Given) -> Option<()> {
+    given.choice(&[("zstd", true), ("off", false)]).map(|is_on| config.layout.compresses = is_on)
 }
 
-pub(super) fn check_parity(_: &mut Config, given: &Given) -> Option<()> {
-    parity(given).map(drop)
-}
-
-pub(super) fn check_compression(_: &mut Config, given: &Given) -> Option<()> {
-    compresses(given).map(drop)
-}
-
-pub(super) fn check_hdd_classes(_: &mut Config, given: &Given) -> Option<()> {
+pub(super) fn apply_hdd_classes(config: &mut Config, given: &Given) -> Option<()> {
     let is_known = |class: &String| class == "STANDARD" || STORAGE_CLASSES.contains(&class.as_str());
-    (!given.list().is_empty() && given.list().iter().all(is_known)).then_some(())
+    let classes = given.list();
+    (!classes.is_empty() && classes.iter().all(is_known))
+        .then(|| config.layout.hdd_classes = classes.to_vec())
 }
 
 /// Returns the setting that excludes a parity.
@@ -147,6 +122,7 @@ pub(super) fn apply_minio(loaded: &mut Loaded, variables: &[(String, String)]) {
             Err(why) => Some(format!("{name} has no effect: {why}")),
         };
         loaded.warnings.extend(warning);
+        loaded.config.layout.is_parity_optional |= key == PARITY && loaded.is_set(PARITY);
     }
 }
 

@@ -22,7 +22,7 @@ fn load_with(variables: &[(&str, &str)]) -> Result<Loaded, Error> {
 
 #[test]
 fn the_default_is_copies_without_compression() {
-    let layout = load_with(&[]).unwrap().data_layout();
+    let layout = load_with(&[]).unwrap().config.layout;
     assert_eq!((layout.copies(), layout.compresses, layout.hdd_classes.len()), (None, false, 5));
     assert_eq!(layout.shortage(1), None);
 }
@@ -35,7 +35,8 @@ fn the_settings_reach_the_layout() {
         ("HOLDALL_HDD_CLASSES", "STANDARD, GLACIER"),
     ];
     let loaded = load_with(&variables).unwrap();
-    let (layout, hdd_classes) = (loaded.data_layout(), vec!["STANDARD".to_owned(), "GLACIER".to_owned()]);
+    let (layout, hdd_classes) =
+        (loaded.config.layout.clone(), vec!["STANDARD".to_owned(), "GLACIER".to_owned()]);
     assert_eq!(layout, DataLayout { parity: 3, is_parity_optional: false, compresses: true, hdd_classes });
     assert_eq!(layout.applied_to(&loaded.config).storage.copies(), 4);
     assert_eq!(layout.shortage(4), None);
@@ -46,7 +47,7 @@ fn the_settings_reach_the_layout() {
     let changed = load_with(&[]).unwrap().changed(&loaded, &MACHINE);
     assert_eq!(
         changed.iter().map(|setting| setting.key).collect::<Vec<_>>(),
-        [PARITY, COMPRESSION, HDD_CLASSES]
+        [PARITY, COMPRESSION, "storage.hdd_classes"]
     );
 }
 
@@ -76,11 +77,11 @@ fn a_parity_excludes_replicas_and_shared_engines() {
 fn the_variables_of_minio_set_parity_and_compression() {
     for name in MINIO_COMPRESSION {
         let loaded = load_with(&[(MINIO_PARITY, "EC:2"), (name, "on")]).unwrap();
-        let layout = loaded.data_layout();
+        let layout = loaded.config.layout;
         assert_eq!((layout.parity, layout.is_parity_optional, layout.compresses), (2, true, true));
         assert!(loaded.warnings.is_empty(), "{:?}", loaded.warnings);
     }
-    let own = load_with(&[(MINIO_PARITY, "EC:2"), ("HOLDALL_PARITY", "1")]).unwrap().data_layout();
+    let own = load_with(&[(MINIO_PARITY, "EC:2"), ("HOLDALL_PARITY", "1")]).unwrap().config.layout;
     assert_eq!((own.parity, own.is_parity_optional), (1, false));
 }
 
@@ -88,7 +89,7 @@ fn the_variables_of_minio_set_parity_and_compression() {
 fn the_variables_of_minio_never_prevent_a_start() {
     let with = |others: &[(&str, &str)], variable| {
         let loaded = load_with(&[others, &[variable, ("HOLDALL_MINIO_DEFAULTS", "true")]].concat()).unwrap();
-        (loaded.data_layout().parity, loaded.warnings.join("\n"))
+        (loaded.config.layout.parity, loaded.warnings.join("\n"))
     };
     for (others, variable, parity, warning) in [
         (&[][..], (MINIO_PARITY, "EC:8"), 4, "parity of 8, but the server uses its maximum of 4"),

@@ -4,7 +4,6 @@ use std::net::Ipv4Addr;
 use std::net::Ipv6Addr;
 use std::net::SocketAddr;
 use std::net::ToSocketAddrs as _;
-use std::path::Path;
 use std::time::Duration;
 
 use super::Config;
@@ -12,9 +11,6 @@ use super::given::Given;
 use super::loaded::Loaded;
 use crate::base::Network;
 use crate::sys::machine::Machine;
-
-/// Key of the setting for the file with the addresses. [`Listen`] has no field for it.
-pub(super) const ADDRESS_FILE: &str = "listen.address_file";
 
 /// Memory of the machine for each worker. A container can see all cores of a large machine, and each worker has threads and an allocator's
 /// caches of its own.
@@ -72,12 +68,4 @@ pub(super) fn resolved(loaded: &Loaded, key: &str, text: &str) -> String {
     let addresses = (has_name && loaded.has_minio_defaults()).then(|| text.to_socket_addrs().ok()).flatten();
     let first = addresses.and_then(|addresses| addresses.min_by_key(SocketAddr::is_ipv6));
     first.map_or_else(|| text.to_owned(), |address| address.to_string())
-}
-
-impl Loaded {
-    /// Returns the file into which the server writes its addresses.
-    #[doc(hidden)]
-    pub fn address_file(&self) -> Option<&Path> {
-        self.text(ADDRESS_FILE).map(Path::new)
-    }
 }

@@ -13,6 +13,7 @@ use super::Report;
 use super::SETTINGS;
 use super::Setting;
 use super::certificate_directory;
+use super::default_buckets;
 use super::defaults;
 use super::given::Given;
 use super::listen;
@@ -59,20 +60,10 @@ pub fn load_checked(sources: &Sources, machine: &Machine) -> Result<(Loaded, Rep
         let contradictions = contradictions.filter(|problem| !loaded.follows_from_invalid(problem));
         problems.extend(contradictions.map(|problem| loaded.with_positions(problem)));
     }
-    problems.extend(
-        loaded
-            .site()
-            .err()
-            .filter(|problem| !loaded.follows_from_invalid(problem))
-            .map(|problem| loaded.with_positions(problem)),
-    );
-    problems.extend(
-        loaded
-            .parity_problem()
-            .into_iter()
-            .chain(loaded.databases_problem())
-            .map(|problem| loaded.with_positions(&problem)),
-    );
+    let of_site = loaded.config.site.checked().err().filter(|problem| !loaded.follows_from_invalid(problem));
+    let others =
+        [of_site.map(str::to_owned), loaded.config.parity_problem(), loaded.config.databases_problem()];
+    problems.extend(others.iter().flatten().map(|problem| loaded.with_positions(problem)));
     match checked {
         Ok(report) if problems.is_empty() => Ok((loaded, report)),
         _ => Err(Error::new(problems)),
@@ -129,6 +120,7 @@ fn read(sources: &Sources, machine: &Machine) -> (Loaded, Vec<String>) {
         minio_variables::value(&sources.environment, "HOME"),
     ));
     problems.extend(minio_variables::unmet_demands(&mut loaded, &of_minio));
+    default_buckets::apply_block(&mut loaded);
     // Settings are equal whether a default is given or not. This one depends on other settings.
     let storage = &mut loaded.config.storage;
     let default = storage.inline_default();

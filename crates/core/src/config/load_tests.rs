@@ -297,7 +297,11 @@ fn a_directory_with_quotation_marks_in_its_name_is_found_again() {
 #[test]
 fn the_defaults_of_the_table_match_the_code() {
     /// Settings whose default is described in words, because there is none, or it depends on the machine or on other settings.
-    const DESCRIBED_IN_WORDS: [&str; 46] = [
+    const DESCRIBED_IN_WORDS: [&str; 50] = [
+        "listen.address_file",
+        "outgoing.ca",
+        "outgoing.certificate",
+        "outgoing.key",
         "limits.connections_max",
         "listen.workers",
         "listen.trusted_proxies",
@@ -345,14 +349,14 @@ fn the_defaults_of_the_table_match_the_code() {
         "audit.file",
         "setup.file",
     ];
-    // The settings of the sign-in, of the site and of WebDAV have no fields in `Config`.
-    let has_field = |setting: &&crate::config::Setting| {
+    // The settings of the sign-in, of the site and of WebDAV describe their defaults in words too.
+    let has_value = |setting: &&crate::config::Setting| {
         !crate::config::sign_in::is_setting(setting)
             && !crate::config::site::SITE.contains(setting)
             && !crate::config::webdav::WEBDAV.contains(setting)
     };
     for setting in
-        SETTINGS.iter().filter(has_field).filter(|setting| !DESCRIBED_IN_WORDS.contains(&setting.key))
+        SETTINGS.iter().filter(has_value).filter(|setting| !DESCRIBED_IN_WORDS.contains(&setting.key))
     {
         let mut config = Config::defaults(&MACHINE);
         let given = Given::new(vec![setting.default.to_owned()]);
@@ -391,7 +395,10 @@ fn the_error_for_a_missing_file_contains_its_path() {
 fn the_storage_class_of_the_archive_must_be_readable_at_once() {
     let load = |class| from_environment(&[("HOLDALL_ARCHIVE_REMOTE_STORAGE_CLASS", class)]);
     let (old, new) = (load("STANDARD_IA").unwrap(), load("COLDLINE").unwrap());
-    assert_eq!((new.remote_storage_class(), old.changed(&new, &MACHINE).len()), (Some("COLDLINE"), 1));
+    assert_eq!(
+        (new.config.remote_storage_class.as_deref(), old.changed(&new, &MACHINE).len()),
+        (Some("COLDLINE"), 1)
+    );
     for class in ["GLACIER", "deep_archive", "two words"] {
         assert!(load(class).unwrap_err().to_string().contains("can be read at once"), "{class}");
     }

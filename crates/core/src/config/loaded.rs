@@ -8,35 +8,14 @@ use zeroize::Zeroizing;
 use super::Config;
 use super::SETTINGS;
 use super::Setting;
-use super::archive::REMOTE_STORAGE_CLASS;
-use super::default_buckets;
 use super::given::Given;
-use super::layout;
-use super::listen;
 use super::origin::Origin;
-use super::outgoing::OUTGOING;
-use super::recovery;
 use super::sign_in;
-use super::sign_in::SignInSettings;
 use super::units::show_size;
-use super::wire;
 use crate::sys::machine::Machine;
 
-/// Settings that neither have a field in [`Config`] nor change one.
-const ONLY_TEXTS: [&str; 9] = [
-    super::DATABASES,
-    listen::ADDRESS_FILE,
-    wire::CORS_ORIGINS,
-    default_buckets::KEY,
-    layout::PARITY,
-    layout::COMPRESSION,
-    layout::HDD_CLASSES,
-    recovery::TRASH,
-    recovery::AUDIT_DELETES,
-];
-
 /// Settings from all sources.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Loaded {
     /// The settings.
     pub config: Config,
@@ -44,9 +23,6 @@ pub struct Loaded {
     pub warnings: Vec<String>,
     /// Variables of MinIO that set something, for the log.
     pub notes: Vec<String>,
-    /// The directory and the identity providers.
-    #[doc(hidden)]
-    pub sign_in: SignInSettings,
     /// Settings that a source has set, by key.
     values: BTreeMap<&'static str, SourceValue>,
 }
@@ -80,23 +56,15 @@ pub struct EffectiveSetting {
 impl Loaded {
     pub(super) fn defaults(machine: &Machine) -> Self {
         let (warnings, notes) = (Vec::new(), Vec::new());
-        Self {
-            config: Config::defaults(machine),
-            warnings,
-            notes,
-            sign_in: SignInSettings::default(),
-            values: BTreeMap::new(),
-        }
+        Self { config: Config::defaults(machine), warnings, notes, values: BTreeMap::new() }
     }
 
     /// Returns whether a source names volumes or engines, so that the storage is not the default.
-    #[doc(hidden)]
     pub fn names_storage(&self) -> bool {
         self.origin("storage.volumes").is_some() || self.config.storage.engines.are_distributed()
     }
 
     /// Returns whether a source has a value for a setting.
-    #[doc(hidden)]
     pub fn is_set(&self, key: &str) -> bool {
         self.origin(key).is_some()
     }
@@ -149,7 +117,8 @@ impl Loaded {
         match setting.key {
             "listen.workers" => listen.workers.to_string(),
             "storage.replicas" => self
-                .data_layout()
+                .config
+                .layout
                 .copies()
                 .unwrap_or_else(|| storage.copies())
                 .min(storage.volumes.len())
@@ -169,12 +138,8 @@ impl Loaded {
                 // The value was valid when it was loaded.
                 let _ = (setting.apply)(&mut config, &Given::new(value.texts.to_vec()));
             }
-            let is_outside_config = OUTGOING.contains(setting)
-                || super::site::SITE.contains(setting)
-                || setting.key == REMOTE_STORAGE_CLASS;
-            let is_text =
-                is_outside_config || ONLY_TEXTS.contains(&setting.key) || sign_in::is_setting(setting);
-            (config, is_text.then(|| loaded.texts(setting.key).to_vec()))
+            // These settings have an effect only together.
+            (config, sign_in::is_setting(setting).then(|| loaded.texts(setting.key).to_vec()))
         };
         SETTINGS.iter().filter(|setting| alone(self, setting) != alone(newer, setting)).collect()
     }

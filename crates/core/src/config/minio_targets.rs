@@ -159,8 +159,7 @@ impl Variables<'_> {
         if !self.is_on("ENABLE")? {
             return Ok(None);
         }
-        let mut target =
-            EventTarget::parse(self.id, &url(self)?).map_err(|why| self.wrong("ENABLE", &why))?;
+        let target = EventTarget::parse(self.id, &url(self)?).map_err(|why| self.wrong("ENABLE", &why))?;
         if target.uses_tls && self.is_on("TLS_SKIP_VERIFY")? {
             let why = "Holdall always verifies certificates; remove this variable, and add the certificate of the broker or its CA to \
                        outgoing.ca (HOLDALL_OUTGOING_CA)";
@@ -178,8 +177,8 @@ impl Variables<'_> {
                 self.wrong(certificate, "the target does not use TLS; turn TLS on, or remove this variable")
             );
         }
-        target.set_tls_files(["CERT_AUTHORITY", certificate, key].map(|name| self.texts.get(name).copied()));
-        Ok(Some(EventTarget { setting: Some(self.name("ENABLE")), ..target }))
+        let tls_files = ["CERT_AUTHORITY", certificate, key].map(|name| self.texts.get(name).map(Into::into));
+        Ok(Some(EventTarget { setting: Some(self.name("ENABLE")), tls_files, ..target }))
     }
 
     /// Returns the whole name of a variable.

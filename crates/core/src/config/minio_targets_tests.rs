@@ -134,9 +134,9 @@ fn a_target_has_its_own_certificates() {
     let files =
         [("NATS_CERT_AUTHORITY_A", "ca"), ("NATS_CLIENT_CERT_A", "/a b#key=c"), ("NATS_CLIENT_KEY_A", "key")];
     let (found, _) = targets(&with(&files));
-    let own: Vec<_> = found.iter().filter(|target| target.tls_files() != [None, None, None]).collect();
+    let own: Vec<_> = found.iter().filter(|target| target.tls_files != [None, None, None]).collect();
     assert_eq!((own.len(), own[0].switch("jetstream")), (1, Some(false)));
-    assert_eq!(own[0].tls_files(), ["ca", "/a b#key=c", "key"].map(|name| Some(name.into())));
+    assert_eq!(own[0].tls_files, ["ca", "/a b#key=c", "key"].map(|name| Some(name.into())));
 }
 
 #[test]

@@ -44,6 +44,7 @@ mod outgoing;
 mod paths;
 mod rate;
 mod recovery;
+pub mod released;
 mod setting;
 mod settings;
 pub mod setup;
@@ -113,9 +114,10 @@ pub use openid::OpenIdPolicies;
 pub use openid::OpenIdSettings;
 pub use origin::Origin;
 pub use origin::Position;
-pub(crate) use outgoing::outgoing_paths;
+pub use outgoing::OutgoingFiles;
 pub use rate::Allowance;
 pub use rate::Rate;
+pub use recovery::RecoverySettings;
 pub use recovery::TRASH_SECONDS_MAX;
 pub use setting::Setting;
 pub use settings::SETTINGS;
@@ -133,6 +135,7 @@ pub use units::parse_size;
 pub use units::show_duration;
 pub use units::show_size;
 pub use variable::unquoted;
+pub use webdav::WebDavSettings;
 pub use webhook_options::WebhookOptions;
 pub use website::Website;
 pub use wire::Level;
@@ -144,7 +147,7 @@ use std::path::PathBuf;
 
 use crate::sys::machine::Machine;
 
-/// All settings.
+/// All settings. The released sections cannot get fields, so a later setting has a field of its own here.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Config {
     /// Addresses of the listeners, and their threads.
@@ -187,6 +190,28 @@ pub struct Config {
     pub audit: Audit,
     /// File with accounts, users and buckets that must exist ([`setup`]). It is applied at every start.
     pub setup_file: Option<PathBuf>,
+    /// Buckets that every start creates if they are missing.
+    pub default_buckets: Vec<DefaultBucket>,
+    /// Parity, compression and classes of volumes.
+    pub layout: DataLayout,
+    /// Further databases of the metadata.
+    pub databases: Vec<NamedDatabase>,
+    /// The trash, and the audit of deletes.
+    pub recovery: RecoverySettings,
+    /// Storage class that objects get in the bucket of the archive.
+    pub remote_storage_class: Option<String>,
+    /// File into which the server writes its addresses.
+    pub address_file: Option<PathBuf>,
+    /// Origins that may use buckets without CORS rules, in the form that browsers send.
+    pub cors_origins: Vec<String>,
+    /// The console as a public site, and its mail server.
+    pub site: site::GivenSite,
+    /// The listener for WebDAV and sync clients.
+    pub webdav: WebDavSettings,
+    /// The directory and the identity providers.
+    pub sign_in: SignInSettings,
+    /// TLS of connections to other servers.
+    pub outgoing: OutgoingFiles,
 }
 
 impl Config {
@@ -213,6 +238,17 @@ impl Config {
             traces: Traces::default(),
             audit: Audit::default(),
             setup_file: None,
+            default_buckets: Vec::new(),
+            layout: DataLayout::default(),
+            databases: Vec::new(),
+            recovery: RecoverySettings::default(),
+            remote_storage_class: None,
+            address_file: None,
+            cors_origins: Vec::new(),
+            site: site::GivenSite::default(),
+            webdav: WebDavSettings::default(),
+            sign_in: SignInSettings::default(),
+            outgoing: OutgoingFiles::default(),
         }
     }
 }

@@ -103,7 +103,7 @@ pub enum OpenIdPolicies {
 }
 
 /// Settings of one provider.
-#[derive(Clone)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct OpenIdSettings {
     pub config_url: String,
     pub client_id: String,

@@ -57,7 +57,7 @@ const OPENID_VARIABLES: [&str; 13] = [
 ];
 
 /// The directory and the providers whose people can sign in.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, PartialEq, Eq)]
 pub struct SignInSettings {
     pub ldap: Option<LdapSettings>,
     pub providers: Vec<OpenIdSettings>,
@@ -114,7 +114,7 @@ pub(super) fn is_setting(setting: &Setting) -> bool {
     LDAP.contains(setting) || OPENID.contains(setting)
 }
 
-/// Sets [`Loaded::sign_in`]. `variables` are those of MinIO. Returns the problems.
+/// Sets [`Config::sign_in`](super::Config::sign_in). `variables` are those of MinIO. Returns the problems.
 pub(super) fn read(loaded: &mut Loaded, variables: &[(String, String)]) -> Vec<String> {
     let mut problems = Vec::new();
     let variables = variables.iter().filter(|(_, text)| !text.trim().is_empty());
@@ -156,7 +156,7 @@ pub(super) fn read(loaded: &mut Loaded, variables: &[(String, String)]) -> Vec<S
             .warnings
             .push(format!("the identity provider {} does not use TLS; {risk}", provider.config_url));
     }
-    loaded.sign_in = SignInSettings { ldap, providers, console };
+    loaded.config.sign_in = SignInSettings { ldap, providers, console };
     problems
 }
 

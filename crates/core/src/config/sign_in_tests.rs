@@ -29,16 +29,16 @@ fn variables_of_minio_describe_the_directory() {
     let loaded = directory_with(&[]);
     assert_eq!(loaded.warnings, [""; 0]);
     assert!(!format!("{loaded:?} {:?}", loaded.effective()).contains("top-secret"));
-    let ldap = loaded.sign_in.ldap.unwrap();
+    let ldap = loaded.config.sign_in.ldap.unwrap();
     assert_eq!((ldap.servers, ldap.tls), (vec![("ldap.example.com".to_owned(), 636)], LdapTls::Direct));
     assert_eq!((ldap.users.bases.len(), ldap.groups.is_some()), (2, false));
     let (insecure, start_tls) =
         ("MINIO_IDENTITY_LDAP_SERVER_INSECURE", "MINIO_IDENTITY_LDAP_SERVER_STARTTLS");
-    let tls = |more: &[(&str, &str)]| directory_with(more).sign_in.ldap.unwrap().tls;
+    let tls = |more: &[(&str, &str)]| directory_with(more).config.sign_in.ldap.unwrap().tls;
     assert_eq!(tls(&[(insecure, "on")]), LdapTls::Off);
     assert_eq!(tls(&[(insecure, "on"), (start_tls, "true")]), LdapTls::StartTls);
     assert_eq!(tls(&[(insecure, "on"), ("HOLDALL_LDAP_TLS", "ldaps")]), LdapTls::Direct);
-    assert!(directory_with(&[("MINIO_IDENTITY_LDAP_ENABLE", "off")]).sign_in.ldap.is_none());
+    assert!(directory_with(&[("MINIO_IDENTITY_LDAP_ENABLE", "off")]).config.sign_in.ldap.is_none());
 }
 
 #[test]
@@ -58,7 +58,7 @@ fn variables_without_an_effect_are_named() {
             "{name}: {:?}",
             loaded.warnings
         );
-        assert_eq!(loaded.sign_in.ldap.is_some(), is_on, "{name}");
+        assert_eq!(loaded.config.sign_in.ldap.is_some(), is_on, "{name}");
     }
 }
 
@@ -88,8 +88,8 @@ fn providers_have_names_and_only_one_uses_a_claim() {
         ("MINIO_IDENTITY_OPENID_CONFIG_URL_C", "https://c"),
         ("MINIO_IDENTITY_OPENID_CLIENT_ID_C", "c"),
     ]);
-    let Loaded { sign_in, warnings, .. } = loaded.unwrap();
-    let policies: Vec<_> = sign_in.providers.into_iter().map(|provider| provider.policies).collect();
+    let Loaded { config, warnings, .. } = loaded.unwrap();
+    let policies: Vec<_> = config.sign_in.providers.into_iter().map(|provider| provider.policies).collect();
     let fixed = OpenIdPolicies::Fixed(vec!["readonly".to_owned(), "extra".to_owned()]);
     assert_eq!(policies, [OpenIdPolicies::Claim("groups".to_owned()), fixed]);
     assert!(matches!(&warnings[..], [only] if only.contains("_C has no effect: only one")), "{warnings:?}");

@@ -1,10 +1,10 @@
-//! Settings of the console as a public site: its name, logo and address, and its mail server. [`Config`] has no fields for them.
+//! Settings of the console as a public site: its name, logo and address, and its mail server.
 
+use std::fmt;
 use std::path::PathBuf;
 
 use zeroize::Zeroizing;
 
-use super::Loaded;
 use super::given::Given;
 use super::setting::PLAIN;
 use super::setting::Setting;
@@ -16,7 +16,7 @@ pub(super) const SITE: [Setting; 8] = [
         meaning: "Name of the site on the pages of the console and in mail",
         default: "Holdall",
         allowed: "a text of up to 64 characters",
-        apply: |_, given| name(given).map(drop),
+        apply: |config, given| name(given).map(|name| config.site.name = Some(name)),
         ..PLAIN
     },
     Setting {
@@ -26,7 +26,7 @@ pub(super) const SITE: [Setting; 8] = [
         default: "none",
         allowed: "the path of a PNG, JPEG, WebP or SVG file of up to 64 KiB",
         is_path: true,
-        apply: |_, given| given.text().map(drop),
+        apply: |config, given| given.text().map(|path| config.site.logo = Some(path.into())),
         ..PLAIN
     },
     Setting {
@@ -35,7 +35,7 @@ pub(super) const SITE: [Setting; 8] = [
         meaning: "Let people who register without an invitation wait until an administrator approves them",
         default: "false",
         allowed: "true or false",
-        apply: |_, given| given.truth().map(drop),
+        apply: |config, given| given.truth().map(|is_on| config.site.needs_approval = is_on),
         ..PLAIN
     },
     Setting {
@@ -44,7 +44,7 @@ pub(super) const SITE: [Setting; 8] = [
         meaning: "Address at which people reach the console, for the links in mail and the sign-in of sync clients",
         default: "none",
         allowed: "a URL, such as https://files.example.com/",
-        apply: |_, given| url(given).map(drop),
+        apply: |config, given| url(given).map(|url| config.site.url = Some(url)),
         ..PLAIN
     },
     Setting {
@@ -53,7 +53,7 @@ pub(super) const SITE: [Setting; 8] = [
         meaning: "SMTP server that confirms e-mail addresses and resets passwords; it needs mail.from and console.url",
         default: "none",
         allowed: "smtp://HOST:PORT with STARTTLS, smtps://HOST:PORT with TLS, or smtp+plain://HOST:PORT without encryption",
-        apply: |_, given| server(given).map(drop),
+        apply: |config, given| server(given).map(|server| config.site.mail_server = Some(server)),
         ..PLAIN
     },
     Setting {
@@ -62,7 +62,12 @@ pub(super) const SITE: [Setting; 8] = [
         meaning: "Sender of mail",
         default: "none",
         allowed: "an e-mail address, such as files@example.com",
-        apply: |_, given| given.text().filter(|text| is_mail_address(text)).map(drop),
+        apply: |config, given| {
+            given
+                .text()
+                .filter(|text| is_mail_address(text))
+                .map(|from| config.site.mail_from = Some(from.to_owned()))
+        },
         ..PLAIN
     },
     Setting {
@@ -71,7 +76,7 @@ pub(super) const SITE: [Setting; 8] = [
         meaning: "User at the SMTP server",
         default: "none",
         allowed: "a name",
-        apply: |_, given| given.visible().map(drop),
+        apply: |config, given| given.visible().map(|user| config.site.mail_user = Some(user.to_owned())),
         ..PLAIN
     },
     Setting {
@@ -81,7 +86,9 @@ pub(super) const SITE: [Setting; 8] = [
         default: "none",
         allowed: "a text",
         is_secret: true,
-        apply: |_, given| given.text().map(drop),
+        apply: |config, given| {
+            given.text().map(|text| config.site.mail_password = Some(text.to_owned().into()))
+        },
         ..PLAIN
     },
 ];
@@ -122,35 +129,46 @@ impl Default for SiteSettings {
     }
 }
 
-impl Loaded {
+/// The settings of the site as the sources have them. They can contradict each other.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub struct GivenSite {
+    name: Option<String>,
+    logo: Option<PathBuf>,
+    needs_approval: bool,
+    /// Address at which people reach the console, with a slash at its end.
+    pub url: Option<String>,
+    mail_server: Option<(MailSecurity, String, u16)>,
+    mail_from: Option<String>,
+    mail_user: Option<String>,
+    mail_password: Option<Zeroizing<String>>,
+}
+
+/// Shows nothing, because the settings contain a password.
+impl fmt::Debug for GivenSite {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("GivenSite")
+    }
+}
+
+impl GivenSite {
     /// Returns the settings of the site, or the message for a contradiction.
-    #[doc(hidden)]
-    pub fn site(&self) -> Result<SiteSettings, &'static str> {
-        let login = match (self.text("mail.user"), self.text("mail.password")) {
-            (Some(user), Some(password)) => Some((user.to_owned(), Zeroizing::new(password.to_owned()))),
+    pub fn checked(&self) -> Result<SiteSettings, &'static str> {
+        let Self { name, logo, needs_approval, url, mail_server, mail_from, mail_user, mail_password } =
+            self.clone();
+        let login = match (mail_user, mail_password) {
+            (Some(user), Some(password)) => Some((user, password)),
             (None, None) => None,
             _ => return Err("mail.user and mail.password need each other"),
         };
-        let console_url = self.given("console.url").and_then(|given| url(&given));
-        let mail = match (self.given("mail.server").and_then(|given| server(&given)), self.text("mail.from"))
-        {
+        let mail = match (mail_server, mail_from) {
             (None, None) if login.is_none() => None,
             (Some((security, host, port)), Some(from)) => {
-                let console_url =
-                    console_url.ok_or("mail.server needs console.url, for the links in mail")?;
-                Some(MailSettings { security, host, port, from: from.to_owned(), login, console_url })
+                let console_url = url.ok_or("mail.server needs console.url, for the links in mail")?;
+                Some(MailSettings { security, host, port, from, login, console_url })
             }
             _ => return Err("mail needs both mail.server and mail.from"),
         };
-        Ok(SiteSettings {
-            name: self
-                .given("console.name")
-                .and_then(|given| name(&given))
-                .unwrap_or(SiteSettings::default().name),
-            logo: self.text("console.logo").map(PathBuf::from),
-            needs_approval: self.given("console.approval").and_then(|given| given.truth()).unwrap_or(false),
-            mail,
-        })
+        Ok(SiteSettings { name: name.unwrap_or(SiteSettings::default().name), logo, needs_approval, mail })
     }
 }
 

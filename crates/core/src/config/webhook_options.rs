@@ -1,6 +1,4 @@
 //! The options of a webhook, after the `#` of its URL.
-//!
-//! [`EventTarget`] is a public type whose fields cannot change. So it keeps them at the end of its query, each after a `#`.
 
 use std::time::Duration;
 
@@ -24,7 +22,7 @@ pub struct WebhookOptions {
 }
 
 impl WebhookOptions {
-    fn with(self, option: &str) -> Option<Self> {
+    pub(super) fn with(self, option: &str) -> Option<Self> {
         match option.split_once('=')? {
             ("timeout", text) => Some(Self {
                 timeout: Some(parse_duration(text).filter(|time| TIMEOUTS.contains(time))?),
@@ -42,29 +40,11 @@ impl WebhookOptions {
 impl EventTarget {
     /// Adds `timeout=…` or `parallel=…`.
     pub(super) fn set_webhook_option(&mut self, option: &str) -> Result<(), String> {
-        if self.kind != TargetKind::Webhook || WebhookOptions::default().with(option).is_none() {
-            let id = &self.id;
-            return Err(format!(
-                "{option:?} is not an option of the target {id}; a webhook can have timeout=1s to 1h, and parallel=1 to 250"
-            ));
-        }
-        self.query = format!("{}#{option}", self.query);
+        let id = &self.id;
+        self.webhook = self.webhook.with(option).filter(|_| self.kind == TargetKind::Webhook).ok_or_else(|| {
+            format!("{option:?} is not an option of the target {id}; a webhook can have timeout=1s to 1h, and parallel=1 to 250")
+        })?;
         Ok(())
-    }
-
-    #[doc(hidden)]
-    pub fn webhook_options(&self) -> WebhookOptions {
-        self.query
-            .split('#')
-            .skip(1)
-            .try_fold(WebhookOptions::default(), WebhookOptions::with)
-            .unwrap_or_default()
-    }
-
-    /// Returns the query without the options.
-    #[doc(hidden)]
-    pub fn url_query(&self) -> &str {
-        self.query.split('#').next().unwrap_or_default()
     }
 }
 

@@ -6,9 +6,9 @@ use super::*;
 fn the_options_of_a_webhook_are_not_part_of_its_query() {
     let target = EventTarget::parse("id", "http://host/?timeout=x#timeout=5m&format=aws&parallel=1").unwrap();
     let expected = WebhookOptions { timeout: Some(Duration::from_secs(300)), parallel: Some(1) };
-    assert_eq!((target.webhook_options(), target.url_query()), (expected, "timeout=x"));
+    assert_eq!((target.webhook, target.query.as_str()), (expected, "timeout=x"));
     let plain = EventTarget::parse("id", "http://host/?parallel=3").unwrap();
-    assert_eq!(plain.webhook_options(), WebhookOptions::default());
+    assert_eq!(plain.webhook, WebhookOptions::default());
 }
 
 #[test]

@@ -4,11 +4,7 @@ use std::net::Ipv4Addr;
 
 use super::Config;
 use super::given::Given;
-use super::loaded::Loaded;
 use crate::base::Version2Requests;
-
-/// Key of the setting for the CORS origins of the whole server. [`S3`] has no field for it.
-pub(super) const CORS_ORIGINS: &str = "s3.cors_origins";
 
 /// Region, domains and defaults of the S3 API.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -91,23 +87,20 @@ pub(super) fn apply_region(config: &mut Config, given: &Given) -> Option<()> {
     usable.then(|| config.s3.region = region.to_owned())
 }
 
-pub(super) fn check_cors_origins(_: &mut Config, given: &Given) -> Option<()> {
-    given.list().iter().all(|origin| is_origin_pattern(origin)).then_some(())
+pub(super) fn apply_cors_origins(config: &mut Config, given: &Given) -> Option<()> {
+    let origins = given.list().iter().filter(|origin| *origin != "off");
+    let origins = origins.map(|origin| origin.trim_end_matches('/').to_ascii_lowercase());
+    given
+        .list()
+        .iter()
+        .all(|origin| is_origin_pattern(origin))
+        .then(|| config.cors_origins = origins.collect())
 }
 
 /// Returns whether a text has only characters of origins, and at most one `*`.
 pub(super) fn is_origin_pattern(text: &str) -> bool {
     let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"*:/.-_+[]".contains(&byte);
     !text.is_empty() && text.bytes().all(is_allowed) && text.matches('*').count() <= 1
-}
-
-impl Loaded {
-    /// Returns the origins that may use buckets without CORS rules, in the form that browsers send.
-    #[doc(hidden)]
-    pub fn cors_origins(&self) -> Vec<String> {
-        let origins = self.texts(CORS_ORIGINS).iter().filter(|origin| *origin != "off");
-        origins.map(|origin| origin.trim_end_matches('/').to_ascii_lowercase()).collect()
-    }
 }
 
 pub(super) fn apply_domains(config: &mut Config, given: &Given) -> Option<()> {

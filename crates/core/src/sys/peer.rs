@@ -32,8 +32,6 @@ pub struct Peer {
     replied: Cell<Option<Instant>>,
     /// Id of the current request.
     request: Cell<u64>,
-    /// `User-Agent` of a request that can cause event notifications, with the id of the request.
-    user_agent: RefCell<(u64, String)>,
 }
 
 /// Makes a peer the [current](Peer::current) one until this value is dropped.
@@ -54,7 +52,6 @@ impl Peer {
             arrived: Cell::new(timer::now()),
             replied: Cell::new(None),
             request: Cell::new(0),
-            user_agent: RefCell::default(),
         })
     }
 
@@ -72,17 +69,6 @@ impl Peer {
     /// Returns the id of the current request.
     pub const fn request(&self) -> u64 {
         self.request.get()
-    }
-
-    /// Records the `User-Agent` of the current request.
-    pub fn set_user_agent(&self, text: String) {
-        self.user_agent.replace((self.request(), text));
-    }
-
-    /// Returns the `User-Agent` of the current request. It is empty if none was recorded.
-    pub fn user_agent(&self) -> String {
-        let (request, text) = &*self.user_agent.borrow();
-        if *request == self.request() { text.clone() } else { String::new() }
     }
 
     /// Records that the socket is about to be closed.

@@ -26,7 +26,7 @@ use super::provider;
 use super::verifier::DatabaseVerifier;
 use super::verifier::ServerVerifier;
 use super::verifier::TrustRule;
-use crate::config;
+use crate::config::OutgoingFiles;
 use crate::sys::disk::list_directory;
 
 /// Files in the settings `outgoing.*`. They apply to the whole process, like the CAs of the system.
@@ -52,9 +52,10 @@ pub struct ClientFiles {
 pub struct Connector(#[doc(hidden)] pub ClientTls);
 
 /// Returns the outgoing files. The first call decides: with the loaded settings, or else from the environment.
-fn outgoing_files(settings: Option<&config::Loaded>) -> &'static ClientFiles {
+fn outgoing_files(settings: Option<&OutgoingFiles>) -> &'static ClientFiles {
     OUTGOING_FILES.get_or_init(|| {
-        let [ca, certificate, key] = config::outgoing_paths(settings);
+        let OutgoingFiles { ca, certificate, key } =
+            settings.cloned().unwrap_or_else(OutgoingFiles::of_environment);
         ClientFiles { ca, certificate, key }
     })
 }
@@ -100,7 +101,7 @@ impl Connector {
 
     /// Makes these settings those of all outgoing connections. It must precede the first connection.
     #[doc(hidden)]
-    pub fn configure(settings: &config::Loaded) -> Result<Self, Error> {
+    pub fn configure(settings: &OutgoingFiles) -> Result<Self, Error> {
         outgoing_files(Some(settings));
         Self::outgoing()
     }

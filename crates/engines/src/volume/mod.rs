@@ -29,6 +29,7 @@ mod part_writer;
 mod placement;
 mod probe;
 mod quarantine;
+pub mod released;
 mod roster;
 mod space;
 mod sync_group;
@@ -185,12 +186,14 @@ impl Volume {
     }
 
     /// Writes a roster into a directory before it is formatted as a volume.
-    pub fn prepare(disk: &dyn Disk, root: &Path, roster: &Roster) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub fn prepare_directory(disk: &dyn Disk, root: &Path, roster: &Roster) -> Result<(), Error> {
         roster.write(disk, root)
     }
 
     /// Writes the volume's copy of the roster. Fails if the disk is missing or was replaced by another one.
-    pub fn write_roster(&self, roster: &Roster) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub fn store_roster(&self, roster: &Roster) -> Result<(), Error> {
         match self.is_there() {
             true => roster.write(self.disk.as_ref(), &self.root),
             false => Err(Error::new("write", &self.root, VolumeErrorKind::Missing)),

@@ -1,4 +1,4 @@
-//! The roster file: the volumes of a deployment, their paths and their states.
+//! The roster file: the volumes of a deployment, their paths, states and labels.
 //!
 //! Each volume has a copy. The copy with the highest revision is valid. A change is complete when a majority
 //! of the members have it. Revision 0 is written before the first start formats any volume, and means that
@@ -9,7 +9,10 @@ use std::path::PathBuf;
 
 use crate::base::DeploymentId;
 use crate::base::Timestamp;
+use crate::base::VolumeClass;
 use crate::base::VolumeId;
+use crate::base::VolumeLabel;
+use crate::base::VolumeRole;
 use crate::sys::disk::Disk;
 use crate::sys::disk::read_file;
 use crate::sys::disk::replace_file;
@@ -21,8 +24,8 @@ use super::VolumeErrorKind;
 pub(super) const NAME: &str = "holdall-roster.json";
 /// Name of the file while it is being written.
 pub(super) const NEW_NAME: &str = "holdall-roster.new";
-/// Newest format that this release reads and writes.
-const FORMAT: u16 = 1;
+/// Newest format that this release reads and writes. It adds the labels, and a roster without any has format 1.
+const FORMAT: u16 = 2;
 
 /// Maximum number of volumes that vote on metadata commits. Each of them has a replica of the metadata.
 pub const VOTERS_MAX: usize = 5;
@@ -81,18 +84,30 @@ pub struct RosterMember {
     pub place: VolumeId,
     /// Time when the volume was added.
     pub added: Timestamp,
+    /// Role and class. `None` if the roster never had them.
+    pub label: Option<VolumeLabel>,
 }
 
 impl RosterMember {
     /// Creates a member for a new volume, with points of its own.
     pub const fn new(volume: VolumeId, path: PathBuf, capacity_bytes: u64, added: Timestamp) -> Self {
         let state = VolumeState::Active;
-        Self { volume, path, state, metadata: false, capacity_bytes, place: volume, added }
+        Self { volume, path, state, metadata: false, capacity_bytes, place: volume, added, label: None }
     }
 
     /// Returns whether the volume was not removed.
     pub const fn belongs(&self) -> bool {
         !matches!(self.state, VolumeState::Removed)
+    }
+
+    /// Returns the kind of data that the volume stores.
+    pub fn role(&self) -> VolumeRole {
+        self.label.unwrap_or_default().role
+    }
+
+    /// Returns the kind of its disk, if the operator has named it.
+    pub fn class(&self) -> Option<VolumeClass> {
+        self.label?.class
     }
 }
 
@@ -136,6 +151,22 @@ struct MemberBody {
     capacity_bytes: u64,
     place: String,
     added_ms: u64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    role: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    class: Option<String>,
+}
+
+impl MemberBody {
+    /// Returns `None` for an unknown name.
+    fn label(&self) -> Option<Option<VolumeLabel>> {
+        let Some(role) = &self.role else { return Some(None) };
+        let class = match &self.class {
+            Some(class) => Some(VolumeClass::parse(class)?),
+            None => None,
+        };
+        Some(Some(VolumeLabel { role: VolumeRole::parse(role)?, class }))
+    }
 }
 
 impl Roster {
@@ -154,6 +185,18 @@ impl Roster {
     /// Returns the volumes that vote on metadata commits.
     pub fn voters(&self) -> impl Iterator<Item = &RosterMember> {
         self.belonging().filter(|member| member.metadata)
+    }
+
+    /// Returns the volumes that take new part files.
+    pub fn data_volumes(&self) -> impl Iterator<Item = &RosterMember> {
+        self.members
+            .iter()
+            .filter(|member| member.state == VolumeState::Active && member.role() != VolumeRole::Metadata)
+    }
+
+    /// Returns the role and the class of a volume.
+    pub fn label(&self, volume: VolumeId) -> VolumeLabel {
+        self.member(volume).and_then(|member| member.label).unwrap_or_default()
     }
 
     /// Returns a volume, which may have been removed.
@@ -178,7 +221,8 @@ impl Roster {
             |_| Error::new("write", &path, VolumeErrorKind::Corrupt("the roster cannot be written as JSON"));
         let roster = self.body();
         let crc32 = crc32(&roster).map_err(unwritable)?;
-        let document = Document { format: FORMAT, crc32, roster };
+        let format = if self.members.iter().any(|member| member.label.is_some()) { FORMAT } else { 1 };
+        let document = Document { format, crc32, roster };
         let text = serde_json::to_string_pretty(&document).map_err(unwritable)?;
         replace_file(disk, &path, text.as_bytes()).map_err(|error| Error::io("write", &path, error))
     }
@@ -212,6 +256,8 @@ impl Roster {
             capacity_bytes: member.capacity_bytes,
             place: member.place.to_string(),
             added_ms: member.added.as_millis(),
+            role: member.label.map(|label| label.role.name().to_owned()),
+            class: member.class().map(|class| class.name().to_owned()),
         };
         Body {
             deployment: self.deployment.to_string(),
@@ -224,6 +270,7 @@ impl Roster {
     fn from_body(body: Body) -> Option<Self> {
         let member = |member: MemberBody| {
             Some(RosterMember {
+                label: member.label()?,
                 volume: member.volume.parse().ok()?,
                 path: member.path.into(),
                 state: member.state,

@@ -78,9 +78,9 @@ fn damaged_rosters_and_newer_formats_are_refused() {
         }
         disk.corrupt(&path, |bytes| bytes[at] ^= 4);
     }
-    disk.corrupt(&path, |bytes| *bytes = b"{\"format\": 2, \"other\": []}".to_vec());
+    disk.corrupt(&path, |bytes| *bytes = b"{\"format\": 3, \"other\": []}".to_vec());
     let newer = Roster::read(&disk, Path::new(ROOT)).unwrap_err();
-    assert!(matches!(newer.kind(), VolumeErrorKind::Newer(2)), "{newer}");
+    assert!(matches!(newer.kind(), VolumeErrorKind::Newer(3)), "{newer}");
 }
 
 /// Released servers read this file, so its text never changes.

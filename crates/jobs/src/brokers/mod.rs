@@ -9,6 +9,7 @@ mod kafka;
 mod mqtt;
 mod nats;
 mod redis;
+mod released;
 pub mod webhook;
 mod webhook_pace;
 

@@ -96,7 +96,7 @@ impl Drop for PacedRequest<'_> {
 /// It contains characters that no URL can contain.
 pub fn url(target: &EventTarget) -> Result<Uri, String> {
     let scheme = if target.uses_tls { "https" } else { "http" };
-    let query = target.url_query();
+    let query = &target.query;
     let separator = if query.is_empty() { "" } else { "?" };
     let url = format!("{scheme}://{}/{}{separator}{query}", target.hosts.join(","), target.path);
     url.parse::<Uri>().map_err(|error| format!("{error}"))
@@ -123,7 +123,8 @@ impl Webhook {
     ///
     /// # Errors
     /// The URL is not valid, or TLS cannot be set up.
-    pub fn new(target: &EventTarget, client: &HttpClient) -> Result<Self, String> {
+    #[doc(hidden)]
+    pub fn of(target: &EventTarget, client: &HttpClient) -> Result<Self, String> {
         let (user, password) = (target.user.as_str(), target.password.as_str());
         let authorization = match (user.is_empty(), password.is_empty()) {
             (true, true) => None,
@@ -136,7 +137,7 @@ impl Webhook {
             url: url(target)?.to_string(),
             authorization: authorization.map(Secret::new),
             tls: client.tls()?,
-            pace: Mutex::new(WebhookPace::new(target.webhook_options())),
+            pace: Mutex::new(WebhookPace::new(target.webhook)),
             idle: Mutex::default(),
             reached: Arc::default(),
             pause: tokio::sync::RwLock::default(),

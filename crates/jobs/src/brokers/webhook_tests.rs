@@ -33,7 +33,7 @@ fn start() -> String {
 #[actix_rt::test]
 async fn a_reply_without_an_end_confirms_and_does_not_hold_up_the_next_message() {
     let target = EventTarget::parse("id", &format!("http://{}/hook", start())).unwrap();
-    let webhook = Webhook::new(&target, &HttpClient::default()).unwrap();
+    let webhook = Webhook::of(&target, &HttpClient::default()).unwrap();
     let message = |id: &str| Message {
         id: id.to_owned(),
         key: "bucket/key".to_owned(),

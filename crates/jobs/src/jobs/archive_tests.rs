@@ -51,7 +51,7 @@ async fn the_job_has_failed_until_the_next_attempt_succeeds() {
     let bucket = fixture.bucket("bucket").await;
     let new = NewObject { storage_class: "GLACIER".to_owned(), ..NewObject::default() };
     let staged = fixture.stage(&body(1, LARGE)).await;
-    fixture.store.objects().put(&bucket, &name("key"), new, staged, always).await.unwrap();
+    fixture.store.objects().put_object(&bucket, &name("key"), new, staged, always).await.unwrap();
     let mut job = ArchiveJob::new(Arc::clone(&fixture.store), Arc::new(SystemClock));
     let control = JobControl::new("archive", 0, Arc::default(), Arc::new(SystemClock));
     for attempt in 0..3 {

@@ -25,6 +25,7 @@ mod recheck;
 mod reclaim;
 mod recode;
 mod registry;
+pub mod released;
 mod repair;
 mod replication;
 mod report_writer;

@@ -156,7 +156,8 @@ impl ReportWriter {
             // The body has no expected digests and no length limit, so other errors do not occur.
             Err(_) => return Ok(ReportOutcome::Refused),
         };
-        let put = self.store.objects().put(&target, &key, new, staged, |_| Ok::<_, Infallible>(())).await;
+        let put =
+            self.store.objects().put_object(&target, &key, new, staged, |_| Ok::<_, Infallible>(())).await;
         match put {
             Ok(_) => Ok(ReportOutcome::Written),
             Err(UpdateError::NoSuchBucket | UpdateError::OverQuota | UpdateError::CannotReplicate(_)) => {

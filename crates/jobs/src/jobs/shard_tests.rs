@@ -181,7 +181,7 @@ async fn a_transition_moves_shards_to_the_other_class() {
             fixture
                 .store
                 .objects()
-                .update(&bucket, &name(key), &object, &ChangeOrigin::Server)
+                .update_object(&bucket, &name(key), &object, &ChangeOrigin::Server)
                 .await
                 .unwrap()
         );

@@ -59,7 +59,8 @@ fn purpose(id: &str) -> String {
 impl Service {
     /// Sets the check of the URLs of new event targets.
     #[must_use]
-    pub fn checking_event_targets(self, check: CheckEventTarget) -> Self {
+    #[doc(hidden)]
+    pub fn with_event_target_check(self, check: CheckEventTarget) -> Self {
         Self { check_event_target: check, ..self }
     }
 
@@ -74,7 +75,10 @@ impl Service {
     ///
     /// # Errors
     /// The store failed.
-    pub async fn added_event_targets(&self) -> Result<Vec<Result<EventTarget, String>>, store::Error> {
+    #[doc(hidden)]
+    pub async fn event_targets_of_administrators(
+        &self,
+    ) -> Result<Vec<Result<EventTarget, String>>, store::Error> {
         Ok(self.read_event_targets().await?.into_iter().map(|added| added.definition).collect())
     }
 

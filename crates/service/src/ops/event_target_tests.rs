@@ -37,12 +37,12 @@ fn server(fixture: &Fixture) -> Service {
         encryption: Default::default(),
         event_targets: vec![EventTarget { setting: Some("events.targets".to_owned()), ..fixed }],
     };
-    let service = Service::new(Arc::clone(&fixture.store), &machine, root, settings);
+    let service = Service::with_settings(Arc::clone(&fixture.store), &machine, root, settings);
     let check = |target: &EventTarget| match target.parameter("maxlen") {
         Some(_) => Err("maxlen is not a number".to_owned()),
         None => Ok(()),
     };
-    service.checking_event_targets(Box::new(check))
+    service.with_event_target_check(Box::new(check))
 }
 
 async fn put(service: &Service, id: &str, url: &str) -> Result<PutEventTargetOutcome, Error> {
@@ -54,7 +54,7 @@ async fn remove(service: &Service, id: &str, force: bool) -> Result<(), Error> {
 }
 
 async fn hosts(service: &Service) -> Vec<String> {
-    let targets = service.added_event_targets().await.unwrap();
+    let targets = service.event_targets_of_administrators().await.unwrap();
     targets.into_iter().flat_map(|target| target.unwrap().hosts).collect()
 }
 

@@ -10,7 +10,6 @@ use crate::store::ChangeOrigin;
 use crate::store::Object;
 use crate::store::ObjectRead;
 use crate::store::has_event_rules;
-use crate::sys::peer::Peer;
 
 /// Maximum number of characters of a header that an event repeats.
 const HEADER_MAX: usize = 512;
@@ -22,23 +21,18 @@ fn header(request: &dyn RequestValues, name: &str) -> Option<String> {
 impl OperationContext<'_> {
     /// Returns the origin of changes that this request makes.
     pub(super) fn cause(&self) -> ChangeOrigin {
-        self.note_user_agent(self.context.request);
+        let has_events =
+            self.buckets.borrow().iter().any(|bucket| has_event_rules(&bucket.record).unwrap_or(false));
         ChangeOrigin::Request {
             operation: self.operation_request.operation,
             identity: self.context.identity.clone(),
             address: self.context.source_ip,
             id: self.context.request_id,
             original: self.original.clone(),
-        }
-    }
-
-    /// Records the `User-Agent` for the events of this request. The origin of a change is a public type without a field for it, so
-    /// the store gets it from the connection.
-    pub(crate) fn note_user_agent(&self, request: &dyn RequestValues) {
-        if self.buckets.borrow().iter().any(|bucket| has_event_rules(&bucket.record).unwrap_or(false))
-            && let (Some(peer), Some(text)) = (Peer::current(), header(request, "user-agent"))
-        {
-            peer.set_user_agent(text);
+            user_agent: has_events
+                .then(|| header(self.context.request, "user-agent"))
+                .flatten()
+                .map(Into::into),
         }
     }
 

@@ -29,6 +29,7 @@ pub mod object;
 pub mod old_server;
 mod original;
 pub mod quota;
+pub mod released;
 mod request_buckets;
 pub mod server_info;
 pub mod setup;
@@ -143,7 +144,13 @@ pub struct OperationContext<'a> {
 
 impl Service {
     /// Creates the service. It contacts no other servers until it gets a [fetcher](Self::fetching).
-    pub fn new(store: Arc<Store>, machine: &Machine, root: RootCredentials, settings: Settings) -> Self {
+    #[doc(hidden)]
+    pub fn with_settings(
+        store: Arc<Store>,
+        machine: &Machine,
+        root: RootCredentials,
+        settings: Settings,
+    ) -> Self {
         let (clock, entropy) = (Arc::clone(&machine.clock), Arc::clone(&machine.entropy));
         let new_key_service = || LocalKeyService::new(&root.master_key, Arc::clone(&entropy));
         let (local_key_service, key_service) = (new_key_service(), Arc::new(new_key_service()));

@@ -29,7 +29,7 @@ async fn a_row_newer_than_the_newest_commit_is_authorized_once() {
         encryption: Default::default(),
         event_targets: Vec::new(),
     };
-    let service = Service::new(Arc::clone(&fixture.store), &machine, root, settings);
+    let service = Service::with_settings(Arc::clone(&fixture.store), &machine, root, settings);
     let context = service.operator("ListBuckets", None);
     let operation_request =
         OperationRequest { operation: Operation::ListBuckets, bucket: None, key: None, source: None };

@@ -77,7 +77,14 @@ impl TaskSender {
 
     fn cause(&self, operation: Operation) -> ChangeOrigin {
         let (identity, address) = (self.identity.clone(), self.address);
-        ChangeOrigin::Request { operation, identity, address, id: self.request, original: None }
+        ChangeOrigin::Request {
+            operation,
+            identity,
+            address,
+            id: self.request,
+            original: None,
+            user_agent: None,
+        }
     }
 }
 
@@ -330,7 +337,7 @@ impl TaskStep<'_> {
             Some(_) if !item.replaces => Err(false),
             _ => Ok(()),
         };
-        match self.store.objects().copy(source, &self.target, to, new, check).await {
+        match self.store.objects().copy_object(source, &self.target, to, new, check).await {
             Ok(CopyOutcome::Done(_)) | Err(UpdateError::Refused(true)) => Ok(()),
             Err(UpdateError::Store(error)) => Err(error.into()),
             _ => Err(UpdateError::Refused(())),
@@ -342,6 +349,6 @@ impl TaskStep<'_> {
         let check = |current: Option<&ObjectHead>| {
             if current.is_none_or(|head| *head == object.record.head) { Ok(()) } else { Err(()) }
         };
-        self.store.objects().delete(&self.source, key, deleted_by, check).await.map(drop)
+        self.store.objects().delete_object(&self.source, key, deleted_by, check).await.map(drop)
     }
 }

@@ -200,13 +200,13 @@ impl<F: FnMut(LostItem)> LostKeyPass<'_, F> {
         let cause = ChangeOrigin::Server;
         // Without a marker, clients would get an older version in its place.
         if row.family() == ColumnFamily::Current {
-            objects.delete::<Error>(&bucket, &key, (&bucket.record.owner, &cause), |_| Ok(())).await?;
+            objects.delete_object::<Error>(&bucket, &key, (&bucket.record.owner, &cause), |_| Ok(())).await?;
         }
         let is_lost = |found: &Object| {
             found.record.body.encryption.as_deref().is_some_and(Encryption::needs_master_key)
         };
         if objects.version(bucket.record.id, &key, id).await?.as_ref().is_some_and(is_lost) {
-            objects.delete_version::<Error>(&bucket, &key, id, &cause, |_| Ok(())).await?;
+            objects.delete_object_version::<Error>(&bucket, &key, id, &cause, |_| Ok(())).await?;
         }
         let mut entries = trash
             .scan(keys::trash::entries_of(bucket.record.id, key.as_str()), None, usize::MAX >> 1)

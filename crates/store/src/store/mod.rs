@@ -48,6 +48,7 @@ pub mod migration;
 mod objects;
 mod reconcile;
 pub mod recovery;
+pub mod released;
 mod remote;
 pub mod restore;
 mod rules;
@@ -397,14 +398,16 @@ impl Store {
 impl Store {
     /// Joins metadata and volumes, which are open already and belong to the same deployment. Volumes of the
     /// deployment that are absent now can join later.
-    pub fn new(
+    #[doc(hidden)]
+    pub fn on_volumes(
         meta: Arc<MetadataStore>,
         volumes: impl Into<DiscoveredVolumes>,
         machine: Machine,
         settings: Settings,
     ) -> Result<Self, Error> {
-        let discovered = volumes.into();
-        check_deployment(&meta, &discovered)?;
+        let mut discovered = volumes.into();
+        volumes::deployment::check_deployment(&meta, &discovered)?;
+        let has_new_labels = volumes::membership::adopt_labels_of_row(&mut discovered.roster, &meta)?;
         let upload_buffers = Arc::new(UploadBuffers::new(settings.upload_memory_bytes));
         let (buffers, metrics) = (Arc::clone(&upload_buffers), Arc::clone(&machine.metrics));
         let metadata = LocalMetadata::new(Arc::clone(&meta), settings.threads);
@@ -413,6 +416,9 @@ impl Store {
         let local_volumes = Arc::new(local_volumes);
         let membership_service =
             MembershipService::start(discovered, (Arc::clone(&local_volumes), meta), machine.clone())?;
+        if has_new_labels {
+            membership_service.record_labels();
+        }
         let engines = Engines {
             metadata: MetadataEngine::Local(metadata),
             parts: PartEngine::Local(Arc::clone(&local_volumes)),
@@ -564,33 +570,6 @@ impl Store {
     /// Returns the server access log records that are not written yet.
     pub const fn access_logs(&self) -> &Arc<AccessLogs> {
         &self.access_logs
-    }
-}
-
-/// Checks that metadata and volumes belong to the same deployment, and binds new metadata to it. New metadata
-/// is refused if the volumes contain blobs, because the sweep would treat every blob as an orphan.
-fn check_deployment(meta: &MetadataStore, discovered: &DiscoveredVolumes) -> Result<(), Error> {
-    let deployment = discovered.roster.deployment;
-    if discovered.present.is_empty() {
-        return Err(Error::unavailable("there is no volume"));
-    }
-    if discovered.present.iter().any(|volume| volume.deployment() != deployment) {
-        return Err(Error::unavailable("the volumes belong to different deployments"));
-    }
-    match meta.deployment()? {
-        Some(bound) if bound == deployment => Ok(()),
-        Some(_) => Err(Error::unavailable("metadata and volumes belong to different deployments")),
-        None => {
-            for volume in &discovered.present {
-                let blobs = volume.list(None, 1).map_err(|error| Error::unavailable(error.to_string()))?;
-                if !blobs.is_empty() {
-                    return Err(Error::unavailable(
-                        "the metadata is empty but the volumes contain blobs: was the metadata lost?",
-                    ));
-                }
-            }
-            meta.bind(deployment).map_err(|error| Error::unavailable(error.to_string()))
-        }
     }
 }
 

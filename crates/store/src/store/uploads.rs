@@ -253,8 +253,9 @@ impl<'a> UploadTable<'a> {
     }
 
     /// Creates an object from an upload. `plan` gets the upload with all its parts and chooses those of the
-    /// object. `check` gets the current object, as in [`super::ObjectIndex::put`].
-    pub async fn complete<R>(
+    /// object. `check` gets the current object, as in [`super::ObjectIndex::put_object`].
+    #[doc(hidden)]
+    pub async fn complete_upload<R>(
         self,
         bucket: &Bucket,
         (key, id): (&ObjectKey, &UploadId),

@@ -127,14 +127,14 @@ pub enum LdapTls {
 }
 
 /// A search below several entries.
-#[derive(Clone)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct LdapSearch {
     pub(crate) bases: Vec<Dn>,
     pub filter: SearchFilter,
 }
 
 /// Settings of the directory.
-#[derive(Clone)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct LdapSettings {
     /// Hosts and ports.
     pub servers: Vec<(String, u16)>,

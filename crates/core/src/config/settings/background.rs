@@ -73,12 +73,12 @@ pub(super) const BACKGROUND: &[Setting] = &[
         ..PLAIN
     },
     Setting {
-        key: crate::config::archive::REMOTE_STORAGE_CLASS,
+        key: "archive.remote_storage_class",
         variable: "HOLDALL_ARCHIVE_REMOTE_STORAGE_CLASS",
         meaning: "Storage class of the objects in the archive bucket",
         default: "none: the default of that bucket",
         allowed: "a class that can be read at once, such as STANDARD_IA or GLACIER_IR; not GLACIER or DEEP_ARCHIVE",
-        apply: crate::config::archive::check_remote_storage_class,
+        apply: crate::config::archive::apply_remote_storage_class,
         ..PLAIN
     },
     Setting {
@@ -253,12 +253,12 @@ pub(super) const BACKGROUND: &[Setting] = &[
         ..PLAIN
     },
     Setting {
-        key: crate::config::recovery::AUDIT_DELETES,
+        key: "audit.deletes",
         variable: "HOLDALL_AUDIT_DELETES",
         meaning: "Count each permanent delete of an object or a version as a change for the audit log",
         default: "false",
         allowed: "true or false",
-        apply: crate::config::recovery::check_audit_deletes,
+        apply: crate::config::recovery::apply_audit_deletes,
         ..PLAIN
     },
     Setting {
@@ -311,7 +311,7 @@ pub(super) const BACKGROUND: &[Setting] = &[
         default: "",
         allowed: "up to 1,000 names, such as backups or assets:download",
         many: true,
-        apply: crate::config::default_buckets::check,
+        apply: crate::config::default_buckets::apply,
         ..PLAIN
     },
 ];

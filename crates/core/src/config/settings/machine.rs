@@ -45,13 +45,13 @@ pub(super) const MACHINE: &[Setting] = &[
         ..PLAIN
     },
     Setting {
-        key: crate::config::listen::ADDRESS_FILE,
+        key: "listen.address_file",
         variable: "HOLDALL_ADDRESS_FILE",
         meaning: "File into which the server writes the URLs of S3 and the admin listener; commands with the variable find the server there",
         default: "none",
         allowed: "the path of a file",
         is_path: true,
-        apply: crate::config::outgoing::check_path,
+        apply: |config, given| given.path().map(|path| config.address_file = Some(path)),
         ..PLAIN
     },
     Setting {
@@ -115,7 +115,7 @@ pub(super) const MACHINE: &[Setting] = &[
         default: "none",
         allowed: "the path of a directory",
         is_path: true,
-        apply: crate::config::outgoing::check_path,
+        apply: |_, given| given.path().map(drop),
         ..PLAIN
     },
     Setting {
@@ -160,42 +160,42 @@ pub(super) const MACHINE: &[Setting] = &[
         ..PLAIN
     },
     Setting {
-        key: crate::config::layout::PARITY,
+        key: "storage.parity",
         variable: "HOLDALL_PARITY",
         flag: Some("--parity"),
         meaning: "Number of parity shards of each large part, which is the number of volumes that may fail; 0 keeps whole copies",
         default: "0",
         allowed: "a number from 0 to 4, less than the number of volumes",
-        apply: crate::config::layout::check_parity,
+        apply: crate::config::layout::apply_parity,
         ..PLAIN
     },
     Setting {
-        key: crate::config::layout::COMPRESSION,
+        key: "storage.compression",
         variable: "HOLDALL_COMPRESSION",
         flag: Some("--compression"),
         meaning: "Compression of new objects in buckets without a setting of their own",
         default: "off",
         allowed: "off or zstd",
-        apply: crate::config::layout::check_compression,
+        apply: crate::config::layout::apply_compression,
         ..PLAIN
     },
     Setting {
-        key: crate::config::recovery::TRASH,
+        key: "storage.trash",
         variable: "HOLDALL_TRASH",
         meaning: "Time for which buckets without a setting of their own keep deleted and overwritten objects",
         default: "off",
         allowed: "off, or 1s to 3650d",
-        apply: crate::config::recovery::check_trash,
+        apply: crate::config::recovery::apply_trash,
         ..PLAIN
     },
     Setting {
-        key: crate::config::layout::HDD_CLASSES,
+        key: "storage.hdd_classes",
         variable: "HOLDALL_HDD_CLASSES",
         meaning: "Storage classes whose objects are stored on the volumes of the class hdd",
         default: crate::config::layout::HDD_CLASSES_DEFAULT,
         allowed: "storage classes of S3",
         many: true,
-        apply: crate::config::layout::check_hdd_classes,
+        apply: crate::config::layout::apply_hdd_classes,
         ..PLAIN
     },
     Setting {
@@ -269,7 +269,7 @@ pub(super) const MACHINE: &[Setting] = &[
         allowed: "up to 31 entries such as second=postgresql://holdall@db2/holdall, with different names of up to 32 lowercase letters, digits and hyphens, but not first",
         many: true,
         is_secret: true,
-        apply: crate::config::databases::check,
+        apply: crate::config::databases::apply,
         ..PLAIN
     },
     Setting {

@@ -69,13 +69,13 @@ pub(super) const SERVICE: &[Setting] = &[
         ..PLAIN
     },
     Setting {
-        key: crate::config::wire::CORS_ORIGINS,
+        key: "s3.cors_origins",
         variable: "HOLDALL_CORS_ORIGINS",
         meaning: "Origins whose web pages may send requests for buckets without CORS rules",
         default: "off",
         allowed: "origins with at most one * each, such as https://*.example.com, or off",
         many: true,
-        apply: crate::config::wire::check_cors_origins,
+        apply: crate::config::wire::apply_cors_origins,
         ..PLAIN
     },
     Setting {

@@ -22,21 +22,8 @@ pub struct BlobLocation {
 
 impl Record for BlobLocation {}
 
-/// Labels of all volumes that have one.
+/// Labels of all volumes that had one in formats 9 to 13. Since then, the roster has them.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct VolumeLabels(pub Vec<(VolumeId, VolumeLabel)>);
 
 impl Record for VolumeLabels {}
-
-impl VolumeLabels {
-    /// Returns the label of a volume.
-    pub fn get(&self, volume: VolumeId) -> VolumeLabel {
-        self.0.iter().find(|(id, _)| *id == volume).map(|(_, label)| *label).unwrap_or_default()
-    }
-
-    /// Replaces the label of a volume.
-    pub fn set(&mut self, volume: VolumeId, label: VolumeLabel) {
-        self.0.retain(|(id, _)| *id != volume);
-        self.0.extend((label != VolumeLabel::default()).then_some((volume, label)));
-    }
-}

@@ -114,10 +114,10 @@ impl admin::AdminBackend for ServerControl {
     fn event_targets(&self) -> BackendFuture<'_, Vec<wire::EventTarget>> {
         Box::pin(async {
             let (store, service) = (self.store()?, self.identities()?);
-            let added = service.added_event_targets().await?;
-            self.event_targets.update(added);
+            let added = service.event_targets_of_administrators().await?;
+            self.event_targets.replace_added(added);
             let mut targets = Vec::new();
-            for status in self.event_targets.status() {
+            for status in self.event_targets.statuses() {
                 let target = event_target_document(&store, status).await;
                 targets.push(target?);
             }

@@ -127,7 +127,7 @@ impl Server {
             entropy: Arc::new(seeded()),
             metrics: Arc::new(Metrics::new().unwrap()),
         };
-        let service = Service::new(store, &machine, root, settings);
+        let service = Service::with_settings(store, &machine, root, settings);
         let verifier = Verifier::new(Settings::default());
         let domains = ["S3.example.com".to_owned()];
         let metrics = Arc::new(Metrics::new().unwrap());

@@ -32,9 +32,9 @@ fn the_lease_of_a_target_is_renewed_while_a_message_is_sent() {
         let (arn, is_sending) = (definition.arn(), Rc::new(Cell::new(false)));
         let got = Rc::clone(&is_sending);
         let connect: Connect = Box::new(move |_| Ok(Box::new(Stuck(Rc::clone(&got)))));
-        let targets = Arc::new(EventTargets::new(&[definition]));
+        let targets = Arc::new(EventTargets::of_settings(&[definition]));
         let read_targets: ReadEventTargets = Box::new(|| Box::pin(async { Ok(Vec::new()) }));
-        let mut job = EventDeliveryJob::new(Arc::clone(first), targets, read_targets, connect);
+        let mut job = EventDeliveryJob::with_clients(Arc::clone(first), targets, read_targets, connect);
         first.job_state().send_test_event(&arn).await.unwrap();
         job.step(&JobControl::new("job", 0, Arc::default(), Arc::new(SystemClock))).await.unwrap();
         until(|| is_sending.get()).await;

@@ -55,7 +55,7 @@ pub use status::EventTargets;
 /// Creates the client of a target. It connects when it sends the first message.
 pub type Connect = Box<dyn Fn(&EventTarget) -> Result<Box<dyn EventSender>, String>>;
 
-/// Reads the targets that administrators have added: [`EventTargets::update`].
+/// Reads the targets that administrators have added: [`EventTargets::replace_added`].
 pub type ReadEventTargets = Box<dyn Fn() -> ReadEventTargetsFuture>;
 
 /// Result of [`ReadEventTargets`].
@@ -83,7 +83,8 @@ pub struct EventDeliveryJob {
 
 impl EventDeliveryJob {
     /// Creates the job.
-    pub fn new(
+    #[doc(hidden)]
+    pub fn with_clients(
         store: Arc<Store>,
         targets: Arc<EventTargets>,
         read_targets: ReadEventTargets,
@@ -106,7 +107,7 @@ impl EventDeliveryJob {
             self.has_old_events = false;
         }
         self.store.job_state().write_read_events().await?;
-        self.targets.update((self.read_targets)().await?);
+        self.targets.replace_added((self.read_targets)().await?);
         self.save_lost_reads().await?;
         self.tasks.beat();
         let targets = self.targets.all();
@@ -151,7 +152,7 @@ impl EventDeliveryJob {
         }
         let (mut figures, mut refused) = (Vec::new(), Vec::new());
         // In shared mode, the server that delivers to a target reports it.
-        for status in self.targets.status().into_iter().filter(|status| !status.is_elsewhere) {
+        for status in self.targets.statuses().into_iter().filter(|status| !status.is_elsewhere) {
             let (target, delivery) = (status.definition.arn(), status.delivery);
             let (waiting, oldest) = self.store.job_state().waiting_events(&status.definition.arns()).await?;
             self.store.job_state().save_event_delivery(&target, &delivery).await?;

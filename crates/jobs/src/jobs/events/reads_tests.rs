@@ -1,8 +1,11 @@
 //! Events of reads, which wait in memory and are written in one commit.
 
 use super::*;
+use crate::s3::event::EventType;
+use crate::s3::event_match::EventName;
 use crate::s3::name::BucketName;
 use crate::store::ChangeOrigin;
+use crate::store::ObjectRead;
 use crate::sys::clock::SystemClock;
 
 /// Reads an object this often, in a bucket with a rule for reads.
@@ -14,11 +17,12 @@ async fn read(fixture: &Fixture, times: usize) {
     let bucket = fixture.configure(&bucket, |row| row.configure(&rule)).await;
     fixture.put(&bucket, "key", b"x").await;
     let object = fixture.object(&bucket, "key").await.unwrap().record;
+    let read = ObjectRead { name: EventName::Typed(EventType::Get), range: None, length: None };
     for _ in 0..times {
-        let noted = fixture.store.job_state().note_read(
+        let noted = fixture.store.job_state().note_object_read(
             (&bucket.record, "key"),
-            false,
-            ChangeOrigin::default,
+            &read,
+            &ChangeOrigin::Server,
             &object,
         );
         noted.unwrap();

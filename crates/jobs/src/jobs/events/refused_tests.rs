@@ -64,7 +64,7 @@ fn more_refused_events_than_fit_into_memory_block_nothing_and_arrive_in_order() 
         put(&fixture, &["bad-7"]).await;
         let targets = Arc::clone(&job.targets);
         run_until(&mut job, async || {
-            keys(&one).len() >= 1262 && targets.status()[0].delivery.last_error.is_none()
+            keys(&one).len() >= 1262 && targets.statuses()[0].delivery.last_error.is_none()
         })
         .await;
         let got = one.got.borrow().clone();

@@ -36,7 +36,12 @@ async fn fixture(keys: std::ops::Range<u32>) -> Fixture {
 fn job(fixture: &Fixture, clock: Arc<dyn Clock>, waiting_max: usize) -> EventRetentionJob {
     let target = EventTarget::parse("q", &format!("http://localhost/#arn={QUEUE}")).unwrap();
     let limits = EventLimits { keep: DAY, waiting_max };
-    EventRetentionJob::new(Arc::clone(&fixture.store), clock, Arc::new(EventTargets::new(&[target])), limits)
+    EventRetentionJob::new(
+        Arc::clone(&fixture.store),
+        clock,
+        Arc::new(EventTargets::of_settings(&[target])),
+        limits,
+    )
 }
 
 async fn waiting(fixture: &Fixture) -> Vec<String> {
@@ -89,7 +94,7 @@ async fn old_events_stay_for_a_day_after_their_target_has_gone() {
         limits,
     );
     for expected in [3, 3, 0] {
-        targets.update(Vec::new());
+        targets.replace_added(Vec::new());
         job.advance().await.unwrap();
         assert_eq!(waiting(&fixture).await.len(), expected);
         clock.set(clock.now().plus(DAY * 2 / 3));

@@ -60,14 +60,16 @@ pub struct EventTargetStatus {
 
 impl EventTargets {
     /// Creates the list of targets that the settings define.
-    pub fn new(definitions: &[EventTarget]) -> Self {
+    #[doc(hidden)]
+    pub fn of_settings(definitions: &[EventTarget]) -> Self {
         let of_settings = definitions.iter().cloned().map(Target::new).collect();
         Self { of_settings, added: RwLock::default() }
     }
 
     /// Replaces the targets that administrators have added. An error is the reason why one of them cannot be used. Targets with the
     /// same definition as before stay. Those of the settings win.
-    pub fn update(&self, definitions: Vec<Result<EventTarget, String>>) {
+    #[doc(hidden)]
+    pub fn replace_added(&self, definitions: Vec<Result<EventTarget, String>>) {
         let of_settings: Vec<String> =
             self.of_settings.iter().flat_map(|target| target.definition.arns()).collect();
         let mut added = self.added.write();
@@ -93,7 +95,8 @@ impl EventTargets {
     }
 
     /// Returns the status of all targets.
-    pub fn status(&self) -> Vec<EventTargetStatus> {
+    #[doc(hidden)]
+    pub fn statuses(&self) -> Vec<EventTargetStatus> {
         self.all().iter().map(|target| target.status()).collect()
     }
 

@@ -13,8 +13,8 @@ fn arns(targets: &EventTargets) -> Vec<String> {
 #[test]
 fn the_settings_win_over_added_targets() {
     let shared = "arn:aws:sqs:us-east-1:000000000000:q";
-    let targets = EventTargets::new(&[target("a", &format!("http://one/#arn={shared}"))]);
-    targets.update(vec![
+    let targets = EventTargets::of_settings(&[target("a", &format!("http://one/#arn={shared}"))]);
+    targets.replace_added(vec![
         Ok(target("a", "http://two/")),
         Ok(target("b", &format!("http://two/#arn={shared}&arn=arn:aws:sqs:us-east-1:000000000000:r"))),
         Err("damaged".to_owned()),
@@ -27,10 +27,10 @@ fn the_settings_win_over_added_targets() {
 
 #[test]
 fn an_unchanged_target_stays_the_same() {
-    let targets = EventTargets::new(&[]);
-    targets.update(vec![Ok(target("a", "http://one/")), Ok(target("b", "http://one/"))]);
+    let targets = EventTargets::of_settings(&[]);
+    targets.replace_added(vec![Ok(target("a", "http://one/")), Ok(target("b", "http://one/"))]);
     let before = targets.all();
-    targets.update(vec![Ok(target("a", "http://one/")), Ok(target("b", "http://two/"))]);
+    targets.replace_added(vec![Ok(target("a", "http://one/")), Ok(target("b", "http://two/"))]);
     let after = targets.all();
     assert!(Arc::ptr_eq(&before[0], &after[0]) && !Arc::ptr_eq(&before[1], &after[1]));
 }
@@ -38,8 +38,8 @@ fn an_unchanged_target_stays_the_same() {
 /// Events without a target are dropped early.
 #[test]
 fn any_arn_can_have_a_target_until_the_added_ones_are_known() {
-    let targets = EventTargets::new(&[target("a", "http://one/")]);
+    let targets = EventTargets::of_settings(&[target("a", "http://one/")]);
     assert!(targets.contains("arn:minio:sqs::b:webhook"));
-    targets.update(Vec::new());
+    targets.replace_added(Vec::new());
     assert!(targets.contains("arn:minio:sqs::a:webhook") && !targets.contains("arn:minio:sqs::b:webhook"));
 }

@@ -93,9 +93,9 @@ fn with_targets(test: impl AsyncFnOnce(Fixture, [Rc<Target>; 2], EventDeliveryJo
             Ok(Box::new(Sender(Rc::clone(&senders[usize::from(target.id == "two")]))))
         });
         let definitions = ["one", "two"].map(|id| EventTarget::parse(id, "http://localhost/").unwrap());
-        let job = EventDeliveryJob::new(
+        let job = EventDeliveryJob::with_clients(
             Arc::clone(&fixture.store),
-            Arc::new(EventTargets::new(&definitions)),
+            Arc::new(EventTargets::of_settings(&definitions)),
             Box::new(|| Box::pin(async { Ok(Vec::new()) })),
             connect,
         );
@@ -140,7 +140,7 @@ fn each_target_gets_every_event_in_the_order_of_its_object() {
         let is_done = |status: &EventTargetStatus| {
             status.delivery.delivered == 40 && status.delivery.last_error.is_none()
         };
-        until(|| job.targets.status().iter().all(is_done)).await;
+        until(|| job.targets.statuses().iter().all(is_done)).await;
     });
 }
 
@@ -152,11 +152,11 @@ fn a_target_that_is_away_delays_no_other_and_gets_its_events_later() {
         put(&fixture, &["a", "b"]).await;
         job.step(&control).await.unwrap();
         until(|| keys(&two) == ["bucket/a", "bucket/b"]).await;
-        until(|| job.targets.status()[0].delivery.last_error.as_deref() == Some("away")).await;
+        until(|| job.targets.statuses()[0].delivery.last_error.as_deref() == Some("away")).await;
         assert_eq!(keys(&one), [""; 0]);
         one.is_away.replace(false);
         until(|| keys(&one).len() == 2).await;
-        until(|| job.targets.status()[0].delivery.last_error.is_none()).await;
+        until(|| job.targets.statuses()[0].delivery.last_error.is_none()).await;
     });
 }
 
@@ -183,7 +183,7 @@ fn a_refused_event_is_not_forgotten_if_its_wait_ends_while_others_are_sent() {
         one.slow.replace(Some("bucket/slow".to_owned()));
         put(&fixture, &["bad"]).await;
         job.step(&control).await.unwrap();
-        until(|| job.targets.status()[0].delivery.last_error.is_some()).await;
+        until(|| job.targets.statuses()[0].delivery.last_error.is_some()).await;
         one.refuses.borrow_mut().clear();
         put(&fixture, &["slow"]).await;
         until(|| keys(&one).len() == 2).await;
@@ -211,8 +211,8 @@ fn added_targets_are_served_replaced_and_ended_while_the_job_runs() {
             let urls = urls.borrow().clone();
             Box::pin(async move { Ok(urls.iter().map(|url| EventTarget::parse("one", url)).collect()) })
         });
-        let (store, targets) = (Arc::clone(&fixture.store), Arc::new(EventTargets::new(&[])));
-        let mut job = EventDeliveryJob::new(store, targets, read_targets, connect);
+        let (store, targets) = (Arc::clone(&fixture.store), Arc::new(EventTargets::of_settings(&[])));
+        let mut job = EventDeliveryJob::with_clients(store, targets, read_targets, connect);
         let got = |host: &str| clients.borrow().get(host).map(|client| keys(client)).unwrap_or_default();
         let arn = EventTarget::parse("one", "http://first/").unwrap().arn();
         put(&fixture, &["a"]).await;
@@ -229,6 +229,6 @@ fn added_targets_are_served_replaced_and_ended_while_the_job_runs() {
         assert!(!got("first").contains(&"bucket/b".to_owned()));
         added.replace(Vec::new());
         job.advance().await.unwrap();
-        assert!(!job.tasks.contains(&arn) && job.targets.status().is_empty());
+        assert!(!job.tasks.contains(&arn) && job.targets.statuses().is_empty());
     });
 }

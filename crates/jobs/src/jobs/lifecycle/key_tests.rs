@@ -34,7 +34,7 @@ async fn filled(fixture: &Fixture, actions: &str) -> Arc<Bucket> {
         fixture.put(&bucket, key, b"x").await;
     }
     let (key, by) = (ObjectKey::new("old/deleted").unwrap(), ("owner", &ChangeOrigin::Server));
-    fixture.store.objects().delete::<()>(&bucket, &key, by, |_| Ok(())).await.unwrap();
+    fixture.store.objects().delete_object::<()>(&bucket, &key, by, |_| Ok(())).await.unwrap();
     bucket
 }
 
@@ -82,7 +82,7 @@ async fn the_delete_marker_stays_as_long_as_a_version_is_locked() {
     let id = oldest.into_head_of("old/deleted").unwrap().version;
     let mut held = objects.version(bucket.record.id, &key, id).await.unwrap().unwrap();
     held.record.body.legal_hold = Some(true);
-    assert!(objects.update(&bucket, &key, &held, &ChangeOrigin::Server).await.unwrap());
+    assert!(objects.update_object(&bucket, &key, &held, &ChangeOrigin::Server).await.unwrap());
     assert_eq!(after_days(&fixture, &bucket, 3).await[1], (2, true));
 }
 

@@ -307,12 +307,12 @@ impl LifecycleJob {
                     false => Err(SkipReason::Changed),
                 };
                 let by = (bucket.record.owner.as_str(), &ChangeOrigin::Server);
-                store.objects().delete(bucket, key, by, is_unchanged).await
+                store.objects().delete_object(bucket, key, by, is_unchanged).await
             }
             VersionState::DeleteMarker { .. } => {
                 store
                     .objects()
-                    .delete_version(bucket, key, head.version, &ChangeOrigin::Server, |_| Ok(()))
+                    .delete_object_version(bucket, key, head.version, &ChangeOrigin::Server, |_| Ok(()))
                     .await
             }
             VersionState::Noncurrent { .. } => {
@@ -321,7 +321,7 @@ impl LifecycleJob {
                 // delete marker. Then `delete_noncurrent` keeps it.
                 store
                     .objects()
-                    .delete_noncurrent(bucket, key, head.version, &ChangeOrigin::Server, is_unlocked)
+                    .delete_noncurrent_version(bucket, key, head.version, &ChangeOrigin::Server, is_unlocked)
                     .await
             }
         };
@@ -343,7 +343,7 @@ impl LifecycleJob {
         }
         let is_unlocked = |object: Option<&records::Object>| check_expirable(object, read, now);
         let deleted =
-            objects.delete_version(bucket, key, read.head.version, &ChangeOrigin::Server, is_unlocked);
+            objects.delete_object_version(bucket, key, read.head.version, &ChangeOrigin::Server, is_unlocked);
         expiration_outcome(deleted.await)
     }
 
@@ -355,7 +355,12 @@ impl LifecycleJob {
         class: &str,
     ) -> Result<(), Error> {
         class.clone_into(&mut object.record.head.storage_class);
-        match self.store.objects().update(&bucket_rules.bucket, key, &object, &ChangeOrigin::Server).await {
+        match self
+            .store
+            .objects()
+            .update_object(&bucket_rules.bucket, key, &object, &ChangeOrigin::Server)
+            .await
+        {
             Err(UpdateError::Store(error)) => Err(error),
             _ => Ok(()),
         }

@@ -108,7 +108,9 @@ async fn noncurrent_versions_are_deleted_except_the_newest_and_the_locked() {
     let mut locked = fixture.store.objects().get(bucket.record.id, &key).await.unwrap().unwrap();
     let until = SystemClock.now().plus(Duration::from_secs(600));
     locked.record.body.retention = Some(Retention { mode: RetentionMode::Governance, until });
-    assert!(fixture.store.objects().update(&bucket, &key, &locked, &ChangeOrigin::Server).await.unwrap());
+    assert!(
+        fixture.store.objects().update_object(&bucket, &key, &locked, &ChangeOrigin::Server).await.unwrap()
+    );
     for number in 0..4 {
         fixture.put(&bucket, "old/k", &[number]).await;
     }

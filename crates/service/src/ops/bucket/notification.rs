@@ -28,7 +28,7 @@ async fn check_targets(service: &Service, notifications: &Notifications) -> Resu
     if local().all(|rule| is_in(&known, rule)) {
         return Ok(());
     }
-    let added = service.added_event_targets().await?;
+    let added = service.event_targets_of_administrators().await?;
     known.extend(added.iter().flatten().flat_map(EventTarget::arns));
     let Some(rule) = local().find(|rule| !is_in(&known, rule)) else { return Ok(()) };
     let targets = if known.is_empty() { "none".to_owned() } else { known.join(", ") };

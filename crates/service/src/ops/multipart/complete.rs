@@ -88,13 +88,13 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
     };
     let upload = (&target.key, &id);
     let (uploads, cause) = (call.store().uploads(), call.cause());
-    let mut result = uploads.complete(&bucket, upload, &cause, plan, check_current).await;
+    let mut result = uploads.complete_upload(&bucket, upload, &cause, plan, check_current).await;
     // Another completion may have ended the upload after this one read it, and taken its parts or created the object that the
     // conditions exclude. Then both get the same reply.
     if matches!(result, Err(UpdateError::Refused(_) | UpdateError::OverQuota))
         && uploads.get(bucket.record.id, &target.key, &id).await?.is_none()
     {
-        result = uploads.complete(&bucket, upload, &cause, plan, check_current).await;
+        result = uploads.complete_upload(&bucket, upload, &cause, plan, check_current).await;
     }
     let (done, is_repeated) = match result? {
         CompleteOutcome::Done(done) => (done, false),

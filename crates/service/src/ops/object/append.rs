@@ -79,7 +79,7 @@ pub async fn run(
     let check_current =
         |current: Option<&_>| check_write_conditions(&input.conditions, &input.key, current, None);
     let append_at = (&input.key, offset);
-    match call.store().objects().append(&bucket, append_at, new, staged, check_current).await? {
+    match call.store().objects().append_object(&bucket, append_at, new, staged, check_current).await? {
         AppendOutcome::Done(CommittedObject { etag, modified, size, checksum, version, encryption }) => {
             let expiration = call.expiration(&bucket, &input.key, (size, modified), &tags)?;
             let encryption = EncryptionInfo::of(encryption.as_deref(), requested.customer_key());

@@ -280,7 +280,7 @@ async fn copy_by_reference(
     let check_current = |current: Option<&_>| {
         check_write_conditions(&input.conditions, &input.key, current, elsewhere.as_ref())
     };
-    Ok(call.store().objects().copy(source, bucket, &input.key, new, check_current).await?)
+    Ok(call.store().objects().copy_object(source, bucket, &input.key, new, check_current).await?)
 }
 
 async fn copy_content(
@@ -320,5 +320,5 @@ pub(super) async fn write(
     let check_current = |current: Option<&_>| {
         check_write_conditions(&input.conditions, &input.key, current, elsewhere.as_ref())
     };
-    Ok(call.store().objects().put(bucket, &input.key, new, staged, check_current).await?)
+    Ok(call.store().objects().put_object(bucket, &input.key, new, staged, check_current).await?)
 }

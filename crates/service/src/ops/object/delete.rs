@@ -49,11 +49,11 @@ pub(super) async fn delete_object(
         let cause = call.cause();
         let deleted_by = (call.authorized.canonical_id(), &cause);
         if let Some(original) = cause.original() {
-            let marker = store.objects().put_replicated_marker::<Error>(bucket, key, deleted_by, original);
+            let marker = store.objects().put_replica_marker::<Error>(bucket, key, deleted_by, original);
             // Copies are rare, and their future would enlarge that of every request.
             return Ok(Box::pin(marker).await?);
         }
-        let outcome = store.objects().delete(bucket, key, deleted_by, check_current).await?;
+        let outcome = store.objects().delete_object(bucket, key, deleted_by, check_current).await?;
         if is_unnoticed(bucket, &outcome, elsewhere.is_some())? {
             Box::pin(call.note_nothing_removed(bucket, &input.name)).await?;
         }
@@ -71,7 +71,7 @@ pub(super) async fn delete_object(
         check_write_conditions(&conditions, key, head, elsewhere.as_ref())?;
         current.map_or(Ok(()), |current| check_deletable(current, now, may_bypass))
     };
-    let delete = store.objects().delete_version(bucket, key, version, &cause, check_current);
+    let delete = store.objects().delete_object_version(bucket, key, version, &cause, check_current);
     let outcome = Box::pin(delete).await?;
     if is_unnoticed(bucket, &outcome, elsewhere.is_some())? {
         Box::pin(call.note_nothing_removed(bucket, &input.name)).await?;

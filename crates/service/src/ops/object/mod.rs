@@ -392,7 +392,12 @@ impl OperationContext<'_> {
             change(&bucket, &mut updated).await?;
             if !self.cause().changes(&object.record, &updated.record) {
                 self.store().confirm_unchanged(Some(bucket.record.id)).await?;
-            } else if !self.store().objects().update(&bucket, &name.key, &updated, &self.cause()).await? {
+            } else if !self
+                .store()
+                .objects()
+                .update_object(&bucket, &name.key, &updated, &self.cause())
+                .await?
+            {
                 continue;
             }
             return public_version(&bucket, object.record.head.version);

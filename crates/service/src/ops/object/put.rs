@@ -73,7 +73,8 @@ pub async fn run(
     let check_current = |current: Option<&_>| {
         check_write_conditions(&input.conditions, &input.key, current, elsewhere.as_ref())
     };
-    let committed = call.store().objects().put(&bucket, &input.key, new, staged, check_current).await?;
+    let committed =
+        call.store().objects().put_object(&bucket, &input.key, new, staged, check_current).await?;
     let CommittedObject { etag, modified, size, checksum, version, encryption } = committed;
     let encryption = EncryptionInfo::of(encryption.as_deref(), requested.customer_key());
     let expiration = call.expiration(&bucket, &input.key, (size, modified), &tags)?;

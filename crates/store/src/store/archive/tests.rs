@@ -87,7 +87,7 @@ impl RemoteStorage for Memory {
 async fn put(fixture: &Fixture, bucket: &Bucket, key: &str, content: &[u8]) {
     let new = NewObject { storage_class: "GLACIER".to_owned(), ..NewObject::default() };
     let staged = fixture.stage(content).await;
-    fixture.store.objects().put(bucket, &name(key), new, staged, always).await.unwrap();
+    fixture.store.objects().put_object(bucket, &name(key), new, staged, always).await.unwrap();
 }
 
 /// Runs all tasks that are due, and frees everything that is no longer referenced.
@@ -112,7 +112,12 @@ async fn ask_for_restoration(fixture: &Fixture, bucket: &Bucket, key: &str, days
     let mut object = fixture.object(bucket, key).await.unwrap();
     object.record.body.archived.as_mut().unwrap().restoration = Some(Restoration::Asked(days));
     assert!(
-        fixture.store.objects().update(bucket, &name(key), &object, &ChangeOrigin::Server).await.unwrap()
+        fixture
+            .store
+            .objects()
+            .update_object(bucket, &name(key), &object, &ChangeOrigin::Server)
+            .await
+            .unwrap()
     );
 }
 
@@ -241,7 +246,12 @@ async fn a_restored_object_is_on_the_volumes_until_it_expires() {
     let mut object = fixture.object(&bucket, "key").await.unwrap();
     object.record.head.storage_class = "GLACIER".to_owned();
     assert!(
-        fixture.store.objects().update(&bucket, &name("key"), &object, &ChangeOrigin::Server).await.unwrap()
+        fixture
+            .store
+            .objects()
+            .update_object(&bucket, &name("key"), &object, &ChangeOrigin::Server)
+            .await
+            .unwrap()
     );
     settle(&fixture).await;
     assert_eq!(fixture.files().len(), 0);
@@ -275,7 +285,8 @@ async fn archiving_one_copy_keeps_the_content_of_the_others() {
     let source = fixture.object(&bucket, "stays").await.unwrap();
     for key in ["one", "two"] {
         let new = NewObject { storage_class: "GLACIER".to_owned(), ..NewObject::default() };
-        let copied = fixture.store.objects().copy(&source, &bucket, &name(key), new, always).await.unwrap();
+        let copied =
+            fixture.store.objects().copy_object(&source, &bucket, &name(key), new, always).await.unwrap();
         assert!(matches!(copied, CopyOutcome::Done(_)));
     }
     settle(&fixture).await;
@@ -313,7 +324,7 @@ async fn metadata_can_change_while_an_object_is_archived() {
             fixture
                 .store
                 .objects()
-                .update(&bucket, &name("key"), &object, &ChangeOrigin::Server)
+                .update_object(&bucket, &name("key"), &object, &ChangeOrigin::Server)
                 .await
                 .unwrap()
         );

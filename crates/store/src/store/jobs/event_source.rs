@@ -19,7 +19,6 @@ use crate::store::ChangeOrigin;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::listens_until;
-use crate::sys::peer::Peer;
 
 /// Data of an event that all its targets get.
 pub(super) struct EventSource<'a> {
@@ -85,8 +84,8 @@ impl Store {
 
 fn details(source: &EventSource<'_>, found: RuleMatch<'_>) -> EventDetails {
     let (caller, user_agent) = match (source.cause, source.name.kind()) {
-        (ChangeOrigin::Request { identity, .. }, _) => {
-            (Some(caller_name(identity)), Peer::current().map(|peer| peer.user_agent()).unwrap_or_default())
+        (ChangeOrigin::Request { identity, user_agent, .. }, _) => {
+            (Some(caller_name(identity)), user_agent.as_deref().unwrap_or_default().to_owned())
         }
         // Programs for MinIO recognize the work of lifecycle rules by these words.
         (_, EventType::Expire | EventType::ExpireByDeleteMarker) => {

@@ -11,7 +11,6 @@ use serde::Deserialize;
 use serde::Serialize;
 
 use super::event_source::EventSource;
-use super::event_source::has_event_rules;
 use crate::base::Identity;
 use crate::base::RequestId;
 use crate::base::Timestamp;
@@ -91,6 +90,8 @@ pub enum ChangeOrigin {
         id: RequestId,
         /// The original, if the request copies a version of another server.
         original: Option<Box<Original>>,
+        /// `User-Agent` of the request, if its bucket has notification rules.
+        user_agent: Option<Box<str>>,
     },
 }
 
@@ -282,26 +283,6 @@ impl<'a> JobState<'a> {
 
     /// Records that a client has read an object, if a notification rule asks for it. The event waits in memory for a moment, so reads
     /// cause few commits, and a crash can lose it.
-    pub fn note_read(
-        self,
-        (bucket, key): (&records::Bucket, &str),
-        is_head: bool,
-        cause: impl FnOnce() -> ChangeOrigin,
-        object: &records::Object,
-    ) -> Result<(), Error> {
-        if !has_event_rules(bucket)? {
-            return Ok(());
-        }
-        let name = EventName::Typed(if is_head { EventType::Head } else { EventType::Get });
-        self.note_object_read(
-            (bucket, key),
-            &ObjectRead { name, range: None, length: None },
-            &cause(),
-            object,
-        )
-    }
-
-    /// Like [`Self::note_read`], for any kind of read.
     #[doc(hidden)]
     pub fn note_object_read(
         self,

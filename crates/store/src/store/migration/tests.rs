@@ -261,7 +261,7 @@ fn parts_come_back_to_the_volumes_of_their_storage_class() {
         let bucket = old.bucket("bucket").await;
         let cold = NewObject { storage_class: "GLACIER".to_owned(), ..NewObject::default() };
         let staged = old.stage(&body(1, LARGE)).await;
-        old.store.objects().put(&bucket, &name("key"), cold, staged, always).await.unwrap();
+        old.store.objects().put_object(&bucket, &name("key"), cold, staged, always).await.unwrap();
         old.store.migrate(engines.target()).await.unwrap();
         finish(&mut Migration::default(), &old, async |_| {}).await;
 
@@ -301,7 +301,7 @@ fn clients_that_write_faster_than_the_copy_are_slowed_down() {
                 // After the switch to the new engines, the old store refuses even the body.
                 let Ok(staged) = old.try_stage(&body).await else { break };
                 let (key_name, object) = (name(&key), NewObject::default());
-                match old.store.objects().put(&bucket, &key_name, object, staged, always).await {
+                match old.store.objects().put_object(&bucket, &key_name, object, staged, always).await {
                     Ok(_) => drop(contents.insert(key, body)),
                     Err(_) => refused += 1,
                 }
@@ -462,7 +462,8 @@ fn a_deployment_moves_back_while_clients_write() {
                 let (key, body) = (format!("new{}", written % 20), body(written, 50));
                 let staged = shared.stage(&body).await;
                 let object = (name(&key), NewObject::default());
-                let put = shared.store.objects().put(&bucket, &object.0, object.1, staged, always).await;
+                let put =
+                    shared.store.objects().put_object(&bucket, &object.0, object.1, staged, always).await;
                 if put.is_ok() {
                     contents.insert(key, body);
                     written += 1;

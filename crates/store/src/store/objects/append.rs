@@ -49,7 +49,8 @@ impl<'a> ObjectIndex<'a> {
     /// Appends `staged` to the current object of `key`, which must be `offset` bytes long. If there is no
     /// object, one is created with the metadata in `new`. The bytes are encrypted as `new` describes. `check`
     /// gets the current object and can refuse.
-    pub async fn append<R>(
+    #[doc(hidden)]
+    pub async fn append_object<R>(
         self,
         bucket: &Bucket,
         (key, offset): (&ObjectKey, u64),

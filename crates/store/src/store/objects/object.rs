@@ -141,7 +141,8 @@ impl<'a> ObjectIndex<'a> {
     /// Makes `staged` the current object of `key`. `check` gets the current object and can refuse. After a
     /// conflict, it is called again with the new state. So the commit only happens on a state that has passed
     /// the check.
-    pub fn put<R>(
+    #[doc(hidden)]
+    pub fn put_object<R>(
         self,
         bucket: &Bucket,
         key: &ObjectKey,
@@ -190,7 +191,8 @@ impl<'a> ObjectIndex<'a> {
 
     /// Replaces the metadata of a version; its content stays the same. Returns `false` if the version has
     /// changed since it was read: nothing was written, and the caller must read it again.
-    pub async fn update(
+    #[doc(hidden)]
+    pub async fn update_object(
         self,
         bucket: &Bucket,
         key: &ObjectKey,
@@ -260,7 +262,8 @@ impl<'a> ObjectIndex<'a> {
     /// Makes the content of `source` the current object of `key` as well. Blobs are shared and not copied, so
     /// this takes the same time at any size. Inline bodies are written again. The source must not be
     /// archived.
-    pub async fn copy<R>(
+    #[doc(hidden)]
+    pub async fn copy_object<R>(
         self,
         source: &Object,
         bucket: &Bucket,

@@ -23,7 +23,7 @@ use crate::store::commit::versioned_transaction;
 use crate::store::folder_marks;
 use crate::store::sharing::is_folder;
 
-/// Input of [`ObjectIndex::rename`].
+/// Input of [`ObjectIndex::rename_object`].
 #[derive(Debug, Clone, Copy)]
 pub struct RenameInput<'a> {
     /// Bucket of both keys.
@@ -45,7 +45,8 @@ pub struct RenameInput<'a> {
 impl<'a> ObjectIndex<'a> {
     /// Renames an object without writing its blobs again. `check` gets the current object of the new key and
     /// can refuse. The links and shares of the object end.
-    pub async fn rename<R>(
+    #[doc(hidden)]
+    pub async fn rename_object<R>(
         self,
         input: RenameInput<'_>,
         check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
@@ -53,7 +54,7 @@ impl<'a> ObjectIndex<'a> {
         self.rename_shared(input, false, check).await
     }
 
-    /// Like [`Self::rename`]. With `keeps_shares`, the links and shares of a file follow it.
+    /// Like [`Self::rename_object`]. With `keeps_shares`, the links and shares of a file follow it.
     #[doc(hidden)]
     pub async fn rename_shared<R>(
         self,

@@ -235,7 +235,8 @@ impl ObjectIndex<'_> {
     }
 
     /// Creates a delete marker that another server has created.
-    pub async fn put_replicated_marker<R>(
+    #[doc(hidden)]
+    pub async fn put_replica_marker<R>(
         self,
         bucket: &Bucket,
         key: &ObjectKey,

@@ -340,7 +340,8 @@ impl<'a> ObjectIndex<'a> {
 
     /// Deletes the current object of a key. Without versioning it is deleted permanently, otherwise a delete
     /// marker of `owner` becomes the latest version. `check` gets the current object and can refuse.
-    pub async fn delete<R>(
+    #[doc(hidden)]
+    pub async fn delete_object<R>(
         self,
         bucket: &Bucket,
         key: &ObjectKey,
@@ -394,7 +395,8 @@ impl<'a> ObjectIndex<'a> {
 
     /// Deletes a version permanently. If it is the latest version, the newest noncurrent version becomes the
     /// latest. `check` gets the version, or `None` if it does not exist, and can refuse.
-    pub async fn delete_version<R>(
+    #[doc(hidden)]
+    pub async fn delete_object_version<R>(
         self,
         bucket: &Bucket,
         key: &ObjectKey,
@@ -406,7 +408,8 @@ impl<'a> ObjectIndex<'a> {
     }
 
     /// Deletes a version permanently, but only if it is not the latest version.
-    pub async fn delete_noncurrent<R>(
+    #[doc(hidden)]
+    pub async fn delete_noncurrent_version<R>(
         self,
         bucket: &Bucket,
         key: &ObjectKey,

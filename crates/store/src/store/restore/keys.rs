@@ -399,5 +399,12 @@ fn check_archived(action: &RestoreAction, target: BucketId) -> Result<(), Recove
 /// Returns the origin of the changes of a restore. Events and replication treat them as requests of the root user.
 fn cause(operation: Operation) -> ChangeOrigin {
     let identity = Identity::Authenticated(Arc::new(Caller::main_root("")));
-    ChangeOrigin::Request { operation, identity, address: None, id: RequestId(0), original: None }
+    ChangeOrigin::Request {
+        operation,
+        identity,
+        address: None,
+        id: RequestId(0),
+        original: None,
+        user_agent: None,
+    }
 }

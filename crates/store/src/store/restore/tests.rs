@@ -75,7 +75,7 @@ async fn visible(fixture: &Fixture, bucket: &Bucket) -> Visible {
 async fn delete_version(fixture: &Fixture, bucket: &Bucket, key: &str, id: VersionId) {
     let (objects, key) = (fixture.store.objects(), name(key));
     objects
-        .delete_version(bucket, &key, id, &ChangeOrigin::Server, |_| Ok::<_, Infallible>(()))
+        .delete_object_version(bucket, &key, id, &ChangeOrigin::Server, |_| Ok::<_, Infallible>(()))
         .await
         .unwrap();
 }
@@ -144,7 +144,7 @@ async fn a_restore_neither_weakens_nor_extends_a_later_lock() {
             fixture
                 .store
                 .objects()
-                .update(&bucket, &name("key"), &locked, &ChangeOrigin::Server)
+                .update_object(&bucket, &name("key"), &locked, &ChangeOrigin::Server)
                 .await
                 .unwrap()
         );

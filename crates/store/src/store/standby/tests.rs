@@ -43,7 +43,7 @@ async fn only_a_forced_promotion_lets_a_retired_site_or_an_incomplete_standby_wr
         let deleted = fixture
             .store
             .objects()
-            .delete(&bucket, &key, ("owner", &ChangeOrigin::Server), |_| Ok::<_, Infallible>(()))
+            .delete_object(&bucket, &key, ("owner", &ChangeOrigin::Server), |_| Ok::<_, Infallible>(()))
             .await;
         assert!(deleted.is_err());
         assert!(fixture.store.promote(false).await.is_err());

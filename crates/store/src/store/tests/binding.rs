@@ -97,13 +97,13 @@ pub(super) async fn bucket(store: &Store) -> Arc<Bucket> {
 
 pub(super) async fn put(store: &Store, bucket: &Bucket, key: &str, length: usize) {
     let staged = stage(store, &body(1, length)).await;
-    store.objects().put(bucket, &name(key), NewObject::default(), staged, always).await.unwrap();
+    store.objects().put_object(bucket, &name(key), NewObject::default(), staged, always).await.unwrap();
 }
 
 pub(super) async fn delete(store: &Store, bucket: &Bucket, key: &str) {
     store
         .objects()
-        .delete(bucket, &name(key), ("owner", &crate::store::ChangeOrigin::Server), always)
+        .delete_object(bucket, &name(key), ("owner", &crate::store::ChangeOrigin::Server), always)
         .await
         .unwrap();
 }
@@ -211,7 +211,10 @@ fn a_forgotten_server_acknowledges_nothing_after_an_adoption_and_a_longer_hold_s
         unbound(copy.connect(), parts).adopt_engines("s3://parts", None).await.unwrap();
         let staged = stage(&idle, &body(1, 10)).await;
         assert!(
-            idle.objects().put(bucket, &name("lost"), NewObject::default(), staged, always).await.is_err()
+            idle.objects()
+                .put_object(bucket, &name("lost"), NewObject::default(), staged, always)
+                .await
+                .is_err()
         );
         assert!(live.engine_health().await.unwrap().database.failure.unwrap().contains("is a copy"));
         let restored = start(copy, parts).await.unwrap();

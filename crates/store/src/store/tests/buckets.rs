@@ -48,16 +48,17 @@ async fn writes_to_a_deleted_bucket_are_refused() {
     // A new bucket with the same name is another bucket.
     fixture.bucket("bucket").await;
     let staged = fixture.stage(b"late").await;
-    let put = fixture.store.objects().put(&old, &name("key"), NewObject::default(), staged, always).await;
+    let put =
+        fixture.store.objects().put_object(&old, &name("key"), NewObject::default(), staged, always).await;
     assert!(matches!(put, Err(UpdateError::NoSuchBucket)));
     let copied =
-        fixture.store.objects().copy(&object, &old, &name("key"), NewObject::default(), always).await;
+        fixture.store.objects().copy_object(&object, &old, &name("key"), NewObject::default(), always).await;
     assert!(matches!(copied, Err(UpdateError::NoSuchBucket)));
     assert_eq!(fixture.part(&old, "up", &id, 1, b"late").await, PutPartOutcome::NoSuchUpload);
     let completed = fixture
         .store
         .uploads()
-        .complete(&old, (&name("up"), &id), &ChangeOrigin::Server, everything, always)
+        .complete_upload(&old, (&name("up"), &id), &ChangeOrigin::Server, everything, always)
         .await;
     assert!(matches!(completed, Err(UpdateError::NoSuchBucket)));
     assert_eq!(fixture.usage(&old).await, (0, 0));

@@ -88,7 +88,11 @@ impl Fixture {
 
     async fn put_from(&self, bucket: &Bucket, key: &str, source: &mut dyn ByteSource) {
         let staged = self.store.blobs().stage(source, plan(ExpectedDigests::default())).await.unwrap();
-        self.store.objects().put(bucket, &name(key), NewObject::default(), staged, always).await.unwrap();
+        self.store
+            .objects()
+            .put_object(bucket, &name(key), NewObject::default(), staged, always)
+            .await
+            .unwrap();
     }
 
     /// Registers so many downloads that each gets the smallest chunks.

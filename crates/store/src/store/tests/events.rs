@@ -19,6 +19,7 @@ fn asked(operation: Operation) -> ChangeOrigin {
         address: None,
         id: RequestId(7),
         original: None,
+        user_agent: None,
     }
 }
 
@@ -55,7 +56,7 @@ async fn told(fixture: &Fixture) -> Vec<(&'static str, String)> {
 
 async fn put(fixture: &Fixture, bucket: &Bucket, key: &str, cause: ChangeOrigin) {
     let (staged, new) = (fixture.stage(b"body").await, NewObject { cause, ..NewObject::default() });
-    fixture.store.objects().put(bucket, &name(key), new, staged, always).await.unwrap();
+    fixture.store.objects().put_object(bucket, &name(key), new, staged, always).await.unwrap();
 }
 
 /// Changes objects in every possible way.
@@ -66,14 +67,20 @@ async fn change_everything(fixture: &Fixture, bucket: &Bucket) {
     put(fixture, bucket, "in/a.txt", asked(Operation::PostObject)).await;
     let mut object = fixture.object(bucket, "in/a.txt").await.unwrap();
     object.record.body.tags = vec![("a".into(), "b".into())];
-    assert!(store.objects().update(bucket, &a, &object, &asked(Operation::PutObjectTagging)).await.unwrap());
+    assert!(
+        store
+            .objects()
+            .update_object(bucket, &a, &object, &asked(Operation::PutObjectTagging))
+            .await
+            .unwrap()
+    );
     let object = fixture.object(bucket, "in/a.txt").await.unwrap();
     // S3 has no event for a legal hold.
     let held = asked(Operation::PutObjectLegalHold);
-    assert!(store.objects().update(bucket, &a, &object, &held).await.unwrap());
+    assert!(store.objects().update_object(bucket, &a, &object, &held).await.unwrap());
     let object = fixture.object(bucket, "in/a.txt").await.unwrap();
     let new = NewObject { cause: asked(Operation::CopyObject), ..NewObject::default() };
-    store.objects().copy(&object, bucket, &b, new, always).await.unwrap();
+    store.objects().copy_object(&object, bucket, &b, new, always).await.unwrap();
     let renamed = RenameInput {
         bucket,
         from: &a,
@@ -83,12 +90,20 @@ async fn change_everything(fixture: &Fixture, bucket: &Bucket) {
         owner: "owner",
         cause: &asked(Operation::RenameObject),
     };
-    store.objects().rename(renamed, always).await.unwrap();
+    store.objects().rename_object(renamed, always).await.unwrap();
     let id = fixture.begin(bucket, "in/d.txt").await;
     fixture.part(bucket, "in/d.txt", &id, 1, b"part").await;
     let completed = asked(Operation::CompleteMultipartUpload);
-    store.uploads().complete(bucket, (&name("in/d.txt"), &id), &completed, everything, always).await.unwrap();
-    store.objects().delete(bucket, &b, ("owner", &asked(Operation::DeleteObject)), always).await.unwrap();
+    store
+        .uploads()
+        .complete_upload(bucket, (&name("in/d.txt"), &id), &completed, everything, always)
+        .await
+        .unwrap();
+    store
+        .objects()
+        .delete_object(bucket, &b, ("owner", &asked(Operation::DeleteObject)), always)
+        .await
+        .unwrap();
     // A delete without a request, as by a lifecycle rule.
     assert!(fixture.delete(bucket, "in/c.txt").await);
 }
@@ -144,7 +159,7 @@ async fn events_contain_the_change_and_the_version() {
     fixture
         .store
         .objects()
-        .delete_version(&bucket, &key, put.version.unwrap(), &removed, always)
+        .delete_object_version(&bucket, &key, put.version.unwrap(), &removed, always)
         .await
         .unwrap();
     let [written, gone] = events(&fixture).await.try_into().unwrap();

@@ -385,7 +385,7 @@ async fn the_number_of_copies_follows_the_number_of_volumes() {
     let machine = Machine { clock: Arc::new(SystemClock), entropy: Arc::new(seeded()), metrics };
     let out_after = std::time::Duration::ZERO;
     let found = DiscoveredVolumes { is_fixed: false, out_after, ..DiscoveredVolumes::from(volumes.clone()) };
-    let store = Arc::new(Store::new(meta.clone(), found, machine, settings(3)).unwrap());
+    let store = Arc::new(Store::on_volumes(meta.clone(), found, machine, settings(3)).unwrap());
     let fixture = Fixture { store, volumes, meta, directory, replicas: 3 };
     for number in 1..5 {
         assert_eq!(fixture.store.local_volumes.members().replicas(), number.min(3));
@@ -412,7 +412,7 @@ async fn a_drain_that_leaves_fewer_copies_is_refused_without_force() {
     let metrics = Arc::new(Metrics::new().unwrap());
     let machine = Machine { clock: Arc::new(SystemClock), entropy: Arc::new(seeded()), metrics };
     let found = DiscoveredVolumes { is_fixed: false, ..DiscoveredVolumes::from(volumes.clone()) };
-    let store = Arc::new(Store::new(meta.clone(), found, machine, settings(3)).unwrap());
+    let store = Arc::new(Store::on_volumes(meta.clone(), found, machine, settings(3)).unwrap());
     let fixture = Fixture { store, volumes, meta, directory, replicas: 3 };
     let ids = fixture.store.volumes().ids();
     let copies = || fixture.store.local_volumes.members().replicas();

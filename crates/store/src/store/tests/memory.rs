@@ -81,7 +81,12 @@ async fn an_upload_continues_after_it_has_returned_its_buffer() {
     let staged = fixture.store.blobs().stage(&mut source, plan(ExpectedDigests::default())).await.unwrap();
     drop(held);
     assert_eq!(staged.size, 700_123);
-    fixture.store.objects().put(&bucket, &name("key"), NewObject::default(), staged, always).await.unwrap();
+    fixture
+        .store
+        .objects()
+        .put_object(&bucket, &name("key"), NewObject::default(), staged, always)
+        .await
+        .unwrap();
     assert!(fixture.get(&bucket, "key").await.unwrap() == sent);
 }
 

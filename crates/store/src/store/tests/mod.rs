@@ -6,6 +6,7 @@ mod buckets;
 pub(super) mod compression;
 mod events;
 mod faults;
+mod labels;
 mod listing;
 mod membership;
 mod memory;

@@ -96,8 +96,11 @@ async fn an_object_of_many_parts_survives_copy_overwrite_and_delete() {
     assert!(matches!(fixture.complete(&bucket, "key", &id).await, CompleteOutcome::Done(_)));
     let source = fixture.object(&bucket, "key").await.unwrap();
     assert_eq!(source.record.body.layout.parts_count(), Some(count));
-    let copied =
-        fixture.store.objects().copy(&source, &bucket, &name("copy"), NewObject::default(), always).await;
+    let copied = fixture
+        .store
+        .objects()
+        .copy_object(&source, &bucket, &name("copy"), NewObject::default(), always)
+        .await;
     assert!(matches!(copied.unwrap(), CopyOutcome::Done(_)));
     fixture.put(&bucket, "key", b"short").await;
     fixture.reclaim_all().await;

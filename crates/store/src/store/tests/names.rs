@@ -26,7 +26,7 @@ async fn rename(
     fixture
         .store
         .objects()
-        .rename(rename_input(bucket, (&name(from), &source), (&name(to), None)), check_absent)
+        .rename_object(rename_input(bucket, (&name(from), &source), (&name(to), None)), check_absent)
         .await
 }
 
@@ -73,7 +73,12 @@ async fn appends_extend_an_object_at_its_end() {
     let append = async |offset: usize, bytes: &[u8]| {
         let staged = fixture.stage(bytes).await;
         let place = (&name("log"), offset as u64);
-        fixture.store.objects().append(&bucket, place, NewObject::default(), staged, always).await.unwrap()
+        fixture
+            .store
+            .objects()
+            .append_object(&bucket, place, NewObject::default(), staged, always)
+            .await
+            .unwrap()
     };
     let mut whole = Vec::new();
     // More parts than fit into a row.
@@ -103,7 +108,12 @@ async fn one_of_many_concurrent_appends_succeeds_at_each_offset() {
         async move {
             let staged = fixture.stage(&[number; 10]).await;
             let place = (&name("log"), 0);
-            fixture.store.objects().append(bucket, place, NewObject::default(), staged, always).await.unwrap()
+            fixture
+                .store
+                .objects()
+                .append_object(bucket, place, NewObject::default(), staged, always)
+                .await
+                .unwrap()
         }
     });
     let ended = futures_util::future::join_all(appends).await;
@@ -125,7 +135,7 @@ async fn a_rename_with_versioning_creates_a_new_version() {
     let rename = async |to: &str| {
         let (from, to) = (name("a"), name(to));
         let input = rename_input(&bucket, (&from, &source), (&to, Some(retention)));
-        fixture.store.objects().rename(input, always).await
+        fixture.store.objects().rename_object(input, always).await
     };
     timer::sleep(std::time::Duration::from_millis(5)).await;
     let quota = records::Quota { objects: None, bytes: Some(15) };

@@ -81,7 +81,7 @@ async fn copies_share_a_blob_until_the_last_is_deleted() {
             let copied = fixture
                 .store
                 .objects()
-                .copy(&source, &bucket, &name("b"), NewObject::default(), always)
+                .copy_object(&source, &bucket, &name("b"), NewObject::default(), always)
                 .await;
             let CopyOutcome::Done(done) = copied.unwrap() else { panic!("the source has not changed") };
             assert_eq!((done.size, done.etag), (length as u64, source.record.head.etag));
@@ -105,8 +105,12 @@ async fn a_copy_onto_itself_changes_only_the_metadata() {
         fixture.put(&bucket, "a", &body(3, length)).await;
         let source = fixture.object(&bucket, "a").await.unwrap();
         let new = NewObject { user_metadata: vec![("x".into(), "y".into())], ..NewObject::default() };
-        let copied =
-            fixture.store.objects().copy(&source, &bucket, &name("a"), new.clone(), always).await.unwrap();
+        let copied = fixture
+            .store
+            .objects()
+            .copy_object(&source, &bucket, &name("a"), new.clone(), always)
+            .await
+            .unwrap();
         assert!(matches!(copied, CopyOutcome::Done(_)));
         fixture.reclaim_all().await;
         let fresh = fixture.object(&bucket, "a").await.unwrap();
@@ -114,7 +118,8 @@ async fn a_copy_onto_itself_changes_only_the_metadata() {
         assert!(fixture.get(&bucket, "a").await.unwrap() == body(3, length));
         assert_eq!(fixture.usage(&bucket).await, (1, length as i64));
         // A copy of an outdated source is refused.
-        let stale = fixture.store.objects().copy(&source, &bucket, &name("b"), new, always).await.unwrap();
+        let stale =
+            fixture.store.objects().copy_object(&source, &bucket, &name("b"), new, always).await.unwrap();
         assert!(matches!(stale, CopyOutcome::SourceChanged));
     }
 }

@@ -105,7 +105,11 @@ async fn a_concurrent_delete_and_write_of_a_bucket_never_both_succeed() {
             if round % 2 == 0 {
                 tokio::task::yield_now().await;
             }
-            fixture.store.objects().put(&bucket, &name("key"), NewObject::default(), staged, always).await
+            fixture
+                .store
+                .objects()
+                .put_object(&bucket, &name("key"), NewObject::default(), staged, always)
+                .await
         };
         let (put, deleted) = tokio::join!(put, fixture.store.buckets().delete(&bucket_name));
         let exists = fixture.store.buckets().get(&bucket_name).await.unwrap().is_some();

@@ -24,6 +24,7 @@ fn request(operation: Operation, original: Option<Original>) -> ChangeOrigin {
         address: None,
         id: RequestId(7),
         original,
+        user_agent: None,
     }
 }
 
@@ -42,13 +43,12 @@ async fn copy(
     let (objects, key) = (fixture.store.objects(), name("key"));
     let Some(body) = body else {
         let cause = request(Operation::DeleteObject, Some(original.clone()));
-        let put =
-            objects.put_replicated_marker::<Infallible>(bucket, &key, ("owner", &cause), &original).await;
+        let put = objects.put_replica_marker::<Infallible>(bucket, &key, ("owner", &cause), &original).await;
         return put.map(drop).map_err(|error| format!("{error:?}"));
     };
     let cause = request(Operation::PutObject, Some(original));
     let new = NewObject { cause, ..NewObject::default() };
-    let put = objects.put(bucket, &key, new, fixture.stage(body).await, always).await;
+    let put = objects.put_object(bucket, &key, new, fixture.stage(body).await, always).await;
     put.map(drop).map_err(|error| format!("{error:?}"))
 }
 
@@ -182,7 +182,7 @@ async fn an_imported_version_keeps_its_id() {
     let cause = request(Operation::DeleteObject, None);
     for (id, count) in [(latest, 2), (id, 1), (unknown, 1)] {
         let deleted =
-            objects.delete_version::<Infallible>(&bucket, &key, id, &cause, |_| Ok(())).await.unwrap();
+            objects.delete_object_version::<Infallible>(&bucket, &key, id, &cause, |_| Ok(())).await.unwrap();
         assert_eq!((deleted.existed, deleted.version), (id != unknown, Some(id)));
         assert_eq!(listed(&fixture, &bucket).await.len(), count);
     }
@@ -245,7 +245,7 @@ async fn a_repeated_copy_keeps_newer_metadata() {
     let before = object.record.clone();
     object.record.body.tags = vec![("a".into(), "b".into())];
     let tagged = request(Operation::PutObjectTagging, None);
-    assert!(fixture.store.objects().update(&bucket, &name("key"), &object, &tagged).await.unwrap());
+    assert!(fixture.store.objects().update_object(&bucket, &name("key"), &object, &tagged).await.unwrap());
     copy(&fixture, &bucket, original(5), Some(b"body")).await.unwrap();
     let now = fixture.object(&bucket, "key").await.unwrap().record;
     assert_eq!(now.body.tags, object.record.body.tags);
@@ -270,7 +270,7 @@ async fn queued(fixture: &Fixture, queue: &str) -> Vec<EventType> {
 
 async fn put(fixture: &Fixture, bucket: &Bucket, cause: ChangeOrigin) {
     let (staged, new) = (fixture.stage(b"body").await, NewObject { cause, ..NewObject::default() });
-    fixture.store.objects().put(bucket, &name("key"), new, staged, always).await.unwrap();
+    fixture.store.objects().put_object(bucket, &name("key"), new, staged, always).await.unwrap();
 }
 
 async fn state(fixture: &Fixture, bucket: &Bucket) -> Option<&'static str> {
@@ -290,20 +290,20 @@ async fn changes_of_users_are_queued_and_copies_are_not() {
         put(&fixture, &bucket, request(Operation::PutObject, None)).await;
         let object = fixture.object(&bucket, "key").await.unwrap();
         let tagged = request(Operation::PutObjectTagging, None);
-        assert!(objects.update(&bucket, &name("key"), &object, &tagged).await.unwrap());
+        assert!(objects.update_object(&bucket, &name("key"), &object, &tagged).await.unwrap());
         assert_eq!(queued(&fixture, TARGET).await, [Put, PutTagging]);
         let (removed, version) = (request(Operation::DeleteObject, None), object.record.head.version);
         let always = |_: Option<&records::Object>| Ok::<_, Infallible>(());
-        objects.delete_version(&bucket, &name("key"), version, &removed, always).await.unwrap();
+        objects.delete_object_version(&bucket, &name("key"), version, &removed, always).await.unwrap();
         assert_eq!(queued(&fixture, TARGET).await[2..], deleted);
         // Rules of the lifecycle run on the other side, too. A copy does not go back.
         let before = queued(&fixture, TARGET).await;
         let always = |_: Option<&ObjectHead>| Ok::<_, Infallible>(());
-        objects.delete(&bucket, &name("key"), ("", &ChangeOrigin::Server), always).await.unwrap();
+        objects.delete_object(&bucket, &name("key"), ("", &ChangeOrigin::Server), always).await.unwrap();
         let number = SystemClock.now().as_millis() * 1000 + 9_000_000;
         copy(&fixture, &bucket, original(number), Some(b"body")).await.unwrap();
         assert_eq!(queued(&fixture, TARGET).await, before);
-        objects.delete(&bucket, &name("key"), ("", &removed), always).await.unwrap();
+        objects.delete_object(&bucket, &name("key"), ("", &removed), always).await.unwrap();
         assert_eq!(queued(&fixture, TARGET).await.len(), before.len() + 1);
     }
 }
@@ -324,7 +324,7 @@ async fn the_state_of_a_copy_follows_its_changes() {
     };
     let object = fixture.object(&bucket, "key").await.unwrap();
     let tagged = request(Operation::PutObjectTagging, None);
-    assert!(fixture.store.objects().update(&bucket, &name("key"), &object, &tagged).await.unwrap());
+    assert!(fixture.store.objects().update_object(&bucket, &name("key"), &object, &tagged).await.unwrap());
     assert!(processed(&object, Some("theirs")).await);
     assert_eq!(state(&fixture, &bucket).await, Some("PENDING"));
     let object = fixture.object(&bucket, "key").await.unwrap();
@@ -399,7 +399,7 @@ async fn what_a_rule_cannot_copy_is_listed_with_its_reason() {
         fixture
             .store
             .objects()
-            .put(&bucket, &name("key"), new, fixture.stage(b"").await, always)
+            .put_object(&bucket, &name("key"), new, fixture.stage(b"").await, always)
             .await
             .unwrap();
         assert_eq!(state(&fixture, &bucket).await, status, "{settings}");
@@ -422,7 +422,7 @@ async fn a_change_says_which_locks_a_user_has_weakened() {
         object.record.body.retention = Some(Retention { mode: RetentionMode::Governance, until: day(days) });
         object.record.body.legal_hold = Some(is_held);
         let cause = request(Operation::PutObjectRetention, None);
-        assert!(objects.update(&bucket, &name("key"), &object, &cause).await.unwrap());
+        assert!(objects.update_object(&bucket, &name("key"), &object, &cause).await.unwrap());
     }
     let found: Vec<_> =
         notes(&fixture, TARGET).await.iter().map(|notes| (notes.bypass, notes.lifts_hold)).collect();
@@ -448,7 +448,7 @@ async fn a_renamed_object_does_not_keep_the_copies_of_its_source() {
     let (from, to) = (&name("key"), &name("new"));
     let input =
         RenameInput { bucket: &bucket, from, source: &source, to, retention: None, owner: "", cause: &cause };
-    fixture.store.objects().rename(input, always).await.unwrap();
+    fixture.store.objects().rename_object(input, always).await.unwrap();
     assert_eq!(fixture.object(&bucket, "new").await.unwrap().record.body.replication, None);
 }
 

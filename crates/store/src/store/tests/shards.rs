@@ -252,8 +252,9 @@ async fn a_power_cut_at_each_step_of_a_recoding_loses_nothing() {
             |volume: &Arc<Volume>| Arc::new(Volume::open(Arc::new(disk.clone()), volume.root()).unwrap());
         let volumes: Vec<_> = volumes.iter().map(reopen).collect();
         let replicas = if parity == 0 { 3 } else { usize::from(parity) + 1 };
-        let store =
-            Arc::new(Store::new(Arc::clone(&meta), volumes.clone(), machine, settings(replicas)).unwrap());
+        let store = Arc::new(
+            Store::on_volumes(Arc::clone(&meta), volumes.clone(), machine, settings(replicas)).unwrap(),
+        );
         (Fixture { store, volumes, meta, directory, replicas }.coded(parity), disk.clone())
     };
     for (parity, widths) in [(2, (2, 4)), (1, (3, 4)), (0, (1, 3))] {

@@ -37,7 +37,7 @@ fn each_server_serves_what_the_other_has_written() {
             let bytes = body(length as u64, length);
             let staged = stage(&servers.first, &bytes).await;
             let new = NewObject::default();
-            servers.first.objects().put(&bucket, &name(key), new, staged, always).await.unwrap();
+            servers.first.objects().put_object(&bucket, &name(key), new, staged, always).await.unwrap();
             assert!(read(&servers.second, &bucket, key).await.unwrap() == bytes, "{key}");
         }
         assert_eq!(servers.second.buckets().usage(bucket.record.id).await.unwrap().objects, 3);
@@ -72,8 +72,11 @@ fn a_deleted_part_is_never_referenced() {
         // The server sleeps so long that others take its upload for abandoned.
         timer::sleep(DELAY * 2).await;
         reclaim(&servers.second).await;
-        let put =
-            servers.first.objects().put(&bucket, &name("a"), NewObject::default(), staged, always).await;
+        let put = servers
+            .first
+            .objects()
+            .put_object(&bucket, &name("a"), NewObject::default(), staged, always)
+            .await;
         assert!(matches!(put, Err(UpdateError::Store(Error::Unavailable { .. }))), "{put:?}");
         assert_eq!(read(&servers.second, &bucket, "a").await, None);
     });
@@ -88,12 +91,12 @@ fn slow_uploads_and_downloads_keep_their_parts() {
         let bucket = servers.bucket().await;
         let bytes = body(1, 9_000_001);
         let staged = stage(first, &bytes).await;
-        first.objects().put(&bucket, &name("a"), NewObject::default(), staged, always).await.unwrap();
+        first.objects().put_object(&bucket, &name("a"), NewObject::default(), staged, always).await.unwrap();
         let object = first.objects().get(bucket.record.id, &name("a")).await.unwrap().unwrap();
         let mut reader = first.blobs().open(&object, 0..bytes.len() as u64).await.unwrap();
         let mut upload = first.blobs().register_new(BucketId(1)).await.unwrap();
         let server = crate::store::ChangeOrigin::Server;
-        second.objects().delete(&bucket, &name("a"), ("owner", &server), always).await.unwrap();
+        second.objects().delete_object(&bucket, &name("a"), ("owner", &server), always).await.unwrap();
         for _ in 0..8 {
             timer::sleep(DELAY / 3).await;
             first.keep_reserved(&mut upload).await.unwrap();
@@ -213,7 +216,7 @@ fn a_server_with_the_wrong_part_store_does_not_start() {
         assert!(error.contains("the database has another one"), "before the first part: {error}");
         let bucket = servers.bucket().await;
         let (staged, new) = (stage(&servers.first, &body(1, LARGE)).await, NewObject::default());
-        servers.first.objects().put(&bucket, &name("large"), new, staged, always).await.unwrap();
+        servers.first.objects().put_object(&bucket, &name("large"), new, staged, always).await.unwrap();
         let error = mistyped.check_shared_engines().await.unwrap_err().to_string();
         assert!(error.contains("the part store is empty"), "{error}");
     });
@@ -246,7 +249,7 @@ fn a_read_reports_each_kind_of_damage_of_a_part() {
         let kinds = [("", None), (".0", None), (".0", Some(100)), (".0", Some(4 << 20)), ("", Some(4 << 20))];
         for (count, (suffix, zeros)) in (1..).zip(kinds) {
             let (key, staged) = (name("key"), stage(store, &body(count, 5 << 20)).await);
-            store.objects().put(&bucket, &key, NewObject::default(), staged, always).await.unwrap();
+            store.objects().put_object(&bucket, &key, NewObject::default(), staged, always).await.unwrap();
             let object = store.objects().get(bucket.record.id, &key).await.unwrap().unwrap();
             let records::Layout::Blob(blob) = object.record.body.layout else { panic!("it is inline") };
             let piece = format!("{blob}{suffix}");

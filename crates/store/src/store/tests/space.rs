@@ -54,8 +54,11 @@ async fn the_sweep_deletes_only_old_orphans() {
     assert_eq!(young.1, 0, "it has just been written");
     assert_eq!(fixture.sweep_all().await, 1);
     assert!(!path.exists());
-    let done =
-        fixture.store.objects().put(&bucket, &name("late"), NewObject::default(), staged, always).await;
+    let done = fixture
+        .store
+        .objects()
+        .put_object(&bucket, &name("late"), NewObject::default(), staged, always)
+        .await;
     done.unwrap();
     assert!(fixture.get(&bucket, "late").await.unwrap() == body(4, LARGE));
     assert!(fixture.get(&bucket, "named").await.unwrap() == body(1, LARGE));
@@ -85,6 +88,6 @@ async fn new_metadata_with_existing_blobs_is_refused() {
             .unwrap(),
     );
     let machine = Machine { clock: Arc::new(SystemClock), entropy: Arc::new(seeded()), metrics };
-    let refused = Store::new(meta, volumes, machine, settings(1)).err().unwrap();
+    let refused = Store::on_volumes(meta, volumes, machine, settings(1)).err().unwrap();
     assert!(refused.to_string().contains("was the metadata lost?"), "{refused}");
 }

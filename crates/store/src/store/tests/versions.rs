@@ -13,7 +13,7 @@ async fn delete_version(fixture: &Fixture, bucket: &Bucket, key: &str, id: Versi
     fixture
         .store
         .objects()
-        .delete_version(bucket, &name(key), id, &ChangeOrigin::Server, |_| Ok::<_, Infallible>(()))
+        .delete_object_version(bucket, &name(key), id, &ChangeOrigin::Server, |_| Ok::<_, Infallible>(()))
         .await
         .unwrap()
 }
@@ -95,7 +95,7 @@ async fn walk(steps: Vec<Step>) {
                 let staged = fixture.stage(&content).await;
                 let key_name = name(KEYS[key]);
                 let new = NewObject::default();
-                fixture.store.objects().put(&bucket, &key_name, new, staged, always).await.unwrap();
+                fixture.store.objects().put_object(&bucket, &key_name, new, staged, always).await.unwrap();
                 let id = fixture.object(&bucket, KEYS[key]).await.unwrap().record.head.version;
                 model.write(key, id, Some(content));
             }
@@ -103,7 +103,7 @@ async fn walk(steps: Vec<Step>) {
                 let deleted = fixture
                     .store
                     .objects()
-                    .delete(&bucket, &name(KEYS[key]), ("owner", &ChangeOrigin::Server), always)
+                    .delete_object(&bucket, &name(KEYS[key]), ("owner", &ChangeOrigin::Server), always)
                     .await
                     .unwrap();
                 let was_there = model.keys[key].first().is_some_and(|(_, content)| content.is_some());
@@ -122,7 +122,7 @@ async fn walk(steps: Vec<Step>) {
                 let copied = fixture
                     .store
                     .objects()
-                    .copy(&source, &bucket, &to_name, NewObject::default(), always)
+                    .copy_object(&source, &bucket, &to_name, NewObject::default(), always)
                     .await;
                 assert!(matches!(copied.unwrap(), CopyOutcome::Done(_)));
                 let id = fixture.object(&bucket, KEYS[to]).await.unwrap().record.head.version;
@@ -223,7 +223,8 @@ async fn a_put_that_overlaps_enabling_versioning_keeps_the_old_version() {
     fixture.put(&before, "key", b"old").await;
     let staged = fixture.stage(b"new").await;
     let after = set(&fixture, &before, Versioning::Enabled).await;
-    let put = fixture.store.objects().put(&before, &name("key"), NewObject::default(), staged, always).await;
+    let put =
+        fixture.store.objects().put_object(&before, &name("key"), NewObject::default(), staged, always).await;
     assert!(put.unwrap().version.is_some());
     assert_eq!(listed(&fixture, &after, 9).await.len(), 2);
     let old = fixture

@@ -1,5 +1,6 @@
 //! Volumes of the deployment: their part files, their health, and changes of membership.
 
+pub(super) mod deployment;
 pub(super) mod local;
 pub(super) mod membership;
 

@@ -44,7 +44,7 @@ impl TestListener {
             encryption: Default::default(),
             event_targets: Vec::new(),
         };
-        let service = Service::new(Arc::clone(&fixture.store), &machine, root, settings);
+        let service = Service::with_settings(Arc::clone(&fixture.store), &machine, root, settings);
         *listener.fake.identities.lock() = Some(Arc::new(service));
         (listener, fixture)
     }

@@ -32,7 +32,6 @@ use crate::base::Timestamp;
 use crate::base::VolumeClass;
 use crate::base::VolumeId;
 use crate::base::VolumeRole;
-use crate::meta::ReadLevel;
 use crate::meta::keys;
 use crate::meta::records::Empty;
 use crate::store::Error;
@@ -110,8 +109,6 @@ impl LocalPartFiles {
         let (mut rules, mut has_locations) = (PlacementRules::default(), false);
         rules.replicas_max = settings.replicas;
         if let Some(rows) = metadata.as_ref().map(LocalMetadata::store) {
-            let labels = rows.get(&keys::volume_labels(), ReadLevel::Any)?.into_option();
-            rules.labels = labels.map(|row| row.record).unwrap_or_default();
             has_locations = !rows.scan::<Empty>(&keys::locations(), None, 1)?.is_empty();
         }
         let members = VolumeMap::new(slots, roster, Arc::new(rules), &HashSet::new());
@@ -308,7 +305,7 @@ impl LocalPartFiles {
     pub(in crate::store) fn check_ready(&self) -> Result<(), Error> {
         let members = self.members();
         let has_files =
-            |slot: &&Arc<VolumeSlot>| members.rules().labels.get(slot.id()).role != VolumeRole::Metadata;
+            |slot: &&Arc<VolumeSlot>| members.roster().label(slot.id()).role != VolumeRole::Metadata;
         let answering = members.slots().iter().filter(has_files).filter(|slot| slot.may_write()).count();
         let quorum = members.quorum();
         match answering >= quorum {

@@ -13,9 +13,7 @@ use crate::base::BlobId;
 use crate::base::ErasureCode;
 use crate::base::VolumeClass;
 use crate::base::VolumeId;
-use crate::base::VolumeRole;
 use crate::meta::records::BlobLocation;
-use crate::meta::records::VolumeLabels;
 use crate::volume::Ring;
 use crate::volume::Roster;
 use crate::volume::RosterMember;
@@ -33,17 +31,6 @@ pub(in crate::store) struct PlacementRules {
     pub(in crate::store) replicas_max: usize,
     /// Number of parity shards; 0 without erasure coding.
     pub(in crate::store) parity: u8,
-    pub(in crate::store) labels: VolumeLabels,
-}
-
-impl PlacementRules {
-    /// Returns the volumes that take new part files.
-    pub(in crate::store) fn data_volumes<'a>(&self, roster: &'a Roster) -> Vec<&'a RosterMember> {
-        let takes_files = |member: &&RosterMember| {
-            member.state == VolumeState::Active && self.labels.get(member.volume).role != VolumeRole::Metadata
-        };
-        roster.members.iter().filter(takes_files).collect()
-    }
 }
 
 /// Snapshot of the volumes of this machine.
@@ -70,13 +57,12 @@ impl VolumeMap {
         rules: Arc<PlacementRules>,
         out: &HashSet<VolumeId>,
     ) -> Self {
-        let active = rules.data_volumes(&roster);
+        let active: Vec<&RosterMember> = roster.data_volumes().collect();
         let pool = |class: Option<VolumeClass>| {
             let is_hdd = |class| class == Some(VolumeClass::Hdd);
             let member = |member: &&RosterMember| {
                 let slot = slots.iter().find(|slot| slot.id() == member.volume)?;
-                let belongs =
-                    class.is_none() || is_hdd(class) == is_hdd(rules.labels.get(member.volume).class);
+                let belongs = class.is_none() || is_hdd(class) == is_hdd(member.class());
                 belongs.then(|| (Arc::clone(slot), capacity::without_reserve(member.capacity_bytes)))
             };
             VolumePool::new(class, active.iter().filter_map(member).collect(), rules.parity, |id| {

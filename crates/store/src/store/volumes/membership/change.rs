@@ -28,9 +28,9 @@ impl Membership {
         let members = self.parts.members();
         let (volume, capacity) = self.prepare_volume(&members, path, None)?;
         let id = volume.id();
-        self.store_labels(&[(id, label)])?;
         let mut roster = Roster::clone(members.roster());
-        roster.members.push(RosterMember::new(id, volume.root().to_owned(), capacity, self.clock.now()));
+        let member = RosterMember::new(id, volume.root().to_owned(), capacity, self.clock.now());
+        roster.members.push(RosterMember { label: Some(label), ..member });
         self.commit_with_volume(&mut last_revision, &members, roster, volume)?;
         tracing::info!(volume = %id, path = %path.display(), "a volume was added");
         Ok(id)
@@ -108,9 +108,9 @@ impl Membership {
         let replaced = (state == VolumeState::Removed).then_some(old);
         let (volume, capacity) = self.prepare_volume(&members, path, replaced)?;
         let id = volume.id();
-        self.store_labels(&[(id, members.rules().labels.get(old))])?;
         let mut member = RosterMember::new(id, volume.root().to_owned(), capacity, self.clock.now());
         if let Some(old) = roster.member_mut(old) {
+            member.label = old.label;
             // The new volume takes over the points of the old one. The old one gets other points, in case it
             // takes copies again.
             member.place = std::mem::replace(&mut old.place, old.volume);
@@ -161,7 +161,7 @@ impl Membership {
                 };
                 // Write the current roster first, which does not contain the volume. If the change is
                 // interrupted, this shows that the volume does not belong to the deployment.
-                let prepared = Volume::prepare(disk.as_ref(), &path, members.roster());
+                let prepared = Volume::prepare_directory(disk.as_ref(), &path, members.roster());
                 prepared.and_then(|()| Volume::format(Arc::clone(disk), &path, identity))
             }
         }
@@ -219,7 +219,7 @@ impl Membership {
         if let Some(volume) = slot.volume() {
             slot.detach();
             let id = slot.id();
-            let started = slot.pool.start(move || match volume.write_roster(&roster) {
+            let started = slot.pool.start(move || match volume.store_roster(&roster) {
                 Ok(()) => {}
                 Err(error) => tracing::debug!(volume = %id, %error, "it does not know that it was removed"),
             });
@@ -309,7 +309,7 @@ impl Membership {
             let (roster, done, id) = (Arc::clone(roster), done.clone(), slot.id());
             let presence = Arc::clone(&self.presence);
             let started = slot.pool.start(move || {
-                let outcome = volume.write_roster(&roster);
+                let outcome = volume.store_roster(&roster);
                 match &outcome {
                     Ok(()) => {
                         let mut presence = presence.lock();

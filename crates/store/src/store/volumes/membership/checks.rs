@@ -99,9 +99,8 @@ impl Membership {
     /// Checks that enough active volumes are left for the number of copies that the operator chose. At least
     /// one must be left.
     pub(super) fn check_enough_left(&self, roster: &Roster) -> Result<(), MembershipError> {
-        let rules = Arc::clone(self.parts.members().rules());
-        let active = rules.data_volumes(roster).len();
-        let replicas = if self.is_fixed { rules.replicas_max } else { 1 };
+        let active = roster.data_volumes().count();
+        let replicas = if self.is_fixed { self.parts.members().rules().replicas_max } else { 1 };
         match active >= replicas {
             true => Ok(()),
             false => Err(MembershipError::TooFewLeft { active, replicas }),
@@ -116,7 +115,7 @@ impl Membership {
         members: &VolumeMap,
         roster: &Roster,
     ) -> Result<(), MembershipError> {
-        let active = members.rules().data_volumes(roster).len();
+        let active = roster.data_volumes().count();
         let (now, then) = (members.replicas(), members.rules().replicas_max.min(active));
         match then >= now {
             true => Ok(()),

@@ -1,4 +1,5 @@
-//! Roles and classes of volumes, and the pools that follow from them. The labels are a row of the metadata.
+//! Roles and classes of volumes, and the pools that follow from them. The labels are in the roster, so they survive a loss
+//! of the metadata.
 
 use std::sync::Arc;
 
@@ -10,13 +11,16 @@ use crate::base::VolumeClass;
 use crate::base::VolumeId;
 use crate::base::VolumeLabel;
 use crate::base::VolumeRole;
-use crate::meta::Transaction;
+use crate::meta::MetadataStore;
+use crate::meta::ReadLevel;
 use crate::meta::keys;
+use crate::meta::records::VolumeLabels;
 use crate::store::Error;
 use crate::store::Volumes;
 use crate::store::volumes::local::PlacementRules;
 use crate::store::volumes::local::VolumePool;
 use crate::store::volumes::local::VolumeSlot;
+use crate::volume::Roster;
 use crate::volume::RosterMember;
 use crate::volume::capacity;
 
@@ -74,67 +78,71 @@ fn with_devices_of_absent(disks: &[VolumeDisk]) -> Vec<VolumeDisk> {
     disks.iter().map(estimated).collect()
 }
 
+/// Gives the members without a label the one that an earlier release has stored as a row. Returns whether the roster has changed.
+pub(in crate::store) fn adopt_labels_of_row(
+    roster: &mut Roster,
+    meta: &MetadataStore,
+) -> Result<bool, Error> {
+    let row = meta.get::<VolumeLabels>(&keys::volume_labels(), ReadLevel::Any)?.into_option();
+    let mut has_changed = false;
+    for (volume, label) in row.map(|row| row.record.0).unwrap_or_default() {
+        if let Some(member) = roster.member_mut(volume).filter(|member| member.label.is_none()) {
+            member.label = Some(label);
+            has_changed = true;
+        }
+    }
+    Ok(has_changed)
+}
+
 impl Membership {
     fn set_labels(&self, labels: &[(VolumeId, VolumeLabel)]) -> Result<(), LabelError> {
-        let _one_at_a_time = self.last_revision.lock();
+        let mut last_revision = self.last_revision.lock();
         let members = self.parts.members();
-        let mut rules = PlacementRules::clone(members.rules());
+        let mut roster = Roster::clone(members.roster());
         for (volume, label) in labels {
-            members.slot(*volume).ok_or(MembershipError::Unknown(*volume))?;
-            rules.labels.set(*volume, *label);
+            let member = roster.member_mut(*volume).filter(|member| member.belongs());
+            member.ok_or(MembershipError::Unknown(*volume))?.label = Some(*label);
         }
-        let (left, copies) = (rules.data_volumes(members.roster()).len(), members.replicas());
+        let (left, copies) = (roster.data_volumes().count(), members.replicas());
         if left < copies {
             return Err(LabelError::Refused(format!(
                 "each part needs at least {copies} volumes, and {left} would be left for data; add a volume first"
             )));
         }
-        let voters = |rules: &PlacementRules| {
-            let may_vote = |member: &&RosterMember| {
-                member.state == VolumeState::Active
-                    && rules.labels.get(member.volume).role != VolumeRole::Data
-            };
-            members.roster().belonging().filter(may_vote).count()
-        };
-        let (left, needed) = (voters(&rules), voters(members.rules()).clamp(1, 3));
+        let may_vote =
+            |member: &&RosterMember| member.state == VolumeState::Active && member.role() != VolumeRole::Data;
+        let voters = |roster: &Roster| roster.belonging().filter(may_vote).count();
+        let (left, needed) = (voters(&roster), voters(members.roster()).clamp(1, 3));
         if left < needed {
             return Err(LabelError::Refused(format!(
                 "the metadata needs at least {needed} volumes, and {left} would be left for it; add a volume with the \
                  role metadata first"
             )));
         }
-        Ok(self.store_labels(labels)?)
-    }
-
-    /// Commits labels, and uses them from now on. The caller must hold the lock for changes.
-    pub(super) fn store_labels(&self, labels: &[(VolumeId, VolumeLabel)]) -> Result<(), MembershipError> {
-        let old = Arc::clone(self.parts.members().rules());
-        let mut rules = PlacementRules::clone(&old);
-        labels.iter().for_each(|(volume, label)| rules.labels.set(*volume, *label));
-        if rules.labels != old.labels {
-            let mut transaction = Transaction::new();
-            transaction.put(keys::volume_labels(), &rules.labels);
-            self.meta.commit(transaction).map_err(|error| Error::unavailable(error.to_string()))?;
-            self.use_rules(rules);
-        }
-        Ok(())
-    }
-
-    fn use_rules(&self, rules: PlacementRules) {
-        let members = self.parts.members();
-        self.publish_with(members.slots().to_vec(), Arc::clone(members.roster()), Arc::new(rules));
+        Ok(self.commit(&mut last_revision, members.slots().to_vec(), roster)?)
     }
 }
 
 impl MembershipService {
+    /// Writes the roster after [`adopt_labels_of_row`]. The server must also start if that fails, and the row still has the labels.
+    pub(in crate::store) fn record_labels(&self) {
+        let membership = &self.membership;
+        let mut last_revision = membership.last_revision.lock();
+        let members = membership.parts.members();
+        if let Err(error) =
+            membership.commit(&mut last_revision, members.slots().to_vec(), Roster::clone(members.roster()))
+        {
+            tracing::warn!(%error, "the roster did not get the roles and classes of the volumes; the next start tries again");
+        }
+    }
+
     /// Gives new blobs this number of parity shards.
     pub(in crate::store) fn set_parity(&self, parity: u8) {
         let membership = &self.membership;
         let _one_at_a_time = membership.last_revision.lock();
-        membership.use_rules(PlacementRules {
-            parity,
-            ..PlacementRules::clone(membership.parts.members().rules())
-        });
+        let members = membership.parts.members();
+        let rules = PlacementRules { parity, ..PlacementRules::clone(members.rules()) };
+        membership.publish_with(members.slots().to_vec(), Arc::clone(members.roster()), Arc::new(rules));
     }
 }
 
@@ -142,7 +150,7 @@ impl Volumes<'_> {
     /// Returns the role and the class of a volume.
     #[doc(hidden)]
     pub fn label(self, id: VolumeId) -> VolumeLabel {
-        self.store.local_volumes.members().rules().labels.get(id)
+        self.store.local_volumes.members().roster().label(id)
     }
 
     /// Returns the number of parity shards of new blobs; 0 without erasure coding.

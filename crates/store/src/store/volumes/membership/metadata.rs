@@ -41,11 +41,10 @@ impl Membership {
         let members = self.parts.members();
         let replicas = self.meta.replicas();
         let out = self.presence.lock().out();
-        let role = |member: &RosterMember| members.rules().labels.get(member.volume).role;
         let is_eligible = |member: &&RosterMember| {
             member.state == VolumeState::Active
                 && !out.contains(&member.volume)
-                && role(member) != VolumeRole::Data
+                && member.role() != VolumeRole::Data
         };
         let wanted = voters_for(members.roster().belonging().filter(is_eligible).count());
         let remaining = members.roster().voters().filter(is_eligible).count();
@@ -53,13 +52,13 @@ impl Membership {
             return self.add_voter(&mut last_revision, &members, &replicas);
         }
         // A volume that is drained or out still votes. Volumes for metadata take the place of other voters.
-        let is_common = |member: &&RosterMember| role(member) == VolumeRole::Both;
+        let is_common = |member: &&RosterMember| member.role() == VolumeRole::Both;
         let replaceable = members.roster().voters().filter(is_common).last();
         let leaving = members.roster().voters().find(|member| !is_eligible(member));
         if let Some(leaving) = leaving.or(replaceable.filter(|_| remaining > VOTERS_MAX)) {
             return self.remove_voter(&mut last_revision, &members, leaving.volume);
         }
-        let next = self.next_voter(&members, &replicas).map(|volume| members.rules().labels.get(volume).role);
+        let next = self.next_voter(&members, &replicas).map(|volume| members.roster().label(volume).role);
         if next == Some(VolumeRole::Metadata) && replaceable.is_some() {
             return self.add_voter(&mut last_revision, &members, &replicas);
         }
@@ -114,13 +113,13 @@ impl Membership {
         let is_suitable = |member: &&RosterMember| {
             let slot = members.slot(member.volume);
             let is_usable = slot.is_some_and(|slot| slot.volume().is_some() && slot.health().is_usable());
-            let may_vote = members.rules().labels.get(member.volume).role != VolumeRole::Data;
+            let may_vote = member.role() != VolumeRole::Data;
             is_usable && may_vote && !member.metadata && member.state == VolumeState::Active
         };
         let rank = |member: &&RosterMember| {
             let name = member.volume.to_string();
             let space = members.slot(member.volume).and_then(|slot| slot.free_space().last());
-            let label = members.rules().labels.get(member.volume);
+            let label = member.label.unwrap_or_default();
             let has_replica = replicas.iter().any(|replica| replica.name == name);
             let (is_for_metadata, is_ssd) =
                 (label.role == VolumeRole::Metadata, label.class == Some(VolumeClass::Ssd));

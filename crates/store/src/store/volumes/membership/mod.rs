@@ -60,6 +60,7 @@ pub use crate::volume::VolumeState;
 pub use error::MembershipError;
 pub use labels::LabelError;
 pub use labels::PoolStatus;
+pub(in crate::store) use labels::adopt_labels_of_row;
 pub use status::VolumeHealth;
 pub use status::VolumeStatus;
 
