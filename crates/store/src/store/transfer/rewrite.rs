@@ -3,10 +3,11 @@
 //! The steps of a rewrite, and the state if the server stops after a step:
 //!
 //! 1. The blob is read to its end. Nothing has changed.
-//! 2. The source is written under a temporary id, and deleted again. This shows that it is sound, and that the volumes take it.
-//!    Files with that id are orphans, which the sweep deletes.
-//! 3. The remaining files are deleted. The blob is lost as before, and the restore continues at the next start.
-//! 4. The new files are written and synced. A read or the census finds them, also without their location.
+//! 2. The source is written under a temporary id. This shows that it is sound, and that the volumes take it. Files with that id are
+//!    orphans, which the sweep deletes.
+//! 3. The remaining files of the blob are deleted. It is lost as before, and the restore continues at the next start.
+//! 4. The new files are written from the temporary ones, so the source is no longer needed. A read or the census finds them, also
+//!    without their location.
 //! 5. The location is committed. The repair job removes the blob from its queue.
 
 use super::blob::BlobSlice;
@@ -24,7 +25,7 @@ use crate::store::volumes::local::temporary_id;
 use crate::sys::failpoint::failpoint;
 use crate::sys::timer;
 
-/// A copy of a blob outside this store.
+/// A copy of a blob outside this store. A rewrite reads each slice once.
 pub(in crate::store) trait BlobSource {
     /// Reads a slice.
     async fn slice(&self, number: u32) -> Result<BlobSlice, RecoveryError>;
@@ -76,15 +77,29 @@ impl Store {
         source: &impl BlobSource,
         throttle: &P,
     ) -> Result<(), RecoveryError> {
-        let trial = self.write_from(temporary_id(blob), source, throttle).await.map(drop);
+        let replaced = self.replace_through(temporary_id(blob), blob, source, throttle).await;
         self.remove_files(temporary_id(blob)).await;
-        if let Err(RecoveryError::Store(Error::Damaged { .. })) = trial {
-            return refuse(format!("the part {blob} is damaged on this server and in the backup"));
-        }
-        trial?;
+        replaced
+    }
+
+    async fn replace_through<P: Throttle>(
+        &self,
+        temporary: BlobId,
+        blob: BlobId,
+        source: &impl BlobSource,
+        throttle: &P,
+    ) -> Result<(), RecoveryError> {
+        let _kept_from_sweep =
+            match self.write_from(temporary, async |number| source.slice(number).await, throttle).await {
+                Err(RecoveryError::Store(Error::Damaged { .. })) => {
+                    return refuse(format!("the part {blob} is damaged on this server and in the backup"));
+                }
+                written => written?,
+            };
+        let mut copy = SliceReader::open(self, temporary).await?;
         self.remove_files(blob).await;
         failpoint!("store::rewrite::after_remove");
-        let guard = self.write_from(blob, source, throttle).await?;
+        let guard = self.write_from(blob, async |number| Ok(copy.read(number).await?), throttle).await?;
         failpoint!("store::rewrite::before_location");
         if !self.is_shared() {
             let mut transaction = Transaction::new();
@@ -94,21 +109,21 @@ impl Store {
         Ok(())
     }
 
-    /// Writes the source as a blob with this id.
+    /// Writes slices as a blob with this id.
     async fn write_from<P: Throttle>(
         &self,
         id: BlobId,
-        source: &impl BlobSource,
+        mut read_slice: impl AsyncFnMut(u32) -> Result<BlobSlice, RecoveryError>,
         throttle: &P,
     ) -> Result<BlobGuard, RecoveryError> {
-        let mut slice = source.slice(0).await?;
+        let mut slice = read_slice(0).await?;
         let mut writer = BlobWriter::create(self, id, slice.part_tail()?).await?;
         loop {
             let begun = timer::now();
             writer.write(self, &slice.payload.0).await?;
             throttle.spent(slice.payload.0.len() as u64, timer::since(begun)).await;
             let Some(next) = writer.next_slice() else { return Ok(writer.finish(self).await?) };
-            slice = source.slice(next).await?;
+            slice = read_slice(next).await?;
         }
     }
 
@@ -123,3 +138,7 @@ impl Store {
         }
     }
 }
+
+#[cfg(test)]
+#[path = "rewrite_tests.rs"]
+mod tests;
