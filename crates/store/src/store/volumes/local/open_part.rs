@@ -63,7 +63,7 @@ pub(in crate::store) struct OpenPart {
     pub(super) compressed_tail: Option<Arc<PartTail>>,
     /// Error of the last copy that failed.
     last_error: Option<String>,
-    /// `true` if a volume that may have a copy did not answer.
+    /// `true` if a volume that may have a sound copy could not be read.
     has_unreachable_volume: bool,
     /// `true` after a copy was so slow that another one was read as well. All blocks that are read later go
     /// to the cache, even if the other copy is fast, because the next reader would start with the slow copy
@@ -243,8 +243,7 @@ impl OpenPart {
         if failure.is_bad_copy() || (failure.is_not_found() && is_expected) {
             self.bad += 1;
         }
-        self.has_unreachable_volume |=
-            matches!(failure, VolumeFailure::Stalled | VolumeFailure::Failed | VolumeFailure::Absent);
+        self.has_unreachable_volume |= !failure.is_of_copy();
         if !failure.is_not_found() {
             self.last_error = Some(failure.to_string());
         }
