@@ -22,14 +22,13 @@ fn until<T>(what: &str, find: impl Fn() -> Option<T>) -> T {
     }
 }
 
-/// Returns the failpoint before the writes of the metadata replica that follows.
-fn failpoint_of_follower(server: &Server) -> String {
+/// Returns the failpoint before the writes of the metadata replica with this role.
+fn failpoint_of(server: &Server, role: &str) -> String {
     let admin = server.client().at(server.admin_address());
-    until("a follower", || {
+    until(role, || {
         let list: serde_json::Value = serde_json::from_slice(&admin.get("/admin/v1/volumes").body).unwrap();
-        let follower =
-            list["volumes"].as_array()?.iter().find(|volume| volume["metadata"]["role"] == "follower")?;
-        Some(format!("meta::replica::before_write::{}", follower["id"].as_str()?))
+        let replica = list["volumes"].as_array()?.iter().find(|volume| volume["metadata"]["role"] == role)?;
+        Some(format!("meta::replica::before_write::{}", replica["id"].as_str()?))
     })
 }
 
@@ -90,7 +89,7 @@ impl Changes {
 #[test]
 fn without_a_majority_no_change_is_acknowledged() {
     let server = Server::with(2, |_| {});
-    let (point, changes) = (failpoint_of_follower(&server), Changes::prepare(&server));
+    let (point, changes) = (failpoint_of(&server, "follower"), Changes::prepare(&server));
     let client = &changes.client;
     let create =
         || client.request("PUT", "/bucket/file").header("if-none-match", "*").body("x").send().status;
@@ -98,7 +97,7 @@ fn without_a_majority_no_change_is_acknowledged() {
     failpoint::set(&point, Some(Action::Error));
     assert_eq!(changes.complete(), 503);
     assert_eq!((changes.statuses(), create()), ([503; 6], 503));
-    until("a read", || (client.get("/bucket/file").status == 200).then_some(()));
+    assert_eq!(client.get("/bucket/file").status, 200);
 
     failpoint::set(&point, None);
     until("a commit", || (client.put("/bucket/probe", "x").status == 200).then_some(()));
@@ -106,9 +105,26 @@ fn without_a_majority_no_change_is_acknowledged() {
 }
 
 #[test]
+fn reads_succeed_while_all_replicas_are_opened_again() {
+    let server = Server::with(2, |_| {});
+    let client = server.client_with_bucket("bucket");
+    let points = ["leader", "follower"].map(|role| failpoint_of(&server, role));
+    points.iter().for_each(|point| failpoint::set(point, Some(Action::Error)));
+    assert_eq!(client.put("/bucket/key", "x").status, 503);
+    points.iter().for_each(|point| failpoint::set(point, None));
+    std::thread::scope(|scope| {
+        let writer = scope
+            .spawn(|| until("a commit", || (client.put("/bucket/key", "x").status == 200).then_some(())));
+        while !writer.is_finished() {
+            assert_eq!(client.get("/bucket?list-type=2").status, 200);
+        }
+    });
+}
+
+#[test]
 fn changes_wait_for_the_outcome_of_a_running_commit() {
     let server = Server::with(2, |_| {});
-    let (point, changes) = (failpoint_of_follower(&server), Changes::prepare(&server));
+    let (point, changes) = (failpoint_of(&server, "follower"), Changes::prepare(&server));
     failpoint::set(&point, Some(Action::LateError(Duration::from_secs(3))));
     std::thread::scope(|scope| {
         let first = scope.spawn(|| changes.complete());

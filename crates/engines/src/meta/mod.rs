@@ -241,6 +241,12 @@ impl MetadataStore {
         self.leader()
     }
 
+    /// Returns whether a read that has found no leader can succeed in a moment.
+    #[doc(hidden)]
+    pub fn expects_leader(&self) -> bool {
+        self.set.expects_leader()
+    }
+
     /// Returns a reader of another replica that is as current, if there is one.
     pub fn other_reader(&self, than: &ReplicaReader) -> Option<ReplicaReader> {
         self.set.another(than.replica()).map(|database| ReplicaReader { database })

@@ -168,13 +168,31 @@ impl LocalMetadata {
         result.map_err(|_| Error::unavailable("metadata does not answer"))?
     }
 
+    /// Returns a reader of the leader. After a failed write, all replicas can be closed for a moment.
+    async fn leader(&self) -> Result<ReplicaReader, Error> {
+        loop {
+            match self.meta.reader() {
+                Err(_) if self.meta.expects_leader() => sleep(READ_PAUSE).await,
+                reader => return Ok(reader?),
+            }
+        }
+    }
+
+    /// Turns a read from memory that has found no leader into one that waits.
+    fn or_wait<T>(&self, cached: Result<Lookup<T>, crate::meta::Error>) -> Result<Lookup<T>, Error> {
+        match cached {
+            Err(_) if self.meta.expects_leader() => Ok(Lookup::WouldBlock),
+            cached => Ok(cached?),
+        }
+    }
+
     /// Reads from the leader. If this fails or takes too long, reads from another replica as well.
     async fn read_hedged<T, R>(&self, read: Arc<R>) -> Result<T, Error>
     where
         T: Send + 'static,
         R: Fn(&ReplicaReader) -> Result<T, crate::meta::Error> + Send + Sync + 'static,
     {
-        let leader = self.meta.reader()?;
+        let leader = self.leader().await?;
         let mut first = pin!(self.ask(&leader, &read));
         let answered = timeout(HEDGE_AFTER, &mut first).await;
         match answered {
@@ -236,7 +254,7 @@ impl LocalMetadata {
     }
 
     pub(in crate::store) async fn get<R: Record>(&self, key: &RowKey) -> Result<Option<Stored<R>>, Error> {
-        match self.meta.get::<R>(key, ReadLevel::Cached)? {
+        match self.or_wait(self.meta.get::<R>(key, ReadLevel::Cached))? {
             Lookup::Found(row) => Ok(Some(row)),
             Lookup::Absent => Ok(None),
             Lookup::WouldBlock => {
@@ -257,7 +275,7 @@ impl LocalMetadata {
     }
 
     pub(in crate::store) async fn inline(&self, blob: BlobId) -> Result<Option<Bytes>, Error> {
-        match self.meta.get_inline(blob, ReadLevel::Cached)? {
+        match self.or_wait(self.meta.get_inline(blob, ReadLevel::Cached))? {
             Lookup::Found(bytes) => Ok(Some(bytes)),
             Lookup::Absent => Ok(None),
             Lookup::WouldBlock => self
@@ -274,7 +292,9 @@ impl LocalMetadata {
         limit: usize,
     ) -> Result<Vec<(RowKey, Stored<R>)>, Error> {
         // Most callers have no shares, and a change of thread would be a large part of the time to load one.
-        if keys::files::share_in(&prefix).is_some() && self.meta.reader()?.is_known_empty(&prefix) {
+        if keys::files::share_in(&prefix).is_some()
+            && self.meta.reader().is_ok_and(|reader| reader.is_known_empty(&prefix))
+        {
             return Ok(Vec::new());
         }
         self.read(move |reader| reader.scan::<R>(&prefix, after.as_ref(), limit)).await
