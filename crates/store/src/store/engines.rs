@@ -151,7 +151,7 @@ impl MetadataEngine {
         let _span = trace::span("read metadata");
         match self {
             Self::Local(local) => local.get(key).await,
-            Self::Shared(shared) => Ok(Box::pin(shared.refresh_with(key, reads_body)).await?),
+            Self::Shared(shared) => Ok(shared.refresh_with(key, reads_body).await?),
         }
     }
 
@@ -173,7 +173,7 @@ impl MetadataEngine {
         dependencies::note_read(key);
         match self {
             Self::Local(local) => local.get(key).await,
-            Self::Shared(shared) => Ok(Box::pin(shared.get(bucket, key)).await?),
+            Self::Shared(shared) => Ok(shared.get(bucket, key).await?),
         }
     }
 
@@ -186,7 +186,7 @@ impl MetadataEngine {
         dependencies::note_unknown_read();
         match self {
             Self::Local(local) => local.get_all(keys).await,
-            Self::Shared(shared) => Ok(Box::pin(shared.get_all(&keys)).await?),
+            Self::Shared(shared) => Ok(shared.get_all(&keys).await?),
         }
     }
 
@@ -226,7 +226,7 @@ impl MetadataEngine {
         dependencies::note_scan(&prefix);
         match self {
             Self::Local(local) => local.scan(prefix, after, limit).await,
-            Self::Shared(shared) => Ok(Box::pin(shared.scan(coverage, &prefix, after, limit)).await?),
+            Self::Shared(shared) => Ok(shared.scan(coverage, &prefix, after, limit).await?),
         }
     }
 

@@ -141,13 +141,17 @@ impl SqlMetadataStore {
 
     /// Reads a row. Afterwards the generations are those of this read or newer.
     pub async fn get<R: Record>(&self, key: &RowKey) -> Result<Option<Stored<R>>, Error> {
-        let value = self.value(key).await?;
-        value.map(|value| codec::decode(key, &value)).transpose()
+        decoded_value(key, self.value(key).await?)
     }
 
     /// Reads the row of a current object like [`Self::get`]. If its body is inline, the next call of [`Self::inline`] needs no
     /// statement.
     pub async fn get_with_body<R: Record>(&self, key: &RowKey) -> Result<Option<Stored<R>>, Error> {
+        decoded_value(key, self.value_with_body(key).await?)
+    }
+
+    /// Like [`Self::get_with_body`], but does not decode the row.
+    async fn value_with_body(&self, key: &RowKey) -> Result<Option<Vec<u8>>, Error> {
         let Some(row) = self.row(key, Statement::GetWithBody).await? else { return Ok(None) };
         if let (Some(blob), Some(body)) =
             (column::<Option<&[u8]>>(&row, 4)?, column::<Option<Vec<u8>>>(&row, 5)?)
@@ -155,18 +159,20 @@ impl SqlMetadataStore {
         {
             self.engine.prefetched.put(BlobId::from_bytes(blob), body);
         }
-        let value: Option<Vec<u8>> = column(&row, 0)?;
-        value.map(|value| codec::decode(key, &value)).transpose()
+        column(&row, 0)
     }
 
     /// Reads several different rows, with one statement for each column family.
     #[doc(hidden)]
     pub async fn get_all<R: Record>(&self, keys: &[RowKey]) -> Result<Vec<Option<Stored<R>>>, Error> {
+        decoded_values(keys, self.values(keys).await?)
+    }
+
+    /// Like [`Self::get_all`], but does not decode the rows.
+    async fn values(&self, keys: &[RowKey]) -> Result<Vec<Option<Vec<u8>>>, Error> {
         let rows = self.existing_rows(keys).await?;
         let mut values: HashMap<RowKey, Vec<u8>> = rows.into_iter().map(super::Row::into_parts).collect();
-        keys.iter()
-            .map(|key| values.remove(key).map(|value| codec::decode(key, &value)).transpose())
-            .collect()
+        Ok(keys.iter().map(|key| values.remove(key)).collect())
     }
 
     /// Reads an inline body.
@@ -386,6 +392,17 @@ impl SqlMetadataStore {
             None => error,
         }
     }
+}
+
+fn decoded_value<R: Record>(key: &RowKey, value: Option<Vec<u8>>) -> Result<Option<Stored<R>>, Error> {
+    value.map(|value| codec::decode(key, &value)).transpose()
+}
+
+fn decoded_values<R: Record>(
+    keys: &[RowKey],
+    values: Vec<Option<Vec<u8>>>,
+) -> Result<Vec<Option<Stored<R>>>, Error> {
+    keys.iter().zip(values).map(|(key, value)| decoded_value(key, value)).collect()
 }
 
 fn decoded<R: Record>(rows: Vec<super::Row>) -> Result<Vec<(RowKey, Stored<R>)>, Error> {

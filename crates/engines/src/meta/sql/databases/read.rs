@@ -1,4 +1,7 @@
 //! Sends each read to the database of its rows, or to all databases. A read is repeated if the map has changed meanwhile.
+//!
+//! The routing of rows works on bytes and returns boxed futures. Otherwise it would be compiled again for each kind of record, in each
+//! crate that reads one.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -8,6 +11,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures_util::StreamExt as _;
+use futures_util::future::BoxFuture;
 use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 
@@ -21,12 +25,18 @@ use crate::meta::Row;
 use crate::meta::RowKey;
 use crate::meta::RowPage;
 use crate::meta::Stored;
+use crate::meta::codec;
 use crate::meta::keys::home::RowHome;
 use crate::meta::keys::home::home_of;
 use crate::meta::records::Record;
 use crate::meta::records::Usage;
 use crate::meta::sql::SqlMetadataStore;
 use crate::meta::sql::decoded;
+use crate::meta::sql::decoded_value;
+use crate::meta::sql::decoded_values;
+
+/// The undecoded value of a row, if it exists.
+type RowValue = Option<Vec<u8>>;
 
 /// The databases that a scan needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -164,15 +174,30 @@ impl Databases {
         bucket: Option<BucketId>,
         key: &RowKey,
     ) -> Result<Option<Stored<R>>, Error> {
-        let home = bucket.map_or_else(|| home_of(key), RowHome::Bucket);
-        let read = |database: SqlMetadataStore| async move { database.get::<R>(key).await };
-        if !self.is_spread(home) {
-            return self.read_at(home, true, read).await;
-        }
-        // The copy of such a row in a database that is away only matters for the buckets there.
-        let coverage = if home == RowHome::EachDatabase { Coverage::Reachable } else { Coverage::Complete };
-        let (_, copies) = Box::pin(self.read_each(coverage, BucketMap::members, read)).await?;
-        Ok(copies.into_iter().filter_map(|(_, copy)| copy).max_by_key(|copy| copy.revision))
+        decoded_value(key, self.value(bucket, key).await?)
+    }
+
+    fn value<'a>(
+        &'a self,
+        bucket: Option<BucketId>,
+        key: &'a RowKey,
+    ) -> BoxFuture<'a, Result<RowValue, Error>> {
+        Box::pin(async move {
+            let home = bucket.map_or_else(|| home_of(key), RowHome::Bucket);
+            let read = |database: SqlMetadataStore| async move { database.value(key).await };
+            if !self.is_spread(home) {
+                return self.read_at(home, true, read).await;
+            }
+            // The copy of such a row in a database that is away only matters for the buckets there.
+            let coverage =
+                if home == RowHome::EachDatabase { Coverage::Reachable } else { Coverage::Complete };
+            let (_, copies) = Box::pin(self.read_each(coverage, BucketMap::members, read)).await?;
+            // A value without a revision is damaged, and must not hide behind another copy.
+            Ok(copies
+                .into_iter()
+                .filter_map(|(_, copy)| copy)
+                .max_by_key(|copy| codec::revision(copy).unwrap_or(u64::MAX)))
+        })
     }
 
     /// Reads the row of a current object, with its inline body if `reads_body`. Afterwards the generations are as new as this call.
@@ -181,24 +206,38 @@ impl Databases {
         key: &RowKey,
         reads_body: bool,
     ) -> Result<Option<Stored<R>>, Error> {
-        let read = |database: SqlMetadataStore| async move {
+        decoded_value(key, self.refresh_with_value(key, reads_body).await?)
+    }
+
+    fn refresh_with_value<'a>(
+        &'a self,
+        key: &'a RowKey,
+        reads_body: bool,
+    ) -> BoxFuture<'a, Result<RowValue, Error>> {
+        let read = move |database: SqlMetadataStore| async move {
             let row = async {
-                if reads_body { database.get_with_body(key).await } else { database.get(key).await }
+                if reads_body { database.value_with_body(key).await } else { database.value(key).await }
             };
             match Arc::ptr_eq(&database.engine, &self.first().engine) {
                 true => row.await,
                 false => Box::pin(async { tokio::try_join!(row, self.refresh()) }).await.map(|(row, ())| row),
             }
         };
-        self.read_at(home_of(key), true, read).await
+        Box::pin(self.read_at(home_of(key), true, read))
     }
 
     /// Reads several different rows.
     pub async fn get_all<R: Record>(&self, keys: &[RowKey]) -> Result<Vec<Option<Stored<R>>>, Error> {
-        if self.is_single() || keys.iter().all(|key| home_of(key) == RowHome::Database(FIRST)) {
-            return self.first().get_all(keys).await;
-        }
-        join_all(keys.iter().map(|key| self.get(None, key))).await.into_iter().collect()
+        decoded_values(keys, self.values(keys).await?)
+    }
+
+    fn values<'a>(&'a self, keys: &'a [RowKey]) -> BoxFuture<'a, Result<Vec<RowValue>, Error>> {
+        Box::pin(async move {
+            if self.is_single() || keys.iter().all(|key| home_of(key) == RowHome::Database(FIRST)) {
+                return self.first().values(keys).await;
+            }
+            join_all(keys.iter().map(|key| self.value(None, key))).await.into_iter().collect()
+        })
     }
 
     /// Reads an inline body. It never changes, so without its bucket, the first database that has it can answer.
@@ -229,27 +268,43 @@ impl Databases {
         &self,
         coverage: Coverage,
         prefix: &RowKey,
-        mut after: Option<RowKey>,
+        after: Option<RowKey>,
         limit: usize,
     ) -> Result<Vec<(RowKey, Stored<R>)>, Error> {
-        let home =
-            if let Coverage::Bucket(bucket) = coverage { RowHome::Bucket(bucket) } else { home_of(prefix) };
-        let mut rows = Vec::new();
-        loop {
-            let start = after.as_ref();
-            let read = |database: SqlMetadataStore| async move { database.page(prefix, start, limit).await };
-            if !self.is_spread(home) {
-                return decoded(self.read_at(home, false, read).await?.rows);
+        decoded(self.scan_rows(coverage, prefix, after, limit).await?)
+    }
+
+    fn scan_rows<'a>(
+        &'a self,
+        coverage: Coverage,
+        prefix: &'a RowKey,
+        mut after: Option<RowKey>,
+        limit: usize,
+    ) -> BoxFuture<'a, Result<Vec<Row>, Error>> {
+        Box::pin(async move {
+            let home = if let Coverage::Bucket(bucket) = coverage {
+                RowHome::Bucket(bucket)
+            } else {
+                home_of(prefix)
+            };
+            let mut rows = Vec::new();
+            loop {
+                let start = after.as_ref();
+                let read =
+                    |database: SqlMetadataStore| async move { database.page(prefix, start, limit).await };
+                if !self.is_spread(home) {
+                    return Ok(self.read_at(home, false, read).await?.rows);
+                }
+                let (map, pages) = Box::pin(self.read_each(coverage, BucketMap::members, read)).await?;
+                let (more, end) = merge(&map, pages);
+                rows.extend(more);
+                if end.is_none() || rows.len() >= limit {
+                    rows.truncate(limit);
+                    return Ok(rows);
+                }
+                after = end;
             }
-            let (map, pages) = Box::pin(self.read_each(coverage, BucketMap::members, read)).await?;
-            let (more, end) = merge(&map, pages);
-            rows.extend(more);
-            if end.is_none() || rows.len() >= limit {
-                rows.truncate(limit);
-                return decoded(rows);
-            }
-            after = end;
-        }
+        })
     }
 
     /// Returns the counters of those of these buckets that exist.

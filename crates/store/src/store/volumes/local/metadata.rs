@@ -68,6 +68,29 @@ pub(in crate::store) struct LocalMetadata {
     threads: usize,
 }
 
+/// A read that keeps its result. The code that runs it is then compiled once, and not for each kind of result.
+trait ReplicaRead: Send + Sync {
+    fn run(&self, reader: &ReplicaReader) -> Result<(), crate::meta::Error>;
+}
+
+/// A function that reads, and its result. If two replicas answer, either result is current.
+struct KeptRead<F, T> {
+    read: F,
+    result: Mutex<Option<T>>,
+}
+
+impl<F, T> ReplicaRead for KeptRead<F, T>
+where
+    F: Fn(&ReplicaReader) -> Result<T, crate::meta::Error> + Send + Sync,
+    T: Send,
+{
+    fn run(&self, reader: &ReplicaReader) -> Result<(), crate::meta::Error> {
+        let result = (self.read)(reader)?;
+        self.result.lock().get_or_insert(result);
+        Ok(())
+    }
+}
+
 /// Result of a read from one replica.
 enum ReplicaAnswer<T> {
     /// The replica returned the data.
@@ -162,7 +185,12 @@ impl LocalMetadata {
         &self,
         read: impl Fn(&ReplicaReader) -> Result<T, crate::meta::Error> + Send + Sync + 'static,
     ) -> Result<T, Error> {
-        let read = Arc::new(read);
+        let read = Arc::new(KeptRead { read, result: Mutex::new(None) });
+        self.run(Arc::clone(&read) as _).await?;
+        read.result.lock().take().ok_or_else(|| Error::internal("read metadata", "the read has no result"))
+    }
+
+    async fn run(&self, read: Arc<dyn ReplicaRead>) -> Result<(), Error> {
         let result =
             timeout(TIMEOUT, retry_without_descriptors(|| self.read_hedged(Arc::clone(&read)))).await;
         result.map_err(|_| Error::unavailable("metadata does not answer"))?
@@ -187,11 +215,7 @@ impl LocalMetadata {
     }
 
     /// Reads from the leader. If this fails or takes too long, reads from another replica as well.
-    async fn read_hedged<T, R>(&self, read: Arc<R>) -> Result<T, Error>
-    where
-        T: Send + 'static,
-        R: Fn(&ReplicaReader) -> Result<T, crate::meta::Error> + Send + Sync + 'static,
-    {
+    async fn read_hedged(&self, read: Arc<dyn ReplicaRead>) -> Result<(), Error> {
         let leader = self.leader().await?;
         let mut first = pin!(self.ask(&leader, &read));
         let answered = timeout(HEDGE_AFTER, &mut first).await;
@@ -221,19 +245,15 @@ impl LocalMetadata {
     }
 
     /// Reads from one replica, on its pool.
-    fn ask<T, R>(
+    fn ask(
         &self,
         reader: &ReplicaReader,
-        read: &Arc<R>,
-    ) -> impl Future<Output = ReplicaAnswer<T>> + use<T, R>
-    where
-        T: Send + 'static,
-        R: Fn(&ReplicaReader) -> Result<T, crate::meta::Error> + Send + Sync + 'static,
-    {
+        read: &Arc<dyn ReplicaRead>,
+    ) -> impl Future<Output = ReplicaAnswer<()>> + use<> {
         let pool = self.pool(reader.replica());
         let (reader, read) = (reader.clone(), Arc::clone(read));
         async move {
-            match pool.run(move || read(&reader)).await {
+            match pool.run(move || read.run(&reader)).await {
                 Ok(Ok(value)) => ReplicaAnswer::Read(value),
                 Ok(Err(error)) => ReplicaAnswer::Unreadable(error),
                 Err(error) => ReplicaAnswer::PoolFailed(error),
