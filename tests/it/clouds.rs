@@ -10,7 +10,7 @@ use holdall::auth::encrypt_document;
 use holdall::auth::sign::Credentials;
 use holdall::server::part_store;
 use holdall::sys::clock::SystemClock;
-use holdall::sys::entropy::SystemEntropy;
+use holdall_core::sys::entropy::seeded;
 
 use crate::harness::client::Client;
 use crate::harness::process::Process;
@@ -178,7 +178,7 @@ fn only_the_administrator_lets_replication_use_the_credentials_of_the_server() {
     let keys = serde_json::json!({"accessKey": "profile:backup"});
     let target = serde_json::json!({"endpoint": cloud.address(), "targetbucket": "far", "credentials": keys});
     let sealed =
-        encrypt_document(&Secret::new(SECRET_KEY.to_owned()), target.to_string().as_bytes(), &SystemEntropy);
+        encrypt_document(&Secret::new(SECRET_KEY.to_owned()), target.to_string().as_bytes(), &seeded());
     let refused = near.put("/minio/admin/v3/set-remote-target?bucket=near", sealed.unwrap());
     assert!(refused.status == 400 && refused.text().contains("needs a secret key"), "{}", refused.text());
     let target = format!("{}/far", url(&cloud));

@@ -51,10 +51,10 @@ use holdall::store::Store;
 use holdall::sys::clock::SystemClock;
 use holdall::sys::disk::Disk;
 use holdall::sys::disk::RealDisk;
-use holdall::sys::entropy::SystemEntropy;
 use holdall::sys::metrics::Metrics;
 use holdall::volume::Volume;
 use holdall::volume::VolumeIdentity;
+use holdall_core::sys::entropy::seeded;
 
 use failure::Failure;
 
@@ -108,10 +108,10 @@ fn text<E: std::fmt::Debug + 'static>(error: E) -> Failure {
     Failure::of(error)
 }
 
-/// Returns a machine with the system's clock and random numbers.
+/// Returns a machine with the system's clock and seeded random numbers.
 pub fn machine() -> Outcome<Machine> {
     let metrics = Arc::new(Metrics::new().map_err(text)?);
-    Ok(Machine { clock: Arc::new(SystemClock), entropy: Arc::new(SystemEntropy), metrics })
+    Ok(Machine { clock: Arc::new(SystemClock), entropy: Arc::new(seeded()), metrics })
 }
 
 impl Rig {
@@ -391,13 +391,7 @@ fn every_part(_: &records::Upload, parts: &[records::Part]) -> Result<Completion
 
 /// Returns deterministic bytes, which differ for each seed and block.
 pub fn body(seed: u64, length: usize) -> Vec<u8> {
-    let mut random = Random(seed | 1);
-    let mut bytes = Vec::with_capacity(length + 8);
-    while bytes.len() < length {
-        bytes.extend_from_slice(&random.next().to_le_bytes());
-    }
-    bytes.truncate(length);
-    bytes
+    holdall_core::sys::test_bytes::xorshift(seed, length)
 }
 
 /// The unread bytes of a body, and its whole length.

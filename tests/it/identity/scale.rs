@@ -44,11 +44,11 @@ use holdall::store::records;
 use holdall::sys::clock::Clock as _;
 use holdall::sys::clock::SystemClock;
 use holdall::sys::disk::RealDisk;
-use holdall::sys::entropy::SystemEntropy;
 use holdall::sys::machine::Usage;
 use holdall::sys::metrics::Metrics;
 use holdall::volume::Volume;
 use holdall::volume::VolumeIdentity;
+use holdall_core::sys::entropy::seeded;
 
 /// Number of users in one transaction.
 const BATCH: u32 = 500;
@@ -132,7 +132,7 @@ fn fill(meta: &MetadataStore, count: u32) {
         };
         transaction.put(identity_keys::user(ACCOUNT, &name), &user);
         let access_key = records::AccessKey {
-            secret: master_key().seal(SECRET.as_bytes(), &key, &SystemEntropy),
+            secret: master_key().seal(SECRET.as_bytes(), &key, &seeded()),
             account: ACCOUNT,
             holder: records::AccessKeyOwner::User(name),
             is_active: true,
@@ -151,7 +151,7 @@ fn fill(meta: &MetadataStore, count: u32) {
 }
 
 fn open_service(meta: MetadataStore, volume: Volume, metrics: Arc<Metrics>) -> Service {
-    let machine = Machine { clock: Arc::new(SystemClock), entropy: Arc::new(SystemEntropy), metrics };
+    let machine = Machine { clock: Arc::new(SystemClock), entropy: Arc::new(seeded()), metrics };
     let settings = store::Settings {
         calendar: holdall::s3::lifecycle::Calendar::default(),
         replicas: 1,

@@ -356,7 +356,8 @@ pub fn contains(new: &Value, old: &Value) -> bool {
 
 /// Returns a body that the scripts of the fixtures write.
 pub fn body(length: usize) -> Vec<u8> {
-    b"Holdall keeps what was stored. ".iter().copied().cycle().take(length).collect()
+    const SENTENCE: &[u8] = b"Holdall keeps what was stored. ";
+    SENTENCE.repeat(length.div_ceil(SENTENCE.len()))[..length].to_vec()
 }
 
 /// Returns the texts of all XML elements of that name.

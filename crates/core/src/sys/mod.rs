@@ -25,6 +25,8 @@ pub mod rados;
 pub mod service_manager;
 #[cfg(debug_assertions)]
 pub mod source_tree;
+#[cfg(any(test, feature = "testing"))]
+pub mod test_bytes;
 pub mod timer;
 pub mod token_bucket;
 pub mod trace;
