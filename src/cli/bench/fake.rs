@@ -4,11 +4,14 @@ use std::cell::Cell;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use std::time::Duration;
 
 use tokio::io::AsyncReadExt as _;
 use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpListener;
 use tokio::net::TcpStream;
+
+use holdall_core::sys::timer::TestClock;
 
 /// State of the server: bodies by path. A bucket has an entry under its own path.
 #[derive(Default)]
@@ -21,12 +24,19 @@ pub(super) struct FakeServer {
     /// Number of the newest version; 0 without versioning.
     newest_version: Cell<u64>,
     requests: Cell<u64>,
+    clock: Option<Rc<TestClock>>,
 }
 
 /// Number of versions in a page of a listing. It is small, so that tests need several pages.
 const VERSIONS_PER_PAGE: usize = 7;
 
 impl FakeServer {
+    /// Creates a server that moves the clock by 100 ms with each request. A measurement then has the same number of requests on
+    /// any machine.
+    pub(super) fn moving(clock: &Rc<TestClock>) -> Rc<Self> {
+        Rc::new(Self { clock: Some(Rc::clone(clock)), ..Self::default() })
+    }
+
     /// Listens on a loopback port and returns the URL.
     pub(super) async fn listen(self: &Rc<Self>) -> String {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -47,6 +57,7 @@ impl FakeServer {
             let mut words = head.split(' ');
             let (method, target) = (words.next().unwrap(), words.next().unwrap());
             self.requests.set(self.requests.get() + 1);
+            self.clock.iter().for_each(|clock| clock.advance(Duration::from_millis(100)));
             let refuse = self.refuse_every.get();
             let (status, reply) = match refuse > 0 && self.requests.get().is_multiple_of(refuse) {
                 true => (503, b"<Error><Code>SlowDown</Code></Error>".to_vec()),

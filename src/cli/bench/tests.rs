@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use clap::Parser;
+use holdall_core::sys::timer::TestClock;
 
 use super::args::BenchArgs;
 use super::args::Command;
@@ -46,6 +47,8 @@ async fn run(fake: &Rc<FakeServer>, duration: &str, words: &[&str]) -> serde_jso
 
 #[test]
 fn each_operation_is_measured_and_deletes_its_objects() {
+    let Some(clock) = TestClock::take() else { return };
+    let clock = Rc::new(clock);
     for (operation, size) in [
         ("put", "4KiB"),
         ("get", "4KiB"),
@@ -60,11 +63,11 @@ fn each_operation_is_measured_and_deletes_its_objects() {
         ("multipart", "300KiB"),
     ] {
         run_local(async {
-            let fake = Rc::new(FakeServer::default());
+            let fake = FakeServer::moving(&clock);
             let objects = if operation == "list" { "2500" } else { "40" };
             let words =
                 [operation, "--size", size, "--objects", objects, "--verify", "--part-size", "128KiB"];
-            let report = run(&fake, "150ms", &words).await;
+            let report = run(&fake, "30s", &words).await;
             assert!(report["operations"].as_u64().unwrap() > 0, "{report}");
             assert_eq!(report["errors"].as_object().unwrap().len(), 0, "{report}");
             assert!(report["latency_ms"]["p99"].as_f64().unwrap() > 0.0, "{report}");
@@ -86,10 +89,12 @@ fn delete_counts_each_object_once() {
 
 #[test]
 fn error_replies_are_counted_as_errors() {
+    let Some(clock) = TestClock::take() else { return };
+    let clock = Rc::new(clock);
     run_local(async {
-        let fake = Rc::new(FakeServer::default());
+        let fake = FakeServer::moving(&clock);
         let url = fake.listen().await;
-        let (_, args) = single(&["get", "--endpoint", &url, "--duration", "100ms", "--warm-up", "0"]);
+        let (_, args) = single(&["get", "--endpoint", &url, "--duration", "30s", "--warm-up", "0"]);
         let target = Rc::new(super::target::Target::new("t", &url, None, &[], &args.client).unwrap());
         let workload =
             super::workload::Workload::new(Operation::Get, Some(Sizes::fixed(10)), Some(2), Some(5));
@@ -120,10 +125,12 @@ fn a_server_without_versioning_gives_a_clear_error() {
 
 #[test]
 fn damaged_bytes_are_detected() {
+    let Some(clock) = TestClock::take() else { return };
+    let clock = Rc::new(clock);
     run_local(async {
-        let fake = Rc::new(FakeServer::default());
+        let fake = FakeServer::moving(&clock);
         let url = fake.listen().await;
-        let (_, args) = single(&["get", "--endpoint", &url, "--duration", "50ms", "--verify"]);
+        let (_, args) = single(&["get", "--endpoint", &url, "--duration", "30s", "--verify"]);
         let target = Rc::new(super::target::Target::new("t", &url, None, &[], &args.client).unwrap());
         let workload =
             super::workload::Workload::new(Operation::Get, Some(Sizes::fixed(100)), Some(1), Some(1));
@@ -137,8 +144,10 @@ fn damaged_bytes_are_detected() {
 
 #[test]
 fn compared_servers_take_turns() {
+    let Some(clock) = TestClock::take() else { return };
+    let clock = Rc::new(clock);
     run_local(async {
-        let (one, other) = (Rc::new(FakeServer::default()), Rc::new(FakeServer::default()));
+        let (one, other) = (FakeServer::moving(&clock), FakeServer::moving(&clock));
         let targets = [format!("one={},a,s", one.listen().await), format!("other={}", other.listen().await)];
         let directory = tempfile::tempdir().unwrap();
         let (json, markdown) = (directory.path().join("c.json"), directory.path().join("c.md"));
@@ -156,7 +165,7 @@ fn compared_servers_take_turns() {
             "--rounds",
             "2",
             "--duration",
-            "60ms",
+            "30s",
             "--warm-up",
             "0",
             "--settle",
@@ -187,7 +196,7 @@ fn invalid_arguments_are_errors() {
         &["get", "--objects", "0"][..],
         &["put", "--duration", "0"],
         &["multipart", "--part-size", "0"],
-        &["put", "--endpoint", "https://host"],
+        &["put", "--endpoint", "ftp://host"],
         &["put", "--pid", "4294967295"],
     ] {
         let (operation, args) = single(words);
