@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # Checks the links and the markup of all documentation comments, also of private items. The files in rustdoc-exempt.txt are older
-# than this check; that list may only shrink. The comment of a top-level module is not checked: rustdoc joins it with the
-# comment in lib.rs, resolves its links there, and reports no file.
+# than this check; that list may only shrink.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

@@ -8,8 +8,8 @@ use holdall_core::base;
 use holdall_core::s3;
 use holdall_core::sys;
 
-/// Rank 3: SQL queries over one object.
+// Rank 3: SQL queries over one object.
 #[cfg(feature = "select")]
 pub mod select;
-/// Rank 3: small pictures of uploaded files.
+// Rank 3: small pictures of uploaded files.
 pub mod thumbnail;

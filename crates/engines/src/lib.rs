@@ -9,7 +9,7 @@ use holdall_core::s3;
 use holdall_core::sys;
 use holdall_core::tls;
 
-/// Rank 4: metadata in RocksDB: rows, commits and listings.
+// Rank 4: metadata in RocksDB: rows, commits and listings.
 pub mod meta;
-/// Rank 4: part files on local disks.
+// Rank 4: part files on local disks.
 pub mod volume;

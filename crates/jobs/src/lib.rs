@@ -17,7 +17,7 @@ use holdall_engines::meta;
 use holdall_engines::volume;
 use holdall_store::store;
 
-/// Rank 8: clients of message brokers, which receive event notifications.
+// Rank 8: clients of message brokers, which receive event notifications.
 pub mod brokers;
-/// Rank 7: background jobs.
+// Rank 7: background jobs.
 pub mod jobs;

@@ -18,7 +18,7 @@ use holdall_core::tls;
 use holdall_engines::meta;
 use holdall_store::store;
 
-/// Rank 6: IAM and STS: accounts, users, roles, policies, access keys and sessions.
+// Rank 6: IAM and STS: accounts, users, roles, policies, access keys and sessions.
 pub mod iam;
-/// Rank 7: S3 operations.
+// Rank 7: S3 operations.
 pub mod ops;

@@ -13,5 +13,5 @@ use holdall_core::sys;
 use holdall_engines::meta;
 use holdall_engines::volume;
 
-/// Rank 5: objects and their versions, in transactions over metadata and part files.
+// Rank 5: objects and their versions, in transactions over metadata and part files.
 pub mod store;
