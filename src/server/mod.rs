@@ -448,12 +448,15 @@ fn start_http(
     config: &Config,
     pipeline: &Arc<Pipeline>,
     machine: &Machine,
-    (listener, tls): (TcpListener, Option<Arc<ListenerTls>>),
+    (socket, tls): (TcpListener, Option<Arc<ListenerTls>>),
 ) -> Result<http::server::Server, Error> {
-    let (pipeline, metrics) = (Arc::clone(pipeline), Arc::clone(&machine.metrics));
-    let limits = http::limits::Limits::new(&config.listen, &config.limits);
-    let listener = (listener, Acceptor::public(tls, limits.header_timeout));
-    let started = http::server::serve(listener, limits, metrics, move || api::s3::app(Arc::clone(&pipeline)));
+    let (limits, metrics) =
+        (http::limits::Limits::new(&config.listen, &config.limits), Arc::clone(&machine.metrics));
+    let acceptor = Acceptor::public(tls, limits.header_timeout);
+    let started = api::s3::start(
+        Arc::clone(pipeline),
+        http::server::BoundListener { socket, acceptor, limits, metrics },
+    );
     started.map_err(|error| Error::Listener { which: "S3", address: config.listen.address, error })
 }
 

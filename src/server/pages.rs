@@ -19,6 +19,7 @@ use holdall_front::console::AdminApi;
 use holdall_front::console::Console;
 use holdall_front::console::PublicSite;
 use holdall_front::http;
+use holdall_front::http::server::BoundListener;
 use holdall_front::http::server::Server;
 use holdall_store::store::Machine;
 
@@ -60,34 +61,32 @@ impl PageListeners {
         tls: Option<&Arc<ListenerTls>>,
     ) -> Result<Vec<(&'static str, Server)>, Error> {
         let (limits, mut started) = (http::limits::Limits::new(&config.listen, &config.limits), Vec::new());
-        let mut start = |which, listener, serve: &dyn Fn(_, _, _) -> std::io::Result<Server>| {
-            let Some(listener) = listener else { return Ok(()) };
+        let mut start = |which, socket, serve: &dyn Fn(BoundListener) -> std::io::Result<Server>| {
+            let Some(socket) = socket else { return Ok(()) };
             let (address, acceptor) =
-                (local_address(&listener)?, Acceptor::public(tls.cloned(), limits.header_timeout));
-            let server = serve((listener, acceptor), limits.clone(), Arc::clone(&machine.metrics));
+                (local_address(&socket)?, Acceptor::public(tls.cloned(), limits.header_timeout));
+            let server = serve(BoundListener {
+                socket,
+                acceptor,
+                limits: limits.clone(),
+                metrics: Arc::clone(&machine.metrics),
+            });
             started.push((which, server.map_err(|error| Error::Listener { which, address, error })?));
             Ok::<_, Error>(())
         };
         let websites = Arc::new(Websites::new(Arc::clone(pipeline), &config.website.domains));
-        let app = move || api::s3::website::app(Arc::clone(&websites));
-        start("website", self.websites, &|listener, limits, metrics| {
-            http::server::serve(listener, limits, metrics, app.clone())
+        start("website", self.websites, &|listener| {
+            api::s3::website::start(Arc::clone(&websites), listener)
         })?;
         let console = Console::new(Arc::clone(pipeline), config.console.clone());
         let console = Arc::new(console.with_site(self.site).with_admin_api(admin));
-        let app = move || console::app(Arc::clone(&console));
-        start("console", self.console, &|listener, limits, metrics| {
-            http::server::serve(listener, limits, metrics, app.clone())
-        })?;
+        start("console", self.console, &|listener| console::start(Arc::clone(&console), listener))?;
         let webdav = Arc::new(WebDav {
             pipeline: Arc::clone(pipeline),
             addresses: self.addresses,
             fingerprint: self.fingerprint,
         });
-        let app = move || api::webdav::app(Arc::clone(&webdav));
-        start("WebDAV", self.webdav, &|listener, limits, metrics| {
-            http::server::serve(listener, limits, metrics, app.clone())
-        })?;
+        start("WebDAV", self.webdav, &|listener| api::webdav::start(Arc::clone(&webdav), listener))?;
         Ok(started)
     }
 }

@@ -54,6 +54,7 @@ use crate::http::body::request_body::RequestBody;
 use crate::http::exchange;
 use crate::http::exchange::FrontEnd;
 use crate::http::reply::Reply;
+use crate::http::server;
 use crate::s3::error::Error;
 
 pub use administration::AdminApi;
@@ -77,6 +78,14 @@ pub struct Console {
     admin: Option<Arc<dyn AdminApi>>,
     settings: config::Console,
     site: Option<PublicSite>,
+}
+
+/// Serves the console on a listener.
+///
+/// # Errors
+/// A thread cannot be started, or the listener is not usable.
+pub fn start(console: Arc<Console>, listener: server::BoundListener) -> std::io::Result<server::Server> {
+    listener.serve(move || app(Arc::clone(&console)))
 }
 
 /// Builds the application of one worker.

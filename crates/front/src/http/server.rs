@@ -69,6 +69,33 @@ pub fn bind(address: SocketAddr) -> io::Result<TcpListener> {
     Ok(socket.into())
 }
 
+/// A bound socket, with all that a front end needs to serve it.
+pub struct BoundListener {
+    pub socket: TcpListener,
+    pub acceptor: Acceptor,
+    pub limits: Limits,
+    pub metrics: Arc<Metrics>,
+}
+
+impl BoundListener {
+    /// Calls [`serve`]. Only this crate can, so the code of a connection is compiled here and not in the program.
+    pub(crate) fn serve<F, I, A>(self, app: F) -> io::Result<Server>
+    where
+        F: Fn() -> I + Send + Clone + 'static,
+        I: IntoServiceFactory<A, Request>,
+        A: ServiceFactory<
+                Request,
+                Config = AppConfig,
+                Response = ServiceResponse<BoxBody>,
+                Error = actix_web::Error,
+            > + 'static,
+        A::Future: 'static,
+        A::InitError: std::fmt::Debug,
+    {
+        serve((self.socket, self.acceptor), self.limits, self.metrics, app)
+    }
+}
+
 /// Serves the connections of `listener`, which `acceptor` accepts. `app` creates one application for each worker. The application must
 /// box its reply bodies, read request bodies from `web::Payload`, and set no connection limits of its own.
 ///

@@ -32,7 +32,16 @@ use actix_web::dev::ServiceRequest;
 use actix_web::dev::ServiceResponse;
 use actix_web::web;
 
+use crate::http::server;
 use pipeline::Pipeline;
+
+/// Serves S3 on a listener.
+///
+/// # Errors
+/// A thread cannot be started, or the listener is not usable.
+pub fn start(pipeline: Arc<Pipeline>, listener: server::BoundListener) -> std::io::Result<server::Server> {
+    listener.serve(move || app(Arc::clone(&pipeline)))
+}
 
 /// Builds the application of one worker. The pipeline serves every request.
 pub fn app(

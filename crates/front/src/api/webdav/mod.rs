@@ -48,6 +48,7 @@ use crate::http::body::request_body::RequestBody;
 use crate::http::exchange;
 use crate::http::exchange::FrontEnd;
 use crate::http::reply::Reply;
+use crate::http::server;
 use crate::ops::Error;
 use crate::ops::files::drive::CONDITION;
 use crate::ops::files::drive::Drive;
@@ -93,6 +94,14 @@ struct DavCall<'a, 'r> {
     href: String,
     is_sync: bool,
     fingerprint: &'a str,
+}
+
+/// Serves WebDAV on a listener.
+///
+/// # Errors
+/// A thread cannot be started, or the listener is not usable.
+pub fn start(webdav: Arc<WebDav>, listener: server::BoundListener) -> std::io::Result<server::Server> {
+    listener.serve(move || app(Arc::clone(&webdav)))
 }
 
 /// Builds the application of one worker.

@@ -33,6 +33,7 @@ use crate::http::body::request_body::RequestBody;
 use crate::http::exchange;
 use crate::http::exchange::FrontEnd;
 use crate::http::reply::Reply;
+use crate::http::server;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::host::bucket_of;
@@ -50,6 +51,14 @@ pub struct Websites {
     pipeline: Arc<Pipeline>,
     /// Domains whose subdomains are bucket names, in lower case.
     domains: Vec<String>,
+}
+
+/// Serves websites on a listener.
+///
+/// # Errors
+/// A thread cannot be started, or the listener is not usable.
+pub fn start(websites: Arc<Websites>, listener: server::BoundListener) -> std::io::Result<server::Server> {
+    listener.serve(move || app(Arc::clone(&websites)))
 }
 
 /// Builds the application of one worker.
