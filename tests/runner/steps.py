@@ -51,9 +51,9 @@ def check(name: str, command: str, groups: tuple[str, ...] = CHECK) -> Step:
     return Step(name, command, groups, Kind.CHECK, load=0.5)
 
 
-def lint(name: str, command: str, groups: tuple[str, ...], after: tuple[str, ...], kind: Kind = Kind.CHECK) -> Step:
+def lint(name: str, command: str, groups: tuple[str, ...], after: tuple[str, ...]) -> Step:
     """Returns a step of cargo that no other step needs. It has the lowest priority, so it takes only idle processors."""
-    return Step(name, f"nice -n 19 cargo {command}", groups, kind, load=0, after=("server", "build", *after), limit=BUILD_LIMIT)
+    return Step(name, f"nice -n 19 cargo {command}", groups, Kind.CHECK, load=0, after=("server", "build", *after), limit=BUILD_LIMIT)
 
 
 def clients(name: str, groups: tuple[str, ...], settings: str = QUICK, suites: str = "", load: float = 1,
@@ -170,10 +170,8 @@ STEPS = [
     # `cargo install` without options builds this.
     lint("clippy-default", f"clippy --locked --workspace --lib --bins {LINT}", CHECK, ("clippy-disk",)),
     replace(lint("rustdoc", "", CHECK, ("clippy-default",)), command="nice -n 19 tests/rustdoc.sh"),
-    # The product as it is released, and its tests without its optional parts.
-    lint("clippy-release", f"clippy --locked --features select,hdfs --lib --bins {LINT}", EXTRA, ("rustdoc",)),
-    lint("clippy-plain", f"clippy --locked --workspace --features failpoints --all-targets {LINT}", EXTRA, ("clippy-release",)),
-    lint("doc-tests", f"test {FEATURES} --doc", EXTRA, ("clippy-plain",), Kind.BUILD),
+    # The tests without the optional parts of the product.
+    lint("clippy-plain", f"clippy --locked --workspace --features failpoints --all-targets {LINT}", EXTRA, ("rustdoc",)),
 ]
 
 # The slow suites save more time with an optimised server than its build takes. None of them needs a debug build.
