@@ -11,7 +11,7 @@ environment := environment=$$(setup/env.sh) && eval "$$environment"
 # The server as it is shipped: for everything that measures.
 release := $(environment) && cargo build --release --locked --features select,hdfs && export HOLDALL_BIN="$$CARGO_TARGET_DIR/release/holdall"
 # The same server without HDFS, compiled in a fraction of the time.
-announce := { [ -e "$$CARGO_TARGET_DIR/quick/holdall" ] || echo "holdall: compiling the server and its dependencies (the first time 15 to 30 minutes on two cores)" >&2; }
+announce := { [ -e "$$CARGO_TARGET_DIR/quick/holdall" ] || echo "holdall: compiling the server and its dependencies (the first time 10 to 20 minutes on two cores)" >&2; }
 quick := $(environment) && $(announce) && cargo build --profile quick --locked --features select && export HOLDALL_BIN="$$CARGO_TARGET_DIR/quick/holdall"
 
 help:
