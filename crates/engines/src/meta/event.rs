@@ -66,7 +66,7 @@ pub(super) enum ReplicaEvent {
     CaughtUp(u64),
     /// The replica no longer follows the leader.
     Failed(u64, Error, ReplicaRecovery),
-    /// A reader got no answer from the replica.
+    /// The replica did not answer a reader, or could not be copied, although no damage is known. Another one should lead.
     Silent(u64),
     /// A reader or the scrub found damage in the replica.
     Damaged(u64, Error),

@@ -28,10 +28,6 @@ use crate::sys::disk::NewFile;
 use crate::sys::disk::RealDisk;
 use crate::sys::failpoint::failpoint;
 
-/// Error numbers for the limits of open files of the process and of the machine.
-const EMFILE: i32 = 24;
-const ENFILE: i32 = 23;
-
 /// Bytes per read.
 const BUFFER: usize = 1 << 20;
 
@@ -42,10 +38,11 @@ pub(super) fn rebuild(replica: &Replica, set: &ReplicaSet, setup: &Setup) -> Res
     let leader = leader.ok_or_else(|| Error::stopped("no other replica leads"))?;
     files::clean_up(&RealDisk, path)?;
     let new = files::beside(path, "new");
-    let source = RetainedFiles::new(&leader)?;
+    let failed_source = |error| report_failed_source(set, &leader, error);
+    let source = RetainedFiles::new(&leader).map_err(failed_source)?;
     let copied = copy_checkpoint(&source, replica, set, &new).and_then(|()| {
         // Like its source, the copy must not be mistaken for a replica that has never taken part.
-        let position = leader.position().map_err(|error| report_damage(set, &leader, error))?;
+        let position = leader.position().map_err(failed_source)?;
         vote::promise(&RealDisk, &new, position.epoch.max(position.promise))
     });
     copied?;
@@ -54,7 +51,7 @@ pub(super) fn rebuild(replica: &Replica, set: &ReplicaSet, setup: &Setup) -> Res
     // The files were just copied, so any damage comes from the source.
     let opened = Database::open(&new, replica.slot, setup).and_then(|new| Ok((new.last_commit()?, new)));
     let (last, database) = opened.map_err(|error| report_damage(set, &leader, error))?;
-    let goal = leader.last_commit().map_err(|error| report_damage(set, &leader, error))?;
+    let goal = leader.last_commit().map_err(failed_source)?;
     let caught_up = catch_up(&leader, &database, (last, goal), &|commit| {
         replica.set_applied(commit.number);
         set.check_open(replica).and_then(|()| set.check_leads(leader.slot))
@@ -73,6 +70,19 @@ pub(super) fn report_damage(set: &ReplicaSet, source: &Database, error: Error) -
     if error.fault() == ReplicaFault::Damage {
         set.send(ReplicaEvent::Damaged(source.slot, error.clone()));
     }
+    error
+}
+
+/// Reports any error of the source itself. A leader that takes commits but cannot be copied would otherwise fail every rebuild.
+fn report_failed_source(set: &ReplicaSet, source: &Database, error: Error) -> Error {
+    set.send(match error.fault() {
+        ReplicaFault::Damage => ReplicaEvent::Damaged(source.slot, error.clone()),
+        ReplicaFault::Io => {
+            let damage = Error::corrupt(source.path.display().to_string(), "its files cannot be read");
+            ReplicaEvent::Damaged(source.slot, damage)
+        }
+        ReplicaFault::Exhausted | ReplicaFault::None => ReplicaEvent::Silent(source.slot),
+    });
     error
 }
 
@@ -101,20 +111,16 @@ fn copy_checkpoint(
 ) -> Result<(), Error> {
     let source = source.0;
     let links = files::beside(&source.path, &format!("checkpoint-{}", replica.slot));
-    files::remove(&links)?;
-    let failed = |error: rocksdb::Error| Error::rocksdb("copy", source.path.display().to_string(), &error);
+    let failed_source = |error| report_failed_source(set, source, error);
+    files::remove(&links).map_err(failed_source)?;
     Checkpoint::new(&source.db)
         .and_then(|checkpoint| checkpoint.create_checkpoint(&links))
-        .map_err(|error| report_damage(set, source, failed(error)))?;
+        .map_err(|error| failed_source(Error::rocksdb("copy", source.path.display().to_string(), &error)))?;
     let copied = copy_files((&links, source.slot), new, replica, set).map_err(|failure| match failure {
-        Failure::Source(error) => {
-            let damage = Error::corrupt(source.path.display().to_string(), "its files cannot be read");
-            set.send(ReplicaEvent::Damaged(source.slot, damage));
-            error
-        }
+        Failure::Source(error) => failed_source(error),
         Failure::Target(error) => error,
     });
-    let removed = files::remove(&links);
+    let removed = files::remove(&links).map_err(failed_source);
     copied.and(removed)
 }
 
@@ -131,11 +137,7 @@ fn copy_files(
     replica: &Replica,
     set: &ReplicaSet,
 ) -> Result<(), Failure> {
-    // Too many open files are no fault of the source disk.
-    let read = |error: std::io::Error| match error.raw_os_error() {
-        Some(EMFILE | ENFILE) => Failure::Target(Error::io("copy", from, &error)),
-        _ => Failure::Source(Error::io("copy", from, &error)),
-    };
+    let read = |error: std::io::Error| Failure::Source(Error::io("copy", from, &error));
     let mut names = RealDisk.list(from).map_err(read)?;
     names.sort_unstable();
     let mut total_bytes = 0;

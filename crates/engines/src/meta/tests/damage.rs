@@ -274,3 +274,20 @@ fn the_scrub_finds_damage_anywhere_in_a_table() {
     let missed: Vec<usize> = (0..sound.len()).step_by(16).filter(is_missed).collect();
     assert!(missed.is_empty(), "{missed:?} of {}", sound.len());
 }
+
+/// A file system can be so damaged that its directories fail, while the open log still takes commits.
+#[test]
+#[expect(clippy::disallowed_methods, reason = "damage from outside")]
+fn a_leader_that_cannot_be_copied_does_not_prevent_a_new_replica() {
+    let (places, spare) = (Places::new("source", 3), Places::new("spare", 1));
+    let meta = places.open();
+    write(&meta, 0..10).unwrap();
+    wait_for_all(&meta, 3);
+    let leader = (0..3).find(|which| places.role(&meta, *which) == Role::Leader).unwrap();
+    // RocksDB makes the checkpoint for the fourth replica in a directory of this name.
+    std::fs::write(places.path(leader).with_extension("checkpoint-3.tmp"), "").unwrap();
+    meta.attach(spare.places[0].clone(), false).unwrap();
+    wait_for_all(&meta, 4);
+    assert_ne!(places.role(&meta, leader), Role::Leader);
+    check(&meta, 0..10);
+}
