@@ -2,6 +2,7 @@
 //! without a majority.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use super::Error;
@@ -43,6 +44,7 @@ impl Sequencer {
         self.election_began = timer::now();
         self.reason = reason;
         for member in self.members.iter_mut().filter(|member| member.takes_writes()) {
+            member.replica.has_followed.store(matches!(member.phase, Phase::Following), Ordering::Release);
             member.phase = Phase::Opening;
             member.send(ReplicaCommand::Report);
         }
@@ -131,6 +133,9 @@ impl Sequencer {
         self.last = position.commit;
         self.layout = position.layout;
         self.usage.clear();
+        for member in &self.members {
+            member.replica.has_followed.store(false, Ordering::Release);
+        }
         self.set.publish(self.last.number);
         self.set.lead(Some(Arc::clone(&database)));
         // Caches may contain rows of a group that the new leader does not have.

@@ -79,6 +79,8 @@ pub(super) struct Replica {
     pub(super) voter: AtomicBool,
     /// `true` if the replica is being detached.
     pub(super) leaves: AtomicBool,
+    /// `true` from the start of an election to its end, if the replica followed the last leader and so has the same history.
+    pub(super) has_followed: AtomicBool,
     database: RwLock<Option<Arc<Database>>>,
     /// Number of the newest commit that is durable in the replica.
     applied: AtomicU64,
@@ -94,6 +96,7 @@ impl Replica {
             place,
             voter: AtomicBool::new(voter),
             leaves: AtomicBool::new(false),
+            has_followed: AtomicBool::new(false),
             database: RwLock::default(),
             applied: AtomicU64::new(0),
             queued_bytes: AtomicUsize::new(0),
@@ -109,8 +112,14 @@ impl Replica {
         self.applied.store(number, Ordering::Release);
     }
 
+    /// Returns whether the replica has the leader's commits up to this one. An election lasts as long as a quorum is missing.
     pub(super) fn follows_up_to(&self, number: u64) -> bool {
-        self.applied.load(Ordering::Acquire) >= number && *self.activity.lock() == Activity::Follows
+        self.applied.load(Ordering::Acquire) >= number
+            && match *self.activity.lock() {
+                Activity::Follows => true,
+                Activity::CatchesUp => self.has_followed.load(Ordering::Acquire),
+                Activity::Rebuilds { .. } | Activity::Failed(_) => false,
+            }
     }
 
     pub(super) fn set_activity(&self, activity: Activity) {
@@ -153,7 +162,7 @@ pub(super) struct ReplicaWorker {
     closing: Option<Arc<Database>>,
     /// `true` if there was a database. An empty one must never replace it unnoticed.
     existed: bool,
-    /// Contents of the identity file of the volume when it was first read.
+    /// Identity of the volume when it was first read.
     identity: Option<Vec<u8>>,
     last_maintenance: Instant,
     /// `true` if the disk space for starts on a full disk is reserved.

@@ -1,6 +1,7 @@
 //! Elections and changes of the voters while replicas are slow. The tests judge what a replica has and which one leads,
 //! not how long the machine took.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use super::faults::Fault;
@@ -136,4 +137,25 @@ fn a_copy_is_given_up_when_its_source_does_not_lead_any_more() {
     write(&meta, 50..51).unwrap();
     wait_for_all(&meta, 3);
     check(&meta, 0..51);
+}
+
+/// The disk of the last leader may be among the failed ones.
+#[test]
+fn without_a_quorum_the_remaining_follower_answers_reads() {
+    let places = Places::new("remaining", 3);
+    let meta = places.open();
+    write(&meta, 0..10).unwrap();
+    wait_for_all(&meta, 3);
+    let (numbers, last_leader) = (by_role(&places, &meta), meta.reader().unwrap().replica());
+    let fail = |which: &usize| {
+        ["before_write", "before_report"]
+            .map(|step| Fault::new(step, &places.places[*which].name, Action::Error))
+    };
+    let faults: Vec<_> = numbers[..2].iter().map(fail).collect();
+    write(&meta, 10..11).unwrap_err();
+    wait_for("it has voted", || matches!(places.role(&meta, numbers[2]), Role::Lagging { .. }));
+    assert_eq!(meta.set.another(last_leader).unwrap().path, places.path(numbers[2]));
+    drop(faults);
+    wait_for_all(&meta, 3);
+    assert!(meta.set.replicas().iter().all(|replica| !replica.has_followed.load(Ordering::Acquire)));
 }
