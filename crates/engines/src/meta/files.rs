@@ -26,15 +26,21 @@ const IDENTITY: &str = "holdall-volume.json";
 /// Suffixes of files that contain rows: tables, blob files, logs.
 const ROWS: [&str; 3] = [".sst", ".blob", ".log"];
 
-/// Reads the identity file of the volume. Returns `None` if it does not exist.
+/// Returns what identifies the volume: its id, or all of an identity file that has none. The rest of the file changes with the
+/// format. Returns `None` if the file does not exist.
 ///
 /// # Errors
 /// Fails if the disk returns an error. The identity is unknown then.
 pub(super) fn identity(disk: &dyn Disk, replica: &Path) -> io::Result<Option<Vec<u8>>> {
     match read_file(disk, &replica.with_file_name(IDENTITY)) {
         Err(error) if is_absent(&error) => Ok(None),
-        read => read.map(Some),
+        read => read.map(|file| Some(volume_id(&file).unwrap_or(file))),
     }
+}
+
+fn volume_id(identity_file: &[u8]) -> Option<Vec<u8>> {
+    let document: serde_json::Value = serde_json::from_slice(identity_file).ok()?;
+    Some(document["volume_id"].as_str()?.into())
 }
 
 /// Returns whether a database exists. After an error of the disk, it is assumed to exist.

@@ -79,3 +79,16 @@ fn row_files_without_a_manifest_are_no_new_database() {
         RealDisk.remove(&path).unwrap();
     }
 }
+
+#[test]
+#[expect(clippy::disallowed_methods, reason = "the file of a volume")]
+fn a_volume_keeps_its_identity_when_its_format_is_raised() {
+    let directory = tempfile::tempdir().unwrap();
+    let identity_of = |format: u16, id: &str| {
+        let file = format!(r#"{{"format":{format},"volume_id":"{id}"}}"#);
+        std::fs::write(directory.path().join(IDENTITY), file).unwrap();
+        identity(&RealDisk, &directory.path().join("meta")).unwrap().unwrap()
+    };
+    assert_eq!(identity_of(1, "first"), identity_of(14, "first"));
+    assert_ne!(identity_of(14, "first"), identity_of(14, "second"));
+}

@@ -78,7 +78,7 @@ impl VolumeIdentity {
     }
 
     /// Records the format of this release on the volume at `root`, so that earlier releases refuse it. The caller must have
-    /// locked the volume, and its metadata replica must be closed: an open one takes a changed file for another disk.
+    /// locked the volume.
     #[doc(hidden)]
     pub fn raise_format(disk: &dyn Disk, root: &Path) -> Result<(), Error> {
         match Self::read_with_format(disk, root)? {

@@ -283,6 +283,10 @@ fn check_absent(disk: Arc<dyn Disk>, path: &Path, (id, deployment): (VolumeId, D
         Ok(None) => return VolumeCheck::Absent("another process has it locked".to_owned()),
         Err(error) => return VolumeCheck::Absent(error.to_string()),
     }
+    // The volume may have been absent since the upgrade, and is about to get data of the new format.
+    if let Err(error) = VolumeIdentity::raise_format(disk.as_ref(), path) {
+        tracing::warn!(%error, "the format of this release could not be recorded on a volume");
+    }
     // If the roster cannot be read, it will be written again.
     let roster = Roster::read(disk.as_ref(), path).unwrap_or_default();
     VolumeCheck::Returned(Box::new(volume), roster)
