@@ -405,6 +405,14 @@ impl PartEngine {
         }
     }
 
+    /// Returns the number of copies of a blob that are reachable and cannot be opened. The server does not see those of a part store.
+    pub(super) async fn count_bad_copies(&self, blob: BlobId) -> usize {
+        match self {
+            Self::Local(local) => local.count_bad_copies(blob).await,
+            Self::Remote(_) => 0,
+        }
+    }
+
     /// Reads and verifies a range.
     pub(super) async fn read(&self, part: &mut OpenPart, range: Range<u64>) -> Result<Bytes, Error> {
         match (self, part) {

@@ -88,7 +88,7 @@ pub struct Census {
     pub(super) weaker: u64,
     /// The first blobs that could not be read, because volumes did not respond.
     unreadable: Vec<BlobId>,
-    /// Blobs of the last directory that may be unreadable: they have too few files, or damage is known.
+    /// Blobs of the last directory that may be unreadable: they have too few files, are suspect, or wait for repair.
     pub(super) doubtful: Vec<BlobId>,
     /// Moves that this census may choose.
     balance: Balance,
@@ -269,8 +269,8 @@ impl Census {
             homes.iter().take(width).filter_map(|slot| self.index_of(slot.id())).map(home).collect();
         let holders: Vec<u16> = holders.iter().filter_map(|id| self.index_of(*id)).collect();
         let missing = members.missing_copies(files.strength(code));
-        if files.strength(code) == 0 || queued.is_some_and(|queued| usize::from(queued) >= members.replicas())
-        {
+        // A repair row does not say whether a copy is missing or damaged, and one read may have found only a part of the damage.
+        if files.strength(code) == 0 || queued.is_some() {
             self.doubtful.push(blob);
         }
         let is_too_wide =

@@ -58,8 +58,7 @@ impl BlobMaintenance<'_> {
         Ok(damaged)
     }
 
-    /// Lists all volumes that respond now, and returns a blob that cannot be read from them. Only blobs with too few files or with
-    /// known damage are read.
+    /// Lists all volumes that respond now, and returns a blob that cannot be read from them. Only doubtful blobs are read.
     pub(in crate::store) async fn find_unreadable_blob(self) -> Result<Option<BlobId>, Error> {
         let mut census = self.begin_census();
         for shard in 0..=u8::MAX {

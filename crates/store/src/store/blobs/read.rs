@@ -521,9 +521,14 @@ impl SegmentStream {
         let reason = "no copy was found".to_owned();
         let opened = self.parts.open_at(id, self.segments.front().map_or(0, |it| it.range.start)).await;
         let part = opened.and_then(|part| part.ok_or(Error::Damaged { blob: id, reason }));
-        if let Err(Error::Damaged { .. }) = &part {
-            let copies = self.parts.replicas();
-            self.report.enqueue_repair(id, copies).await;
+        let bad_copies = match &part {
+            Ok(_) => 0,
+            Err(Error::Damaged { .. }) => self.parts.replicas(),
+            // An unreachable volume may have the last sound copy, so the damage on the others must not go unnoticed.
+            Err(_) => Box::pin(self.parts.count_bad_copies(id)).await,
+        };
+        if bad_copies > 0 {
+            self.report.enqueue_repair(id, bad_copies).await;
         }
         let (_, part) = self.part.insert((id, part?));
         self.compressed = part.compressed_tail().map(CompressedRead::new);

@@ -294,22 +294,48 @@ async fn an_unreachable_volume_is_not_replaced_while_a_blob_may_need_it() {
 #[tokio::test]
 #[expect(clippy::disallowed_methods, reason = "damage from outside")]
 async fn only_force_replaces_the_volume_with_the_last_sound_copy() {
-    let fixture = Fixture::new(3, 3);
-    let (bucket, volumes) = (fixture.bucket("bucket").await, fixture.store.volumes());
-    fixture.put(&bucket, "key", &body(1, 40_000)).await;
-    for (_, path) in fixture.files().into_iter().filter(|(volume, _)| *volume != 2) {
-        let mut bytes = std::fs::read(&path).unwrap();
-        bytes[100] ^= 1;
-        std::fs::write(path, bytes).unwrap();
+    // The first kind is found by a read of the payload, the second one when the file is opened.
+    let kinds: [fn(&mut Vec<u8>); 2] = [|bytes| bytes[100] ^= 1, |bytes| bytes.truncate(100)];
+    for damage in kinds {
+        let fixture = Fixture::new(3, 3);
+        let (bucket, volumes) = (fixture.bucket("bucket").await, fixture.store.volumes());
+        fixture.put(&bucket, "key", &body(1, 40_000)).await;
+        let files = fixture.files();
+        for (_, path) in files.iter().filter(|(volume, _)| *volume != 2) {
+            let mut bytes = std::fs::read(path).unwrap();
+            damage(&mut bytes);
+            std::fs::write(path, bytes).unwrap();
+        }
+        let (id, root) = (VolumeId::from_bytes([2; 16]), fixture.root(2));
+        lose(&root);
+        fixture.look().await;
+        // The damage is known only after a read. A restart leaves only its row in the repair queue.
+        assert!(fixture.read(&fixture.object(&bucket, "key").await.unwrap(), 0..40_000).await.is_err());
+        let blob = files[0].1.file_name().unwrap().to_str().unwrap().parse().unwrap();
+        assert!(fixture.store.suspect_blobs.remove(blob));
+        let refused = volumes.replace(id, &root).await.unwrap_err();
+        assert!(refused.to_string().contains("key \"key\""), "{refused}");
+        volumes.replace_by_force(id, root).await.unwrap();
+        assert!(!volumes.ids().contains(&id));
     }
-    let (id, root) = (VolumeId::from_bytes([2; 16]), fixture.root(2));
-    lose(&root);
-    // The damage is known only after a read.
-    assert!(fixture.read(&fixture.object(&bucket, "key").await.unwrap(), 0..40_000).await.is_err());
-    let refused = volumes.replace(id, &root).await.unwrap_err();
-    assert!(refused.to_string().contains("key \"key\""), "{refused}");
-    volumes.replace_by_force(id, root).await.unwrap();
-    assert!(!volumes.ids().contains(&id));
+}
+
+#[tokio::test]
+#[expect(clippy::disallowed_methods, reason = "a volume of an earlier release")]
+async fn a_volume_that_missed_the_upgrade_gets_the_format_when_it_returns() {
+    let fixture = Fixture::new(3, 3);
+    let (root, unplugged) = (fixture.root(2), fixture.root(2).with_extension("unplugged"));
+    let identity = |root: &Path| -> serde_json::Value {
+        serde_json::from_slice(&std::fs::read(root.join("holdall-volume.json")).unwrap()).unwrap()
+    };
+    let mut earlier = identity(&root);
+    let format = std::mem::replace(&mut earlier["format"], 1.into());
+    rename(&root, &unplugged);
+    fixture.look().await;
+    std::fs::write(unplugged.join("holdall-volume.json"), earlier.to_string()).unwrap();
+    rename(&unplugged, &root);
+    fixture.look().await;
+    assert_eq!(identity(&root)["format"], format);
 }
 
 #[tokio::test]

@@ -7,8 +7,10 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use futures_util::future::join_all;
 
 use super::LocalPartFiles;
+use super::copies::CopyState;
 use super::open_part::OpenPart;
 use super::open_shards::OpenShards;
 use super::shard_reads::ShardSource;
@@ -42,6 +44,13 @@ impl LocalPartFiles {
                 .await
                 .map_or(failed.map(|_| None), |it| Ok(Some(it))),
         }
+    }
+
+    /// Returns the number of copies of a blob that are reachable and cannot be opened. Shards are counted when they are read.
+    pub(in crate::store) async fn count_bad_copies(&self, blob: BlobId) -> usize {
+        let members = self.members();
+        let looks: Vec<_> = members.slots().iter().map(|slot| slot.look(blob.into())).collect();
+        join_all(looks).await.iter().filter(|state| matches!(state, CopyState::Bad(_))).count()
     }
 
     /// Opens a blob at a location that may not be committed.
