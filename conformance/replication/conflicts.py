@@ -202,6 +202,35 @@ def changes_of_both_sides(_: object) -> None:
               {key: (retentions[0][0], long.replace("Z", "+00:00")) for key, retentions in cases.items()}, "retentions")
 
 
+def contradicting_retentions(_: object) -> None:
+    """a stricter mode on one side and a later date on the other are both refused, until one retention has both"""
+    with running(2) as (one, two):
+        links = [Link(two.port), Link(one.port)]
+        one.copy_to(links[0].port)
+        two.copy_to(links[1].port)
+        put(one, "key")
+        rest(one, two)
+        for link in links:
+            link.cut()
+        later = in_hours(48)
+        update(one, "key", "retention", retention("COMPLIANCE", in_hours(24)))
+        update(two, "key", "retention", retention("GOVERNANCE", later))
+        for link in links:
+            link.mend()
+        equal([(site.drain()["refused"], site.status()["healthy"]) for site in (one, two)], [(1, False)] * 2, "refusals and health")
+        update(one, "key", "retention", retention("COMPLIANCE", later))
+        for site in (one, two):
+            until("the refusal ends", functools.partial(is_caught_up, site))
+        equal([(field(site, "mode"), field(site, "until")) for site in (one, two)],
+              [({"key": "COMPLIANCE"}, {"key": later.replace("Z", "+00:00")})] * 2, "retentions")
+
+
+def is_caught_up(site: Site) -> bool:
+    """Returns whether no change waits. Refused changes are tried again."""
+    site.job("start")
+    return not site.target()["waiting"]
+
+
 def drop(_: object) -> None:
     """`failures --drop` gives up refused changes and skipped versions, and later changes are copied"""
     with running(2) as (one, two):
@@ -539,8 +568,8 @@ def has_upload(minio: Minio, key: str) -> bool:
 
 def register() -> None:
     """Adds the checks. The title of each is its docstring."""
-    for test in (pause, circle, mesh, locks_of_the_target, unlock_and_delete, changes_of_both_sides, drop, target_away, restored_minio,
-                 marker_twice, suspended_minio, restored_holdall, changed_rules, before_versioning, other_headers,
-                 old_target_of_a_new_site, lost_history, impossible_keys, refused_before_the_body,
+    for test in (pause, circle, mesh, locks_of_the_target, unlock_and_delete, changes_of_both_sides, contradicting_retentions, drop,
+                 target_away, restored_minio, marker_twice, suspended_minio, restored_holdall, changed_rules, before_versioning,
+                 other_headers, old_target_of_a_new_site, lost_history, impossible_keys, refused_before_the_body,
                  overtaken_by_a_deletion, revived_with_other_tags, tags_set_back, changed_during_the_copy):
         check(test.__doc__)(test)

@@ -262,6 +262,7 @@ class History:
             true(not states, f"seed {SEED}: the servers do not become healthy and equal: {states}")
             for side in range(len(self.senders)):
                 self.unlock(side)
+                self.join_retentions(side)
             if self.is_restored:
                 self.attend()
             time.sleep(1)
@@ -281,7 +282,7 @@ class History:
             self.counts["calls of verify that the status has asked for"] += 1
 
     def unlock(self, side: int) -> None:
-        """Lifts the locks for which the other side refuses a deletion, as an operator would. No other refusal may need help."""
+        """Lifts the locks for which the other side refuses a deletion, as an operator would."""
         if not self.senders[side].target()["refused"]:
             return
         other = self.sides[1 - side].client()
@@ -294,6 +295,21 @@ class History:
                     ask(other, "PUT", f"/photos/{name[0]}", {"versionId": version.id, "legal-hold": ""}, legal_hold("OFF"))
                     ask(other, "PUT", f"/photos/{name[0]}", {"versionId": version.id, "retention": ""}, retention("none", ""), BYPASS)
         self.senders[side].job("start")
+
+    def join_retentions(self, side: int) -> None:
+        """Extends a compliance retention to the later date of the other side's governance retention, as the manual demands.
+
+        No refusal but this one and those of `unlock` may need help.
+        """
+        for failure in self.senders[side].failures() if self.variant.is_both_ways else []:
+            key, name = failure["key"], (failure["key"], failure["version"])
+            here, there = (next((one.fields for one in self.readers[which].read(key).get(key, []) if one.name() == name), {})
+                           for which in (side, 1 - side))
+            if (here.get("mode"), there.get("mode")) == ("COMPLIANCE", "GOVERNANCE") and str(here["until"]) < str(there["until"]):
+                self.log(f"join the retentions at side {side}: {failure}, {here}, {there}")
+                self.counts["retentions that contradict each other"] += 1
+                joined = retention("COMPLIANCE", str(there["until"]))
+                self.senders[side].ask("PUT", f"/photos/{key}", {"versionId": name[1], "retention": ""}, joined)
 
     def outwait_lifecycle(self) -> None:
         """Lets a version become due during an outage. It must reach the target, and the rule must remove it afterwards."""
