@@ -44,7 +44,7 @@ impl Store {
         // The files that are left may be enough when the volume returns, so they must stay.
         if let Some(slot) = self.local_volumes.members().slots().iter().find(|slot| !slot.answers()) {
             return refuse(format!(
-                "this server has the part {blob} too, but cannot read it while the volume {} is absent or failing; \
+                "this server has the part {blob} too, but cannot read it while the volume {} is unreachable or has failed; \
                  `holdall status` has the cause. Restore again when the volume works or has been replaced",
                 slot.path().display()
             ));
