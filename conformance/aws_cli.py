@@ -34,7 +34,6 @@ class Aws(Command):
             {"AWS_DEFAULT_REGION": target.region, "AWS_PAGER": "", "AWS_MAX_ATTEMPTS": "1", **(environment or {})},
             options=["--endpoint-url", target.endpoint],
         )
-        self.file(".aws/config", b"[default]\ns3 =\n  addressing_style = path\n  signature_version = s3v4\n")
         self.driver = None
 
     def run(self, *arguments, data=None):

@@ -16,6 +16,9 @@ HEADERS = ["content-type", "cache-control", "content-disposition", "content-lang
            "x-amz-object-lock-legal-hold", "x-amz-server-side-encryption", "x-amz-storage-class", "x-amz-checksum-crc64nvme",
            "x-amz-checksum-type", "x-amz-mp-parts-count", "x-amz-meta-colour"]
 
+# Another Holdall gets dates with milliseconds in listings.
+EXACT_DATES = {"User-Agent": "Holdall"}
+
 Version = tuple[str, str, bool, str, str, str]
 
 
@@ -35,7 +38,7 @@ def list_versions(client: Client, bucket: str) -> list[Version]:
     found: list[Version] = []
     marker: dict[str, str] = {}
     while True:
-        page = without_namespace(ask(client, "GET", f"/{bucket}", {"versions": "", **marker})[1])
+        page = without_namespace(ask(client, "GET", f"/{bucket}", {"versions": "", **marker}, headers=EXACT_DATES)[1])
         for item in page:
             if item.tag in ("Version", "DeleteMarker"):
                 text = [item.findtext(name) or "" for name in ("Key", "VersionId", "IsLatest", "ETag", "Size", "LastModified")]

@@ -70,6 +70,15 @@ REASONS = {
     "small-transitions": "\"By default, objects smaller than 128 KB won't transition to any storage class\". The cases expect a transition of a few bytes.",
     "sns-service": "Topics of Amazon SNS, which is another service.",
     "suite-is-wrong": "The case contradicts itself or the signature that it sends.",
+    "recorded-attributes": "GetObjectAttributes returns a composite checksum without the number of parts. Recorded on AWS by LocalStack's `test_complete_multipart_parts_checksum_composite`.",
+    "recorded-checksum": "A checksum that is not Base64 is `InvalidRequest`, not `BadDigest`. Recorded on AWS by LocalStack's `test_put_object_checksum`.",
+    "recorded-completion-key": "An upload with SSE-C and without a checksum algorithm is completed without the key. Recorded on AWS by LocalStack's `test_multipart_upload_sse_c`.",
+    "recorded-copy-range": "A copy range beyond the source is `InvalidArgument`, not `InvalidRange`. Recorded on AWS by LocalStack's `test_upload_part_copy_range`.",
+    "recorded-grants": "The owner's grant comes first, not last. Recorded on AWS by LocalStack's `test_s3_bucket_acl`.",
+    "recorded-key-id": "The id of a key is returned as an ARN, not as it was sent. Recorded on AWS by LocalStack's `test_s3_multipart_upload_sse`.",
+    "recorded-no-parts": "A completion without a body is `InvalidRequest`, not `MalformedXML`. Recorded on AWS by LocalStack's `test_multipart_complete_multipart_too_small`.",
+    "recorded-owner": "An expected owner that is no account id gets 400, not 403. Recorded on AWS by LocalStack's `test_get_bucket_policy_invalid_account_id`.",
+    "recorded-part-number": "A part that the object does not have gets 416, not 400. Recorded on AWS by LocalStack's `test_get_object_part`.",
     "wrong-key-is-403": "A wrong SSE-C key gets 403 on AWS. The cases expect 400.",
 }
 

@@ -58,7 +58,7 @@ aws_cli_2() { # version 2 is not on the package index of Python; Debian has it
 go_toolchain() {
     local have
     have=$(go env GOVERSION 2>/dev/null | sed 's/^go//' || true)
-    if [ -n "$have" ] && at_least 1.24 "$have"; then return; fi
+    if [ -n "$have" ] && at_least 1.25 "$have"; then return; fi
     venv toolchain conformance/toolchains.txt
     say "using Go from $cache/toolchain"
 }
@@ -73,8 +73,21 @@ node_toolchain() {
 
 restic_client() {
     [ -x "$cache/go/bin/restic" ] && "$cache/go/bin/restic" version | grep -q "${restic_version#v}" && return
+    if command -v micromamba >/dev/null; then
+        mkdir -p "$cache/go/bin"
+        ln -sf "$(setup/conda.sh "restic=${restic_version#v}")/bin/restic" "$cache/go/bin/restic"
+        return
+    fi
+    go_toolchain
     say "compiling restic $restic_version"
     GOBIN=$cache/go/bin nice go install -p "$jobs" "github.com/restic/restic/cmd/restic@$restic_version"
+}
+
+backup_programs() { # PostgreSQL runs Barman as another user, who must reach it and its interpreter
+    setup/install.sh gpg:gnupg /usr/bin/python3:python3
+    local cache
+    cache=$(setup/reachable.sh)
+    PATH=/usr/bin:$PATH venv backups conformance/backups/requirements.txt
 }
 
 go_sdk() {
@@ -180,7 +193,8 @@ need() { # need SUITE: what the suite of this name calls
         [ -n "${CONFORMANCE_QUICK:-}" ] || { moto_server; minio_server; } ;;
     start) python_clients; minio_client; minio_server ;;
     directories) python_clients; minio_client; minio_server ;;
-    restic) python_clients; go_toolchain; restic_client ;;
+    restic) python_clients; restic_client ;;
+    backups) python_clients; restic_client; backup_programs ;;
     console) node_packages console conformance/console; browser; [ -n "${CONFORMANCE_QUICK:-}" ] || { second_browser; mail_server; } ;;
     console-lint) node_packages console conformance/console ;;
     sdk-js) node_packages sdk-js conformance/sdk-js ;;
@@ -201,7 +215,7 @@ mkdir -p "$cache"
 exec 9>"$cache/lock"
 flock 9
 export PATH=$cache/go/bin:$cache/toolchain/bin:$PATH
-[ $# -gt 0 ] || set -- boto3 aws-cli features identity model s3cmd s5cmd rclone minio-py minio-client races events replication import tls console bad-days webdav start temporary permissions directories restic terraform sdk-js sdk-go sdk-java sdk-rust spark
+[ $# -gt 0 ] || set -- boto3 aws-cli features identity model s3cmd s5cmd rclone minio-py minio-client races events replication import tls console bad-days webdav start temporary permissions directories restic backups terraform sdk-js sdk-go sdk-java sdk-rust spark
 for suite in "$@"; do
     need "$suite"
 done

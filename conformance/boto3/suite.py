@@ -42,7 +42,7 @@ class S3:
         self.client = self.connect()
         # By default, botocore presigns for us-east-1 with the outdated signature version 2. The AWS
         # documentation recommends this setting for version 4.
-        v4 = botocore.config.Config(signature_version="s3v4", s3={"addressing_style": "path"})
+        v4 = botocore.config.Config(signature_version="s3v4")
         self.presigner = self.connect(config=v4)
 
     def connect(self, **changes):
@@ -51,7 +51,7 @@ class S3:
             "region_name": self.target.region,
             "aws_access_key_id": self.target.access_key,
             "aws_secret_access_key": self.target.secret_key,
-            "config": botocore.config.Config(s3={"addressing_style": "path"}, retries={"max_attempts": 1}),
+            "config": botocore.config.Config(retries={"max_attempts": 1}),
         }
         return boto3.client("s3", **{**settings, **changes})
 
@@ -547,7 +547,7 @@ def part_copy(s3):
         result = s3.client.upload_part_copy(PartNumber=number, CopySourceRange=span, **to)["CopyPartResult"]
         true("LastModified" in result, "LastModified in CopyPartResult")
         parts.append({"PartNumber": number, "ETag": result["ETag"]})
-    refused("InvalidRange", 416, s3.client.upload_part_copy, PartNumber=4,
+    refused("InvalidArgument", 400, s3.client.upload_part_copy, PartNumber=4,
             CopySourceRange=f"bytes=0-{12 * MIB}", **to)
     s3.complete("pc/target", upload, parts)
     true(s3.get("pc/target")[0] == body + body[5:10], "bytes")
@@ -619,8 +619,7 @@ def credentials(s3):
     refused("SignatureDoesNotMatch", 403, wrong.list_objects_v2, Bucket=s3.bucket)
     refused("SignatureDoesNotMatch", 403, wrong.put_object, Bucket=s3.bucket, Key="never", Body=b"x" * MIB)
     refused("403", 403, wrong.head_bucket, Bucket=s3.bucket)
-    anonymous = s3.connect(config=botocore.config.Config(signature_version=botocore.UNSIGNED,
-                                                         s3={"addressing_style": "path"}))
+    anonymous = s3.connect(config=botocore.config.Config(signature_version=botocore.UNSIGNED))
     refused("AccessDenied", 403, anonymous.get_object, Bucket=s3.bucket, Key="plain")
 
 

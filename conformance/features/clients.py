@@ -46,7 +46,7 @@ class Boto:
     def __init__(self, target, signature="s3v4"):
         self.target = target
         config = botocore.config.Config(
-            signature_version=signature, s3={"addressing_style": "path"}, retries={"total_max_attempts": 1})
+            signature_version=signature, retries={"total_max_attempts": 1})
         self.client = boto3.client(
             "s3", endpoint_url=target.endpoint, region_name=target.region, config=config,
             aws_access_key_id=target.access_key, aws_secret_access_key=target.secret_key)

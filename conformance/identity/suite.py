@@ -50,7 +50,7 @@ class Identity:
 
     def __init__(self, keys):
         self.keys = keys
-        config = botocore.config.Config(s3={"addressing_style": "path"}, retries={"max_attempts": 1})
+        config = botocore.config.Config(retries={"max_attempts": 1})
         self.s3, self.iam, self.sts = (
             boto3.client(
                 service, endpoint_url=target.endpoint, region_name=target.region, config=config,
@@ -123,7 +123,6 @@ def aws(keys=None, **environment):
         **({"AWS_SESSION_TOKEN": keys["SessionToken"]} if "SessionToken" in keys else {}), **environment,
     })
     command.options = []  # unlike the option, the variable also applies to the calls that fetch credentials
-    command.file(".aws/config", b"[default]\ns3 =\n  addressing_style = path\n")
     return command
 
 

@@ -66,6 +66,30 @@ REFUSED_OPERATIONS = {
     },
 }
 
+# Configurations that are checked, stored and returned, and have no effect.
+STORED_ONLY = {
+    "*AccelerateConfiguration": "there is no accelerated endpoint",
+    "*AnalyticsConfiguration*": "nothing is analysed or exported",
+    "*IntelligentTieringConfiguration*": "no object changes its tier",
+    "*MetricsConfiguration*": "there are no metrics by filter",
+}
+
+# Operations whose repetition is an error on AWS too, with its code. The first pattern counts. All others succeed again.
+REPEATED = {
+    "s3": {
+        "DeleteBucket": "NoSuchBucket",
+        "DeleteBucket*Configuration": "NoSuchConfiguration",
+    },
+    "iam": {
+        "CreateAccessKey": "",
+        "CreatePolicyVersion": "",
+        "Delete*PermissionsBoundary": "",  # the answer of AWS is not recorded
+        "Create*": "EntityAlreadyExists",
+        "Delete*": "NoSuchEntity",
+        "Detach*": "NoSuchEntity",
+    },
+}
+
 # Operations that are refused in another way than with 501.
 OTHER_REFUSALS = {
     "AssumeRoleWithSAML": "not signed, so refused as every unsigned request",
@@ -79,7 +103,6 @@ EMPTY = {
     "ChangePassword": "InvalidUserType",  # the root user has no password
     "GetBucketReplication": "ReplicationConfigurationNotFoundError",
     "GetInstanceProfile": "NoSuchEntity",
-    "RestoreObject": "InvalidObjectState",  # there is no archive
 }
 
 # Operations with the same request as another one, in an older form.
@@ -142,13 +165,11 @@ WITHOUT_MEANING = {
     "ListServerCertificates.*": "the list is empty",
     "ListServiceSpecificCredentials.*": "the list is empty",
     "ListSigningCertificates.*": "the list is empty",
-    "ListBucket*Configurations.ContinuationToken": "the first reply has all configurations",
     "ListParts.SSECustomer*": "the list has nothing that is encrypted",
     "PutBucketNotificationConfiguration.SkipDestinationValidation": "destinations are not called to validate them",
     "PutBucketPolicy.ConfirmRemoveSelfBucketAccess": "the account of the owner can always replace a policy",
     "PutBucketReplication.Token": "AWS's support gives it for buckets with Object Lock",
     "PutObjectLockConfiguration.Token": "AWS's support gives it for buckets that were created without Object Lock",
-    "RenameObject.ClientToken": "a repeated rename does not find its source",
 }
 
 # Operations whose documents are not returned by another operation.
@@ -189,9 +210,7 @@ NOT_RETURNED = {
     "*.EmailAddress": "grants have the canonical id instead",
     "*:*DeleteMarker": "only in headers of errors, which SDKs do not return",
     "*:*EventHold*": "event holds of Object Lock",
-    "*:Restore": "there is no archive here",
-    "*.RestoreStatus.*": "there is no archive here",
-    "RestoreObject:*": "there is no archive here",
+    "RestoreObject:RestoreOutputPath": "queries of archived objects",
     "HeadObject:ArchiveStatus": "storage classes that archive by use",
     "*:MissingMeta": "all metadata fits in headers",
     "*:SSEKMSEncryptionContext": "the client has sent it",
@@ -203,7 +222,6 @@ NOT_RETURNED = {
     "GetBucketLifecycle:*": "the older form of GetBucketLifecycleConfiguration",
     "GetBucketInventoryConfiguration:*.Encryption.*": "the encryption of the destination bucket applies",
     "ListBucketInventoryConfigurations:*.Encryption.*": "the encryption of the destination bucket applies",
-    "ListBucket*Configurations:*ContinuationToken": "the first reply has all configurations",
     "*Upload*:VersionId": "an upload has no version before it is complete",
     "ListParts:VersionId": "an upload has no version before it is complete",
     "ListMultipartUploads:Uploads.VersionId": "an upload has no version before it is complete",

@@ -1,5 +1,12 @@
 """AWS's models of its services, as botocore has them: operations, parameters, enums and fields of replies."""
 
+import fnmatch
+
+
+def listed(table, name):
+    """Returns the entry of a table whose pattern matches the name."""
+    return next((pattern for pattern in table if fnmatch.fnmatchcase(name, pattern)), None)
+
 
 def members(operation, locations):
     """Returns the parameters of an operation that are sent in these places, by name: shape and name on the wire."""

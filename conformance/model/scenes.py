@@ -3,6 +3,7 @@
 import base64
 import json
 
+from checks import equal
 from expectations import KEY
 from identity import PERMISSIONS
 from identity import TRUST
@@ -104,6 +105,29 @@ def settings(world):
     world.call("s3control", "ListTagsForResource", tagged)
 
 
+def restores(world):
+    """A cold object that is restored."""
+    place = {"Bucket": world.bucket, "Key": world.object(StorageClass="GLACIER")}
+    world.call("s3", "RestoreObject", {**place, "RestoreRequest": {"Days": 1}})
+    _read(world, place)
+    for operation in ("ListObjects", "ListObjectsV2", "ListObjectVersions"):
+        world.call("s3", operation, {"Bucket": world.bucket, "Prefix": place["Key"], "OptionalObjectAttributes": ["RestoreStatus"]})
+
+
+def configuration_pages(world):
+    """More configurations of each kind than one page has."""
+    for subject in ("Analytics", "IntelligentTiering", "Inventory", "Metrics"):
+        place, name = {"Bucket": world.fresh("bucket")}, f"{subject}Configuration"
+        world.clients["s3"].create_bucket(**place)
+        for number in map(str, range(101)):
+            body = {**world.documents[f"PutBucket{name}"][0][name], "Id": number}
+            world.call("s3", f"PutBucket{name}", {**place, "Id": number, name: body})
+        world.call("s3", f"ListBucket{name}s", place)
+        world.call("s3", f"ListBucket{name}s", {**place, "ContinuationToken": world.answer["NextContinuationToken"]})
+        equal([one["Id"] for one in world.answer[f"{name}List"]], ["99"], "the second page")
+        world.clients["s3"].delete_bucket(**place)
+
+
 def listings(world):
     """Pages of each listing, with common prefixes."""
     for key in ("a/1", "a/2", "b/1", "c", "d"):
@@ -185,4 +209,4 @@ def identities(world):
     world.call("sts", "AssumeRole", {"RoleArn": role, "RoleSessionName": "a", "Policy": PERMISSIONS, "SourceIdentity": "a"})
 
 
-SCENES = (checksums, encryption, attributes, settings, listings, identities)
+SCENES = (checksums, encryption, attributes, settings, restores, configuration_pages, listings, identities)

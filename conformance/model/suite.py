@@ -6,35 +6,28 @@ fails this suite until somebody decides about them. The names that were not read
 """
 
 import datetime
-import fnmatch
 import os
 import sys
 
 sys.path.insert(1, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 
 import expectations
+import page
 from checks import Skipped
 from checks import check
 from checks import main
 from model import leaves
+from model import listed
 from model import members
 from model import paths
+from operations import given_for
+from operations import report
+from operations import supported
 from scenes import SCENES
 from world import UNREAD
 from world import World
 
 SAMPLES = {"string": "sample", "integer": 1, "long": 1, "double": 1.0, "float": 1.0, "boolean": True, "blob": b"sample", "timestamp": datetime.datetime(2035, 1, 1)}
-
-
-def report(problems):
-    """Fails with all problems, one a line."""
-    if problems:
-        raise AssertionError("\n".join(["", *sorted(problems)]))
-
-
-def listed(table, name):
-    """Returns the entry of a table whose pattern matches the name."""
-    return next((pattern for pattern in table if fnmatch.fnmatchcase(name, pattern)), None)
 
 
 def sample(name, shape):
@@ -48,14 +41,6 @@ def sample(name, shape):
     if shape.type_name == "map":
         return {"sample": "sample"}
     return SAMPLES[shape.type_name]
-
-
-def supported(world, service):
-    """Returns the operations of a service that the server has."""
-    model = world.clients[service].meta.service_model
-    table = expectations.REFUSED_OPERATIONS[service]
-    names = [name for name in model.operation_names if not listed(table, name) and name not in expectations.OLD_FORMS]
-    return [model.operation_model(name) for name in names]
 
 
 @check("the server is a debug build")
@@ -87,13 +72,6 @@ for one in ("s3", "s3control", "iam", "sts"):
         lambda world, service=one: refused_operations(world, service))
 
 
-def given_for(world, service, operation):
-    """Returns parameters with which an operation succeeds."""
-    if service == "s3":
-        return world.parameters(operation.name)
-    return world.entities.parameters(service, operation.name, operation.input_shape)
-
-
 def operations(world, service):
     """Calls every operation that the server has."""
     problems = set()
@@ -121,12 +99,36 @@ def parameters(world, service):
                 status, message, unread = world.call(service, operation.name, given)
                 is_unread = any(one == wire.lower() or one.startswith(f"{wire.lower()}.") for one in unread)
                 problems |= judge(place, value, (status, message), is_unread)
+                if service == "s3" and (status == 501 or is_unread):
+                    valued = f"{name}: {value}" if getattr(shape, "enum", None) and len(values) > 1 and status == 501 else name
+                    table, key = (expectations.REFUSED_PARAMETERS, f"{place}={value}") if status == 501 else (expectations.WITHOUT_MEANING, place)
+                    world.findings["501" if status == 501 else "no effect", table.get(listed(table, key))].add(valued)
     report(problems)
 
 
 for one in ("s3", "s3control", "iam", "sts"):
     check(f"{one}: every other operation succeeds")(lambda world, service=one: operations(world, service))
     check(f"{one}: every parameter is read, or refused with 501")(lambda world, service=one: parameters(world, service))
+
+
+@check("s3: every header has the same effect in a signed query")
+def headers_in_query(world):
+    problems = set()
+    for operation in supported(world, "s3"):
+        for name, (shape, wire) in members(operation, ("header",)).items():
+            if name == "ContentLength":  # it belongs to HTTP
+                continue
+            value = "SHA256" if wire == "x-amz-sdk-checksum-algorithm" else (getattr(shape, "enum", None) or [sample(name, shape)])[0]
+            answers = []
+            for moved in (None, wire):
+                given = {**world.parameters(operation.name), **expectations.COMPANIONS.get(name, {}), name: value}
+                world.in_query = moved
+                status, message, unread = world.call("s3", operation.name, given)
+                world.in_query = None
+                answers.append((status, message.partition(":")[0], wire.lower() in unread))
+            if answers[0] != answers[1]:
+                problems.add(f"{operation.name}.{name}: {answers[0]} as a header, {answers[1]} in the query")
+    report(problems)
 
 
 def judge(place, value, answer, is_unread):
@@ -165,6 +167,9 @@ def documents(world):
             given = {**world.parameters(name), **example}
             status, message, _ = world.call("s3", name, given)
             is_refused = any(listed(expectations.REFUSED_FIELDS, f"{name}:{path}={value}") for path, value in paths(example))
+            for path, value in paths(example) if status >= 400 else ():
+                if pattern := listed(expectations.REFUSED_FIELDS, f"{name}:{path}={value}"):
+                    world.findings["document", expectations.REFUSED_FIELDS[pattern]].add(name)
             if status >= 400 and not is_refused and not is_outside(name, message):
                 problems.add(f"{name}: {status} {message} for {example}")
             if status < 400:
@@ -201,7 +206,10 @@ def try_field(world, operation, field, value):
         is_converted = listed(expectations.CONVERTED_FIELDS, place)
         ignored = not is_converted and missing(world, operation.name, given, {path: value})
         return {f"{place} is accepted, but not returned or refused"} if refused or ignored else set()
-    if (refused and (status == 501 or "not supported" in message)) or is_outside(operation.name, message):
+    if refused and (status == 501 or "not supported" in message):
+        world.findings["document", expectations.REFUSED_FIELDS[refused]].add(operation.name)
+        return set()
+    if is_outside(operation.name, message):
         return set()
     return {f"{place}: {status} {message}"}
 
@@ -233,6 +241,12 @@ def replies(world):
                     if not listed(expectations.NOT_RETURNED, place):
                         problems.add(f"{place} was never returned")
     report(problems)
+
+
+@check("docs/compatibility.md has what these checks have found")
+def documentation(world):
+    debug_build(world)
+    page.check(world)
 
 
 main("model", World())

@@ -1,12 +1,15 @@
 """A server of its own, and the requests that every operation needs to succeed."""
 
 import atexit
+import collections
 import json
 import os
+import pathlib
 import shutil
 import subprocess
 import sys
 import tempfile
+from urllib.parse import quote
 from urllib.parse import urlsplit
 from urllib.parse import urlunsplit
 
@@ -26,21 +29,20 @@ from server import environment
 
 UNREAD = "x-holdall-unread"
 CONTENT = b"1,one\n2,two\n"
-SETTINGS = {"HOLDALL_CUSTOMER_KEYS_WITHOUT_TLS": "true", "HOLDALL_OBJECT_OWNERSHIP": "ObjectWriter",
-            "HOLDALL_BLOCK_PUBLIC_ACCESS": "false"}
+SETTINGS = pathlib.Path(__file__).with_name("server.env")
 
 
 class World:
     """The server and its clients. Each call returns the reply and the names that the server did not read."""
 
     def __init__(self):
-        folder = tempfile.mkdtemp(prefix="conformance-model-")
-        atexit.register(shutil.rmtree, folder, ignore_errors=True)
-        self.server = Server(os.environ["HOLDALL_BIN"], [os.path.join(folder, "volume")], os.path.join(folder, "log"))
-        os.mkdir(self.server.volumes[0])
-        self.server.settings = SETTINGS
-        atexit.register(self.server.stop)
-        self.server.start()
+        # The servers of conformance/fleet, which must have the settings in server.env.
+        self.ports = [urlsplit(one).port for one in os.environ.get("HOLDALL_ENDPOINTS", "").split()]
+        self.server = None if self.ports else self._start()
+        self.ports = self.ports or [self.server.port]
+        self.port = self.ports[0]  # where the next request goes
+        self.in_query = None  # the header that the next request has in its query
+        self.findings = collections.defaultdict(set)  # for page.py
         self.clients = {name: self._client(name) for name in ("s3", "s3control", "iam", "sts")}
         self.number = 0
         self.answer, self.returned = {}, {}  # the last reply, and its fields by path
@@ -50,21 +52,44 @@ class World:
         self.entities = Entities(self)
         self.clients["sts"] = self._client("sts", self.entities.user_keys("caller"))  # the root user cannot assume roles
 
+    def _start(self):
+        folder = tempfile.mkdtemp(prefix="conformance-model-")
+        atexit.register(shutil.rmtree, folder, ignore_errors=True)
+        server = Server(os.environ["HOLDALL_BIN"], [os.path.join(folder, "volume")], os.path.join(folder, "log"))
+        os.mkdir(server.volumes[0])
+        server.settings = dict(line.split("=") for line in SETTINGS.read_text(encoding="utf-8").split())
+        atexit.register(server.stop)
+        server.start()
+        return server
+
+    def change_server(self):
+        """Lets the next request reach a process that has not seen the last one: another server, or the same after kill -9."""
+        if self.server:
+            self.server.kill()
+            self.server.start()
+        self.port = self.ports[(self.ports.index(self.port) + 1) % len(self.ports)]
+
     def _client(self, service, keys=(ACCESS_KEY, SECRET_KEY)):
-        config = Config(parameter_validation=False, inject_host_prefix=False, retries={"total_max_attempts": 1}, s3={"addressing_style": "path"},
-                        request_checksum_calculation="when_required", response_checksum_validation="when_required")
-        client = boto3.client(service, endpoint_url=f"http://127.0.0.1:{self.server.port}", region_name="us-east-1",
+        config = Config(parameter_validation=False, inject_host_prefix=False, retries={"total_max_attempts": 1})
+        client = boto3.client(service, endpoint_url=f"http://127.0.0.1:{self.ports[0]}", region_name="us-east-1",
                               aws_access_key_id=keys[0], aws_secret_access_key=keys[1], config=config)
-        for event, function in (("before-call", self._ask), ("before-send", self._connect), ("after-call", self._note)):
+        for event, function in (("before-call", self._ask), ("before-sign", self._move), ("before-send", self._connect),
+                                ("after-call", self._note)):
             client.meta.events.register(f"{event}.{client.meta.service_model.service_id.hyphenize()}", function)
         return client
 
     def _connect(self, request, **_):
         """Sends requests for `000000000000.127.0.0.1` to the server. SDKs put the account into the name of the host."""
         parts = urlsplit(request.url)
-        if parts.hostname != "127.0.0.1":
-            request.headers["Host"] = parts.netloc
-            request.url = urlunsplit(parts._replace(netloc=f"127.0.0.1:{parts.port}"))
+        request.headers["Host"] = parts.netloc
+        request.url = urlunsplit(parts._replace(netloc=f"127.0.0.1:{self.port}"))
+
+    def _move(self, request, **_):
+        """Moves a header into the query, as presigners do."""
+        if self.in_query and self.in_query in request.headers:
+            value = request.headers[self.in_query]
+            del request.headers[self.in_query]
+            request.url += f"{'&' if '?' in request.url else '?'}{self.in_query}={quote(value, safe='')}"
 
     def _ask(self, params, **_):
         params["headers"][UNREAD] = "?"
@@ -107,9 +132,10 @@ class World:
     def _add_replication_target(self):
         """Lets replication rules copy to another bucket of the same server."""
         self.clients["s3"].create_bucket(Bucket="model-copies", ObjectLockEnabledForBucket=True)
-        command = [self.server.program, "replication", "add", self.bucket, f"http://127.0.0.1:{self.server.port}/model-copies",
+        command = [os.environ["HOLDALL_BIN"], "replication", "add", self.bucket, f"http://127.0.0.1:{self.port}/model-copies",
                    "--access-key", ACCESS_KEY, "--secret-key-env", "HOLDALL_SECRET_KEY"]
-        address = {"HOLDALL_ADMIN_ADDRESS": f"127.0.0.1:{self.server.admin_port}"}
+        admin_port = self.server.admin_port if self.server else urlsplit(os.environ["HOLDALL_ADMIN_ENDPOINT"]).port
+        address = {"HOLDALL_ADMIN_ADDRESS": f"127.0.0.1:{admin_port}"}
         subprocess.run(command, env={**environment(), **address}, check=True, capture_output=True)
         self.clients["s3"].delete_bucket_replication(Bucket=self.bucket)
 
@@ -186,6 +212,8 @@ class World:
                 return {}
             case "DeleteObjects":
                 return {"Delete": {"Objects": [{"Key": self.object()}]}}
+            case "RestoreObject":
+                return {"Key": self.object(StorageClass="GLACIER")}
             case "RenameObject":
                 return {"RenameSource": self.object(), "Key": self.fresh()}
             case "PutBucketPolicy":

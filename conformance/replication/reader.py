@@ -18,6 +18,7 @@ from botocore.exceptions import BotoCoreError
 from botocore.exceptions import ClientError
 from digests import ALGORITHMS
 from digests import header_of
+from versions import EXACT_DATES
 
 import server as holdall
 
@@ -71,13 +72,17 @@ class Difference:
         return f"{self.what}: {self.version.key[:40]!r}, {noun} {self.version.id} {self.detail}".strip()
 
 
+def _ask_for_exact_dates(request: Any, **_: object) -> None:
+    request.headers["User-Agent"] = EXACT_DATES["User-Agent"]
+
+
 class Reader:
     """Reads a server with its root key."""
 
     def __init__(self, port: int):
-        config = Config(s3={"addressing_style": "path"}, proxies={}, retries={"total_max_attempts": 3}, parameter_validation=False,
-                        response_checksum_validation="when_required")
+        config = Config(proxies={}, retries={"total_max_attempts": 3}, parameter_validation=False)
         self.s3 = SESSION.client("s3", endpoint_url=f"http://127.0.0.1:{port}", config=config)
+        self.s3.meta.events.register("before-send.s3.ListObjectVersions", _ask_for_exact_dates)
 
     def listing(self, prefix: str = "") -> Bucket:
         """Lists versions without reading them."""

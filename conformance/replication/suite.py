@@ -257,7 +257,7 @@ def to_other(kind: type[Other], test) -> None:
 
 def versions_of(other: Other) -> list[tuple[str, str, bool, str, str]]:
     """Lists the versions of another server: key, version id, whether it is the latest, ETag and date."""
-    page = without_namespace(other.client().request("GET", "/photos", {"versions": ""})[2])
+    page = without_namespace(other.client().request("GET", "/photos", {"versions": ""}, headers=versions.EXACT_DATES)[2])
     return [(item.findtext("Key") or "", (item.findtext("VersionId") or "").replace("-", ""), item.findtext("IsLatest") == "true",
              item.findtext("ETag") or "", item.findtext("LastModified") or "") for item in page if item.tag in ("Version", "DeleteMarker")]
 

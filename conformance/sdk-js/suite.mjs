@@ -12,7 +12,6 @@ const settings = {
   endpoint: env.HOLDALL_ENDPOINT,
   region: env.AWS_REGION,
   credentials: { accessKeyId: env.AWS_ACCESS_KEY_ID, secretAccessKey: env.AWS_SECRET_ACCESS_KEY },
-  forcePathStyle: true,
 };
 const client = new S3.S3Client(settings);
 
@@ -131,6 +130,19 @@ async function presigned() {
   same((await fetch(`${url}&x-added=1`)).status, 403, "a changed URL");
 }
 
+/** With a name as its endpoint, the SDK puts the bucket into the host. */
+async function bucketInHost() {
+  const endpoint = new URL(env.HOLDALL_ENDPOINT);
+  if (endpoint.hostname !== "127.0.0.1") return;
+  endpoint.hostname = "localhost";
+  // Not every machine resolves the names below localhost.
+  const lookup = (_name, _options, found) => found(null, [{ address: "127.0.0.1", family: 4 }]);
+  const named = new S3.S3Client({ ...settings, endpoint: endpoint.href, requestHandler: { httpAgent: { lookup } } });
+  await named.send(new S3.PutObjectCommand({ Bucket, Key: "host/named", Body: "named" }));
+  same((await get("host/named"))[0].toString(), "named", "content");
+  same((await named.send(new S3.ListObjectsV2Command({ Bucket, Prefix: "host/" }))).KeyCount, 1, "listed");
+}
+
 async function conditional() {
   const put = (Body, more) => send("PutObject", { Key: "cond", Body, ...more });
   await put("1", { IfNoneMatch: "*" });
@@ -194,6 +206,7 @@ await main("sdk-js", [
   ["lib-storage: 40 MiB, from a buffer and from a stream", libStorage],
   ["multipart with single requests with CRC64NVME; abort", multipart],
   ["presigned PUT and GET", presigned],
+  ["the bucket in a host name below localhost", bucketInHost],
   ["conditional writes and reads", conditional],
   ["copy", copy],
   ["odd keys", odd],

@@ -100,7 +100,7 @@ class Started:
         return False
 
     def s3(self, user: str = USER, password: str = PASSWORD, url: str = "", signature: str | None = "s3v4") -> Any:
-        config = Config(signature_version=signature, s3={"addressing_style": "path"})
+        config = Config(signature_version=signature)
         return Session(user, password, region_name="us-east-1").client("s3", endpoint_url=url or self.url, config=config)
 
     def send(self, method: str, target: str, headers: dict[str, str]) -> tuple[int, Any]:

@@ -82,9 +82,9 @@ def started(command: Words, environment: dict[str, str]) -> Iterator[subprocess.
                 os.killpg(process.pid, 9)
 
 
-def client(ready: Ready) -> Any:
+def client(ready: Ready, service: str = "s3", **more: Any) -> Any:
     keys = {"aws_access_key_id": ready["access_key"], "aws_secret_access_key": ready["secret_key"]}
-    return SESSION.client("s3", endpoint_url=ready["endpoint"], region_name=ready["region"], **keys)
+    return SESSION.client(service, endpoint_url=ready["endpoint"], region_name=ready["region"], **keys, **more)
 
 
 def is_running(pid: int) -> bool:

@@ -1,12 +1,15 @@
 """`holdall serve --temporary`, `--end-with-parent` and `--bucket`."""
 
+import datetime
 import json
 import os
 import signal
 import subprocess
 from pathlib import Path
 from typing import Any
+from unittest.mock import patch
 
+from botocore.config import Config
 from launch import HOLDALL
 from launch import LIMIT
 from launch import bare
@@ -82,6 +85,36 @@ def buckets(folder: Path) -> None:
             client(ready).put_object(Bucket=bucket, Key="key", Body=b"text")
             url = f"{ready['endpoint']}/{bucket}/key"
             equal((http("GET", url)[0], http("PUT", url, b"new")[0]), expected, f"anonymous GET and PUT in {bucket}")
+
+
+@scenario("tests for a mock work: a frozen clock, another account id, AssumeRole, and cold objects")
+def mock(folder: Path) -> None:
+    settings = {"HOLDALL_ACCOUNT_ID": "123456789012", "HOLDALL_REQUIRE_RESTORE": "true"}
+    with started([*TEMPORARY, "--bucket", "photos"], bare(folder, **settings)) as server:
+        ready = ready_line(server)
+        s3, place = client(ready), {"Bucket": "photos", "Key": "cold"}
+        with patch("botocore.auth.get_current_datetime", return_value=datetime.datetime(2020, 5, 17, tzinfo=datetime.UTC)):
+            s3.put_object(**place, Body=b"ice", StorageClass="GLACIER", ExpectedBucketOwner="123456789012")
+            url = client(ready, config=Config(signature_version="s3v4")).generate_presigned_url("get_object", place)
+        true(b"InvalidObjectState" in http("GET", url)[2], "a cold object cannot be read")
+        equal(http("GET", url.replace("cold", "other"))[0], 403, "a wrong signature")
+        s3.restore_object(**place, RestoreRequest={"Days": 1})
+        trust = {"Effect": "Allow", "Principal": {"AWS": "arn:aws:iam::123456789012:root"}, "Action": "sts:AssumeRole"}
+        iam = client(ready, "iam")
+        iam.create_role(RoleName="reader", AssumeRolePolicyDocument=json.dumps({"Version": "2012-10-17", "Statement": [trust]}))
+        iam.attach_role_policy(RoleName="reader", PolicyArn="arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess")
+        role = "arn:aws:iam::123456789012:role/reader"
+        keys = client(ready, "sts").assume_role(RoleArn=role, RoleSessionName="test")["Credentials"]
+        session = {**ready, "access_key": keys["AccessKeyId"], "secret_key": keys["SecretAccessKey"]}
+        equal(client(session, aws_session_token=keys["SessionToken"]).get_object(**place)["Body"].read(), b"ice")
+
+
+@scenario("a server that keeps its data refuses the settings for mocks")
+def lasting(folder: Path) -> None:
+    for variable, value in {"ANY_CLOCK": "true", "ACCOUNT_ID": "123456789012", "ROOT_ASSUMES_ROLES": "true", "REQUIRE_RESTORE": "true"}.items():
+        environment = bare(folder, **{f"HOLDALL_{variable}": value})
+        done = subprocess.run([HOLDALL, "serve", folder / "data"], env=environment, capture_output=True, text=True, timeout=LIMIT, check=False)
+        true(done.returncode != 0 and "--temporary" in done.stderr, str(done))
 
 
 @scenario("a start that is refused says why, and leaves no file")

@@ -125,7 +125,7 @@ class World:
         self.gateway = Gateway(target.address)
         self.prefix = f"tf{uuid.uuid4().hex[:8]}"
         self.terraform = None
-        config = botocore.config.Config(s3={"addressing_style": "path"}, retries={"max_attempts": 1})
+        config = botocore.config.Config(retries={"max_attempts": 1})
         through_gateway = config.merge(botocore.config.Config(proxies={"http": self.gateway.url}))
         self.s3, self.iam, self.sts, self.control = (
             boto3.client(service, endpoint_url=target.endpoint, region_name=target.region, config=settings)

@@ -70,7 +70,6 @@ class Https:
 
     def client(self, retries=1, **settings):
         config = botocore.config.Config(
-            s3={"addressing_style": "path"}, signature_version="s3v4",
             retries={"mode": "standard", "total_max_attempts": 1 + retries},
         )
         return boto3.client(

@@ -22,6 +22,7 @@ use crate::server;
 use crate::server::reload::SettingsReloader;
 use crate::server::telemetry;
 use crate::server::telemetry::LogFilters;
+use holdall_core::base::AccountId;
 use holdall_core::config;
 use holdall_core::config::Loaded;
 use holdall_core::config::Sources;
@@ -230,6 +231,7 @@ pub(super) fn run_with(mut sources: Sources, warnings: &[String], mode: ServeMod
     let directory = mode.is_temporary.then(|| temporary::prepare(&mut sources)).transpose()?;
     let machine = Machine::observe();
     let (mut loaded, report) = config::load_checked(&sources, &machine)?;
+    loaded.config.temporary.account.into_iter().for_each(AccountId::name_main);
     let state_directories = config::default_state_directories(|name| std::env::var(name).ok());
     match directory {
         // No later start looks for this volume.

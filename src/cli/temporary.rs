@@ -21,11 +21,14 @@ const FREE_PORTS: [(&str, &str); 3] = [
 ];
 
 /// Values of other settings that no source has.
-const DEFAULTS: [(&str, &str); 4] = [
+const DEFAULTS: [(&str, &str); 7] = [
     ("listen.shutdown_grace", "1s"),
     ("storage.durability", "relaxed"),
     ("memory.budget", "128MiB"),
     ("log.level", "warn"),
+    ("s3.signature_v2", "true"),
+    ("temporary.any_clock", "true"),
+    ("temporary.root_assumes_roles", "true"),
 ];
 
 /// Creates the directory of the server, and adds it and the defaults to the sources.

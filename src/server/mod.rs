@@ -391,6 +391,7 @@ fn service(
     let http_client = Arc::new(client::HttpClient::default());
     let http_client_of_targets = Arc::clone(&http_client);
     let service = Service::with_settings(Arc::clone(store), machine, root, settings)
+        .emulating(config.is_like_minio, &config.temporary)
         .admitting(sources)
         .fetching(Arc::clone(&http_client) as _)
         .with_event_target_check(Box::new(move |target| events::check(target, &http_client_of_targets)));
@@ -433,7 +434,8 @@ fn pipeline(
         domains: config.s3.domains.clone(),
         region: config.s3.region.clone(),
         any_region: config.s3.any_region,
-    });
+    })
+    .accepting_any_clock(config.temporary.any_clock);
     verifier.set_cache_bytes(config.account_cache_bytes() / 8);
     let (metrics, entropy) = (Arc::clone(&machine.metrics), Arc::clone(&machine.entropy));
     let rate_limiter = Arc::clone(&live_settings.rate_limiter);

@@ -277,7 +277,7 @@ fn objects_that_have_not_arrived_can_be_copied() {
     let upload = created.split("<UploadId>").nth(1).unwrap().split('<').next().unwrap().to_owned();
     let part = format!("/bkt/parts?partNumber=1&uploadId={upload}");
     let range = |range| copy(&part, "/bkt/key", &[("x-amz-copy-source-range", range)]);
-    assert_eq!(error(&range("bytes=5999990-6000000")), (416, "InvalidRange".to_owned()));
+    assert_eq!(error(&range("bytes=5999990-6000000")), (400, "InvalidArgument".to_owned()));
     let copied = range("bytes=10-19").text();
     let etag = copied.split("<ETag>").nth(1).unwrap().split('<').next().unwrap();
     let list = format!(

@@ -8,6 +8,7 @@ use holdall::s3::name::KEY_BYTES_MAX;
 use holdall::s3::name::ObjectKey;
 use holdall::s3::range;
 use holdall::s3::range::ResolvedRange;
+use holdall_core::s3::encoded_word;
 
 /// Runs the target.
 pub fn run(input: &[u8]) -> bool {
@@ -26,7 +27,10 @@ pub fn run(input: &[u8]) -> bool {
     if let Ok(key) = ObjectKey::new(text) {
         assert!(key.as_str().len() <= KEY_BYTES_MAX);
     }
+    let word = encoded_word::encode(text);
+    assert!(word.is_ascii() && (word == text || encoded_word::decode(&word).as_deref() == Some(text)));
     matches!(resolved, ResolvedRange::Part(_))
+        || encoded_word::decode(text).is_some()
         || bucket.is_ok()
         || range::parse_exact(text).is_some()
         || date::parse_amz(text).or(date::parse_http(text)).or(date::parse_iso(text)).is_some()

@@ -13,6 +13,7 @@ use sha2::Sha256;
 use tempfile::TempDir;
 
 use super::admin;
+use super::aws_answers;
 use super::engines::Engines;
 use super::imported;
 use super::people;
@@ -63,27 +64,27 @@ struct Answers {
 
 /// A request, and the answer of the release.
 #[derive(Deserialize)]
-struct Recorded {
+pub(super) struct Recorded {
     /// The name of the access key that signs it.
     by: String,
     service: String,
-    method: String,
-    target: String,
+    pub(super) method: String,
+    pub(super) target: String,
     headers: BTreeMap<String, String>,
     body: String,
-    answer: Answer,
+    pub(super) answer: Answer,
 }
 
 /// One of `code`, `json`, `sha256` and `text` is the body.
-#[derive(Deserialize)]
-struct Answer {
-    status: u16,
-    headers: BTreeMap<String, String>,
+#[derive(Clone, Deserialize)]
+pub(super) struct Answer {
+    pub(super) status: u16,
+    pub(super) headers: BTreeMap<String, String>,
     /// The code of an error, whose message may change.
-    code: Option<String>,
+    pub(super) code: Option<String>,
     json: Option<Value>,
     sha256: Option<String>,
-    text: Option<String>,
+    pub(super) text: Option<String>,
 }
 
 /// A deployment of a release, unpacked, and a server of this build on it.
@@ -237,7 +238,7 @@ impl Deployment {
         let mut differences = Vec::new();
         for recorded in &self.answers.requests {
             let reply = self.send(recorded);
-            let found = self.differences(&recorded.answer, &reply);
+            let found = self.differences(&aws_answers::corrected(recorded, &reply), &reply);
             let Recorded { by, service, method, target, body, .. } = recorded;
             let title = format!("{service} {method} {target} {body} by {by}");
             let is_corrected = CORRECTED
@@ -264,6 +265,10 @@ impl Deployment {
         let mut request = client.request(&recorded.method, &recorded.target).service(service);
         for (name, value) in &recorded.headers {
             request = request.header(name, value);
+        }
+        if recorded.service == "s3" {
+            // Another Holdall gets dates with milliseconds, and key ids as they were sent.
+            request = request.header("user-agent", "Holdall");
         }
         request.body(recorded.body.as_bytes()).send()
     }

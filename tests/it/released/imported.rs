@@ -7,7 +7,7 @@ use super::data::elements;
 /// Compares the versions with the listing of MinIO itself, and writes on top of them.
 pub fn versions_stay(deployment: &Deployment) {
     let client = deployment.client("root", "s3");
-    let listing = client.get("/imported?versions").text();
+    let listing = client.request("GET", "/imported?versions").header("user-agent", "Holdall").send().text();
     for name in ["Key", "VersionId", "IsLatest", "LastModified"] {
         assert_eq!(
             &serde_json::json!(elements(&listing, name)),

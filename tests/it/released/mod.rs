@@ -4,6 +4,7 @@
 
 mod accounts;
 mod admin;
+mod aws_answers;
 mod candidates;
 mod data;
 mod engines;

@@ -92,8 +92,9 @@ fn compare_events(deployment: &Deployment, mut received: Vec<Value>) {
 /// Compares the versions of both buckets.
 fn compare_copies(deployment: &Deployment) {
     let client = deployment.client("root", "s3");
-    let [originals, copies] =
-        ["replicated", "replicas"].map(|name| client.get(&format!("/{name}?versions")).text());
+    let [originals, copies] = ["replicated", "replicas"].map(|name| {
+        client.request("GET", &format!("/{name}?versions")).header("user-agent", "Holdall").send().text()
+    });
     for name in ["Key", "VersionId", "LastModified", "ETag"] {
         assert_eq!(elements(&copies, name), elements(&originals, name), "{name}");
     }

@@ -38,7 +38,7 @@ fn publicly_readable_objects_are_served() {
     assert!(get("/large").body == large);
     // The connection can be reused, even after an error.
     let mut raw = RawConnection::connect(address);
-    for (path, status) in [("/none", 403), ("/", 200), ("/index.html", 200)] {
+    for (path, status) in [("/none", 404), ("/", 200), ("/index.html", 200)] {
         raw.send(head("pages.localhost", path));
         assert_eq!(raw.reply().status, status, "{path}");
     }

@@ -124,6 +124,11 @@ impl Verifier {
             return Ok(AuthenticatedForm { identity: Identity::Anonymous, signed: None, length: None });
         }
         let policy = form.required("policy", "policy")?;
+        if !is_version2
+            && AUTHENTICATION_FIELDS.iter().all(|name| *name == "policy" || form.get(name).is_none())
+        {
+            return Err(AuthError::new(ErrorCode::AccessDenied, "The form has a policy, but no signature."));
+        }
         let (identity, signed) = match is_version2 {
             true => verify_form_version2(form, policy, provider)?,
             false => self.verify_form_version4(form, policy, provider)?,
@@ -131,7 +136,8 @@ impl Verifier {
         let document = BASE64.decode(policy.trim()).map_err(|_| {
             AuthError::new(ErrorCode::InvalidPolicyDocument, "Invalid Policy: Invalid Base64.")
         })?;
-        let length = FormPolicy::parse(&document)?.check(form, now)?;
+        let conditions = FormPolicy::parse(&document)?;
+        let length = self.clock.verify(None, now, |now| conditions.check(form, now))?;
         Ok(AuthenticatedForm { identity, signed: Some(signed), length })
     }
 

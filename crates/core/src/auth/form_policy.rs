@@ -39,7 +39,7 @@ impl FormPolicy {
     /// Parses a policy document.
     ///
     /// # Errors
-    /// `InvalidPolicyDocument`.
+    /// `InvalidPolicyDocument`, or `AccessDenied` if no form can meet a condition.
     pub(super) fn parse(document: &[u8]) -> Result<Self, AuthError> {
         let document = decode_text(document).and_then(|text| serde_json::from_str(&text).ok());
         let document: Map<String, Value> = document.ok_or_else(|| invalid("Invalid JSON."))?;
@@ -158,6 +158,8 @@ impl Condition {
         if operator == "content-length-range" {
             return match (bound(second), bound(third)) {
                 (Some(min), Some(max)) if min <= max => Ok(Self::Length { min, max }),
+                (None, _) if second.is_string() => Err(failed(parts)),
+                (_, None) if third.is_string() => Err(failed(parts)),
                 _ => Err(invalid("Invalid content-length-range: two numbers in order are needed.")),
             };
         }
@@ -165,7 +167,7 @@ impl Condition {
             return Err(invalid("Invalid Condition: field and value must be strings."));
         };
         let Some(field) = field.strip_prefix('$').map(str::to_ascii_lowercase) else {
-            return Err(invalid("Invalid Condition: the field must begin with '$'."));
+            return Err(failed(parts));
         };
         match operator.as_str() {
             "eq" => Ok(Self::Equal { field, value: value.clone() }),
@@ -218,6 +220,11 @@ fn parse_expiration(text: &str) -> Option<Timestamp> {
 
 fn invalid(detail: &str) -> AuthError {
     AuthError::new(ErrorCode::InvalidPolicyDocument, format!("Invalid Policy: {detail}"))
+}
+
+/// Returns the error for a condition that no form can meet: a field without `$`, or a length that is no number.
+fn failed(parts: &[Value]) -> AuthError {
+    denied(&format!("Policy Condition failed: {}", Value::from(parts.to_vec())))
 }
 
 fn denied(detail: &str) -> AuthError {

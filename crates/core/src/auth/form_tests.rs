@@ -314,13 +314,11 @@ fn a_malformed_policy_is_rejected() {
         conditions(r#"["key"]"#),
         conditions("[[]]"),
         conditions(r#"[["eq", "$key"]]"#),
-        conditions(r#"[["eq", "key", "k"]]"#),
         conditions(r#"[["eq", "$key", "k", "l"]]"#),
         conditions(r#"[["ends-with", "$key", "k"]]"#),
         conditions(r#"[["content-length-range", 0]]"#),
         conditions(r#"[["content-length-range", -1, 0]]"#),
         conditions(r#"[["content-length-range", 2, 1]]"#),
-        conditions(r#"[["content-length-range", "+1", "x"]]"#),
     ] {
         let error = send_document(&document, &[("key", "k")]).unwrap_err();
         assert_eq!((error.code, error.code.status()), (ErrorCode::InvalidPolicyDocument, 400), "{document}");
@@ -339,4 +337,11 @@ fn a_malformed_policy_is_rejected() {
     let mut unsigned = fields;
     unsigned[5].1 = "0";
     assert_eq!(code(&authenticate(&unsigned)), Some(ErrorCode::SignatureDoesNotMatch));
+    // As on AWS, these are conditions that no form meets.
+    for document in
+        [conditions(r#"[["eq", "key", "k"]]"#), conditions(r#"[["content-length-range", "+1", "x"]]"#)]
+    {
+        let error = send_document(&document, &[("key", "k")]).unwrap_err();
+        assert_eq!((error.code, error.code.status()), (ErrorCode::AccessDenied, 403), "{document}");
+    }
 }

@@ -13,6 +13,7 @@
 pub mod azure;
 mod canonical;
 mod chunk;
+mod client_clock;
 mod credential;
 mod error;
 mod form;

@@ -45,6 +45,16 @@ impl Verifier {
         provider: &dyn CredentialProvider,
         now: Timestamp,
     ) -> Result<Identity, AuthError> {
+        self.clock.verify(Some(head), now, |now| self.authenticate_call_at(head, body, provider, now))
+    }
+
+    fn authenticate_call_at(
+        &self,
+        head: &RequestHead<'_>,
+        body: &[u8],
+        provider: &dyn CredentialProvider,
+        now: Timestamp,
+    ) -> Result<Identity, AuthError> {
         let Some(value) = authorization_header(head)? else {
             return self.authenticate_presigned_call(head, body, provider, now);
         };

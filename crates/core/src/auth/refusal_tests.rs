@@ -189,7 +189,6 @@ fn every_header_with_an_effect_must_be_signed() {
         "x-amz-object-lock-mode",
         "x-amz-grant-full-control",
         "x-amz-security-token",
-        "x-amz-content-sha256",
         "x-amz-date",
         "x-holdall-original",
     ] {
@@ -204,6 +203,7 @@ fn every_header_with_an_effect_must_be_signed() {
     let two = signed().with("x-amz-one", "1").with("x-amz-two", "2").refusal(at(NOW));
     assert_eq!(extra(&two, "HeadersNotSigned"), "x-amz-one, x-amz-two");
     // SDKs do not sign these headers in presigned requests.
+    assert_eq!(presigned().with("x-amz-content-sha256", "UNSIGNED-PAYLOAD").identity(at(NOW)), Ok(root()));
     for name in ["x-amz-user-agent", "x-amz-checksum-mode"] {
         assert_eq!(presigned().with(name, "x").identity(at(NOW)), Ok(root()), "{name}");
         assert_eq!(signed().with(name, "x").refusal(at(NOW)).code, ErrorCode::AccessDenied, "{name}");

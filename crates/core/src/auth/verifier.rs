@@ -14,6 +14,7 @@ use super::ResolvedCredentials;
 use super::canonical;
 use super::canonical::SignedFields;
 use super::canonical::ValueOrder;
+use super::client_clock::ClientClock;
 use super::credential;
 use super::credential::AuthType;
 use super::credential::Authorization;
@@ -65,6 +66,7 @@ impl Default for Settings {
 pub struct Verifier {
     settings: Settings,
     signing_keys: SigningKeyCache,
+    pub(super) clock: ClientClock,
 }
 
 /// Proof that the signature of a request is valid, or that the request is anonymous. Only [`Verifier`]
@@ -112,7 +114,14 @@ pub(super) struct PresentedSignature<'a> {
 impl Verifier {
     /// Creates a verifier with an empty cache.
     pub fn new(settings: Settings) -> Self {
-        Self { settings, signing_keys: SigningKeyCache::new() }
+        Self { settings, signing_keys: SigningKeyCache::new(), clock: ClientClock::default() }
+    }
+
+    /// Sets whether the clocks of clients may show any time. This gives up the protection against replayed requests.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn accepting_any_clock(self, is_trusted: bool) -> Self {
+        Self { clock: ClientClock::new(is_trusted), ..self }
     }
 
     /// Sets the memory for signing keys.
@@ -137,10 +146,33 @@ impl Verifier {
         provider: &dyn CredentialProvider,
         now: Timestamp,
     ) -> Result<AuthenticatedRequest, AuthError> {
+        self.authenticate_for(head, provider, now, &self.settings.domains)
+    }
+
+    /// Like [`Self::authenticate`], for a request that was routed with these `domains`. A signature of version 2 covers the
+    /// bucket and not the host, so both must find the same bucket.
+    #[doc(hidden)]
+    pub fn authenticate_for(
+        &self,
+        head: &RequestHead<'_>,
+        provider: &dyn CredentialProvider,
+        now: Timestamp,
+        domains: &[String],
+    ) -> Result<AuthenticatedRequest, AuthError> {
+        self.clock.verify(Some(head), now, |now| self.authenticate_at(head, provider, now, domains))
+    }
+
+    fn authenticate_at(
+        &self,
+        head: &RequestHead<'_>,
+        provider: &dyn CredentialProvider,
+        now: Timestamp,
+        domains: &[String],
+    ) -> Result<AuthenticatedRequest, AuthError> {
         if let Some(signed) = version2::SignatureV2::of(head)
             && signed.is_accepted(self.settings.version2)
         {
-            let (resolved, payload, signed) = signed.verify(provider, &self.settings.domains, now)?;
+            let (resolved, payload, signed) = signed.verify(provider, domains, now)?;
             return Ok(AuthenticatedRequest { identity: resolved.identity, signed: Some(signed), payload });
         }
         let query = Parameters::parse(head.query)?;
@@ -363,8 +395,8 @@ fn may_omit_payload(head: &RequestHead<'_>, signed_headers: &[&str]) -> bool {
 }
 
 /// Headers that presigned requests can contain without signing them. SDKs send them and leave them out of the
-/// signature. They do not change the effect of a request.
-const OPTIONAL_IN_PRESIGNED: [&str; 2] = ["x-amz-user-agent", "x-amz-checksum-mode"];
+/// signature. The first two do not change the effect of a request, and the value of the last is signed as the payload.
+const OPTIONAL_IN_PRESIGNED: [&str; 3] = ["x-amz-user-agent", "x-amz-checksum-mode", "x-amz-content-sha256"];
 
 /// Checks that all headers that can change the meaning of a request are signed: `host`, every `x-amz-*` header, and the one with
 /// the original of a copy.

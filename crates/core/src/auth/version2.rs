@@ -181,8 +181,10 @@ impl<'a> SignatureV2<'a> {
         let at = self.check_time(now)?;
         let resolved = find_credentials(provider, &self.access_key, self.token().as_deref())?;
         let message = self.string_to_sign(domains, self.head.path);
-        // Some clients sign `/bucket/` for `/bucket`. Both name the same bucket.
-        let is_bucket = !self.head.path.trim_start_matches('/').contains('/');
+        // Some clients sign `/bucket/` for `/bucket`. Both name the same bucket. If the host names it, they are two keys.
+        let host = self.head.value("host").and_then(|host| std::str::from_utf8(host).ok());
+        let is_bucket = !self.head.path.trim_start_matches('/').contains('/')
+            && host.and_then(|host| bucket_of(host, domains)).is_none();
         let with_slash = || is_bucket.then(|| self.string_to_sign(domains, &format!("{}/", self.head.path)));
         let is_signed = |message: &[u8]| is_signature_valid(&resolved.secret, message, &self.signature);
         if !is_signed(&message) && !with_slash().is_some_and(|message| is_signed(&message)) {

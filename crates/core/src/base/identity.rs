@@ -3,6 +3,8 @@
 use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering;
 
 use super::Timestamp;
 
@@ -11,6 +13,9 @@ use super::Timestamp;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
 #[serde(transparent)]
 pub struct AccountId(u64);
+
+/// Id of the main account in texts: [`AccountId::name_main`].
+static NAME_OF_MAIN: AtomicU64 = AtomicU64::new(0);
 
 impl AccountId {
     /// The main account, which every deployment has. Its root user has the root credentials and is the
@@ -25,6 +30,13 @@ impl AccountId {
         if number < Self::END { Some(Self(number)) } else { None }
     }
 
+    /// Lets the main account have this id in all texts of the process. Its rows keep the number 0, and stored ARNs are not
+    /// converted, so this is only for a temporary server before its start.
+    #[doc(hidden)]
+    pub fn name_main(id: Self) {
+        NAME_OF_MAIN.store(id.0, Ordering::Relaxed);
+    }
+
     /// Returns the id as a number.
     pub const fn number(self) -> u64 {
         self.0
@@ -33,7 +45,8 @@ impl AccountId {
 
 impl fmt::Display for AccountId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:012}", self.0)
+        let number = if *self == Self::MAIN { NAME_OF_MAIN.load(Ordering::Relaxed) } else { self.0 };
+        write!(f, "{number:012}")
     }
 }
 
@@ -55,6 +68,8 @@ impl FromStr for AccountId {
     fn from_str(text: &str) -> Result<Self, ParseAccountIdError> {
         let digits = text.len() == 12 && text.bytes().all(|byte| byte.is_ascii_digit());
         let number = text.parse().ok().filter(|_| digits);
+        let number = number
+            .map(|number| if number == NAME_OF_MAIN.load(Ordering::Relaxed) { Self::MAIN.0 } else { number });
         number.and_then(Self::new).ok_or(ParseAccountIdError)
     }
 }

@@ -187,7 +187,7 @@ fn start<'a>(
     if let Some(authorization) = proxy.and_then(|proxy| proxy.authorization.as_ref()) {
         request = request.insert_header(("proxy-authorization", authorization.expose()));
     }
-    Ok((request.insert_header(("user-agent", "Holdall")), proxy))
+    Ok((request.insert_header(("user-agent", crate::s3::USER_AGENT)), proxy))
 }
 
 thread_local!(static POOLS: RefCell<Vec<(Weak<Dialer>, bool, awc::Client)>> = RefCell::default());

@@ -9,6 +9,7 @@ use super::Config;
 use super::Console;
 use super::Error;
 use super::Provider;
+use super::TemporarySettings;
 use super::units::show_size;
 use crate::base::Network;
 use crate::sys::disk::is_temporary;
@@ -33,6 +34,7 @@ impl Config {
         self.check_volumes(&mut problems);
         self.check_credentials(&mut problems);
         self.check_engines(&mut problems);
+        self.check_temporary(&mut problems);
         problems.extend(self.tls.problems());
         let listen = &self.listen;
         if listen.address == listen.admin_address && listen.address.port() != 0 {
@@ -112,6 +114,13 @@ impl Config {
                     ));
                 }
             }
+        }
+    }
+
+    fn check_temporary(&self, problems: &mut Vec<String>) {
+        let is_lasting = !self.storage.volumes.iter().any(|volume| is_temporary(volume));
+        if is_lasting && self.temporary != TemporarySettings::default() {
+            problems.push("the settings of the section `temporary` are for tests; remove them, or start the server with --temporary".to_owned());
         }
     }
 

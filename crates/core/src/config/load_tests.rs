@@ -297,7 +297,10 @@ fn a_directory_with_quotation_marks_in_its_name_is_found_again() {
 #[test]
 fn the_defaults_of_the_table_match_the_code() {
     /// Settings whose default is described in words, because there is none, or it depends on the machine or on other settings.
-    const DESCRIBED_IN_WORDS: [&str; 50] = [
+    const DESCRIBED_IN_WORDS: [&str; 53] = [
+        "temporary.any_clock",
+        "temporary.account_id",
+        "temporary.root_assumes_roles",
         "listen.address_file",
         "outgoing.ca",
         "outgoing.certificate",

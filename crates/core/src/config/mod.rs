@@ -53,6 +53,7 @@ mod sign_in;
 pub mod site;
 mod storage;
 mod suggestion;
+mod temporary;
 mod tls;
 mod traces;
 mod typography;
@@ -126,6 +127,7 @@ pub use sign_in::SignInSettings;
 pub use storage::Jobs;
 pub use storage::Storage;
 pub use storage::default_state_directories;
+pub use temporary::TemporarySettings;
 pub use tls::Tls;
 pub use traces::Share;
 pub use traces::Traces;
@@ -212,6 +214,10 @@ pub struct Config {
     pub sign_in: SignInSettings,
     /// TLS of connections to other servers.
     pub outgoing: OutgoingFiles,
+    /// `true` if the server was started as a replacement of MinIO.
+    pub is_like_minio: bool,
+    /// Behaviour of mocks, for a temporary server.
+    pub temporary: TemporarySettings,
 }
 
 impl Config {
@@ -249,6 +255,8 @@ impl Config {
             webdav: WebDavSettings::default(),
             sign_in: SignInSettings::default(),
             outgoing: OutgoingFiles::default(),
+            is_like_minio: false,
+            temporary: TemporarySettings::default(),
         }
     }
 }

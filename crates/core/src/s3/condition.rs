@@ -1,6 +1,8 @@
 //! Conditional requests (RFC 9110, section 13). The pages of GetObject, PutObject, CopyObject and
 //! DeleteObject describe the differences of S3.
 
+use std::borrow::Cow;
+
 use super::etag::ETag;
 use crate::base::Timestamp;
 
@@ -54,6 +56,15 @@ impl Conditions {
             && self.if_none_match.is_none()
             && self.if_modified_since.is_none()
             && self.if_unmodified_since.is_none()
+    }
+
+    /// Returns the conditions that apply at this time. As on AWS, an `If-Modified-Since` in the future is ignored.
+    #[doc(hidden)]
+    pub fn at(&self, now: impl FnOnce() -> Timestamp) -> Cow<'_, Self> {
+        match self.if_modified_since {
+            Some(since) if since > now() => Cow::Owned(Self { if_modified_since: None, ..self.clone() }),
+            _ => Cow::Borrowed(self),
+        }
     }
 
     /// Checks the conditions for an object. ETags take precedence over dates (RFC 9110, section 13.2.2).

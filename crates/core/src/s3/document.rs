@@ -208,7 +208,8 @@ pub fn versioning_configuration(document: &[u8]) -> Result<(Option<Versioning>, 
 /// Parses `Tagging` (<https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutObjectTagging.html>).
 /// [`super::tagging::checked`] validates the tags.
 pub fn tagging(document: &[u8]) -> Result<Tags, Malformed> {
-    tags(root(document, "Tagging")?.child("TagSet"))
+    let root = root(document, "Tagging")?;
+    if root.children.is_empty() { Ok(Tags::new()) } else { tags(root.child("TagSet")) }
 }
 
 /// Parses `TagResourceRequest` (<https://docs.aws.amazon.com/AmazonS3/latest/API/API_control_TagResource.html>).

@@ -4,6 +4,9 @@ use std::borrow::Cow;
 
 use crate::s3::error_code::ErrorCode;
 
+/// Name of the additional element that replaces the code in the error document.
+const EXACT_CODE: &str = "Code";
+
 /// Error of an operation, as clients receive it.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error("{code:?}: {message}")]
@@ -41,6 +44,23 @@ impl Error {
     pub fn header(mut self, name: &'static str, value: impl Into<String>) -> Self {
         self.headers.push((name, value.into()));
         self
+    }
+
+    /// Gives the error a code of AWS that [`ErrorCode`] lacks. The status stays.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn with_exact_code(self, code: &'static str) -> Self {
+        self.element(EXACT_CODE, code)
+    }
+
+    /// Iterates over the elements of the error document, beginning with code and message.
+    #[doc(hidden)]
+    pub fn elements(&self) -> impl Iterator<Item = (&'static str, &str)> {
+        let code = self.element_value(EXACT_CODE).unwrap_or(self.code.as_str());
+        let extra = self.extra.iter().filter(|(name, _)| *name != EXACT_CODE);
+        [("Code", code), ("Message", &self.message)]
+            .into_iter()
+            .chain(extra.map(|(name, text)| (*name, text.as_str())))
     }
 
     /// Returns the value of an additional element.

@@ -125,6 +125,8 @@ pub struct EventDetails {
     pub storage_class: String,
     /// Time until which an archived object is restored.
     pub restored_until: Option<Timestamp>,
+    /// `true` if MinIO would not send the event for this rule.
+    pub is_only_for_aws: bool,
 }
 
 /// Format of messages.
@@ -141,6 +143,9 @@ pub enum MessageFormat {
 /// Principal and source address of events that the server caused.
 const SERVICE: &str = "s3.amazonaws.com";
 
+/// ETag that AWS gives a delete marker: the MD5 of no bytes.
+const EMPTY_ETAG: &str = "d41d8cd98f00b204e9800998ecf8427e";
+
 /// Characters of a key that are not percent-encoded. Spaces become `+`.
 const UNENCODED: &AsciiSet =
     &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'_').remove(b'.').remove(b'*').remove(b' ');
@@ -151,7 +156,10 @@ const UNENCODED_BY_MINIO: &AsciiSet = &UNENCODED.add(b'/').add(b'*').remove(b'~'
 impl DetailedEvent {
     /// Returns whether a target with this format gets the event.
     pub fn is_sent_in(&self, format: MessageFormat) -> bool {
-        format != MessageFormat::Aws || !self.details.as_ref().is_some_and(|details| details.is_implied)
+        self.details.as_ref().is_none_or(|details| match format {
+            MessageFormat::Aws => !details.is_implied,
+            MessageFormat::Minio | MessageFormat::Listening => !details.is_only_for_aws,
+        })
     }
 
     /// Returns the name of the event in a format, with `s3:`.
@@ -233,6 +241,7 @@ impl Event {
                     "lifecycleRestoreStorageClass": details.storage_class,
                 }});
             }
+            (EventType::DeleteMarkerCreated, _) => record["s3"]["object"]["eTag"] = json!(EMPTY_ETAG),
             (EventType::Transition, _) => {
                 record["lifecycleEventData"] =
                     json!({"transitionEventData": {"destinationStorageClass": details.storage_class}});

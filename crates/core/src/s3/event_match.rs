@@ -1,7 +1,10 @@
 //! Decides which notification rules an event matches, and under which name.
 //!
 //! MinIO has names of its own for some events, counts more events as `s3:ObjectCreated:*` and `s3:ObjectRemoved:*` than AWS
-//! does, and reads `*` in filters as a wildcard. A rule matches if it does so on AWS or on MinIO. The reading of AWS comes first.
+//! does, and reads `*` in filters as a wildcard. AWS decodes filters like a query. A rule matches if it does so on AWS or on
+//! MinIO. The reading of AWS comes first.
+
+use percent_encoding::percent_decode_str;
 
 use super::event::EventType;
 use super::notification::AWS_EVENTS;
@@ -55,11 +58,13 @@ pub struct RuleMatch<'a> {
     pub minio_name: Option<&'static str>,
     /// `true` if AWS would accept the rule, but not send the event.
     pub is_implied: bool,
+    /// `true` if MinIO would not send the event.
+    pub is_only_for_aws: bool,
 }
 
 /// Returns the best match for each target.
 pub fn matches<'a>(rules: &'a Notifications, name: EventName, key: &str) -> Vec<RuleMatch<'a>> {
-    let rank = |found: &RuleMatch<'_>| (found.is_implied, found.minio_name.is_some());
+    let rank = |found: &RuleMatch<'_>| (found.is_only_for_aws, found.is_implied, found.minio_name.is_some());
     let mut best: Vec<RuleMatch<'a>> = Vec::new();
     for found in rules.rules.iter().filter_map(|rule| match_rule(rule, name, key)) {
         match best.iter_mut().find(|other| other.rule.target() == found.rule.target()) {
@@ -82,11 +87,23 @@ fn match_rule<'a>(rule: &'a NotificationRule, name: EventName, key: &str) -> Opt
     };
     let (prefix, suffix) = (rule.prefix.as_deref().unwrap_or(""), rule.suffix.as_deref().unwrap_or(""));
     let is_literal = key.starts_with(prefix) && key.ends_with(suffix);
-    let is_implied = is_name_implied || !is_literal;
+    let matches_on_aws = is_literal || (key.starts_with(&decoded(prefix)) && key.ends_with(&decoded(suffix)));
+    let is_implied = is_name_implied || !matches_on_aws;
     let is_for_aws = rule.arn.starts_with("arn:") && !rule.arn.starts_with(LOCAL_TARGET);
-    let is_match =
+    // A rule with an ARN of AWS has the meaning of AWS, whatever format its target has.
+    let matches_on_minio =
         if is_for_aws { !is_implied } else { is_literal || matches_wildcards(prefix, suffix, key) };
-    is_match.then_some(RuleMatch { rule, minio_name, is_implied })
+    (matches_on_minio || !is_implied).then_some(RuleMatch {
+        rule,
+        minio_name,
+        is_implied,
+        is_only_for_aws: !matches_on_minio,
+    })
+}
+
+/// Returns a filter as AWS reads it: URL-encoded, with `+` for a space.
+fn decoded(filter: &str) -> String {
+    percent_decode_str(&filter.replace('+', " ")).decode_utf8_lossy().into_owned()
 }
 
 /// Returns whether a key matches `PREFIX*SUFFIX`, where each `*` stands for any text.

@@ -56,3 +56,20 @@ fn a_star_in_a_filter_stands_for_any_text() {
         assert_eq!(found.first().map(|(_, is_implied)| *is_implied), expected, "{key}");
     }
 }
+
+#[test]
+fn only_the_format_of_aws_decodes_a_filter() {
+    for arn in [LOCAL, "arn:aws:sqs:us-east-1:1:q"] {
+        let rule = NotificationRule {
+            prefix: Some("my+year%3D1/".to_owned()),
+            ..rule(arn, &["s3:ObjectCreated:Put"])
+        };
+        let rules = Notifications { rules: vec![rule], event_bus: false };
+        let only_for_aws = |key| {
+            matches(&rules, EventName::Typed(EventType::Put), key).first().map(|found| found.is_only_for_aws)
+        };
+        assert_eq!(only_for_aws("my year=1/a"), Some(arn == LOCAL));
+        assert_eq!(only_for_aws("my+year%3D1/a"), Some(false));
+        assert_eq!(only_for_aws("my year=2/a"), None);
+    }
+}

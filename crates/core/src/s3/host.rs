@@ -9,6 +9,24 @@ pub fn name_of_host(host: &str) -> String {
     name.trim_end_matches('.').to_ascii_lowercase()
 }
 
+/// Domain whose subdomains every machine resolves to itself (RFC 6761, section 6.3).
+const LOCALHOST: &str = "localhost";
+
+/// Returns these domains and `localhost`.
+pub fn with_localhost(domains: &[String]) -> Vec<String> {
+    [domains, &[LOCALHOST.to_owned()]].concat()
+}
+
+/// Returns the name before `.localhost` in a host. It is a bucket or just another name of the server.
+pub fn name_below_localhost(host: &str) -> Option<String> {
+    let has_domain = host
+        .split('.')
+        .skip(1)
+        .filter_map(|label| label.get(..LOCALHOST.len()))
+        .any(|start| start.eq_ignore_ascii_case(LOCALHOST));
+    has_domain.then(|| bucket_of(host, &[LOCALHOST.to_owned()])).flatten()
+}
+
 /// Returns the bucket in `bucket.domain[:port]`.
 pub fn bucket_of(host: &str, domains: &[String]) -> Option<String> {
     if domains.is_empty() {

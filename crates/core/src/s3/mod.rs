@@ -14,6 +14,7 @@ pub mod cors;
 mod crc;
 pub mod date;
 pub mod document;
+pub mod encoded_word;
 pub mod encryption;
 pub mod error;
 pub mod error_code;
@@ -44,6 +45,9 @@ pub mod xml;
 
 /// Value of `x-amz-id-2` and `HostId`, which identify the server.
 pub const HOST_ID: &str = "holdall";
+
+/// `User-Agent` of the requests that this server sends.
+pub const USER_AGENT: &str = "Holdall";
 
 /// Returns whether a `User-Agent` is that of `mc` or of one of MinIO's libraries.
 pub fn is_minio_client(user_agent: &str) -> bool {

@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use percent_encoding::percent_decode_str;
 
 use super::document;
+use super::xml::read::parse;
 
 /// Keys and values, sorted by key.
 pub type Tags = Vec<(String, String)>;
@@ -106,11 +107,19 @@ fn is_allowed(text: &str, chars_max: usize) -> bool {
 pub fn of_new_object(text: &str) -> Result<Tags, InvalidTags> {
     let is_document = text.trim_start().starts_with('<');
     let tags = match is_document {
+        // As on AWS, an empty document has no tags, whatever the name of its root.
+        true if parse(text.as_bytes()).is_ok_and(|root| root.children.is_empty() && root.text.is_empty()) => {
+            Tags::new()
+        }
         true => document::tagging(text.as_bytes()).map_err(|_| InvalidTags::Document)?,
         false => query(text).ok_or(InvalidTags::Encoding)?,
     };
     checked(tags, OBJECT_TAGS_MAX).map_err(|error| match error {
         InvalidTags::Duplicate if !is_document => InvalidTags::Encoding,
+        // The client has used another separator than `&`.
+        InvalidTags::Value if !is_document && text.split('&').any(|pair| pair.matches('=').count() > 1) => {
+            InvalidTags::Encoding
+        }
         error => error,
     })
 }

@@ -22,6 +22,7 @@ mod entrance;
 pub mod live_trace;
 pub(crate) mod proof;
 pub mod query;
+mod query_headers;
 pub mod rate_limit;
 pub mod read_marks;
 pub(crate) mod redaction;
@@ -41,6 +42,8 @@ use crate::iam::budget_holder;
 use crate::ops::RequestBuckets;
 use crate::ops::Service;
 use crate::s3::error::Error;
+use crate::s3::host::with_localhost;
+use crate::s3::name::BucketName;
 use crate::s3::operation::Operation;
 use crate::s3::target::Route;
 use crate::s3::target::Target;
@@ -66,6 +69,7 @@ pub struct Gateway {
     pub metrics: Arc<Metrics>,
     /// Domains whose subdomains are bucket names, in lower case.
     pub domains: Vec<String>,
+    domains_with_localhost: Vec<String>,
     pub entropy: Arc<dyn Entropy>,
     pub limiter: Arc<RateLimiter>,
     pub tracer: Option<SdkTracer>,
@@ -84,6 +88,7 @@ pub struct Arrival<'a> {
     /// Action of the operation in policies.
     pub action: &'a str,
     pub target: &'a Target,
+    has_local_bucket_host: bool,
 }
 
 impl<'a> Arrival<'a> {
@@ -95,13 +100,29 @@ impl<'a> Arrival<'a> {
         client: ClientInfo,
     ) -> Self {
         const NO_TARGET: &Target = &Target { bucket: None, key: None };
-        Self { id, client, request, operation: name, action: Operation::Iam.action(), target: NO_TARGET }
+        Self {
+            id,
+            client,
+            request,
+            operation: name,
+            action: Operation::Iam.action(),
+            target: NO_TARGET,
+            has_local_bucket_host: false,
+        }
     }
 
     /// Describes an operation of S3.
     pub(crate) const fn of_route(route: &'a Route, request: &'a Request<'a>, log: &RequestLog) -> Self {
         let (operation, action) = (route.operation.name(), route.operation.action());
-        Self { id: log.id(), client: log.client, request, operation, action, target: &route.target }
+        Self {
+            id: log.id(),
+            client: log.client,
+            request,
+            operation,
+            action,
+            target: &route.target,
+            has_local_bucket_host: log.has_local_bucket_host,
+        }
     }
 }
 
@@ -115,11 +136,12 @@ impl Gateway {
         entropy: Arc<dyn Entropy>,
         limiter: Arc<RateLimiter>,
     ) -> Self {
-        let domains = domains.iter().map(|domain| domain.to_ascii_lowercase()).collect();
+        let domains: Vec<String> = domains.iter().map(|domain| domain.to_ascii_lowercase()).collect();
         Self {
             service,
             verifier,
             metrics,
+            domains_with_localhost: with_localhost(&domains),
             domains,
             entropy,
             limiter,
@@ -167,7 +189,7 @@ impl Gateway {
             None => Arrival::of_call(entrance.name(), request, log.id(), log.client),
         };
         let refuse = |error| arrival.refuse(&self.limiter, None, error);
-        self.limiter.check_address(&log.client, &mut log.bill, timer::now()).map_err(refuse)?;
+        self.count_address(log).map_err(refuse)?;
         let mut buckets = self.read_buckets(log.operation, arrival.target).await?;
         let span = trace::span("authenticate");
         let verified = proof.verify(self, &arrival).await;
@@ -207,6 +229,34 @@ impl Gateway {
         Ok((Admitted::new(self, arrival, sender, buckets, &mut log.bill, turn), verified))
     }
 
+    /// Returns the domains whose subdomains are bucket names in a request.
+    pub(crate) fn domains_for(&self, has_local_bucket_host: bool) -> &[String] {
+        if has_local_bucket_host { &self.domains_with_localhost } else { &self.domains }
+    }
+
+    /// Returns whether a bucket exists, for a request that cannot be routed without knowing it.
+    ///
+    /// # Errors
+    /// The address is over its limit, or the store failed.
+    pub(crate) async fn has_bucket(
+        &self,
+        name: &BucketName,
+        request: &Request<'_>,
+        log: &mut RequestLog,
+    ) -> Result<bool, Error> {
+        let arrival = Arrival::of_call(Entrance::S3.name(), request, log.id(), log.client);
+        self.count_address(log).map_err(|error| arrival.refuse(&self.limiter, None, error))?;
+        Ok(self.service.request_buckets(Some(name)).await?.target().is_some())
+    }
+
+    /// Counts a request against the limit of its address, unless it was counted before.
+    fn count_address(&self, log: &mut RequestLog) -> Result<(), Error> {
+        match std::mem::replace(&mut log.is_address_counted, true) {
+            true => Ok(()),
+            false => self.limiter.check_address(&log.client, &mut log.bill, timer::now()),
+        }
+    }
+
     /// Reads the row of the target bucket, together with the object if the operation begins with it. In shared mode,
     /// this also discards cached callers that another server has changed.
     async fn read_buckets(
@@ -218,9 +268,11 @@ impl Gateway {
         use Operation::HeadObject;
         use Operation::PutObject;
         match (operation, &target.bucket, &target.key) {
-            (Some(operation @ (GetObject | HeadObject | PutObject)), Some(bucket), Some(key)) => {
-                self.service.request_buckets_for(bucket, key, operation == GetObject).await
-            }
+            (
+                Some(operation @ (GetObject | HeadObject | PutObject | Operation::CreateMultipartUpload)),
+                Some(bucket),
+                Some(key),
+            ) => self.service.request_buckets_for(bucket, key, operation == GetObject).await,
             (_, bucket, _) => self.service.request_buckets(bucket.as_ref()).await,
         }
     }

@@ -91,8 +91,9 @@ fn verify_head(
 ) -> Result<AuthenticatedRequest, Error> {
     let request = arrival.request;
     let verify = |headers: &[(&str, &[u8])]| {
-        signed_host::verify(request, headers, &arrival.client, &gateway.domains, |head| {
-            gateway.verifier.authenticate(head, caller, gateway.service.clock().now())
+        let domains = gateway.domains_for(arrival.has_local_bucket_host);
+        signed_host::verify(request, headers, &arrival.client, domains, |head| {
+            gateway.verifier.authenticate_for(head, caller, gateway.service.clock().now(), domains)
         })
     };
     let error = match verify(&request.headers) {

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 
 use super::ClientInfo;
 use super::query::Query;
+use super::query_headers::hoisted;
 use super::read_marks::ReadMarks;
 use crate::auth::RequestHead;
 use crate::policy;
@@ -22,7 +23,7 @@ pub struct Request<'a> {
     pub query: Query<'a>,
     /// Headers: names in lower case, values as sent.
     pub headers: Vec<(&'a str, &'a [u8])>,
-    /// Query parameters of a presigned URL that replace headers. Names are in lower case.
+    /// Query parameters that replace headers. Names are in lower case.
     pub hoisted: Vec<(String, String)>,
     /// Headers that were read: those sent, then those replaced by query parameters.
     pub read: ReadMarks,
@@ -40,20 +41,8 @@ impl policy::RequestValues for Request<'_> {
     }
 }
 
-/// Query parameters that belong to the signature of a presigned URL. Every other `x-amz-` parameter replaces
-/// the header with the same name.
-const SIGNING: [&str; 7] = [
-    "x-amz-algorithm",
-    "x-amz-credential",
-    "x-amz-date",
-    "x-amz-expires",
-    "x-amz-security-token",
-    "x-amz-signature",
-    "x-amz-signedheaders",
-];
-
 impl<'a> Request<'a> {
-    /// Creates the head. Returns `InvalidURI` if the query cannot be decoded.
+    /// Creates the head. Returns an error if the query cannot be decoded, or contradicts a header.
     #[doc(hidden)]
     pub fn parse(
         method: &'a str,
@@ -66,7 +55,7 @@ impl<'a> Request<'a> {
             method,
             path,
             raw_query,
-            hoisted: hoisted(&query),
+            hoisted: if raw_query.is_empty() { Vec::new() } else { hoisted(method, &query, &headers)? },
             query,
             headers,
             read: ReadMarks::default(),
@@ -109,7 +98,9 @@ impl<'a> Request<'a> {
     pub fn unread(&self) -> Vec<&str> {
         let is_unread = |(index, _): &(usize, &str)| !self.read.is_marked(*index);
         let headers = self.names().enumerate().filter(is_unread).map(|(_, name)| name);
-        headers.chain(self.query.unread()).collect()
+        let is_header =
+            |name: &str| self.hoisted.iter().any(|(hoisted, _)| hoisted.eq_ignore_ascii_case(name));
+        headers.chain(self.query.unread().filter(|name| !is_header(name))).collect()
     }
 
     /// Returns whether the header was sent.
@@ -184,18 +175,6 @@ impl<'a> Request<'a> {
         let Some(text) = self.query.get(name).filter(|text| !text.is_empty()) else { return Ok(None) };
         number(name, text, min).map(Some)
     }
-}
-
-/// Returns the query parameters that replace headers. Presigners of some SDKs move headers into the query,
-/// where the signature covers them
-/// (<https://docs.aws.amazon.com/AmazonS3/latest/API/sigv4-query-string-auth.html>).
-fn hoisted(query: &Query<'_>) -> Vec<(String, String)> {
-    if !query.names().any(|name| name.eq_ignore_ascii_case("x-amz-signature") || name == "Signature") {
-        return Vec::new();
-    }
-    let parameters = query.parameters().map(|(name, value)| (name.to_ascii_lowercase(), value.to_owned()));
-    let is_header = |name: &str| name.starts_with("x-amz-") && !SIGNING.contains(&name);
-    parameters.filter(|(name, _)| is_header(name)).collect()
 }
 
 /// Parses a number from `min` to 2^31 - 1, the largest value that AWS accepts.

@@ -62,6 +62,10 @@ pub struct RequestLog {
     fields: Option<Box<RequestFields>>,
     /// Entrance of the request; `None` until the gateway is asked to admit it.
     pub(super) entrance: Option<Entrance>,
+    /// `true` if the request was counted against the limit of its address.
+    pub(super) is_address_counted: bool,
+    /// `true` if the host is a subdomain of `localhost` that names the bucket.
+    pub(crate) has_local_bucket_host: bool,
     /// Bucket of the request, as the gateway read it. Its CORS rules also apply to errors.
     #[doc(hidden)]
     pub bucket: Option<Arc<Bucket>>,
@@ -130,6 +134,8 @@ impl RequestLog {
             scope: RequestScope { id, trace },
             fields,
             entrance: None,
+            is_address_counted: false,
+            has_local_bucket_host: false,
             bucket: None,
             client,
             identity: None,

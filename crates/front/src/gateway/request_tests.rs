@@ -34,12 +34,17 @@ fn repeated_headers_are_joined() {
 fn parameters_of_a_presigned_url_replace_headers() {
     let presigned =
         "X-Amz-Signature=s&X-Amz-Date=d&x-amz-meta-colour=gr%C3%BCn&X-Amz-Acl=private&list-type=2";
-    let names =
-        |raw| hoisted(&Query::parse(raw).unwrap()).into_iter().map(|(name, _)| name).collect::<Vec<_>>();
+    let names = |raw| {
+        hoisted("GET", &Query::parse(raw).unwrap(), &[])
+            .unwrap()
+            .into_iter()
+            .map(|(name, _)| name)
+            .collect::<Vec<_>>()
+    };
     assert_eq!(names(presigned), ["x-amz-meta-colour", "x-amz-acl"]);
     assert!(names("x-amz-meta-colour=blue").is_empty(), "the URL is not signed");
     let query = Query::parse(presigned).unwrap();
-    let hoisted = hoisted(&query);
+    let hoisted = hoisted("PUT", &query, &[]).unwrap();
     let request = Request {
         method: "PUT",
         path: "/",

@@ -16,6 +16,7 @@ use crate::auth::RequestHead;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::host::bucket_of;
 use crate::s3::host::name_of_host;
+use crate::s3::host::with_localhost;
 use crate::s3::name::BucketName;
 
 /// Advice for a request with a prefix that [`is_harmless`] refuses.
@@ -102,6 +103,8 @@ fn forwarded_hosts(request: &Request<'_>, domains: &[String]) -> Vec<String> {
     let with_port =
         request.first_item("x-forwarded-port").map(|port| format!("{}:{port}", name_of_host(host)));
     let mut hosts: Vec<String> = [host.to_owned()].into_iter().chain(with_port).collect();
+    // A name below `localhost` can be a bucket without being configured.
+    let domains = &with_localhost(domains);
     hosts.retain(|host| host != received && bucket_of(host, domains) == bucket_of(received, domains));
     hosts
 }

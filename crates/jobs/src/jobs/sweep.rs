@@ -24,8 +24,8 @@ use crate::sys::clock::Clock;
 /// Part files or rows handled in one step.
 const BATCH: usize = 512;
 
-/// Time for which a repeated CompleteMultipartUpload gets the same reply. Clients retry for less time.
-const KEEP_COMPLETED: Duration = Duration::from_secs(24 * 3600);
+/// Time for which a repeated completion, abort or rename gets the same reply. Clients retry for less time.
+const KEEP_ENDED: Duration = Duration::from_secs(24 * 3600);
 
 /// Position in a pass.
 enum Cursor {
@@ -156,12 +156,10 @@ impl OrphanSweepJob {
     async fn delete_finished_uploads(&self, after: Option<RowKey>) -> Result<Option<RowKey>, Error> {
         let rows = self.store.uploads().ended(after, BATCH).await?;
         for (key, row) in &rows {
-            let is_expired = match row.record.outcome {
-                UploadOutcome::Aborted => true,
-                UploadOutcome::Completed { .. } => self.clock.now().since(row.record.at) > KEEP_COMPLETED,
-            };
-            if is_expired {
+            if self.clock.now().since(row.record.at) > KEEP_ENDED {
                 self.store.uploads().forget(key, row.record.id, row.revision).await?;
+            } else if row.record.outcome == UploadOutcome::Aborted {
+                self.store.uploads().release_late_parts(key, row.record.id).await?;
             }
         }
         Ok(rows.into_iter().last().map(|(key, _)| key))

@@ -44,7 +44,7 @@ pub struct AssumeRoleInput {
 
 /// AssumeRole.
 pub async fn assume(call: &IamContext<'_>, mut input: AssumeRoleInput) -> Result<AssumedRole, Error> {
-    if call.caller.is_root() {
+    if call.caller.is_root() && !call.service.root_assumes_roles {
         return Err(Error::with(ErrorCode::AccessDenied, "Roles may not be assumed by root accounts."));
     }
     let role = AssumableRole::find(call.service, &input.role_arn).await?;

@@ -138,6 +138,8 @@ pub struct IamService {
     password_attempts: PasswordAttempts,
     link_passwords: PasswordChecks,
     link_changes: Budget,
+    /// Root users can call AssumeRole, as with a mock.
+    pub(crate) root_assumes_roles: bool,
 }
 
 impl IamService {
@@ -160,6 +162,7 @@ impl IamService {
             clock,
             link_passwords: PasswordChecks::new(),
             link_changes: Budget::new(share_link::CREATIONS),
+            root_assumes_roles: false,
         }
     }
 

@@ -4,6 +4,7 @@
 use super::Error;
 use super::OperationContext;
 use super::authorization::bucket_access::BucketAccessControl;
+use crate::base::AccountId;
 use crate::s3::acl::CannedAcl;
 use crate::s3::acl::Grant;
 use crate::s3::acl::Grantee;
@@ -16,9 +17,16 @@ use crate::s3::ownership::ObjectOwnership;
 /// Grants of a stored ACL. `None` is a private bucket or object, which has no ACL row.
 pub(super) type Acl = Option<Vec<Grant>>;
 
-/// Returns the grants that replies show. Without a stored ACL, this is full control for the owner.
+/// Returns the grants that replies show, with those of the owner first. Without a stored ACL, this is full control for the owner.
 pub(super) fn visible_grants(acl: Acl, owner: &str) -> Vec<Grant> {
-    acl.unwrap_or_else(|| CannedAcl::Private.grants(owner, owner))
+    let mut grants = acl.unwrap_or_else(|| CannedAcl::Private.grants(owner, owner));
+    grants.sort_by_key(|grant| !matches!(&grant.grantee, Grantee::Account(id) if id == owner));
+    grants
+}
+
+/// Returns whether a text has the form of the number or the canonical id of an account.
+pub(super) fn is_account_id(text: &str) -> bool {
+    text.parse::<AccountId>().is_ok() || text.len() == 64 && text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
 impl OperationContext<'_> {

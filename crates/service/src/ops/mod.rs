@@ -28,6 +28,7 @@ pub mod multipart;
 pub mod object;
 pub mod old_server;
 mod original;
+mod plus_sign;
 pub mod quota;
 pub mod released;
 mod request_buckets;
@@ -46,6 +47,7 @@ use std::sync::Arc;
 
 use crate::auth::UnverifiedCredentials;
 use crate::config::EventTarget;
+use crate::config::TemporarySettings;
 use crate::iam::DocumentFetcher;
 use crate::iam::IamService;
 use crate::policy::Authorized;
@@ -114,6 +116,9 @@ pub struct Service {
     /// Has the objects that have not been imported yet.
     old_server: Option<Box<OldServer>>,
     settings: Settings,
+    is_like_minio: bool,
+    /// Cold objects cannot be read before they are restored.
+    requires_restore: bool,
     bodies_in_transit: Budget,
     archive_memory: Budget,
     file_calls: Budget,
@@ -138,6 +143,8 @@ pub struct OperationContext<'a> {
     original: Option<Box<Original>>,
     /// `true` after the operation has found that its object does not exist here, but may be on the old server.
     may_be_elsewhere: Cell<bool>,
+    /// `true` if the caller learns that an object is missing without the permission to list the bucket.
+    reveals_absence: bool,
     /// The service and the credentials, for operations that outlast their handler. The gateway sets them.
     sender: Option<(&'a Arc<Service>, &'a ClaimedCaller)>,
 }
@@ -166,6 +173,8 @@ impl Service {
             check_event_target: Box::new(|_| Ok(())),
             old_server: None,
             settings,
+            is_like_minio: false,
+            requires_restore: false,
             bodies_in_transit: Budget::new(staging::BODIES_IN_TRANSIT),
             archive_memory: Budget::new(object::zip::MEMORY),
             thumbnails: files::thumbnail::Thumbnails::new(),
@@ -188,6 +197,21 @@ impl Service {
     pub fn admitting(mut self, sources: crate::iam::external::IdentitySources) -> Self {
         self.iam = self.iam.with_sources(sources);
         self
+    }
+
+    /// Sets whether the server replaces a MinIO server, and in which ways it behaves like a mock.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn emulating(mut self, is_like_minio: bool, mock: &TemporarySettings) -> Self {
+        (self.is_like_minio, self.requires_restore) = (is_like_minio, mock.require_restore);
+        self.iam.root_assumes_roles = mock.root_assumes_roles;
+        self
+    }
+
+    /// Returns whether the server answers as MinIO does where that differs from AWS.
+    #[doc(hidden)]
+    pub const fn is_like_minio(&self) -> bool {
+        self.is_like_minio
     }
 
     /// Accounts, users, policies and access keys.
@@ -219,7 +243,7 @@ impl Service {
     /// Checks `x-amz-expected-bucket-owner`: the canonical id or the number of the bucket owner's account.
     ///
     /// # Errors
-    /// `AccessDenied` if the bucket has another owner.
+    /// `AccessDenied` if the bucket has another owner, `InvalidArgument` if the text is no id.
     pub async fn check_expected_owner(&self, bucket: &Bucket, expected: &str) -> Result<(), Error> {
         let owner = &bucket.record.owner;
         let is_owner = expected == owner
@@ -227,7 +251,17 @@ impl Service {
                 Ok(account) => self.iam.canonical_id(account).await?.as_deref() == Some(owner),
                 Err(_) => false,
             };
-        if is_owner { Ok(()) } else { Err(Error::new(ErrorCode::AccessDenied)) }
+        match is_owner {
+            true => Ok(()),
+            false if acl::is_account_id(expected) => Err(Error::new(ErrorCode::AccessDenied)),
+            false => {
+                let message = format!(
+                    "The value of the expected bucket owner parameter must be an AWS Account ID... [{expected}]"
+                );
+                Err(Error::with(ErrorCode::InvalidArgument, message)
+                    .with_exact_code("InvalidBucketOwnerAWSAccountID"))
+            }
+        }
     }
 
     /// Checks whether writes can be acknowledged now: [`Store::check_ready`].
@@ -280,6 +314,26 @@ impl Service {
 }
 
 impl OperationContext<'_> {
+    /// Returns [`Service::is_like_minio`].
+    #[doc(hidden)]
+    pub const fn is_like_minio(&self) -> bool {
+        self.service.is_like_minio
+    }
+
+    /// Lets the operation tell that an object is missing. The visitor of a website learns this for every key that is public.
+    #[must_use]
+    #[doc(hidden)]
+    pub const fn revealing_absence(mut self) -> Self {
+        self.reveals_absence = true;
+        self
+    }
+
+    /// Returns the key of the copy source that was authorized.
+    #[doc(hidden)]
+    pub fn source_key(&self) -> Option<&crate::s3::name::ObjectKey> {
+        self.operation_request.source.map(|source| source.key)
+    }
+
     fn store(&self) -> &Store {
         &self.service.store
     }

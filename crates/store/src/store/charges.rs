@@ -201,6 +201,9 @@ impl Store {
         let prefix = keys::ended_uploads_of(bucket);
         let mut rows: Vec<(RowKey, Stored<EndedUpload>)> =
             self.metadata.scan(prefix, None, ENDED_UPLOADS_MAX * 5 / 4).await?;
+        // The receipt of a restore has its expiry date, and would displace all others.
+        let now = self.clock.now();
+        rows.retain(|(_, ended)| ended.record.at <= now);
         rows.sort_by_key(|(_, ended)| std::cmp::Reverse(ended.record.at));
         for (row, ended) in rows.iter().skip(ENDED_UPLOADS_MAX) {
             self.uploads().forget(row, ended.record.id, ended.revision).await?;

@@ -301,7 +301,7 @@ impl TaskStep<'_> {
         let input = RenameInput { bucket: &self.source, from, source, to, retention, owner, cause };
         let check =
             |current: Option<&ObjectHead>| if current.is_none() || item.replaces { Ok(()) } else { Err(()) };
-        match self.store.objects().rename_shared(input, true, check).await {
+        match self.store.objects().rename_shared(input, true, None, check).await {
             Ok(CopyOutcome::Done(_)) => Ok(()),
             Err(UpdateError::Store(error)) => Err(error.into()),
             // Another server may have done the same step.

@@ -46,6 +46,7 @@ mod late_write;
 pub mod lost_key;
 pub mod migration;
 mod objects;
+pub mod receipts;
 mod reconcile;
 pub mod recovery;
 pub mod released;

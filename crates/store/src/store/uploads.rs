@@ -4,7 +4,7 @@
 //!             create           complete
 //!   (none) ──────────▶ open ──────────────▶ ended: completed ──▶ (deleted by the sweep, a day later)
 //!                      │  ▲ put_part             ▲ complete again: the same reply
-//!                      └──▶ ended: aborted ──▶ (deleted by the sweep)
+//!                      └──▶ ended: aborted ──▶ (deleted by the sweep, a day later)
 //! ```
 //!
 //! - An open upload has one row, an ended upload has another. One transaction replaces the first with the second.
@@ -39,13 +39,17 @@ use crate::meta::Transaction;
 use crate::meta::UploadPage;
 use crate::meta::UploadQuery;
 use crate::meta::keys;
+use crate::meta::records::DetailedPart;
+use crate::meta::records::DetailedUpload;
 use crate::meta::records::EndedUpload;
 use crate::meta::records::ObjectHead;
 use crate::meta::records::Part;
 use crate::meta::records::PartBody;
 use crate::meta::records::PartEntry;
+use crate::meta::records::Predecessor;
 use crate::meta::records::Upload;
 use crate::meta::records::UploadOutcome;
+use crate::s3::checksum::Checksum;
 use crate::s3::checksum::ObjectChecksum;
 use crate::s3::etag::ETag;
 use crate::s3::name::ObjectKey;
@@ -100,9 +104,21 @@ impl<'a> UploadTable<'a> {
         bucket: &Bucket,
         upload: &Upload,
     ) -> Result<(), UpdateError<std::convert::Infallible>> {
+        self.create_after(bucket, upload, None).await
+    }
+
+    /// The same, and records what the key is at this time.
+    #[doc(hidden)]
+    pub async fn create_after(
+        self,
+        bucket: &Bucket,
+        upload: &Upload,
+        predecessor: Option<Predecessor>,
+    ) -> Result<(), UpdateError<std::convert::Infallible>> {
         self.store.check_room()?;
         let mut transaction = bucket_transaction(bucket.record.id);
-        transaction.put(keys::open_upload(bucket.record.id, &upload.key, &upload.id), upload);
+        let row = keys::open_upload(bucket.record.id, &upload.key, &upload.id);
+        transaction.put(row, &DetailedUpload { upload: upload.clone(), predecessor });
         self.store.outbox().schedule_abortion(&mut transaction, &bucket.record, upload)?;
         self.store.charge_upload(&mut transaction, (bucket.record.id, upload), None, None).await?;
         transaction.expect_quota(bucket.record.id);
@@ -125,6 +141,27 @@ impl<'a> UploadTable<'a> {
         self.store.metadata.get(&keys::open_upload(bucket, key.as_str(), id)).await
     }
 
+    /// Returns what the key of an open upload was when the upload began, if that is known.
+    #[doc(hidden)]
+    pub async fn predecessor(
+        self,
+        bucket: BucketId,
+        key: &ObjectKey,
+        id: &UploadId,
+    ) -> Result<Option<Predecessor>, Error> {
+        let row =
+            self.store.metadata.get::<DetailedUpload>(&keys::open_upload(bucket, key.as_str(), id)).await?;
+        Ok(row.and_then(|row| row.record.predecessor))
+    }
+
+    /// Returns whether an upload was aborted recently.
+    #[doc(hidden)]
+    pub async fn was_aborted(self, bucket: BucketId, key: &ObjectKey, id: &UploadId) -> Result<bool, Error> {
+        let ended =
+            self.store.metadata.get::<EndedUpload>(&keys::ended_upload(bucket, key.as_str(), id)).await?;
+        Ok(ended.is_some_and(|ended| ended.record.outcome == UploadOutcome::Aborted))
+    }
+
     /// Stores `staged` as part `number` and replaces any earlier part with this number.
     pub async fn put_part(
         self,
@@ -134,13 +171,15 @@ impl<'a> UploadTable<'a> {
         number: u16,
         staged: Staged,
     ) -> Result<PutPartOutcome, Error> {
-        self.put_part_within_quota(bucket, (key, id), number, staged).await.map_err(|error| match error {
+        self.put_part_within_quota(bucket, (key, id), number, staged, None).await.map_err(|error| match error
+        {
             UpdateError::Store(error) => error,
             _ => Error::unavailable("the part exceeds the quota of its bucket"),
         })
     }
 
-    /// The same, with an error that tells a full quota from a failure.
+    /// The same, with an error that tells a full quota from a failure. `sent_checksum` is a verified checksum of the client with
+    /// another algorithm than that of `staged`.
     #[doc(hidden)]
     pub async fn put_part_within_quota(
         self,
@@ -148,6 +187,7 @@ impl<'a> UploadTable<'a> {
         (key, id): (&ObjectKey, &UploadId),
         number: u16,
         staged: Staged,
+        sent_checksum: Option<Checksum>,
     ) -> Result<PutPartOutcome, UpdateError<std::convert::Infallible>> {
         let Staged { size, digests, body } = staged;
         let (body, inline, guard) = match body {
@@ -187,7 +227,8 @@ impl<'a> UploadTable<'a> {
             if let Some((blob, bytes)) = &inline {
                 transaction.put_inline(*blob, bytes);
             }
-            transaction.put(row.clone(), &part);
+            transaction
+                .put(row.clone(), &DetailedPart { part: part.clone(), sent_checksum: sent_checksum.clone() });
             match self.store.commit_with_blobs(transaction, &mut staged_blobs).await? {
                 CommitOutcome::Committed => return Ok(PutPartOutcome::Done { modified }),
                 // Uploads are deleted with their bucket.
@@ -226,6 +267,17 @@ impl<'a> UploadTable<'a> {
         let rows = self.part_rows(bucket, id, after, limit + 1).await?;
         let more = rows.len() > limit;
         Ok((rows.into_iter().take(limit).map(|(_, row)| row.record).collect(), more))
+    }
+
+    /// Lists all parts of an upload with the checksums that their client has sent.
+    #[doc(hidden)]
+    pub async fn detailed_parts(self, bucket: BucketId, id: &UploadId) -> Result<Vec<DetailedPart>, Error> {
+        let rows = self
+            .store
+            .metadata
+            .scan_in::<DetailedPart>(Coverage::Bucket(bucket), keys::parts(id), None, PARTS_MAX)
+            .await?;
+        Ok(rows.into_iter().map(|(_, row)| row.record).collect())
     }
 
     pub(super) async fn part_rows(
@@ -437,6 +489,18 @@ impl<'a> UploadTable<'a> {
         }
         // After a conflict, the next pass of the sweep finds the row again.
         self.store.try_commit(transaction).await.map(|_| ())
+    }
+
+    /// Deletes the parts that were committed at the same time as an abort, and keeps the row `key` of the ended upload.
+    #[doc(hidden)]
+    pub async fn release_late_parts(self, key: &RowKey, id: UploadId) -> Result<(), Error> {
+        let rows = self.part_rows(keys::bucket_of_upload(key), &id, 0, PARTS_MAX).await?;
+        if rows.is_empty() {
+            return Ok(());
+        }
+        let mut transaction = Transaction::new();
+        self.consume_parts(&mut transaction, &rows, &[]);
+        self.store.try_commit(transaction).await.map(drop)
     }
 
     /// Deletes the uploads of a deleted bucket that the sweep has not reached yet, so that they do not return with the bucket.

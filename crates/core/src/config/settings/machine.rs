@@ -12,7 +12,7 @@ pub(super) const MACHINE: &[Setting] = &[
         meaning: "Use the defaults of MinIO for settings without a value, as holdall server does",
         default: "false",
         allowed: "true or false",
-        apply: |_, given| given.truth().map(drop),
+        apply: |config, given| given.truth().map(|is_on| config.is_like_minio = is_on),
         ..PLAIN
     },
     Setting {

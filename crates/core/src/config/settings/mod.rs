@@ -10,10 +10,20 @@ use super::outgoing::OUTGOING;
 use super::setting::PLAIN;
 use super::setting::Setting;
 use super::site::SITE;
+use super::temporary::TEMPORARY;
 use super::webdav::WEBDAV;
 
-const TABLES: [&[Setting]; 8] =
-    [machine::MACHINE, service::SERVICE, background::BACKGROUND, &OUTGOING, &LDAP, &OPENID, &SITE, &WEBDAV];
+const TABLES: [&[Setting]; 9] = [
+    machine::MACHINE,
+    service::SERVICE,
+    background::BACKGROUND,
+    &OUTGOING,
+    &LDAP,
+    &OPENID,
+    &SITE,
+    &WEBDAV,
+    &TEMPORARY,
+];
 
 const COUNT: usize = machine::MACHINE.len()
     + service::SERVICE.len()
@@ -22,7 +32,8 @@ const COUNT: usize = machine::MACHINE.len()
     + LDAP.len()
     + OPENID.len()
     + SITE.len()
-    + WEBDAV.len();
+    + WEBDAV.len()
+    + TEMPORARY.len();
 
 /// All settings, in the order of [`Config`](super::Config).
 pub const SETTINGS: &[Setting] = &{

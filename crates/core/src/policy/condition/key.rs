@@ -277,6 +277,10 @@ impl ConditionKey {
         }
         match self.source {
             Others | KeySource::Unknown => Values::None,
+            // Only `*` keeps a write from replacing an object, which is what a policy with this key requires.
+            Header(name @ "if-none-match") => {
+                conditions.request.header(name).filter(|tags| tags.trim() == "*").into()
+            }
             Header(name) => conditions.request.header(name).into(),
             Parameter(name) => conditions.request.parameter(name).into(),
             KeySource::ContentHash => {

@@ -91,6 +91,7 @@ stored! {
         headers: Vec<(String, String)>,
         storage_class: String,
         restored_until: Option<Timestamp>,
+        is_only_for_aws: bool,
     }
 
     enum EventType {

@@ -25,6 +25,14 @@ impl Writer {
         writer
     }
 
+    /// Returns a document whose root element has the S3 namespace and no content.
+    #[doc(hidden)]
+    pub fn empty_document(root: &str) -> Vec<u8> {
+        let mut out = Self::document(root, 128).out;
+        out.insert(out.len() - 1, b'/');
+        out
+    }
+
     /// Starts a document with only the XML declaration. Error documents have no namespace.
     pub fn bare(capacity: usize) -> Self {
         let mut writer = Self { out: Vec::with_capacity(capacity) };
@@ -113,6 +121,12 @@ impl Writer {
         self.open(name);
         date::write_iso(at, &mut self.out);
         self.close(name)
+    }
+
+    /// Writes an element with a date in whole seconds, the precision of headers and of all dates in replies of AWS.
+    #[doc(hidden)]
+    pub fn seconds(&mut self, name: &str, at: Timestamp) -> &mut Self {
+        self.date(name, Timestamp::from_secs(at.as_secs()))
     }
 
     /// Writes an element with a quoted ETag.

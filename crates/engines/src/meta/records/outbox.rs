@@ -54,10 +54,10 @@ impl Record for Event {
 }
 
 impl Record for DetailedEvent {
-    const FORMAT: u8 = 5;
+    const FORMAT: u8 = 6;
 
     fn added_since(format: u8) -> usize {
-        Event::added_since(format) + usize::from(format < Self::FORMAT)
+        Event::added_since(format) + usize::from(format < 5) + usize::from(format < 6)
     }
 }
 
@@ -68,7 +68,13 @@ pub struct RefusedEvent {
     pub event: DetailedEvent,
 }
 
-impl Record for RefusedEvent {}
+impl Record for RefusedEvent {
+    const FORMAT: u8 = 2;
+
+    fn added_since(format: u8) -> usize {
+        usize::from(format < 2)
+    }
+}
 
 /// The attempts to send an event.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

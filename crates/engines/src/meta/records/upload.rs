@@ -83,13 +83,44 @@ impl Upload {
 impl Record for Upload {
     const FORMAT: u8 = 3;
 
+    /// A row with details begins with the upload.
+    fn reads(format: u8) -> bool {
+        DetailedUpload::reads(format)
+    }
+
     fn added_since(format: u8) -> usize {
         // Format 2 already had the last four fields, but they were always absent.
         if format < 2 { 7 } else { 0 }
     }
 }
 
-/// Result of an ended upload. It is kept for a day, so that a repeated completion gets the same answer.
+/// An open upload, with what its key was when it began.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DetailedUpload {
+    pub upload: Upload,
+    /// `None` in the uploads of earlier releases.
+    pub predecessor: Option<Predecessor>,
+}
+
+impl Record for DetailedUpload {
+    const FORMAT: u8 = 4;
+
+    fn added_since(format: u8) -> usize {
+        Upload::added_since(format) + usize::from(format < Self::FORMAT)
+    }
+}
+
+/// Date and entity tag of the current object of a key, if it has one. They change with every write, and not with tags or locks.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Predecessor(Option<(Timestamp, ETag)>);
+
+impl Predecessor {
+    pub fn of(current: Option<&super::ObjectHead>) -> Self {
+        Self(current.map(|head| (head.modified, head.etag)))
+    }
+}
+
+/// Result of an ended upload. It is kept for a day, so that a repeated completion or abort gets the same answer.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EndedUpload {
     /// Id of the upload.
@@ -151,8 +182,28 @@ pub struct Part {
 impl Record for Part {
     const FORMAT: u8 = 2;
 
+    /// A row with details begins with the part.
+    fn reads(format: u8) -> bool {
+        DetailedPart::reads(format)
+    }
+
     fn added_since(format: u8) -> usize {
         usize::from(format < 2)
+    }
+}
+
+/// A part, with the checksum that its client has sent if the part keeps another one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DetailedPart {
+    pub part: Part,
+    pub sent_checksum: Option<Checksum>,
+}
+
+impl Record for DetailedPart {
+    const FORMAT: u8 = 3;
+
+    fn added_since(format: u8) -> usize {
+        Part::added_since(format) + usize::from(format < Self::FORMAT)
     }
 }
 

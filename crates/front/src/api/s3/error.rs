@@ -10,10 +10,7 @@ pub use crate::s3::error::Error;
 pub fn control_document(error: &Error, request: RequestId, host: &str) -> Vec<u8> {
     let mut writer = Writer::bare(512);
     writer.open("ErrorResponse").open("Error");
-    writer.text("Code", error.code.as_str()).text("Message", &error.message);
-    for (element, text) in &error.extra {
-        writer.name(element, text);
-    }
+    write_elements(&mut writer, error);
     writer.close("Error").text("RequestId", &request.to_string()).text("HostId", host);
     writer.finish("ErrorResponse")
 }
@@ -21,12 +18,19 @@ pub fn control_document(error: &Error, request: RequestId, host: &str) -> Vec<u8
 /// Writes the error document. `resource` is the path as the client sent it.
 pub fn document(error: &Error, resource: &str, request: RequestId, host: &str) -> Vec<u8> {
     let mut writer = Writer::bare(512);
-    writer.open("Error").text("Code", error.code.as_str()).text("Message", &error.message);
-    for (element, text) in &error.extra {
-        writer.name(element, text);
-    }
+    write_elements(writer.open("Error"), error);
     writer.text("Resource", resource).text("RequestId", &request.to_string()).text("HostId", host);
     writer.finish("Error")
+}
+
+fn write_elements(writer: &mut Writer, error: &Error) {
+    for (element, text) in error.elements() {
+        if element == "Message" {
+            writer.text(element, text)
+        } else {
+            writer.name(element, text)
+        };
+    }
 }
 
 #[cfg(test)]

@@ -11,10 +11,13 @@
 //! through `ops`.
 
 pub mod cors;
+mod dialect;
 pub mod dispatch;
 pub mod error;
 pub mod extract;
+mod misrouted;
 pub mod pipeline;
+mod plus_sign;
 pub mod post_object;
 pub mod reply;
 pub mod route;

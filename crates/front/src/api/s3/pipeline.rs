@@ -17,11 +17,16 @@ use actix_web::dev;
 use opentelemetry_sdk::trace::SdkTracer;
 
 use super::cors::ServerCors;
+use super::dialect;
+use super::dialect::Dialect;
 use super::dispatch::AuthorizedRequest;
 use super::dispatch::dispatch;
 use super::error;
 use super::extract;
 use super::extract::unsupported::refuse_unsupported;
+use super::misrouted;
+use super::plus_sign;
+use super::plus_sign::ResolvedCopy;
 use super::post_object;
 use super::route;
 use crate::api::iam;
@@ -39,6 +44,7 @@ use crate::gateway::Entrance;
 use crate::gateway::Gateway;
 use crate::gateway::proof::HeadSignature;
 use crate::gateway::proof::NoCredentials;
+use crate::gateway::query::decoded;
 use crate::gateway::rate_limit::RateLimiter;
 use crate::gateway::request::Request;
 use crate::gateway::request_log::RequestLog;
@@ -52,12 +58,19 @@ use crate::ops::OperationRequest;
 use crate::ops::RequestBuckets;
 use crate::ops::Service;
 use crate::ops::SourceObject;
+use crate::ops::bucket::head::region_of;
 use crate::ops::bucket::request_payment::check_requester_pays;
 use crate::ops::copies_original;
 use crate::ops::object::ObjectRef;
+use crate::policy::RequestValues;
 use crate::s3::HOST_ID;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
+use crate::s3::host::bucket_of;
+use crate::s3::host::name_below_localhost;
+use crate::s3::host::name_of_host;
+use crate::s3::name::BucketName;
+use crate::s3::name::ObjectKey;
 use crate::s3::operation::Operation;
 use crate::s3::replication::POSITION_HEADER;
 use crate::s3::replication::VIA_HEADER;
@@ -153,12 +166,16 @@ impl Pipeline {
         payload: PayloadVerification,
         body: &mut RequestBody,
     ) -> Result<Reply, Error> {
-        let source = match route.operation {
-            Operation::CopyObject | Operation::UploadPartCopy => Some(extract::copy_source::name(request)?),
+        let copy = match route.operation {
+            Operation::CopyObject | Operation::UploadPartCopy => {
+                Some(Box::pin(ResolvedCopy::of(&self.service, request)).await?)
+            }
             _ => None,
         };
-        let operation = admitted.operation(route.operation, request);
-        let (call, buckets) = operation.authorize(operation_request(route, source.as_ref())).await?;
+        let values = copy.as_deref().map_or(request as &dyn RequestValues, |copy| copy);
+        let operation = admitted.operation(route.operation, values);
+        let (call, buckets) =
+            operation.authorize(operation_request(route, copy.as_ref().map(|copy| &copy.source))).await?;
         self.check_owners(request, &buckets).await?;
         refuse_unsupported(request, route.operation)?;
         let is_charged = is_charged_to_requester(request, admitted.identity(), &buckets)?;
@@ -168,7 +185,10 @@ impl Pipeline {
             dispatch(AuthorizedRequest { request, route, call, is_signed, client, payload }, body).await;
         let mut reply = match result {
             Ok(reply) => reply,
-            Err(error) => return Err(Box::pin(self.service.naming_quota(error, buckets.target())).await),
+            Err(error) => {
+                let error = self.dialect(request).convert_error(request, route.operation, error);
+                return Err(Box::pin(self.service.naming_quota(error, buckets.target())).await);
+            }
         };
         if let (true, ReplyBody::Bytes(page)) = (is_listing(route.operation), &mut reply.body)
             && page.len() > SMALL_REPLY_BYTES
@@ -177,6 +197,11 @@ impl Pipeline {
             reply.body = ReplyBody::holding(std::mem::take(page), units);
         }
         drop(units);
+        if let (Operation::ListObjects | Operation::ListObjectsV2, Some(bucket)) =
+            (route.operation, buckets.target())
+        {
+            reply.set("x-amz-bucket-region", region_of(&bucket.record.region));
+        }
         if is_charged {
             reply.set("x-amz-request-charged", "requester");
         }
@@ -216,16 +241,60 @@ impl Pipeline {
         self.cors.preflight(request, &route.target, admitted.buckets.target())
     }
 
-    fn route(&self, request: &Request<'_>) -> Result<Route, Error> {
+    /// Runs an anonymous read whose path contains `+`.
+    async fn run_with_plus(
+        &self,
+        admitted: &Admitted<'_>,
+        request: &Request<'_>,
+        route: &Route,
+        payload: PayloadVerification,
+        body: &mut RequestBody,
+    ) -> Result<Reply, Error> {
+        let literal = extract::name_of(request, &route.target)?;
+        // The key is the end of the path.
+        let path = decoded(&plus_sign::as_spaces(request.path))?.into_owned();
+        let key =
+            path.get(path.len() - literal.key.as_str().len()..).and_then(|key| ObjectKey::new(key).ok());
+        let mut route = route.clone();
+        if let Some(key) = key
+            && self.service.reads_plus_as_space(&literal, &key).await?
+        {
+            route.target.key = Some(key);
+        }
+        self.run(admitted, request, &route, payload, body).await
+    }
+
+    fn dialect(&self, request: &Request<'_>) -> Dialect {
+        Dialect::of(request, self.service.is_like_minio())
+    }
+
+    fn route(&self, request: &Request<'_>, has_local_bucket_host: bool) -> Result<Route, Error> {
         let line = route::RequestLine {
             method: request.method,
-            host: request.bytes("host").and_then(|host| std::str::from_utf8(host).ok()),
+            host: host(request),
             path: request.path,
             copies: request.has("x-amz-copy-source"),
             is_control: request.has("x-amz-account-id"),
             is_signed_in_header: request.has("authorization"),
         };
-        route::route(&line, &request.query, &self.gateway.domains)
+        let route = route::route(&line, &request.query, self.gateway.domains_for(has_local_bucket_host))?;
+        misrouted::refuse(request, &route)?;
+        Ok(route)
+    }
+
+    /// Returns whether the host `name.localhost` names a bucket, although `localhost` is not among the domains. It can also be a name
+    /// of the server itself, so it does if the bucket exists, or if the request has no meaning without one.
+    async fn is_local_bucket_host(
+        &self,
+        name: &str,
+        request: &Request<'_>,
+        log: &mut RequestLog,
+    ) -> Result<bool, Error> {
+        let (domains, host) = (&self.gateway.domains, host(request).unwrap_or_default());
+        let is_configured = bucket_of(host, domains).is_some() || domains.contains(&name_of_host(host));
+        let Some(name) = BucketName::new(name).ok().filter(|_| !is_configured) else { return Ok(false) };
+        Ok(request.path == "/" && self.route(request, false).is_err()
+            || self.gateway.has_bucket(&name, request, log).await?)
     }
 
     /// Checks `x-amz-expected-bucket-owner` and `x-amz-source-expected-bucket-owner`.
@@ -256,7 +325,10 @@ impl FrontEnd for Pipeline {
             Some(MinioRequest::Answered(answer)) => return answer,
             Some(MinioRequest::Call) => return Box::pin(minio::serve(self, request, body, log)).await,
         }
-        let route = &self.route(request)?;
+        if let Some(name) = host(request).and_then(name_below_localhost) {
+            log.has_local_bucket_host = Box::pin(self.is_local_bucket_host(&name, request, log)).await?;
+        }
+        let route = &self.route(request, log.has_local_bucket_host)?;
         match route.operation {
             Operation::PostObject => Box::pin(post_object::upload(self, request, route, body, log)).await,
             Operation::Iam => Box::pin(iam::serve(self, request, body, log)).await,
@@ -272,6 +344,13 @@ impl FrontEnd for Pipeline {
                             .await
                     }
                     true => Box::pin(self.run_for_site(&admitted, request, route, payload, body)).await,
+                    false
+                        if *admitted.identity() == Identity::Anonymous
+                            && matches!(route.operation, Operation::GetObject | Operation::HeadObject)
+                            && request.path.contains('+') =>
+                    {
+                        Box::pin(self.run_with_plus(&admitted, request, route, payload, body)).await
+                    }
                     false => self.run(&admitted, request, route, payload, body).await,
                 }
             }
@@ -311,8 +390,15 @@ impl FrontEnd for Pipeline {
 
     fn add_headers(&self, request: &Request<'_>, log: &RequestLog, reply: &mut Reply) {
         self.cors.add_headers(request, log.bucket.as_ref(), reply);
+        if reply.headers.contains_key(dialect::KEY_ID) {
+            self.dialect(request).convert_key_id(reply, self.service.region());
+        }
         report_unread(request, || request.unread(), reply);
     }
+}
+
+fn host<'a>(request: &'a Request<'_>) -> Option<&'a str> {
+    request.bytes("host").and_then(|host| std::str::from_utf8(host).ok())
 }
 
 /// Adds the names that were not read to a reply, if this is a debug build and the client asks for them.

@@ -202,7 +202,7 @@ async fn acls_are_set_by_headers_and_documents() {
     let read = format!("id={MAIN_CANONICAL_ID}");
     let full = "id=000000000000";
     server.send("PUT", "/bkt/k", &[("x-amz-acl", "public-read")], b"x").await;
-    assert_eq!(permissions(&server.send("GET", "/bkt/k?acl", &[], b"").await), ["READ", "FULL_CONTROL"]);
+    assert_eq!(permissions(&server.send("GET", "/bkt/k?acl", &[], b"").await), ["FULL_CONTROL", "READ"]);
     server.send("PUT", "/bkt/copy", &[("x-amz-copy-source", "/bkt/k")], b"").await;
     assert_eq!(permissions(&server.send("GET", "/bkt/copy?acl", &[], b"").await), ["FULL_CONTROL"]);
     let headers = [("x-amz-grant-read", read.as_str()), ("x-amz-grant-full-control", full)];
@@ -216,7 +216,7 @@ async fn acls_are_set_by_headers_and_documents() {
     assert_eq!(unknown.error(), (400, "InvalidArgument".to_owned()));
     let unknown = server.send("PUT", "/bkt?acl", &[("x-amz-grant-read", "emailAddress=a@b.c")], b"").await;
     assert_eq!(unknown.error(), (400, "UnresolvableGrantByEmailAddress".to_owned()));
-    let other = String::from_utf8(list.body).unwrap().replacen(MAIN_CANONICAL_ID, "other", 1);
+    let other = String::from_utf8(list.body).unwrap().replacen(MAIN_CANONICAL_ID, &"0".repeat(64), 1);
     assert_eq!(code(&server.send("PUT", "/bkt?acl", &[], other.as_bytes()).await), "AccessDenied");
     let enforced = b"<OwnershipControls><Rule><ObjectOwnership>BucketOwnerEnforced</ObjectOwnership></Rule></OwnershipControls>";
     let refused = server.send("PUT", "/bkt?ownershipControls", &[], enforced).await;
@@ -266,8 +266,8 @@ async fn an_expected_owner_must_own_the_bucket() {
         (MAIN_CANONICAL_ID, 200),
         ("000000000000", 200),
         ("111122223333", 403),
-        ("00000000000", 403),
-        ("", 403),
+        ("00000000000", 400),
+        ("", 400),
     ] {
         let get = server.send("GET", "/bkt/k", &[("x-amz-expected-bucket-owner", expected)], b"").await;
         assert_eq!(get.status, status, "{expected:?}");

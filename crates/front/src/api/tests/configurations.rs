@@ -63,13 +63,13 @@ async fn configurations_have_ids() {
 }
 
 #[actix_rt::test]
-async fn a_bucket_has_at_most_a_hundred_configurations_of_a_kind() {
+async fn a_bucket_has_at_most_a_thousand_configurations_of_a_kind() {
     let server = Server::with_bucket().await;
-    for number in 0..=100 {
+    for number in 0..=1000 {
         let document = format!("<MetricsConfiguration><Id>{number}</Id></MetricsConfiguration>");
         let response =
             server.send("PUT", &format!("/bkt?metrics&id={number}"), &[], document.as_bytes()).await;
-        assert_eq!(response.status, if number < 100 { 204 } else { 400 });
+        assert_eq!(response.status, if number < 1000 { 204 } else { 400 });
     }
 }
 

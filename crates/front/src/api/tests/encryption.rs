@@ -52,10 +52,20 @@ async fn server() -> Server {
     server
 }
 
+fn arn_of(key: &str) -> String {
+    let kind = if key.starts_with("alias/") { "" } else { "key/" };
+    if key.starts_with("arn:") {
+        key.to_owned()
+    } else {
+        format!("arn:aws:kms:us-east-1:000000000000:{kind}{key}")
+    }
+}
+
 /// Checks that the reply has exactly the expected encryption headers.
 fn assert_encryption_headers(response: &Response, expected: &Headers) {
     for (name, value) in expected.iter().filter(|(name, _)| !name.ends_with("customer-key")) {
-        assert_eq!(response.header(name), Some(*value), "{name}");
+        let value = if name.ends_with("key-id") { arn_of(value) } else { (*value).to_owned() };
+        assert_eq!(response.header(name), Some(&*value), "{name}");
     }
     let returned =
         response.headers.iter().filter(|(name, _)| name.contains("server-side-encryption")).count();
@@ -207,7 +217,7 @@ async fn the_bucket_encryption_applies_to_new_objects() {
     assert!(found.text().contains(&default) && found.text().contains(blocked), "{}", found.text());
 
     let put = server.send("PUT", "/bkt/k", &[], b"hello").await;
-    assert_eq!(put.header("x-amz-server-side-encryption-aws-kms-key-id"), Some("orders"));
+    assert_eq!(put.header("x-amz-server-side-encryption-aws-kms-key-id"), Some(&*arn_of("orders")));
     let requested =
         server.send("PUT", "/bkt/k", &[("x-amz-server-side-encryption", "AES256")], b"hello").await;
     assert_eq!(requested.header("x-amz-server-side-encryption"), Some("AES256"));
@@ -236,7 +246,7 @@ async fn an_object_gets_another_key_without_a_rewrite() {
         }
         assert_eq!(updated.status, 200, "{}", updated.text());
         let get = server.send("GET", "/bkt/k", read, b"").await;
-        assert_eq!(get.header("x-amz-server-side-encryption-aws-kms-key-id"), Some("new"));
+        assert_eq!(get.header("x-amz-server-side-encryption-aws-kms-key-id"), Some(&*arn_of("new")));
         assert_eq!((get.header("etag"), get.body == body), (put.header("etag"), true));
     }
 }

@@ -44,7 +44,7 @@ async fn bodies_with_wrong_digests_are_not_stored() {
         (&[("content-md5", "AAAAAAAAAAAAAAAAAAAAAA==")][..], "BadDigest"),
         (&[("content-md5", "nonsense")], "InvalidDigest"),
         (&[("x-amz-checksum-crc32", "AAAAAA==")], "BadDigest"),
-        (&[("x-amz-checksum-crc32", "AAAA")], "BadDigest"),
+        (&[("x-amz-checksum-crc32", "AAAA")], "InvalidRequest"),
         (&[("x-amz-tagging", "a=b&a=c")], "InvalidArgument"),
         (&[("x-amz-acl", "public-read")], "AccessControlListNotSupported"),
         (&[("x-amz-storage-class", "CELLAR")], "InvalidStorageClass"),

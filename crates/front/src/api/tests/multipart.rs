@@ -3,13 +3,13 @@ use futures_util::future::join_all;
 use super::Response;
 use super::Server;
 
-async fn create(server: &Server, headers: &[(&str, &str)]) -> String {
+pub(super) async fn create(server: &Server, headers: &[(&str, &str)]) -> String {
     let created = server.send("POST", "/bkt/k?uploads", headers, b"").await;
     assert_eq!(created.status, 200, "{}", created.text());
     created.element("UploadId")
 }
 
-async fn complete(server: &Server, id: &str, parts: &[(u32, &str)]) -> Response {
+pub(super) async fn complete(server: &Server, id: &str, parts: &[(u32, &str)]) -> Response {
     let part = |(number, etag): &(u32, &str)| {
         format!("<Part><PartNumber>{number}</PartNumber><ETag>{}</ETag></Part>", etag.replace('"', "&quot;"))
     };
@@ -121,7 +121,7 @@ async fn uploads_are_completed_or_aborted_once() {
     let wrong = complete(&server, &id, &[(1, "\"x\"")]).await;
     assert_eq!(wrong.error(), (400, "InvalidPart".to_owned()));
     let uri = format!("/bkt/k?uploadId={id}");
-    assert_eq!(server.send("POST", &uri, &[], b"").await.error(), (400, "MalformedXML".to_owned()));
+    assert_eq!(server.send("POST", &uri, &[], b"").await.error(), (400, "InvalidRequest".to_owned()));
     assert_eq!(server.send("DELETE", &uri, &[], b"").await.status, 204);
     let late = server.send("PUT", &format!("/bkt/k?partNumber=1&uploadId={id}"), &[], b"x").await;
     assert_eq!(late.error(), (404, "NoSuchUpload".to_owned()));

@@ -47,7 +47,7 @@ async fn ranges_and_conditions_select_the_reply() {
     let part = server.send("GET", "/bkt/k?partNumber=1", &[], b"").await;
     assert_eq!((part.status, part.body.len()), (206, 300_000));
     let part = server.send("GET", "/bkt/k?partNumber=2", &[], b"").await;
-    assert_eq!(part.error(), (400, "InvalidPart".to_owned()));
+    assert_eq!(part.error(), (416, "InvalidPartNumber".to_owned()));
     let known = server.send("GET", "/bkt/k", &[("if-none-match", etag)], b"").await;
     assert_eq!((known.status, known.body.len(), known.header("etag")), (304, 0, Some(etag)));
     let other = server.send("GET", "/bkt/k", &[("if-match", "\"x\"")], b"").await;

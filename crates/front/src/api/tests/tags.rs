@@ -43,7 +43,7 @@ async fn the_last_tags_of_an_object_are_returned() {
     for (body, refusal) in [
         (document(&[("k", "1"), ("k", "2")]), "InvalidTag"),
         (document(&[("", "1")]), "InvalidTag"),
-        ("<Tagging/>".to_owned(), "MalformedXML"),
+        ("<Tagging><Tag/></Tagging>".to_owned(), "MalformedXML"),
     ] {
         let refused = server.send("PUT", "/bkt/k?tagging", &[], body.as_bytes()).await;
         assert_eq!(refused.error(), (400, refusal.to_owned()));

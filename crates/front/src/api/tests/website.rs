@@ -16,8 +16,8 @@ pub(super) async fn website(inside: &str) -> Server {
     assert_eq!(server.send("PUT", "/bkt?website", &[], document.as_bytes()).await.status, 200);
     server.send("DELETE", "/bkt?publicAccessBlock", &[], b"").await;
     let open =
-        br#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":"*","Action":["s3:GetObject",
-        "s3:ListBucket"],"Resource":["arn:aws:s3:::bkt","arn:aws:s3:::bkt/*"]}]}"#;
+        br#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject",
+        "Resource":"arn:aws:s3:::bkt/*"}]}"#;
     assert_eq!(server.send("PUT", "/bkt?policy", &[], open).await.status, 204);
     for key in ["index.html", "docs/index.html"] {
         let html = ("content-type", "text/html");
@@ -148,4 +148,25 @@ async fn rules_and_objects_redirect_visitors() {
         </WebsiteConfiguration>";
     assert_eq!(server.send("PUT", "/bkt?website", &[], all.as_bytes()).await.status, 200);
     assert_eq!(status_and_location(&server.get_page("/a").await), (301, Some("http://example.org/a")));
+}
+
+#[actix_rt::test]
+async fn a_plus_in_a_path_is_a_space_unless_only_the_literal_page_exists() {
+    let server = website(PAGES).await;
+    for key in ["a%20b", "a%2Bb", "c%2Bd", "c%2B%2B/index.html"] {
+        server.send("PUT", &format!("/bkt/{key}"), &[], key.as_bytes()).await;
+    }
+    for (path, key) in
+        [("/a+b", "a%20b"), ("/a%2Bb", "a%2Bb"), ("/c+d", "c%2Bd"), ("/c++/", "c%2B%2B/index.html")]
+    {
+        assert_eq!(server.get_page(path).await.text(), key);
+        assert_eq!(
+            server
+                .raw("GET", &format!("/bkt{}", path.replace("++/", "++/index.html")), &[], b"")
+                .await
+                .text(),
+            key
+        );
+    }
+    assert_eq!(server.get_page("/c++").await.status, 302);
 }

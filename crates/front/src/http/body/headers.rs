@@ -215,7 +215,7 @@ fn unknown_algorithm() -> Error {
 /// Creates the error for an invalid checksum in a header or trailer.
 pub fn invalid_checksum(algorithm: ChecksumAlgorithm) -> Error {
     let message = format!("Value for {} header is invalid.", algorithm.header());
-    Error::with(ErrorCode::BadDigest, message)
+    Error::with(ErrorCode::InvalidRequest, message)
 }
 
 #[cfg(test)]

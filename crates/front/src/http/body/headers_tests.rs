@@ -90,7 +90,7 @@ fn contradictory_headers_are_refused() {
         assert_eq!(plain(headers).err().unwrap().code, ErrorCode::InvalidRequest, "{headers:?}");
     }
     for value in ["AAAA", "", "bad"] {
-        assert_eq!(plain(&[(CRC32, value)]).err().unwrap().code, ErrorCode::BadDigest, "{value}");
+        assert_eq!(plain(&[(CRC32, value)]).err().unwrap().code, ErrorCode::InvalidRequest, "{value}");
     }
     for md5 in ["", "x", "1B2M2Y8AsgTpgAmY7PhCfg", "AAAA", "rL0Y20zC+Fzt72VPzMSk2A==="] {
         assert_eq!(plain(&[("content-md5", md5)]).err().unwrap().code, ErrorCode::InvalidDigest, "{md5}");

@@ -82,7 +82,7 @@ async fn invalid_aws_chunked_bodies_are_refused() {
             b"3\r\nabc\r\n0\r\nx-amz-checksum-crc32:AA==\r\n\r\n",
             3,
             "x-amz-checksum-crc32",
-            ErrorCode::BadDigest,
+            ErrorCode::InvalidRequest,
         ),
     ] {
         let mut body = DecodedBody::new(payload(vec![Ok(wire)]), headers(Some(length), frame(), trailer));

@@ -104,6 +104,7 @@ impl Service {
             buckets,
             original,
             may_be_elsewhere,
+            reveals_absence: false,
             sender: None,
         })
     }

@@ -18,9 +18,15 @@ pub async fn get(call: &OperationContext<'_>, bucket: &BucketName) -> Result<Opt
 
 /// Enables or suspends transfer acceleration.
 pub async fn put(call: &OperationContext<'_>, bucket: &BucketName, is_enabled: bool) -> Result<(), Error> {
+    check_name(bucket)?;
+    call.configure(bucket, |row| row.configure(&BucketAcceleration(is_enabled))).await
+}
+
+/// Refuses a bucket whose name cannot be part of an accelerated endpoint.
+pub fn check_name(bucket: &BucketName) -> Result<(), Error> {
     if bucket.as_str().contains('.') {
         let message = "S3 Transfer Acceleration is not supported for buckets with periods (.) in their names";
         return Err(Error::with(ErrorCode::InvalidRequest, message));
     }
-    call.configure(bucket, |row| row.configure(&BucketAcceleration(is_enabled))).await
+    Ok(())
 }

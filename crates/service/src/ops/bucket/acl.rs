@@ -3,6 +3,7 @@
 
 use crate::ops::Error;
 use crate::ops::OperationContext;
+use crate::ops::acl::is_account_id;
 use crate::ops::acl::visible_grants;
 use crate::s3::acl::Grant;
 use crate::s3::acl::RequestedAcl;
@@ -60,7 +61,10 @@ pub(super) fn set_acl(row: &mut records::Bucket, acl: Option<&BucketAcl>) {
 /// Checks that the document names the current owner. An ACL cannot change the owner.
 pub(in crate::ops) fn check_owner(new_acl: &NewAcl, owner: &str) -> Result<(), Error> {
     match new_acl.owner.as_deref() {
-        Some(named) if named != owner => Err(Error::new(ErrorCode::AccessDenied)),
+        Some(named) if named != owner => Err(match is_account_id(named) {
+            true => Error::new(ErrorCode::AccessDenied),
+            false => Error::invalid_argument("CanonicalUser/ID", named, "Invalid id"),
+        }),
         _ => Ok(()),
     }
 }

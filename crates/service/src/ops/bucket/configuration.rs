@@ -19,10 +19,11 @@ use crate::store::records::Configuration as _;
 
 use super::configured;
 
-/// Maximum number of configurations of one kind for each bucket. This is also the page size of AWS. AWS
-/// allows 1,000, but here all configurations are in the bucket row, which is cached in memory.
-const CONFIGURATIONS_MAX: usize = 100;
-/// Maximum stored size of all configurations of a bucket together, in bytes.
+/// Maximum number of configurations of one kind for each bucket.
+const CONFIGURATIONS_MAX: usize = 1000;
+
+/// Maximum stored size of all configurations of a bucket together, in bytes. They are in the bucket row, which is cached in
+/// memory.
 const BYTES_MAX: usize = 256 << 10;
 /// Maximum length of an id, in bytes.
 const ID_BYTES_MAX: usize = 64;
@@ -52,7 +53,10 @@ pub async fn put(
         return Err(Error::invalid_argument("id", id, "The specified configuration ID is invalid."));
     }
     if configuration.text_of("Id") != Some(id) {
-        return Err(Error::new(ErrorCode::IdMismatch));
+        return Err(Error::new(match kind {
+            Kind::Analytics | Kind::IntelligentTiering => ErrorCode::MalformedXML,
+            Kind::Inventory | Kind::Metrics => ErrorCode::IdMismatch,
+        }));
     }
     if kind == Kind::Inventory {
         check_inventory(configuration)?;

@@ -24,3 +24,8 @@ pub async fn run(call: &OperationContext<'_>, bucket: &BucketName) -> Result<Out
     let record = &bucket.record;
     Ok(Output { region: record.region.clone(), owner: record.owner.clone(), created: record.created })
 }
+
+/// Returns the region of a location constraint. `EU` is the old name of a region.
+pub fn region_of(location: &str) -> &str {
+    if location == "EU" { "eu-west-1" } else { location }
+}

@@ -9,6 +9,7 @@ use futures_util::stream::LocalBoxStream;
 use crate::base::Timestamp;
 use crate::ops::Error;
 use crate::ops::OperationContext;
+use crate::ops::bucket::head::region_of;
 use crate::s3::continuation_token;
 use crate::s3::error_code::ErrorCode;
 use crate::store::bucket_index::BucketTerm;
@@ -71,7 +72,8 @@ pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<Output, Er
         loop {
             let page = call.store().buckets().find(owner, (&prefix, after.as_deref()), BATCH).await?;
             for row in page.buckets {
-                let is_elsewhere = input.region.as_ref().is_some_and(|region| *region != row.region);
+                let is_elsewhere =
+                    input.region.as_ref().is_some_and(|region| region_of(region) != region_of(&row.region));
                 // Thousands of decisions would hold the worker, because none of them waits for anything.
                 tokio::task::coop::consume_budget().await;
                 if is_elsewhere || !lists_all && !call.may_see_bucket(&row.name)? {
@@ -122,7 +124,7 @@ pub async fn further(call: &OperationContext<'_>, first: &Output) -> Result<Furt
 }
 
 fn entry(row: records::Bucket) -> Entry {
-    Entry { name: row.name, created: row.created, region: row.region }
+    Entry { region: region_of(&row.region).to_owned(), name: row.name, created: row.created }
 }
 
 /// Returns the prefixes of the names that begin with `wanted` and with one of `visible`. They are sorted, and none begins with another.

@@ -17,10 +17,10 @@ use crate::store::records::BucketTags;
 
 use super::configured;
 
-/// Returns the tags of a bucket.
+/// Returns the tags of a bucket, or `NoSuchTagSet` if it has none.
 pub async fn get(call: &OperationContext<'_>, bucket: &BucketName) -> Result<Tags, Error> {
     let missing = || Error::new(ErrorCode::NoSuchTagSet).element("BucketName", bucket.as_str());
-    configured::<BucketTags>(&call.bucket(bucket).await?.record)?.map(|tags| tags.0).ok_or_else(missing)
+    Some(list(call, bucket).await?).filter(|tags| !tags.is_empty()).ok_or_else(missing)
 }
 
 /// Replaces the tags of a bucket.

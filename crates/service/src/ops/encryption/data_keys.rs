@@ -216,14 +216,10 @@ impl OperationContext<'_> {
 }
 
 /// Checks the SSE-C key of a CompleteMultipartUpload request. The key is required if the client chose a
-/// checksum for the upload or its parts, and optional otherwise
+/// checksum for the upload, and optional otherwise
 /// (<https://docs.aws.amazon.com/AmazonS3/latest/API/API_CompleteMultipartUpload.html>).
-pub(in crate::ops) fn check_completion(
-    upload: &Upload,
-    customer: Option<&CustomerKey>,
-    has_checksum: bool,
-) -> Result<(), Error> {
-    match customer.is_some() || has_checksum || upload.checksum.is_some() {
+pub(in crate::ops) fn check_completion(upload: &Upload, customer: Option<&CustomerKey>) -> Result<(), Error> {
+    match customer.is_some() || upload.checksum.is_some() {
         true => check_upload_key(upload.encryption.as_deref(), customer),
         false => Ok(()),
     }

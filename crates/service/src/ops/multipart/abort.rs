@@ -5,11 +5,15 @@ use crate::ops::OperationContext;
 
 use super::UploadRef;
 
-/// Aborts an upload and deletes its parts.
+/// Aborts an upload and deletes its parts. If the request is repeated, the result is the same.
 pub async fn run(call: &OperationContext<'_>, target: &UploadRef) -> Result<(), Error> {
-    let open = call.open_upload(target).await?;
-    match call.store().uploads().abort(open.bucket.record.id, &target.key, &open.id).await? {
+    let (bucket, uploads) = (call.bucket(&target.bucket).await?.record.id, call.store().uploads());
+    let missing = || Error::no_such_upload(&target.upload_id);
+    let id = target.upload_id.parse().map_err(|_| missing())?;
+    match uploads.abort(bucket, &target.key, &id).await?
+        || uploads.was_aborted(bucket, &target.key, &id).await?
+    {
         true => Ok(()),
-        false => Err(Error::no_such_upload(&target.upload_id)),
+        false => Err(missing()),
     }
 }

@@ -32,10 +32,12 @@ use crate::store::records::BucketLifecycle;
 use crate::store::records::Configuration as _;
 use crate::store::records::Part;
 use crate::store::records::PartEntry;
+use crate::store::records::Predecessor;
 use crate::store::records::Upload;
 
 use super::UploadRef;
 use super::other_algorithm;
+use super::sent_checksums::SentChecksums;
 
 /// Minimum size of every part except the last: 5 MiB.
 pub const PART_BYTES_MIN: u64 = 5 << 20;
@@ -80,11 +82,22 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
     let bucket = call.bucket(&target.bucket).await?;
     let missing = || Error::no_such_upload(&target.upload_id);
     let id: UploadId = target.upload_id.parse().map_err(|_| missing())?;
+    if input.parts.is_empty() {
+        call.open_upload(target).await?;
+        return Err(Error::with(ErrorCode::InvalidRequest, "You must specify at least one part"));
+    }
     check_order(&input.parts)?;
-    let plan = |upload: &Upload, parts: &[Part]| plan_completion(input, upload, parts);
+    let sent = SentChecksums::read(call, input, bucket.record.id, &id).await?;
+    let plan =
+        |upload: &Upload, parts: &[Part]| plan_completion(input, upload, &sent.applied_to(input, parts)?);
     let elsewhere = call.current_elsewhere(&bucket, (&target.bucket, &target.key), &input.conditions).await?;
+    let predecessor = required_predecessor(call, input, &bucket, &id).await?;
     let check_current = |current: Option<&_>| {
-        object::check_write_conditions(&input.conditions, &target.key, current, elsewhere.as_ref())
+        object::check_write_conditions(&input.conditions, &target.key, current, elsewhere.as_ref())?;
+        match predecessor {
+            Some(predecessor) if predecessor != Predecessor::of(current) => Err(conflict(&target.key)),
+            _ => Ok(()),
+        }
     };
     let upload = (&target.key, &id);
     let (uploads, cause) = (call.store().uploads(), call.cause());
@@ -101,6 +114,10 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
         CompleteOutcome::Already(done) => (done, true),
         CompleteOutcome::NoSuchUpload => return Err(missing()),
     };
+    // The object that another server copies has the ETag of its original.
+    if is_repeated && call.original.is_none() {
+        check_repetition(input, &done)?;
+    }
     // Only the row has the tags, which lifecycle rules can depend on, and the encryption after an earlier completion.
     let is_needed = is_repeated || bucket.record.documents.get(BucketLifecycle::SUB_RESOURCE).is_some();
     let stored = if is_needed { stored_object(call, &bucket, &target.key, &done).await? } else { None };
@@ -113,6 +130,44 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
     let encryption = done.encryption.or(stored.and_then(|object| object.body.encryption));
     let encryption = EncryptionInfo::of(encryption.as_deref(), input.customer_key.as_ref());
     Ok(Output { etag: done.etag, checksum: done.checksum, version: done.version, expiration, encryption })
+}
+
+/// Returns what the key was when the upload began, if the completion has a condition and therefore requires that it still is.
+async fn required_predecessor(
+    call: &OperationContext<'_>,
+    input: &Input,
+    bucket: &Bucket,
+    id: &UploadId,
+) -> Result<Option<Predecessor>, Error> {
+    // The arrival of an object from the old server is no change of its key.
+    if input.conditions.is_empty() || call.is_like_minio() || call.service.has_old_server() {
+        return Ok(None);
+    }
+    Ok(call.store().uploads().predecessor(bucket.record.id, &input.target.key, id).await?)
+}
+
+fn conflict(key: &ObjectKey) -> Error {
+    let message =
+        "The conditional request cannot succeed due to a conflicting operation against this resource.";
+    Error::with(ErrorCode::ConditionalRequestConflict, message).element("Key", key.as_str())
+}
+
+/// Checks that a completion of an upload that has ended describes the object that was created from it.
+fn check_repetition(input: &Input, done: &CommittedObject) -> Result<(), Error> {
+    let digests: Vec<_> =
+        listed_parts(input).map_while(|part| Some(part.etag.parse::<ETag>().ok()?.md5())).collect();
+    if ETag::multipart(digests.into_iter()) != done.etag
+        || input.object_size.is_some_and(|size| size != done.size)
+    {
+        let error = Error::no_such_upload(&input.target.upload_id);
+        return Err(Error { message: "The upload was already completed with other parts.".into(), ..error });
+    }
+    check_checksum(input, done.checksum.as_ref())
+}
+
+/// Iterates over the parts of a request. It can list a part several times if the part was uploaded again; the last entry counts.
+fn listed_parts(input: &Input) -> impl Iterator<Item = &CompletedPart> {
+    input.parts.chunk_by(|one, next| one.number == next.number).filter_map(<[_]>::last)
 }
 
 /// Returns the object that a completion created, if it is still there.
@@ -142,21 +197,13 @@ fn check_order(parts: &[CompletedPart]) -> Result<(), Error> {
 fn plan_completion(input: &Input, upload: &Upload, parts: &[Part]) -> Result<Completion, Error> {
     let by_number: HashMap<i64, &Part> = parts.iter().map(|part| (i64::from(part.number), part)).collect();
     let mut selected = Vec::with_capacity(input.parts.len());
-    for (index, requested) in input.parts.iter().enumerate() {
-        // The request can list a part several times if the part was uploaded again. The last entry counts.
-        if input.parts.get(index + 1).is_some_and(|next| next.number == requested.number) {
-            continue;
-        }
+    for requested in listed_parts(input) {
         check_algorithm(upload, requested)?;
         let part = by_number.get(&requested.number).copied().filter(|part| matches_request(part, requested));
         selected.push(part.ok_or_else(|| invalid_part(input, requested))?);
     }
     check_sizes(input, &selected)?;
-    // Every part has a checksum. If the client sent none, the server computed CRC64NVME.
-    let is_client_checksum = |part: &&Part| {
-        part.checksum.as_ref().is_some_and(|sum| sum.algorithm() != ChecksumAlgorithm::Crc64Nvme)
-    };
-    check_completion(upload, input.customer_key.as_ref(), selected.iter().any(is_client_checksum))?;
+    check_completion(upload, input.customer_key.as_ref())?;
     let etag = ETag::multipart(selected.iter().map(|part| part.md5));
     let checksum = checksum(upload, &selected);
     check_checksum(input, checksum.as_ref())?;
@@ -195,7 +242,7 @@ fn matches_request(part: &Part, requested: &CompletedPart) -> bool {
     has_same_etag && !has_other_checksum
 }
 
-fn invalid_part(input: &Input, requested: &CompletedPart) -> Error {
+pub(super) fn invalid_part(input: &Input, requested: &CompletedPart) -> Error {
     Error::new(ErrorCode::InvalidPart)
         .element("UploadId", input.target.upload_id.as_str())
         .element("PartNumber", requested.number.to_string())
@@ -227,7 +274,7 @@ fn check_sizes(input: &Input, selected: &[&Part]) -> Result<(), Error> {
 }
 
 /// Returns the checksum of the object, with the algorithm and type of the upload. If the upload has none,
-/// this is a full object checksum with the algorithm of the parts, which is CRC64NVME unless the client chose
+/// this is a full object checksum with the algorithm of the parts, which is CRC64NVME unless the completion names
 /// another.
 fn checksum(upload: &Upload, selected: &[&Part]) -> Option<ObjectChecksum> {
     let of_parts = selected.first()?.checksum.as_ref()?.algorithm();
@@ -245,7 +292,7 @@ fn check_checksum(input: &Input, computed: Option<&ObjectChecksum>) -> Result<()
             "The upload was created using the {} checksum mode. The complete request must use the same checksum mode.",
             computed.kind.name()
         );
-        return Err(Error::with(ErrorCode::BadDigest, message));
+        return Err(Error::with(ErrorCode::InvalidRequest, message));
     }
     let Some((algorithm, text)) = &input.checksum else {
         return Ok(());

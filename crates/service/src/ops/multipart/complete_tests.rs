@@ -87,7 +87,7 @@ fn a_wrong_object_checksum_is_refused() {
     for (algorithm, text, kind, code) in [
         (ChecksumAlgorithm::Crc32, "AAAAAA==", None, ErrorCode::BadDigest),
         (ChecksumAlgorithm::Crc32, "garbage!", None, ErrorCode::BadDigest),
-        (ChecksumAlgorithm::Crc32, &right, Some(ChecksumType::Composite), ErrorCode::BadDigest),
+        (ChecksumAlgorithm::Crc32, &right, Some(ChecksumType::Composite), ErrorCode::InvalidRequest),
         (ChecksumAlgorithm::Sha256, &right, None, ErrorCode::InvalidRequest),
     ] {
         assert_eq!(complete(algorithm, text, kind).unwrap_err().code, code, "{text}");
@@ -104,7 +104,7 @@ fn errors_name_the_checksum_of_the_upload() {
     };
     let whole = Input { checksum_type: Some(ChecksumType::FullObject), ..input(vec![requested(1)]) };
     let message = "The upload was created using the COMPOSITE checksum mode. The complete request must use the same checksum mode.";
-    assert_eq!(error(whole), (ErrorCode::BadDigest, message.into()));
+    assert_eq!(error(whole), (ErrorCode::InvalidRequest, message.into()));
     let sha1 = (ChecksumAlgorithm::Sha1, "text".to_owned());
     let message =
         "Checksum Type mismatch occurred, expected checksum Type: crc32, actual checksum Type: sha1";

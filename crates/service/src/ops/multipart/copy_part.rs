@@ -70,7 +70,7 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
     let options = StageOptions { max_bytes: BODY_BYTES_MAX, algorithm, owner, cipher };
     let staged = room.stage(reader.as_mut(), options).await?;
     let (etag, checksum) = (ETag::plain(staged.digests.md5), staged.digests.checksum.clone());
-    let modified = upload_part::commit(call, &open, &input.target, number, staged).await?;
+    let modified = upload_part::commit(call, &open, &input.target, number, (staged, None)).await?;
     let encryption = EncryptionInfo::of(open.upload.encryption.as_deref(), input.customer_key.as_ref());
     Ok(Output { etag, modified, checksum, source_version, encryption })
 }
@@ -92,7 +92,7 @@ async fn open_source(
             result => result?,
         };
         let head = &object.record.head;
-        source.conditions.copy_source(&head.etag, head.modified).map_err(Error::precondition)?;
+        call.check_source_conditions(&source.conditions, head)?;
         let range = copy_range(input.range.as_deref(), head.size)?;
         let encryption = object.record.body.encryption.as_deref();
         let data_key = call.data_key(encryption, source.customer_key.as_ref()).await?;
@@ -116,9 +116,13 @@ fn copy_range(header: Option<&str>, size: u64) -> Result<Range<u64>, Error> {
              zero-based offsets of the first and last bytes to copy",
         )
     })?;
+    if range.start >= size {
+        let message = "The specified copy range is invalid for the source object size";
+        return Err(Error::with(ErrorCode::InvalidRequest, message));
+    }
     if range.end > size {
         let message = format!("Range specified is not valid for source object of size: {size}");
-        return Err(Error::with(ErrorCode::InvalidRange, message));
+        return Err(Error::invalid_argument("x-amz-copy-source-range", header, message));
     }
     Ok(range)
 }

@@ -14,6 +14,7 @@ use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
 use crate::s3::name::ObjectKey;
 use crate::store::Bucket;
+use crate::store::records::Predecessor;
 use crate::store::records::Upload;
 
 use super::initiator;
@@ -59,6 +60,11 @@ pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<Output, Er
         let encryption = EncryptionInfo::of(upload.encryption.as_deref(), requested.customer_key());
         return Ok(Output { upload_id: id, checksum: upload.checksum, abortion: None, encryption });
     }
+    let current = match new.known_current.take(call.store(), bucket.record.id, &input.key) {
+        Some(current) => current,
+        None => call.store().objects().get(bucket.record.id, &input.key).await?,
+    };
+    let predecessor = Predecessor::of(current.as_ref().map(|current| &current.record.head));
     let upload = Upload {
         id,
         key: input.key.as_str().to_owned(),
@@ -76,7 +82,7 @@ pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<Output, Er
         encryption: new.encryption,
         restoration: None,
     };
-    call.store().uploads().create(&bucket, &upload).await?;
+    call.store().uploads().create_after(&bucket, &upload, Some(predecessor)).await?;
     let encryption = EncryptionInfo::of(upload.encryption.as_deref(), requested.customer_key());
     let abortion = call.abortion(&bucket, &input.key, upload.initiated)?;
     Ok(Output { upload_id: upload.id, checksum, abortion, encryption })

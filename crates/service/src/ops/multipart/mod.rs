@@ -7,6 +7,7 @@ pub mod copy_part;
 pub mod create;
 pub mod list_parts;
 pub mod list_uploads;
+mod sent_checksums;
 pub mod upload_part;
 
 use std::sync::Arc;

@@ -57,13 +57,16 @@ pub async fn run(
     let owner = call.part_blob_owner(&open, &input.target.key, number);
     let options = StageOptions { max_bytes: BODY_BYTES_MAX, algorithm, owner, cipher };
     let staged = room.stage(body, options).await?;
-    let (etag, checksum) = (ETag::plain(staged.digests.md5), staged.digests.checksum.clone());
-    commit(call, &open, &input.target, number, staged).await?;
+    let sent = body.expected_digests().checksum.filter(|sent| *sent != staged.digests.checksum);
+    let (etag, checksum) =
+        (ETag::plain(staged.digests.md5), sent.as_ref().unwrap_or(&staged.digests.checksum).clone());
+    commit(call, &open, &input.target, number, (staged, sent)).await?;
     let encryption = EncryptionInfo::of(open.upload.encryption.as_deref(), input.customer_key.as_ref());
     Ok(Output { etag, checksum, encryption })
 }
 
-/// Returns the checksum algorithm of the part. If the upload has one, the part must have the same.
+/// Returns the checksum algorithm of the part. If the upload has one, the part must have the same. Otherwise it is CRC64NVME,
+/// so that the checksum of the object does not depend on those that an SDK adds to its parts.
 fn algorithm(
     open: &OpenUpload,
     requested: Option<ChecksumAlgorithm>,
@@ -73,22 +76,22 @@ fn algorithm(
             Err(other_algorithm(Some(upload_algorithm), requested))
         }
         (Some((upload_algorithm, _)), _) => Ok(Some(upload_algorithm)),
-        (None, requested) => Ok(requested),
+        (None, _) => Ok(Some(ChecksumAlgorithm::Crc64Nvme)),
     }
 }
 
-/// Adds staged content to the upload as a part.
+/// Adds staged content to the upload as a part, with the checksum of the client if the part keeps another one.
 pub(super) async fn commit(
     call: &OperationContext<'_>,
     open: &OpenUpload,
     target: &UploadRef,
     number: u16,
-    staged: Staged,
+    (staged, sent_checksum): (Staged, Option<Checksum>),
 ) -> Result<crate::base::Timestamp, Error> {
     match call
         .store()
         .uploads()
-        .put_part_within_quota(open.bucket.record.id, (&target.key, &open.id), number, staged)
+        .put_part_within_quota(open.bucket.record.id, (&target.key, &open.id), number, staged, sent_checksum)
         .await?
     {
         PutPartOutcome::Done { modified } => Ok(modified),

@@ -5,6 +5,7 @@
 //! source does not have, if the copy needs another encryption of the content, if the source is archived, or if
 //! it is a small multipart object.
 
+use std::mem::discriminant;
 use std::sync::Arc;
 
 use crate::base::Timestamp;
@@ -13,6 +14,7 @@ use crate::crypto::DataKey;
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::ops::authorization::RequestedChange;
+use crate::ops::bucket::configured;
 use crate::ops::encryption::EncryptionInfo;
 use crate::ops::staging::BodyPlace;
 use crate::policy::RequiredPermission;
@@ -38,6 +40,7 @@ use crate::store::Object;
 use crate::store::OpenError;
 use crate::store::StageOptions;
 use crate::store::records;
+use crate::store::records::BucketEncryption;
 use crate::store::records::KeyHolder;
 
 use super::Expiration;
@@ -127,9 +130,9 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
             result => result?,
         };
         let head = &object.record.head;
-        source.conditions.copy_source(&head.etag, head.modified).map_err(Error::precondition)?;
+        call.check_source_conditions(&source.conditions, head)?;
         let new = attributes(input, &object.record, requested.clone());
-        refuse_unchanged_copy(input, &object.record, &new)?;
+        refuse_unchanged_copy(call, input, &bucket, &object.record)?;
         authorize_tags(call, input, &object.record).await?;
         let tags = new.tags.clone();
         if let CopyOutcome::Done(committed) =
@@ -151,6 +154,8 @@ pub(super) fn output(
     let CommittedObject { etag, modified, size, checksum, version, encryption } = committed;
     let expiration = call.expiration(bucket, &input.key, (size, modified), tags)?;
     let encryption = EncryptionInfo::of(encryption.as_deref(), input.attributes.encryption.customer_key());
+    // While versioning is suspended, AWS names the null version in the reply to a copy, and to no other write.
+    let version = version.or(public_version(bucket, VersionId::NULL)?);
     Ok(Output { etag, modified, checksum, version, source_version, expiration, encryption })
 }
 
@@ -186,20 +191,22 @@ pub(super) async fn authorize_tags(
     call.require(&[set], change).await.map(drop)
 }
 
-/// Refuses a copy of an object onto itself that changes nothing.
+/// Refuses a copy of an object onto itself that asks for no change.
 pub(super) fn refuse_unchanged_copy(
+    call: &OperationContext<'_>,
     input: &Input,
+    bucket: &Bucket,
     source: &records::Object,
-    new: &NewObject,
 ) -> Result<(), Error> {
     // A copy of an earlier version onto its own key is allowed: it makes that version the latest again.
     let onto_itself = input.is_onto_itself() && input.source.name.version.is_none();
     let changes = input.replace_metadata
-        || input.attributes.storage_class.is_some() && new.storage_class != source.head.storage_class
-        || new.headers.website_redirect != source.body.headers.website_redirect
+        || input.attributes.storage_class.is_some()
+        || input.attributes.headers.website_redirect.is_some()
+        || source.body.headers.website_redirect.is_some()
         || input.algorithm.is_some()
         || input.attributes.encryption != EncryptionRequest::default();
-    if onto_itself && !changes {
+    if onto_itself && !changes && !applies_default_encryption(call, bucket, source)? {
         return Err(Error::with(
             ErrorCode::InvalidRequest,
             "This copy request is illegal because it is trying to copy an object to itself without changing the \
@@ -207,6 +214,24 @@ pub(super) fn refuse_unchanged_copy(
         ));
     }
     Ok(())
+}
+
+/// Returns whether the owner has chosen a default encryption for the bucket, or that of the deployment is of another kind than the
+/// encryption of the source.
+fn applies_default_encryption(
+    call: &OperationContext<'_>,
+    bucket: &Bucket,
+    source: &records::Object,
+) -> Result<bool, Error> {
+    let Some(holder) = call.service.default_key_holder(bucket, None)? else { return Ok(false) };
+    let is_chosen =
+        configured::<BucketEncryption>(&bucket.record)?.is_some_and(|chosen| chosen.0.default.is_some());
+    Ok(is_chosen
+        || source
+            .body
+            .encryption
+            .as_ref()
+            .is_none_or(|old| discriminant(&old.holder) != discriminant(&holder)))
 }
 
 /// Returns whether the source is a multipart object that is small enough to be written again. The copy is then

@@ -58,7 +58,7 @@ pub(in crate::ops) async fn open(
     let length = length.ok_or_else(|| old_server.unreadable("it has sent an object without its length"))?;
     let object = metadata(&response, length);
     let head = &object.head;
-    source.conditions.copy_source(&head.etag, head.modified).map_err(Error::precondition)?;
+    call.check_source_conditions(&source.conditions, head)?;
     let version = response.header("x-amz-version-id").and_then(|version| version.parse().ok());
     Ok(Source { object, version, content: Content { length, body: response.body } })
 }
@@ -118,7 +118,7 @@ pub(super) async fn run(
         object.body.tags = not_arrived::tags(call, &input.source.name, missing).await?.0;
     }
     let new = copy::attributes(input, &object, requested);
-    copy::refuse_unchanged_copy(input, &object, &new)?;
+    copy::refuse_unchanged_copy(call, input, bucket, &object)?;
     copy::authorize_tags(call, input, &object).await?;
     let tags = new.tags.clone();
     let committed = copy::write(call, input, (&mut content, input.algorithm), bucket, new).await?;

@@ -92,6 +92,7 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
             }
             result => result?,
         };
+        call.check_restored(&bucket, &input.name.key, &object.record).await?;
         let selected = evaluate(call, &object, &input.conditions, &input.selection).await?;
         let (encryption, customer_key) =
             (object.record.body.encryption.as_deref(), input.customer_key.as_ref());
@@ -128,7 +129,7 @@ pub(super) async fn evaluate(
     selection: &Selection,
 ) -> Result<Option<SelectedRange>, Error> {
     let head = &object.record.head;
-    match conditions.read(&head.etag, head.modified) {
+    match conditions.at(|| call.service.clock.now()).read(&head.etag, head.modified) {
         ReadConditionResult::Holds => {}
         ReadConditionResult::NotModified => return Ok(None),
         ReadConditionResult::Failed(condition) => return Err(Error::precondition(condition)),
@@ -185,7 +186,7 @@ async fn part_range(
 }
 
 fn no_such_part(number: u16, count: usize) -> Error {
-    Error::with(ErrorCode::InvalidPart, "The requested part does not exist.")
+    Error::new(ErrorCode::InvalidPartNumber)
         .element("PartNumberRequested", number.to_string())
         .element("ActualPartCount", count.to_string())
 }

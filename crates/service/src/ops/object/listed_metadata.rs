@@ -79,9 +79,10 @@ pub(super) async fn load<'a>(
             let name =
                 ObjectRef { bucket: bucket.clone(), key, version: with_version.then_some(head.version) };
             if let Some(object) = call.service.find_object(row.record.id, &name.key, name.version).await? {
+                if parts.restoration {
+                    metadata.restoration = call.restoration(&row, &name.key, &object.record).await?;
+                }
                 let body = object.record.body;
-                metadata.restoration =
-                    body.archived.and_then(|archived| archived.restoration).filter(|_| parts.restoration);
                 // HeadObject needs the key of the customer, which a listing does not have.
                 let is_sealed = body.encryption.is_some_and(|one| matches!(one.holder, KeyHolder::Customer));
                 let has_metadata = parts.metadata && !is_sealed;

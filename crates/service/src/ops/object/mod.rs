@@ -38,6 +38,7 @@ use crate::ops::encryption::EncryptionInfo;
 use crate::policy::RequiredPermission;
 use crate::s3::acl::RequestedAcl;
 use crate::s3::checksum::ObjectChecksum;
+use crate::s3::condition::Conditions;
 use crate::s3::condition::WriteConditions;
 use crate::s3::date;
 use crate::s3::encryption::EncryptionRequest;
@@ -269,6 +270,9 @@ impl OperationContext<'_> {
     ) -> Result<Box<ObjectInfo>, Error> {
         let mut info = Box::new(ObjectInfo::of(bucket, object)?);
         let body = &object.body;
+        if restore::is_cold(&object.head) {
+            info.restoration = Box::pin(self.restoration(bucket, &name.key, object)).await?;
+        }
         if name.version.is_none() {
             let head = &object.head;
             info.expiration = self.expiration(bucket, &name.key, (head.size, head.modified), &body.tags)?;
@@ -412,13 +416,30 @@ impl OperationContext<'_> {
             "The source of a copy request may not specifically refer to a delete marker by version id.";
         let to_copy_error =
             |error| if is_marker(&error) { Error::with(ErrorCode::InvalidRequest, message) } else { error };
-        self.object(name).await.map_err(to_copy_error)
+        let (bucket, object) = self.object(name).await.map_err(to_copy_error)?;
+        self.check_restored(&bucket, &name.key, &object.record).await?;
+        Ok((bucket, object))
+    }
+
+    /// Checks the conditions on the source of a copy or rename.
+    pub(super) fn check_source_conditions(
+        &self,
+        conditions: &Conditions,
+        source: &ObjectHead,
+    ) -> Result<(), Error> {
+        conditions
+            .at(|| self.service.clock.now())
+            .copy_source(&source.etag, source.modified)
+            .map_err(Error::precondition)
     }
 
     /// Returns the error for an object that does not exist. Its headers contain the delete marker, if there
     /// is one.
     async fn no_such_object(&self, bucket: &Bucket, name: &ObjectRef) -> Result<Error, Error> {
         self.look_elsewhere(bucket, name).await?;
+        if self.reveals_absence {
+            return Ok(Error::no_such_key(name.key.as_str()));
+        }
         let buckets = self.buckets.borrow().clone();
         let error = self.authorizer(&buckets).no_such_object(&name.bucket, &name.key, name.version).await?;
         if error.code != ErrorCode::NoSuchKey {

@@ -1,6 +1,7 @@
 //! RenameObject (<https://docs.aws.amazon.com/AmazonS3/latest/API/API_RenameObject.html>). AWS supports this
 //! only in directory buckets. Here it works in every bucket, and takes the same time at any size.
 
+use crate::base::Caller;
 use crate::base::VersionId;
 use crate::ops::Error;
 use crate::ops::OperationContext;
@@ -14,6 +15,7 @@ use crate::s3::operation::Operation;
 use crate::store::CopyOutcome;
 use crate::store::OpenError;
 use crate::store::RenameInput;
+use crate::store::receipts::Receipt;
 
 use super::ObjectRef;
 use super::archived_error;
@@ -40,6 +42,30 @@ const ATTEMPTS_MAX: usize = 64;
 /// Renames an object. The caller needs the permissions to write the new key, and to read and delete the old
 /// key.
 pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Option<VersionId>, Error> {
+    rename(call, input, None).await
+}
+
+/// Like [`run`]. If the caller has made this rename with the same client token before, it gets the same reply, and nothing is renamed.
+pub async fn run_once(
+    call: &OperationContext<'_>,
+    input: &Input,
+    token: &str,
+) -> Result<Option<VersionId>, Error> {
+    let bucket = call.bucket(&input.bucket).await?;
+    let caller = call.authorized.caller().map(Caller::user_id).unwrap_or_default();
+    let receipt = Receipt::of_rename(bucket.record.id, (&input.from, &input.to), &caller, token);
+    match rename(call, input, Some(&receipt)).await {
+        // The first request may have finished while this one ran.
+        Err(error) => call.store().receipts().written_version(&receipt).await?.ok_or(error),
+        done => done,
+    }
+}
+
+async fn rename(
+    call: &OperationContext<'_>,
+    input: &Input,
+    receipt: Option<&Receipt>,
+) -> Result<Option<VersionId>, Error> {
     if input.from == input.to {
         return Err(Error::with(ErrorCode::InvalidRequest, "An object cannot be renamed to its own name."));
     }
@@ -47,9 +73,14 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Option<Ve
     let permissions = [name.permission(Operation::GetObject), name.permission(Operation::DeleteObject)];
     call.require(&permissions, RequestedChange::default()).await?;
     for _ in 0..ATTEMPTS_MAX {
+        if let Some(receipt) = receipt
+            && let Some(version) = call.store().receipts().written_version(receipt).await?
+        {
+            return Ok(version);
+        }
         let (bucket, source) = call.object(&name).await?;
         let head = &source.record.head;
-        input.source_conditions.copy_source(&head.etag, head.modified).map_err(Error::precondition)?;
+        call.check_source_conditions(&input.source_conditions, head)?;
         if source.record.body.archived.is_some() {
             return Err(archived_error("renamed"));
         }
@@ -70,7 +101,7 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Option<Ve
         // Links and shares must not lead to a key that the caller cannot read.
         let new_name = ObjectRef { key: input.to.clone(), ..name.clone() };
         let keeps_shares = call.is_allowed(&new_name.permission(Operation::GetObject)).await?;
-        match call.store().objects().rename_shared(renamed, keeps_shares, check_current).await? {
+        match call.store().objects().rename_shared(renamed, keeps_shares, receipt, check_current).await? {
             CopyOutcome::Done(committed) => return Ok(committed.version),
             CopyOutcome::SourceChanged => {}
         }

@@ -1,12 +1,21 @@
 //! RestoreObject (<https://docs.aws.amazon.com/AmazonS3/latest/API/API_RestoreObject.html>): copies an
 //! archived object back to the volumes for some days. Without a restoration, the object can be read too, but
 //! more slowly.
+//!
+//! An object of a cold storage class that is not in an archive can be restored too, because clients cannot see where its content
+//! is. That restoration finishes at once, and only its expiry date is recorded.
 
 use std::cell::Cell;
 
 use crate::ops::Error;
 use crate::ops::OperationContext;
+use crate::ops::object::public_version;
 use crate::s3::error_code::ErrorCode;
+use crate::s3::name::ObjectKey;
+use crate::store::Bucket;
+use crate::store::Object;
+use crate::store::records;
+use crate::store::records::ObjectHead;
 use crate::store::records::Restoration;
 
 use super::ObjectRef;
@@ -20,8 +29,29 @@ pub enum Output {
     Extended,
 }
 
+/// Longest restoration of an object that is not in an archive, in days.
+const DAYS_MAX: u32 = 30_000;
+
 /// Restores an object for `days`, which is at least 1.
 pub async fn run(call: &OperationContext<'_>, name: &ObjectRef, days: u32) -> Result<Output, Error> {
+    let (bucket, Object { record: object, .. }) = call.object(name).await?;
+    if !is_cold(&object.head)
+        || object.body.archived.is_some()
+        || call.store().archive_queue().is_pending(&object)
+    {
+        return from_archive(call, name, days).await;
+    }
+    let was_restored = call.restoration(&bucket, &name.key, &object).await?.is_some();
+    let until = call.store().calendar().midnight(call.service.clock.now(), days.min(DAYS_MAX));
+    let place = (&*bucket, &name.key, public_version(&bucket, object.head.version)?);
+    match call.store().receipts().restore(place, &object, until, &call.cause()).await? {
+        true if was_restored => Ok(Output::Extended),
+        true => Ok(Output::Begun),
+        false => Err(Error::no_such_bucket(name.bucket.as_str())),
+    }
+}
+
+async fn from_archive(call: &OperationContext<'_>, name: &ObjectRef, days: u32) -> Result<Output, Error> {
     let output = Cell::new(Output::Begun);
     call.update_metadata(name, async |_, object| {
         if call.store().archive_queue().is_pending(&object.record) {
@@ -46,4 +76,50 @@ pub async fn run(call: &OperationContext<'_>, name: &ObjectRef, days: u32) -> Re
     })
     .await?;
     Ok(output.get())
+}
+
+/// Returns whether AWS would have to restore an object of this storage class before it can be read.
+pub(super) fn is_cold(head: &ObjectHead) -> bool {
+    matches!(head.storage_class.as_str(), "GLACIER" | "DEEP_ARCHIVE")
+}
+
+impl OperationContext<'_> {
+    /// Returns the state of the restoration of an object, in an archive or not.
+    pub(super) async fn restoration(
+        &self,
+        bucket: &Bucket,
+        key: &ObjectKey,
+        object: &records::Object,
+    ) -> Result<Option<Restoration>, Error> {
+        Ok(match &object.body.archived {
+            Some(archived) => archived.restoration,
+            None if is_cold(&object.head) => self
+                .store()
+                .receipts()
+                .restored_until(bucket.record.id, key, &object.head)
+                .await?
+                .map(Restoration::Until),
+            None => None,
+        })
+    }
+
+    /// Refuses to read a cold object that is not restored, if the server is set to do so.
+    pub(super) async fn check_restored(
+        &self,
+        bucket: &Bucket,
+        key: &ObjectKey,
+        object: &records::Object,
+    ) -> Result<(), Error> {
+        let must_be_restored = self.service.requires_restore && is_cold(&object.head);
+        if !must_be_restored
+            || matches!(Box::pin(self.restoration(bucket, key, object)).await?, Some(Restoration::Until(_)))
+        {
+            return Ok(());
+        }
+        let error = Error::with(
+            ErrorCode::InvalidObjectState,
+            "The operation is not valid for the object's storage class",
+        );
+        Err(error.element("StorageClass", object.head.storage_class.as_str()))
+    }
 }

@@ -32,6 +32,8 @@ pub(in crate::store) struct BodyHasher {
     sha256: Option<Sha256>,
     /// `None` if the checksum is the MD5 digest, which every body has.
     checksum: Option<checksum::Hasher>,
+    /// The checksum that the client sends, if the body keeps one with another algorithm.
+    sent: Option<Box<checksum::Hasher>>,
     blocks: BlockSums,
 }
 
@@ -41,8 +43,18 @@ impl BodyHasher {
             md5: Md5::new(),
             sha256: sha256.then(Sha256::new),
             checksum: (algorithm != ChecksumAlgorithm::Md5).then(|| checksum::Hasher::new(algorithm)),
+            sent: None,
             blocks: BlockSums::new(),
         }
+    }
+
+    /// Creates the hasher of a body with these expected digests. `kept` is the algorithm of the checksum that is stored; the
+    /// default is that of the client, else CRC64NVME.
+    pub(super) fn expecting(expected: &ExpectedDigests, kept: Option<ChecksumAlgorithm>) -> Self {
+        let kept = kept.or(expected.algorithm).unwrap_or(ChecksumAlgorithm::Crc64Nvme);
+        let sent =
+            expected.algorithm.filter(|sent| *sent != kept).map(|sent| Box::new(checksum::Hasher::new(sent)));
+        Self { sent, ..Self::new(kept, expected.sha256.is_some()) }
     }
 
     /// Adds the next bytes of an inline body. They are not added to the block checksums, because only part files have
@@ -55,6 +67,9 @@ impl BodyHasher {
     fn update_sha256_and_checksum(&mut self, bytes: &[u8]) {
         if let Some(checksum) = &mut self.checksum {
             checksum.update(bytes);
+        }
+        if let Some(sent) = &mut self.sent {
+            sent.update(bytes);
         }
         if let Some(sha256) = &mut self.sha256 {
             sha256.update(bytes);
@@ -89,20 +104,21 @@ pub(in crate::store) fn update_many<T>(bodies: &mut [T], next: impl Fn(&mut T) -
     }
 }
 
-impl Digests {
-    /// Compares the digests with those that the client sent.
-    pub(in crate::store) fn verify(&self, expected: &ExpectedDigests) -> Result<(), StageError> {
-        if expected.sha256.is_some() && expected.sha256 != self.sha256 {
+impl BodyHasher {
+    /// Like [`Self::finish`], and compares the digests with those that the client sent.
+    pub(super) fn verify(mut self, expected: &ExpectedDigests) -> Result<(Digests, BlockSums), StageError> {
+        let sent = self.sent.take().map(|sent| sent.finish());
+        let (digests, blocks) = self.finish();
+        if expected.sha256.is_some() && expected.sha256 != digests.sha256 {
             return Err(StageError::Sha256Mismatch);
         }
-        if expected.md5.is_some_and(|md5| md5 != self.md5) {
+        if expected.md5.is_some_and(|md5| md5 != digests.md5) {
             return Err(StageError::Md5Mismatch);
         }
-        match &expected.checksum {
-            Some(checksum) if *checksum != self.checksum => {
-                Err(StageError::ChecksumMismatch { algorithm: self.checksum.algorithm() })
-            }
-            _ => Ok(()),
+        let computed = sent.as_ref().unwrap_or(&digests.checksum);
+        if expected.checksum.as_ref().is_some_and(|checksum| checksum != computed) {
+            return Err(StageError::ChecksumMismatch { algorithm: computed.algorithm() });
         }
+        Ok((digests, blocks))
     }
 }

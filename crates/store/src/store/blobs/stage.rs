@@ -150,10 +150,7 @@ impl<'a> BlobStore<'a> {
         }
         self.store.check_room()?;
         let _activity = self.store.client_activity.enter();
-        let expected_digests = source.expected_digests();
-        let algorithm =
-            options.algorithm.or(expected_digests.algorithm).unwrap_or(ChecksumAlgorithm::Crc64Nvme);
-        let hasher = BodyHasher::new(algorithm, expected_digests.sha256.is_some());
+        let hasher = BodyHasher::expecting(&source.expected_digests(), options.algorithm);
         let inline_limit = if may_be_inline { self.store.settings.inline_limit } else { 0 };
         match self.read_first_chunks(source, options.max_bytes, inline_limit).await? {
             FirstChunks::Complete(body) => {
@@ -228,8 +225,7 @@ impl<'a> BlobStore<'a> {
         } else {
             hasher = *self.store.hashers.start(Box::new(hasher), body.clone())?.finish().await?;
         }
-        let (mut digests, _) = hasher.finish();
-        digests.verify(expected_digests)?;
+        let (mut digests, _) = hasher.verify(expected_digests)?;
         let size = body.len() as u64;
         if let Some(cipher) = &cipher {
             digests.md5 = cipher.etag(digests.md5);
@@ -527,8 +523,8 @@ impl<'a> Upload<'a> {
             true => self.compress_end().await?,
             false => self.buffer.take().map(Buffer::share),
         };
-        let (mut digests, blocks) = self.finish_digests(last_buffer.as_ref()).await?;
-        digests.verify(expected_digests)?;
+        let (mut digests, blocks) =
+            self.finish_hashing(last_buffer.as_ref()).await?.verify(expected_digests)?;
         if let Some(cipher) = &cipher {
             digests.md5 = cipher.etag(digests.md5);
         }
@@ -542,19 +538,15 @@ impl<'a> Upload<'a> {
         Ok(Staged { size, digests, body: StagedBody::Blob(blob) })
     }
 
-    /// Adds the last buffer to the digests, and waits until the previous ones are written. Returns the digests and the block
-    /// checksums of the body.
-    async fn finish_digests(
-        &mut self,
-        last_buffer: Option<&SharedBuffer>,
-    ) -> Result<(Digests, BlockSums), Error> {
+    /// Adds the last buffer to the digests, and waits until the previous ones are written.
+    async fn finish_hashing(&mut self, last_buffer: Option<&SharedBuffer>) -> Result<BodyHasher, Error> {
         // With compression, the last buffer has stored bytes, whose content is already being hashed.
         if let (Some(buffer), None) = (last_buffer, &self.compression) {
             self.hash_buffer(buffer).await?;
         }
         // As long as the upload waits for the disk, its buffers can wait for those of others.
         self.finish_writes().await?;
-        Ok(self.idle_hasher().await?.finish())
+        Ok(*self.idle_hasher().await?)
     }
 
     /// Returns the tail of the part file. `size` and `blocks` are the length and the block checksums of the body before

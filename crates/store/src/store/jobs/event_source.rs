@@ -21,14 +21,14 @@ use crate::store::Store;
 use crate::store::listens_until;
 
 /// Data of an event that all its targets get.
-pub(super) struct EventSource<'a> {
-    pub(super) bucket: &'a records::Bucket,
-    pub(super) key: &'a str,
-    pub(super) name: EventName,
-    pub(super) cause: &'a ChangeOrigin,
+pub(in crate::store) struct EventSource<'a> {
+    pub(in crate::store) bucket: &'a records::Bucket,
+    pub(in crate::store) key: &'a str,
+    pub(in crate::store) name: EventName,
+    pub(in crate::store) cause: &'a ChangeOrigin,
     /// `None` if the object was deleted.
-    pub(super) content: Option<&'a records::Object>,
-    pub(super) version: Option<VersionId>,
+    pub(in crate::store) content: Option<&'a records::Object>,
+    pub(in crate::store) version: Option<VersionId>,
 }
 
 /// Returns whether a bucket has notification rules or listeners.
@@ -38,7 +38,7 @@ pub fn has_event_rules(bucket: &records::Bucket) -> Result<bool, Error> {
 
 impl Store {
     /// Returns an event for each target that a notification rule names.
-    pub(super) fn events_of(&self, source: &EventSource<'_>) -> Result<Vec<DetailedEvent>, Error> {
+    pub(in crate::store) fn events_of(&self, source: &EventSource<'_>) -> Result<Vec<DetailedEvent>, Error> {
         let EventSource { bucket, key, name, cause, content, version } = *source;
         // The source of an import has sent the event when the change happened there.
         if cause.original().is_some_and(|original| original.is_import) {
@@ -49,7 +49,9 @@ impl Store {
         let mut matching: Vec<RuleMatch<'_>> =
             rules.iter().flat_map(|rules| event_match::matches(&rules.0, name, key)).collect();
         let listening = listeners.iter().flat_map(|rules| event_match::matches(&rules.0, name, key));
-        matching.extend(listening.filter(|found| listens_until(found.rule) > self.clock.now()));
+        matching.extend(
+            listening.filter(|found| !found.is_only_for_aws && listens_until(found.rule) > self.clock.now()),
+        );
         let (identity, address, request_id) = match cause {
             ChangeOrigin::Server => (None, None, None),
             ChangeOrigin::Request { identity, address, id, .. } => (Some(identity), *address, Some(*id)),
@@ -80,6 +82,21 @@ impl Store {
         };
         Ok(matching.into_iter().map(event).collect())
     }
+
+    /// Returns the events of something that AWS reports and MinIO does not.
+    pub(in crate::store) fn events_only_for_aws(
+        &self,
+        source: &EventSource<'_>,
+    ) -> Result<Vec<DetailedEvent>, Error> {
+        let Some(rules) = source.bucket.shared::<BucketNotifications>()? else { return Ok(Vec::new()) };
+        let mut events = self.events_of(source)?;
+        events.retain(|one| rules.0.rules.iter().any(|rule| rule.target() == one.event.receiver));
+        events
+            .iter_mut()
+            .filter_map(|one| one.details.as_mut())
+            .for_each(|details| details.is_only_for_aws = true);
+        Ok(events)
+    }
 }
 
 fn details(source: &EventSource<'_>, found: RuleMatch<'_>) -> EventDetails {
@@ -99,6 +116,7 @@ fn details(source: &EventSource<'_>, found: RuleMatch<'_>) -> EventDetails {
         minio_name: found.minio_name.map(str::to_owned),
         has_no_type: matches!(source.name, EventName::OfMinio(..)),
         is_implied: found.is_implied,
+        is_only_for_aws: found.is_only_for_aws,
         caller,
         user_agent,
         range: None,

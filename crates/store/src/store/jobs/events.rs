@@ -320,7 +320,15 @@ impl<'a> JobState<'a> {
     ) -> Result<(), Error> {
         let source =
             EventSource { bucket, key, name: EventName::NOTHING_REMOVED, cause, content: None, version };
-        let events = self.store.events_of(&source)?;
+        let mut events = self.store.events_of(&source)?;
+        if matches!(cause, ChangeOrigin::Request { operation: Operation::DeleteObjects, .. }) {
+            events.extend(
+                self.store.events_only_for_aws(&EventSource {
+                    name: EventName::Typed(EventType::Delete),
+                    ..source
+                })?,
+            );
+        }
         if events.is_empty() {
             return Ok(());
         }

@@ -21,6 +21,7 @@ use crate::store::commit::CommitOutcome;
 use crate::store::commit::StagedBlobs;
 use crate::store::commit::versioned_transaction;
 use crate::store::folder_marks;
+use crate::store::receipts::Receipt;
 use crate::store::sharing::is_folder;
 
 /// Input of [`ObjectIndex::rename_object`].
@@ -51,15 +52,17 @@ impl<'a> ObjectIndex<'a> {
         input: RenameInput<'_>,
         check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
     ) -> Result<CopyOutcome, UpdateError<R>> {
-        self.rename_shared(input, false, check).await
+        self.rename_shared(input, false, None, check).await
     }
 
-    /// Like [`Self::rename_object`]. With `keeps_shares`, the links and shares of a file follow it.
+    /// Like [`Self::rename_object`]. With `keeps_shares`, the links and shares of a file follow it. The `receipt` is
+    /// written in the same commit; if it exists, nothing is renamed, and the source counts as changed.
     #[doc(hidden)]
     pub async fn rename_shared<R>(
         self,
         input: RenameInput<'_>,
         keeps_shares: bool,
+        receipt: Option<&Receipt>,
         check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
     ) -> Result<CopyOutcome, UpdateError<R>> {
         self.store.check_room()?;
@@ -90,14 +93,25 @@ impl<'a> ObjectIndex<'a> {
             transaction.expect_quota(target.bucket);
             // The object keeps its date.
             self.store.note_change(&mut transaction, &target.current());
+            let committed = CommittedObject::of(&target, &pending.object);
+            if let Some(receipt) = receipt {
+                receipt.issue(&mut transaction, self.store.clock.now(), &committed);
+            }
             match self.store.commit_with_blobs(transaction, &mut StagedBlobs::default()).await? {
                 CommitOutcome::Committed => {
-                    return Ok(CopyOutcome::Done(CommittedObject::of(&target, &pending.object)));
+                    if receipt.is_some() {
+                        self.store.receipts().limit(bucket.id).await;
+                    }
+                    return Ok(CopyOutcome::Done(committed));
                 }
                 CommitOutcome::OverQuota => return Err(UpdateError::OverQuota),
                 CommitOutcome::BucketChanged | CommitOutcome::Conflict => {}
             }
-            if self.has_changed(input.source).await? {
+            let is_repeated = match receipt {
+                Some(receipt) => self.store.receipts().get(receipt).await?.is_some(),
+                None => false,
+            };
+            if is_repeated || self.has_changed(input.source).await? {
                 return Ok(CopyOutcome::SourceChanged);
             }
         }

@@ -88,11 +88,12 @@ fn events_with_details_and_refused_events() {
         headers: vec![("a".to_owned(), "b".to_owned())],
         storage_class: "sc".to_owned(),
         restored_until: Some(AT),
+        is_only_for_aws: false,
     };
     let detailed = DetailedEvent { event: event.clone(), details: Some(details) };
     let expected =
         "02 09 00*14 01 01 02 'mn' 01 00 01 02 'ca' 02 'ua' 01 02 'ra' 01 07 01 01 'a' 01 'b' 02 'sc' 01 09";
-    assert_row(&detailed, 5, expected);
+    assert_row(&detailed, 6, &format!("{expected} 00"));
     // Each of the two records reads the rows of the other.
     let key = keys::system("row");
     assert_eq!(codec::decode::<Event>(&key, &codec::encode(&detailed)).unwrap().record, event);
@@ -100,7 +101,18 @@ fn events_with_details_and_refused_events() {
     assert_eq!(old, DetailedEvent { event, details: None });
     let [first, last, next] = [1, 2, 3].map(Timestamp::from_millis);
     let state = RetryState { happened: AT, attempts: 4, first, last, next, reason: "no".to_owned() };
-    assert_row(&RefusedEvent { state, event: detailed }, 1, &format!("09 04 01 02 03 02 'no' {expected}"));
+    let refused = RefusedEvent { state, event: detailed.clone() };
+    assert_row(&refused, 2, &format!("09 04 01 02 03 02 'no' {expected} 00"));
+    // The earlier formats lack the last byte.
+    let earlier = |row: &[u8], format: u8| [&[format], &row[1..row.len() - 1]].concat();
+    assert_eq!(
+        codec::decode::<DetailedEvent>(&key, &earlier(&codec::encode(&detailed), 5)).unwrap().record,
+        detailed
+    );
+    assert_eq!(
+        codec::decode::<RefusedEvent>(&key, &earlier(&codec::encode(&refused), 1)).unwrap().record,
+        refused
+    );
 }
 
 #[test]

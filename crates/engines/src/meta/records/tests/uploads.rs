@@ -59,6 +59,13 @@ fn upload_with_all_fields() {
 fn upload_without_optional_fields() {
     let upload = Upload::new(ID, "k", Timestamp::from_millis(9), "me");
     assert_row(&upload, 3, "06*16 01 'k' 09 02 'me' 00*7 00*3 00*7");
+    let detailed = DetailedUpload { upload: upload.clone(), predecessor: Some(Predecessor::of(None)) };
+    assert_row(&detailed, 4, "06*16 01 'k' 09 02 'me' 00*7 00*3 00*7 01 00");
+    // Each of the two records reads the rows of the other.
+    let key = keys::system("row");
+    assert_eq!(codec::decode::<Upload>(&key, &codec::encode(&detailed)).unwrap().record, upload);
+    let old = codec::decode::<DetailedUpload>(&key, &codec::encode(&upload)).unwrap().record;
+    assert_eq!(old, DetailedUpload { predecessor: None, ..detailed });
 }
 
 #[test]
@@ -100,6 +107,13 @@ fn parts() {
     assert_row(&part, 2, "ac 02 02 03*16 04 01 00 04 c1 c2 c3 c4 02 08*16 01");
     let bare = Part { checksum: None, body: PartBody::Empty, is_encrypted: false, ..part };
     assert_row(&bare, 2, "ac 02 02 03*16 04 00 00 00");
+    let detailed = DetailedPart { part: bare.clone(), sent_checksum: Some(crc32()) };
+    assert_row(&detailed, 3, "ac 02 02 03*16 04 00 00 00 01 00 04 c1 c2 c3 c4");
+    // Each of the two records reads the rows of the other.
+    let key = keys::system("row");
+    assert_eq!(codec::decode::<Part>(&key, &codec::encode(&detailed)).unwrap().record, bare);
+    let old = codec::decode::<DetailedPart>(&key, &codec::encode(&bare)).unwrap().record;
+    assert_eq!(old, DetailedPart { sent_checksum: None, ..detailed });
 }
 
 #[test]

@@ -17,6 +17,7 @@ use crate::http::reply::ReplyBody;
 use crate::ops::bucket;
 use crate::s3::configuration;
 use crate::s3::configuration::Kind;
+use crate::s3::continuation_token;
 use crate::s3::cors;
 use crate::s3::document::check_rule_count;
 use crate::s3::error::Error;
@@ -56,6 +57,7 @@ pub(super) async fn put_request_payment(input: RequestWithDocument<'_>) -> Reply
 }
 
 pub(super) async fn put_acceleration(input: RequestWithDocument<'_>) -> ReplyResult {
+    bucket::accelerate::check_name(&input.bucket()?)?;
     let is_enabled = configuration::acceleration(&input.document)?;
     bucket::accelerate::put(&input.context, &input.bucket()?, is_enabled).await?;
     Ok(Reply::empty(StatusCode::OK))
@@ -121,8 +123,20 @@ pub(super) async fn delete_one(authorized: &AuthorizedRequest<'_>) -> ReplyResul
     Ok(Reply::empty(StatusCode::NO_CONTENT))
 }
 
+/// Maximum number of configurations in one page.
+const PAGE_MAX: usize = 100;
+
 pub(super) async fn list(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
     let (bucket, (kind, _)) = (authorized.bucket()?, kind_and_id(authorized.request)?);
-    let configurations = bucket::configuration::list(&authorized.call, &bucket, kind).await?;
-    Ok(reply::configuration::list(kind, &configurations))
+    let token = parameter(authorized.request, "continuation-token");
+    let incorrect =
+        || Error::with(ErrorCode::InvalidArgument, "The continuation token provided is incorrect");
+    let after =
+        token.as_deref().map(|token| continuation_token::decode(token).ok_or_else(incorrect)).transpose()?;
+    let mut page = bucket::configuration::list(&authorized.call, &bucket, kind).await?;
+    page.retain(|one| one.text_of("Id") > after.as_deref());
+    let last = page.get(PAGE_MAX - 1).filter(|_| page.len() > PAGE_MAX);
+    let next = last.and_then(|last| last.text_of("Id")).map(continuation_token::encode);
+    page.truncate(PAGE_MAX);
+    Ok(reply::configuration::page(kind, &page, token.as_deref(), next.as_deref()))
 }

@@ -8,6 +8,7 @@ use super::RequestWithDocument;
 use crate::http::reply::Reply;
 use crate::ops::bucket;
 use crate::s3::error::Error;
+use crate::s3::error_code::ErrorCode;
 use crate::s3::lifecycle;
 use crate::s3::lifecycle::MinimumSize;
 
@@ -25,8 +26,12 @@ pub(super) async fn get_lifecycle(authorized: &AuthorizedRequest<'_>) -> ReplyRe
 pub(super) async fn put_lifecycle(input: RequestWithDocument<'_>) -> ReplyResult {
     let minimum = match input.request.text(MINIMUM_SIZE)? {
         None => MinimumSize::default(),
-        Some(name) => MinimumSize::from_name(name)
-            .ok_or_else(|| Error::invalid_argument(MINIMUM_SIZE, name, "There is no such minimum size"))?,
+        Some(name) => MinimumSize::from_name(name).ok_or_else(|| {
+            Error::with(
+                ErrorCode::InvalidRequest,
+                format!("Invalid TransitionDefaultMinimumObjectSize found: {name}"),
+            )
+        })?,
     };
     bucket::lifecycle::put(&input.context, &input.bucket()?, &input.document, minimum).await?;
     let mut reply = Reply::empty(StatusCode::OK);

@@ -5,12 +5,14 @@ mod access_control;
 mod configuration;
 mod encryption;
 mod lifecycle;
+mod listing;
 mod object_lock;
 mod restore;
 mod select;
 mod tagging;
 mod versioning;
 
+use super::dialect::Dialect;
 use super::extract;
 use super::extract::bucket_of;
 use super::extract::name_of;
@@ -28,7 +30,9 @@ use crate::ops::OperationContext;
 use crate::ops::bucket;
 use crate::ops::multipart;
 use crate::ops::object;
+use crate::ops::object::NewObjectAttributes;
 use crate::ops::object::ObjectRef;
+use crate::ops::object::copy::CopySource;
 use crate::s3::document;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
@@ -70,6 +74,25 @@ impl AuthorizedRequest<'_> {
     fn object(&self) -> Result<ObjectRef, Error> {
         name_of(self.request, &self.route.target)
     }
+
+    fn dialect(&self) -> Dialect {
+        Dialect::of(self.request, self.call.is_like_minio())
+    }
+
+    /// Converts the user metadata of the request for a new object.
+    fn convert_metadata(&self, attributes: &mut NewObjectAttributes) {
+        if !attributes.user_metadata.is_empty() {
+            let is_in_query = |name: &str| {
+                self.request.hoisted.iter().any(|(other, _)| other.strip_prefix("x-amz-meta-") == Some(name))
+            };
+            self.dialect().convert_metadata(&mut attributes.user_metadata, is_in_query);
+        }
+    }
+
+    /// Gives the source of a copy the key that was authorized. Its header can have two readings.
+    fn resolve_source(&self, source: &mut CopySource) {
+        self.call.source_key().into_iter().for_each(|key| source.name.key.clone_from(key));
+    }
 }
 
 /// Authorized request with its document.
@@ -102,14 +125,14 @@ pub async fn dispatch(
     use Operation as O;
     let operation = authorized.route.operation;
     match operation {
-        O::ListBuckets => list_buckets(&authorized).await,
+        O::ListBuckets => listing::list_buckets(&authorized).await,
         O::CreateBucket => Box::pin(create_bucket(authorized, request_body)).await,
         O::HeadBucket => head_bucket(&authorized).await,
         O::DeleteBucket => Box::pin(delete_bucket(&authorized)).await,
         O::GetBucketLocation => on_bucket(&authorized, bucket::head::run, |head| reply::bucket::location(&head)).await,
-        O::ListObjects => list_objects(&authorized).await,
-        O::ListObjectsV2 => list_objects_v2(&authorized).await,
-        O::ListObjectVersions => Box::pin(list_object_versions(&authorized)).await,
+        O::ListObjects => listing::list_objects(&authorized).await,
+        O::ListObjectsV2 => listing::list_objects_v2(&authorized).await,
+        O::ListObjectVersions => Box::pin(listing::list_object_versions(&authorized)).await,
         O::PutObject => put_object(authorized, request_body).await,
         O::GetObject => get_object(&authorized).await,
         O::HeadObject => head_object(&authorized).await,
@@ -125,7 +148,7 @@ pub async fn dispatch(
         O::CompleteMultipartUpload => Box::pin(complete_upload(authorized, request_body)).await,
         O::AbortMultipartUpload => Box::pin(abort_upload(&authorized)).await,
         O::ListParts => Box::pin(list_parts(&authorized)).await,
-        O::ListMultipartUploads => Box::pin(list_uploads(&authorized)).await,
+        O::ListMultipartUploads => Box::pin(listing::list_uploads(&authorized)).await,
 
         O::GetBucketAcl => Box::pin(on_bucket(&authorized, bucket::acl::get, |acl| reply::access::acl(&acl))).await,
         O::PutBucketAcl => Box::pin(with_document(authorized, request_body, access_control::put_bucket_acl)).await,
@@ -241,18 +264,6 @@ async fn with_document<'a>(
     handle(RequestWithDocument { request, target: &route.target, context: call, document }).await
 }
 
-async fn list_buckets(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
-    let input = extract::bucket::list(authorized.request)?;
-    let wants_all =
-        matches!(input, bucket::list::Input { prefix: None, token: None, max_buckets: None, region: None });
-    let first = bucket::list::run(&authorized.call, input).await?;
-    if wants_all && first.next_token.is_some() {
-        let further = Box::pin(bucket::list::further(&authorized.call, &first)).await?;
-        return Ok(reply::bucket::long_list(&first, further));
-    }
-    Ok(reply::bucket::list(&first))
-}
-
 async fn create_bucket(authorized: AuthorizedRequest<'_>, request_body: &mut RequestBody) -> ReplyResult {
     let AuthorizedRequest { request, route, call, payload, .. } = authorized;
     let document = request_body.document(request, payload, DOCUMENT_BYTES_MAX).await?;
@@ -271,25 +282,10 @@ async fn head_bucket(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
     Ok(reply::bucket::head(&bucket::head::run(&authorized.call, &name).await?, &name))
 }
 
-async fn list_objects(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
-    let (input, form) = extract::bucket::objects(authorized.request, &authorized.route.target)?;
-    Ok(reply::bucket::objects(&object::list::run(&authorized.call, &input).await?, &input, form))
-}
-
-async fn list_objects_v2(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
-    let (input, form) = extract::bucket::objects_v2(authorized.request, &authorized.route.target)?;
-    Ok(reply::bucket::objects_v2(&object::list_v2::run(&authorized.call, &input).await?, &input, form))
-}
-
-async fn list_object_versions(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
-    let (input, encoding) = extract::bucket::versions(authorized.request, &authorized.route.target)?;
-    let output = object::list_versions::run(&authorized.call, &input).await?;
-    Ok(reply::bucket::versions(&output, &input, encoding))
-}
-
 async fn put_object(authorized: AuthorizedRequest<'_>, request_body: &mut RequestBody) -> ReplyResult {
-    let AuthorizedRequest { request, route, call, payload, .. } = authorized;
-    let input = extract::object::put(request, &route.target)?;
+    let mut input = extract::object::put(authorized.request, &authorized.route.target)?;
+    authorized.convert_metadata(&mut input.attributes);
+    let AuthorizedRequest { request, call, payload, .. } = authorized;
     let offset = extract::object::write_offset(request)?;
     let body = request_body.decode(request, payload)?;
     let Some(offset) = offset else {
@@ -300,7 +296,10 @@ async fn put_object(authorized: AuthorizedRequest<'_>, request_body: &mut Reques
 
 async fn rename_object(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
     let input = extract::object::rename(authorized.request, &authorized.route.target)?;
-    let version = object::rename::run(&authorized.call, &input).await?;
+    let version = match authorized.request.text("x-amz-client-token")?.filter(|token| !token.is_empty()) {
+        Some(token) => object::rename::run_once(&authorized.call, &input, token).await?,
+        None => object::rename::run(&authorized.call, &input).await?,
+    };
     Ok(Reply::empty(StatusCode::OK).of_version(version))
 }
 
@@ -339,7 +338,9 @@ async fn delete_objects(authorized: AuthorizedRequest<'_>, request_body: &mut Re
 }
 
 async fn copy_object(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
-    let input = extract::object::copy(authorized.request, &authorized.route.target)?;
+    let mut input = extract::object::copy(authorized.request, &authorized.route.target)?;
+    authorized.resolve_source(&mut input.source);
+    authorized.convert_metadata(&mut input.attributes);
     Ok(reply::object::copy(&object::copy::run(&authorized.call, &input).await?))
 }
 
@@ -352,7 +353,8 @@ async fn object_attributes(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
 
 async fn create_upload(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
     let target = &authorized.route.target;
-    let input = extract::multipart::create(authorized.request, target)?;
+    let mut input = extract::multipart::create(authorized.request, target)?;
+    authorized.convert_metadata(&mut input.attributes);
     Ok(reply::multipart::create(&multipart::create::run(&authorized.call, input).await?, target))
 }
 
@@ -364,7 +366,8 @@ async fn upload_part(authorized: AuthorizedRequest<'_>, request_body: &mut Reque
 }
 
 async fn copy_part(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
-    let input = extract::multipart::copy_part(authorized.request, &authorized.route.target)?;
+    let mut input = extract::multipart::copy_part(authorized.request, &authorized.route.target)?;
+    authorized.resolve_source(&mut input.source);
     Ok(reply::multipart::copy_part(&multipart::copy_part::run(&authorized.call, &input).await?))
 }
 
@@ -387,10 +390,4 @@ async fn list_parts(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
     let input = extract::multipart::list_parts(authorized.request, target)?;
     let output = multipart::list_parts::run(&authorized.call, &input).await?;
     Ok(reply::multipart::list_parts(&output, &input, target))
-}
-
-async fn list_uploads(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
-    let (input, encoding) = extract::multipart::list_uploads(authorized.request, &authorized.route.target)?;
-    let page = multipart::list_uploads::run(&authorized.call, &input).await?;
-    Ok(reply::multipart::list_uploads(&page, &input, encoding))
 }

@@ -55,5 +55,5 @@ fn objects_and_buckets_have_different_tag_limits() {
     let error = new_tags(tags(11).as_bytes(), tagging::OBJECT_TAGS_MAX).unwrap_err();
     assert_eq!(error.code, ErrorCode::InvalidTag);
     assert_eq!(new_tags(tags(50).as_bytes(), tagging::BUCKET_TAGS_MAX).unwrap().len(), 50);
-    assert_eq!(new_tags(b"<Tagging/>", 10).unwrap_err().code, ErrorCode::MalformedXML);
+    assert_eq!(new_tags(b"<Tagging><Tag/></Tagging>", 10).unwrap_err().code, ErrorCode::MalformedXML);
 }

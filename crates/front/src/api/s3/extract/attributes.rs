@@ -13,6 +13,7 @@ use crate::gateway::request::latin1_bytes;
 use crate::ops::object::ContentHeaders;
 use crate::ops::object::NewObjectAttributes;
 use crate::s3::date;
+use crate::s3::encoded_word;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::object_lock::Retention;
@@ -174,8 +175,16 @@ fn user_metadata(source: &impl Source) -> Result<Vec<(String, String)>, Error> {
         if name.is_empty() || HeaderName::from_bytes(full.as_bytes()).is_err() {
             return Err(Error::invalid_argument("x-amz-meta", name, "The name cannot be sent as a header"));
         }
-        check_header_value(&full, &value)?;
-        size += name.len() + value.chars().count();
+        // The limit is that of the text, so that a client can send back what it has read.
+        size += name.len()
+            + encoded_word::decode(&value).map_or_else(|| value.chars().count(), |text| text.len());
+        let value = match check_header_value(&full, &value) {
+            Ok(()) => value,
+            Err(error) => {
+                encoded_word::encode(std::str::from_utf8(&latin1_bytes(&value)).map_err(|_| error)?)
+                    .into_owned()
+            }
+        };
         metadata.push((name.to_owned(), value));
     }
     if size > USER_METADATA_BYTES_MAX {

@@ -65,9 +65,10 @@ fn user_metadata_is_limited_to_2_kib() {
 }
 
 #[test]
-fn values_that_are_invalid_in_headers_are_refused() {
+fn values_that_are_invalid_in_headers_are_encoded_or_refused() {
+    let encoded = attributes(&request("", &[("x-amz-meta-a", "a\r\nb")])).unwrap();
+    assert_eq!(encoded.user_metadata[0].1, "=?UTF-8?B?YQ0KYg==?=");
     for (name, value) in [
-        ("x-amz-meta-a", "line\nbreak"),
         ("x-amz-meta-", "v"),
         ("x-amz-meta-a b", "v"),
         ("content-type", "text/\r\nx: y"),

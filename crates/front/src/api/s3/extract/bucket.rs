@@ -5,6 +5,7 @@ use super::bucket_of;
 use super::not_implemented;
 use super::parameter;
 use super::switch;
+use crate::api::s3::misrouted::ADVICE;
 use crate::api::s3::reply::bucket::Encoding;
 use crate::api::s3::reply::bucket::ListForm;
 use crate::gateway::request::Request;
@@ -38,7 +39,14 @@ pub fn list(request: &Request<'_>) -> Result<list_buckets::Input, Error> {
 
 /// Parses the input of CreateBucket. The document `body` can be empty.
 pub fn create(request: &Request<'_>, target: &Target, body: &[u8]) -> Result<create::Input, Error> {
-    let configuration = document::create_bucket_configuration(body)?;
+    // Such a body can be the content of an object.
+    let configuration = document::create_bucket_configuration(body).map_err(|error| {
+        let error = Error::from(error);
+        Error {
+            message: format!("{} This request creates a bucket. {ADVICE}", error.message).into(),
+            ..error
+        }
+    })?;
     if let Some(name) = configuration.unknown {
         return Err(not_implemented("Element", name));
     }

@@ -13,6 +13,8 @@ use crate::s3::error::Error;
 use crate::s3::name::InvalidKey;
 use crate::s3::name::ObjectKey;
 
+pub(in crate::api::s3) const HEADER: &str = "x-amz-copy-source";
+
 /// Parses the source of a copy with its conditions and its SSE-C key.
 pub fn source(request: &Request<'_>) -> Result<CopySource, Error> {
     let customer_key = encryption::source_key(request)?;
@@ -21,19 +23,26 @@ pub fn source(request: &Request<'_>) -> Result<CopySource, Error> {
 
 /// Parses the source of a copy.
 pub fn name(request: &Request<'_>) -> Result<ObjectRef, Error> {
-    parse(request.text("x-amz-copy-source")?.unwrap_or_default())
+    parse(text(request)?)
+}
+
+/// Returns the header with the source. Of a whole URL, only the path counts, as on AWS.
+pub(in crate::api::s3) fn text<'a>(request: &'a Request<'_>) -> Result<&'a str, Error> {
+    let text = request.text(HEADER)?.unwrap_or_default();
+    let after_scheme = text.strip_prefix("https://").or_else(|| text.strip_prefix("http://"));
+    Ok(after_scheme.and_then(|rest| rest.split_once('/')).map_or(text, |(_, path)| path))
 }
 
 /// Parses `[/]bucket/key[?versionId=…]`. Bucket and key are decoded once, like a path. Clients that do not
 /// encode the key can send only keys without percent signs, which decode to themselves.
-fn parse(text: &str) -> Result<ObjectRef, Error> {
-    let invalid = |message: &'static str| Error::invalid_argument("x-amz-copy-source", text, message);
+pub(in crate::api::s3) fn parse(text: &str) -> Result<ObjectRef, Error> {
+    let invalid = |message: &'static str| Error::invalid_argument(HEADER, text, message);
     let (path, query) = match text.split_once("?versionId=") {
         Some((path, version)) => (path, Some(version)),
         None => (text, None),
     };
     if path.starts_with("arn:") {
-        return Err(super::not_implemented("Header", "x-amz-copy-source"));
+        return Err(super::not_implemented("Header", HEADER));
     }
     let version = query.map(version).transpose()?;
     let path = decoded(path).map_err(|_| invalid("Invalid copy source encoding."))?;

@@ -2,10 +2,13 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
+use zeroize::Zeroizing;
 
 use super::attributes::Source;
 use super::not_implemented;
 use crate::gateway::request::Request;
+use crate::s3::checksum::ChecksumAlgorithm;
+use crate::s3::checksum::Hasher;
 use crate::s3::encryption::AES256;
 use crate::s3::encryption::BucketEncryption;
 use crate::s3::encryption::CustomerKey;
@@ -50,15 +53,14 @@ pub fn requested(source: &impl Source) -> Result<EncryptionRequest, Error> {
     let algorithm = source.single_value(ALGORITHM)?;
     let key_id = source.single_value(KMS_KEY)?;
     let bucket_key = bucket_key(source)?;
+    if let Some(algorithm) =
+        algorithm.as_ref().filter(|_| source.names().any(|name| CUSTOMER_KEY_HEADERS.contains(&name)))
+    {
+        let message = "Server Side Encryption with Customer provided key is incompatible with the encryption method specified";
+        return Err(Error::invalid_argument(ALGORITHM, algorithm, message));
+    }
     if let Some(key) = read(source, CUSTOMER_KEY_HEADERS)? {
-        return match algorithm {
-            None => Ok(EncryptionRequest::Customer(key)),
-            Some(algorithm) => {
-                let message = "Server Side Encryption with Customer provided key is incompatible with the encryption \
-                               method specified";
-                Err(Error::invalid_argument(ALGORITHM, &algorithm, message))
-            }
-        };
+        return Ok(EncryptionRequest::Customer(key));
     }
     match (algorithm.as_deref(), key_id) {
         (None, None) => Ok(EncryptionRequest::Default { bucket_key }),
@@ -142,7 +144,20 @@ pub fn reading_key(request: &Request<'_>) -> Result<Option<CustomerKey>, Error> 
             return Err(Error::invalid_argument(name, value, message));
         }
     }
-    customer_key(request)
+    customer_key(request).map_err(|error| match error.code {
+        ErrorCode::InvalidArgument if has_intact_key(request) => Error::new(ErrorCode::AccessDenied),
+        _ => error,
+    })
+}
+
+/// Returns whether the SSE-C key of a request matches its digest. If it has another length, AWS takes it for a wrong key.
+fn has_intact_key(request: &Request<'_>) -> bool {
+    let [Some(_), Some(key), Some(md5)] = CUSTOMER_KEY_HEADERS.map(|name| request.bytes(name)) else {
+        return false;
+    };
+    let mut hasher = Hasher::new(ChecksumAlgorithm::Md5);
+    hasher.update(&Zeroizing::new(BASE64.decode(key).unwrap_or_default()));
+    hasher.finish().to_base64().as_bytes() == md5
 }
 
 fn read(source: &impl Source, names: [&'static str; 3]) -> Result<Option<CustomerKey>, Error> {

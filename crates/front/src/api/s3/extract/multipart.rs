@@ -88,7 +88,7 @@ pub fn complete(request: &Request<'_>, of: &Target, body: &[u8]) -> Result<compl
     };
     Ok(complete::Input {
         target: target(request, of)?,
-        parts: document::complete_multipart_upload(body)?,
+        parts: if body.is_empty() { Vec::new() } else { document::complete_multipart_upload(body)? },
         checksum: object_checksum(request)?,
         checksum_type: checksum_type(request)?,
         object_size,

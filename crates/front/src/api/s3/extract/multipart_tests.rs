@@ -47,7 +47,7 @@ fn a_completion_can_contain_checksum_and_size_of_the_object() {
     let error =
         complete(&request("uploadId=u", &[("x-amz-mp-object-size", "-1")]), &of(), PARTS).unwrap_err();
     assert_eq!(error.code, ErrorCode::InvalidArgument);
-    let error = complete(&request("uploadId=u", &[]), &of(), b"").unwrap_err();
+    let error = complete(&request("uploadId=u", &[]), &of(), b"<CompleteMultipartUpload/>").unwrap_err();
     assert_eq!(error.code, ErrorCode::MalformedXML);
 }
 

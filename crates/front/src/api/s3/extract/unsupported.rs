@@ -1,10 +1,10 @@
 //! Denies requests with headers that Holdall does not support. Nothing that changes the meaning of a request is ignored.
 
 use super::not_implemented;
-use super::refuse_headers;
 use crate::api::minio::extensions;
 use crate::gateway::request::Request;
 use crate::s3::error::Error;
+use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
 
 /// Headers of features that Holdall does not have. Requests with them are denied, whatever the value.
@@ -18,21 +18,67 @@ pub fn refuse_unsupported(request: &Request<'_>, operation: Operation) -> Result
         if REFUSED.contains(&name) {
             return Err(not_implemented("Header", name));
         }
+        refuse_misplaced(request, operation, name)?;
         extensions::refuse_header(request, operation, name)?;
     }
     if !request.raw_query.is_empty() {
         extensions::refuse_parameters(request, operation)?;
     }
-    if takes_no_conditions(operation) {
-        refuse_headers(request, &["if-match", "if-none-match"])?;
-    }
     Ok(())
 }
 
-/// Returns whether an operation accepts no conditions. The conditions of a multipart upload are checked when
-/// it is completed; before that they would have no effect.
-const fn takes_no_conditions(operation: Operation) -> bool {
-    matches!(operation, Operation::CreateMultipartUpload | Operation::UploadPart | Operation::UploadPartCopy)
+/// Refuses a header on a changing operation that does not read it, if the change would then be another one than the client wants.
+fn refuse_misplaced(request: &Request<'_>, operation: Operation, name: &str) -> Result<(), Error> {
+    use Operation as O;
+    let (readers, advice): (&[Operation], _) = match name {
+        "if-match" | "if-none-match" | "if-unmodified-since"
+            if is_change(request, operation) && !takes_conditions(operation) =>
+        {
+            return Err(not_implemented("Header", name));
+        }
+        "x-amz-rename-source" => (&[O::RenameObject], "A rename needs the query parameter renameObject."),
+        "x-amz-write-offset-bytes" => (&[O::PutObject], "Only PutObject appends to an object."),
+        "x-amz-copy-source-range" => (&[O::UploadPartCopy], "Only UploadPartCopy copies a range."),
+        "content-range" if operation == O::PutObject && !is_whole_range(request)? => (
+            &[],
+            "PutObject replaces the whole object. Use a multipart upload, or x-amz-write-offset-bytes to append.",
+        ),
+        _ => return Ok(()),
+    };
+    match readers.contains(&operation)
+        || !matches!(operation, O::PutObject | O::CopyObject | O::UploadPart | O::UploadPartCopy)
+    {
+        true => Ok(()),
+        false => Err(Error::with(
+            ErrorCode::InvalidRequest,
+            format!("{} does not accept the header {name}. {advice}", operation.name()),
+        )),
+    }
+}
+
+fn is_change(request: &Request<'_>, operation: Operation) -> bool {
+    !matches!(request.method, "GET" | "HEAD") && operation != Operation::SelectObjectContent
+}
+
+/// Returns whether a changing operation evaluates or refuses its conditions itself. Those of a multipart upload belong to its completion.
+const fn takes_conditions(operation: Operation) -> bool {
+    use Operation as O;
+    matches!(
+        operation,
+        O::PutObject | O::CopyObject | O::RenameObject | O::CompleteMultipartUpload | O::DeleteObject
+    )
+}
+
+/// Returns whether `Content-Range` does not say that the body is only a part of the object.
+fn is_whole_range(request: &Request<'_>) -> Result<bool, Error> {
+    let range = request.text("content-range")?.unwrap_or_default();
+    let numbers: Vec<u64> =
+        range.split(|c: char| !c.is_ascii_digit()).filter_map(|number| number.parse().ok()).collect();
+    Ok(match numbers[..] {
+        [first, last, size] => first == 0 && last.saturating_add(1) >= size,
+        [first, _] => first == 0,
+        _ => true,
+    })
 }
 
 #[cfg(test)]

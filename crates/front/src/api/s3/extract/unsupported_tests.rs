@@ -5,7 +5,7 @@ use super::*;
 use crate::s3::error_code::ErrorCode;
 
 fn refusal(name: &str, operation: Operation) -> Option<ErrorCode> {
-    let request = request("versionId=null", &[(name, "5")]);
+    let request = Request { method: "PUT", ..request("versionId=null", &[(name, "5")]) };
     refuse_unsupported(&request, operation).err().map(|error| error.code)
 }
 

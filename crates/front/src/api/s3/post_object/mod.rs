@@ -21,6 +21,8 @@ use super::extract::bucket_of;
 use super::pipeline::Pipeline;
 use super::route::key_too_long;
 use crate::api::minio::extensions;
+use crate::api::s3::dialect::Dialect;
+use crate::api::s3::extract::unsupported::refuse_unsupported;
 use crate::auth::AuthenticatedForm;
 use crate::auth::sign::encoded;
 use crate::base::Md5Digest;
@@ -87,10 +89,13 @@ pub async fn upload(
             form.get("x-amz-request-payer") == Some("requester"),
         )?;
     }
+    refuse_unsupported(request, Operation::PostObject)?;
+    let mut attributes = attributes::attributes(&form)?;
+    Dialect::of(request, call.is_like_minio()).convert_metadata(&mut attributes.user_metadata, |_| true);
     let input = put::Input {
         bucket: bucket.clone(),
         key: key.clone(),
-        attributes: attributes::attributes(&form)?,
+        attributes,
         conditions: WriteConditions::default(),
         algorithm: None,
     };
@@ -176,8 +181,11 @@ impl Source for PostForm {
     }
 }
 
-/// Replaces `${filename}` in all fields with the name of the file.
+/// Replaces `${filename}` in all fields with the name of the file, if it has one.
 fn expand_filename(form: &mut PostForm) -> Result<(), Error> {
+    if form.filename.is_empty() {
+        return Ok(());
+    }
     let filename = form.filename.clone();
     let uses = form.fields.iter().map(|(_, value)| value.matches("${filename}").count()).sum::<usize>();
     if uses * filename.len() > multipart_form::FIELDS_BYTES_MAX {

@@ -63,7 +63,7 @@ fn begin_list(output: &list_buckets::Output) -> Writer {
 
 fn write_buckets(writer: &mut Writer, buckets: &[list_buckets::Entry]) {
     for bucket in buckets {
-        writer.open("Bucket").text("Name", &bucket.name).date("CreationDate", bucket.created);
+        writer.open("Bucket").text("Name", &bucket.name).seconds("CreationDate", bucket.created);
         writer.text("BucketRegion", &bucket.region).text("BucketArn", &arn(&bucket.name)).close("Bucket");
     }
 }
@@ -85,7 +85,8 @@ pub fn create(output: &create::Output, name: &BucketName) -> Reply {
 /// Builds the reply to HeadBucket.
 pub fn head(output: &head::Output, name: &BucketName) -> Reply {
     let mut reply = Reply::empty(StatusCode::OK);
-    reply.set("x-amz-bucket-region", &output.region);
+    reply.set("content-type", "application/xml");
+    reply.set("x-amz-bucket-region", head::region_of(&output.region));
     reply.set("x-amz-access-point-alias", "false");
     reply.set(ARN, &arn(name.as_str()));
     reply
@@ -93,8 +94,11 @@ pub fn head(output: &head::Output, name: &BucketName) -> Reply {
 
 /// Builds the reply to GetBucketLocation. For `us-east-1`, the element is empty.
 pub fn location(output: &head::Output) -> Reply {
+    if output.region == "us-east-1" {
+        return Reply::document(Writer::empty_document("LocationConstraint"));
+    }
     let mut writer = Writer::document("LocationConstraint", 256);
-    writer.content(if output.region == "us-east-1" { "" } else { &output.region });
+    writer.content(&output.region);
     Reply::document(writer.finish("LocationConstraint"))
 }
 

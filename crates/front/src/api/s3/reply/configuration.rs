@@ -192,9 +192,14 @@ pub fn one(kind: Kind, configuration: &Element) -> Reply {
     Reply::document(writer.finish(kind.element()))
 }
 
-/// Builds the reply to ListBucketMetricsConfigurations and the same operation of other configurations. It
-/// always has one page.
+/// Builds the reply to ListBucketMetricsConfigurations and the same operation of other configurations, if
+/// it has only one page.
 pub fn list(kind: Kind, configurations: &[Element]) -> Reply {
+    page(kind, configurations, None, None)
+}
+
+/// Like [`list`], with the continuation tokens of this page and of the next one.
+pub(crate) fn page(kind: Kind, configurations: &[Element], token: Option<&str>, next: Option<&str>) -> Reply {
     let root = match kind {
         Kind::Analytics => "ListBucketAnalyticsConfigurationResult",
         Kind::IntelligentTiering => "ListBucketIntelligentTieringConfigurationsOutput",
@@ -205,6 +210,9 @@ pub fn list(kind: Kind, configurations: &[Element]) -> Reply {
     for configuration in configurations {
         writer.element(configuration);
     }
-    writer.boolean("IsTruncated", false);
+    writer
+        .boolean("IsTruncated", next.is_some())
+        .optional("ContinuationToken", token)
+        .optional("NextContinuationToken", next);
     Reply::document(writer.finish(root))
 }

@@ -69,7 +69,7 @@ pub fn upload_part(output: &upload_part::Output) -> Reply {
 /// Builds the reply to UploadPartCopy.
 pub fn copy_part(output: &copy_part::Output) -> Reply {
     let mut writer = Writer::document("CopyPartResult", 512);
-    writer.etag("ETag", &output.etag).date("LastModified", output.modified);
+    writer.etag("ETag", &output.etag).seconds("LastModified", output.modified);
     write_part_checksum(&mut writer, Some(&output.checksum));
     let mut reply = Reply::document(writer.finish("CopyPartResult"));
     let source = output.source_version.map(|version| version.to_string());
@@ -106,7 +106,7 @@ pub fn list_parts(output: &list_parts::Output, input: &list_parts::Input, target
     writer.number("MaxParts", input.max_parts as u64).boolean("IsTruncated", output.is_truncated);
     for part in &output.parts {
         writer.open("Part").number("PartNumber", u64::from(part.number));
-        writer.date("LastModified", part.modified).etag("ETag", &part.etag).number("Size", part.size);
+        writer.seconds("LastModified", part.modified).etag("ETag", &part.etag).number("Size", part.size);
         write_part_checksum(&mut writer, part.checksum.as_ref());
         writer.close("Part");
     }
@@ -120,13 +120,15 @@ pub fn list_uploads(page: &UploadPage, input: &list_uploads::Input, encoding: En
     let mut writer = Writer::document("ListMultipartUploadsResult", 1024 + page.uploads.len() * 512);
     writer.text("Bucket", input.bucket.as_str());
     encoding.write(&mut writer, "KeyMarker", input.key_marker.as_deref().unwrap_or_default());
-    writer.text("UploadIdMarker", input.upload_id_marker.as_deref().unwrap_or_default());
-    if page.truncated
-        && let Some((key, upload)) = &page.last
-    {
-        encoding.write(&mut writer, "NextKeyMarker", key);
-        writer.text("NextUploadIdMarker", &upload.map(|id| id.to_string()).unwrap_or_default());
-    }
+    let upload_marker = input.key_marker.as_ref().and(input.upload_id_marker.as_deref());
+    writer.text("UploadIdMarker", upload_marker.unwrap_or_default());
+    // AWS names the last upload, also on the last page. After a common prefix it names nothing, from which no client can go on.
+    let (key, upload) = match &page.last {
+        Some((key, upload)) if page.truncated => (key.as_str(), *upload),
+        _ => page.uploads.last().map_or(("", None), |last| (&last.key, Some(last.id))),
+    };
+    encoding.write(&mut writer, "NextKeyMarker", key);
+    writer.text("NextUploadIdMarker", &upload.map(|id| id.to_string()).unwrap_or_default());
     encoding.write_optional(&mut writer, "Delimiter", input.delimiter.as_deref());
     encoding.write(&mut writer, "Prefix", &input.prefix);
     encoding.declare(&mut writer);
@@ -137,7 +139,9 @@ pub fn list_uploads(page: &UploadPage, input: &list_uploads::Input, encoding: En
         writer.text("UploadId", &upload.id.to_string());
         write_owner(&mut writer, "Initiator", initiator_of(upload));
         write_owner(&mut writer, "Owner", &upload.owner);
-        writer.text("StorageClass", storage_class(&upload.storage_class)).date("Initiated", upload.initiated);
+        writer
+            .text("StorageClass", storage_class(&upload.storage_class))
+            .seconds("Initiated", upload.initiated);
         write_checksum_kind(&mut writer, upload.checksum);
         writer.close("Upload");
     }

@@ -59,7 +59,7 @@ pub fn append(output: &put::Output) -> Reply {
 /// Sets `x-amz-expiration`.
 pub fn set_expiration(reply: &mut Reply, expiration: Option<&Expiration>) {
     if let Some(Expiration { at, rule }) = expiration {
-        let rule = percent_encoding::utf8_percent_encode(rule, percent_encoding::NON_ALPHANUMERIC);
+        let rule = crate::auth::sign::encoded(rule);
         reply.set("x-amz-expiration", &format!("expiry-date=\"{}\", rule-id=\"{rule}\"", date::http(*at)));
     }
 }
@@ -216,7 +216,7 @@ pub fn set_encryption(reply: &mut Reply, encryption: Option<&EncryptionInfo>) {
 /// Builds the reply to CopyObject.
 pub fn copy(output: &copy::Output) -> Reply {
     let mut writer = Writer::document("CopyObjectResult", 512);
-    writer.etag("ETag", &output.etag).date("LastModified", output.modified);
+    writer.etag("ETag", &output.etag).seconds("LastModified", output.modified);
     write_checksum(&mut writer, output.checksum.as_ref());
     let mut reply = Reply::document(writer.finish("CopyObjectResult"));
     let source = output.source_version.map(|version| version.to_string());
@@ -307,10 +307,10 @@ pub fn attributes(
         // This is the only reply with an ETag without quotes.
         writer.text("ETag", &info.etag.to_string());
     }
-    if requested.checksum && info.checksum.is_some() {
-        writer.open("Checksum");
-        write_checksum(&mut writer, info.checksum.as_ref());
-        writer.close("Checksum");
+    if let Some(checksum) = info.checksum.as_ref().filter(|_| requested.checksum) {
+        // This is the only reply with a composite checksum without the number of parts.
+        write_part_checksum(writer.open("Checksum"), Some(&checksum.checksum));
+        writer.text("ChecksumType", checksum.kind.name()).close("Checksum");
     }
     if requested.parts
         && let Some(parts) = &output.parts

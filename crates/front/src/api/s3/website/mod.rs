@@ -2,8 +2,8 @@
 //! XML documents (<https://docs.aws.amazon.com/AmazonS3/latest/userguide/WebsiteEndpoints.html>).
 //!
 //! Invariants:
-//! - A visitor can read only objects that are public. The authorization is the same as on the S3 listener.
-//!   Credentials and query parameters are ignored.
+//! - A visitor can read only objects that are public. The authorization is the same as on the S3 listener, but a missing
+//!   page is 404 without the permission to list the bucket. Credentials and query parameters are ignored.
 //! - Only GET, HEAD and CORS preflight requests are accepted.
 //!
 //! `server` starts this listener if its address is configured.
@@ -128,7 +128,16 @@ impl FrontEnd for Websites {
         let Some(bucket) = route.target.bucket.as_ref().filter(|_| operation != Operation::Preflight) else {
             return cors::preflight(request, &route.target, admitted.buckets.target());
         };
-        match (WebsiteRequest { admitted: &admitted, request, bucket, operation }).run().await {
+        match (WebsiteRequest {
+            admitted: &admitted,
+            service: &self.pipeline.service,
+            request,
+            bucket,
+            operation,
+        })
+        .run()
+        .await
+        {
             Ok(reply) => Ok(reply),
             Err(WebsiteError { error, of_error_document: None }) => Err(error),
             Err(WebsiteError { error, of_error_document: Some(of_document) }) => {

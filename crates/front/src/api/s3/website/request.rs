@@ -5,6 +5,7 @@ use actix_web::http::StatusCode;
 
 use super::error_page::WebsiteError;
 use crate::api::s3::extract;
+use crate::api::s3::plus_sign::as_spaces;
 use crate::api::s3::reply;
 use crate::api::s3::route::key_too_long;
 use crate::base::Identity;
@@ -14,6 +15,7 @@ use crate::gateway::request::Request;
 use crate::gateway::request::latin1;
 use crate::http::reply::Reply;
 use crate::ops::OperationRequest;
+use crate::ops::Service;
 use crate::ops::bucket::request_payment::check_requester_pays;
 use crate::ops::bucket::website::website;
 use crate::ops::object;
@@ -35,6 +37,7 @@ use crate::s3::website::Website;
 /// GET or HEAD request to a website.
 pub struct WebsiteRequest<'a, 'r> {
     pub admitted: &'a Admitted<'r>,
+    pub service: &'a Service,
     pub request: &'a Request<'a>,
     pub bucket: &'a BucketName,
     /// GetObject or HeadObject.
@@ -44,8 +47,7 @@ pub struct WebsiteRequest<'a, 'r> {
 impl WebsiteRequest<'_, '_> {
     /// Returns the page or a redirect.
     pub async fn run(&self) -> Result<Reply, WebsiteError> {
-        let path = self.request.path;
-        let path = decoded(path.strip_prefix('/').unwrap_or(path))?.into_owned();
+        let path = key_of_path(self.request.path)?;
         let missing = || Error::no_such_bucket(self.bucket.as_str());
         let bucket = self.admitted.buckets.target().ok_or_else(missing)?;
         match website(&bucket.record)? {
@@ -59,12 +61,31 @@ impl WebsiteRequest<'_, '_> {
                 {
                     return Ok(self.apply_rule(rule, &path));
                 }
-                match self.page(&path, &index).await {
+                match self.page(&self.resolved(&path, &index).await?, &index).await {
                     Ok(reply) => Ok(reply),
                     Err(error) => self.error_response(error, &path, error_document.as_deref(), &rules).await,
                 }
             }
         }
+    }
+
+    /// Returns the path that the request means if it contains `+`.
+    async fn resolved(&self, literal: &str, index: &str) -> Result<String, Error> {
+        if self.request.path.contains('+') {
+            let with_spaces = key_of_path(&as_spaces(self.request.path))?;
+            let key = |path: &str| {
+                object_key(&if path.ends_with('/') { format!("{path}{index}") } else { path.to_owned() })
+            };
+            // The slash after a folder may be missing.
+            let (name, other) = (self.read_input(key(literal)?).name, key(&with_spaces)?);
+            let folder = self.read_input(key(&format!("{literal}/"))?).name;
+            if self.service.reads_plus_as_space(&name, &other).await?
+                && self.service.reads_plus_as_space(&folder, &other).await?
+            {
+                return Ok(with_spaces);
+            }
+        }
+        Ok(literal.to_owned())
     }
 
     /// Returns the requested object. For a folder, this is its index document.
@@ -130,6 +151,7 @@ impl WebsiteRequest<'_, '_> {
         };
         let pending = self.admitted.operation(operation, self.request);
         let (call, buckets) = pending.authorize(operation_request).await?;
+        let call = call.revealing_absence();
         for bucket in buckets.iter() {
             check_requester_pays(&Identity::Anonymous, bucket, false)?;
         }
@@ -161,6 +183,10 @@ impl WebsiteRequest<'_, '_> {
         let separator = if query.is_empty() { "" } else { "?" };
         format!("{protocol}://{name}/{}{separator}{query}", in_url(key))
     }
+}
+
+fn key_of_path(path: &str) -> Result<String, Error> {
+    Ok(decoded(path.strip_prefix('/').unwrap_or(path))?.into_owned())
 }
 
 fn object_key(text: &str) -> Result<ObjectKey, Error> {

@@ -1,0 +1,64 @@
+//! Conditions and other headers that restrict a change are used or refused, wherever the client puts them.
+
+use super::Server;
+
+#[actix_rt::test]
+async fn a_restriction_in_the_query_protects_the_object() {
+    let server = Server::with_bucket().await;
+    server.send("PUT", "/bkt/k", &[], b"first").await;
+    for (method, query, status) in [
+        ("PUT", "If-None-Match=%2A", 412),
+        ("PUT", "if-match=00", 412),
+        ("DELETE", "If-Match=00", 412),
+        ("PUT", "Content-MD5=AAAAAAAAAAAAAAAAAAAAAA%3D%3D", 400),
+        ("PUT", "If-Unmodified-Since=x", 501),
+    ] {
+        let (uri, body) = (format!("/bkt/k?{query}"), if method == "PUT" { &b"second"[..] } else { b"" });
+        assert_eq!(server.presigned(method, &uri, &[], body).await.status, status, "{query}");
+        assert_eq!(server.send(method, &uri, &[], body).await.status, status, "{query}");
+    }
+    let widened = server.presigned("PUT", "/bkt/k?If-Match=00", &[("if-match", "*")], b"second").await;
+    assert_eq!(widened.error(), (400, "InvalidArgument".to_owned()));
+    assert_eq!(server.presigned("GET", "/bkt/k?Range=bytes%3D0-3", &[], b"").await.text(), "firs");
+}
+
+#[actix_rt::test]
+async fn a_header_that_the_operation_would_drop_is_refused() {
+    let server = Server::with_bucket().await;
+    server.send("PUT", "/bkt/k", &[("x-amz-tagging", "a=b")], b"first").await;
+    for (method, uri, headers, status) in [
+        ("DELETE", "/bkt/k?tagging", &[("if-match", "00")][..], 501),
+        ("DELETE", "/bkt?cors", &[("if-unmodified-since", "Thu, 01 Jan 1970 00:00:00 GMT")], 501),
+        ("PUT", "/bkt/k", &[("x-amz-rename-source", "other")], 400),
+        ("PUT", "/bkt/k", &[("content-range", "bytes 5-9/10")], 400),
+        ("PUT", "/bkt/k", &[("content-range", "bytes 0-4/10")], 400),
+        (
+            "PUT",
+            "/bkt/k",
+            &[("x-amz-copy-source", "bkt/other"), ("x-amz-copy-source-range", "bytes=0-1")],
+            400,
+        ),
+        ("PUT", "/bkt/k", &[("x-amz-copy-source", "bkt/other"), ("x-amz-write-offset-bytes", "5")], 400),
+    ] {
+        assert_eq!(server.send(method, uri, headers, b"").await.status, status, "{headers:?}");
+    }
+    let kept = server.send("GET", "/bkt/k", &[], b"").await;
+    assert_eq!((kept.text(), kept.header("x-amz-tagging-count")), ("first", Some("1")));
+}
+
+#[actix_rt::test]
+async fn a_policy_that_requires_if_none_match_is_not_met_by_an_etag() {
+    let server = Server::with_bucket().await;
+    server.send("DELETE", "/bkt?publicAccessBlock", &[], b"").await;
+    let policy =
+        br#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:PutObject",
+        "Resource":"arn:aws:s3:::bkt/*","Condition":{"Null":{"s3:if-none-match":"false"}}}]}"#;
+    assert_eq!(server.send("PUT", "/bkt?policy", &[], policy).await.status, 204);
+    for (tags, status) in [("*", 200), ("*", 412), ("other", 403)] {
+        assert_eq!(
+            server.raw("PUT", "/bkt/k", &[("if-none-match", tags)], b"x").await.status,
+            status,
+            "{tags}"
+        );
+    }
+}
