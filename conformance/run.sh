@@ -20,8 +20,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-quick=(boto3 aws-cli features identity model model/repeats s3cmd s5cmd rclone minio-py minio-client races events replication import tls console)
-full=("${quick[@]}" bad-days webdav start temporary permissions directories restic backups terraform sdk-js sdk-go sdk-java sdk-rust spark)
+quick=(boto3 aws-cli features identity model s3cmd s5cmd rclone minio-py minio-client races events replication import tls console)
+full=("${quick[@]}" model/repeats bad-days webdav start temporary permissions directories restic backups terraform sdk-js sdk-go sdk-java sdk-rust spark)
 
 suites=()
 for argument in "$@"; do
