@@ -41,20 +41,19 @@ pub(super) fn hoisted(
 ) -> Result<Vec<(String, String)>, Error> {
     let header = |name: &str| headers.iter().find(|(other, _)| *other == name).map(|(_, value)| *value);
     let is_version2 = query.peek("Signature").is_some();
+    let is_version4 = query.names().any(|name| name.eq_ignore_ascii_case("x-amz-signature"));
     let has_headers = match header("authorization") {
         // A signature of version 2 in this header does not cover the query.
         Some(value) => value.starts_with(b"AWS4-"),
         // Browsers and caches add parameters of their own to anonymous reads.
-        None => {
-            is_version2
-                || !matches!(method, "GET" | "HEAD" | "OPTIONS")
-                || query.names().any(|name| name.eq_ignore_ascii_case("x-amz-signature"))
-        }
+        None => is_version2 || is_version4 || !matches!(method, "GET" | "HEAD" | "OPTIONS"),
     };
     let mut hoisted = Vec::new();
     for (name, value) in query.parameters().filter(|(name, _)| has_headers && is_header(name, is_version2)) {
         let name = name.to_ascii_lowercase();
         match header(&name) {
+            // Only version 4 verifies a digest in the query. A policy must not rely on any other.
+            _ if name == "x-amz-content-sha256" && (is_version2 || !is_version4) => {}
             Some(sent)
                 if sent.trim_ascii() == value.trim_ascii().as_bytes()
                     || DESCRIPTIONS.contains(&name.as_str()) => {}

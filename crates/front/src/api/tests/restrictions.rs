@@ -62,3 +62,20 @@ async fn a_policy_that_requires_if_none_match_is_not_met_by_an_etag() {
         );
     }
 }
+
+#[actix_rt::test]
+async fn a_policy_that_requires_a_digest_is_not_met_by_one_that_is_not_verified() {
+    let server = Server::with_bucket().await;
+    server.send("DELETE", "/bkt?publicAccessBlock", &[], b"").await;
+    let digest = "2d711642b726b04401627ca9fbac32f5c8530fb1903cc4db02258717921a4881";
+    let policy = format!(
+        r#"{{"Version":"2012-10-17","Statement":[{{"Effect":"Allow","Principal":"*","Action":"s3:PutObject",
+        "Resource":"arn:aws:s3:::bkt/*","Condition":{{"StringEquals":{{"s3:x-amz-content-sha256":"{digest}"}}}}}}]}}"#
+    );
+    assert_eq!(server.send("PUT", "/bkt?policy", &[], policy.as_bytes()).await.status, 204);
+    let header = [("x-amz-content-sha256", digest)];
+    assert_eq!(server.raw("PUT", "/bkt/k", &header, b"x").await.status, 200);
+    assert_eq!(server.raw("PUT", "/bkt/k", &header, b"other").await.status, 400);
+    let uri = format!("/bkt/k?x-amz-content-sha256={digest}");
+    assert_eq!(server.raw("PUT", &uri, &[], b"other").await.status, 403);
+}
