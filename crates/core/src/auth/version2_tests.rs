@@ -129,6 +129,21 @@ fn a_signed_url_can_contain_the_content_type() {
 }
 
 #[test]
+fn a_final_slash_is_optional_for_a_bucket_but_not_for_a_key() {
+    let get = |signed: &str, host: &str, path| {
+        let mut hmac = Hmac::<Sha1>::new_from_slice(b"wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY").unwrap();
+        hmac.update(format!("GET\n\n\n1175139620\n{signed}").as_bytes());
+        let signature = BASE64.encode(hmac.finalize().into_bytes()).replace('+', "%2B");
+        let query = format!("AWSAccessKeyId=AKIAIOSFODNN7EXAMPLE&Signature={signature}&Expires=1175139620");
+        check(&verifier(), ("GET", path, &query), &vec![("host", host.as_bytes())], now())
+    };
+    get("/johnsmith/", "s3.us-west-1.amazonaws.com", "/johnsmith").unwrap();
+    let key = |path| get("/johnsmith/photos/", "johnsmith.s3.us-west-1.amazonaws.com", path);
+    key("/photos/").unwrap();
+    assert_eq!(key("/photos").unwrap_err().code, ErrorCode::SignatureDoesNotMatch);
+}
+
+#[test]
 fn the_setting_decides_which_requests_are_accepted() {
     let url =
         "AWSAccessKeyId=AKIAIOSFODNN7EXAMPLE&Signature=NpgCjnDzrM%2BWFzoENXmpNDUsSn8%3D&Expires=1175139620";

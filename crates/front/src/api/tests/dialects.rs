@@ -92,7 +92,7 @@ async fn a_conditional_completion_conflicts_with_a_change_during_the_upload() {
 }
 
 #[actix_rt::test]
-async fn a_bare_copy_onto_itself_never_removes_the_encryption() {
+async fn a_bare_copy_onto_itself_needs_a_default_encryption() {
     let server = Server::with_bucket().await;
     let copy = async || server.send("PUT", "/bkt/k", &[("x-amz-copy-source", "bkt/k")], b"").await;
     server.send("PUT", "/bkt/k", &[("x-amz-server-side-encryption", "aws:kms")], b"x").await;

@@ -310,3 +310,12 @@ async fn objects_return_whether_they_have_a_bucket_key() {
     let refused = server.send("PUT", "/bkt/k", &[(BUCKET_KEY, "yes")], b"x").await;
     assert_eq!(refused.error(), (400, "InvalidArgument".to_owned()));
 }
+
+#[actix_rt::test]
+async fn a_read_with_an_intact_key_of_another_length_is_denied() {
+    let server = Server::with_bucket().await;
+    server.send("PUT", "/bkt/k", &customer_key(), b"secret").await;
+    let read = async |md5| server.send("GET", "/bkt/k", &customer("YWJj", md5), b"").await.error();
+    assert_eq!(read("kAFQmDzST7DWlj99KOF/cg==").await, (403, "AccessDenied".to_owned()));
+    assert_eq!(read("DWygnHRtgiJ77HCm+1rvHw==").await, (400, "InvalidArgument".to_owned()));
+}

@@ -168,3 +168,28 @@ async fn a_home_has_limits_that_only_those_who_may_set_quotas_change() {
         Quota { objects: Some(1_000_000), bytes: None }
     );
 }
+
+#[actix_rt::test]
+async fn restores_do_not_displace_the_receipt_of_a_rename() {
+    let server = Server::with_quota(1 << 30).await;
+    let rename = async |from, to: &str, token: &str| {
+        let headers = [("x-amz-rename-source", from), ("x-amz-client-token", token)];
+        assert_eq!(server.send("PUT", &format!("/bkt/{to}?renameObject"), &headers, b"").await.status, 200);
+    };
+    server.send("PUT", "/bkt/log", &[], b"yesterday").await;
+    rename("log", "log.1", "rotation").await;
+    for number in 0..1000 {
+        server.send("PUT", &format!("/bkt/cold{number}"), &[("x-amz-storage-class", "GLACIER")], b"").await;
+        let days = b"<RestoreRequest><Days>1</Days></RestoreRequest>";
+        assert_eq!(server.send("POST", &format!("/bkt/cold{number}?restore"), &[], days).await.status, 202);
+    }
+    // One rename in 16 trims the receipts.
+    server.send("PUT", "/bkt/a", &[], b"").await;
+    for number in 0..100 {
+        rename("a", "b", &number.to_string()).await;
+        rename("b", "a", &number.to_string()).await;
+    }
+    server.send("PUT", "/bkt/log", &[], b"today").await;
+    rename("log", "log.1", "rotation").await;
+    assert_eq!(server.send("GET", "/bkt/log.1", &[], b"").await.text(), "yesterday");
+}
