@@ -74,8 +74,10 @@ node_toolchain() {
 restic_client() {
     [ -x "$cache/go/bin/restic" ] && "$cache/go/bin/restic" version | grep -q "${restic_version#v}" && return
     if command -v micromamba >/dev/null; then
+        local installed
+        installed=$(setup/conda.sh "restic=${restic_version#v}")
         mkdir -p "$cache/go/bin"
-        ln -sf "$(setup/conda.sh "restic=${restic_version#v}")/bin/restic" "$cache/go/bin/restic"
+        ln -sf "$installed/bin/restic" "$cache/go/bin/restic"
         return
     fi
     go_toolchain

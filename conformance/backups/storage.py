@@ -45,6 +45,10 @@ class Storage:
 
     def __enter__(self):
         self.server.start()
+        return self
+
+    def prepare(self):
+        """Creates the bucket and the user."""
         operator = {**self.environment, "AWS_ENDPOINT_URL": f"https://{self.host}", "AWS_ACCESS_KEY_ID": ACCESS_KEY,
                     "AWS_SECRET_ACCESS_KEY": SECRET_KEY}
         output = run(["bash", "-ec", block("a bucket and a user")], operator)
@@ -52,7 +56,6 @@ class Storage:
         self.environment.update(AWS_ACCESS_KEY_ID=key["AccessKeyId"], AWS_SECRET_ACCESS_KEY=key["SecretAccessKey"])
         if self.is_locked:
             run(["bash", "-ec", block("object lock")], operator)
-        return self
 
     def __exit__(self, *_):
         self.server.stop()

@@ -40,6 +40,7 @@ def round_trip(name, is_locked, _):
         folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="conformance-backups-")))
         folder.chmod(0o755)
         storage = stack.enter_context(Storage(folder, is_locked))
+        storage.prepare()
         program = PROGRAMS[name](name, storage, folder)
         program.start()
         stack.callback(program.stop)
