@@ -15,7 +15,7 @@ from compare import read_expectations
 BEGIN = "<!-- Written by s3-tests/report.py; `make s3-tests` checks it, HOLDALL_RECORD=1 writes it again. -->"
 END = "<!-- End of the generated part. -->"
 
-# The core cases test only S3 as AWS documents it today. Cases for IAM, STS, SNS, S3 Select and Signature Version 2 (every signed POST
+# The core cases test only features of S3 at AWS. Cases for IAM, STS, SNS, S3 Select and Signature Version 2 (every signed POST
 # form) are not core cases, and neither are these.
 OTHER_FILES = ("test_iam.py", "test_sts.py", "test_sns.py", "test_s3select.py")
 UNSIGNED_FORMS = ("anonymous_request", "success_code")
@@ -63,7 +63,7 @@ REASONS = {
     "client-mends-it": "The cases remove a header, but current versions of boto3 add it again before they sign. The server gets a correct request.",
     "default-kms-key": "\"If you don't specify a key, Amazon S3 uses the AWS managed key\". The case expects an error.",
     "directory-buckets": "Size and time as conditions of a delete: \"This functionality is only supported for directory buckets.\"",
-    "metadata-bytes": "The client sends a value as UTF-8 and expects it back as ISO 8859-1. Holdall returns every value byte for byte.",
+    "metadata-bytes": "The client sends a value as UTF-8 and expects it back as ISO 8859-1. Holdall returns the bytes that it was sent.",
     "one-sided-role": "Access to another account needs permission on both sides: the policy of the role and that of the resource. The cases have only one of them.",
     "root-mends-policies": "The root user of the account that owns a bucket can always read, replace and delete its policy. The case expects that it can lock itself out.",
     "two-filters": "\"A Filter can have exactly one of Prefix, Tag, ObjectSizeGreaterThan, ObjectSizeLessThan, or And specified\". The cases have three.",
@@ -107,7 +107,7 @@ def main():
 
     text = [BEGIN, ""]
     text += ["| cases that pass | cases | Holdall | SeaweedFS 4.48 | Garage 2.5.0 |", "|---|---:|---:|---:|---:|"]
-    text.append(f"| **core**: only S3 as AWS documents it today | {len(core)} | {len(core & passes)} | 367 | 216 |")
+    text.append(f"| **core**: only features of S3 at AWS | {len(core)} | {len(core & passes)} | 367 | 216 |")
     text.append(f"| cases that AWS should pass, according to the suite | {len(on_aws)} | {len(on_aws & passes)} | 411 | 252 |")
     text.append(f"| all cases | {len(expected)} | {len(passes)} | 461 | 282 |")
     for area, (words, seaweedfs, garage) in AREAS.items():
