@@ -12,14 +12,14 @@ use crate::policy::RequiredPermission;
 use crate::policy::evaluation_context::action_and_arn;
 use crate::policy::fixture::TestRequest;
 
-/// A request in which every header and every parameter has the same value.
+/// A request that has every header and every parameter, each with a value that its condition key accepts.
 struct ConstantValues;
 
 const VALUE: &str = "2027-01-01T00:00:00Z";
 
 impl RequestValues for ConstantValues {
-    fn header(&self, _: &str) -> Option<Cow<'_, str>> {
-        Some(Cow::Borrowed(VALUE))
+    fn header(&self, name: &str) -> Option<Cow<'_, str>> {
+        Some(Cow::Borrowed(if name == "if-none-match" { "*" } else { VALUE }))
     }
 
     fn parameter(&self, _: &str) -> Option<&str> {
