@@ -58,7 +58,7 @@ aws_cli_2() { # version 2 is not on the package index of Python; Debian has it
 go_toolchain() {
     local have
     have=$(go env GOVERSION 2>/dev/null | sed 's/^go//' || true)
-    if [ -n "$have" ] && at_least 1.24 "$have"; then return; fi
+    if [ -n "$have" ] && at_least 1.25 "$have"; then return; fi
     venv toolchain conformance/toolchains.txt
     say "using Go from $cache/toolchain"
 }

@@ -37,7 +37,6 @@ func newSuite() *suite {
 		BaseEndpoint: aws.String(os.Getenv("HOLDALL_ENDPOINT")),
 		Region:       os.Getenv("AWS_REGION"),
 		Credentials:  keys,
-		UsePathStyle: true,
 		// The defaults of config.LoadDefaultConfig.
 		RequestChecksumCalculation: aws.RequestChecksumCalculationWhenSupported,
 		ResponseChecksumValidation: aws.ResponseChecksumValidationWhenSupported,

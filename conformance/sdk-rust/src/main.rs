@@ -42,7 +42,6 @@ impl Suite {
             .endpoint_url(variable("HOLDALL_ENDPOINT"))
             .region(Region::new(variable("AWS_REGION")))
             .credentials_provider(keys)
-            .force_path_style(true)
             .http_client(aws_smithy_http_client::Builder::new().build_http())
             .build();
         let now = SystemTime::now()

@@ -46,7 +46,7 @@ public final class Suite {
 
     private final String bucket = "sdk-java-" + Long.toHexString(System.nanoTime());
     private final S3Client s3 = S3Client.builder().endpointOverride(ENDPOINT).region(REGION)
-            .credentialsProvider(KEYS).forcePathStyle(true).build();
+            .credentialsProvider(KEYS).build();
 
     public static void main(String[] arguments) {
         Suite suite = new Suite();
@@ -123,8 +123,7 @@ public final class Suite {
                 RequestBody.fromInputStream(new ByteArrayInputStream(body), body.length));
         Checks.same(get("streamed", null), body, "streamed");
         try (S3Client chunked = S3Client.builder().endpointOverride(ENDPOINT).region(REGION).credentialsProvider(KEYS)
-                .serviceConfiguration(S3Configuration.builder().chunkedEncodingEnabled(true)
-                        .pathStyleAccessEnabled(true).build()).build()) {
+                .serviceConfiguration(S3Configuration.builder().chunkedEncodingEnabled(true).build()).build()) {
             chunked.putObject(request -> request.bucket(bucket).key("chunked").contentEncoding("gzip"),
                     RequestBody.fromBytes(body));
         }
@@ -199,7 +198,7 @@ public final class Suite {
         Path down = Files.createTempFile("conformance", ".down");
         Files.write(up, body);
         try (S3AsyncClient async = S3AsyncClient.builder().endpointOverride(ENDPOINT).region(REGION)
-                .credentialsProvider(KEYS).forcePathStyle(true).multipartEnabled(true)
+                .credentialsProvider(KEYS).multipartEnabled(true)
                 .multipartConfiguration(it -> it.minimumPartSizeInBytes(8L * Checks.MIB)
                         .thresholdInBytes(8L * Checks.MIB)).build();
                 S3TransferManager manager = S3TransferManager.builder().s3Client(async).build()) {
