@@ -24,6 +24,7 @@ use crate::meta::records::QuotaCharge;
 use crate::meta::records::Upload;
 use crate::s3::acl::Grant;
 
+use super::receipts::Receipt;
 use super::uploads::PARTS_MAX;
 
 /// Size of metadata that costs nothing, because the limit on objects bounds it.
@@ -199,11 +200,10 @@ impl Store {
     /// Deletes the oldest rows of ended uploads if a bucket has too many. They are not charged, and the sweep comes late.
     pub(super) async fn trim_ended_uploads(&self, bucket: BucketId) -> Result<(), Error> {
         let prefix = keys::ended_uploads_of(bucket);
-        let mut rows: Vec<(RowKey, Stored<EndedUpload>)> =
-            self.metadata.scan(prefix, None, ENDED_UPLOADS_MAX * 5 / 4).await?;
-        // The receipt of a restore has its expiry date, and would displace all others.
-        let now = self.clock.now();
-        rows.retain(|(_, ended)| ended.record.at <= now);
+        let mut rows: Vec<(RowKey, Stored<EndedUpload>)> = self
+            .metadata
+            .scan(prefix, Some(Receipt::end_of_restores(bucket)), ENDED_UPLOADS_MAX * 5 / 4)
+            .await?;
         rows.sort_by_key(|(_, ended)| std::cmp::Reverse(ended.record.at));
         for (row, ended) in rows.iter().skip(ENDED_UPLOADS_MAX) {
             self.uploads().forget(row, ended.record.id, ended.revision).await?;

@@ -4,8 +4,8 @@
 //! an archive, because its content does not move.
 //!
 //! A receipt is the row of an ended upload whose id is a digest of the request. It therefore moves with its bucket, reaches a
-//! standby, and is deleted by the sweep a day after its date. A bucket with a quota keeps a limited number of these rows,
-//! apart from those of restores that have not expired.
+//! standby, and is deleted by the sweep a day after its date. A bucket with a quota keeps a limited number of these rows.
+//! Those of restores are exempt: a version has at most one, which is deleted with it.
 
 use sha2::Digest as _;
 use sha2::Sha256;
@@ -17,6 +17,7 @@ use super::buckets::Bucket;
 use super::commit::bucket_transaction;
 use super::jobs::event_source::EventSource;
 use super::objects::object::CommittedObject;
+use super::objects::object::Object;
 use super::uploads::completed_outcome;
 use crate::base::BlobId;
 use crate::base::BucketId;
@@ -27,7 +28,6 @@ use crate::meta::Expect;
 use crate::meta::RowKey;
 use crate::meta::Transaction;
 use crate::meta::keys;
-use crate::meta::records;
 use crate::meta::records::Archived;
 use crate::meta::records::EndedUpload;
 use crate::meta::records::ObjectHead;
@@ -36,6 +36,14 @@ use crate::meta::records::UploadOutcome;
 use crate::s3::event::EventType;
 use crate::s3::event_match::EventName;
 use crate::s3::name::ObjectKey;
+
+/// Object key in the rows of restores. No object has it, and it sorts before all others.
+const KEY_OF_RESTORES: &str = "";
+
+/// Returns whether AWS would have to restore an object of this storage class before it can be read.
+pub fn is_cold(head: &ObjectHead) -> bool {
+    matches!(head.storage_class.as_str(), "GLACIER" | "DEEP_ARCHIVE")
+}
 
 /// Name of the receipt of one request.
 #[derive(Debug, Clone)]
@@ -53,21 +61,38 @@ impl Receipt {
         caller: &str,
         token: &str,
     ) -> Self {
-        Self::new(bucket, to, &["rename", caller, token, from.as_str()])
+        Self::new(bucket, to.as_str(), &["rename", caller, token, from.as_str()])
     }
 
     fn of_restore(bucket: BucketId, key: &ObjectKey, head: &ObjectHead) -> Self {
         let content = format!("{} {} {}", head.version, head.etag, head.modified.as_millis());
-        Self::new(bucket, key, &["restore", &content])
+        Self::new(bucket, KEY_OF_RESTORES, &["restore", key.as_str(), &content])
     }
 
-    fn new(bucket: BucketId, key: &ObjectKey, request: &[&str]) -> Self {
+    /// Returns the key after which the rows of a bucket's ended uploads are not those of restores.
+    pub(super) fn end_of_restores(bucket: BucketId) -> RowKey {
+        keys::ended_upload(bucket, KEY_OF_RESTORES, &UploadId::from_bytes([u8::MAX; 16]))
+    }
+
+    /// Deletes the receipt of the restore of a version that a transaction removes.
+    pub(super) fn delete_restore(
+        transaction: &mut Transaction,
+        bucket: BucketId,
+        key: &ObjectKey,
+        head: &ObjectHead,
+    ) {
+        if is_cold(head) {
+            transaction.delete(Self::of_restore(bucket, key, head).row);
+        }
+    }
+
+    fn new(bucket: BucketId, key: &str, request: &[&str]) -> Self {
         let add = |digest: Sha256, field: &&str| {
             digest.chain_update((field.len() as u64).to_be_bytes()).chain_update(field)
         };
         let digest = request.iter().fold(Sha256::new(), add).finalize();
         let id = UploadId::from_bytes(std::array::from_fn(|index| digest[index]));
-        Self { bucket, id, row: keys::ended_upload(bucket, key.as_str(), &id) }
+        Self { bucket, id, row: keys::ended_upload(bucket, key, &id) }
     }
 
     /// Adds the receipt to the transaction of its request, which fails if another one has written it first.
@@ -116,17 +141,18 @@ impl ReceiptTable<'_> {
     }
 
     /// Records that a version which is not in an archive is restored until this date, and sends the events of a restore.
-    /// `version` is its id in replies. Returns `false` if the bucket has changed.
+    /// `version` is its id in replies. Returns `false` if the bucket or the version has changed.
     pub async fn restore(
         self,
         (bucket, key, version): (&Bucket, &ObjectKey, Option<VersionId>),
-        object: &records::Object,
+        Object { row, revision, record: object }: &Object,
         until: Timestamp,
         cause: &ChangeOrigin,
     ) -> Result<bool, Error> {
         self.store.check_room()?;
         let (receipt, head) = (Receipt::of_restore(bucket.record.id, key, &object.head), &object.head);
         let mut transaction = bucket_transaction(bucket.record.id);
+        transaction.expect(Expect::Revision(row.clone(), *revision));
         let outcome = UploadOutcome::Completed {
             etag: head.etag,
             size: head.size,

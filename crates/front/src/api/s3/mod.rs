@@ -15,6 +15,8 @@ mod dialect;
 pub mod dispatch;
 pub mod error;
 pub mod extract;
+pub(in crate::api) mod if_range;
+mod local_host;
 mod misrouted;
 pub mod pipeline;
 mod plus_sign;

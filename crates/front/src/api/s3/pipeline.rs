@@ -24,6 +24,7 @@ use super::dispatch::dispatch;
 use super::error;
 use super::extract;
 use super::extract::unsupported::refuse_unsupported;
+use super::local_host;
 use super::misrouted;
 use super::plus_sign;
 use super::plus_sign::ResolvedCopy;
@@ -66,10 +67,7 @@ use crate::policy::RequestValues;
 use crate::s3::HOST_ID;
 use crate::s3::error::Error;
 use crate::s3::error_code::ErrorCode;
-use crate::s3::host::bucket_of;
 use crate::s3::host::name_below_localhost;
-use crate::s3::host::name_of_host;
-use crate::s3::name::BucketName;
 use crate::s3::name::ObjectKey;
 use crate::s3::operation::Operation;
 use crate::s3::replication::POSITION_HEADER;
@@ -268,7 +266,7 @@ impl Pipeline {
         Dialect::of(request, self.service.is_like_minio())
     }
 
-    fn route(&self, request: &Request<'_>, has_local_bucket_host: bool) -> Result<Route, Error> {
+    pub(super) fn route(&self, request: &Request<'_>, has_local_bucket_host: bool) -> Result<Route, Error> {
         let line = route::RequestLine {
             method: request.method,
             host: host(request),
@@ -280,21 +278,6 @@ impl Pipeline {
         let route = route::route(&line, &request.query, self.gateway.domains_for(has_local_bucket_host))?;
         misrouted::refuse(request, &route)?;
         Ok(route)
-    }
-
-    /// Returns whether the host `name.localhost` names a bucket, although `localhost` is not among the domains. It can also be a name
-    /// of the server itself, so it does if the bucket exists, or if the request has no meaning without one.
-    async fn is_local_bucket_host(
-        &self,
-        name: &str,
-        request: &Request<'_>,
-        log: &mut RequestLog,
-    ) -> Result<bool, Error> {
-        let (domains, host) = (&self.gateway.domains, host(request).unwrap_or_default());
-        let is_configured = bucket_of(host, domains).is_some() || domains.contains(&name_of_host(host));
-        let Some(name) = BucketName::new(name).ok().filter(|_| !is_configured) else { return Ok(false) };
-        Ok(request.path == "/" && self.route(request, false).is_err()
-            || self.gateway.has_bucket(&name, request, log).await?)
     }
 
     /// Checks `x-amz-expected-bucket-owner` and `x-amz-source-expected-bucket-owner`.
@@ -326,7 +309,7 @@ impl FrontEnd for Pipeline {
             Some(MinioRequest::Call) => return Box::pin(minio::serve(self, request, body, log)).await,
         }
         if let Some(name) = host(request).and_then(name_below_localhost) {
-            log.has_local_bucket_host = Box::pin(self.is_local_bucket_host(&name, request, log)).await?;
+            log.has_local_bucket_host = Box::pin(local_host::names_bucket(self, &name, request, log)).await?;
         }
         let route = &self.route(request, log.has_local_bucket_host)?;
         match route.operation {
@@ -397,7 +380,7 @@ impl FrontEnd for Pipeline {
     }
 }
 
-fn host<'a>(request: &'a Request<'_>) -> Option<&'a str> {
+pub(super) fn host<'a>(request: &'a Request<'_>) -> Option<&'a str> {
     request.bytes("host").and_then(|host| std::str::from_utf8(host).ok())
 }
 

@@ -31,6 +31,16 @@ async fn a_name_below_localhost_is_a_bucket_if_it_can_be_nothing_else() {
 }
 
 #[actix_rt::test]
+async fn a_client_cannot_create_the_bucket_that_takes_over_its_endpoint() {
+    let server = Server::with_bucket().await;
+    let refused = server.at_host("storage.localhost:9000", "PUT", "/storage", b"").await;
+    assert!(refused.status == 400 && refused.element("Message").contains("s3.domains"), "{}", refused.text());
+    assert_eq!(server.at_host("storage.localhost:9000", "PUT", "/photos", b"").await.status, 200);
+    assert_eq!(server.at_host("storage.localhost:9000", "PUT", "/bkt/key", b"text").await.status, 200);
+    assert_eq!(server.send("GET", "/bkt/key", &[], b"").await.text(), "text");
+}
+
+#[actix_rt::test]
 async fn a_request_that_contradicts_its_route_is_refused_with_advice() {
     let server = Server::with_bucket().await;
     for (method, uri, body) in [

@@ -193,3 +193,22 @@ async fn restores_do_not_displace_the_receipt_of_a_rename() {
     rename("log", "log.1", "rotation").await;
     assert_eq!(server.send("GET", "/bkt/log.1", &[], b"").await.text(), "yesterday");
 }
+
+#[actix_rt::test]
+async fn the_receipt_of_a_restore_is_deleted_with_its_version() {
+    let server = Server::with_quota(1 << 30).await;
+    let receipts = async || server.fixture.store.uploads().ended(None, 10).await.unwrap().len();
+    let renamed = [("x-amz-rename-source", "cold")];
+    for (method, uri, headers) in [
+        ("DELETE", "/bkt/cold", &[][..]),
+        ("PUT", "/bkt/cold", &[]),
+        ("PUT", "/bkt/other?renameObject", &renamed),
+    ] {
+        server.send("PUT", "/bkt/cold", &[("x-amz-storage-class", "GLACIER")], b"").await;
+        let days = b"<RestoreRequest><Days>30000</Days></RestoreRequest>";
+        assert_eq!(server.send("POST", "/bkt/cold?restore", &[], days).await.status, 202);
+        assert_eq!(receipts().await, 1);
+        assert!(server.send(method, uri, headers, b"").await.status < 300);
+        assert_eq!(receipts().await, 0, "{method} {uri}");
+    }
+}

@@ -5,6 +5,8 @@ use futures_util::future::join_all;
 use super::Server;
 use super::multipart::complete;
 use super::multipart::create;
+use super::website::PAGES;
+use super::website::website;
 
 #[actix_rt::test]
 async fn a_rename_with_a_token_happens_once() {
@@ -64,4 +66,25 @@ async fn the_restore_of_a_cold_object_belongs_to_its_content() {
     }
     server.send("PUT", "/bkt/k", &[("x-amz-storage-class", "GLACIER_IR")], b"").await;
     assert_eq!(restore().await, 403);
+}
+
+#[actix_rt::test]
+async fn a_resumed_download_gets_the_whole_object_if_that_has_changed() {
+    let server = website(PAGES).await;
+    let old = server.send("PUT", "/bkt/k", &[], b"0123456789").await.header("etag").unwrap().to_owned();
+    let resume = async |range, known: &str| {
+        let headers = [("range", range), ("if-range", known)];
+        let (object, page) = (
+            server.send("GET", "/bkt/k", &headers, b"").await,
+            server.request_page("GET", "bkt.web.example.com", "/k", &headers).await,
+        );
+        assert_eq!(object.status, page.status, "{range} {known}");
+        (object.status, if object.status < 300 { object.text().to_owned() } else { String::new() })
+    };
+    assert_eq!(resume("bytes=7-", &old).await, (206, "789".to_owned()));
+    assert_eq!(resume("bytes=10-", &old).await.0, 416);
+    assert_eq!(resume("bytes=7-", "Wed, 21 Oct 2015 07:28:00 GMT").await, (200, "0123456789".to_owned()));
+    server.send("PUT", "/bkt/k", &[], b"abcde").await;
+    assert_eq!(resume("bytes=2-", &old).await, (200, "abcde".to_owned()));
+    assert_eq!(resume("bytes=7-", &old).await, (200, "abcde".to_owned()));
 }

@@ -27,7 +27,13 @@ pub(super) async fn website(inside: &str) -> Server {
 }
 
 impl Server {
-    async fn request_page(&self, method: &str, host: &str, path: &str, headers: &[(&str, &str)]) -> Response {
+    pub(super) async fn request_page(
+        &self,
+        method: &str,
+        host: &str,
+        path: &str,
+        headers: &[(&str, &str)],
+    ) -> Response {
         let websites = Websites::new(Arc::clone(&self.pipeline), &["web.example.com".to_owned()]);
         let mut request = TestRequest::with_uri(path).method(method.parse().unwrap());
         for header in [("host", host)].iter().chain(headers) {

@@ -6,6 +6,7 @@ use super::DavCall;
 use super::invalid;
 use super::missing_parent;
 use super::route::DavRoute;
+use crate::api::s3::if_range;
 use crate::api::s3::reply::object;
 use crate::api::s3::reply::object::ReplyOptions;
 use crate::auth::PayloadVerification;
@@ -35,13 +36,8 @@ const TYPE_BYTES_MAX: usize = 255;
 impl DavCall<'_, '_> {
     pub(super) async fn get(&self) -> Result<Reply, Error> {
         let range = self.request.text("range")?.map(|range| Selection::Range(range.to_owned()));
-        let mut reply = self.read(range.clone().unwrap_or_default()).await?;
-        if let Some(known) = self.request.text("if-range")?.filter(|_| range.is_some())
-            && reply.headers.get("etag").is_none_or(|etag| etag != known)
-        {
-            reply = self.read(Selection::Whole).await?;
-        }
-        Ok(reply)
+        if_range::read(self.request, &range.unwrap_or_default(), async |selection| self.read(selection).await)
+            .await
     }
 
     async fn read(&self, selection: Selection) -> Result<Reply, Error> {

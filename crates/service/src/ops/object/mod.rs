@@ -55,6 +55,7 @@ use crate::s3::versioning::Versioning;
 use crate::store::Bucket;
 use crate::store::NewObject;
 use crate::store::Object;
+use crate::store::receipts::is_cold;
 use crate::store::records;
 use crate::store::records::BlobOwner;
 use crate::store::records::BucketLifecycle;
@@ -270,7 +271,7 @@ impl OperationContext<'_> {
     ) -> Result<Box<ObjectInfo>, Error> {
         let mut info = Box::new(ObjectInfo::of(bucket, object)?);
         let body = &object.body;
-        if restore::is_cold(&object.head) {
+        if is_cold(&object.head) {
             info.restoration = Box::pin(self.restoration(bucket, &name.key, object)).await?;
         }
         if name.version.is_none() {

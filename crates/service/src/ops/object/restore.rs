@@ -13,9 +13,9 @@ use crate::ops::object::public_version;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::name::ObjectKey;
 use crate::store::Bucket;
-use crate::store::Object;
+use crate::store::OpenError;
+use crate::store::receipts::is_cold;
 use crate::store::records;
-use crate::store::records::ObjectHead;
 use crate::store::records::Restoration;
 
 use super::ObjectRef;
@@ -32,23 +32,28 @@ pub enum Output {
 /// Longest restoration of an object that is not in an archive, in days.
 const DAYS_MAX: u32 = 30_000;
 
+/// Attempts to restore an object that other requests change at the same time.
+const ATTEMPTS_MAX: usize = 16;
+
 /// Restores an object for `days`, which is at least 1.
 pub async fn run(call: &OperationContext<'_>, name: &ObjectRef, days: u32) -> Result<Output, Error> {
-    let (bucket, Object { record: object, .. }) = call.object(name).await?;
-    if !is_cold(&object.head)
-        || object.body.archived.is_some()
-        || call.store().archive_queue().is_pending(&object)
-    {
-        return from_archive(call, name, days).await;
+    for _ in 0..ATTEMPTS_MAX {
+        let (bucket, object) = call.object(name).await?;
+        let record = &object.record;
+        if !is_cold(&record.head)
+            || record.body.archived.is_some()
+            || call.store().archive_queue().is_pending(record)
+        {
+            return from_archive(call, name, days).await;
+        }
+        let was_restored = call.restoration(&bucket, &name.key, record).await?.is_some();
+        let until = call.store().calendar().midnight(call.service.clock.now(), days.min(DAYS_MAX));
+        let place = (&*bucket, &name.key, public_version(&bucket, record.head.version)?);
+        if call.store().receipts().restore(place, &object, until, &call.cause()).await? {
+            return Ok(if was_restored { Output::Extended } else { Output::Begun });
+        }
     }
-    let was_restored = call.restoration(&bucket, &name.key, &object).await?.is_some();
-    let until = call.store().calendar().midnight(call.service.clock.now(), days.min(DAYS_MAX));
-    let place = (&*bucket, &name.key, public_version(&bucket, object.head.version)?);
-    match call.store().receipts().restore(place, &object, until, &call.cause()).await? {
-        true if was_restored => Ok(Output::Extended),
-        true => Ok(Output::Begun),
-        false => Err(Error::no_such_bucket(name.bucket.as_str())),
-    }
+    Err(OpenError::Changed.into())
 }
 
 async fn from_archive(call: &OperationContext<'_>, name: &ObjectRef, days: u32) -> Result<Output, Error> {
@@ -76,11 +81,6 @@ async fn from_archive(call: &OperationContext<'_>, name: &ObjectRef, days: u32) 
     })
     .await?;
     Ok(output.get())
-}
-
-/// Returns whether AWS would have to restore an object of this storage class before it can be read.
-pub(super) fn is_cold(head: &ObjectHead) -> bool {
-    matches!(head.storage_class.as_str(), "GLACIER" | "DEEP_ARCHIVE")
 }
 
 impl OperationContext<'_> {

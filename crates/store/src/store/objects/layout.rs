@@ -18,6 +18,7 @@ use crate::meta::records::RepairTask;
 use crate::store::Error;
 use crate::store::ObjectIndex;
 use crate::store::Outbox;
+use crate::store::receipts::Receipt;
 
 /// Layout of an object, its parts, and the inline bodies to write with it.
 pub(in crate::store) type SharedLayout = (Layout, Vec<PartEntry>, Vec<(BlobId, Bytes)>);
@@ -141,6 +142,7 @@ impl<'a> ObjectIndex<'a> {
     ) -> Result<(), Error> {
         let owner = || versioned_key.owner(object.head.version);
         self.store.discharge_version(transaction, (versioned_key.bucket, owner), object).await?;
+        Receipt::delete_restore(transaction, versioned_key.bucket, versioned_key.key, &object.head);
         if let Some(keep) = self.store.trash().keep_of(versioned_key.bucket())? {
             // Its future would enlarge that of every request.
             return Box::pin(self.store.trash().keep_version(

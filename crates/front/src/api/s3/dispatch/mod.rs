@@ -17,6 +17,7 @@ use super::extract;
 use super::extract::bucket_of;
 use super::extract::name_of;
 use super::extract::not_implemented;
+use super::if_range;
 use crate::api::minio::extensions;
 use crate::api::s3::reply;
 use crate::auth::PayloadVerification;
@@ -306,6 +307,13 @@ async fn rename_object(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
 async fn get_object(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
     let (input, options) =
         extract::object::get(authorized.request, &authorized.route.target, authorized.is_signed)?;
+    if authorized.request.has(if_range::HEADER) {
+        let read = async |selection| {
+            let input = object::get::Input { selection, ..input.clone() };
+            Ok(reply::object::get(object::get::run(&authorized.call, &input).await?, &options))
+        };
+        return Box::pin(if_range::read(authorized.request, &input.selection, read)).await;
+    }
     Ok(reply::object::get(object::get::run(&authorized.call, &input).await?, &options))
 }
 

@@ -5,6 +5,7 @@ use actix_web::http::StatusCode;
 
 use super::error_page::WebsiteError;
 use crate::api::s3::extract;
+use crate::api::s3::if_range;
 use crate::api::s3::plus_sign::as_spaces;
 use crate::api::s3::reply;
 use crate::api::s3::route::key_too_long;
@@ -158,7 +159,13 @@ impl WebsiteRequest<'_, '_> {
         let options = reply::object::ReplyOptions::default();
         let mut reply = match operation {
             Operation::HeadObject => reply::object::head(&object::head::run(&call, input).await?, &options),
-            _ => reply::object::get(object::get::run(&call, input).await?, &options),
+            _ => {
+                let read = async |selection| {
+                    let input = Input { selection, ..input.clone() };
+                    Ok(reply::object::get(object::get::run(&call, &input).await?, &options))
+                };
+                if_range::read(self.request, &input.selection, read).await?
+            }
         };
         let redirect_location = reply.headers.remove("x-amz-website-redirect-location").next();
         Ok(match redirect_location {

@@ -1,0 +1,33 @@
+//! `If-Range` (RFC 9110, section 13.1.5). A client that resumes a download gets the whole object if that has changed, so that it
+//! does not join the bytes of two objects.
+
+use actix_web::http::StatusCode;
+
+use crate::gateway::request::Request;
+use crate::http::reply::Reply;
+use crate::ops::object::get::Selection;
+use crate::s3::error::Error;
+use crate::s3::error_code::ErrorCode;
+
+/// Name of the header.
+pub(in crate::api) const HEADER: &str = "if-range";
+
+/// Reads the selection, or the whole object if the request has a range of another one. Only an ETag identifies an object: a date
+/// has whole seconds, and clients of WebDAV can set it.
+pub(in crate::api) async fn read(
+    request: &Request<'_>,
+    selection: &Selection,
+    read: impl AsyncFn(Selection) -> Result<Reply, Error>,
+) -> Result<Reply, Error> {
+    let (Some(known), Selection::Range(_)) = (request.text(HEADER)?, selection) else {
+        return read(selection.clone()).await;
+    };
+    let is_known = |reply: &Reply| reply.headers.get("etag").is_some_and(|etag| etag == known);
+    let beyond_the_end = match read(selection.clone()).await {
+        Ok(part) if part.status == StatusCode::PARTIAL_CONTENT && !is_known(&part) => None,
+        Err(error) if error.code == ErrorCode::InvalidRange => Some(error),
+        answer => return answer,
+    };
+    let whole = read(Selection::Whole).await?;
+    beyond_the_end.filter(|_| is_known(&whole)).map_or(Ok(whole), Err)
+}
