@@ -1,6 +1,9 @@
 """Cases in which a way back could lose something in silence."""
 
+import hashlib
 import json
+import re
+from collections.abc import Callable
 
 import checks
 from checks import equal
@@ -124,6 +127,57 @@ def diverged_hold(_: None) -> None:
         first.type("holdall site promote")
         first.type(f"holdall trash restore photos/held --id {first.json('holdall trash list photos')['id']}")
         true(b"ON" in ask(first.client(), "GET", "/photos/held", {"legal-hold": ""})[1], "the hold")
+
+
+def first_requests(place: Place, folder: str) -> Callable[[Place], None]:
+    """Renames, completes, aborts and restores. Returns a function that repeats these requests, and checks that they change nothing."""
+    def begin(key: str) -> dict[str, str]:
+        reply = ask(place.client(), "POST", f"/photos/{folder}/{key}", {"uploads": ""})[1].decode()
+        return {"uploadId": re.findall("<UploadId>(.*)</UploadId>", reply)[0]}
+
+    completed, aborted = begin("completed"), begin("aborted")
+    ask(place.client(), "PUT", f"/photos/{folder}/completed", {**completed, "partNumber": "1"}, b"part")
+    parts = f"<Part><PartNumber>1</PartNumber><ETag>{hashlib.md5(b'part').hexdigest()}</ETag></Part>"
+
+    def send(at: Place) -> None:
+        rename = {"x-amz-rename-source": f"{folder}/log", "x-amz-client-token": "once"}
+        ask(at.client(), "PUT", f"/photos/{folder}/log.1", {"renameObject": ""}, headers=rename)
+        ask(at.client(), "POST", f"/photos/{folder}/completed", completed, f"<CompleteMultipartUpload>{parts}</CompleteMultipartUpload>".encode())
+        ask(at.client(), "DELETE", f"/photos/{folder}/aborted", aborted)
+
+    def restore(at: Place) -> int:
+        return at.client().request("POST", f"/photos/{folder}/cold", {"restore": ""}, b"<RestoreRequest><Days>9999</Days></RestoreRequest>")[0]
+
+    def repeat(at: Place) -> None:
+        send(at)
+        equal(restore(at), 200, "the restore of a restored object")
+        equal([ask(at.client(), "GET", f"/photos/{folder}/{key}")[1] for key in ("log.1", "log")], [b"old", b"new"], "the logs")
+
+    ask(place.client(), "PUT", f"/photos/{folder}/log", body=b"old")
+    ask(place.client(), "PUT", f"/photos/{folder}/cold", headers={"x-amz-storage-class": "GLACIER"})
+    send(place)
+    equal(restore(place), 202, "the first restore")
+    ask(place.client(), "PUT", f"/photos/{folder}/log", body=b"new")
+    return repeat
+
+
+@check("requests that are repeated after a failover, and after the way back, change nothing")
+def repeated_after_failover(_: None) -> None:
+    with scratch() as (folder, ends):
+        first, second = Place(folder / "first", ends), Place(folder / "second", ends)
+        started(first)
+        second.server.start()
+        repeats = [first_requests(first, "compared")]
+        first.type(f"holdall site add {second.admin_url}")
+        repeats.append(first_requests(first, "queued"))
+        second.type("holdall site promote")
+        for repeat in repeats:
+            repeat(second)
+        repeats.append(first_requests(second, "later"))
+        second.type(f"holdall site add {first.admin_url}")
+        first.type("holdall site promote")
+        for repeat in repeats:
+            repeat(first)
 
 
 @check("a standby serves new links without a limit, and a retired site serves only root and makes no backups")

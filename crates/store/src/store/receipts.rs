@@ -150,6 +150,7 @@ impl ReceiptTable<'_> {
         cause: &ChangeOrigin,
     ) -> Result<bool, Error> {
         self.store.check_room()?;
+        self.store.check_primary().await?;
         let (receipt, head) = (Receipt::of_restore(bucket.record.id, key, &object.head), &object.head);
         let mut transaction = bucket_transaction(bucket.record.id);
         transaction.expect(Expect::Revision(row.clone(), *revision));

@@ -1,6 +1,7 @@
 //! Keys of the system rows of restores, backups and the standby, and the rows that these copy.
 
 use super::ColumnFamily;
+use super::ENDED;
 use super::RowKey;
 use super::identity;
 use super::is_portable;
@@ -73,14 +74,17 @@ pub fn is_on_standby(row: &RowKey) -> bool {
         ColumnFamily::Version => !trash::is_entry(row),
         ColumnFamily::Identity => identity::kind(&row.bytes) != Some(identity::Kind::AccessKeyUse),
         ColumnFamily::System => begins_with(row, &ON_STANDBY),
+        ColumnFamily::Upload => row.bytes.first() == Some(&ENDED),
         _ => false,
     }
 }
 
-/// Returns whether only a primary may change this row. A standby counts the downloads of links without a limit itself.
+/// Returns whether only a primary may change this row. A standby counts the downloads of links without a limit, and deletes
+/// old rows of ended uploads, itself.
 pub fn needs_primary(row: &RowKey) -> bool {
     match row.family {
         ColumnFamily::Identity => identity::decides(row),
+        ColumnFamily::Upload => false,
         _ => is_on_standby(row),
     }
 }

@@ -1,4 +1,5 @@
-//! Sends the state of some rows to the standby: identities, then buckets, then keys with the content that the standby lacks.
+//! Sends the state of some rows to the standby: identities, then buckets, then keys with the content that the standby lacks,
+//! then receipts.
 
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
@@ -103,10 +104,12 @@ impl SiteSession {
         let snapshot = store.snapshot().await?;
         let (mut others, mut names, mut keys) =
             (Vec::new(), BTreeSet::new(), BTreeMap::<(BucketId, String), Vec<RowKey>>::new());
+        let mut receipts = Vec::new();
         for row in rows {
             match (row.parse(), keys::bucket_of_object(&row).zip(keys::object_key(&row))) {
                 (_, Some(key)) => keys.entry(key).or_default().push(row),
                 (Some(ParsedKey::Bucket(name)), _) => drop(names.insert(name)),
+                (Some(ParsedKey::EndedUpload(bucket, key, _)), _) => receipts.push(((bucket, key), row)),
                 _ => others.push(row),
             }
         }
@@ -128,6 +131,7 @@ impl SiteSession {
             batch.send_keys(some.to_vec(), forgets, &mut unsent).await?;
             forgets = true;
         }
+        batch.send_receipts(receipts, &mut unsent).await?;
         self.has_content = false;
         Ok(unsent)
     }
@@ -169,6 +173,27 @@ impl<P: Throttle> SiteBatch<'_, P> {
             SiteReply::Done => Ok(()),
             other => unexpected(&other),
         }
+    }
+
+    /// Sends the rows of ended uploads, each with its object key. A receipt waits for its object, because it confirms that write.
+    async fn send_receipts(
+        &self,
+        receipts: Vec<((BucketId, String), RowKey)>,
+        unsent: &mut UnsentRows,
+    ) -> Result<(), RecoveryError> {
+        let waiting: HashSet<_> = unsent
+            .rows
+            .iter()
+            .filter_map(|row| keys::bucket_of_object(row).zip(keys::object_key(row)))
+            .collect();
+        let mut ready = Vec::new();
+        for (object, row) in receipts {
+            if waiting.contains(&object) { &mut unsent.rows } else { &mut ready }.push(row);
+        }
+        for rows in messages(self.states(ready).await?) {
+            self.expect_done(SiteRequest::Receipts(rows)).await?;
+        }
+        Ok(())
     }
 
     /// Makes the buckets with these names equal. Returns those that exist, by their ids.

@@ -14,13 +14,15 @@ use crate::store::Error;
 use crate::store::Store;
 use crate::store::transfer::versions::comparable;
 
-/// The column families that a standby gets, in the order of a comparison. Keys work first, and buckets exist before their objects.
-const FAMILIES: [ColumnFamily; 5] = [
+/// The column families that a standby gets, in the order of a comparison. Keys work first, buckets exist before their objects,
+/// and those before the receipts of their requests.
+const FAMILIES: [ColumnFamily; 6] = [
     ColumnFamily::Identity,
     ColumnFamily::System,
     ColumnFamily::Bucket,
     ColumnFamily::Current,
     ColumnFamily::Version,
+    ColumnFamily::Upload,
 ];
 
 /// The digests of the rows in a range of one column family.

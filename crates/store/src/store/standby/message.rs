@@ -73,6 +73,8 @@ pub(super) enum SiteRequest {
     Compare { after: RowKey, until: Option<RowKey>, sum: u64 },
     /// Become the primary. The sender refuses writes, and has sent all changes.
     HandOver,
+    /// Make rows of ended uploads equal.
+    Receipts(Vec<Difference>),
 }
 
 /// A bucket as the primary has it. Without a row, it does not exist.

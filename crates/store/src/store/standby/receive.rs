@@ -1,5 +1,6 @@
 //! The standby: answers the messages of its primary.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures_util::StreamExt as _;
@@ -16,6 +17,8 @@ use super::message::SiteReply;
 use super::message::SiteRequest;
 use crate::base::Timestamp;
 use crate::meta::ColumnFamily;
+use crate::meta::Expect;
+use crate::meta::ParsedKey;
 use crate::meta::Stored;
 use crate::meta::Transaction;
 use crate::meta::UsageDelta;
@@ -25,6 +28,7 @@ use crate::meta::keys::recovery;
 use crate::meta::records;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
+use crate::meta::records::EndedUpload;
 use crate::meta::records::SiteProgress;
 use crate::meta::records::SiteRole;
 use crate::meta::records::SiteState;
@@ -89,6 +93,7 @@ impl Store {
         Ok(match message.request {
             SiteRequest::Join { .. } | SiteRequest::Heartbeat { .. } => SiteReply::Done,
             SiteRequest::Rows(rows) => self.copy_rows(rows).await.map(|()| SiteReply::Done)?,
+            SiteRequest::Receipts(rows) => self.copy_receipts(rows).await.map(|()| SiteReply::Done)?,
             SiteRequest::Buckets { buckets, keeps } => {
                 self.copy_buckets(buckets, keeps.then_some(KEEP_DIVERGED)).await?
             }
@@ -208,6 +213,32 @@ impl Store {
             }
         }
         Ok(self.try_commit(transaction).await.map(drop)?)
+    }
+
+    /// Commits rows of ended uploads, unless their bucket was deleted.
+    async fn copy_receipts(&self, rows: Vec<Difference>) -> Result<(), RecoveryError> {
+        let mut transactions = BTreeMap::new();
+        for difference in rows {
+            let Some(ParsedKey::EndedUpload(bucket, _, id)) = difference.key().parse() else {
+                return refuse(format!("the row {} is no receipt", difference.key().describe()));
+            };
+            match difference {
+                Difference::Write(row) => {
+                    transactions.entry(bucket).or_insert_with(from_primary).copy_row(row)
+                }
+                // A site that was the primary can still have parts of the upload.
+                Difference::Delete(row) => {
+                    if let Some(ended) = self.metadata.get::<EndedUpload>(&row).await? {
+                        self.uploads().forget(&row, id, ended.revision).await?;
+                    }
+                }
+            }
+        }
+        for (bucket, mut transaction) in transactions {
+            transaction.expect(Expect::BucketExists(bucket));
+            self.try_commit(transaction).await?;
+        }
+        Ok(())
     }
 
     async fn copy_buckets(

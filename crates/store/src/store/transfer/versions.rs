@@ -35,6 +35,7 @@ use crate::store::commit::StagedBlobs;
 use crate::store::commit::bucket_transaction;
 use crate::store::objects::object::PendingObject;
 use crate::store::objects::versioned_key::VersionedKey;
+use crate::store::receipts::Receipt;
 use crate::store::transfer::incoming::IncomingContent;
 
 /// The rows of one key, each with the version that it must have, or with none.
@@ -147,6 +148,7 @@ impl VersionCopier<'_> {
             if wanted.iter().filter_map(|(_, new)| new.as_ref()).any(|new| is_same_version(record, new)) {
                 continue;
             }
+            Receipt::delete_restore(transaction, bucket, versioned_key.key, &record.head);
             transaction.count(bucket, UsageDelta::new(-1, -(record.head.size as i64)));
             match trash.keep_of(versioned_key.bucket())?.max(self.keep_at_least) {
                 Some(keep) => {
