@@ -2,10 +2,12 @@
 
 pub(super) mod date;
 mod key;
+mod kms_key;
 mod matcher;
 mod operator;
 mod value;
 
+use kms_key::NamedKeys;
 use matcher::ValueMatcher;
 use operator::Comparison;
 use operator::Operator;
@@ -27,14 +29,16 @@ pub(super) struct Condition {
     is_negated: bool,
     if_exists: bool,
     matcher: ValueMatcher,
+    kms_keys: NamedKeys,
 }
 
 impl Condition {
     /// Parses `{"operator": {"key": values}}`.
     pub fn parse(operator: &str, key: &str, values: &[String], variables: bool) -> Result<Self, PolicyError> {
         let Operator { quantifier, comparison, is_negated, if_exists } = Operator::parse(operator)?;
+        let kms_keys = NamedKeys::of(key, comparison, values);
         let (key, matcher) = (ConditionKey::parse(key)?, ValueMatcher::new(comparison, values, variables)?);
-        Ok(Self { key, quantifier, is_negated, if_exists, matcher })
+        Ok(Self { key, quantifier, is_negated, if_exists, matcher, kms_keys })
     }
 
     /// Returns whether the condition is true for a request.
@@ -43,7 +47,9 @@ impl Condition {
         if let ValueMatcher::Null(expected) = &self.matcher {
             return expected.contains(&values.is_null());
         }
-        let is_met = |value| self.matcher.matches(value, context) != self.is_negated;
+        let is_met = |value| {
+            (self.matcher.matches(value, context) || self.kms_keys.contains(value)) != self.is_negated
+        };
         match (self.quantifier, &values) {
             // These operators check for missing values themselves, so `IfExists` changes nothing.
             (Some(Quantifier::All), _) => values.is_null() || values.as_slice().iter().all(is_met),
@@ -70,15 +76,7 @@ impl Condition {
 /// Returns whether only the values in the policy match the operator. A missing key must not match either.
 pub(super) fn matches_listed_values_only(operator: &str) -> bool {
     Operator::parse(operator).is_ok_and(|operator| {
-        let compares_values = matches!(
-            operator.comparison,
-            Comparison::Text
-                | Comparison::TextIgnoringCase
-                | Comparison::TextLike
-                | Comparison::Arn
-                | Comparison::Address
-        );
-        compares_values
+        (operator.comparison.compares_text() || matches!(operator.comparison, Comparison::Address))
             && !operator.is_negated
             && !operator.if_exists
             && operator.quantifier != Some(Quantifier::All)

@@ -41,6 +41,13 @@ pub(super) enum Comparison {
     Null,
 }
 
+impl Comparison {
+    /// Returns whether values are compared as text, with or without wildcards.
+    pub(super) const fn compares_text(self) -> bool {
+        matches!(self, Self::Text | Self::TextIgnoringCase | Self::TextLike | Self::Arn)
+    }
+}
+
 /// Name, comparison, and whether the operator is negated.
 const OPERATORS: [(&str, Comparison, bool); 27] = [
     ("StringEquals", Comparison::Text, false),

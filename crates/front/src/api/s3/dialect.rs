@@ -60,7 +60,8 @@ impl Dialect {
             let text = if is_text(name) {
                 String::from_utf8(latin1_bytes(value).into_owned()).ok()
             } else {
-                encoded_word::decode(value)
+                // A header cannot carry outer spaces.
+                encoded_word::decode(value).filter(|text| text.trim_ascii() == text)
             };
             if let Some(text) = text {
                 *value = encoded_word::encode(&text).into_owned();

@@ -34,6 +34,9 @@ async fn text_in_metadata_becomes_an_encoded_word_that_can_be_sent_back() {
     assert_eq!(server.send("HEAD", "/bkt/k", &[], b"").await.header("x-amz-meta-town"), Some(&*word));
     assert_eq!(server.send("PUT", "/bkt/k", &[("x-amz-meta-town", &word)], b"").await.status, 200);
     assert_eq!(server.send("HEAD", "/bkt/k", &[], b"").await.header("x-amz-meta-town"), Some(&*word));
+    let with_spaces = "=?UTF-8?Q?=20a=20?=";
+    server.send("PUT", "/bkt/k", &[("x-amz-meta-town", with_spaces)], b"").await;
+    assert_eq!(server.send("HEAD", "/bkt/k", &[], b"").await.header("x-amz-meta-town"), Some(with_spaces));
     server.presigned("PUT", "/bkt/k?x-amz-meta-town=%C3%B6", &MINIO, b"").await;
     assert_eq!(server.send("HEAD", "/bkt/k", &[], b"").await.header("x-amz-meta-town"), Some("ö"));
 }
@@ -101,4 +104,34 @@ async fn a_bare_copy_onto_itself_needs_a_default_encryption() {
     let document = format!("<ServerSideEncryptionConfiguration>{rule}</ServerSideEncryptionConfiguration>");
     server.send("PUT", "/bkt?encryption", &[], document.as_bytes()).await;
     assert_eq!(copy().await.header("x-amz-server-side-encryption"), Some("AES256"));
+}
+
+#[actix_rt::test]
+async fn a_policy_on_a_key_applies_to_all_its_ids() {
+    let server = Server::with_bucket().await;
+    let (header, arn) =
+        ("x-amz-server-side-encryption-aws-kms-key-id", "arn:aws:kms:us-east-1:000000000000:key/orders");
+    let put = async |id| {
+        server
+            .send("PUT", "/bkt/k", &[("x-amz-server-side-encryption", "aws:kms"), (header, id)], b"x")
+            .await
+            .status
+    };
+    for (operator, value, expected) in [
+        ("StringEquals", arn, [403, 403, 403, 200]),
+        ("StringNotEquals", "orders", [200, 200, 200, 403]),
+        ("ArnNotEquals", arn, [200, 200, 200, 403]),
+        ("StringLike", "alias/*", [200, 403, 200, 200]),
+    ] {
+        let policy = format!(
+            r#"{{"Version":"2012-10-17","Statement":[{{"Effect":"Deny","Principal":"*","Action":"s3:PutObject",
+            "Resource":"arn:aws:s3:::bkt/*","Condition":{{"{operator}":{{"s3:{header}":"{value}"}}}}}}]}}"#
+        );
+        assert_eq!(server.send("PUT", "/bkt?policy", &[], policy.as_bytes()).await.status, 204);
+        assert_eq!(
+            [put("orders").await, put("alias/orders").await, put(arn).await, put("other").await],
+            expected,
+            "{operator}"
+        );
+    }
 }
