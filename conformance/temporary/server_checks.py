@@ -97,6 +97,12 @@ def mock(folder: Path) -> None:
             s3.put_object(**place, Body=b"ice", StorageClass="GLACIER", ExpectedBucketOwner="123456789012")
             url = client(ready, config=Config(signature_version="s3v4")).generate_presigned_url("get_object", place)
         true(b"InvalidObjectState" in http("GET", url)[2], "a cold object cannot be read")
+        query = {"Expression": "SELECT * FROM S3Object", "ExpressionType": "SQL", "InputSerialization": {"CSV": {}}, "OutputSerialization": {"CSV": {}}}
+        try:
+            s3.select_object_content(**place, **query)
+            true(False, "a cold object cannot be queried")
+        except s3.exceptions.InvalidObjectState:
+            pass
         equal(http("GET", url.replace("cold", "other"))[0], 403, "a wrong signature")
         s3.restore_object(**place, RestoreRequest={"Days": 1})
         trust = {"Effect": "Allow", "Principal": {"AWS": "arn:aws:iam::123456789012:root"}, "Action": "sts:AssumeRole"}

@@ -287,6 +287,7 @@ fn checksum(upload: &Upload, selected: &[&Part]) -> Option<ObjectChecksum> {
 fn check_checksum(input: &Input, computed: Option<&ObjectChecksum>) -> Result<(), Error> {
     if let (Some(kind), Some(computed)) = (input.checksum_type, computed)
         && computed.kind != kind
+        && !has_disregarded_digests(input, computed)
     {
         let message = format!(
             "The upload was created using the {} checksum mode. The complete request must use the same checksum mode.",
@@ -310,6 +311,14 @@ fn check_checksum(input: &Input, computed: Option<&ObjectChecksum>) -> Result<()
             Err(Error::with(ErrorCode::BadDigest, message))
         }
     }
+}
+
+/// Returns whether the parts of a request have SHA digests although the upload has no algorithm. Their type is disregarded with them.
+fn has_disregarded_digests(input: &Input, computed: &ObjectChecksum) -> bool {
+    let is_digest =
+        |sum: &Checksum| matches!(sum.algorithm(), ChecksumAlgorithm::Sha1 | ChecksumAlgorithm::Sha256);
+    computed.kind == ChecksumType::FullObject
+        && input.parts.iter().any(|part| part.checksum.as_ref().is_some_and(is_digest))
 }
 
 /// Clients send composite checksums with or without the number of parts.

@@ -167,3 +167,12 @@ fn composite_checksums_match_with_and_without_the_number_of_parts() {
     let wrong = plan_completion(&with_checksum("AAAAAA==-1".to_owned()), &upload, &parts).unwrap_err();
     assert_eq!(wrong.code, ErrorCode::BadDigest);
 }
+
+#[test]
+fn the_type_of_sha_digests_is_disregarded_if_the_upload_has_no_algorithm() {
+    let listed =
+        CompletedPart { checksum: Some(Hasher::new(ChecksumAlgorithm::Sha256).finish()), ..requested(1) };
+    let composite = Input { checksum_type: Some(ChecksumType::Composite), ..input(vec![listed]) };
+    let done = plan_completion(&composite, &upload(None), &[part(1, 1)]).unwrap();
+    assert_eq!(done.checksum.unwrap().kind, ChecksumType::FullObject);
+}

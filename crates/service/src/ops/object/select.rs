@@ -74,6 +74,7 @@ pub async fn run(call: &OperationContext<'_>, input: Input) -> Result<SelectRepl
     select::check_length(&input.request.expression)
         .map_err(|error| Error::with(error.code, error.message))?;
     let (bucket, object) = call.object(&input.name).await?;
+    call.check_restored(&bucket, &input.name.key, &object.record).await?;
     let encryption = object.record.body.encryption.as_deref();
     let data_key = call.data_key(encryption, input.customer_key.as_ref()).await?;
     let deadline = timer::now() + START_WAIT_MAX;

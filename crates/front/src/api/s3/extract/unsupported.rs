@@ -31,6 +31,8 @@ pub fn refuse_unsupported(request: &Request<'_>, operation: Operation) -> Result
 fn refuse_misplaced(request: &Request<'_>, operation: Operation, name: &str) -> Result<(), Error> {
     use Operation as O;
     let (readers, advice): (&[Operation], _) = match name {
+        // CreateBucket replaces nothing.
+        "if-none-match" if operation == O::CreateBucket => return Ok(()),
         "if-match" | "if-none-match" | "if-unmodified-since"
             if is_change(request, operation) && !takes_conditions(operation) =>
         {
@@ -72,13 +74,14 @@ const fn takes_conditions(operation: Operation) -> bool {
 /// Returns whether `Content-Range` does not say that the body is only a part of the object.
 fn is_whole_range(request: &Request<'_>) -> Result<bool, Error> {
     let range = request.text("content-range")?.unwrap_or_default();
-    let numbers: Vec<u64> =
-        range.split(|c: char| !c.is_ascii_digit()).filter_map(|number| number.parse().ok()).collect();
-    Ok(match numbers[..] {
-        [first, last, size] => first == 0 && last.saturating_add(1) >= size,
-        [first, _] => first == 0,
-        _ => true,
-    })
+    let (span, size) = range.split_once('/').unwrap_or((range, ""));
+    let (first, last) = span.split_once('-').unwrap_or((span, ""));
+    let number = |text: &str| text.trim_matches(|c: char| !c.is_ascii_digit()).parse::<u64>().ok();
+    let (size, length) = (number(size).unwrap_or(0), request.text("content-length")?.and_then(number));
+    let end = number(last).map_or(0, |last| last.saturating_add(1));
+    Ok(number(first).is_none_or(|first| first == 0)
+        && end >= size
+        && length.is_none_or(|length| length >= size))
 }
 
 #[cfg(test)]

@@ -28,3 +28,20 @@ fn other_headers_are_accepted() {
         assert_eq!(refusal(name, Operation::PutObject), None, "{name}");
     }
 }
+
+#[test]
+fn a_content_range_must_not_describe_a_part_of_the_object() {
+    let is_whole =
+        |range| is_whole_range(&request("", &[("content-range", range), ("content-length", "3")])).unwrap();
+    for range in ["bytes 0-2/3", "bytes=0-2", "bytes 0-2/*", "bytes */0", "bytes 0--1/0"] {
+        assert!(is_whole(range), "{range}");
+    }
+    for range in ["bytes 0-2/4", "bytes 1-3/4", "bytes 5-", "bytes */100", "bytes 0-99/100"] {
+        assert!(!is_whole(range), "{range}");
+    }
+}
+
+#[test]
+fn a_new_bucket_can_have_the_condition_that_it_is_new() {
+    assert_eq!(refusal("if-none-match", Operation::CreateBucket), None);
+}
