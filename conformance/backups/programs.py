@@ -1,8 +1,10 @@
 """Backup programs, with the settings and commands of docs/clients.md, and the data that they save."""
 
+import contextlib
 import hashlib
 import os
 import re
+import sqlite3
 
 from checks import MIB
 from checks import random_bytes
@@ -21,6 +23,8 @@ class Program:
     """A program whose block has a comment after each command: once, back up, prune or restore. Other lines are settings."""
 
     user = None
+    # Largest share of the bytes of two backups that is left when one is pruned.
+    share_left = 0.75
 
     def __init__(self, name, storage, folder):
         self.name, self.folder = name, folder
@@ -63,6 +67,39 @@ class OfFiles(Program):
 
     def stop(self):
         pass
+
+
+class OfSqlite(Program):
+    """A program that saves a database of SQLite."""
+
+    # Each backup is a snapshot and a file of changes of the same size. Pruning deletes the snapshot.
+    share_left = 0.8
+
+    def start(self):
+        installed = run([str(ROOT / "setup" / "conda.sh"), "litestream=0.5.10"], os.environ).splitlines()[-1]
+        self.places.update({"/srv/app.db": str(self.folder / "app.db"), "/srv/restored.db": str(self.folder / "restored.db")})
+        settings = self.folder / "litestream.yml"
+        settings.write_text(self.text("/etc/litestream.yml"), encoding="utf-8")
+        self.environment.update(PATH=f"{installed}/bin:{self.environment['PATH']}", LITESTREAM_CONFIG=str(settings),
+                                SSL_CERT_FILE=self.environment.pop("AWS_CA_BUNDLE"))
+        self.database = sqlite3.connect(self.folder / "app.db")
+        self.database.executescript("PRAGMA journal_mode = WAL; CREATE TABLE data (id INTEGER PRIMARY KEY, content BLOB)")
+
+    def write(self, generation):
+        with self.database:
+            rows = ((number, random_bytes(MIB, (generation, number))) for number in range(48))
+            self.database.executemany("REPLACE INTO data VALUES (?, ?)", rows)
+
+    def content(self, database=None):
+        return {number: hashlib.md5(content).hexdigest() for number, content in (database or self.database).execute("SELECT * FROM data")}
+
+    def restored(self):
+        self.run("restore")
+        with contextlib.closing(sqlite3.connect(self.folder / "restored.db")) as database:
+            return self.content(database)
+
+    def stop(self):
+        self.database.close()
 
 
 class OfPostgres(Program):
@@ -118,4 +155,4 @@ class OfPostgres(Program):
         self.original.stop()
 
 
-PROGRAMS = {"restic": OfFiles, "duplicity": OfFiles, "rclone": OfFiles, "pgBackRest": OfPostgres, "Barman": OfPostgres}
+PROGRAMS = {"restic": OfFiles, "duplicity": OfFiles, "rclone": OfFiles, "pgBackRest": OfPostgres, "Barman": OfPostgres, "Litestream": OfSqlite}

@@ -4,13 +4,12 @@ import json
 import pathlib
 import re
 import subprocess
-import textwrap
 import time
 
 import boto3
 from checks import MIB
 from checks import true
-from process import ROOT
+from code_blocks import blocks_of
 from process import run
 
 from server import ACCESS_KEY
@@ -22,9 +21,8 @@ from server import environment
 
 def block(name):
     """Returns the block of docs/clients.md whose first line is a comment with this name."""
-    page = (ROOT / "docs" / "clients.md").read_text(encoding="utf-8")
-    [found] = re.findall(rf"^    # {re.escape(name)}\n((?:    .*\n)+)", page, re.MULTILINE)
-    return textwrap.dedent(found)
+    [commands] = [found.commands for found in blocks_of("clients.md") if found.comment == name]
+    return commands
 
 
 class Storage:

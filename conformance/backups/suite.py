@@ -50,7 +50,7 @@ def round_trip(name, is_locked, _):
         interrupted_backup(program, storage)
         before = storage.stored_bytes()
         program.run("prune")
-        true(storage.stored_bytes() < 0.75 * before, f"{storage.stored_bytes()} of {before} bytes are left after pruning")
+        true(storage.stored_bytes() < program.share_left * before, f"{storage.stored_bytes()} of {before} bytes are left after pruning")
         equal(program.restored(), program.content(), "the restored data")
         if is_locked:
             check_lock(storage)

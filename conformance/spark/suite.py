@@ -32,7 +32,6 @@ class Lake:
             "spark.driver.host": "127.0.0.1",
             "spark.hadoop.fs.s3a.endpoint": target.endpoint,
             "spark.hadoop.fs.s3a.endpoint.region": target.region,
-            "spark.hadoop.fs.s3a.path.style.access": "true",
             "spark.hadoop.fs.s3a.access.key": target.access_key,
             "spark.hadoop.fs.s3a.secret.key": target.secret_key,
             "spark.hadoop.fs.s3a.multipart.size": str(5 * MIB),

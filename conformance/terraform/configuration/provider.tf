@@ -20,7 +20,6 @@ variable "changed" {
 
 provider "aws" {
   region                      = var.region
-  s3_use_path_style           = true
   skip_credentials_validation = true
   skip_metadata_api_check     = true
   skip_region_validation      = true
