@@ -1,6 +1,5 @@
 """Cases in which a way back could lose something in silence."""
 
-import hashlib
 import json
 import re
 from collections.abc import Callable
@@ -21,6 +20,7 @@ from record import with_md5
 from versions import ask
 
 import server as holdall
+from s3 import Interrupted
 
 TAGS = b"<Tagging><TagSet><Tag><Key>colour</Key><Value>red</Value></Tag></TagSet></Tagging>"
 
@@ -129,24 +129,38 @@ def diverged_hold(_: None) -> None:
         true(b"ON" in ask(first.client(), "GET", "/photos/held", {"legal-hold": ""})[1], "the hold")
 
 
+def begin(place: Place, path: str) -> dict[str, str]:
+    """Creates an upload, and returns the query that names it."""
+    return {"uploadId": re.findall("<UploadId>(.*)</UploadId>", ask(place.client(), "POST", path, {"uploads": ""})[1].decode())[0]}
+
+
+def only_part(place: Place, path: str, upload: dict[str, str], content: bytes) -> bytes:
+    """Uploads a part, and returns the document that completes the upload with it."""
+    etag = ask(place.client(), "PUT", path, {**upload, "partNumber": "1"}, content)[0]["etag"]
+    return f"<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>{etag}</ETag></Part></CompleteMultipartUpload>".encode()
+
+
+def has_aborted(place: Place, path: str, upload: dict[str, str]) -> bool:
+    """Returns whether a server that may be restarting knows that an upload was aborted."""
+    try:
+        return int(place.client().request("DELETE", path, upload)[0]) == 204
+    except Interrupted:
+        return False
+
+
 def first_requests(place: Place, folder: str) -> Callable[[Place], None]:
     """Renames, completes, aborts and restores. Returns a function that repeats these requests, and checks that they change nothing."""
-    def begin(key: str) -> dict[str, str]:
-        reply = ask(place.client(), "POST", f"/photos/{folder}/{key}", {"uploads": ""})[1].decode()
-        return {"uploadId": re.findall("<UploadId>(.*)</UploadId>", reply)[0]}
-
-    completed, aborted = begin("completed"), begin("aborted")
-    ask(place.client(), "PUT", f"/photos/{folder}/completed", {**completed, "partNumber": "1"}, b"part")
-    parts = f"<Part><PartNumber>1</PartNumber><ETag>{hashlib.md5(b'part').hexdigest()}</ETag></Part>"
+    completed, aborted = begin(place, f"/photos/{folder}/completed"), begin(place, f"/photos/{folder}/aborted")
+    parts = only_part(place, f"/photos/{folder}/completed", completed, b"part")
 
     def send(at: Place) -> None:
         rename = {"x-amz-rename-source": f"{folder}/log", "x-amz-client-token": "once"}
         ask(at.client(), "PUT", f"/photos/{folder}/log.1", {"renameObject": ""}, headers=rename)
-        ask(at.client(), "POST", f"/photos/{folder}/completed", completed, f"<CompleteMultipartUpload>{parts}</CompleteMultipartUpload>".encode())
+        ask(at.client(), "POST", f"/photos/{folder}/completed", completed, parts)
         ask(at.client(), "DELETE", f"/photos/{folder}/aborted", aborted)
 
     def restore(at: Place) -> int:
-        return at.client().request("POST", f"/photos/{folder}/cold", {"restore": ""}, b"<RestoreRequest><Days>9999</Days></RestoreRequest>")[0]
+        return int(at.client().request("POST", f"/photos/{folder}/cold", {"restore": ""}, b"<RestoreRequest><Days>9999</Days></RestoreRequest>")[0])
 
     def repeat(at: Place) -> None:
         send(at)
@@ -178,6 +192,36 @@ def repeated_after_failover(_: None) -> None:
         first.type("holdall site promote")
         for repeat in repeats:
             repeat(first)
+        rename = {"x-amz-rename-source": "later/log", "x-amz-client-token": "once"}
+        equal(second.client().request("PUT", "/photos/later/log.1", {"renameObject": ""}, b"", rename)[0], 403, "the retired site")
+
+
+@check("a standby gets all but a damaged object, and does not confirm its completion")
+def damaged_at_first_copy(_: None) -> None:
+    with scratch() as (folder, ends):
+        first, second = Place(folder / "first", ends), Place(folder / "second", ends)
+        started(first)
+        upload = begin(first, "/photos/damaged")
+        parts = only_part(first, "/photos/damaged", upload, checks.random_bytes(900_000))
+        ask(first.client(), "POST", "/photos/damaged", upload, parts)
+        configure(first, "/photos", "versioning", VERSIONING)
+        # A comparison reaches earlier versions after all current objects.
+        earlier = {"versionId": ask(first.client(), "PUT", "/photos/sound", body=b"old")[0]["x-amz-version-id"]}
+        ask(first.client(), "PUT", "/photos/sound", body=b"new")
+        last = begin(first, "/photos/last")
+        ask(first.client(), "DELETE", "/photos/last", last)
+        first.server.stop()
+        for path in (folder / "first").glob("**/blobs/*/*"):
+            path.write_bytes(b"damage")
+        first.server.start()
+        second.server.start()
+        first.type(f"holdall site add --no-wait {second.admin_url}")
+        until("the end of the comparison", lambda: has_aborted(second, "/photos/last", last))
+        equal(first.json("holdall site status")["complete"], False, "the status")
+        first.server.kill()
+        second.type("holdall site promote --force")
+        equal(ask(second.client(), "GET", "/photos/sound", earlier)[1], b"old", "the sound version")
+        equal(second.client().request("POST", "/photos/damaged", upload, parts)[0], 404, "the repeated completion")
 
 
 @check("a standby serves new links without a limit, and a retired site serves only root and makes no backups")

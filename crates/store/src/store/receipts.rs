@@ -125,7 +125,7 @@ impl ReceiptTable<'_> {
         else {
             return Ok(None);
         };
-        self.store.confirm_unchanged(Some(receipt.bucket)).await?;
+        self.store.confirm_receipt(receipt.bucket).await?;
         Ok(Some(version))
     }
 

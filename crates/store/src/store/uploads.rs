@@ -376,7 +376,7 @@ impl<'a> UploadTable<'a> {
     ) -> Result<CompleteOutcome, UpdateError<R>> {
         let ended =
             self.store.metadata.get::<EndedUpload>(&keys::ended_upload(bucket, key.as_str(), id)).await?;
-        self.store.confirm_unchanged(Some(bucket)).await?;
+        self.store.confirm_receipt(bucket).await?;
         match ended.map(|ended| ended.record.outcome) {
             Some(UploadOutcome::Completed { etag, size, modified, checksum, version }) => {
                 Ok(CompleteOutcome::Already(CommittedObject {

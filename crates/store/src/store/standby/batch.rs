@@ -17,11 +17,14 @@ use super::message::SiteRequest;
 use super::send::SiteSession;
 use crate::base::BlobId;
 use crate::base::BucketId;
+use crate::base::VersionId;
 use crate::meta::ParsedKey;
 use crate::meta::Row;
 use crate::meta::RowKey;
 use crate::meta::keys;
 use crate::meta::records;
+use crate::meta::records::EndedUpload;
+use crate::meta::records::UploadOutcome;
 use crate::meta::records::Usage;
 use crate::meta::transfer;
 use crate::meta::transfer::Difference;
@@ -91,6 +94,39 @@ fn messages<T: Serialize>(items: Vec<T>) -> Vec<Vec<T>> {
     messages
 }
 
+/// Returns the state of each row in a snapshot.
+async fn row_states(snapshot: &Snapshot, rows: Vec<RowKey>) -> Result<Vec<Difference>, Error> {
+    let found = snapshot.rows(rows.clone()).await?;
+    Ok(rows
+        .into_iter()
+        .map(|row| found.get(&row).cloned().map_or(Difference::Delete(row), Difference::Write))
+        .collect())
+}
+
+/// Returns the key and the version whose write a receipt confirms. That of a restore has no key.
+fn confirmed_write(receipt: &Difference) -> Option<((BucketId, String), Option<VersionId>)> {
+    let Difference::Write(row) = receipt else { return None };
+    match (row.key.parse()?, row.decode::<EndedUpload>().ok()?.record.outcome) {
+        (ParsedKey::EndedUpload(bucket, key, _), UploadOutcome::Completed { version, .. })
+            if !key.is_empty() =>
+        {
+            Some(((bucket, key), version))
+        }
+        _ => None,
+    }
+}
+
+/// Adds the rows of the objects that receipts confirm. They can still wait in the queue when a comparison finds the receipts.
+fn add_confirmed_objects(receipts: &[Difference], objects: &mut BTreeMap<(BucketId, String), Vec<RowKey>>) {
+    for ((bucket, key), version) in receipts.iter().filter_map(confirmed_write) {
+        let mut rows = vec![keys::current(bucket, &key)];
+        rows.extend(version.map(|id| keys::version(bucket, &key, id)));
+        let wanted = objects.entry((bucket, key)).or_default();
+        rows.retain(|row| !wanted.contains(row));
+        wanted.extend(rows);
+    }
+}
+
 impl SiteSession {
     /// Makes these rows equal on the standby. With `keeps`, the versions that it removes go to its trash.
     pub(super) async fn send_rows<P: Throttle>(
@@ -109,16 +145,18 @@ impl SiteSession {
             match (row.parse(), keys::bucket_of_object(&row).zip(keys::object_key(&row))) {
                 (_, Some(key)) => keys.entry(key).or_default().push(row),
                 (Some(ParsedKey::Bucket(name)), _) => drop(names.insert(name)),
-                (Some(ParsedKey::EndedUpload(bucket, key, _)), _) => receipts.push(((bucket, key), row)),
+                (Some(ParsedKey::EndedUpload(..)), _) => receipts.push(row),
                 _ => others.push(row),
             }
         }
+        let receipts = row_states(&snapshot, receipts).await?;
+        add_confirmed_objects(&receipts, &mut keys);
         let ids: BTreeSet<BucketId> = keys.keys().map(|(bucket, _)| *bucket).collect();
         self.learn_names(store, &names, &ids).await?;
         names.extend(ids.iter().filter_map(|id| self.names.get(id).cloned()));
         let mut forgets = !std::mem::replace(&mut self.has_content, true);
         let batch = SiteBatch { session: self, store, snapshot, keeps, throttle };
-        for rows in messages(batch.states(others).await?) {
+        for rows in messages(row_states(&batch.snapshot, others).await?) {
             batch.expect_done(SiteRequest::Rows(rows)).await?;
         }
         let buckets = batch.send_buckets(names).await?;
@@ -159,15 +197,6 @@ impl SiteSession {
 }
 
 impl<P: Throttle> SiteBatch<'_, P> {
-    /// Returns the state of each row in the snapshot.
-    async fn states(&self, rows: Vec<RowKey>) -> Result<Vec<Difference>, Error> {
-        let found = self.snapshot.rows(rows.clone()).await?;
-        Ok(rows
-            .into_iter()
-            .map(|row| found.get(&row).cloned().map_or(Difference::Delete(row), Difference::Write))
-            .collect())
-    }
-
     async fn expect_done(&self, request: SiteRequest) -> Result<(), RecoveryError> {
         match self.session.send(self.store, request).await? {
             SiteReply::Done => Ok(()),
@@ -175,22 +204,22 @@ impl<P: Throttle> SiteBatch<'_, P> {
         }
     }
 
-    /// Sends the rows of ended uploads, each with its object key. A receipt waits for its object, because it confirms that write.
+    /// Sends the rows of ended uploads. A receipt waits for the object whose write it confirms.
     async fn send_receipts(
         &self,
-        receipts: Vec<((BucketId, String), RowKey)>,
+        mut receipts: Vec<Difference>,
         unsent: &mut UnsentRows,
     ) -> Result<(), RecoveryError> {
-        let waiting: HashSet<_> = unsent
+        let objects: HashSet<_> = unsent
             .rows
             .iter()
             .filter_map(|row| keys::bucket_of_object(row).zip(keys::object_key(row)))
             .collect();
-        let mut ready = Vec::new();
-        for (object, row) in receipts {
-            if waiting.contains(&object) { &mut unsent.rows } else { &mut ready }.push(row);
-        }
-        for rows in messages(self.states(ready).await?) {
+        let waits = |receipt: &mut Difference| {
+            confirmed_write(receipt).is_some_and(|(key, _)| objects.contains(&key))
+        };
+        unsent.rows.extend(receipts.extract_if(.., waits).map(|receipt| receipt.key().clone()));
+        for rows in messages(receipts) {
             self.expect_done(SiteRequest::Receipts(rows)).await?;
         }
         Ok(())
@@ -302,7 +331,7 @@ impl<P: Throttle> SiteBatch<'_, P> {
                         unsent.rows.extend(state.rows.iter().map(|row| row.key().clone()));
                         continue;
                     }
-                    state.rows.extend(self.states(missing.rows).await?);
+                    state.rows.extend(row_states(&self.snapshot, missing.rows).await?);
                     all.inline.extend(missing.inline);
                     all.blobs.extend(missing.blobs);
                     open.push(state);

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use parking_lot::RwLock;
 
+use crate::base::BucketId;
 use crate::base::Timestamp;
 use crate::meta::RowKey;
 use crate::meta::Transaction;
@@ -100,6 +101,13 @@ impl Store {
     /// Refuses a change on a site that is not the primary.
     pub(crate) async fn check_primary(&self) -> Result<(), Error> {
         self.refresh().await?;
+        self.site_role().await?.check_primary()
+    }
+
+    /// Confirms that a receipt which was just read can answer a repeated request. That of a retired site may describe a write that
+    /// the new primary lacks.
+    pub(in crate::store) async fn confirm_receipt(&self, bucket: BucketId) -> Result<(), Error> {
+        self.confirm_unchanged(Some(bucket)).await?;
         self.site_role().await?.check_primary()
     }
 

@@ -63,6 +63,10 @@ pub(super) struct SiteSession {
     comparing: Option<RowKey>,
     /// End of the last comparison. `None` if one is due.
     compared: Option<Instant>,
+    /// Rows that the last comparison could not send, and that still wait in the queue.
+    unsent: HashSet<RowKey>,
+    /// `true` from the end of a comparison until these rows are sent.
+    awaits_unsent: bool,
     heartbeat: Option<Instant>,
     /// The standby has all changes before this time.
     equal_at: Timestamp,
@@ -130,6 +134,8 @@ impl SiteSession {
             cursor: QueueCursor::new(STANDBY_QUEUE.to_owned()),
             comparing: None,
             compared: old.as_ref().and_then(|old| old.compared),
+            unsent: HashSet::new(),
+            awaits_unsent: false,
             heartbeat: None,
             equal_at: Timestamp::default(),
             compared_run: old.and_then(|old| old.compared_run),
@@ -158,8 +164,17 @@ impl SiteSession {
             self.heartbeat = Some(timer::now());
             self.plan_comparison(store).await?;
         }
-        let sent = self.send_changes(store, &changes, !progress.is_complete, throttle).await?;
+        let sent = self.send_changes(store, &changes, !progress.is_complete, throttle).await;
         let compared = if is_settled { self.compare_page(store, throttle).await? } else { None };
+        // A damaged object must not stop the comparison, which copies the others. Its error is reported afterwards.
+        let sent = match sent {
+            Err(_) if compared.is_some() => {
+                self.cursor.rewind();
+                None
+            }
+            sent => sent?,
+        };
+        self.note_completion(store).await?;
         let wants_promotion = self.answered.get().is_some_and(|(_, wants_promotion)| wants_promotion);
         match self.link.state.role {
             SiteRole::Primary if wants_promotion => {
@@ -206,8 +221,9 @@ impl SiteSession {
         let rows: Vec<Vec<RowKey>> =
             changes.iter().map(|(_, change)| rows_of(change)).collect::<Result<_, _>>()?;
         let rows: HashSet<RowKey> = rows.into_iter().flatten().collect();
-        let count = rows.len();
+        let (count, retried) = (rows.len(), &self.unsent & &rows);
         let left = self.send_rows(store, rows, keeps, throttle).await?;
+        self.unsent.retain(|row| !retried.contains(row) || left.rows.contains(row));
         let done: Vec<RowKey> = changes.iter().map(|(row, _)| row.clone()).collect();
         let mut transaction = Transaction::new();
         done.iter().for_each(|row| transaction.delete(row.clone()));
@@ -233,6 +249,7 @@ impl SiteSession {
             self.compared.map_or(self.comparing.is_none(), |last| timer::since(last) > COMPARE_INTERVAL);
         if is_due || request.is_some() || run != self.compared_run {
             (self.comparing, self.compared, self.compared_run) = (Some(compare::start()), None, run);
+            (self.unsent, self.awaits_unsent) = (HashSet::new(), false);
         }
         // A new process begins with a comparison anyway.
         match request {
@@ -262,22 +279,30 @@ impl SiteSession {
                     let mut transaction = Transaction::new();
                     transaction.add_event(&change_of(&Vec::from_iter(&left.rows), self.equal_at));
                     store.try_commit(transaction).await?;
+                    self.unsent.extend(left.rows);
                 }
             }
             other => return super::batch::unexpected(&other),
         }
         self.comparing = compare::next(&after, page.until);
         if self.comparing.is_none() {
-            (self.compared, self.heartbeat) = (Some(timer::now()), None);
-            let progress = store.site_progress().await?;
-            if !progress.is_complete {
-                tracing::info!("the standby has all data");
-                store
-                    .put_row(recovery::site_progress(), &SiteProgress { is_complete: true, ..progress })
-                    .await?;
-            }
+            (self.compared, self.awaits_unsent) = (Some(timer::now()), true);
         }
         Ok(Some(page.rows.len() as u64))
+    }
+
+    /// Records that the standby has all data, once a comparison has ended and all its differences are sent.
+    async fn note_completion(&mut self, store: &Store) -> Result<(), Error> {
+        if !self.awaits_unsent || !self.unsent.is_empty() {
+            return Ok(());
+        }
+        let progress = store.site_progress().await?;
+        if !progress.is_complete {
+            tracing::info!("the standby has all data");
+            store.put_row(recovery::site_progress(), &SiteProgress { is_complete: true, ..progress }).await?;
+        }
+        (self.awaits_unsent, self.heartbeat) = (false, None);
+        Ok(())
     }
 }
 
