@@ -272,11 +272,6 @@ impl EncryptionRequest {
     }
 }
 
-/// Returns the name of a key of SSE-KMS. Its id can be `name`, `alias/name` or `arn:aws:kms:region:account:key/name`.
-pub fn key_name(id: &str) -> &str {
-    id.rsplit('/').next().unwrap_or(id)
-}
-
 #[cfg(test)]
 #[path = "encryption_tests.rs"]
 mod tests;

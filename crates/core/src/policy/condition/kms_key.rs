@@ -3,29 +3,40 @@
 
 use super::Value;
 use super::operator::Comparison;
-use crate::s3::encryption::key_name;
 
 /// The condition key.
 const CONDITION_KEY: &str = "s3:x-amz-server-side-encryption-aws-kms-key-id";
 
 /// The keys that a condition names without a wildcard or a variable.
 #[derive(Debug, Clone)]
-pub(super) struct NamedKeys(Vec<String>);
+pub(super) struct NamedKeys {
+    names: Vec<String>,
+    ignores_case: bool,
+}
 
 impl NamedKeys {
     pub(super) fn of(condition_key: &str, comparison: Comparison, values: &[String]) -> Self {
         let compares_ids = condition_key.eq_ignore_ascii_case(CONDITION_KEY) && comparison.compares_text();
-        let names = values.iter().filter(|_| compares_ids).map(|id| key_name(id));
-        Self(
-            names
-                .filter(|name| !name.is_empty() && !name.contains(['*', '?', '$']))
-                .map(str::to_owned)
-                .collect(),
-        )
+        let names = values.iter().filter(|_| compares_ids).map(|id| name_in(id));
+        Self {
+            names: names.filter(|name| !name.contains(['*', '?', '$'])).map(str::to_owned).collect(),
+            ignores_case: matches!(comparison, Comparison::TextIgnoringCase),
+        }
     }
 
     /// Returns whether a value of a request is an id of one of the keys.
     pub(super) fn contains(&self, id: &Value<'_>) -> bool {
-        self.0.iter().any(|name| name == key_name(&id.text()))
+        self.names.iter().any(|name| match self.ignores_case {
+            true => name.eq_ignore_ascii_case(name_in(&id.text())),
+            false => name == name_in(&id.text()),
+        })
+    }
+}
+
+/// Returns the name in `name`, `alias/name` or an ARN that ends with `key/name` or `alias/name`. It can contain slashes.
+fn name_in(id: &str) -> &str {
+    match id.split_once('/') {
+        Some((kind, name)) if kind == "alias" || kind.starts_with("arn:") => name,
+        _ => id,
     }
 }

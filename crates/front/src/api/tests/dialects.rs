@@ -121,6 +121,8 @@ async fn a_policy_on_a_key_applies_to_all_its_ids() {
         ("StringEquals", arn, [403, 403, 403, 200]),
         ("StringNotEquals", "orders", [200, 200, 200, 403]),
         ("ArnNotEquals", arn, [200, 200, 200, 403]),
+        ("StringEqualsIgnoreCase", "alias/Orders", [403, 403, 403, 200]),
+        ("StringNotEquals", "alias/team/orders", [403; 4]),
         ("StringLike", "alias/*", [200, 403, 200, 200]),
     ] {
         let policy = format!(
