@@ -17,8 +17,15 @@ const SIGNING: [&str; 7] = [
 ];
 
 /// Standard headers that restrict a request. The holder of a URL must not replace them.
-const RESTRICTIONS: [&str; 6] =
-    ["content-md5", "if-match", "if-modified-since", "if-none-match", "if-unmodified-since", "range"];
+const RESTRICTIONS: [&str; 7] = [
+    "content-md5",
+    "if-match",
+    "if-modified-since",
+    "if-none-match",
+    "if-range",
+    "if-unmodified-since",
+    "range",
+];
 
 /// Standard headers that describe an object. Clients send them beside the query, and then the header counts.
 const DESCRIPTIONS: [&str; 6] = [

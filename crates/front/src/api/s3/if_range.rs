@@ -28,6 +28,17 @@ pub(in crate::api) async fn read(
         Err(error) if error.code == ErrorCode::InvalidRange => Some(error),
         answer => return answer,
     };
+    if has_presigned_range(request) {
+        return Err(beyond_the_end.unwrap_or_else(|| Error::precondition("If-Range")));
+    }
     let whole = read(Selection::Whole).await?;
     beyond_the_end.filter(|_| is_known(&whole)).map_or(Ok(whole), Err)
+}
+
+/// Returns whether the URL grants only the range.
+fn has_presigned_range(request: &Request<'_>) -> bool {
+    let is_range = |name: &str| name.eq_ignore_ascii_case("range");
+    request.query.parameters().any(|(name, value)| {
+        is_range(name) || name.eq_ignore_ascii_case("x-amz-signedheaders") && value.split(';').any(is_range)
+    })
 }

@@ -1,6 +1,6 @@
 //! Conditions and other headers that restrict a change are used or refused, wherever the client puts them.
 
-use super::Server;
+use super::*;
 
 #[actix_rt::test]
 async fn a_restriction_in_the_query_protects_the_object() {
@@ -78,4 +78,23 @@ async fn a_policy_that_requires_a_digest_is_not_met_by_one_that_is_not_verified(
     assert_eq!(server.raw("PUT", "/bkt/k", &header, b"other").await.status, 400);
     let uri = format!("/bkt/k?x-amz-content-sha256={digest}");
     assert_eq!(server.raw("PUT", &uri, &[], b"other").await.status, 403);
+}
+
+#[actix_rt::test]
+async fn if_range_does_not_widen_a_presigned_range() {
+    let server = Server::with_bucket().await;
+    let etag = server.send("PUT", "/bkt/k", &[], b"0123456789").await.header("etag").unwrap().to_owned();
+    let range = ("range", "bytes=0-2");
+    let mut head = Head::new("GET", "/bkt/k", &[]);
+    head.headers.push((range.0, range.1.as_bytes()));
+    let query = sign::presign(&credentials(), &head.head(), Duration::from_secs(60), SystemClock.now());
+    for (known, status) in [(etag.as_str(), 206), ("\"other\"", 412)] {
+        let headers = [("host", HOST), range, ("if-range", known)];
+        assert_eq!(server.raw("GET", &format!("/bkt/k?{query}"), &headers, b"").await.status, status);
+        assert_eq!(
+            server.presigned("GET", "/bkt/k?range=bytes%3D0-2", &headers[2..], b"").await.status,
+            status
+        );
+    }
+    assert_eq!(server.presigned("GET", "/bkt/k?if-range=other", &[range], b"").await.text(), "0123456789");
 }

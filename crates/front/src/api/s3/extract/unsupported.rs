@@ -77,11 +77,15 @@ fn is_whole_range(request: &Request<'_>) -> Result<bool, Error> {
     let (span, size) = range.split_once('/').unwrap_or((range, ""));
     let (first, last) = span.split_once('-').unwrap_or((span, ""));
     let number = |text: &str| text.trim_matches(|c: char| !c.is_ascii_digit()).parse::<u64>().ok();
-    let (size, length) = (number(size).unwrap_or(0), request.text("content-length")?.and_then(number));
-    let end = number(last).map_or(0, |last| last.saturating_add(1));
-    Ok(number(first).is_none_or(|first| first == 0)
-        && end >= size
-        && length.is_none_or(|length| length >= size))
+    let header = if request.has("x-amz-decoded-content-length") {
+        "x-amz-decoded-content-length"
+    } else {
+        "content-length"
+    };
+    let (end, length) =
+        (number(last).map(|last| last.saturating_add(1)), request.text(header)?.and_then(number));
+    let sent = end.into_iter().chain(length).min().unwrap_or(0);
+    Ok(number(first).is_none_or(|first| first == 0) && sent >= number(size).unwrap_or(0))
 }
 
 #[cfg(test)]

@@ -33,7 +33,9 @@ fn other_headers_are_accepted() {
 fn a_content_range_must_not_describe_a_part_of_the_object() {
     let is_whole =
         |range| is_whole_range(&request("", &[("content-range", range), ("content-length", "3")])).unwrap();
-    for range in ["bytes 0-2/3", "bytes=0-2", "bytes 0-2/*", "bytes */0", "bytes 0--1/0"] {
+    for range in
+        ["bytes 0-2/3", "bytes=0-2", "bytes 0-2/*", "bytes */0", "bytes */3", "bytes 0-/3", "bytes 0--1/0"]
+    {
         assert!(is_whole(range), "{range}");
     }
     for range in ["bytes 0-2/4", "bytes 1-3/4", "bytes 5-", "bytes */100", "bytes 0-99/100"] {
