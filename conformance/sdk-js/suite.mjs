@@ -1,5 +1,6 @@
 // Tests of the AWS SDK for JavaScript v3, with lib-storage and the presigner.
 import { randomUUID } from "node:crypto";
+import dns from "node:dns";
 import { Readable } from "node:stream";
 import * as S3 from "@aws-sdk/client-s3";
 import { Upload } from "@aws-sdk/lib-storage";
@@ -133,11 +134,11 @@ async function presigned() {
 /** With a name as its endpoint, the SDK puts the bucket into the host. */
 async function bucketInHost() {
   const endpoint = new URL(env.HOLDALL_ENDPOINT);
-  if (endpoint.hostname !== "127.0.0.1") return;
+  const server = endpoint.hostname;
   endpoint.hostname = "localhost";
   // Not every machine resolves the names below localhost.
-  const lookup = (_name, _options, found) => found(null, [{ address: "127.0.0.1", family: 4 }]);
-  const named = new S3.S3Client({ ...settings, endpoint: endpoint.href, requestHandler: { httpAgent: { lookup } } });
+  const lookup = (_name, options, found) => dns.lookup(server, options, found);
+  const named = new S3.S3Client({ ...settings, endpoint: endpoint.href, requestHandler: { httpAgent: { lookup }, httpsAgent: { lookup } } });
   await named.send(new S3.PutObjectCommand({ Bucket, Key: "host/named", Body: "named" }));
   same((await get("host/named"))[0].toString(), "named", "content");
   same((await named.send(new S3.ListObjectsV2Command({ Bucket, Prefix: "host/" }))).KeyCount, 1, "listed");

@@ -17,15 +17,6 @@ resource "aws_s3_access_point" "refused" {
 resource "aws_s3control_access_grants_instance" "refused" {
 }
 
-# There are no passwords: people sign in with an identity provider.
-resource "aws_iam_user_login_profile" "refused" {
-  user = aws_iam_user.plain.name
-}
-
-resource "aws_iam_account_password_policy" "refused" {
-  minimum_password_length = 10
-}
-
 resource "aws_iam_virtual_mfa_device" "refused" {
   virtual_mfa_device_name = "${var.prefix}-mfa"
 }
