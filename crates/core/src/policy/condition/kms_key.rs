@@ -25,10 +25,18 @@ impl NamedKeys {
     }
 
     /// Returns whether a value of a request is an id of one of the keys.
-    pub(super) fn contains(&self, id: &Value<'_>) -> bool {
-        self.names.iter().any(|name| match self.ignores_case {
-            true => name.eq_ignore_ascii_case(name_in(&id.text())),
-            false => name == name_in(&id.text()),
+    ///
+    /// The key service reads only the last segment of a name, where AWS has different keys. So names that end alike match if
+    /// that `restricts` access, and not if it grants access.
+    pub(super) fn contains(&self, id: &Value<'_>, restricts: bool) -> bool {
+        self.names.iter().any(|name| {
+            let id = id.text();
+            let (name, sent) = if restricts {
+                (last_segment(name), last_segment(&id))
+            } else {
+                (name.as_str(), name_in(&id))
+            };
+            name == sent || self.ignores_case && name.eq_ignore_ascii_case(sent)
         })
     }
 }
@@ -39,4 +47,8 @@ fn name_in(id: &str) -> &str {
         Some((kind, name)) if kind == "alias" || kind.starts_with("arn:") => name,
         _ => id,
     }
+}
+
+fn last_segment(id: &str) -> &str {
+    id.rsplit('/').next().unwrap_or(id)
 }

@@ -47,8 +47,10 @@ impl Condition {
         if let ValueMatcher::Null(expected) = &self.matcher {
             return expected.contains(&values.is_null());
         }
+        let restricts = (effect == Effect::Deny) != self.is_negated;
         let is_met = |value| {
-            (self.matcher.matches(value, context) || self.kms_keys.contains(value)) != self.is_negated
+            (self.matcher.matches(value, context) || self.kms_keys.contains(value, restricts))
+                != self.is_negated
         };
         match (self.quantifier, &values) {
             // These operators check for missing values themselves, so `IfExists` changes nothing.

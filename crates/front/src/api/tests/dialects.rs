@@ -123,6 +123,7 @@ async fn a_policy_on_a_key_applies_to_all_its_ids() {
         ("ArnNotEquals", arn, [200, 200, 200, 403]),
         ("StringEqualsIgnoreCase", "alias/Orders", [403, 403, 403, 200]),
         ("StringNotEquals", "alias/team/orders", [403; 4]),
+        ("StringEquals", "alias/team/orders", [403, 403, 403, 200]),
         ("StringLike", "alias/*", [200, 403, 200, 200]),
     ] {
         let policy = format!(
