@@ -12,17 +12,23 @@ use crate::s3::error_code::ErrorCode;
 /// Name of the header.
 pub(in crate::api) const HEADER: &str = "if-range";
 
-/// Reads the selection, or the whole object if the request has a range of another one. Only an ETag identifies an object: a date
-/// has whole seconds, and clients of WebDAV can set it.
+/// Headers of a reply that identify an object in S3.
+pub(in crate::api) const ETAG_OR_DATE: &[&str] = &["etag", "last-modified"];
+
+/// Reads the selection, or the whole object if the request has a range of another one. `validators` are the headers of the
+/// reply that identify the object.
 pub(in crate::api) async fn read(
     request: &Request<'_>,
     selection: &Selection,
+    validators: &[&str],
     read: impl AsyncFn(Selection) -> Result<Reply, Error>,
 ) -> Result<Reply, Error> {
     let (Some(known), Selection::Range(_)) = (request.text(HEADER)?, selection) else {
         return read(selection.clone()).await;
     };
-    let is_known = |reply: &Reply| reply.headers.get("etag").is_some_and(|etag| etag == known);
+    let is_known = |reply: &Reply| {
+        validators.iter().any(|name| reply.headers.get(*name).is_some_and(|value| value == known))
+    };
     let beyond_the_end = match read(selection.clone()).await {
         Ok(part) if part.status == StatusCode::PARTIAL_CONTENT && !is_known(&part) => None,
         Err(error) if error.code == ErrorCode::InvalidRange => Some(error),

@@ -82,6 +82,8 @@ async fn a_resumed_download_gets_the_whole_object_if_that_has_changed() {
         (object.status, if object.status < 300 { object.text().to_owned() } else { String::new() })
     };
     assert_eq!(resume("bytes=7-", &old).await, (206, "789".to_owned()));
+    let head = server.send("HEAD", "/bkt/k", &[], b"").await;
+    assert_eq!(resume("bytes=7-", head.header("last-modified").unwrap()).await, (206, "789".to_owned()));
     assert_eq!(resume("bytes=10-", &old).await.0, 416);
     assert_eq!(resume("bytes=7-", "Wed, 21 Oct 2015 07:28:00 GMT").await, (200, "0123456789".to_owned()));
     server.send("PUT", "/bkt/k", &[], b"abcde").await;

@@ -36,8 +36,11 @@ const TYPE_BYTES_MAX: usize = 255;
 impl DavCall<'_, '_> {
     pub(super) async fn get(&self) -> Result<Reply, Error> {
         let range = self.request.text("range")?.map(|range| Selection::Range(range.to_owned()));
-        if_range::read(self.request, &range.unwrap_or_default(), async |selection| self.read(selection).await)
-            .await
+        // A client can set the date, so only the ETag identifies a file.
+        if_range::read(self.request, &range.unwrap_or_default(), &["etag"], async |selection| {
+            self.read(selection).await
+        })
+        .await
     }
 
     async fn read(&self, selection: Selection) -> Result<Reply, Error> {

@@ -312,7 +312,8 @@ async fn get_object(authorized: &AuthorizedRequest<'_>) -> ReplyResult {
             let input = object::get::Input { selection, ..input.clone() };
             Ok(reply::object::get(object::get::run(&authorized.call, &input).await?, &options))
         };
-        return Box::pin(if_range::read(authorized.request, &input.selection, read)).await;
+        return Box::pin(if_range::read(authorized.request, &input.selection, if_range::ETAG_OR_DATE, read))
+            .await;
     }
     Ok(reply::object::get(object::get::run(&authorized.call, &input).await?, &options))
 }

@@ -11,6 +11,17 @@ use crate::s3::operation::Operation;
 const REFUSED: &[&str] =
     &["x-amz-if-match-initiated-time", "x-amz-if-match-last-modified-time", "x-amz-if-match-size"];
 
+/// Beginnings of the headers that set attributes of a new object. A rename keeps the attributes, so they must not meet a policy.
+const OF_NEW_OBJECTS: [&str; 7] = [
+    "x-amz-acl",
+    "x-amz-grant-",
+    "x-amz-object-lock-",
+    "x-amz-server-side-encryption",
+    "x-amz-storage-class",
+    "x-amz-tagging",
+    "x-amz-website-redirect-location",
+];
+
 /// Returns 501 if a request has a header that would change its meaning and that Holdall does not support. As on AWS,
 /// unknown headers are ignored; `conformance/model` finds new ones of AWS.
 pub fn refuse_unsupported(request: &Request<'_>, operation: Operation) -> Result<(), Error> {
@@ -37,6 +48,12 @@ fn refuse_misplaced(request: &Request<'_>, operation: Operation, name: &str) -> 
             if is_change(request, operation) && !takes_conditions(operation) =>
         {
             return Err(not_implemented("Header", name));
+        }
+        _ if operation == O::RenameObject && OF_NEW_OBJECTS.iter().any(|start| name.starts_with(start)) => {
+            let message = format!(
+                "RenameObject does not accept the header {name}. Use CopyObject to change the attributes of an object."
+            );
+            return Err(Error::with(ErrorCode::InvalidRequest, message));
         }
         "x-amz-rename-source" => (&[O::RenameObject], "A rename needs the query parameter renameObject."),
         "x-amz-write-offset-bytes" => (&[O::PutObject], "Only PutObject appends to an object."),

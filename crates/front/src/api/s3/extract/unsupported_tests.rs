@@ -47,3 +47,16 @@ fn a_content_range_must_not_describe_a_part_of_the_object() {
 fn a_new_bucket_can_have_the_condition_that_it_is_new() {
     assert_eq!(refusal("if-none-match", Operation::CreateBucket), None);
 }
+
+#[test]
+fn a_rename_refuses_attributes_that_it_would_not_set() {
+    for name in [
+        "x-amz-server-side-encryption-aws-kms-key-id",
+        "x-amz-grant-read",
+        "x-amz-object-lock-mode",
+        "x-amz-tagging",
+    ] {
+        assert_eq!(refusal(name, Operation::RenameObject), Some(ErrorCode::InvalidRequest), "{name}");
+        assert_eq!(refusal(name, Operation::PutObject), None, "{name}");
+    }
+}

@@ -164,7 +164,7 @@ impl WebsiteRequest<'_, '_> {
                     let input = Input { selection, ..input.clone() };
                     Ok(reply::object::get(object::get::run(&call, &input).await?, &options))
                 };
-                if_range::read(self.request, &input.selection, read).await?
+                if_range::read(self.request, &input.selection, if_range::ETAG_OR_DATE, read).await?
             }
         };
         let redirect_location = reply.headers.remove("x-amz-website-redirect-location").next();
