@@ -22,6 +22,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use super::*;
+use crate::store::volumes::local::LAG_MAX;
 use crate::store::volumes::local::VolumeSlot;
 use crate::store::volumes::membership::VolumeHealth;
 use crate::sys::timer;
@@ -121,6 +122,10 @@ impl Ward {
                 timer::sleep(Duration::from_millis(1)).await;
             }
         };
+        // Reads that a request has stopped waiting for count as failures after `LAG_MAX`. One that expired with the next move of the
+        // clock would open the circuit after the probe has begun.
+        clock.advance(LAG_MAX);
+        tokio::task::yield_now().await;
         // A probe that has begun earlier may have met another state of the disk.
         end_of_probe().await;
         clock.advance(crate::volume::PROBE_AFTER);

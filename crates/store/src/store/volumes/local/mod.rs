@@ -38,6 +38,8 @@ pub(in crate::store) use scrub::FileVerdict;
 pub(in crate::store) use sink::Sink;
 pub(in crate::store) use sink::Writes;
 pub(in crate::store) use sink::Written;
+#[cfg(test)]
+pub(in crate::store) use slot::LAG_MAX;
 pub(in crate::store) use slot::VolumeSlot;
 pub(in crate::store) use volume_map::PlacementRules;
 pub(in crate::store) use volume_map::VolumeMap;

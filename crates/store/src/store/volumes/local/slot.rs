@@ -42,7 +42,7 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Longest time that a request waits for a volume that it can do without. A disk that is only busy answers
 /// sooner, and clients hardly notice an occasional delay of this length.
-pub(super) const LAG_MAX: Duration = Duration::from_secs(1);
+pub(in crate::store) const LAG_MAX: Duration = Duration::from_secs(1);
 
 /// Slot of a volume in the deployment. It exists also while the disk of the volume is absent.
 pub(in crate::store) struct VolumeSlot {
