@@ -4,9 +4,11 @@ import contextlib
 import hashlib
 import os
 import re
+import shutil
 import sqlite3
 
 from checks import MIB
+from checks import Skipped
 from checks import random_bytes
 from postgres import USER
 from postgres import Node
@@ -76,6 +78,8 @@ class OfSqlite(Program):
     share_left = 0.8
 
     def start(self):
+        if not shutil.which("micromamba"):
+            raise Skipped("Litestream needs micromamba")
         installed = run([str(ROOT / "setup" / "conda.sh"), "litestream=0.5.10"], os.environ).splitlines()[-1]
         self.places.update({"/srv/app.db": str(self.folder / "app.db"), "/srv/restored.db": str(self.folder / "restored.db")})
         settings = self.folder / "litestream.yml"
