@@ -159,7 +159,10 @@ impl<'a> UploadTable<'a> {
     pub async fn was_aborted(self, bucket: BucketId, key: &ObjectKey, id: &UploadId) -> Result<bool, Error> {
         let ended =
             self.store.metadata.get::<EndedUpload>(&keys::ended_upload(bucket, key.as_str(), id)).await?;
-        Ok(ended.is_some_and(|ended| ended.record.outcome == UploadOutcome::Aborted))
+        if ended.is_none_or(|ended| ended.record.outcome != UploadOutcome::Aborted) {
+            return Ok(false);
+        }
+        self.store.confirm_receipt(bucket).await.map(|()| true)
     }
 
     /// Stores `staged` as part `number` and replaces any earlier part with this number.

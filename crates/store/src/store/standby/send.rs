@@ -81,6 +81,16 @@ pub(super) struct SiteSession {
     pub(super) has_content: bool,
 }
 
+/// Result of sending one batch of the queue.
+enum SendOutcome {
+    /// The batch had this many rows, and at least one was sent.
+    Rows(u64),
+    /// No row could be sent yet.
+    Nothing,
+    /// No row was sent, and one has damaged content. The text names it.
+    Damaged(String),
+}
+
 impl SiteSender {
     /// Does the next piece of work. Returns the number of rows that were sent or compared, or `None` if there is nothing to do now.
     pub async fn step<P: Throttle>(&mut self, store: &Store, throttle: &P) -> Result<Option<u64>, Error> {
@@ -164,15 +174,17 @@ impl SiteSession {
             self.heartbeat = Some(timer::now());
             self.plan_comparison(store).await?;
         }
-        let sent = self.send_changes(store, &changes, !progress.is_complete, throttle).await;
+        let sent = self.send_changes(store, &changes, !progress.is_complete, throttle).await?;
         let compared = if is_settled { self.compare_page(store, throttle).await? } else { None };
         // A damaged object must not stop the comparison, which copies the others. Its error is reported afterwards.
         let sent = match sent {
-            Err(_) if compared.is_some() => {
+            SendOutcome::Rows(count) => Some(count),
+            SendOutcome::Nothing => None,
+            SendOutcome::Damaged(_) if compared.is_some() => {
                 self.cursor.rewind();
                 None
             }
-            sent => sent?,
+            SendOutcome::Damaged(damage) => return refuse(damage),
         };
         self.note_completion(store).await?;
         let wants_promotion = self.answered.get().is_some_and(|(_, wants_promotion)| wants_promotion);
@@ -213,10 +225,10 @@ impl SiteSession {
         changes: &[(RowKey, Event)],
         keeps: bool,
         throttle: &P,
-    ) -> Result<Option<u64>, RecoveryError> {
+    ) -> Result<SendOutcome, RecoveryError> {
         let Some(oldest) = changes.iter().map(|(_, change)| change.at).min() else {
             self.cursor.rewind();
-            return Ok(None);
+            return Ok(SendOutcome::Nothing);
         };
         let rows: Vec<Vec<RowKey>> =
             changes.iter().map(|(_, change)| rows_of(change)).collect::<Result<_, _>>()?;
@@ -232,11 +244,11 @@ impl SiteSession {
         }
         store.try_commit(transaction).await?;
         self.cursor.acknowledge(&done);
-        match left.damage {
-            _ if left.rows.len() < count => Ok(Some(count as u64)),
-            Some(damage) => refuse(damage),
-            None => Ok(None),
-        }
+        Ok(match left.damage {
+            _ if left.rows.len() < count => SendOutcome::Rows(count as u64),
+            Some(damage) => SendOutcome::Damaged(damage),
+            None => SendOutcome::Nothing,
+        })
     }
 
     /// Begins a comparison if one is requested or due, or if the standby may have lost data.
