@@ -25,6 +25,11 @@ pub const UNSUPPORTED_ALGORITHMS: [&str; 3] = ["aws:kms:dsse", "aws:fsx", "aws:b
 /// Id of the default key for SSE-KMS, if a request or a bucket does not select one.
 pub const DEFAULT_KMS_KEY: &str = "aws/s3";
 
+/// Returns the last segment of the id of a key, which selects the key in the key service.
+pub fn key_name(id: &str) -> &str {
+    id.rsplit('/').next().unwrap_or(id)
+}
+
 /// Encryption with keys that the service has.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ManagedEncryption {

@@ -36,7 +36,7 @@ impl Condition {
     /// Parses `{"operator": {"key": values}}`.
     pub fn parse(operator: &str, key: &str, values: &[String], variables: bool) -> Result<Self, PolicyError> {
         let Operator { quantifier, comparison, is_negated, if_exists } = Operator::parse(operator)?;
-        let kms_keys = NamedKeys::of(key, comparison, values);
+        let kms_keys = NamedKeys::of(key, comparison, values, variables);
         let (key, matcher) = (ConditionKey::parse(key)?, ValueMatcher::new(comparison, values, variables)?);
         Ok(Self { key, quantifier, is_negated, if_exists, matcher, kms_keys })
     }
@@ -49,7 +49,7 @@ impl Condition {
         }
         let restricts = (effect == Effect::Deny) != self.is_negated;
         let is_met = |value| {
-            (self.matcher.matches(value, context) || self.kms_keys.contains(value, restricts))
+            (self.matcher.matches(value, context) || self.kms_keys.contains(value, restricts, context))
                 != self.is_negated
         };
         match (self.quantifier, &values) {

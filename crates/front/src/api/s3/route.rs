@@ -303,6 +303,10 @@ fn object_operation(line: &RequestLine<'_>, query: &Query<'_>) -> Result<Operati
     if method == "GET" && query.get("part") == Some("") && query.has("uploadId") {
         return Ok(Operation::GetPart); // Its uploadId is a parameter, and not the sub-resource of ListParts.
     }
+    if method == "DELETE" && query.has("partNumber") && !query.has("uploadId") {
+        let number = query.get("partNumber").unwrap_or_default();
+        return Err(Error::invalid_argument("partNumber", number, "A part of an object cannot be deleted"));
+    }
     if method == "PUT" && query.has("partNumber") != query.has("uploadId") {
         let message = "partNumber and uploadId must be specified together";
         let (name, value) = match query.get("partNumber") {

@@ -121,6 +121,26 @@ async fn multipart_objects_have_composite_checksums() {
 }
 
 #[actix_rt::test]
+async fn digests_of_parts_are_disregarded_with_their_type_if_the_upload_has_no_algorithm() {
+    let server = Server::with_bucket().await;
+    let upload = format!(
+        "/bkt/k?uploadId={}",
+        server.send("POST", "/bkt/k?uploads", &[], b"").await.element("UploadId")
+    );
+    let digest = [("x-amz-checksum-sha256", &*sum(ChecksumAlgorithm::Sha256, b"hello"))];
+    let part = server.send("PUT", &format!("{upload}&partNumber=1"), &digest, b"hello").await;
+    let etag = part.header("etag").unwrap();
+    let parts = format!(
+        "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>{etag}</ETag></Part></CompleteMultipartUpload>"
+    );
+    for _ in 0..2 {
+        let done =
+            server.send("POST", &upload, &[("x-amz-checksum-type", "COMPOSITE")], parts.as_bytes()).await;
+        assert_eq!(done.status, 200, "{}", done.text());
+    }
+}
+
+#[actix_rt::test]
 async fn the_longest_list_of_parts_can_have_the_longest_checksums() {
     let server = Server::with_bucket().await;
     let created = create(&server, ChecksumAlgorithm::Sha512, "COMPOSITE").await;

@@ -125,6 +125,9 @@ async fn a_policy_on_a_key_applies_to_all_its_ids() {
         ("StringNotEquals", "alias/team/orders", [403; 4]),
         ("StringEquals", "alias/team/orders", [403, 403, 403, 200]),
         ("StringLike", "alias/*", [200, 403, 200, 200]),
+        ("StringLike", "alias/ord*", [403, 403, 403, 200]),
+        ("ArnLike", "arn:aws:kms:*:*:key/ord*", [403, 403, 403, 200]),
+        ("ArnLike", "arn:aws:kms:*:111122223333:key/*", [200; 4]),
     ] {
         let policy = format!(
             r#"{{"Version":"2012-10-17","Statement":[{{"Effect":"Deny","Principal":"*","Action":"s3:PutObject",

@@ -39,6 +39,8 @@ async fn a_header_that_the_operation_would_drop_is_refused() {
             400,
         ),
         ("PUT", "/bkt/k", &[("x-amz-copy-source", "bkt/other"), ("x-amz-write-offset-bytes", "5")], 400),
+        ("POST", "/bkt/k?uploads", &[("x-amz-write-offset-bytes", "5")], 400),
+        ("DELETE", "/bkt/k?partNumber=1", &[], 400),
     ] {
         assert_eq!(server.send(method, uri, headers, b"").await.status, status, "{headers:?}");
     }
@@ -97,4 +99,111 @@ async fn if_range_does_not_widen_a_presigned_range() {
         );
     }
     assert_eq!(server.presigned("GET", "/bkt/k?if-range=other", &[range], b"").await.text(), "0123456789");
+}
+
+#[actix_rt::test]
+async fn a_form_refuses_fields_that_it_would_drop() {
+    let server = Server::with_bucket().await;
+    server.send("PUT", "/bkt/k", &[], b"first").await;
+    for (name, value, status) in [
+        ("if-none-match", "*", 501),
+        ("x-amz-write-offset-bytes", "5", 400),
+        ("x-amz-expected-bucket-owner", "111122223333", 403),
+    ] {
+        let (conditions, fields) =
+            (format!(r#"{{"key":"k"}},{{"{name}":"{value}"}}"#), [("key", "k"), (name, value)]);
+        assert_eq!(
+            forms::post_as(&server, &credentials(), &conditions, &fields, "second").await.status,
+            status,
+            "{name}"
+        );
+    }
+    assert_eq!(server.send("GET", "/bkt/k", &[], b"").await.text(), "first");
+}
+
+#[actix_rt::test]
+async fn an_append_accepts_only_the_attributes_of_the_object() {
+    let server = Server::with_bucket().await;
+    server.send("DELETE", "/bkt?publicAccessBlock", &[], b"").await;
+    server.send("DELETE", "/bkt?ownershipControls", &[], b"").await;
+    for (name, own, other) in [
+        ("x-amz-acl", "public-read", "private"),
+        ("x-amz-tagging", "a=b", "a=c"),
+        ("x-amz-storage-class", "STANDARD_IA", "STANDARD"),
+        ("x-amz-website-redirect-location", "/a", "/b"),
+    ] {
+        assert_eq!(server.send("PUT", "/bkt/k", &[(name, own)], b"1").await.status, 200, "{name}");
+        for (value, status) in [(other, 400), (own, 200)] {
+            let headers = [("x-amz-write-offset-bytes", "1"), (name, value)];
+            assert_eq!(server.send("PUT", "/bkt/k", &headers, b"2").await.status, status, "{name}: {value}");
+        }
+        assert_eq!(
+            server.send("PUT", "/bkt/k", &[("x-amz-write-offset-bytes", "2")], b"3").await.status,
+            200
+        );
+    }
+}
+
+#[actix_rt::test]
+async fn a_policy_that_requires_encryption_accepts_the_steps_of_an_encrypted_upload() {
+    let server = Server::with_bucket().await;
+    let create = async |headers: &[(&str, &str)]| {
+        format!(
+            "/bkt/k?uploadId={}",
+            server.send("POST", "/bkt/k?uploads", headers, b"").await.element("UploadId")
+        )
+    };
+    let plain = create(&[]).await;
+    let policy = br#"{"Version":"2012-10-17","Statement":[{"Effect":"Deny","Principal":"*","Action":"s3:PutObject",
+        "Resource":"arn:aws:s3:::bkt/*","Condition":{"StringNotEquals":{"s3:x-amz-server-side-encryption-aws-kms-key-id":"orders"}}}]}"#;
+    assert_eq!(server.send("PUT", "/bkt?policy", &[], policy).await.status, 204);
+    let encrypted = create(&[
+        ("x-amz-server-side-encryption", "aws:kms"),
+        ("x-amz-server-side-encryption-aws-kms-key-id", "orders"),
+    ])
+    .await;
+    let claim = [("x-amz-server-side-encryption-aws-kms-key-id", "orders")];
+    assert_eq!(server.send("PUT", &format!("{plain}&partNumber=1"), &claim, b"x").await.status, 403);
+    let part = server.send("PUT", &format!("{encrypted}&partNumber=1"), &[], b"x").await;
+    let etag = part.header("etag").unwrap();
+    let parts = format!(
+        "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>{etag}</ETag></Part></CompleteMultipartUpload>"
+    );
+    for (upload, status) in [(&encrypted, 200), (&encrypted, 200), (&plain, 403)] {
+        assert_eq!(server.send("POST", upload, &[], parts.as_bytes()).await.status, status);
+    }
+    assert_eq!(server.send("PUT", "/bkt/k", &[], b"x").await.status, 403);
+}
+
+#[actix_rt::test]
+async fn a_copy_meets_a_policy_only_with_the_tags_that_it_gets() {
+    let server = Server::with_bucket().await;
+    server.send("PUT", "/bkt/source", &[], b"x").await;
+    let policy =
+        br#"{"Version":"2012-10-17","Statement":[{"Effect":"Deny","Principal":"*","Action":"s3:PutObject",
+        "Resource":"arn:aws:s3:::bkt/*","Condition":{"StringNotEquals":{"s3:RequestObjectTag/a":"b"}}}]}"#;
+    assert_eq!(server.send("PUT", "/bkt?policy", &[], policy).await.status, 204);
+    for (source, directive, status) in
+        [("bkt/source", "COPY", 403), ("bkt/source", "REPLACE", 200), ("bkt/k", "COPY", 200)]
+    {
+        let headers = [
+            ("x-amz-copy-source", source),
+            ("x-amz-metadata-directive", "REPLACE"),
+            ("x-amz-tagging", "a=b"),
+            ("x-amz-tagging-directive", directive),
+        ];
+        assert_eq!(server.send("PUT", "/bkt/k", &headers, b"").await.status, status, "{directive}");
+    }
+}
+
+#[actix_rt::test]
+async fn an_append_can_name_the_key_as_a_reply_did() {
+    let server = Server::with_bucket().await;
+    let (kms, name) =
+        (("x-amz-server-side-encryption", "aws:kms"), "x-amz-server-side-encryption-aws-kms-key-id");
+    let put = server.send("PUT", "/bkt/k", &[kms, (name, "alias/logs")], b"1").await;
+    for (id, status) in [("other", 400), (put.header(name).unwrap(), 200)] {
+        let headers = [kms, (name, id), ("x-amz-write-offset-bytes", "1")];
+        assert_eq!(server.send("PUT", "/bkt/k", &headers, b"2").await.status, status, "{id}");
+    }
 }

@@ -9,6 +9,7 @@ pub(super) mod bucket_access;
 pub(super) mod bucket_access_cache;
 mod minio;
 pub mod required_permissions;
+mod upload_encryption;
 
 use std::borrow::Cow;
 use std::cell::Cell;
@@ -245,8 +246,15 @@ impl Authorizer<'_> {
             if self.is_for_ignored_acl(permission, target.as_ref(), change) {
                 continue;
             }
-            if let Some(authorized) = self.evaluate(permission, target.as_ref(), change)? {
-                all = Some(authorized);
+            let authorized = match &target {
+                // Boxed, because its future would enlarge that of every request.
+                Some(target) if self.continues_upload(permission) => {
+                    Box::pin(self.evaluate_for_upload(permission, target, change)).await?
+                }
+                _ => self.evaluate(permission, target.as_ref(), change)?,
+            };
+            if authorized.is_some() {
+                all = authorized;
                 continue;
             }
             let error = match self.missing_object(permission, target.as_ref()).await? {

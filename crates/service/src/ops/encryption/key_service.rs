@@ -4,6 +4,7 @@ use std::pin::Pin;
 
 use crate::crypto::DataKey;
 use crate::ops::Error;
+use crate::s3::encryption::key_name;
 use crate::s3::error_code::ErrorCode;
 
 /// Boxed future of a key service.
@@ -44,7 +45,7 @@ impl<'a> KeyId<'a> {
     /// Returns the name of the key. The id can be `name`, `alias/name` or
     /// `arn:aws:kms:region:account:key/name`.
     pub fn name(&self) -> &'a str {
-        self.id.rsplit('/').next().unwrap_or(self.id)
+        key_name(self.id)
     }
 }
 

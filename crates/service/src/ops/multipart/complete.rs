@@ -88,6 +88,7 @@ pub async fn run(call: &OperationContext<'_>, input: &Input) -> Result<Output, E
     }
     check_order(&input.parts)?;
     let sent = SentChecksums::read(call, input, bucket.record.id, &id).await?;
+    let input = &*sent.without_disregarded_type(input);
     let plan =
         |upload: &Upload, parts: &[Part]| plan_completion(input, upload, &sent.applied_to(input, parts)?);
     let elsewhere = call.current_elsewhere(&bucket, (&target.bucket, &target.key), &input.conditions).await?;
@@ -162,7 +163,8 @@ fn check_repetition(input: &Input, done: &CommittedObject) -> Result<(), Error> 
         let error = Error::no_such_upload(&input.target.upload_id);
         return Err(Error { message: "The upload was already completed with other parts.".into(), ..error });
     }
-    check_checksum(input, done.checksum.as_ref())
+    // A type without a checksum says nothing about the content.
+    input.checksum.as_ref().map_or(Ok(()), |_| check_checksum(input, done.checksum.as_ref()))
 }
 
 /// Iterates over the parts of a request. It can list a part several times if the part was uploaded again; the last entry counts.
@@ -315,10 +317,16 @@ fn check_checksum(input: &Input, computed: Option<&ObjectChecksum>) -> Result<()
 
 /// Returns whether the parts of a request have SHA digests although the upload has no algorithm. Their type is disregarded with them.
 fn has_disregarded_digests(input: &Input, computed: &ObjectChecksum) -> bool {
-    let is_digest =
-        |sum: &Checksum| matches!(sum.algorithm(), ChecksumAlgorithm::Sha1 | ChecksumAlgorithm::Sha256);
     computed.kind == ChecksumType::FullObject
         && input.parts.iter().any(|part| part.checksum.as_ref().is_some_and(is_digest))
+}
+
+/// Returns whether a checksum of a part cannot be combined into one of the whole content.
+pub(super) fn is_digest(checksum: &Checksum) -> bool {
+    !matches!(
+        checksum.algorithm(),
+        ChecksumAlgorithm::Crc32 | ChecksumAlgorithm::Crc32c | ChecksumAlgorithm::Crc64Nvme
+    )
 }
 
 /// Clients send composite checksums with or without the number of parts.

@@ -6,12 +6,14 @@ use std::collections::HashMap;
 
 use super::complete::Input;
 use super::complete::invalid_part;
+use super::complete::is_digest;
 use crate::base::BucketId;
 use crate::base::UploadId;
 use crate::ops::Error;
 use crate::ops::OperationContext;
 use crate::s3::checksum::Checksum;
 use crate::s3::checksum::ChecksumAlgorithm;
+use crate::s3::checksum::ChecksumType;
 use crate::s3::etag::ETag;
 use crate::store::records::Part;
 
@@ -30,7 +32,8 @@ impl SentChecksums {
         let of_parts = input.parts.iter().filter_map(|part| part.checksum.as_ref().map(Checksum::algorithm));
         let mut named = of_parts.chain(input.checksum.as_ref().map(|(algorithm, _)| *algorithm));
         let uploads = call.store().uploads();
-        if named.all(|algorithm| algorithm == ChecksumAlgorithm::Crc64Nvme)
+        let is_composite = input.checksum_type == Some(ChecksumType::Composite);
+        if !is_composite && named.all(|algorithm| algorithm == ChecksumAlgorithm::Crc64Nvme)
             || uploads
                 .get(bucket, &input.target.key, id)
                 .await?
@@ -42,6 +45,14 @@ impl SentChecksums {
         Ok(Self(
             parts.filter_map(|one| Some(((one.part.number, one.part.md5), one.sent_checksum?))).collect(),
         ))
+    }
+
+    /// Returns the completion without its checksum type if parts were sent with SHA digests. The object does not keep those.
+    pub(super) fn without_disregarded_type<'a>(&self, input: &'a Input) -> Cow<'a, Input> {
+        match self.0.values().any(is_digest) {
+            true => Cow::Owned(Input { checksum_type: None, ..input.clone() }),
+            false => Cow::Borrowed(input),
+        }
     }
 
     /// Compares the checksums that a completion lists with the sent ones. Returns the parts, with their sent checksums if the

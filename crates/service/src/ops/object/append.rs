@@ -7,12 +7,15 @@ use crate::ops::OperationContext;
 use crate::ops::encryption::EncryptionInfo;
 use crate::ops::staging::BodyPlace;
 use crate::s3::encryption::EncryptionRequest;
+use crate::s3::encryption::key_name;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
 use crate::store::AppendOutcome;
 use crate::store::ByteSource;
 use crate::store::CommittedObject;
+use crate::store::NewObject;
 use crate::store::StageOptions;
+use crate::store::records;
 
 use super::BODY_BYTES_MAX;
 use super::ObjectRef;
@@ -46,7 +49,7 @@ pub async fn run(
     if let (Some(current), EncryptionRequest::Managed { encryption, .. }) =
         (&current, &input.attributes.encryption)
         && !EncryptionInfo::of(current.record.body.encryption.as_deref(), None).is_some_and(
-            |info| matches!(info, EncryptionInfo::Managed(existing, _) if existing == *encryption),
+            |info| matches!(info, EncryptionInfo::Managed(existing, _) if existing.key_id().map(key_name) == encryption.key_id().map(key_name)),
         )
     {
         let message =
@@ -56,9 +59,12 @@ pub async fn run(
     // The existing object determines the checksum algorithm.
     let existing_checksum = current.as_ref().and_then(|current| current.record.head.checksum);
     let requested = input.attributes.encryption.clone();
+    let has_acl = input.attributes.acl.is_some();
     let mut new = call.new_object(&bucket, input.attributes).await?;
     let cipher = match &current {
         Some(current) => {
+            let has_acl = has_acl && call.service.access_control(&bucket).await?.acls_enabled();
+            refuse_other_attributes(call, &current.record, &new, has_acl)?;
             new.encryption.clone_from(&current.record.body.encryption);
             call.cipher_for(new.encryption.as_deref(), requested.customer_key()).await?
         }
@@ -89,6 +95,32 @@ pub async fn run(
         AppendOutcome::WrongOffset(length) => Err(wrong_offset(call, &name, length).await?),
         AppendOutcome::Archived => Err(archived_error("appended to")),
         AppendOutcome::TooManyParts => Err(Error::new(ErrorCode::TooManyParts)),
+    }
+}
+
+/// Refuses attributes that differ from those of the object. An append keeps them, so it must not meet a policy with others.
+fn refuse_other_attributes(
+    call: &OperationContext<'_>,
+    object: &records::Object,
+    new: &NewObject,
+    has_acl: bool,
+) -> Result<(), Error> {
+    let (body, redirect) = (&object.body, &new.headers.website_redirect);
+    let has_class = call.context.request.header("x-amz-storage-class").is_some();
+    let has_same_tags =
+        new.tags.len() == body.tags.len() && new.tags.iter().all(|tag| body.tags.contains(tag));
+    let differences = [
+        ("ACL", has_acl && new.acl != body.acl),
+        ("tags", !new.tags.is_empty() && !has_same_tags),
+        ("storage class", has_class && new.storage_class != object.head.storage_class),
+        ("redirect location", redirect.is_some() && *redirect != body.headers.website_redirect),
+    ];
+    match differences.into_iter().find(|(_, differs)| *differs) {
+        Some((name, _)) => {
+            let message = format!("An append cannot change the {name} of the object.");
+            Err(Error::with(ErrorCode::InvalidRequest, message))
+        }
+        None => Ok(()),
     }
 }
 

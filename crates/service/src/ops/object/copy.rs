@@ -180,6 +180,12 @@ pub(super) async fn authorize_tags(
     input: &Input,
     source: &records::Object,
 ) -> Result<(), Error> {
+    // The tags of the request have no effect then, so a policy must also allow those that the copy gets.
+    if !input.replace_tags && !input.attributes.tags.is_empty() && !call.follows_minio(&input.bucket) {
+        let write =
+            RequiredPermission::new(Operation::PutObject.action(), Some(&input.bucket), Some(&input.key));
+        call.require(&[write], RequestedChange { tags: &source.body.tags, is_new: true }).await?;
+    }
     if input.replace_tags || source.body.tags.is_empty() {
         return Ok(());
     }

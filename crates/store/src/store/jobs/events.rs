@@ -321,7 +321,10 @@ impl<'a> JobState<'a> {
         let source =
             EventSource { bucket, key, name: EventName::NOTHING_REMOVED, cause, content: None, version };
         let mut events = self.store.events_of(&source)?;
-        if matches!(cause, ChangeOrigin::Request { operation: Operation::DeleteObjects, .. }) {
+        // A receiver would take the event of a missing version for the deletion of a key that can still exist.
+        if version.is_none()
+            && matches!(cause, ChangeOrigin::Request { operation: Operation::DeleteObjects, .. })
+        {
             events.extend(
                 self.store.events_only_for_aws(&EventSource {
                     name: EventName::Typed(EventType::Delete),

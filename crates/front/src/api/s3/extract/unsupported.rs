@@ -1,5 +1,7 @@
 //! Denies requests with headers that Holdall does not support. Nothing that changes the meaning of a request is ignored.
 
+use std::num::IntErrorKind;
+
 use super::not_implemented;
 use crate::api::minio::extensions;
 use crate::gateway::request::Request;
@@ -26,9 +28,6 @@ const OF_NEW_OBJECTS: [&str; 7] = [
 /// unknown headers are ignored; `conformance/model` finds new ones of AWS.
 pub fn refuse_unsupported(request: &Request<'_>, operation: Operation) -> Result<(), Error> {
     for name in request.names() {
-        if REFUSED.contains(&name) {
-            return Err(not_implemented("Header", name));
-        }
         refuse_misplaced(request, operation, name)?;
         extensions::refuse_header(request, operation, name)?;
     }
@@ -38,10 +37,19 @@ pub fn refuse_unsupported(request: &Request<'_>, operation: Operation) -> Result
     Ok(())
 }
 
-/// Refuses a header on a changing operation that does not read it, if the change would then be another one than the client wants.
+/// Refuses the fields of a form that would be refused as headers.
+pub(in crate::api::s3) fn refuse_unsupported_fields<'a>(
+    request: &Request<'_>,
+    mut names: impl Iterator<Item = &'a str>,
+) -> Result<(), Error> {
+    names.try_for_each(|name| refuse_misplaced(request, Operation::PostObject, name))
+}
+
+/// Refuses a header that the operation does not read, if its effect would then be another one than the client wants.
 fn refuse_misplaced(request: &Request<'_>, operation: Operation, name: &str) -> Result<(), Error> {
     use Operation as O;
     let (readers, advice): (&[Operation], _) = match name {
+        _ if REFUSED.contains(&name) => return Err(not_implemented("Header", name)),
         // CreateBucket replaces nothing.
         "if-none-match" if operation == O::CreateBucket => return Ok(()),
         "if-match" | "if-none-match" | "if-unmodified-since"
@@ -58,21 +66,37 @@ fn refuse_misplaced(request: &Request<'_>, operation: Operation, name: &str) -> 
         "x-amz-rename-source" => (&[O::RenameObject], "A rename needs the query parameter renameObject."),
         "x-amz-write-offset-bytes" => (&[O::PutObject], "Only PutObject appends to an object."),
         "x-amz-copy-source-range" => (&[O::UploadPartCopy], "Only UploadPartCopy copies a range."),
-        "content-range" if operation == O::PutObject && !is_whole_range(request)? => (
-            &[],
-            "PutObject replaces the whole object. Use a multipart upload, or x-amz-write-offset-bytes to append.",
-        ),
+        "content-range" if matches!(operation, O::PutObject | O::PostObject) && !is_whole_range(request)? => {
+            (
+                &[],
+                "It replaces the whole object. Use a multipart upload, or x-amz-write-offset-bytes to append.",
+            )
+        }
         _ => return Ok(()),
     };
-    match readers.contains(&operation)
-        || !matches!(operation, O::PutObject | O::CopyObject | O::UploadPart | O::UploadPartCopy)
-    {
+    match readers.contains(&operation) || !writes_content(operation) {
         true => Ok(()),
         false => Err(Error::with(
             ErrorCode::InvalidRequest,
             format!("{} does not accept the header {name}. {advice}", operation.name()),
         )),
     }
+}
+
+/// Returns whether an operation, or the upload that it belongs to, replaces the content of an object.
+const fn writes_content(operation: Operation) -> bool {
+    use Operation as O;
+    matches!(
+        operation,
+        O::PutObject
+            | O::PostObject
+            | O::CopyObject
+            | O::RenameObject
+            | O::CreateMultipartUpload
+            | O::UploadPart
+            | O::UploadPartCopy
+            | O::CompleteMultipartUpload
+    )
 }
 
 fn is_change(request: &Request<'_>, operation: Operation) -> bool {
@@ -93,15 +117,13 @@ fn is_whole_range(request: &Request<'_>) -> Result<bool, Error> {
     let range = request.text("content-range")?.unwrap_or_default();
     let (span, size) = range.split_once('/').unwrap_or((range, ""));
     let (first, last) = span.split_once('-').unwrap_or((span, ""));
-    let number = |text: &str| text.trim_matches(|c: char| !c.is_ascii_digit()).parse::<u64>().ok();
-    let header = if request.has("x-amz-decoded-content-length") {
-        "x-amz-decoded-content-length"
-    } else {
-        "content-length"
+    let number = |text: &str| match text.trim_matches(|c: char| !c.is_ascii_digit()).parse::<u64>() {
+        Err(error) if *error.kind() == IntErrorKind::PosOverflow => Some(u64::MAX),
+        parsed => parsed.ok(),
     };
-    let (end, length) =
-        (number(last).map(|last| last.saturating_add(1)), request.text(header)?.and_then(number));
-    let sent = end.into_iter().chain(length).min().unwrap_or(0);
+    let lengths = [request.text("content-length")?, request.text("x-amz-decoded-content-length")?];
+    let end = number(last).map(|last| last.saturating_add(1));
+    let sent = lengths.into_iter().flatten().filter_map(number).chain(end).min().unwrap_or(0);
     Ok(number(first).is_none_or(|first| first == 0) && sent >= number(size).unwrap_or(0))
 }
 

@@ -41,6 +41,10 @@ fn a_content_range_must_not_describe_a_part_of_the_object() {
     for range in ["bytes 0-2/4", "bytes 1-3/4", "bytes 5-", "bytes */100", "bytes 0-99/100"] {
         assert!(!is_whole(range), "{range}");
     }
+    assert!(!is_whole("bytes 0-2/99999999999999999999"));
+    let headers =
+        [("content-range", "bytes */9"), ("content-length", "3"), ("x-amz-decoded-content-length", "9")];
+    assert!(!is_whole_range(&request("", &headers)).unwrap());
 }
 
 #[test]

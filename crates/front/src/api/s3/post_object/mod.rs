@@ -23,6 +23,7 @@ use super::route::key_too_long;
 use crate::api::minio::extensions;
 use crate::api::s3::dialect::Dialect;
 use crate::api::s3::extract::unsupported::refuse_unsupported;
+use crate::api::s3::extract::unsupported::refuse_unsupported_fields;
 use crate::auth::AuthenticatedForm;
 use crate::auth::sign::encoded;
 use crate::base::Md5Digest;
@@ -88,8 +89,13 @@ pub async fn upload(
             target,
             form.get("x-amz-request-payer") == Some("requester"),
         )?;
+        let name = "x-amz-expected-bucket-owner";
+        for expected in form.get(name).into_iter().chain(request.text(name)?) {
+            pipeline.service.check_expected_owner(target, expected).await?;
+        }
     }
     refuse_unsupported(request, Operation::PostObject)?;
+    refuse_unsupported_fields(request, form.names())?;
     let mut attributes = attributes::attributes(&form)?;
     Dialect::of(request, call.is_like_minio()).convert_metadata(&mut attributes.user_metadata, |_| true);
     let input = put::Input {
@@ -126,7 +132,7 @@ impl AsRef<[(String, String)]> for PostForm {
 impl policy::RequestValues for PostForm {
     fn header(&self, name: &str) -> Option<Cow<'_, str>> {
         let short = match name {
-            // A form overwrites an object whatever these fields contain.
+            // A form has no conditions.
             "if-match" | "if-none-match" => return None,
             "x-amz-acl" => "acl",
             "x-amz-tagging" => "tagging",
