@@ -232,6 +232,12 @@ impl Transaction {
         self.writes.push(Write::Event(keys::event_queue_of(arn), index as u8, row));
     }
 
+    /// Returns an empty transaction with which a standby applies changes of its primary.
+    #[doc(hidden)]
+    pub fn from_primary() -> Self {
+        Self { is_from_primary: true, ..Self::new() }
+    }
+
     /// Puts an inline body.
     pub fn put_inline(&mut self, blob: BlobId, body: &Bytes) {
         self.put_inline_value(blob, inline::encode(body));

@@ -96,6 +96,8 @@ impl<'a> BucketCatalog<'a> {
             let mut transaction = Transaction::new();
             transaction.expect(Expect::Absent(key.clone()));
             write_bucket(&mut transaction, None, Some(&bucket));
+            // A restored bucket has rules and objects from the start.
+            self.store.outbox().schedule_bucket_scan(&mut transaction, None, &bucket);
             if let Some(account) = account {
                 let row = self.store.metadata.get::<records::Account>(account).await?;
                 let row = row
@@ -141,7 +143,7 @@ impl<'a> BucketCatalog<'a> {
             if versioning != before.versioning().map_err(Error::from)? {
                 transaction.set_versioning(row.record.id, versioning);
             }
-            self.store.outbox().schedule_bucket_scan(&mut transaction, &before, &row.record);
+            self.store.outbox().schedule_bucket_scan(&mut transaction, Some(&before), &row.record);
             self.store.trash().keep_settings(&mut transaction, &before, &row.record)?;
             if self.store.try_commit(transaction).await? {
                 return Ok(());
@@ -181,7 +183,7 @@ impl<'a> BucketCatalog<'a> {
     }
 
     /// Deletes a bucket that contains neither objects nor versions. As on AWS, uploads in progress are
-    /// deleted with it: the sweep frees their parts.
+    /// deleted with it: the sweep frees their parts. The members of a team folder lose their access in the same commit.
     pub async fn delete(self, name: &BucketName) -> Result<DeleteBucketOutcome, Error> {
         self.delete_with(name.as_str(), Transaction::new, None).await
     }
@@ -210,6 +212,7 @@ impl<'a> BucketCatalog<'a> {
             transaction.drop_usage(row.record.id);
             transaction.delete(keys::bucket_usage_history(row.record.id));
             transaction.delete(keys::files::locks(row.record.id));
+            self.store.sharing().end_with_bucket(&mut transaction, &row.record).await?;
             if self.store.try_commit(transaction).await? {
                 return Ok(DeleteBucketOutcome::Deleted);
             }

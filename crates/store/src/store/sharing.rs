@@ -3,6 +3,7 @@
 //! The object of a folder is its marker, the empty object whose key ends with a slash.
 
 use crate::base::BucketId;
+use crate::meta::Expect;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::keys::files;
@@ -87,7 +88,7 @@ impl SharedPaths<'_> {
         }
     }
 
-    /// Makes a transaction fail if the object of a key is deleted before its commit. Returns whether the object exists.
+    /// Makes a transaction fail if the object of a key, or its bucket, is deleted before its commit. Returns whether the object exists.
     pub async fn expect_object(
         self,
         transaction: &mut Transaction,
@@ -95,6 +96,7 @@ impl SharedPaths<'_> {
         key: &str,
     ) -> Result<bool, Error> {
         let object = self.store.objects().read_row(keys::current(bucket, key)).await?;
+        transaction.expect(Expect::BucketExists(bucket));
         transaction
             .expect_unchanged(keys::current(bucket, key), object.as_ref().map(|object| object.revision));
         Ok(object.is_some())
@@ -157,6 +159,19 @@ impl SharedPaths<'_> {
         }
         // Its future would enlarge that of every request.
         Box::pin(self.rebind(transaction, (from.bucket, from.key.as_str()), to)).await
+    }
+
+    /// Ends the links and shares of a whole bucket in the transaction that deletes it. Shares name their bucket, so they would apply
+    /// to the next one with its name. A standby gets these changes from its primary.
+    pub(in crate::store) async fn end_with_bucket(
+        self,
+        transaction: &mut Transaction,
+        bucket: &crate::meta::records::Bucket,
+    ) -> Result<(), Error> {
+        if transaction.is_from_primary || bucket.shared::<BucketFiles>()?.is_none() {
+            return Ok(());
+        }
+        self.rebind(transaction, (bucket.id, ""), None).await
     }
 
     /// Moves the links and shares of a folder and of its subfolders to the prefix `to`, or ends them.

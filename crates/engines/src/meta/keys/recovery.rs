@@ -70,22 +70,21 @@ pub(in crate::meta) fn is_cached_with_buckets(row: &RowKey) -> bool {
 /// Returns whether a standby gets this row from its primary. It derives all other rows itself.
 pub fn is_on_standby(row: &RowKey) -> bool {
     match row.family {
-        ColumnFamily::Bucket | ColumnFamily::Current => true,
-        ColumnFamily::Version => !trash::is_entry(row),
+        ColumnFamily::Bucket | ColumnFamily::Current | ColumnFamily::Version => true,
         ColumnFamily::Identity => identity::kind(&row.bytes) != Some(identity::Kind::AccessKeyUse),
-        ColumnFamily::System => begins_with(row, &ON_STANDBY),
+        ColumnFamily::System => begins_with(row, &ON_STANDBY) || trash::is_history(row),
         ColumnFamily::Upload => row.bytes.first() == Some(&ENDED),
         _ => false,
     }
 }
 
 /// Returns whether only a primary may change this row. A standby counts the downloads of links without a limit, and deletes
-/// old rows of ended uploads, itself.
+/// old rows of ended uploads and of the trash, itself.
 pub fn needs_primary(row: &RowKey) -> bool {
     match row.family {
         ColumnFamily::Identity => identity::decides(row),
         ColumnFamily::Upload => false,
-        _ => is_on_standby(row),
+        _ => is_on_standby(row) && !trash::is_history(row),
     }
 }
 

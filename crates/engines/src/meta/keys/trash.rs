@@ -68,6 +68,14 @@ pub struct TrashKey {
 }
 
 impl TrashId {
+    /// Bit in the number of an entry that a standby has written itself. The entry of the primary for the same change replaces it.
+    pub const PROVISIONAL: u32 = 1 << 31;
+
+    /// Returns whether a standby has written the entry itself.
+    pub const fn is_provisional(self) -> bool {
+        self.number & Self::PROVISIONAL != 0
+    }
+
     fn to_bytes(self) -> Vec<u8> {
         [&self.at.as_millis().to_be_bytes()[..], &self.number.to_be_bytes(), &[self.kind as u8]].concat()
     }
@@ -187,6 +195,19 @@ pub const fn counters(bucket: BucketId) -> BucketId {
 /// Returns the key of the time from which the trash of a bucket is complete.
 pub fn horizon(bucket: BucketId) -> RowKey {
     system(&format!("trash/horizon/{:016x}", bucket.0))
+}
+
+/// Returns whether a row is a [`horizon`].
+pub fn is_horizon(row: &RowKey) -> bool {
+    row.family == ColumnFamily::System && row.bytes.starts_with(b"trash/horizon/")
+}
+
+/// Returns whether a row belongs to the history of a bucket: an entry, a horizon, replaced settings or a deleted bucket. Each site
+/// lets these rows expire itself.
+pub fn is_history(row: &RowKey) -> bool {
+    is_entry(row)
+        || is_horizon(row)
+        || row.family == ColumnFamily::System && row.bytes.starts_with(b"trash/bucket/")
 }
 
 /// Returns the key of the time since which the server has a default for the trash.

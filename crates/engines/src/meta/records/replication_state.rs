@@ -138,6 +138,8 @@ pub enum DuePass {
     Compare,
     /// The target has gone back to an earlier state.
     Repair,
+    /// This site was a standby. It has the states of the versions, but not the queues that these states refer to.
+    Promotion,
 }
 
 /// Position of a Holdall in its own history.

@@ -96,6 +96,11 @@ pub(super) async fn report(
     let is_paused =
         request.state.backend.jobs()?.iter().any(|job| job.name == "replication" && job.state == "paused");
     let (store, mut reports) = (request.state.store.upgrade(), Vec::new());
+    // A standby copies nothing, and has no states of the targets.
+    let is_primary = match &store {
+        Some(store) => store.site_role().await?.is_primary(),
+        None => true,
+    };
     for target in targets {
         let (mut state, mut skipped, mut prefixes) = (ReplicationState::default(), (0, None), Vec::new());
         if let Some(store) = &store {
@@ -105,7 +110,7 @@ pub(super) async fn report(
             skipped = (count, first_failure(store, &queue).await?);
             prefixes = prefixes_of(store, &target).await?;
         }
-        let problems = problems(&target, &state, &skipped, is_paused);
+        let problems = if is_primary { problems(&target, &state, &skipped, is_paused) } else { Vec::new() };
         let is_running = target.pass.as_ref().is_some_and(|pass| pass.ended.is_none());
         let pass_error = is_paused.then(|| PAUSED.to_owned()).or(state.pass.error).filter(|_| is_running);
         reports.push(TargetReport {

@@ -66,7 +66,6 @@ struct DeliveryPass<'a> {
     lanes: &'a Lanes,
     cursors: &'a mut [QueueCursor],
     refusals: Refusals,
-    sequencer_base: u64,
     /// Time of the last read of the queues; `None` if that read has left events behind.
     read: Option<Instant>,
     /// Last time at which the window had room for the events of the queues.
@@ -111,7 +110,6 @@ impl Delivery {
     }
 
     async fn pass(&self, cursors: &mut [QueueCursor], refusals: Refusals) -> Result<Refusals, PassError> {
-        let sequencer_base = self.store.job_state().sequencer_base().await?;
         cursors.iter_mut().for_each(QueueCursor::rewind);
         let lanes = Lanes::default();
         let pass = DeliveryPass {
@@ -119,7 +117,6 @@ impl Delivery {
             lanes: &lanes,
             cursors,
             refusals,
-            sequencer_base,
             read: None,
             had_room: timer::now(),
         };
@@ -278,6 +275,11 @@ impl DeliveryPass<'_> {
 
     /// Adds the events of a queue to the window. Those of objects with refused events are set aside behind them.
     async fn admit(&mut self, queue: usize, rows: Vec<(RowKey, DetailedEvent)>) -> Result<(), Error> {
+        if rows.is_empty() {
+            return Ok(());
+        }
+        // A promotion can raise the base during a pass, so it is read after the events.
+        let sequencers = self.delivery.store.job_state().sequencers().await?;
         let (mut changes, mut held) = (EventChanges::default(), HashSet::new());
         for (row, event) in rows {
             let (commit, number) = match row.parse() {
@@ -285,7 +287,7 @@ impl DeliveryPass<'_> {
                 _ => (0, 0),
             };
             let object = EventId::hash(&object_of(&event.event));
-            let id = EventId { object, sequencer: self.sequencer_base + commit, number };
+            let id = EventId { object, sequencer: sequencers.of(commit), number };
             let event = LoadedEvent { id, event, place: EventPlace::Queue(queue, row) };
             if !event.event.is_sent_in(self.delivery.format) {
                 changes.delete(event, &self.delivery.arn);

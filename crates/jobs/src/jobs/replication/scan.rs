@@ -215,7 +215,7 @@ impl Scanner<'_> {
             false => versions
                 .iter()
                 .filter(|version| self.is_uncopied(pass, version))
-                .map(ScannedVersion::queued)
+                .map(|version| ExistingVersion { is_unqueued: pass.follows_promotion(), ..version.queued() })
                 .collect(),
         };
         if pass.scan.copies() {
@@ -295,7 +295,9 @@ impl Scanner<'_> {
             record.body.replication.as_ref().is_some_and(|replication| replication.has_changes());
         let is_upgrade = pass.state.cause == Some(DuePass::Upgrade);
         match (version.effect, self.copier.state(record).map(|copy| copy.state)) {
-            (RuleEffect::Excludes, _) | (_, Some(CopyState::Pending)) => false,
+            (RuleEffect::Excludes, _) => false,
+            (_, Some(CopyState::Pending | CopyState::Failed)) if pass.follows_promotion() => true,
+            (_, Some(CopyState::Pending)) => false,
             (_, Some(CopyState::Completed)) => pass.state.cause == Some(DuePass::Rules) && has_changed,
             (RuleEffect::Skips(_), None) => true,
             (RuleEffect::Copies, None) => !is_upgrade || has_kms && !is_replica,
@@ -466,6 +468,11 @@ impl Scanner<'_> {
 }
 
 impl RunningPass {
+    /// Returns whether the pass must find the versions that waited in the queues of the former primary.
+    fn follows_promotion(&self) -> bool {
+        self.state.cause == Some(DuePass::Promotion)
+    }
+
     fn save(&self, state: &mut ReplicationState, stored: &mut Option<ReplicationScan>) {
         (state.pass, *stored) = (self.state.clone(), Some(self.scan.clone()));
         if self.scan.is_running() {
@@ -510,6 +517,12 @@ impl RunningPass {
 impl ScannedVersion {
     fn queued(&self) -> ExistingVersion {
         let (key, version) = (self.key.clone(), self.object.record.head.version);
-        ExistingVersion { key, version, effect: self.effect, notes: ChangeNotes::default() }
+        ExistingVersion {
+            key,
+            version,
+            effect: self.effect,
+            notes: ChangeNotes::default(),
+            is_unqueued: false,
+        }
     }
 }

@@ -133,7 +133,7 @@ impl Backups<'_> {
         Ok(BackupManifest {
             summary: BackupSummary { id: id_at(time), time, ..BackupSummary::default() },
             pages: Vec::new(),
-            sequencer: self.store.job_state().sequencer_base().await? + self.store.metadata.newest_commit(),
+            sequencer: self.store.job_state().last_sequencer().await?,
             key_fingerprint: keys.fingerprint,
             stored_master_key: master_key.map(|row| row.record.position).unwrap_or_default(),
             generated_root: keys.generated_root.clone(),

@@ -34,7 +34,7 @@ use crate::store::backup::repository::Repository;
 use crate::store::blobs::uncommitted_blobs::BlobGuard;
 use crate::store::commit::StagedBlobs;
 use crate::store::jobs::events::EVENTS_OF_COMMIT;
-use crate::store::jobs::events::SEQUENCER_BASE;
+use crate::store::jobs::sequencers::Sequencers;
 use crate::store::restore::RecoveryError;
 use crate::store::restore::refuse;
 use crate::store::standby::STANDBY_QUEUE;
@@ -81,10 +81,7 @@ impl Backups<'_> {
         }
         // Commits of a shared database are numbered by its clock, which is higher than any base.
         if !self.store.is_shared() {
-            transaction.put(
-                keys::system(SEQUENCER_BASE),
-                &Cursor { position: manifest.sequencer.to_be_bytes().to_vec() },
-            );
+            Sequencers::start_at(&mut transaction, manifest.sequencer);
         }
         transaction.delete(recovery::unfinished_restore());
         self.store.try_commit(transaction).await?;

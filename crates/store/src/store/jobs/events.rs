@@ -23,7 +23,6 @@ use crate::meta::Stored;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records;
-use crate::meta::records::Cursor;
 use crate::meta::records::Event;
 use crate::meta::records::EventDelivery;
 use crate::meta::records::Record;
@@ -46,9 +45,6 @@ pub(in crate::store) const EVENTS_OF_COMMIT: usize = 200;
 
 /// Beginning of the ARNs of clients that listen to events.
 pub const LISTENER: &str = "listen:";
-
-/// Name of the system row with the first sequencer of this metadata.
-pub(in crate::store) const SEQUENCER_BASE: &str = "sequencer";
 
 /// Events of reads that are not written yet.
 #[derive(Default)]
@@ -373,16 +369,6 @@ impl<'a> JobState<'a> {
             return Ok(());
         }
         self.store.put_row(keys::event_delivery(arn), delivery).await
-    }
-
-    /// Returns the number that is added to those of commits, so that the sequencers of events never decrease. It is not 0 if the data
-    /// was in a shared database before.
-    pub async fn sequencer_base(self) -> Result<u64, Error> {
-        let row = self.store.metadata.get::<Cursor>(&keys::system(SEQUENCER_BASE)).await?;
-        Ok(row
-            .and_then(|row| row.record.position.try_into().ok())
-            .map(u64::from_be_bytes)
-            .unwrap_or_default())
     }
 
     /// Sends a test message to a target, behind all events that wait for it.

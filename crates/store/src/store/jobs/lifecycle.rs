@@ -109,11 +109,13 @@ impl<'a> Outbox<'a> {
     pub(in crate::store) fn schedule_bucket_scan(
         self,
         transaction: &mut Transaction,
-        before: &records::Bucket,
+        before: Option<&records::Bucket>,
         after: &records::Bucket,
     ) {
         let names = [BucketLifecycle::SUB_RESOURCE, BucketKeyExpirations::SUB_RESOURCE];
-        let has_changed = names.iter().any(|name| after.documents.get(*name) != before.documents.get(*name));
+        let has_changed = names
+            .iter()
+            .any(|name| after.documents.get(*name) != before.and_then(|before| before.documents.get(*name)));
         if has_changed && after.documents.contains_key(BucketLifecycle::SUB_RESOURCE) {
             let at = self.store.clock.now().plus(SCAN_DELAY.min(self.store.calendar().day / 4));
             put_task(transaction, (at, after.id, ""), &after.name);

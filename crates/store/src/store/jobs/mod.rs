@@ -14,6 +14,7 @@ pub(super) mod replication;
 pub(super) mod replication_outbox;
 pub(super) mod replication_removals;
 pub(super) mod replication_state;
+pub(super) mod sequencers;
 pub(super) mod state;
 pub(super) mod throttle;
 

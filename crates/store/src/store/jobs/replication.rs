@@ -109,6 +109,8 @@ pub struct ExistingVersion {
     pub version: VersionId,
     pub effect: RuleEffect,
     pub notes: ChangeNotes,
+    /// `true` if its state may say that it waits although no queue has it.
+    pub is_unqueued: bool,
 }
 
 /// A change that was processed, with the version as it was read for that.
@@ -237,6 +239,7 @@ impl<'a> JobState<'a> {
             version: *version,
             effect: RuleEffect::Copies,
             notes: ChangeNotes::default(),
+            is_unqueued: false,
         };
         self.enqueue_existing(bucket, target, &versions.iter().map(existing).collect::<Vec<_>>()).await
     }
@@ -265,7 +268,7 @@ impl<'a> JobState<'a> {
         self,
         bucket: &records::Bucket,
         target: &str,
-        ExistingVersion { key, version, effect, notes }: &ExistingVersion,
+        ExistingVersion { key, version, effect, notes, is_unqueued }: &ExistingVersion,
     ) -> Result<bool, Error> {
         let mut retry = self.store.commit_retry(&keys::current(bucket.id, key.as_str()));
         loop {
@@ -276,7 +279,7 @@ impl<'a> JobState<'a> {
             let copies = object.record.body.replication.as_ref();
             let copy = copies.and_then(|replication| replication.copy(replication_queue(target)));
             let is_copied = *effect == RuleEffect::Copies;
-            if copy.is_some_and(|copy| copy.state == CopyState::Pending)
+            if !is_unqueued && copy.is_some_and(|copy| copy.state == CopyState::Pending)
                 || is_copied && is_unreadable(&object.record)
             {
                 return Ok(false);

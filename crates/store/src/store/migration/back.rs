@@ -50,7 +50,7 @@ use crate::store::blobs::uncommitted_blobs::BlobGuard;
 use crate::store::commit::StagedBlobs;
 use crate::store::engines::TransactionOutcome;
 use crate::store::jobs::events::EVENTS_OF_COMMIT;
-use crate::store::jobs::events::SEQUENCER_BASE;
+use crate::store::jobs::sequencers::Sequencers;
 use crate::store::remote::RemotePartFiles;
 use crate::store::transfer::blob::BlobWriter;
 use crate::sys::timer;
@@ -263,8 +263,7 @@ impl Source<'_> {
     async fn copy_events(&self) -> Result<(), Error> {
         let events = self.metadata.scan::<DetailedEvent>(keys::events(), None, EVENTS_MAX * 2).await?;
         let mut first = Transaction::new();
-        let position = self.metadata.newest_commit().to_be_bytes().to_vec();
-        first.put(keys::system(SEQUENCER_BASE), &Cursor { position });
+        Sequencers::start_at(&mut first, self.metadata.newest_commit());
         // An earlier attempt may have been interrupted here.
         let old = self.store.job_state().events(None, EVENTS_MAX * 2).await?;
         old.into_iter().for_each(|(key, _)| first.delete(key));

@@ -132,6 +132,34 @@ pub enum CopyOutcome {
     SourceChanged,
 }
 
+impl PendingObject {
+    /// Returns the blobs that the object references on the volumes.
+    pub(in crate::store) fn blobs(&self) -> impl Iterator<Item = BlobId> {
+        let whole = if let Layout::Blob(id) = self.object.body.layout { Some(id) } else { None };
+        let parts = self
+            .parts
+            .iter()
+            .filter_map(|part| if let PartBody::Blob(id) = part.body { Some(id) } else { None });
+        whole.into_iter().chain(parts).filter(|_| self.object.body.is_on_volumes())
+    }
+
+    /// Adds the inline bodies, and the references of the row `owner` to the blobs, to a transaction.
+    pub(in crate::store) fn write_content(
+        &self,
+        transaction: &mut Transaction,
+        owner: &RowKey,
+        compresses: bool,
+    ) {
+        self.blobs().for_each(|id| transaction.put_empty(keys::blobref(id, owner)));
+        for (id, bytes) in &self.inline {
+            match compresses && self.object.body.encryption.is_none() {
+                true => transaction.put_compressed_inline(*id, bytes),
+                false => transaction.put_inline(*id, bytes),
+            }
+        }
+    }
+}
+
 impl<'a> ObjectIndex<'a> {
     /// Lists a page of the current objects of a bucket, in the byte order of their keys.
     pub async fn list(self, bucket: BucketId, query: ListQuery) -> Result<ListPage, Error> {
@@ -399,21 +427,8 @@ impl<'a> ObjectIndex<'a> {
         row: RowKey,
     ) -> Result<(), Error> {
         let owner = versioned_key.owner(pending.object.head.version);
-        let is_on_volumes = pending.object.body.is_on_volumes();
-        if let (Layout::Blob(id), true) = (&pending.object.body.layout, is_on_volumes) {
-            transaction.put_empty(keys::blobref(*id, &owner));
-        }
-        for part in pending.parts.iter().filter(|_| is_on_volumes) {
-            if let PartBody::Blob(id) = part.body {
-                transaction.put_empty(keys::blobref(id, &owner));
-            }
-        }
-        for (id, bytes) in &pending.inline {
-            match pending.object.body.encryption.is_none() && self.store.compresses(versioned_key.bucket())? {
-                true => transaction.put_compressed_inline(*id, bytes),
-                false => transaction.put_inline(*id, bytes),
-            }
-        }
+        let compresses = !pending.inline.is_empty() && self.store.compresses(versioned_key.bucket())?;
+        pending.write_content(transaction, &owner, compresses);
         self.store.outbox().schedule_move(transaction, versioned_key, &pending.object);
         transaction.put(row, &pending.object);
         self.store.charge_version(transaction, (versioned_key.bucket, owner), &pending.object).await

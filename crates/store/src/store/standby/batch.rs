@@ -1,5 +1,5 @@
 //! Sends the state of some rows to the standby: identities, then buckets, then keys with the content that the standby lacks,
-//! then receipts.
+//! then entries of the trash and receipts.
 
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
@@ -22,6 +22,9 @@ use crate::meta::ParsedKey;
 use crate::meta::Row;
 use crate::meta::RowKey;
 use crate::meta::keys;
+use crate::meta::keys::recovery;
+use crate::meta::keys::trash;
+use crate::meta::keys::trash::TrashKey;
 use crate::meta::records;
 use crate::meta::records::EndedUpload;
 use crate::meta::records::UploadOutcome;
@@ -61,6 +64,8 @@ pub(super) struct UnsentRows {
     pub(super) rows: Vec<RowKey>,
     /// A part of them that cannot be read.
     pub(super) damage: Option<String>,
+    /// Blobs that cannot be read.
+    damaged: HashSet<BlobId>,
 }
 
 /// One batch. All its rows are from one snapshot.
@@ -116,15 +121,38 @@ fn confirmed_write(receipt: &Difference) -> Option<((BucketId, String), Option<V
     }
 }
 
-/// Adds the rows of the objects that receipts confirm. They can still wait in the queue when a comparison finds the receipts.
-fn add_confirmed_objects(receipts: &[Difference], objects: &mut BTreeMap<(BucketId, String), Vec<RowKey>>) {
-    for ((bucket, key), version) in receipts.iter().filter_map(confirmed_write) {
+/// Adds the rows of the versions that receipts or entries of the trash are about. These can still wait in the queue when a
+/// comparison finds the others.
+fn add_versions(
+    versions: impl Iterator<Item = ((BucketId, String), Option<VersionId>)>,
+    objects: &mut BTreeMap<(BucketId, String), Vec<RowKey>>,
+) {
+    for ((bucket, key), version) in versions {
         let mut rows = vec![keys::current(bucket, &key)];
         rows.extend(version.map(|id| keys::version(bucket, &key, id)));
         let wanted = objects.entry((bucket, key)).or_default();
         rows.retain(|row| !wanted.contains(row));
         wanted.extend(rows);
     }
+}
+
+/// Returns the state of each entry of the trash, with the row of its expiry date.
+async fn entry_states(snapshot: &Snapshot, entries: &[TrashKey]) -> Result<Vec<KeyRows>, Error> {
+    let states =
+        row_states(snapshot, entries.iter().flat_map(|name| [name.entry(), name.by_time()]).collect())
+            .await?;
+    Ok(states
+        .chunks(2)
+        .map(|rows| KeyRows { bucket: String::new(), key: String::new(), rows: rows.to_vec() })
+        .collect())
+}
+
+/// Returns the key and the version that an entry of the trash is about, unless the entry was deleted.
+fn version_of_entry(state: &KeyRows) -> Option<((BucketId, String), Option<VersionId>)> {
+    let Difference::Write(row) = state.rows.first()? else { return None };
+    let (name, version) =
+        (TrashKey::of_entry(&row.key)?, row.decode::<records::Object>().ok()?.record.head.version);
+    Some(((name.bucket, name.key), Some(version).filter(|version| !version.is_null())))
 }
 
 impl SiteSession {
@@ -140,17 +168,22 @@ impl SiteSession {
         let snapshot = store.snapshot().await?;
         let (mut others, mut names, mut keys) =
             (Vec::new(), BTreeSet::new(), BTreeMap::<(BucketId, String), Vec<RowKey>>::new());
-        let mut receipts = Vec::new();
-        for row in rows {
+        let (mut receipts, mut entries) = (Vec::new(), Vec::new());
+        // The expiry date of an entry that could not be sent is in the queue too. It travels with its entry.
+        for row in rows.into_iter().filter(recovery::is_on_standby) {
             match (row.parse(), keys::bucket_of_object(&row).zip(keys::object_key(&row))) {
                 (_, Some(key)) => keys.entry(key).or_default().push(row),
                 (Some(ParsedKey::Bucket(name)), _) => drop(names.insert(name)),
                 (Some(ParsedKey::EndedUpload(..)), _) => receipts.push(row),
+                _ if trash::is_entry(&row) => entries.extend(TrashKey::of_entry(&row)),
                 _ => others.push(row),
             }
         }
         let receipts = row_states(&snapshot, receipts).await?;
-        add_confirmed_objects(&receipts, &mut keys);
+        entries.sort_by_key(|name| name.id);
+        let entries = entry_states(&snapshot, &entries).await?;
+        add_versions(receipts.iter().filter_map(confirmed_write), &mut keys);
+        add_versions(entries.iter().filter_map(version_of_entry), &mut keys);
         let ids: BTreeSet<BucketId> = keys.keys().map(|(bucket, _)| *bucket).collect();
         self.learn_names(store, &names, &ids).await?;
         names.extend(ids.iter().filter_map(|id| self.names.get(id).cloned()));
@@ -165,7 +198,8 @@ impl SiteSession {
         let is_removal = |state: &KeyRows| state.rows.iter().all(|row| matches!(row, Difference::Delete(_)));
         let (removals, mut unsent) =
             (states.extract_if(.., |state| is_removal(state)).collect::<Vec<_>>(), UnsentRows::default());
-        for some in states.chunks(KEYS_AT_ONCE).chain(removals.chunks(KEYS_AT_ONCE)) {
+        for some in [&states, &removals, &entries].into_iter().flat_map(|states| states.chunks(KEYS_AT_ONCE))
+        {
             batch.send_keys(some.to_vec(), forgets, &mut unsent).await?;
             forgets = true;
         }
@@ -327,6 +361,12 @@ impl<P: Throttle> SiteBatch<'_, P> {
                 for (mut state, missing) in
                     keys.into_iter().zip(missing).filter(|(_, missing)| !missing.is_empty())
                 {
+                    // Deleting a damaged version must free the standby, although the trash then has the same damage.
+                    if version_of_entry(&state).is_some()
+                        && missing.blobs.iter().any(|blob| unsent.damaged.contains(blob))
+                    {
+                        continue;
+                    }
                     if missing.blobs.iter().any(|blob| unavailable.contains(blob)) {
                         unsent.rows.extend(state.rows.iter().map(|row| row.key().clone()));
                         continue;
@@ -364,6 +404,7 @@ impl<P: Throttle> SiteBatch<'_, P> {
                 Ok(SliceOutcome::Complete) => continue,
                 Ok(_) => {}
                 Err(RecoveryError::Store(Error::Damaged { .. })) => {
+                    unsent.damaged.insert(blob);
                     let owner = self.store.maintenance().owners_of(&[blob]).await?.pop();
                     unsent.damage = owner
                         .map(|owner| format!("the standby cannot get an object, because {owner}"))

@@ -55,11 +55,7 @@ impl DigestPage {
         // With a limit, a second page covers a few rows that only this site has.
         for _ in 0..if limit.is_some() { 2 } else { 1 } {
             let read = snapshot.rows_after(&start).await?;
-            page.until = read
-                .rows
-                .last()
-                .filter(|last| !read.is_last && !keys::trash::is_entry(&last.key))
-                .map(|last| last.key.clone());
+            page.until = read.rows.last().filter(|_| !read.is_last).map(|last| last.key.clone());
             for row in read.rows.into_iter().filter(|row| recovery::is_on_standby(&row.key)) {
                 page.rows.push((row.key.clone(), digest(store, row, salt).await?));
             }

@@ -71,10 +71,12 @@ pub(super) enum SiteRequest {
     Slice(BlobSlice),
     /// Compare the sum of the digests of the rows after `after`, up to and including `until`.
     Compare { after: RowKey, until: Option<RowKey>, sum: u64 },
-    /// Become the primary. The sender refuses writes, and has sent all changes.
-    HandOver,
+    /// Become the primary. The sender refuses writes, and has sent all changes. No event of it has a higher sequencer.
+    HandOver { sequencer: u64 },
     /// Make rows of ended uploads equal.
     Receipts(Vec<Difference>),
+    /// Add these changes to the queues of replication, before a handover.
+    Unreplicated(Vec<Row>),
 }
 
 /// A bucket as the primary has it. Without a row, it does not exist.
@@ -85,7 +87,7 @@ pub(super) struct BucketState {
     pub(super) quota: Quota,
 }
 
-/// Rows of one key as the primary has them.
+/// Rows of one key as the primary has them: its versions, or one entry of the trash and the row with its expiry date.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(super) struct KeyRows {
     pub(super) bucket: String,

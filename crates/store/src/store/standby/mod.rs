@@ -6,7 +6,7 @@
 //! ```
 //!
 //! `role` guards the commits and fills the queue, `send` and `compare` run on the primary, `receive` on the standby, and
-//! `message` is their protocol. This file has the commands of operators.
+//! `message` is their protocol. `takeover` turns a standby into a primary. This file has the commands of operators.
 //!
 //! Invariants:
 //! - A change and its row in the queue are one commit. The row is deleted after the standby has committed the change or a later one.
@@ -19,6 +19,7 @@ pub mod message;
 mod receive;
 pub mod role;
 pub mod send;
+mod takeover;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,7 +28,6 @@ use crate::meta::Stored;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::keys::recovery;
-use crate::meta::records;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
 use crate::meta::records::Event;
@@ -41,6 +41,7 @@ use crate::store::restore::refuse;
 use message::SiteLink;
 use message::SiteReply;
 use message::SiteRequest;
+use takeover::Takeover;
 
 /// Name of the queue of the changes that the standby lacks.
 pub const STANDBY_QUEUE: &str = "holdall:standby";
@@ -155,41 +156,12 @@ impl Store {
             SiteRole::Standby => {}
         }
         let lag = (row.record.role == SiteRole::Standby).then(|| now.since(progress.equal_at));
-        self.become_primary(row).await?;
-        Ok(Promotion::Done(lag))
-    }
-
-    /// Starts the next term with this site as its primary.
-    async fn become_primary(
-        &self,
-        Stored { revision, record: old }: Stored<SiteState>,
-    ) -> Result<(), RecoveryError> {
-        // A standby gets no tasks of lifecycle rules.
-        let (mut after, mut has_more) = (None::<String>, true);
-        while has_more {
-            let (buckets, mut transaction);
-            ((buckets, has_more), transaction) =
-                (self.buckets().list(after.as_deref(), "", 1000).await?, Transaction::new());
-            for bucket in &buckets {
-                let without_rules =
-                    records::Bucket { documents: records::Documents::default(), ..bucket.clone() };
-                self.outbox().schedule_bucket_scan(&mut transaction, &without_rules, bucket);
-            }
-            self.try_commit(transaction).await?;
-            after = buckets.last().map(|bucket| bucket.name.clone());
-        }
-        let mut transaction = Transaction::new();
-        transaction.delete(recovery::site_request());
-        let new = SiteState {
-            role: SiteRole::Primary,
-            term: old.term + 1,
-            primary: self.new_bucket_id().0,
-            standby: None,
-            ..old
+        let takeover = match row.record.role {
+            SiteRole::Standby => Takeover::Forced { is_complete: progress.is_complete },
+            _ => Takeover::Resumed,
         };
-        self.change_site(transaction, revision, &new).await?;
-        self.recovery.incoming.clear();
-        Ok(())
+        self.become_primary(row, takeover).await?;
+        Ok(Promotion::Done(lag))
     }
 
     /// Makes the job `site` compare all rows with the standby, because rows have changed without a row in the queue.

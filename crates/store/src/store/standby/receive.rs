@@ -15,6 +15,7 @@ use super::message::SiteAnswer;
 use super::message::SiteMessage;
 use super::message::SiteReply;
 use super::message::SiteRequest;
+use super::takeover::Takeover;
 use crate::base::Timestamp;
 use crate::meta::ColumnFamily;
 use crate::meta::Expect;
@@ -25,6 +26,8 @@ use crate::meta::UsageDelta;
 use crate::meta::keys;
 use crate::meta::keys::identity;
 use crate::meta::keys::recovery;
+use crate::meta::keys::trash;
+use crate::meta::keys::trash::TrashKey;
 use crate::meta::records;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
@@ -42,6 +45,7 @@ use crate::store::Store;
 use crate::store::bucket_index::write_bucket;
 use crate::store::restore::RecoveryError;
 use crate::store::restore::refuse;
+use crate::store::transfer::history::EntryCopier;
 use crate::store::transfer::versions::MissingContent;
 use crate::store::transfer::versions::VersionCopier;
 
@@ -53,12 +57,6 @@ const PARALLEL: usize = 32;
 
 /// Shortest time between two writes of the progress.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(900);
-
-fn from_primary() -> Transaction {
-    let mut transaction = Transaction::new();
-    transaction.is_from_primary = true;
-    transaction
-}
 
 impl Store {
     /// Answers an encoded message of a primary.
@@ -111,8 +109,11 @@ impl Store {
             SiteRequest::Compare { after, until, sum } => {
                 compare::answer(self, (&after, until), sum, message.primary).await?
             }
-            SiteRequest::HandOver => {
-                self.become_primary(row).await?;
+            SiteRequest::Unreplicated(rows) => {
+                self.add_unreplicated(&rows).await.map(|()| SiteReply::Done)?
+            }
+            SiteRequest::HandOver { sequencer } => {
+                self.become_primary(row, Takeover::HandOver { sequencer }).await?;
                 SiteReply::Superseded(message.term + 1)
             }
         })
@@ -197,9 +198,9 @@ impl Store {
         self.put_row(recovery::site_progress(), &SiteProgress { is_complete, equal_at, contact: now }).await
     }
 
-    /// Commits rows of identities and targets.
+    /// Commits rows of identities, targets and the trash.
     async fn copy_rows(&self, rows: Vec<Difference>) -> Result<(), RecoveryError> {
-        let mut transaction = from_primary();
+        let mut transaction = Transaction::from_primary();
         for difference in rows {
             let row = difference.key();
             if !recovery::is_on_standby(row)
@@ -208,11 +209,20 @@ impl Store {
                 return refuse(format!("a standby does not take the row {}", row.describe()));
             }
             match difference {
+                Difference::Write(row) if trash::is_horizon(&row.key) => {
+                    let horizon = row.decode::<TrashSince>()?.record.0;
+                    self.trash().advance_horizon(&mut transaction, row.key, horizon).await?;
+                }
                 Difference::Write(row) => transaction.copy_row(row),
+                // They may describe entries that only this site has.
+                Difference::Delete(row) if trash::is_history(&row) => {}
                 Difference::Delete(row) => transaction.delete(row),
             }
         }
-        Ok(self.try_commit(transaction).await.map(drop)?)
+        match self.try_commit(transaction).await? {
+            true => Ok(()),
+            false => Err(Error::unavailable("the trash has changed meanwhile").into()),
+        }
     }
 
     /// Commits rows of ended uploads, unless their bucket was deleted.
@@ -224,7 +234,7 @@ impl Store {
             };
             match difference {
                 Difference::Write(row) => {
-                    transactions.entry(bucket).or_insert_with(from_primary).copy_row(row)
+                    transactions.entry(bucket).or_insert_with(Transaction::from_primary).copy_row(row)
                 }
                 // A site that was the primary can still have parts of the upload.
                 Difference::Delete(row) => {
@@ -258,19 +268,18 @@ impl Store {
                     is_from_primary: true,
                 };
                 if copier.remove_some().await?
-                    || self.buckets().delete_with(&name, from_primary, keep_at_least).await?
+                    || self.buckets().delete_with(&name, Transaction::from_primary, keep_at_least).await?
                         == DeleteBucketOutcome::NotEmpty
                 {
                     return Ok(SiteReply::Again);
                 }
             }
             let Some(new) = new else { continue };
-            let (mut transaction, usage) = (from_primary(), self.buckets().usage(new.id).await?);
+            let (mut transaction, usage) = (Transaction::from_primary(), self.buckets().usage(new.id).await?);
             match &old {
                 Some(old) if old.record == new && usage.quota == quota => continue,
                 Some(old) => self.trash().keep_settings(&mut transaction, &old.record, &new)?,
-                // This site has not seen the earlier changes of the bucket.
-                None => transaction.put(keys::trash::horizon(new.id), &TrashSince(self.clock.now())),
+                None => {}
             }
             write_bucket(&mut transaction, old.as_ref().map(|old| &old.record), Some(&new));
             transaction.count(new.id, UsageDelta::default());
@@ -286,6 +295,9 @@ impl Store {
         KeyRows { bucket, key, rows }: KeyRows,
         keep_at_least: Option<Duration>,
     ) -> Result<MissingContent, RecoveryError> {
+        if let Some(name) = rows.first().and_then(|first| TrashKey::of_entry(first.key())) {
+            return Ok(self.copy_entry(&name, &rows, keep_at_least.is_some()).await?);
+        }
         let (Some(bucket), Ok(name)) =
             (&self.buckets().get_by_name(&bucket).await?, ObjectKey::new(key.as_str()))
         else {
@@ -312,6 +324,21 @@ impl Store {
             is_from_primary: true,
         };
         Ok(copier.make_equal(&name, &wanted).await?)
+    }
+
+    async fn copy_entry(
+        &self,
+        name: &TrashKey,
+        rows: &[Difference],
+        keeps: bool,
+    ) -> Result<MissingContent, Error> {
+        let copier = EntryCopier { store: self, incoming: &self.recovery.incoming };
+        match rows {
+            [Difference::Write(entry), Difference::Write(expiry)] => {
+                copier.add(name, &entry.decode()?.record, &expiry.decode()?.record).await
+            }
+            _ => copier.remove(name, keeps).await.map(|()| MissingContent::default()),
+        }
     }
 }
 

@@ -200,7 +200,7 @@ impl SiteSession {
                     .await?;
             }
             SiteRole::Retired if is_settled && changes.is_empty() && self.compared.is_some() => {
-                self.send(store, SiteRequest::HandOver).await?;
+                self.hand_over(store).await?;
             }
             _ => {}
         }

@@ -11,7 +11,6 @@ use serde::Serialize;
 use futures_util::future::try_join_all;
 
 use crate::base::BlobId;
-use crate::meta::Expect;
 use crate::meta::RowKey;
 use crate::meta::Stored;
 use crate::meta::Transaction;
@@ -20,20 +19,14 @@ use crate::meta::keys;
 use crate::meta::records;
 use crate::meta::records::Empty;
 use crate::meta::records::Layout;
-use crate::meta::records::PartBody;
-use crate::meta::records::PartEntry;
 use crate::s3::name::ObjectKey;
 use crate::s3::versioning::Versioning;
 use crate::store::Bucket;
-use crate::store::ChangeOrigin;
 use crate::store::Error;
 use crate::store::Object;
 use crate::store::Store;
-use crate::store::blobs::uncommitted_blobs::BlobGuard;
 use crate::store::commit::CommitOutcome;
-use crate::store::commit::StagedBlobs;
 use crate::store::commit::bucket_transaction;
-use crate::store::objects::object::PendingObject;
 use crate::store::objects::versioned_key::VersionedKey;
 use crate::store::receipts::Receipt;
 use crate::store::transfer::incoming::IncomingContent;
@@ -69,12 +62,12 @@ impl MissingContent {
 
 /// Returns a version without the fields that differ between two stores that have the same version.
 pub(in crate::store) fn comparable(mut object: records::Object) -> records::Object {
-    (object.body.layout, object.body.replication) = (Layout::Empty, None);
+    object.body.layout = Layout::Empty;
     object
 }
 
 /// Returns whether two rows have the same version with the same content in the same place.
-fn is_same_version(one: &records::Object, other: &records::Object) -> bool {
+pub(super) fn is_same_version(one: &records::Object, other: &records::Object) -> bool {
     let head = |records::Object { head, .. }: &records::Object| {
         (head.version, head.modified, head.etag, head.size, head.is_delete_marker)
     };
@@ -116,18 +109,12 @@ impl VersionCopier<'_> {
             self.remove_old(&mut transaction, &versioned_key, &old, wanted).await?;
             let new_blobs =
                 self.write_new(&mut transaction, (&versioned_key, &old), wanted, &mut missing).await?;
-            let guards = self.take_blobs(&mut transaction, new_blobs, &mut missing).await?;
-            let mut staged_blobs = StagedBlobs::new(guards);
-            let is_done = missing.is_empty()
-                && match self.store.commit_with_blobs(transaction, &mut staged_blobs).await? {
-                    CommitOutcome::BucketChanged => {
-                        return Err(Error::unavailable("the bucket was deleted meanwhile"));
-                    }
-                    outcome => outcome == CommitOutcome::Committed,
-                };
-            self.incoming.blobs.lock().extend(staged_blobs.into_guards().map(|guard| (guard.id(), guard)));
-            if is_done || !missing.is_empty() {
-                return Ok(missing);
+            match self.incoming.commit(self.store, transaction, new_blobs, &mut missing).await? {
+                None | Some(CommitOutcome::Committed) => return Ok(missing),
+                Some(CommitOutcome::BucketChanged) => {
+                    return Err(Error::unavailable("the bucket was deleted meanwhile"));
+                }
+                Some(CommitOutcome::Conflict | CommitOutcome::OverQuota) => {}
             }
         }
     }
@@ -195,90 +182,12 @@ impl VersionCopier<'_> {
             if !self.store.parts.has_room_for_rows() {
                 return Err(Error::NoSpace);
             }
-            let pending = self.with_content(new, missing)?;
-            if new.body.is_on_volumes() {
-                let whole =
-                    if let Layout::Blob(id) = new.body.layout { PartBody::Blob(id) } else { PartBody::Empty };
-                let bodies = pending.parts.iter().map(|part| part.body).chain([whole]);
-                blobs.extend(
-                    bodies.filter_map(|body| if let PartBody::Blob(id) = body { Some(id) } else { None }),
-                );
-            }
+            let pending = self.incoming.with_content(self.store, new, missing)?;
+            blobs.extend(pending.blobs());
             transaction.count(versioned_key.bucket, UsageDelta::new(1, new.head.size as i64));
             self.store.objects().write_pending(transaction, versioned_key, &pending, row).await?;
         }
         Ok(blobs)
-    }
-
-    /// Returns a new version with its inline bodies under new ids. Adds those that have not arrived to `missing`.
-    fn with_content(
-        self,
-        new: &records::Object,
-        missing: &mut MissingContent,
-    ) -> Result<PendingObject, Error> {
-        let (arrived, mut inline) = (self.incoming.inline.lock(), Vec::new());
-        let mut parts: Vec<PartEntry> = match &new.body.layout {
-            Layout::Parts(parts) => parts.clone(),
-            Layout::Manifest { id, .. } => {
-                missing.inline.extend((!arrived.contains_key(id)).then_some(*id));
-                arrived
-                    .get(id)
-                    .map(|manifest| records::decode_manifest(manifest))
-                    .transpose()?
-                    .unwrap_or_default()
-            }
-            Layout::Empty | Layout::Inline(_) | Layout::Blob(_) => Vec::new(),
-        };
-        let mut renew = |id: &mut BlobId| match arrived.get(id) {
-            Some(body) => {
-                *id = self.store.new_inline_id();
-                inline.push((*id, body.clone()));
-            }
-            None => missing.inline.push(*id),
-        };
-        let mut object = new.clone();
-        for part in &mut parts {
-            if let PartBody::Inline(id) = &mut part.body {
-                renew(id);
-            }
-        }
-        match &mut object.body.layout {
-            Layout::Inline(id) => renew(id),
-            layout @ (Layout::Parts(_) | Layout::Manifest { .. }) => {
-                *layout = self.store.objects().layout_of(&parts, &mut inline)
-            }
-            Layout::Empty | Layout::Blob(_) => {}
-        }
-        Ok(PendingObject { object, parts, inline, cause: ChangeOrigin::Server })
-    }
-
-    /// Makes sure that blobs exist when the transaction is committed. Returns those that have arrived, and adds those that
-    /// are nowhere to `missing`.
-    async fn take_blobs(
-        self,
-        transaction: &mut Transaction,
-        blobs: BTreeSet<BlobId>,
-        missing: &mut MissingContent,
-    ) -> Result<Vec<BlobGuard>, Error> {
-        let mut guards = Vec::new();
-        for blob in blobs {
-            let arrived = self.incoming.blobs.lock().remove(&blob);
-            if let Some(guard) = arrived {
-                if self.store.has_classes() {
-                    transaction.put_empty(keys::recode(blob));
-                }
-                guards.push(guard);
-                continue;
-            }
-            // A row can only get a reference from a row that still has one.
-            match self.store.metadata.scan::<Empty>(keys::blobrefs(blob), None, 1).await?.pop() {
-                Some((reference, row)) if self.incoming.may_share(blob) => {
-                    transaction.expect(Expect::Revision(reference, row.revision));
-                }
-                _ => missing.blobs.push(blob),
-            }
-        }
-        Ok(guards)
     }
 
     /// Removes some versions of the bucket. Returns `false` if there were none.

@@ -11,6 +11,7 @@ use crate::meta::Transaction;
 use crate::meta::UsageDelta;
 use crate::meta::keys;
 use crate::meta::keys::trash;
+use crate::meta::keys::trash::TrashId;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
@@ -108,14 +109,17 @@ impl Trash<'_> {
         (kind, keep): (TrashKind, Duration),
         object: &records::Object,
     ) -> RowKey {
-        let (bucket, id) = (versioned_key.bucket(), self.new_id(kind));
+        let (bucket, mut id) = (versioned_key.bucket(), self.new_id(kind));
+        if transaction.is_from_primary {
+            id.number |= TrashId::PROVISIONAL;
+        }
         let name = TrashKey { bucket: bucket.id, key: versioned_key.key.as_str().to_owned(), id };
-        let entry = name.entry();
-        transaction.put(entry.clone(), object);
-        transaction
-            .put(name.by_time(), &TrashExpiry { bucket: bucket.name.clone(), expires: id.at.plus(keep) });
-        transaction.count_trash(bucket.id, UsageDelta::new(1, kind.counted_bytes(object) as i64));
-        entry
+        write_rows(
+            transaction,
+            &name,
+            object,
+            &TrashExpiry { bucket: bucket.name.clone(), expires: id.at.plus(keep) },
+        )
     }
 
     /// Returns up to `limit` entries of the keys that begin with `prefix`, by key and then oldest first.
@@ -184,6 +188,20 @@ impl TrashEntry {
         transaction.delete(self.name.by_time());
         transaction.count_trash(self.name.bucket, UsageDelta::new(-1, -(self.counted_bytes() as i64)));
     }
+}
+
+/// Adds the rows of an entry to a transaction, without its content. Returns the key of the entry.
+pub(in crate::store) fn write_rows(
+    transaction: &mut Transaction,
+    name: &TrashKey,
+    object: &records::Object,
+    expiry: &TrashExpiry,
+) -> RowKey {
+    let entry = name.entry();
+    transaction.put(entry.clone(), object);
+    transaction.put(name.by_time(), expiry);
+    transaction.count_trash(name.bucket, UsageDelta::new(1, name.id.kind.counted_bytes(object) as i64));
+    entry
 }
 
 /// Returns a version with the metadata of another one that clients can change: tags, ACL and locks.

@@ -11,7 +11,6 @@ use crate::meta::keys::trash;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::records::BucketTrash;
 use crate::meta::records::TrashExpiry;
-use crate::meta::records::TrashSince;
 use crate::meta::records::TrashSize;
 use crate::store::Error;
 use crate::store::Object;
@@ -93,10 +92,7 @@ impl Trash<'_> {
         while let Some(first) = entries.first() {
             let (mut transaction, mut parts) = (Transaction::new(), 0);
             if let Some(horizon) = horizon {
-                let row = trash::horizon(first.name.bucket);
-                let old = self.store.metadata.get::<TrashSince>(&row).await?;
-                transaction.expect_unchanged(row.clone(), old.as_ref().map(|old| old.revision));
-                transaction.put(row, &TrashSince(old.map_or(horizon, |old| old.record.0.max(horizon))));
+                self.advance_horizon(&mut transaction, trash::horizon(first.name.bucket), horizon).await?;
             }
             while let Some((entry, rest)) = entries.split_first().filter(|_| parts < PARTS_PER_COMMIT) {
                 self.delete_entry(&mut transaction, entry).await?;
@@ -113,7 +109,12 @@ impl Trash<'_> {
         Ok(deleted)
     }
 
-    async fn delete_entry(self, transaction: &mut Transaction, entry: &TrashEntry) -> Result<(), Error> {
+    /// Adds the deletion of an entry and of its content to a transaction.
+    pub(in crate::store) async fn delete_entry(
+        self,
+        transaction: &mut Transaction,
+        entry: &TrashEntry,
+    ) -> Result<(), Error> {
         let (objects, Object { row, record, .. }) = (self.store.objects(), &entry.version);
         entry.delete_rows(transaction);
         let has_files = objects.release_content(transaction, || row.clone(), record).await?;

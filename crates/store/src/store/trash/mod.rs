@@ -19,6 +19,8 @@ use std::time::Duration;
 
 use crate::base::BucketId;
 use crate::base::Timestamp;
+use crate::meta::RowKey;
+use crate::meta::Transaction;
 use crate::meta::keys::trash;
 use crate::meta::keys::trash::TrashId;
 use crate::meta::keys::trash::TrashKind;
@@ -106,6 +108,19 @@ impl Trash<'_> {
         Ok(since.map(|since| horizon.map_or(since, |horizon| since.max(horizon.record.0))))
     }
 
+    /// Adds to a transaction that a horizon moves forward to this time, unless it is later already.
+    pub(in crate::store) async fn advance_horizon(
+        self,
+        transaction: &mut Transaction,
+        row: RowKey,
+        to: Timestamp,
+    ) -> Result<(), Error> {
+        let old = self.store.metadata.get::<TrashSince>(&row).await?;
+        transaction.expect_unchanged(row.clone(), old.as_ref().map(|old| old.revision));
+        transaction.put(row, &TrashSince(old.map_or(to, |old| old.record.0.max(to))));
+        Ok(())
+    }
+
     /// Returns the time since which the trash of a bucket has been on.
     fn on_since(
         self,
@@ -150,7 +165,8 @@ impl Trash<'_> {
     }
 
     fn new_id(self, kind: TrashKind) -> TrashId {
-        let number = self.store.recovery.trash_counter.fetch_add(1, Ordering::Relaxed);
+        let number =
+            self.store.recovery.trash_counter.fetch_add(1, Ordering::Relaxed) & !TrashId::PROVISIONAL;
         TrashId { at: self.store.clock.now(), number, kind }
     }
 }

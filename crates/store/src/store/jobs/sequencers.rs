@@ -1,0 +1,104 @@
+//! The sequencer of an event is the number of its commit plus a base. The base rises when the data continues in other metadata,
+//! whose commits have lower numbers, so the sequencers of a key never decrease.
+
+use crate::meta::RowKey;
+use crate::meta::Transaction;
+use crate::meta::keys;
+use crate::meta::records::Cursor;
+use crate::store::Error;
+use crate::store::JobState;
+
+/// Number of earlier bases that are kept. An event must wait through so many promotions of its site to get a wrong one.
+const EARLIER_MAX: usize = 64;
+
+/// The bases of all commits.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Sequencers {
+    base: u64,
+    /// The last commit of each earlier base, and that base. Oldest first.
+    earlier: Vec<(u64, u64)>,
+}
+
+fn row() -> RowKey {
+    keys::system("sequencer")
+}
+
+impl Sequencers {
+    /// Returns the sequencer of the events of a commit.
+    pub fn of(&self, commit: u64) -> u64 {
+        let earlier = self.earlier.iter().find(|(last, _)| commit <= *last);
+        commit.saturating_add(earlier.map_or(self.base, |(_, base)| *base))
+    }
+
+    /// Gives all commits this base. It is for new metadata, in which no event waits yet.
+    pub(in crate::store) fn start_at(transaction: &mut Transaction, base: u64) {
+        transaction.put(row(), &Self { base, earlier: Vec::new() }.encode());
+    }
+
+    /// Makes the commits after `last` have higher sequencers than `floor`.
+    fn raise(&mut self, last: u64, floor: u64) {
+        if floor.saturating_sub(last) > self.base {
+            self.earlier.push((last, std::mem::replace(&mut self.base, floor - last)));
+            self.earlier.drain(..self.earlier.len().saturating_sub(EARLIER_MAX));
+        }
+    }
+
+    fn encode(&self) -> Cursor {
+        let earlier = self.earlier.iter().flat_map(|&(last, base)| [last, base]);
+        Cursor { position: [self.base].into_iter().chain(earlier).flat_map(u64::to_be_bytes).collect() }
+    }
+
+    fn decode(row: &Cursor) -> Self {
+        let numbers: Vec<u64> = row.position.as_chunks().0.iter().copied().map(u64::from_be_bytes).collect();
+        let Some((&base, earlier)) = numbers.split_first() else { return Self::default() };
+        Self { base, earlier: earlier.as_chunks().0.iter().map(|&[last, base]| (last, base)).collect() }
+    }
+}
+
+impl JobState<'_> {
+    /// Returns the bases of the commits that have ended.
+    #[doc(hidden)]
+    pub async fn sequencers(self) -> Result<Sequencers, Error> {
+        let row = self.store.metadata.get::<Cursor>(&row()).await?;
+        Ok(row.map(|row| Sequencers::decode(&row.record)).unwrap_or_default())
+    }
+
+    /// Returns the number that is added to those of new commits.
+    pub async fn sequencer_base(self) -> Result<u64, Error> {
+        Ok(self.sequencers().await?.base)
+    }
+
+    /// Returns the sequencer of the last commit.
+    pub(in crate::store) async fn last_sequencer(self) -> Result<u64, Error> {
+        Ok(self.sequencers().await?.of(self.store.metadata.newest_commit()))
+    }
+
+    /// Adds to the transaction of a promotion that later events follow those of the other site. `last` is its last sequencer, if
+    /// that is known. The time in microseconds is above it in any case, and is what a shared database numbers its commits by.
+    pub(in crate::store) async fn continue_sequencers(
+        self,
+        transaction: &mut Transaction,
+        last: u64,
+    ) -> Result<(), Error> {
+        let time = if self.store.is_shared() { 0 } else { self.store.clock.now().as_millis() * 1000 };
+        let mut sequencers = self.sequencers().await?;
+        sequencers.raise(self.store.metadata.newest_commit(), last.max(time));
+        transaction.put(row(), &sequencers.encode());
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn events_that_wait_keep_their_sequencers_when_the_base_rises() {
+        let mut sequencers = Sequencers::decode(&Cursor { position: 100_u64.to_be_bytes().to_vec() });
+        sequencers.raise(10, 1000);
+        sequencers.raise(20, 500);
+        sequencers.raise(30, 5000);
+        let sequencers = Sequencers::decode(&sequencers.encode());
+        assert_eq!([10, 11, 21, 30, 31].map(|commit| sequencers.of(commit)), [110, 1001, 1011, 1020, 5001]);
+    }
+}

@@ -1,0 +1,115 @@
+//! Gives an arriving row its content: inline bodies under new ids, and blobs that have arrived or that another row references.
+
+use std::collections::BTreeSet;
+
+use crate::base::BlobId;
+use crate::meta::Expect;
+use crate::meta::Transaction;
+use crate::meta::keys;
+use crate::meta::records;
+use crate::meta::records::Empty;
+use crate::meta::records::Layout;
+use crate::meta::records::PartBody;
+use crate::meta::records::PartEntry;
+use crate::store::ChangeOrigin;
+use crate::store::Error;
+use crate::store::Store;
+use crate::store::blobs::uncommitted_blobs::BlobGuard;
+use crate::store::commit::CommitOutcome;
+use crate::store::commit::StagedBlobs;
+use crate::store::objects::object::PendingObject;
+use crate::store::transfer::incoming::IncomingContent;
+use crate::store::transfer::versions::MissingContent;
+
+impl IncomingContent {
+    /// Returns a new version with its inline bodies under new ids. Adds those that have not arrived to `missing`.
+    pub(super) fn with_content(
+        &self,
+        store: &Store,
+        new: &records::Object,
+        missing: &mut MissingContent,
+    ) -> Result<PendingObject, Error> {
+        let (arrived, mut inline) = (self.inline.lock(), Vec::new());
+        let mut parts: Vec<PartEntry> = match &new.body.layout {
+            Layout::Parts(parts) => parts.clone(),
+            Layout::Manifest { id, .. } => {
+                missing.inline.extend((!arrived.contains_key(id)).then_some(*id));
+                arrived
+                    .get(id)
+                    .map(|manifest| records::decode_manifest(manifest))
+                    .transpose()?
+                    .unwrap_or_default()
+            }
+            Layout::Empty | Layout::Inline(_) | Layout::Blob(_) => Vec::new(),
+        };
+        let mut renew = |id: &mut BlobId| match arrived.get(id) {
+            Some(body) => {
+                *id = store.new_inline_id();
+                inline.push((*id, body.clone()));
+            }
+            None => missing.inline.push(*id),
+        };
+        let mut object = new.clone();
+        for part in &mut parts {
+            if let PartBody::Inline(id) = &mut part.body {
+                renew(id);
+            }
+        }
+        match &mut object.body.layout {
+            Layout::Inline(id) => renew(id),
+            layout @ (Layout::Parts(_) | Layout::Manifest { .. }) => {
+                *layout = store.objects().layout_of(&parts, &mut inline)
+            }
+            Layout::Empty | Layout::Blob(_) => {}
+        }
+        Ok(PendingObject { object, parts, inline, cause: ChangeOrigin::Server })
+    }
+
+    /// Makes sure that blobs exist when the transaction is committed. Returns those that have arrived, and adds those that
+    /// are nowhere to `missing`.
+    async fn take_blobs(
+        &self,
+        store: &Store,
+        transaction: &mut Transaction,
+        blobs: BTreeSet<BlobId>,
+        missing: &mut MissingContent,
+    ) -> Result<Vec<BlobGuard>, Error> {
+        let mut guards = Vec::new();
+        for blob in blobs {
+            let arrived = self.blobs.lock().remove(&blob);
+            if let Some(guard) = arrived {
+                if store.has_classes() {
+                    transaction.put_empty(keys::recode(blob));
+                }
+                guards.push(guard);
+                continue;
+            }
+            // A row can only get a reference from a row that still has one.
+            match store.metadata.scan::<Empty>(keys::blobrefs(blob), None, 1).await?.pop() {
+                Some((reference, row)) if self.may_share(blob) => {
+                    transaction.expect(Expect::Revision(reference, row.revision));
+                }
+                _ => missing.blobs.push(blob),
+            }
+        }
+        Ok(guards)
+    }
+
+    /// Commits a transaction that references these blobs. Returns `None` without a commit if anything is missing.
+    pub(super) async fn commit(
+        &self,
+        store: &Store,
+        mut transaction: Transaction,
+        blobs: BTreeSet<BlobId>,
+        missing: &mut MissingContent,
+    ) -> Result<Option<CommitOutcome>, Error> {
+        let mut staged_blobs =
+            StagedBlobs::new(self.take_blobs(store, &mut transaction, blobs, missing).await?);
+        let outcome = match missing.is_empty() {
+            true => Some(store.commit_with_blobs(transaction, &mut staged_blobs).await?),
+            false => None,
+        };
+        self.blobs.lock().extend(staged_blobs.into_guards().map(|guard| (guard.id(), guard)));
+        Ok(outcome)
+    }
+}
