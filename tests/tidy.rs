@@ -10,6 +10,8 @@ mod gateway;
 mod home_list;
 #[path = "tidy/names.rs"]
 mod names;
+#[path = "tidy/rows.rs"]
+mod rows;
 #[path = "tidy/security.rs"]
 mod security;
 #[path = "tidy/terminal.rs"]

@@ -16,6 +16,7 @@ use holdall_engines::meta::RowKey;
 use holdall_engines::meta::Rows;
 use holdall_engines::meta::awaits_rebuild;
 use holdall_engines::meta::keys;
+use holdall_engines::meta::keys::SystemRow;
 use holdall_engines::meta::records::Commit;
 
 /// Maximum number of differences between two replicas that are described. Further ones are only counted.
@@ -160,7 +161,7 @@ fn compare_family(
             (Ordering::Less, Some(row), _) => report(&row.key, "is missing in"),
             (Ordering::Greater, _, Some(other)) => report(&other.key, "is only in"),
             // The row `format` contains the creation time of the database, which differs between replicas.
-            (_, Some(row), other) if Some(row) != other.as_ref() && row.key != keys::system("format") => {
+            (_, Some(row), other) if Some(row) != other.as_ref() && row.key != SystemRow::Format.row() => {
                 report(&row.key, "is different in");
             }
             _ => {}

@@ -29,6 +29,7 @@ use holdall_engines::meta::ParsedKey;
 use holdall_engines::meta::Row;
 use holdall_engines::meta::RowKey;
 use holdall_engines::meta::keys;
+use holdall_engines::meta::keys::SystemRow;
 use holdall_engines::meta::keys::identity;
 use holdall_engines::meta::keys::trash::TrashKey;
 use holdall_engines::meta::records::AccessKey;
@@ -36,15 +37,10 @@ use holdall_engines::meta::records::AccessKeyUse;
 use holdall_engines::meta::records::Account;
 use holdall_engines::meta::records::AccountName;
 use holdall_engines::meta::records::AccountPublicAccess;
-use holdall_engines::meta::records::AwaitedId;
-use holdall_engines::meta::records::BlobLocation;
 use holdall_engines::meta::records::Bucket;
-use holdall_engines::meta::records::CredentialState;
 use holdall_engines::meta::records::Empty;
 use holdall_engines::meta::records::EndedUpload;
-use holdall_engines::meta::records::ExternalUser;
 use holdall_engines::meta::records::Group;
-use holdall_engines::meta::records::ImportOrigin;
 use holdall_engines::meta::records::Invitation;
 use holdall_engines::meta::records::LifecycleTask;
 use holdall_engines::meta::records::Login;
@@ -53,7 +49,6 @@ use holdall_engines::meta::records::Object;
 use holdall_engines::meta::records::OidcProvider;
 use holdall_engines::meta::records::Part;
 use holdall_engines::meta::records::PasswordPolicy;
-use holdall_engines::meta::records::PrincipalIds;
 use holdall_engines::meta::records::QuotaCharge;
 use holdall_engines::meta::records::Record;
 use holdall_engines::meta::records::Role;
@@ -62,9 +57,7 @@ use holdall_engines::meta::records::ShareLinkUse;
 use holdall_engines::meta::records::TrashedBucket;
 use holdall_engines::meta::records::Upload;
 use holdall_engines::meta::records::Usage;
-use holdall_engines::meta::records::UsageHistory;
 use holdall_engines::meta::records::User;
-use holdall_engines::meta::records::VolumeLabels;
 
 /// Results of the check of one metadata replica.
 pub(super) struct RowCheck<'a> {
@@ -369,40 +362,27 @@ impl<'a> RowCheck<'a> {
         Ok(())
     }
 
-    /// Checks the system rows that a server does not read when it starts, and counts the charges.
+    /// Checks the record of a system row, and counts the charges.
     fn system(&mut self, row: &Row, parsed: Option<ParsedKey>) -> Result<(), Error> {
-        let Some(ParsedKey::System(name)) = parsed else { return Ok(()) };
-        match name.split('/').next() {
-            Some("usage-history") => drop(self.decode::<UsageHistory>(row)),
-            Some("daily-totals") => drop(self.decode::<holdall_engines::meta::records::DailyTotals>(row)),
-            Some("credential") => drop(self.decode::<CredentialState>(row)),
-            Some("imported") => drop(self.decode::<ImportOrigin>(row)),
-            Some("external") => drop(self.decode::<ExternalUser>(row)),
-            Some("principals") => drop(self.decode::<PrincipalIds>(row)),
-            Some("location") => drop(self.decode::<BlobLocation>(row)),
-            Some("volume-labels") => drop(self.decode::<VolumeLabels>(row)),
-            Some("trash") if name.starts_with("trash/bucket/") => {
+        let (Some(ParsedKey::System(name)), Some(kind)) = (parsed, SystemRow::of(&row.key)) else {
+            return Ok(());
+        };
+        match kind {
+            SystemRow::TrashedBucket => {
                 let trashed = self.decode::<TrashedBucket>(row);
                 self.deleted_buckets.extend(trashed.map(|trashed| trashed.bucket.id));
             }
-            Some("share") => drop(self.decode::<holdall_engines::meta::records::FileShare>(row)),
-            Some("shared-path") => drop(self.decode::<holdall_engines::meta::records::SharedPath>(row)),
-            Some("file-locks") => drop(self.decode::<holdall_engines::meta::records::DriveLocks>(row)),
-            Some("app-grant") => drop(self.decode::<holdall_engines::meta::records::AppGrant>(row)),
-            Some("people") if name.split('/').nth(2) == Some("app-passwords") => {
-                drop(self.decode::<holdall_engines::meta::records::AppPasswords>(row))
-            }
-            Some("people") if name.split('/').nth(2) == Some("place-names") => {
-                drop(self.decode::<holdall_engines::meta::records::PlaceNames>(row))
-            }
-            Some("awaited") => drop(self.decode::<AwaitedId>(row)),
-            Some("charge") => {
+            SystemRow::Charge => {
                 let bytes = self.decode::<QuotaCharge>(row).map_or(0, |charge| charge.bytes);
                 if let Some(bucket) = keys::bucket_of_charge(&name).and_then(|id| self.buckets.get_mut(&id)) {
                     bucket.counted.bytes += bytes as i64;
                 }
             }
-            _ => {}
+            _ => {
+                if let Err(error) = kind.verify(row) {
+                    self.findings.add(FindingKind::RowDamaged, || error.to_string());
+                }
+            }
         }
         Ok(())
     }

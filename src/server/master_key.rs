@@ -29,7 +29,7 @@ use holdall_engines::meta::RowKey;
 use holdall_engines::meta::SqlMetadataStore;
 use holdall_engines::meta::Stored;
 use holdall_engines::meta::Transaction;
-use holdall_engines::meta::keys;
+use holdall_engines::meta::keys::SystemRow;
 use holdall_engines::meta::records::Cursor;
 use holdall_store::store::PrivateFile;
 
@@ -87,7 +87,7 @@ pub(super) fn load_or_generate(
     credentials: &Credentials,
     entropy: &dyn Entropy,
 ) -> Result<MasterKey, Error> {
-    let key = keys::system(NAME);
+    let key = SystemRow::MasterKey.row();
     let row = meta.read(&key)?;
     let operator_key = credentials.master_key.as_deref().map(|key| MasterKey::new(*key));
     let mut stored = row.as_ref().map(|row| row.record.position.clone()).or_else(|| read_files(&files.roots));
@@ -125,13 +125,13 @@ pub(super) fn load_or_generate(
 
 /// Returns the file for volumes that get a metadata replica while the server runs.
 pub(super) fn private_file(meta: &impl KeyRow) -> Result<Option<PrivateFile>, Error> {
-    let row = meta.read(&keys::system(NAME))?;
+    let row = meta.read(&SystemRow::MasterKey.row())?;
     Ok(row.map(|row| PrivateFile { name: FILE, text: Zeroizing::new(hex::encode(&row.record.position)) }))
 }
 
 /// Checks that the operator's key opens the stored key, if there is one. Changes nothing.
 pub(super) fn check(meta: &impl KeyRow, credentials: &Credentials) -> Result<(), Error> {
-    let Some(row) = meta.read(&keys::system(NAME))? else { return Ok(()) };
+    let Some(row) = meta.read(&SystemRow::MasterKey.row())? else { return Ok(()) };
     let operator_key = credentials.master_key.as_deref().map(|key| MasterKey::new(*key));
     unseal(&row.record.position, operator_key.as_ref(), credentials).map(drop)
 }
@@ -148,8 +148,10 @@ pub(super) fn is_lost(
     files: &CredentialFiles,
     credentials: &Credentials,
 ) -> Result<bool, Error> {
-    let stored =
-        meta.read(&keys::system(NAME))?.map(|row| row.record.position).or_else(|| read_files(&files.roots));
+    let stored = meta
+        .read(&SystemRow::MasterKey.row())?
+        .map(|row| row.record.position)
+        .or_else(|| read_files(&files.roots));
     Ok(stored.is_some_and(|stored| open(&stored, credentials).is_err()))
 }
 
@@ -165,7 +167,7 @@ pub(super) fn replace(
     let position =
         sealed(&bytes, credentials.master_key.as_deref().map(|key| MasterKey::new(*key)).as_ref(), entropy);
     let mut transaction = Transaction::new();
-    transaction.put(keys::system(NAME), &Cursor { position: position.clone() });
+    transaction.put(SystemRow::MasterKey.row(), &Cursor { position: position.clone() });
     meta.write(transaction)?;
     copy_to_volumes(&position, &files.roots);
     Ok(())

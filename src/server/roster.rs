@@ -11,7 +11,7 @@ use holdall_engines::meta::CommitError;
 use holdall_engines::meta::MetadataStore;
 use holdall_engines::meta::ReadLevel;
 use holdall_engines::meta::Transaction;
-use holdall_engines::meta::keys;
+use holdall_engines::meta::keys::SystemRow;
 use holdall_engines::meta::records::Cursor;
 
 /// Id and last path of a volume.
@@ -19,19 +19,19 @@ type FirstReleaseVolume = (VolumeId, PathBuf);
 
 /// Returns whether the first start is complete.
 pub(super) fn is_marked(meta: &MetadataStore) -> Result<bool, Error> {
-    Ok(meta.get::<Cursor>(&keys::system("roster"), ReadLevel::Any)?.into_option().is_some())
+    Ok(meta.get::<Cursor>(&SystemRow::Roster.row(), ReadLevel::Any)?.into_option().is_some())
 }
 
 /// Returns the volumes of the last start of the first release.
 pub(super) fn read_first_release(meta: &MetadataStore) -> Result<Vec<FirstReleaseVolume>, Error> {
-    let row = meta.get::<Cursor>(&keys::system("roster"), ReadLevel::Any)?.into_option();
+    let row = meta.get::<Cursor>(&SystemRow::Roster.row(), ReadLevel::Any)?.into_option();
     Ok(row.map(|row| parse(&row.record.position)).unwrap_or_default())
 }
 
 /// Marks the first start as complete.
 pub(super) fn mark(meta: &MetadataStore) -> Result<(), Error> {
     let mut transaction = Transaction::new();
-    transaction.put(keys::system("roster"), &Cursor { position: Vec::new() });
+    transaction.put(SystemRow::Roster.row(), &Cursor { position: Vec::new() });
     meta.commit(transaction).map(|_| ()).map_err(|error| match error {
         CommitError::Unavailable(error) => Error::Metadata(error),
         other => Error::Other(other.to_string()),

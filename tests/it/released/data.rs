@@ -235,6 +235,11 @@ impl Deployment {
 
     /// Sends every recorded request and compares the answers.
     pub fn compare(&self, when: &str) {
+        self.compare_except(when, &[]);
+    }
+
+    /// The same, without the requests whose answers were wrong in this fixture only.
+    pub fn compare_except(&self, when: &str, corrected: &[&str]) {
         let mut differences = Vec::new();
         for recorded in &self.answers.requests {
             let reply = self.send(recorded);
@@ -245,7 +250,7 @@ impl Deployment {
                 .iter()
                 .chain(CORRECTED_IN_SHARED_MODE.iter().filter(|_| self.engines.is_some()))
                 .any(|(release, request, _)| (*release, *request) == (self.release, title.as_str()));
-            if !found.is_empty() && !is_corrected {
+            if !found.is_empty() && !is_corrected && !corrected.contains(&title.as_str()) {
                 differences.push(format!("{title}\n{found}"));
             }
         }

@@ -88,7 +88,8 @@ fn a_standby_of_803f7a82_is_promoted_without_its_primary() {
     let mut standby = Deployment::unpack("803f7a82", "standby");
     standby.check("on the data of the release");
     standby.start();
-    standby.compare("on the standby");
+    // The release reported problems of a replication that no standby runs.
+    standby.compare_except("on the standby", &["admin GET /admin/v1/replication-targets  by root"]);
     promote(&standby);
     standby.stop();
     standby.check("after the promotion");

@@ -11,9 +11,9 @@ use rocksdb::WriteOptions;
 use super::Error;
 use super::codec;
 use super::db::Database;
-use super::keys;
 use super::keys::ColumnFamily;
 use super::records::Commit;
+use crate::meta::keys::SystemRow;
 
 /// Bytes to apply between two syncs.
 const SYNC_BYTES: usize = 4 << 20;
@@ -84,7 +84,7 @@ fn link(database: &Database, last: Commit, batch: &WriteBatch) -> Result<Option<
     let mut rows = CommitRow::default();
     batch.iterate_cf(&mut rows);
     let Some(row) = rows.last else { return Ok(None) };
-    let key = keys::system("commit");
+    let key = SystemRow::Commit.row();
     let commit = codec::decode::<Commit>(&key, &row)?.record;
     // The chain value covers the batch before its last row, the commit row, was added: with sequence number 0
     // and one row fewer.

@@ -23,7 +23,6 @@ use super::blob_gc;
 use super::codec;
 use super::error::MetadataErrorKind;
 use super::files;
-use super::keys;
 use super::keys::ColumnFamily;
 use super::keys::RowKey;
 use super::records::Commit;
@@ -38,6 +37,7 @@ use super::vote;
 use super::vote::ReplicaPosition;
 use super::wal;
 use crate::base::Timestamp;
+use crate::meta::keys::SystemRow;
 use crate::sys::disk::Disk as _;
 use crate::sys::disk::RealDisk;
 use crate::sys::disk::is_temporary;
@@ -276,7 +276,7 @@ impl Database {
     }
 
     pub(super) fn last_commit(&self) -> Result<Commit, Error> {
-        let key = keys::system("commit");
+        let key = SystemRow::Commit.row();
         match self.row(&key)? {
             Some(row) => Ok(codec::decode::<Commit>(&key, &row)?.record),
             None => Ok(Commit::default()),
@@ -285,8 +285,8 @@ impl Database {
 
     /// Returns the position of the replica.
     pub(super) fn position(&self) -> Result<ReplicaPosition, Error> {
-        let epoch = match self.row(&keys::system("epoch"))? {
-            Some(row) => codec::decode::<Epoch>(&keys::system("epoch"), &row)?.record.number,
+        let epoch = match self.row(&SystemRow::Epoch.row())? {
+            Some(row) => codec::decode::<Epoch>(&SystemRow::Epoch.row(), &row)?.record.number,
             None => 0,
         };
         let (commit, promise) = (self.last_commit()?, vote::promised(&RealDisk, &self.path)?);
@@ -329,7 +329,7 @@ impl Database {
 
     /// Returns whether the database has a format row. Fails if a later release wrote it.
     fn known_format(&self) -> Result<bool, Error> {
-        let key = keys::system("format");
+        let key = SystemRow::Format.row();
         let Some(row) = self.row(&key)? else { return Ok(false) };
         let format = codec::decode::<Cursor>(&key, &row)?.record.position;
         match format.first() {
@@ -346,7 +346,7 @@ impl Database {
         if self.known_format()? {
             return Ok(());
         }
-        let key = keys::system("format");
+        let key = SystemRow::Format.row();
         let created = created.as_millis().to_be_bytes();
         let marker = Cursor { position: [&[FORMAT][..], &created].concat() };
         let mut write = rocksdb::WriteOptions::default();

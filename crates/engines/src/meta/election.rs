@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use super::Error;
 use super::event::ReplicaCommand;
-use super::keys;
 use super::records::Epoch;
 use super::replica_members::Phase;
 use super::replica_members::ReplicaMember;
@@ -19,6 +18,7 @@ use super::vote::Election;
 use super::vote::ElectionState;
 use super::vote::VoterAnswer;
 use super::write_group::WriteGroup;
+use crate::meta::keys::SystemRow;
 use crate::sys::timer;
 
 /// Minimum time between two elections.
@@ -191,7 +191,7 @@ impl Sequencer {
         self.promising = None;
         self.epoch = epoch;
         let mut group = WriteGroup::behind(self.last.number + 1);
-        let row = self.put(&mut group, &keys::system("epoch"), &Epoch { number: epoch });
+        let row = self.put(&mut group, &SystemRow::Epoch.row(), &Epoch { number: epoch });
         if let Err(error) = row.and_then(|()| self.write(group)) {
             tracing::error!(%error, "the metadata epoch could not be committed");
             return self.start_election(error);

@@ -67,6 +67,7 @@ use rocksdb::Env;
 use crate::base::BlobId;
 use crate::base::BucketId;
 use crate::base::DeploymentId;
+use crate::meta::keys::SystemRow;
 use crate::sys::clock::Clock;
 use crate::sys::metrics::Metrics;
 use crate::sys::timer;
@@ -329,7 +330,7 @@ impl MetadataStore {
 
     /// Returns the deployment that this database belongs to. Returns `None` for a new database.
     pub fn deployment(&self) -> Result<Option<DeploymentId>, Error> {
-        let key = keys::system("deployment");
+        let key = SystemRow::Deployment.row();
         let row = self.get::<records::Cursor>(&key, ReadLevel::Any)?.into_option();
         let Some(row) = row else { return Ok(None) };
         let id = row.record.position.try_into().map_err(|_| Error::corrupt(key.describe(), "not an id"))?;
@@ -342,7 +343,7 @@ impl MetadataStore {
     pub fn bind(&self, deployment: DeploymentId) -> Result<(), CommitError> {
         let mut transaction = Transaction::new();
         let position = deployment.as_bytes().to_vec();
-        transaction.put(keys::system("deployment"), &records::Cursor { position });
+        transaction.put(SystemRow::Deployment.row(), &records::Cursor { position });
         self.commit(transaction)?;
         let reader = self.reader().map_err(CommitError::Unavailable)?;
         reader.database.sync().map_err(CommitError::Unavailable)

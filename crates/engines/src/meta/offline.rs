@@ -28,6 +28,7 @@ use super::vote;
 use crate::base::BlobId;
 use crate::base::DeploymentId;
 use crate::base::Timestamp;
+use crate::meta::keys::SystemRow;
 use crate::sys::disk::RealDisk;
 
 /// Bytes to read ahead, because a scan reads all blocks.
@@ -64,13 +65,13 @@ impl OfflineDatabase {
     /// Returns the epoch of the last start that committed to this replica. A replica with a lower epoch lacks
     /// acknowledged commits of later ones, even if its commit number is higher.
     pub fn epoch(&self) -> Result<u64, Error> {
-        let row = self.get::<records::Epoch>(&keys::system("epoch"))?;
+        let row = self.get::<records::Epoch>(&SystemRow::Epoch.row())?;
         Ok(row.map_or(0, |row| row.record.number))
     }
 
     /// Returns the deployment that the database belongs to, if it was ever stored.
     pub fn deployment(&self) -> Result<Option<DeploymentId>, Error> {
-        let key = keys::system("deployment");
+        let key = SystemRow::Deployment.row();
         let Some(row) = self.get::<records::Cursor>(&key)? else { return Ok(None) };
         let id = row.record.position.try_into().map_err(|_| Error::corrupt(key.describe(), "not an id"))?;
         Ok(Some(DeploymentId::from_bytes(id)))

@@ -43,6 +43,7 @@ use super::replica_set::ReplicaSet;
 use super::vote;
 use super::write_group::WriteGroup;
 use crate::base::BucketId;
+use crate::meta::keys::SystemRow;
 use crate::sys::failpoint::failpoint;
 use crate::sys::metrics::Metrics;
 use crate::sys::timer;
@@ -293,7 +294,7 @@ impl Sequencer {
         let mut chain = crc32fast::Hasher::new_with_initial(self.last.chain);
         chain.update(group.batch.data());
         let commit = Commit { number: group.number, chain: chain.finalize() };
-        self.put(&mut group, &keys::system("commit"), &commit)?;
+        self.put(&mut group, &SystemRow::Commit.row(), &commit)?;
         failpoint!("meta::commit::before_write", error).map_err(|error| Error::stopped(error.to_string()))?;
         let running = self.set.rows.begin_write(group.rows.keys());
         self.replicate(commit, std::mem::take(&mut group.batch))?;

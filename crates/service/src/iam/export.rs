@@ -24,10 +24,12 @@ use crate::iam::context::IamContext;
 use crate::s3::date;
 use crate::s3::error_code::ErrorCode;
 use crate::store::RowKey;
+use crate::store::file_keys;
 use crate::store::identity_keys;
 use crate::store::records::AccessKey;
 use crate::store::records::AccessKeyOwner;
 use crate::store::records::Account;
+use crate::store::records::AppPasswords;
 use crate::store::records::CredentialState;
 use crate::store::records::Empty;
 use crate::store::records::EntityPolicies;
@@ -89,6 +91,7 @@ impl IamService {
             }
             for (what, prefix) in [
                 ("share links", identity_keys::all_share_links_of(account.id)),
+                ("shares, and members of team folders", file_keys::share(&format!("{}/", account.id))),
                 ("invitations", identity_keys::invitations(account.id)),
             ] {
                 self.rows::<Empty>(prefix).await?.iter().for_each(|_| export.leave_out(what));
@@ -169,6 +172,9 @@ impl IamService {
         if profile.display_name.is_some() || profile.email.is_some() {
             export.leave_out("display names and e-mail addresses");
         }
+        let passwords =
+            self.record::<AppPasswords>(&identity_keys::app_passwords(account.id, &user.id)).await?;
+        passwords.iter().flat_map(|passwords| &passwords.0).for_each(|_| export.leave_out("app passwords"));
         let mut entry = entity(account, (user.name, user.path), user.policies);
         (entry.groups, entry.boundary, entry.tags) =
             (user.groups, user.boundary, user.tags.into_iter().collect());

@@ -113,6 +113,7 @@ pub async fn update(
                 attachment::rename(transaction, &group, &old, new).await?;
             }
             rename_in_users(transaction, &old, new).await?;
+            super::share::rename(transaction, &group.id, new).await?;
         }
         transaction.put(&group);
         Ok(())

@@ -74,6 +74,21 @@ pub(super) async fn delete_all(transaction: &mut IamTransaction<'_>, recipient: 
     Ok(())
 }
 
+/// Gives the shares that a user or group has got its new name, in the transaction that renames it.
+pub(super) async fn rename(
+    transaction: &mut IamTransaction<'_>,
+    recipient: &str,
+    name: &str,
+) -> Result<(), Error> {
+    let prefix = file_keys::shares_for(transaction.call.account, recipient);
+    for (row, _) in transaction.scan::<Empty>(prefix, SHARES_MAX * 2).await? {
+        if let Some(share) = transaction.read::<FileShare>(row.clone()).await? {
+            transaction.put_row(row, &FileShare { recipient: name.to_owned(), ..share });
+        }
+    }
+    Ok(())
+}
+
 impl IamService {
     /// Adds the policies for the shares of the user or group with this unique id.
     pub(super) async fn add_shares(

@@ -162,6 +162,7 @@ pub async fn update(
                 share_link::rename(transaction, &user).await?;
                 profile::follow(transaction, &old, Some(new)).await?;
             }
+            share::rename(transaction, &user.id, new).await?;
         }
         transaction.put(&user);
         Ok(())

@@ -30,6 +30,9 @@ const UNCHECKED_BYTES_MAX: u64 = 64 << 10;
 /// Size up to which an object of many parts takes appended bytes inline. Each append writes all inline parts again.
 const INLINE_APPENDS_BYTES_MAX: u64 = 4 << 20;
 
+/// The same if the bucket keeps the object as it was before each append. Those share part files, but each has its own inline parts.
+const KEPT_INLINE_APPENDS_BYTES_MAX: u64 = 4 << 10;
+
 /// Units of [`BODIES_IN_TRANSIT`] that stand for the whole quota of a bucket.
 const WHOLE_QUOTA: u32 = 1 << 16;
 
@@ -82,6 +85,11 @@ impl BodyRoom<'_> {
     }
 }
 
+/// Returns whether a bucket keeps replaced objects, as versions or in its trash.
+fn keeps_replaced(store: &Store, bucket: &Bucket) -> Result<bool, crate::store::Error> {
+    Ok(bucket.record.versioning()? == Versioning::Enabled || store.trash().keep_of(&bucket.record)?.is_some())
+}
+
 /// Returns whether a home or team folder has a trash that is full.
 pub(super) async fn is_trash_full(store: &Store, bucket: &Bucket) -> Result<bool, Error> {
     match bucket.record.trash_bytes_for_uploads().map_err(crate::store::Error::from)? {
@@ -117,10 +125,15 @@ impl OperationContext<'_> {
                 true => Box::pin(self.reserve_room(bucket, place, length)).await?.map(Box::new),
                 false => None,
             };
-        let has_many_parts =
-            matches!(place, BodyPlace::End(size, parts) if size > INLINE_APPENDS_BYTES_MAX && parts >= 16);
+        let may_be_inline = match place {
+            BodyPlace::End(size, _) if keeps_replaced(self.store(), bucket)? => {
+                size <= KEPT_INLINE_APPENDS_BYTES_MAX
+            }
+            BodyPlace::End(size, parts) => size <= INLINE_APPENDS_BYTES_MAX || parts < 16,
+            _ => true,
+        };
         let holder = if is_large { self.context.budget_holder() } else { String::new() };
-        Ok(BodyRoom { store: self.store(), quota, may_be_inline: !has_many_parts, holder })
+        Ok(BodyRoom { store: self.store(), quota, may_be_inline, holder })
     }
 
     /// Refuses a body that cannot fit. Returns the largest size that can, if the bucket has a quota on bytes.

@@ -20,7 +20,8 @@ impl Service {
     #[doc(hidden)]
     pub async fn upgrade(&self) -> Result<(), Error> {
         self.upgrade_to_format_4().await?;
-        self.upgrade_files().await
+        self.upgrade_files().await?;
+        Ok(self.store.upgrade_to_format_14().await?)
     }
 
     /// Binds stored policies to unique ids, charges open uploads to their quotas, and gives home folders their limits.

@@ -15,6 +15,7 @@ use crate::meta::Garbage;
 use crate::meta::SqlMetadataStore;
 use crate::meta::deployment_of;
 use crate::meta::keys;
+use crate::meta::keys::SystemRow;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
 
@@ -60,7 +61,7 @@ impl Store {
             }
             // After a conflict, another new server has written the row.
             let row = Cursor { position: self.random_bytes().to_vec() };
-            self.replace_row(keys::system("deployment"), None, &row).await?;
+            self.replace_row(SystemRow::Deployment.row(), None, &row).await?;
         };
         // The row of the deployment and the marker of a migration are written together.
         if is_incoming(database).await? {
@@ -69,7 +70,7 @@ impl Store {
             ));
         }
         // Read before the part store, because another new server writes it after the part store.
-        let note = keys::system("part-store");
+        let note = SystemRow::PartStore.row();
         let has_part_store = self.metadata.get::<Empty>(&note).await?.is_some();
         let has_parts = !database.scan::<Empty>(keys::all(ColumnFamily::BlobRef), None, 1).await?.is_empty();
         match parts.deployment().await? {
@@ -153,6 +154,14 @@ impl Store {
                 "the database is incomplete, as after a restore that broke off: {example}. Restore it again"
             )));
         }
+        if !databases.is_single() {
+            let ended = self.end_unbound_grants().await?;
+            reconciled.extend((ended > 0).then(|| {
+                format!(
+                    "shares and links that the database of their bucket does not know were ended: {ended}"
+                )
+            }));
+        }
         // The hold of the first database begins before servers accept any other.
         database.adopt(parts.mark_object(url), hold).await?;
         databases.adopt_further(&parts.further_marks(url)).await?;
@@ -176,7 +185,7 @@ impl Store {
     }
 
     pub(super) async fn deployment_id(&self) -> Result<Option<Vec<u8>>, Error> {
-        let row = self.metadata.get::<Cursor>(&keys::system("deployment")).await?;
+        let row = self.metadata.get::<Cursor>(&SystemRow::Deployment.row()).await?;
         Ok(row.map(|row| deployment_of(&row.record.position).to_vec()))
     }
 

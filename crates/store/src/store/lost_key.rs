@@ -16,6 +16,7 @@ use crate::meta::RowKey;
 use crate::meta::Stored;
 use crate::meta::Transaction;
 use crate::meta::keys;
+use crate::meta::keys::SystemRow;
 use crate::meta::keys::identity;
 use crate::meta::keys::recovery;
 use crate::meta::keys::trash::TrashKey;
@@ -135,8 +136,11 @@ impl<F: FnMut(LostItem)> LostKeyPass<'_, F> {
         })
         .await?;
         // The fingerprints in the states of credentials depend on the key.
-        self.each(keys::system("credential/"), async |pass, row, _: Stored<Empty>| pass.delete([row]).await)
-            .await
+        use SystemRow as R;
+        for kind in [R::KeyState, R::LinkState, R::InvitationState, R::RootState] {
+            self.each(kind.row(), async |pass, row, _: Stored<Empty>| pass.delete([row]).await).await?;
+        }
+        Ok(())
     }
 
     async fn identity(&mut self, row: RowKey, _: Stored<Empty>) -> Result<(), RecoveryError> {

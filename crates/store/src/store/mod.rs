@@ -64,6 +64,8 @@ pub mod standby;
 mod totals;
 pub(crate) mod transfer;
 pub mod trash;
+mod unbound_grants;
+mod upgrade;
 mod uploads;
 mod usage_history;
 mod volumes;

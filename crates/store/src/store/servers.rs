@@ -17,6 +17,7 @@ use crate::meta::RowKey;
 use crate::meta::SqlMetadataStore;
 use crate::meta::Transaction;
 use crate::meta::keys;
+use crate::meta::keys::SystemRow;
 use crate::meta::records::Cursor;
 use crate::meta::records::Lease;
 use crate::sys::timer;
@@ -64,7 +65,7 @@ pub struct KnownServer {
 }
 
 fn server_key(id: &str) -> RowKey {
-    keys::system(&format!("server/{id}"))
+    SystemRow::Server.key(id)
 }
 
 /// Returns all servers that describe themselves.

@@ -11,7 +11,7 @@ use super::Error;
 use super::Store;
 use crate::meta::adoption_of;
 use crate::meta::deployment_of;
-use crate::meta::keys;
+use crate::meta::keys::SystemRow;
 use crate::meta::records;
 use crate::meta::records::Cursor;
 use crate::meta::records::Epoch;
@@ -63,7 +63,7 @@ impl Store {
         if self.metadata.has_stopped() {
             return Ok(None);
         }
-        let epoch = self.metadata.get::<Epoch>(&keys::system("epoch")).await?;
+        let epoch = self.metadata.get::<Epoch>(&SystemRow::Epoch.row()).await?;
         let (epoch, first_commit) = epoch.map_or((0, 0), |row| (row.record.number, row.revision));
         Ok(Some(SitePosition { epoch, first_commit, last_commit: self.metadata.newest_commit(), ..position }))
     }
@@ -75,7 +75,7 @@ impl Store {
 
     async fn site_identity(&self) -> Result<&SiteIdentity, Error> {
         let read = || async {
-            let row = self.metadata.get::<Cursor>(&keys::system("deployment")).await?;
+            let row = self.metadata.get::<Cursor>(&SystemRow::Deployment.row()).await?;
             let mark = row.map(|row| row.record.position).unwrap_or_default();
             let mut random = [0; 8];
             self.entropy.fill(&mut random);

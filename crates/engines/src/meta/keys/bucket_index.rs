@@ -2,11 +2,11 @@
 //! migration nor a backup copies them.
 
 use super::RowKey;
-use super::system;
+use super::SystemRow;
 
 /// Returns the key of the entry of a bucket under a term. It is also the prefix of the entries of all longer names.
 pub fn entry(term: &str, bucket: &str) -> RowKey {
-    system(&format!("bucket-index/{term}/{bucket}"))
+    SystemRow::BucketIndex.key(format_args!("{term}/{bucket}"))
 }
 
 /// Returns the name of the bucket in the key of an entry.
@@ -16,10 +16,10 @@ pub fn bucket_in(row: &RowKey) -> Option<&str> {
 
 /// Returns the key of the row that shows that all buckets have their entries.
 pub fn complete() -> RowKey {
-    system("bucket-index-complete")
+    SystemRow::BucketIndexComplete.row()
 }
 
 /// Returns the key of the totals of the last daily count.
 pub fn daily_totals() -> RowKey {
-    system("daily-totals")
+    SystemRow::DailyTotals.row()
 }

@@ -8,17 +8,11 @@ use super::ParsedKey;
 use super::QUEUED_EVENT;
 use super::REPAIR;
 use super::RowKey;
-use super::system;
+use super::SystemRow;
+use super::catalogue::RowOwner;
+use super::catalogue::owned_by;
 use super::trash;
 use crate::base::BucketId;
-
-pub(super) const BUCKET_MAP: &str = "bucket-map";
-
-/// Beginnings of the system rows that continue with the id of their bucket, in 16 hexadecimal digits.
-const OF_BUCKET: [&str; 4] = ["charge/", "file-locks/", "shared-path/", "trash/horizon/"];
-
-/// Beginnings of the system rows that many buckets share.
-const SHARED: [&str; 2] = ["changed/", "sync/mark/"];
 
 /// Length of the key of an event in the first database. In the others, the number of the database follows.
 const EVENT_BYTES: usize = 18;
@@ -61,20 +55,24 @@ pub(in crate::meta) fn home_of(row: &RowKey) -> RowHome {
             }
             _ => RowHome::Task(None),
         },
-        ColumnFamily::System => home_of_system_row(&row.bytes),
+        ColumnFamily::System => home_of_system_row(row),
     }
 }
 
-fn home_of_system_row(name: &[u8]) -> RowHome {
-    if let Some(rest) = OF_BUCKET.iter().find_map(|kind| name.strip_prefix(kind.as_bytes())) {
-        let id = rest.get(..16).and_then(|id| u64::from_str_radix(std::str::from_utf8(id).ok()?, 16).ok());
-        id.map_or(RowHome::SomeBucket, |id| RowHome::Bucket(BucketId(id)))
-    } else if OF_BUCKET.iter().any(|kind| kind.as_bytes().starts_with(name)) {
-        RowHome::SomeBucket
-    } else if SHARED.iter().any(|kind| name.starts_with(kind.as_bytes())) {
-        RowHome::EachDatabase
-    } else {
-        RowHome::Database(0)
+fn home_of_system_row(row: &RowKey) -> RowHome {
+    let Some(kind) = SystemRow::of(row).map(SystemRow::kind) else {
+        let covers_buckets =
+            owned_by(RowOwner::Bucket).any(|of| of.kind().key.as_bytes().starts_with(&row.bytes));
+        return if covers_buckets { RowHome::SomeBucket } else { RowHome::Database(0) };
+    };
+    match kind.owner {
+        RowOwner::Deployment | RowOwner::Account => RowHome::Database(0),
+        RowOwner::EachDatabase => RowHome::EachDatabase,
+        RowOwner::Bucket => {
+            let id = row.bytes[kind.key.len()..].get(..16);
+            let id = id.and_then(|id| u64::from_str_radix(std::str::from_utf8(id).ok()?, 16).ok());
+            id.map_or(RowHome::SomeBucket, |id| RowHome::Bucket(BucketId(id)))
+        }
     }
 }
 
@@ -90,22 +88,23 @@ pub(in crate::meta) fn prefixes_of(bucket: BucketId) -> impl Iterator<Item = Row
         upload(OPEN),
         upload(ENDED),
     ];
-    rows.into_iter().chain(OF_BUCKET.map(|kind| system(&format!("{kind}{:016x}", bucket.0))))
+    rows.into_iter()
+        .chain(owned_by(RowOwner::Bucket).map(move |kind| kind.key(format_args!("{:016x}", bucket.0))))
 }
 
 /// Returns the key of the map from buckets to databases.
 pub(in crate::meta) fn bucket_map() -> RowKey {
-    system(BUCKET_MAP)
+    SystemRow::BucketMap.row()
 }
 
 /// Returns the key of the outcome of a two-phase commit. Without an id, it is the prefix of all.
 pub(in crate::meta) fn decision(id: &str) -> RowKey {
-    system(&format!("decision/{id}"))
+    SystemRow::Decision.key(id)
 }
 
 /// Returns the key of the list of rows that one commit has changed during a move. Without a commit, it is the prefix of all.
 pub(in crate::meta) fn move_log(bucket_move: u64, commit: &str) -> RowKey {
-    system(&format!("move-log/{bucket_move}/{commit}"))
+    SystemRow::MoveLog.key(format_args!("{bucket_move}/{commit}"))
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@ use super::*;
 use crate::base::BlobId;
 use crate::base::UploadId;
 use crate::meta::keys;
+use crate::meta::keys::system;
 
 const BUCKET: BucketId = BucketId(0xfedc_ba98_7654_3210);
 

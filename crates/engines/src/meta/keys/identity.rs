@@ -4,7 +4,11 @@
 
 use super::ColumnFamily;
 use super::RowKey;
-use super::system;
+use super::SystemRow;
+use super::catalogue::DependentCache;
+use super::catalogue::RowOwner;
+use super::catalogue::is_declared;
+use super::catalogue::owned_by;
 use crate::base::AccountId;
 
 macro_rules! kinds {
@@ -209,78 +213,78 @@ pub fn all_keys_of(account: AccountId) -> RowKey {
 
 /// Returns the key of the state of an access key. Rows that format 4 has added are in the column family `system`.
 pub fn access_key_state(id: &str) -> RowKey {
-    system(&format!("credential/key/{id}"))
+    SystemRow::KeyState.key(id)
 }
 
 /// Returns the key of the state of a share link.
 pub fn share_link_state(id: &str) -> RowKey {
-    system(&format!("credential/link/{id}"))
+    SystemRow::LinkState.key(id)
 }
 
 /// Returns the key of the state of an invitation.
 pub fn invitation_state(account: AccountId, digest: &str) -> RowKey {
-    system(&format!("credential/invitation/{account}/{digest}"))
+    SystemRow::InvitationState.key_of(account, digest)
 }
 
 /// Returns the key of the root credentials as they were at the first start with format 4.
 pub fn root_state() -> RowKey {
-    system("credential/root")
+    SystemRow::RootState.row()
 }
 
 /// Returns the key of the source of an imported identity of the main account. The name is spelled as at the source.
 pub fn import_origin(kind: &str, name: &str) -> RowKey {
-    system(&format!("imported/{kind}/{name}"))
+    SystemRow::ImportOrigin.key(format_args!("{kind}/{name}"))
 }
 
 /// Returns the key of the facts about a person of a directory or provider. With the first character of the id alone, it is
 /// the prefix of all people of one kind.
 pub fn external_user(person: &str) -> RowKey {
-    system(&format!("external/{person}"))
+    SystemRow::ExternalUser.key(person)
 }
 
 /// Returns the key of the unique ids in the trust policy of the role with this unique id.
 pub fn trusted_ids(account: AccountId, role_id: &str) -> RowKey {
-    system(&format!("principals/{account}/{role_id}"))
+    SystemRow::TrustedIds.key_of(account, role_id)
 }
 
 /// Returns the key of the unique id for a future user or role. `resource` is the last field of its ARN.
 pub fn awaited_id(account: AccountId, resource: &str) -> RowKey {
-    system(&format!("awaited/{account}/{resource}"))
+    SystemRow::AwaitedId.key_of(account, resource)
 }
 
 /// Returns the key of the profile of a user. Without a name, it is the prefix of all profiles of the account.
 pub fn profile(account: AccountId, user: &str) -> RowKey {
-    system(&format!("people/{account}/profile/{}", user.to_ascii_lowercase()))
+    SystemRow::Profile.key_of(account, user.to_ascii_lowercase())
 }
 
 /// Returns the key of the row that names the user with a confirmed e-mail address.
 pub fn mail_owner(account: AccountId, address: &str) -> RowKey {
-    system(&format!("people/{account}/email/{}", address.to_ascii_lowercase()))
+    SystemRow::MailOwner.key_of(account, address.to_ascii_lowercase())
 }
 
 /// Returns the key of the sessions of the user with this unique id, or of the root user if it is empty.
 pub fn sessions(account: AccountId, user_id: &str) -> RowKey {
-    system(&format!("people/{account}/sessions/{user_id}"))
+    SystemRow::Sessions.key_of(account, user_id)
 }
 
 /// Returns the key of the app passwords of the user with this unique id.
 pub fn app_passwords(account: AccountId, user_id: &str) -> RowKey {
-    system(&format!("people/{account}/app-passwords/{user_id}"))
+    SystemRow::AppPasswords.key_of(account, user_id)
 }
 
 /// Returns the key of the names of the shares in the drive of the user with this unique id.
 pub fn share_names(account: AccountId, user_id: &str) -> RowKey {
-    system(&format!("people/{account}/place-names/{user_id}/shared"))
+    SystemRow::PlaceNames.key_of(account, format_args!("{user_id}/shared"))
 }
 
 /// Returns the key of the names of the team folders in that drive.
 pub fn team_names(account: AccountId, user_id: &str) -> RowKey {
-    system(&format!("people/{account}/place-names/{user_id}/teams"))
+    SystemRow::PlaceNames.key_of(account, format_args!("{user_id}/teams"))
 }
 
 /// Returns the key of an app password that waits for its app. Without a digest, it is the prefix of all.
 pub fn app_grant(digest: &str) -> RowKey {
-    system(&format!("app-grant/{digest}"))
+    SystemRow::AppGrant.key(digest)
 }
 
 /// Returns the prefixes of all rows that belong to an account, except its own row, its names, and its access
@@ -289,13 +293,7 @@ pub fn belongings(account: AccountId) -> impl Iterator<Item = RowKey> {
     use Kind as K;
     let kinds = [K::KeyOf, K::User, K::Group, K::Member, K::Role, K::Policy, K::Attachment, K::OidcProvider];
     let of_logins = [K::Login, K::PasswordPolicy, K::Invitation, K::ShareLinkOf];
-    let others = [
-        invitation_state(account, ""),
-        trusted_ids(account, ""),
-        awaited_id(account, ""),
-        system(&format!("people/{account}/")),
-        super::files::share(&format!("{account}/")),
-    ];
+    let others = owned_by(RowOwner::Account).map(move |row| row.key_of(account, ""));
     kinds.into_iter().chain(of_logins).map(move |kind| key(kind, Some(account), &[])).chain(others)
 }
 
@@ -333,16 +331,11 @@ pub fn id_in(key: &RowKey) -> String {
     String::from_utf8_lossy(key.bytes.get(1..).unwrap_or_default()).into_owned()
 }
 
-/// Beginnings of the system rows that are read when a caller is loaded.
-const OF_CALLERS: [&str; 3] = ["credential/", "external/", "people/"];
-
 /// Returns whether identities or permissions of callers depend on this row.
 pub fn decides(key: &RowKey) -> bool {
     key.family == ColumnFamily::Identity
         && !matches!(kind(&key.bytes), Some(Kind::AccessKeyUse | Kind::ShareLinkUse))
-        || super::files::share_in(key).is_some()
-        || key.family == ColumnFamily::System
-            && OF_CALLERS.iter().any(|prefix| key.bytes.starts_with(prefix.as_bytes()))
+        || is_declared(key, |kind| kind.invalidates == DependentCache::Callers)
 }
 
 /// Returns the kind of a row. Returns `None` if this release writes no such key.

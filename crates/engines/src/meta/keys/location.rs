@@ -1,35 +1,32 @@
 //! Keys of the system rows that describe the volumes of one machine. They never move to a shared database.
 
 use super::RowKey;
-use super::system;
+use super::SystemRow;
 use crate::base::BlobId;
-
-const LOCATION: &str = "location/";
-const RECODE: &str = "recode/";
 
 /// Returns the key of the location of a blob.
 pub fn location(blob: BlobId) -> RowKey {
-    system(&format!("{LOCATION}{blob}"))
+    SystemRow::Location.key(blob)
 }
 
 /// Returns the prefix of all locations.
 pub fn locations() -> RowKey {
-    system(LOCATION)
+    SystemRow::Location.row()
 }
 
 /// Returns the prefix of the locations of the blobs whose ids begin with this byte.
 pub fn locations_in(directory: u8) -> RowKey {
-    system(&format!("{LOCATION}{directory:02x}"))
+    SystemRow::Location.key(format_args!("{directory:02x}"))
 }
 
 /// Returns the key of a blob in the recode queue.
 pub fn recode(blob: BlobId) -> RowKey {
-    system(&format!("{RECODE}{blob}"))
+    SystemRow::Recode.key(blob)
 }
 
 /// Returns the prefix of the recode queue.
 pub fn recodes() -> RowKey {
-    system(RECODE)
+    SystemRow::Recode.row()
 }
 
 /// Returns the blob in the key of a location, or of a row of the recode queue.
@@ -39,5 +36,5 @@ pub fn blob_of_system_row(key: &RowKey) -> Option<BlobId> {
 
 /// Returns the key of the labels of all volumes.
 pub fn volume_labels() -> RowKey {
-    system("volume-labels")
+    SystemRow::VolumeLabels.row()
 }

@@ -15,6 +15,7 @@ use crate::base::UploadId;
 use crate::base::VersionId;
 
 pub mod bucket_index;
+pub mod catalogue;
 pub mod files;
 pub(super) mod home;
 pub mod identity;
@@ -23,6 +24,7 @@ mod parsed;
 pub mod recovery;
 pub mod trash;
 
+pub use catalogue::SystemRow;
 pub use location::blob_of_system_row;
 pub use location::location;
 pub use location::locations;
@@ -435,20 +437,20 @@ pub fn usage(bucket: BucketId) -> RowKey {
     RowKey::from_parts(ColumnFamily::Usage, bucket.0.to_be_bytes().to_vec())
 }
 
-/// Returns the key of a setting or cursor of the server.
+/// Returns the key of a setting or cursor of the server by its name. The server itself builds these keys through its catalogue.
 pub fn system(name: &str) -> RowKey {
     RowKey::from_parts(ColumnFamily::System, name.as_bytes().to_vec())
 }
 
 /// Returns the key of the quota charge of an open upload.
 pub fn upload_charge(bucket: BucketId, upload: &UploadId) -> RowKey {
-    system(&format!("charge/{:016x}/{}", bucket.0, hex::encode(upload.as_bytes())))
+    SystemRow::Charge.key(format_args!("{:016x}/{}", bucket.0, hex::encode(upload.as_bytes())))
 }
 
 /// Returns the key of the quota charge of a version. `owner` is the [key](owner) by which blobs reference it.
 pub fn version_charge(bucket: BucketId, owner: &RowKey) -> RowKey {
     let digest = sha2::Sha256::new().chain_update(owner.family.name()).chain_update(&owner.bytes).finalize();
-    system(&format!("charge/{:016x}/{}", bucket.0, hex::encode(&digest[..20])))
+    SystemRow::Charge.key(format_args!("{:016x}/{}", bucket.0, hex::encode(&digest[..20])))
 }
 
 /// Returns the bucket of the key of a quota charge.
@@ -465,32 +467,32 @@ pub fn last_change(row: &RowKey) -> RowKey {
 
 /// Returns the key of the saved state of a job.
 pub fn job(name: &str) -> RowKey {
-    system(&format!("job/{name}"))
+    SystemRow::Job.key(name)
 }
 
 /// Returns the key of the lease of a job in shared mode.
 pub fn lease(name: &str) -> RowKey {
-    system(&format!("lease/{name}"))
+    SystemRow::Lease.key(name)
 }
 
 /// Returns the key of the event target with this id, which an administrator has added. Without an id, it is the prefix of all.
 pub fn event_target(id: &str) -> RowKey {
-    system(&format!("event-target/{id}"))
+    SystemRow::EventTarget.key(id)
 }
 
 /// Returns the key of the state of the delivery to the event target with this ARN.
 pub fn event_delivery(arn: &str) -> RowKey {
-    system(&format!("event-delivery/{arn}"))
+    SystemRow::EventDelivery.key(arn)
 }
 
 /// Returns the key of an event that a target has refused, or a prefix of such keys. `name` is the ARN, a slash and the id.
 pub fn refused_events(name: &str) -> RowKey {
-    system(&format!("event-refused/{name}"))
+    SystemRow::RefusedEvent.key(name)
 }
 
 /// Returns the key of the sizes over time of an account, `account/…`, or of the deployment, `all`.
 pub fn usage_history(of: &str) -> RowKey {
-    system(&format!("usage-history/{of}"))
+    SystemRow::UsageHistory.key(of)
 }
 
 /// Returns the key of the sizes of a bucket over time.
@@ -502,31 +504,7 @@ pub fn bucket_usage_history(bucket: BucketId) -> RowKey {
 /// them, and counters have a format of their own in each engine.
 pub fn is_portable(key: &RowKey) -> bool {
     match key.family {
-        ColumnFamily::System => {
-            let is_job = key.bytes.starts_with(b"job/") && key.bytes != b"job/migrate";
-            let is_target = key.bytes.starts_with(b"event-target/") || key.bytes.starts_with(b"replication-");
-            let is_history = key.bytes.starts_with(b"usage-history/");
-            let kinds = [
-                "credential/",
-                "principals/",
-                "awaited/",
-                "charge/",
-                "event-refused/",
-                "event-lost/",
-                "external/",
-                "imported/",
-                "trash/",
-                "restore/",
-                "backup/plan/",
-                "site/",
-                "share/",
-                "shared-path/",
-                "people/",
-                "files-upgraded",
-            ];
-            let is_data = kinds.iter().any(|kind| key.bytes.starts_with(kind.as_bytes()));
-            is_job || is_target || is_history || is_data || key.bytes == b"master-key"
-        }
+        ColumnFamily::System => catalogue::is_declared(key, |kind| kind.migration.travels()),
         ColumnFamily::Outbox => !key.bytes.starts_with(&[REPAIR]),
         ColumnFamily::Usage => false,
         _ => true,
@@ -545,7 +523,7 @@ pub fn is_event(key: &RowKey) -> bool {
 
 /// Returns the key of an operator's request for a pass of a job that another server runs.
 pub fn job_request(name: &str) -> RowKey {
-    system(&format!("job-request/{name}"))
+    SystemRow::JobRequest.key(name)
 }
 
 /// Returns the prefix of all rows in a column family.

@@ -8,9 +8,11 @@ use std::str::FromStr;
 
 use super::ColumnFamily;
 use super::RowKey;
+use super::SystemRow;
+use super::catalogue::RowFate;
+use super::catalogue::is_declared;
 use super::escape;
 use super::parsed::unescaped;
-use super::system;
 use crate::base::BucketId;
 use crate::base::ParseIdError;
 use crate::base::Timestamp;
@@ -70,6 +72,15 @@ pub struct TrashKey {
 impl TrashId {
     /// Bit in the number of an entry that a standby has written itself. The entry of the primary for the same change replaces it.
     pub const PROVISIONAL: u32 = 1 << 31;
+
+    /// Further bit of such an entry if a comparison has removed its version. The primary may never have had that version, and the
+    /// time of its removal is unknown.
+    pub const DIVERGED: u32 = 1 << 30;
+
+    /// Returns whether the entry has the bit [`Self::DIVERGED`].
+    pub const fn is_diverged(self) -> bool {
+        self.is_provisional() && self.number & Self::DIVERGED != 0
+    }
 
     /// Returns whether a standby has written the entry itself.
     pub const fn is_provisional(self) -> bool {
@@ -194,38 +205,39 @@ pub const fn counters(bucket: BucketId) -> BucketId {
 
 /// Returns the key of the time from which the trash of a bucket is complete.
 pub fn horizon(bucket: BucketId) -> RowKey {
-    system(&format!("trash/horizon/{:016x}", bucket.0))
+    SystemRow::TrashHorizon.key(format_args!("{:016x}", bucket.0))
 }
 
 /// Returns whether a row is a [`horizon`].
 pub fn is_horizon(row: &RowKey) -> bool {
-    row.family == ColumnFamily::System && row.bytes.starts_with(b"trash/horizon/")
+    SystemRow::of(row) == Some(SystemRow::TrashHorizon)
 }
 
 /// Returns whether a row belongs to the history of a bucket: an entry, a horizon, replaced settings or a deleted bucket. Each site
 /// lets these rows expire itself.
 pub fn is_history(row: &RowKey) -> bool {
-    is_entry(row)
-        || is_horizon(row)
-        || row.family == ColumnFamily::System && row.bytes.starts_with(b"trash/bucket/")
+    is_entry(row) || is_declared(row, |kind| kind.standby == RowFate::Merged)
 }
 
 /// Returns the key of the time since which the server has a default for the trash.
 pub fn default_since() -> RowKey {
-    system("trash/default")
+    SystemRow::TrashDefault.row()
 }
 
 /// Returns the key of the size of the trash of all buckets.
 pub fn total() -> RowKey {
-    system("trash/total")
+    SystemRow::TrashTotal.row()
 }
 
 /// Returns the key of a deleted bucket, or of replaced settings of a bucket.
 pub fn bucket(name: &str, id: TrashId) -> RowKey {
-    system(&format!("trash/bucket/{name}/{id}"))
+    SystemRow::TrashedBucket.key(format_args!("{name}/{id}"))
 }
 
 /// Returns the prefix of these rows, for the buckets with one name or for all.
 pub fn buckets(name: Option<&str>) -> RowKey {
-    system(&name.map_or_else(|| "trash/bucket/".to_owned(), |name| format!("trash/bucket/{name}/")))
+    name.map_or_else(
+        || SystemRow::TrashedBucket.row(),
+        |name| SystemRow::TrashedBucket.key(format_args!("{name}/")),
+    )
 }

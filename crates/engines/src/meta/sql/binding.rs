@@ -38,6 +38,7 @@ use crate::meta::Transaction;
 use crate::meta::codec;
 use crate::meta::keys;
 use crate::meta::keys::ColumnFamily;
+use crate::meta::keys::SystemRow;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
 use crate::sys::failpoint::failpoint;
@@ -111,12 +112,12 @@ impl BothMarks {
 
 /// Returns the key of the mark.
 pub(super) fn mark_key() -> RowKey {
-    keys::system("deployment")
+    SystemRow::Deployment.row()
 }
 
 /// Returns the key of the row with which a new server asks the running ones for a mark.
 pub(super) fn request_key() -> RowKey {
-    keys::system("mark-request")
+    SystemRow::MarkRequest.row()
 }
 
 /// Reads the mark of a part store.

@@ -113,6 +113,69 @@ async fn a_team_folder_has_members_a_quota_and_a_trash() {
 }
 
 #[actix_rt::test]
+async fn the_list_of_members_follows_a_rename() {
+    let server = Server::new();
+    server.registered("bob", 1000).await;
+    let team = team_with_group(&server).await;
+    for (name, is_group) in [("bob", false), ("design", true)] {
+        team.call(
+            "PUT",
+            "shares",
+            json!({ "key": "", "name": name, "is_group": is_group, "access": "read" }),
+        )
+        .await;
+    }
+    server.call("iam", "Action=UpdateUser&UserName=bob&NewUserName=robert").await;
+    server.call("iam", "Action=UpdateGroup&GroupName=design&NewGroupName=art").await;
+    assert_eq!(
+        column(&team.call("POST", "shares", json!({ "key": "" })).await["shares"], "name"),
+        ["robert", "art"]
+    );
+}
+
+#[actix_rt::test]
+async fn a_copy_of_a_file_obeys_the_conditions_and_the_default_key_that_apply_to_s3() {
+    let server = Server::with_bucket().await;
+    let operator = Person { server: &server, caller: root(), home: "bkt".to_owned() };
+    let (algorithm, key) = ("x-amz-server-side-encryption", "x-amz-server-side-encryption-aws-kms-key-id");
+    for (name, headers) in [
+        ("tagged", &[("x-amz-tagging", "public=yes")][..]),
+        ("secret", &[]),
+        ("plain", &[]),
+        ("own", &[(algorithm, "aws:kms"), (key, "alias/orders")]),
+        ("other", &[(algorithm, "aws:kms"), (key, "other")]),
+    ] {
+        server.send("PUT", &format!("/bkt/{name}"), headers, b"x").await;
+    }
+    let copy = async |key: &str| {
+        let request = json!({ "keys": [key], "to": { "bucket": "bkt", "folder": "" }, "keep_both": true });
+        operator.try_call("POST", "copy", request).await.1["code"].clone()
+    };
+    let deny = |condition: Value| json!({ "Effect": "Deny", "Principal": "*", "Action": "s3:PutObject*", "Resource": "arn:aws:s3:::bkt/*", "Condition": { "StringLike": condition } });
+    let statements = [
+        deny(json!({ "s3:RequestObjectTag/public": "yes" })),
+        deny(json!({ "s3:x-amz-copy-source": "*/secret" })),
+    ];
+    let policy = json!({ "Version": "2012-10-17", "Statement": statements }).to_string();
+    assert_eq!(server.send("PUT", "/bkt?policy", &[], policy.as_bytes()).await.status, 204);
+    assert_eq!(
+        [copy("tagged").await, copy("secret").await, copy("plain").await],
+        [json!("AccessDenied"), json!("AccessDenied"), Value::Null]
+    );
+    let default = "<SSEAlgorithm>aws:kms</SSEAlgorithm><KMSMasterKeyID>orders</KMSMasterKeyID>";
+    let rule = format!(
+        "<Rule><ApplyServerSideEncryptionByDefault>{default}</ApplyServerSideEncryptionByDefault></Rule>"
+    );
+    let document = format!("<ServerSideEncryptionConfiguration>{rule}</ServerSideEncryptionConfiguration>");
+    server.send("PUT", "/bkt?encryption", &[], document.as_bytes()).await;
+    let refused = json!("InvalidObjectState");
+    assert_eq!(
+        [copy("plain").await, copy("other").await, copy("own").await],
+        [refused.clone(), refused, Value::Null]
+    );
+}
+
+#[actix_rt::test]
 async fn a_link_tells_a_former_recipient_no_new_names() {
     let server = Server::new();
     let (ada, bob) = (server.registered("ada", 1000).await, server.registered("bob", 1000).await);

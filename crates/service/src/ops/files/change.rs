@@ -7,6 +7,7 @@ use std::time::Duration;
 use serde::Deserialize;
 use serde::Serialize;
 
+use super::CopyOrigin;
 use super::FileAccess;
 use super::FileLayer;
 use super::OpenBucket;
@@ -15,6 +16,7 @@ use super::invalid;
 use super::names;
 use super::object_key;
 use super::search::FolderName;
+use crate::auth::sign::encoded;
 use crate::base::Timestamp;
 use crate::ops::Error;
 use crate::ops::bucket::configured;
@@ -22,6 +24,7 @@ use crate::ops::object::ObjectRef;
 use crate::ops::staging::require_room_in_trash;
 use crate::s3::date::iso;
 use crate::s3::date::parse_iso;
+use crate::s3::encryption::key_name;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
 use crate::store::Object;
@@ -31,6 +34,7 @@ use crate::store::records::BucketObjectLock;
 use crate::store::records::FileTask;
 use crate::store::records::FileTaskItem;
 use crate::store::records::FileTaskKind;
+use crate::store::records::KeyHolder;
 use crate::store::sharing::is_folder;
 
 /// Files and folders that one call can name.
@@ -118,6 +122,17 @@ fn outermost(keys: &[String]) -> Result<Vec<String>, Error> {
     keys.sort();
     keys.dedup_by(|inner, outer| inner == outer || is_folder(outer) && inner.starts_with(outer.as_str()));
     Ok(keys)
+}
+
+/// Returns whether an object with this holder of its key can be in a bucket with a default. SSE-C takes precedence over a default.
+fn meets_default(holder: &KeyHolder, default: &KeyHolder) -> bool {
+    match (holder, default) {
+        (KeyHolder::KeyService { key_id, .. }, KeyHolder::KeyService { key_id: default, .. }) => {
+            key_name(key_id) == key_name(default)
+        }
+        (KeyHolder::Deployment { .. }, KeyHolder::KeyService { .. }) => false,
+        _ => true,
+    }
 }
 
 impl FileLayer<'_> {
@@ -359,18 +374,27 @@ impl FileLayer<'_> {
             // Links and shares follow, so they must not lead to a place that the caller cannot read.
             FileTaskKind::Move => (&[O::GetObject, O::DeleteObject], &[O::PutObject, O::GetObject]),
         };
-        for (bucket, key, operations) in [(source, from, on_source), (target, to, on_target)] {
-            for operation in operations {
-                self.require(bucket, FileAccess::Object(*operation, key)).await?;
+        let body = &object.record.body;
+        let is_copy = kind == FileTaskKind::Copy || source.id() != target.id();
+        let header = format!("{}/{}", source.name, encoded(from));
+        let at_target = |operation| match operation {
+            O::PutObject | O::PutObjectTagging if is_copy => {
+                FileAccess::Copy(operation, to, CopyOrigin { header: &header, tags: &body.tags })
             }
+            _ => FileAccess::Object(operation, to),
+        };
+        for operation in on_source {
+            self.require(source, FileAccess::Object(*operation, from)).await?;
         }
-        let (body, is_other_bucket) = (&object.record.body, source.id() != target.id());
+        for operation in on_target {
+            self.require(target, at_target(*operation)).await?;
+        }
         if on_target.is_empty() {
             return Ok(());
         }
-        if !body.tags.is_empty() && (is_other_bucket || kind == FileTaskKind::Copy) {
+        if !body.tags.is_empty() && is_copy {
             self.require(source, FileAccess::Object(O::GetObjectTagging, from)).await?;
-            self.require(target, FileAccess::Object(O::PutObjectTagging, to)).await?;
+            self.require(target, at_target(O::PutObjectTagging)).await?;
         }
         let refuse = |reason| {
             Err(Error::with(
@@ -378,10 +402,13 @@ impl FileLayer<'_> {
                 format!("The file {from:?} {reason}. Copy it with an S3 client."),
             ))
         };
-        match &body.encryption {
+        // A copy shares the content of its source, so it cannot get the default encryption of its bucket.
+        let default = self.service.default_key_holder(&target.row, None)?.filter(|_| is_copy);
+        match (body.encryption.as_ref().map(|encryption| &encryption.holder), default) {
             _ if body.archived.is_some() => refuse("is archived"),
-            None if is_other_bucket && self.service.default_key_holder(&target.row, None)?.is_some() => {
-                refuse("is not encrypted, but the target must be")
+            (None, Some(_)) => refuse("is not encrypted, but the target must be"),
+            (Some(holder), Some(default)) if !meets_default(holder, &default) => {
+                refuse("is encrypted with another key than the target must be")
             }
             _ => Ok(()),
         }

@@ -83,6 +83,16 @@ enum FileAccess<'a> {
     ListAll(&'a str),
     /// An operation on the object with this key.
     Object(Operation, &'a str),
+    /// An operation on the copy that gets this key. Policies see its source and its tags, as they do for CopyObject.
+    Copy(Operation, &'a str, CopyOrigin<'a>),
+}
+
+/// The object that a copy is made of.
+#[derive(Clone, Copy)]
+struct CopyOrigin<'a> {
+    /// The value of `x-amz-copy-source`.
+    header: &'a str,
+    tags: &'a [(String, String)],
 }
 
 /// The values that policies see: those of a plain S3 request. Other headers of the call have no effect, so they must not count.
@@ -93,7 +103,11 @@ struct AccessValues<'a> {
 
 impl RequestValues for AccessValues<'_> {
     fn header(&self, name: &str) -> Option<Cow<'_, str>> {
-        self.request.header(name).filter(|_| matches!(name, "user-agent" | "referer" | "expect"))
+        match (name, self.access) {
+            ("x-amz-copy-source", FileAccess::Copy(_, _, source)) => Some(source.header.into()),
+            ("user-agent" | "referer" | "expect", _) => self.request.header(name),
+            _ => None,
+        }
     }
 
     fn parameter(&self, name: &str) -> Option<&str> {
@@ -178,17 +192,18 @@ impl FileLayer<'_> {
         tokio::task::coop::consume_budget().await;
         let (operation, key) = match access {
             FileAccess::List(_) | FileAccess::ListAll(_) => (Operation::ListObjectsV2, None),
-            FileAccess::Object(operation, key) => (operation, Some(object_key(key)?)),
+            FileAccess::Object(operation, key) | FileAccess::Copy(operation, key, _) => {
+                (operation, Some(object_key(key)?))
+            }
         };
         let values = AccessValues { request: self.context.request, access };
         let context = RequestContext { request: &values, operation: operation.name(), ..*self.context };
         let authorizer = Authorizer { service: self.service, context: &context, buckets: &bucket.buckets };
         let permission = RequiredPermission::new(operation.action(), Some(&bucket.name), key.as_ref());
         let is_new = matches!(operation, Operation::PutObject | Operation::PutObjectTagging);
+        let tags = if let FileAccess::Copy(_, _, source) = access { source.tags } else { &[] };
         match is_required {
-            true => {
-                authorizer.require(&[permission], RequestedChange { is_new, tags: &[] }).await.map(|_| true)
-            }
+            true => authorizer.require(&[permission], RequestedChange { is_new, tags }).await.map(|_| true),
             false => authorizer.is_allowed(&permission).await,
         }
     }

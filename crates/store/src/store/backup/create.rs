@@ -20,6 +20,7 @@ use crate::base::Timestamp;
 use crate::meta::ColumnFamily;
 use crate::meta::Row;
 use crate::meta::keys;
+use crate::meta::keys::SystemRow;
 use crate::meta::keys::recovery;
 use crate::meta::records;
 use crate::meta::records::BackupSummary;
@@ -115,7 +116,7 @@ impl Backups<'_> {
         repository: &Repository,
         time: Timestamp,
     ) -> Result<BackupManifest, RecoveryError> {
-        let (keys, row) = (self.store.recovery_keys()?, keys::system("master-key"));
+        let (keys, row) = (self.store.recovery_keys()?, SystemRow::MasterKey.row());
         let master_key = snapshot
             .rows(vec![row.clone()])
             .await?

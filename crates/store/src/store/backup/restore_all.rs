@@ -21,6 +21,7 @@ use crate::meta::RowKey;
 use crate::meta::Transaction;
 use crate::meta::UsageDelta;
 use crate::meta::keys;
+use crate::meta::keys::SystemRow;
 use crate::meta::keys::recovery;
 use crate::meta::records;
 use crate::meta::records::Cursor;
@@ -102,7 +103,7 @@ impl Backups<'_> {
                 "the storage has a part of the backup {begun}; name that one with --id, or use new storage"
             )),
             // Every server writes the master key at its first start.
-            None if self.has_row(keys::system("master-key")).await?
+            None if self.has_row(SystemRow::MasterKey.row()).await?
                 || self.has_row(keys::bucket("")).await? =>
             {
                 refuse(

@@ -292,6 +292,7 @@ impl Backups<'_> {
                 incoming,
                 keep_at_least: None,
                 is_from_primary: false,
+                trash: self.store.trash(),
             };
             loop {
                 let mut missing = MissingContent::default();
@@ -331,6 +332,7 @@ impl Backups<'_> {
             incoming,
             keep_at_least: None,
             is_from_primary: false,
+            trash: self.store.trash(),
         })
         .remove_some()
         .await?

@@ -6,7 +6,7 @@
 use super::events::listens_until;
 use crate::meta::RowKey;
 use crate::meta::Transaction;
-use crate::meta::keys;
+use crate::meta::keys::SystemRow;
 use crate::meta::records;
 use crate::meta::records::BucketListeners;
 use crate::s3::notification::NotificationRule;
@@ -18,7 +18,7 @@ use crate::store::Error;
 pub const ACCOUNT_LISTENERS_MAX: usize = 20;
 
 fn key(owner: &str) -> RowKey {
-    keys::system(&format!("listeners/{owner}"))
+    SystemRow::Listeners.key(owner)
 }
 
 impl BucketCatalog<'_> {

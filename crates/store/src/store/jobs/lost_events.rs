@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::base::Timestamp;
 use crate::meta::RowKey;
 use crate::meta::Transaction;
-use crate::meta::keys;
+use crate::meta::keys::SystemRow;
 use crate::meta::records::Cursor;
 use crate::store::Error;
 use crate::store::JobState;
@@ -46,7 +46,7 @@ impl LostEvents {
 }
 
 fn key(arn: &str) -> RowKey {
-    keys::system(&format!("event-lost/{arn}"))
+    SystemRow::LostEvents.key(arn)
 }
 
 impl JobState<'_> {

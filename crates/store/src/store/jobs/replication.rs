@@ -21,6 +21,7 @@ use crate::meta::RowKey;
 use crate::meta::Stored;
 use crate::meta::Transaction;
 use crate::meta::keys;
+use crate::meta::keys::SystemRow;
 use crate::meta::records;
 use crate::meta::records::ChangeNotes;
 use crate::meta::records::CopyState;
@@ -34,9 +35,6 @@ use crate::s3::name::ObjectKey;
 use crate::store::Error;
 use crate::store::JobState;
 use crate::store::objects::object::Object;
-
-/// Prefix of the system rows of targets.
-const TARGETS: &str = "replication-target/";
 
 /// Number of existing versions that are put into a queue at the same time.
 const PARALLEL: usize = 32;
@@ -58,11 +56,11 @@ pub fn skipped_queue(arn: &str) -> String {
 }
 
 pub(super) fn target_key(id: &str) -> RowKey {
-    keys::system(&format!("{TARGETS}{id}"))
+    SystemRow::ReplicationTarget.key(id)
 }
 
 pub(super) fn scan_key(id: &str) -> RowKey {
-    keys::system(&format!("replication-scan/{id}"))
+    SystemRow::ReplicationScan.key(id)
 }
 
 /// Returns the number of the queue of the target with this ARN, as the rows of objects contain it.
@@ -130,7 +128,11 @@ pub struct ProcessedChange<'a> {
 impl<'a> JobState<'a> {
     /// Returns all replication targets.
     pub async fn replication_targets(self) -> Result<Vec<Stored<ReplicationTarget>>, Error> {
-        let rows = self.store.metadata.scan(keys::system(TARGETS), None, REPLICATION_TARGETS_MAX).await?;
+        let rows = self
+            .store
+            .metadata
+            .scan(SystemRow::ReplicationTarget.row(), None, REPLICATION_TARGETS_MAX)
+            .await?;
         Ok(rows.into_iter().map(|(_, row)| row).collect())
     }
 

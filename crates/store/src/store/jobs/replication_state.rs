@@ -9,7 +9,7 @@ use super::replication::target_key;
 use crate::meta::RowKey;
 use crate::meta::Stored;
 use crate::meta::Transaction;
-use crate::meta::keys;
+use crate::meta::keys::SystemRow;
 use crate::meta::records;
 use crate::meta::records::BucketReplication;
 use crate::meta::records::CopyState;
@@ -24,7 +24,7 @@ use crate::store::JobState;
 
 /// Returns the key of the row with the state of a target.
 pub(super) fn state_key(id: &str) -> RowKey {
-    keys::system(&format!("replication-state/{id}"))
+    SystemRow::ReplicationState.key(id)
 }
 
 pub(super) fn state_row(state: &ReplicationState) -> Cursor {

@@ -3,7 +3,7 @@
 
 use crate::meta::RowKey;
 use crate::meta::Transaction;
-use crate::meta::keys;
+use crate::meta::keys::SystemRow;
 use crate::meta::records::Cursor;
 use crate::store::Error;
 use crate::store::JobState;
@@ -20,7 +20,7 @@ pub struct Sequencers {
 }
 
 fn row() -> RowKey {
-    keys::system("sequencer")
+    SystemRow::Sequencer.row()
 }
 
 impl Sequencers {
@@ -89,16 +89,5 @@ impl JobState<'_> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn events_that_wait_keep_their_sequencers_when_the_base_rises() {
-        let mut sequencers = Sequencers::decode(&Cursor { position: 100_u64.to_be_bytes().to_vec() });
-        sequencers.raise(10, 1000);
-        sequencers.raise(20, 500);
-        sequencers.raise(30, 5000);
-        let sequencers = Sequencers::decode(&sequencers.encode());
-        assert_eq!([10, 11, 21, 30, 31].map(|commit| sequencers.of(commit)), [110, 1001, 1011, 1020, 5001]);
-    }
-}
+#[path = "sequencers_tests.rs"]
+mod tests;

@@ -36,6 +36,7 @@ use crate::meta::Transaction;
 use crate::meta::UsageDelta;
 use crate::meta::deployment_of;
 use crate::meta::keys;
+use crate::meta::keys::SystemRow;
 use crate::meta::records::Bucket;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
@@ -108,7 +109,7 @@ impl Store {
         parts: Arc<dyn RemoteStorage>,
     ) -> Result<CopiedBack, MigrationError> {
         let parts = RemotePartFiles::new(parts, Arc::clone(&self.metrics), &self.settings)?;
-        let mark = keys::system(INCOMING);
+        let mark = INCOMING.row();
         let marked = self.metadata.get::<Cursor>(&mark).await?.map(|row| row.record.position);
         if metadata.is_retired().await? {
             // An earlier attempt may have been interrupted after its last step in the database.
@@ -120,7 +121,7 @@ impl Store {
                 _ => refused(RETIRED),
             };
         }
-        let Some(row) = metadata.get::<Cursor>(&keys::system("deployment")).await? else {
+        let Some(row) = metadata.get::<Cursor>(&SystemRow::Deployment.row()).await? else {
             return refused("the database is empty");
         };
         let deployment = deployment_of(&row.record.position).to_vec();
@@ -154,7 +155,7 @@ impl Store {
     /// Marks the metadata as complete.
     async fn remove_mark(&self) -> Result<(), Error> {
         let mut transaction = Transaction::new();
-        transaction.delete(keys::system(INCOMING));
+        transaction.delete(INCOMING.row());
         self.try_commit(transaction).await?;
         Ok(local(self)?.store().sync()?)
     }

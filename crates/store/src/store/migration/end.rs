@@ -11,7 +11,6 @@ use super::pass::MigrationProgress;
 use super::pass::Phase;
 use super::pass::local;
 use crate::meta::Transaction;
-use crate::meta::keys;
 use crate::meta::records::Cursor;
 use crate::store::Error;
 use crate::store::Store;
@@ -100,7 +99,7 @@ impl Migration {
         failpoint!("store::migration::before_decision");
         let mut transaction = Transaction::end_migration();
         let position = target.name.as_bytes().to_vec();
-        transaction.put(keys::system(MOVING), &Cursor { position });
+        transaction.put(MOVING.row(), &Cursor { position });
         store.try_commit(transaction).await?;
         let metadata = local(store)?.store();
         metadata.sync()?;
@@ -119,14 +118,14 @@ impl Migration {
             Phase::Idle | Phase::Begin | Phase::Compare | Phase::End => return Ok(()),
         }
         let mut transaction = Transaction::new();
-        transaction.delete(keys::system(INCOMING));
+        transaction.delete(INCOMING.row());
         let opened = target.metadata.commit(transaction).await;
         opened.map_err(|error| Error::unavailable(error.to_string()))?;
         failpoint!("store::migration::after_opening");
         let mut transaction = Transaction::end_migration();
         let position = target.name.as_bytes().to_vec();
-        transaction.put(keys::system(MOVED), &Cursor { position });
-        transaction.delete(keys::system(MOVING));
+        transaction.put(MOVED.row(), &Cursor { position });
+        transaction.delete(MOVING.row());
         store.try_commit(transaction).await?;
         local(store)?.store().changed_rows().stop();
         tracing::info!(to = target.name, "the deployment has moved; this server can be stopped");

@@ -34,6 +34,7 @@ use crate::meta::SqlMetadataStore;
 use crate::meta::Transaction;
 use crate::meta::deployment_of;
 use crate::meta::keys;
+use crate::meta::keys::SystemRow;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
 
@@ -41,14 +42,14 @@ pub use back::CopiedBack;
 pub use pass::Migration;
 pub use pass::MigrationProgress;
 
-/// Name of the row that the new metadata has until the migration has ended.
-const INCOMING: &str = "migration/incoming";
+/// The row that the new metadata has until the migration has ended.
+const INCOMING: SystemRow = SystemRow::Incoming;
 
-/// Name of the row in the old metadata that contains the decision.
-const MOVING: &str = "migration/moving";
+/// The row in the old metadata that contains the decision.
+const MOVING: SystemRow = SystemRow::Moving;
 
-/// Name of the row in the old metadata after the new engines were opened.
-const MOVED: &str = "migration/moved";
+/// The row in the old metadata after the new engines were opened.
+const MOVED: SystemRow = SystemRow::Moved;
 
 /// Engines that a deployment moves to.
 pub struct MigrationTarget {
@@ -99,7 +100,7 @@ pub struct Moved {
 /// The metadata cannot be read.
 pub fn moved(metadata: &MetadataStore) -> Result<Option<Moved>, meta::Error> {
     for (name, is_complete) in [(MOVED, true), (MOVING, false)] {
-        if let Some(row) = metadata.get_closed::<Cursor>(&keys::system(name))? {
+        if let Some(row) = metadata.get_closed::<Cursor>(&name.row())? {
             let to = String::from_utf8_lossy(&row.record.position).into_owned();
             return Ok(Some(Moved { to, is_complete }));
         }
@@ -112,7 +113,7 @@ pub fn moved(metadata: &MetadataStore) -> Result<Option<Moved>, meta::Error> {
 /// # Errors
 /// The metadata cannot be read.
 pub fn is_unfinished(metadata: &MetadataStore) -> Result<bool, meta::Error> {
-    Ok(metadata.get_closed::<Cursor>(&keys::system(INCOMING))?.is_some())
+    Ok(metadata.get_closed::<Cursor>(&INCOMING.row())?.is_some())
 }
 
 /// Returns whether a database waits for the end of a migration.
@@ -120,7 +121,7 @@ pub fn is_unfinished(metadata: &MetadataStore) -> Result<bool, meta::Error> {
 /// # Errors
 /// The database does not answer.
 pub async fn is_incoming(metadata: &SqlMetadataStore) -> Result<bool, meta::Error> {
-    Ok(metadata.get::<Cursor>(&keys::system(INCOMING)).await?.is_some())
+    Ok(metadata.get::<Cursor>(&INCOMING.row()).await?.is_some())
 }
 
 /// Returns whether a migration to a database has ended. A database that was emptied in the meantime waits for another one.
@@ -128,7 +129,7 @@ pub async fn is_incoming(metadata: &SqlMetadataStore) -> Result<bool, meta::Erro
 /// # Errors
 /// The database does not answer.
 pub async fn has_ended(metadata: &SqlMetadataStore) -> Result<bool, meta::Error> {
-    let is_bound = metadata.get::<Cursor>(&keys::system("deployment")).await?.is_some();
+    let is_bound = metadata.get::<Cursor>(&SystemRow::Deployment.row()).await?.is_some();
     Ok(is_bound && !is_incoming(metadata).await?)
 }
 
@@ -158,7 +159,7 @@ impl Store {
         if let Some(Moved { to, is_complete: true }) = moved {
             return refused(format!("this deployment has moved to {to}"));
         }
-        let row = local.store().get_closed::<Cursor>(&keys::system("deployment"))?;
+        let row = local.store().get_closed::<Cursor>(&SystemRow::Deployment.row())?;
         let Some(deployment) = row.map(|row| row.record.position) else {
             return refused("the deployment has no id");
         };
@@ -203,7 +204,7 @@ async fn bind_database(
     (deployment, name): (&[u8], &str),
     is_decided: bool,
 ) -> Result<(), MigrationError> {
-    let key = keys::system("deployment");
+    let key = SystemRow::Deployment.row();
     loop {
         match metadata.get::<Cursor>(&key).await? {
             Some(row) if deployment_of(&row.record.position) != deployment => {
@@ -211,8 +212,7 @@ async fn bind_database(
             }
             Some(_) if is_decided => return Ok(()),
             Some(_) => {
-                let begun =
-                    metadata.get::<Cursor>(&keys::system(INCOMING)).await?.map(|row| row.record.position);
+                let begun = metadata.get::<Cursor>(&INCOMING.row()).await?.map(|row| row.record.position);
                 // With another part store, the parts of the rows that are there would be missing.
                 if let Some(begun) = begun {
                     return match begun == name.as_bytes() {
@@ -235,7 +235,7 @@ async fn bind_database(
         let mut transaction = Transaction::new();
         transaction.expect(Expect::Absent(key.clone()));
         transaction.put(key.clone(), &Cursor { position: deployment.to_vec() });
-        transaction.put(keys::system(INCOMING), &Cursor { position: name.as_bytes().to_vec() });
+        transaction.put(INCOMING.row(), &Cursor { position: name.as_bytes().to_vec() });
         match metadata.commit(transaction).await {
             Ok(_) => return Ok(()),
             // A server was started on the database at the same time.

@@ -54,6 +54,10 @@ const fn identity(version: VersionId) -> u128 {
 impl LaterChanges {
     /// Adds the next entry of the trash. Entries must come oldest first.
     pub(super) fn add(&mut self, TrashEntry { name, version }: TrashEntry) {
+        // The change is not part of the history that this site has continued.
+        if name.id.is_diverged() {
+            return;
+        }
         let changes = self.0.entry(identity(version.record.head.version)).or_default();
         match name.id.kind {
             _ if changes.content.is_some() => {}

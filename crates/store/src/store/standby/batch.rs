@@ -198,7 +198,12 @@ impl SiteSession {
         let is_removal = |state: &KeyRows| state.rows.iter().all(|row| matches!(row, Difference::Delete(_)));
         let (removals, mut unsent) =
             (states.extract_if(.., |state| is_removal(state)).collect::<Vec<_>>(), UnsentRows::default());
-        for some in [&states, &removals, &entries].into_iter().flat_map(|states| states.chunks(KEYS_AT_ONCE))
+        // A comparison must first tell the standby which of its entries the primary's may replace. Otherwise the deletion of an
+        // entry that was never sent must come last, to find the provisional one that is left.
+        let (first, last): (Vec<_>, Vec<_>) =
+            entries.into_iter().partition(|entry| is_removal(entry) == keeps);
+        for some in
+            [&states, &removals, &first, &last].into_iter().flat_map(|states| states.chunks(KEYS_AT_ONCE))
         {
             batch.send_keys(some.to_vec(), forgets, &mut unsent).await?;
             forgets = true;

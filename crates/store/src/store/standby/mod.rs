@@ -26,7 +26,7 @@ use std::time::Duration;
 
 use crate::meta::Stored;
 use crate::meta::Transaction;
-use crate::meta::keys;
+use crate::meta::keys::SystemRow;
 use crate::meta::keys::recovery;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
@@ -100,7 +100,7 @@ impl Store {
         if let Some(other) = state.standby.as_ref().filter(|other| *other != url) {
             return refuse(format!("this site has the standby {other}; remove it first"));
         }
-        let stored = self.metadata.get::<Cursor>(&keys::system("master-key")).await?;
+        let stored = self.metadata.get::<Cursor>(&SystemRow::MasterKey.row()).await?;
         let join = SiteRequest::Join {
             stored_master_key: stored.map(|row| row.record.position).unwrap_or_default(),
             force,
@@ -177,7 +177,8 @@ impl Store {
         row.map_or_else(|| refuse("this site neither has a standby nor is one"), Ok)
     }
 
-    async fn site_progress(&self) -> Result<SiteProgress, Error> {
+    /// Returns how far the copy between the two sites has come.
+    pub(in crate::store) async fn site_progress(&self) -> Result<SiteProgress, Error> {
         Ok(self
             .metadata
             .get::<SiteProgress>(&recovery::site_progress())

@@ -24,6 +24,7 @@ use crate::meta::Stored;
 use crate::meta::Transaction;
 use crate::meta::UsageDelta;
 use crate::meta::keys;
+use crate::meta::keys::SystemRow;
 use crate::meta::keys::identity;
 use crate::meta::keys::recovery;
 use crate::meta::keys::trash;
@@ -153,7 +154,7 @@ impl Store {
         if !has_same_key {
             (keys.can_open)(stored_master_key)
                 .or_else(|why| refuse(format!("it needs the HOLDALL_MASTER_KEY of this site: {why}")))?;
-            transaction.put(keys::system("master-key"), &Cursor { position: stored_master_key.to_vec() });
+            transaction.put(SystemRow::MasterKey.row(), &Cursor { position: stored_master_key.to_vec() });
         }
         transaction.delete(recovery::site_request());
         let now = self.clock.now();
@@ -266,6 +267,8 @@ impl Store {
                     incoming: &self.recovery.incoming,
                     keep_at_least,
                     is_from_primary: true,
+                    // A restore to a time must bring back a bucket that only this site had.
+                    trash: self.trash().of_standby(false),
                 };
                 if copier.remove_some().await?
                     || self.buckets().delete_with(&name, Transaction::from_primary, keep_at_least).await?
@@ -322,6 +325,7 @@ impl Store {
             incoming: &self.recovery.incoming,
             keep_at_least,
             is_from_primary: true,
+            trash: self.trash().of_standby(keep_at_least.is_some()),
         };
         Ok(copier.make_equal(&name, &wanted).await?)
     }
@@ -332,12 +336,12 @@ impl Store {
         rows: &[Difference],
         keeps: bool,
     ) -> Result<MissingContent, Error> {
-        let copier = EntryCopier { store: self, incoming: &self.recovery.incoming };
+        let copier = EntryCopier { store: self, incoming: &self.recovery.incoming, keeps };
         match rows {
             [Difference::Write(entry), Difference::Write(expiry)] => {
                 copier.add(name, &entry.decode()?.record, &expiry.decode()?.record).await
             }
-            _ => copier.remove(name, keeps).await.map(|()| MissingContent::default()),
+            _ => copier.remove(name).await.map(|()| MissingContent::default()),
         }
     }
 }

@@ -55,6 +55,9 @@ impl Store {
         let new = SiteState { role: SiteRole::Primary, term, primary, standby: None, ..old };
         self.change_site(transaction, revision, &new).await?;
         self.recovery.incoming.clear();
+        if let Err(error) = self.upgrade_to_format_14().await {
+            tracing::warn!(%error, "the data of an earlier release was not upgraded; the next start tries again");
+        }
         Ok(())
     }
 
@@ -82,10 +85,15 @@ impl Store {
         }
     }
 
-    /// Makes the job `replication` find the versions that its targets lack. Without a handover, the deletions that waited are
-    /// lost, so it also compares both sides.
+    /// Makes the job `replication` find the versions that its targets lack.
+    pub(in crate::store) async fn find_unreplicated(&self) -> Result<(), Error> {
+        self.change_targets(|state| state.demand(DuePass::Promotion)).await
+    }
+
+    /// Starts the replication of a former standby. Without a handover, the deletions that waited are lost, so the job also compares
+    /// both sides.
     async fn prepare_replication(&self, takeover: Takeover) -> Result<(), Error> {
-        let demand = |state: &mut ReplicationState, _: &mut _| {
+        self.change_targets(|state| {
             // A target without a state counts as one of an older release.
             state.due.retain(|pass| *pass != DuePass::Upgrade);
             state.logged_from = self.clock.now();
@@ -93,9 +101,13 @@ impl Store {
             if matches!(takeover, Takeover::Forced { .. }) {
                 state.demand(DuePass::Compare);
             }
-        };
+        })
+        .await
+    }
+
+    async fn change_targets(&self, change: impl Fn(&mut ReplicationState)) -> Result<(), Error> {
         for target in self.job_state().replication_targets().await? {
-            self.job_state().change_replication_state(&target.record.id, demand).await?;
+            self.job_state().change_replication_state(&target.record.id, |state, _| change(state)).await?;
         }
         Ok(())
     }

@@ -2,6 +2,9 @@
 //!
 //! A standby gets the state of a key before the entries of its changes. For each version that it removes, it writes a provisional
 //! entry, which keeps the content. The entry of the primary replaces that one, with the true time and kind.
+//!
+//! A comparison first makes the entries provisional that only the standby has: those of an earlier release, and of its own time as
+//! the primary.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -11,6 +14,7 @@ use crate::meta::Expect;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::keys::trash;
+use crate::meta::keys::trash::TrashId;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
@@ -36,17 +40,22 @@ const SEARCHED_MAX: usize = 1000;
 pub(in crate::store) struct EntryCopier<'a> {
     pub(in crate::store) store: &'a Store,
     pub(in crate::store) incoming: &'a IncomingContent,
+    /// `true` if the sites may have diverged. Then no content and no metadata is deleted that only the standby has.
+    pub(in crate::store) keeps: bool,
 }
 
-/// Returns whether two entries of a key keep the same content, or the same metadata of a version.
-fn keeps_the_same(kind: TrashKind, object: &records::Object, other: &TrashEntry) -> bool {
+/// Returns whether an entry of this kind and record makes another one of its key redundant. Without `is_exact`, the other one may
+/// have older tags, ACL or locks beside the same content.
+fn replaces(kind: TrashKind, object: &records::Object, other: &TrashEntry, is_exact: bool) -> bool {
     use TrashKind as K;
     let record = &other.version.record;
+    let has_same_metadata = with_metadata(record.clone(), object) == *record;
     match (kind, other.name.id.kind) {
-        (K::Removed | K::Renamed, K::Removed | K::Renamed) => is_same_version(object, record),
-        (K::Changed, K::Changed) => {
-            object.head.version == record.head.version && with_metadata(record.clone(), object) == *record
+        (K::Removed | K::Renamed, K::Removed | K::Renamed) => {
+            is_same_version(object, record)
+                && (has_same_metadata || !is_exact && !other.name.id.is_diverged())
         }
+        (K::Changed, K::Changed) => object.head.version == record.head.version && has_same_metadata,
         _ => false,
     }
 }
@@ -93,30 +102,65 @@ impl EntryCopier<'_> {
         }
     }
 
-    /// Deletes an entry that the primary does not have. With `keeps`, it stays unless another entry keeps the same, because the
-    /// primary may never have had its version.
-    pub(in crate::store) async fn remove(self, name: &TrashKey, keeps: bool) -> Result<(), Error> {
+    /// Deletes an entry that the primary does not have, unless it must be kept.
+    pub(in crate::store) async fn remove(self, name: &TrashKey) -> Result<(), Error> {
         let mut retry = self.store.commit_retry(&trash::entries_of(name.bucket, &name.key));
         loop {
             retry.next_attempt().await?;
-            let Some(entry) = self.store.trash().entry(name).await? else {
-                return self.store.confirm_unchanged(Some(name.bucket)).await;
+            let mut transaction = Transaction::from_primary();
+            let found = match self.store.trash().entry(name).await? {
+                None if !self.keeps => self.stand_in(name).await?,
+                found => found,
             };
-            let (mut transaction, object) = (Transaction::from_primary(), &entry.version.record);
-            if keeps {
-                let since = if name.id.kind == TrashKind::Changed {
-                    Timestamp::default()
-                } else {
-                    object.head.modified
-                };
-                let Some(twin) = self.twins(name, object, since).await?.pop() else { return Ok(()) };
-                transaction.expect(Expect::Revision(twin.version.row, twin.version.revision));
+            let has_changes = match found {
+                Some(entry) if self.keeps => self.keep(&mut transaction, &entry).await?,
+                Some(entry) => {
+                    self.store.trash().delete_entry(&mut transaction, &entry).await.map(|()| true)?
+                }
+                None => false,
+            };
+            if !has_changes {
+                return self.store.confirm_unchanged(Some(name.bucket)).await;
             }
-            self.store.trash().delete_entry(&mut transaction, &entry).await?;
             if self.store.try_commit(transaction).await? {
                 return Ok(());
             }
         }
+    }
+
+    /// Makes an entry that only the standby has provisional, or deletes it if one of the primary keeps the same. Returns whether
+    /// that changes anything.
+    async fn keep(self, transaction: &mut Transaction, entry: &TrashEntry) -> Result<bool, Error> {
+        let (name, object) = (&entry.name, &entry.version.record);
+        let since =
+            if name.id.kind == TrashKind::Changed { Timestamp::default() } else { object.head.modified };
+        let twins = self.twins(name, object, since).await?;
+        if let Some(twin) = twins.into_iter().find(|twin| !twin.name.id.is_provisional()) {
+            transaction.expect(Expect::Revision(twin.version.row, twin.version.revision));
+            return self.store.trash().delete_entry(transaction, entry).await.map(|()| true);
+        }
+        let expiry = self.store.metadata.get::<TrashExpiry>(&name.by_time()).await?;
+        let Some(expiry) = expiry.filter(|_| !name.id.is_provisional()) else { return Ok(false) };
+        let id = TrashId { number: name.id.number % TrashId::DIVERGED | TrashId::PROVISIONAL, ..name.id };
+        let provisional = TrashKey { id, ..name.clone() };
+        let object = self.take_over(transaction, entry, &provisional, object).await?;
+        write_rows(transaction, &provisional, &object, &expiry.record);
+        Ok(true)
+    }
+
+    /// Returns the provisional entry for an entry that the primary has deleted before it was sent.
+    async fn stand_in(self, name: &TrashKey) -> Result<Option<TrashEntry>, Error> {
+        if name.id.at.plus(SKEW_MAX) < self.store.site_progress().await?.equal_at {
+            return Ok(None);
+        }
+        let stands_in = |TrashEntry { name: own, version }: &TrashEntry| match (name.id.kind, own.id.kind) {
+            _ if !own.id.is_provisional() || own.id.is_diverged() => false,
+            (TrashKind::Removed | TrashKind::Renamed, TrashKind::Removed) => {
+                version.record.head.modified <= name.id.at
+            }
+            (kind, own) => kind == own,
+        };
+        Ok(self.entries_since(name, name.id.at).await?.into_iter().find(stands_in))
     }
 
     /// Returns the other entries of a key from this time on that keep the same as one entry.
@@ -126,15 +170,19 @@ impl EntryCopier<'_> {
         object: &records::Object,
         since: Timestamp,
     ) -> Result<Vec<TrashEntry>, Error> {
-        let since = Timestamp::from_millis(since.as_millis().saturating_sub(SKEW_MAX.as_millis() as u64));
-        let (prefix, after) =
-            (trash::entries_of(name.bucket, &name.key), trash::entries_until(name.bucket, &name.key, since));
-        let mut entries = self.store.trash().scan(prefix, Some(after), SEARCHED_MAX).await?;
-        entries.retain(|other| other.name != *name && keeps_the_same(name.id.kind, object, other));
+        let mut entries = self.entries_since(name, since).await?;
+        entries.retain(|other| other.name != *name && replaces(name.id.kind, object, other, self.keeps));
         Ok(entries)
     }
 
-    /// Gives the content of a provisional entry to the entry `name`, and deletes the provisional one. Returns the new record.
+    /// Returns the entries of a key that either site may have written from this time on.
+    async fn entries_since(self, name: &TrashKey, since: Timestamp) -> Result<Vec<TrashEntry>, Error> {
+        let since = Timestamp::from_millis(since.as_millis().saturating_sub(SKEW_MAX.as_millis() as u64));
+        let after = trash::entries_until(name.bucket, &name.key, since);
+        self.store.trash().scan(trash::entries_of(name.bucket, &name.key), Some(after), SEARCHED_MAX).await
+    }
+
+    /// Gives the content of an entry to the new entry `name`, and deletes the old one. Returns the new record.
     async fn take_over(
         self,
         transaction: &mut Transaction,

@@ -30,6 +30,7 @@ use crate::store::commit::bucket_transaction;
 use crate::store::objects::versioned_key::VersionedKey;
 use crate::store::receipts::Receipt;
 use crate::store::transfer::incoming::IncomingContent;
+use crate::store::trash::Trash;
 
 /// The rows of one key, each with the version that it must have, or with none.
 pub(in crate::store) type WantedRows = Vec<(RowKey, Option<records::Object>)>;
@@ -52,6 +53,8 @@ pub(in crate::store) struct VersionCopier<'a> {
     /// Time for which the trash keeps removed versions, even if the bucket has no trash.
     pub(in crate::store) keep_at_least: Option<Duration>,
     pub(in crate::store) is_from_primary: bool,
+    /// The trash that gets removed versions.
+    pub(in crate::store) trash: Trash<'a>,
 }
 
 impl MissingContent {
@@ -127,7 +130,7 @@ impl VersionCopier<'_> {
         old: &[Object],
         wanted: &WantedRows,
     ) -> Result<(), Error> {
-        let (trash, bucket) = (self.store.trash(), versioned_key.bucket);
+        let (trash, bucket) = (self.trash, versioned_key.bucket);
         for Object { row, record, .. } in old {
             let owner = || versioned_key.owner(record.head.version);
             transaction.delete(row.clone());
@@ -168,12 +171,7 @@ impl VersionCopier<'_> {
             if let Some(old) = old.iter().map(|old| &old.record).find(|old| is_same_version(old, new)) {
                 let mut moved = new.clone();
                 moved.body.layout = old.body.layout.clone();
-                self.store.trash().keep_metadata(
-                    transaction,
-                    versioned_key,
-                    (old, &moved),
-                    self.keep_at_least,
-                )?;
+                self.trash.keep_metadata(transaction, versioned_key, (old, &moved), self.keep_at_least)?;
                 transaction.put(row, &moved);
                 let owner = versioned_key.owner(moved.head.version);
                 self.store.charge_version(transaction, (versioned_key.bucket, owner), &moved).await?;

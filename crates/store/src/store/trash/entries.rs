@@ -11,7 +11,6 @@ use crate::meta::Transaction;
 use crate::meta::UsageDelta;
 use crate::meta::keys;
 use crate::meta::keys::trash;
-use crate::meta::keys::trash::TrashId;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
@@ -109,10 +108,7 @@ impl Trash<'_> {
         (kind, keep): (TrashKind, Duration),
         object: &records::Object,
     ) -> RowKey {
-        let (bucket, mut id) = (versioned_key.bucket(), self.new_id(kind));
-        if transaction.is_from_primary {
-            id.number |= TrashId::PROVISIONAL;
-        }
+        let (bucket, id) = (versioned_key.bucket(), self.new_id(kind));
         let name = TrashKey { bucket: bucket.id, key: versioned_key.key.as_str().to_owned(), id };
         write_rows(
             transaction,

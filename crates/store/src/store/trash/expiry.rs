@@ -125,12 +125,14 @@ impl Trash<'_> {
     }
 
     /// Returns whether an entry is the only user of its files in the archive. A standby shares them with its primary, which
-    /// may also have sent it the version again.
+    /// may also have sent it the version again, or an entry of its own for it.
     async fn owns_archived(self, entry: &TrashEntry) -> Result<bool, Error> {
         let id = |object: &Object| object.record.body.archived.as_ref().map(|archived| archived.id);
         let live = self.store.objects().all_versions(entry.name.bucket, &entry.name.key).await?;
+        let entries = self.scan(trash::entries_of(entry.name.bucket, &entry.name.key), None, BATCH).await?;
+        let others = entries.iter().filter(|other| other.name != entry.name).map(|other| &other.version);
         Ok(self.store.site_role().await?.is_primary()
-            && live.iter().all(|version| id(version) != id(&entry.version)))
+            && live.iter().chain(others).all(|version| id(version) != id(&entry.version)))
     }
 
     /// Deletes the expired rows among a page of deleted buckets and replaced settings. A deleted bucket stays as long as it has

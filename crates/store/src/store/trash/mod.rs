@@ -37,13 +37,15 @@ use crate::store::UpdateError;
 #[derive(Clone, Copy)]
 pub struct Trash<'a> {
     pub(in crate::store) store: &'a Store,
+    /// Bits in the numbers of new entries.
+    origin: u32,
 }
 
 impl Store {
     /// Returns the operations on the trash.
     #[doc(hidden)]
     pub const fn trash(&self) -> Trash<'_> {
-        Trash { store: self }
+        Trash { store: self, origin: 0 }
     }
 
     /// Gives all buckets without a setting of their own a trash that keeps entries for this time.
@@ -56,6 +58,11 @@ impl Store {
 }
 
 impl Trash<'_> {
+    /// Returns the trash as a standby writes to it when it applies changes of its primary.
+    pub(in crate::store) const fn of_standby(self, is_diverged: bool) -> Self {
+        Self { origin: TrashId::PROVISIONAL | if is_diverged { TrashId::DIVERGED } else { 0 }, ..self }
+    }
+
     /// Returns the time for which a bucket keeps new entries, or `None` if its trash is off.
     pub fn keep_of(self, bucket: &records::Bucket) -> Result<Option<Duration>, Error> {
         let own = bucket.shared::<BucketTrash>()?.and_then(|setting| setting.keep);
@@ -165,9 +172,8 @@ impl Trash<'_> {
     }
 
     fn new_id(self, kind: TrashKind) -> TrashId {
-        let number =
-            self.store.recovery.trash_counter.fetch_add(1, Ordering::Relaxed) & !TrashId::PROVISIONAL;
-        TrashId { at: self.store.clock.now(), number, kind }
+        let number = self.store.recovery.trash_counter.fetch_add(1, Ordering::Relaxed) % TrashId::DIVERGED;
+        TrashId { at: self.store.clock.now(), number: number | self.origin, kind }
     }
 }
 

@@ -29,6 +29,7 @@ use crate::store::records::BucketCompression;
 use crate::store::records::BucketConfigurations;
 use crate::store::records::BucketCors;
 use crate::store::records::BucketEncryption;
+use crate::store::records::BucketFiles;
 use crate::store::records::BucketLifecycle;
 use crate::store::records::BucketLogging;
 use crate::store::records::BucketNotifications;
@@ -82,6 +83,9 @@ impl IdentityRequest<'_> {
                 owners.get(bucket.owner.as_str()).copied().unwrap_or("main").clone_into(&mut entry.account);
                 if bucket.documents.contains_key(BucketReplication::SUB_RESOURCE) {
                     export.leave_out("replication rules of buckets, and their targets");
+                }
+                if configured::<BucketFiles>(bucket)?.is_some_and(|files| files.team.is_some()) {
+                    export.leave_out("names of team folders, which become plain buckets");
                 }
                 if configured::<BucketLifecycle>(bucket)?
                     .is_some_and(|rules| rules.0.minimum != lifecycle::MinimumSize::default())

@@ -72,6 +72,8 @@ pub(super) struct EntryMaker {
     random: String,
     pub(super) locks: Vec<DriveLock>,
     may_change: bool,
+    /// `true` if the caller may read the files, and so their properties.
+    may_read: bool,
 }
 
 impl EntryMaker {
@@ -82,7 +84,10 @@ impl EntryMaker {
             date: object
                 .map_or(self.created, |object| FileFacts::of(object).date)
                 .max(Timestamp::from_secs(1)),
-            properties: object.map(|object| properties::read(&object.body.user_metadata)).unwrap_or_default(),
+            properties: object
+                .filter(|_| self.may_read)
+                .map(|object| properties::read(&object.body.user_metadata))
+                .unwrap_or_default(),
             may_change: self.may_change,
             may_remove: self.may_change,
             locks: locks::covering(&self.locks, key.trim_end_matches('/')),
@@ -225,6 +230,8 @@ impl Drive<'_> {
             locks: store.file_locks(bucket.id()).await?,
             may_change: object_key(&probe).is_ok()
                 && self.files.allows(&bucket, FileAccess::Object(Operation::PutObject, &probe)).await?,
+            may_read: object_key(&probe).is_ok()
+                && self.files.allows(&bucket, FileAccess::Object(Operation::GetObject, &probe)).await?,
         };
         let entry = match occupant {
             Occupant::File(file) => maker.file(&path.stem, &file.record),

@@ -1,0 +1,26 @@
+//! Corrects what earlier releases have left behind, at the first start with format 14.
+
+use super::Error;
+use super::Store;
+use crate::meta::keys::SystemRow;
+use crate::meta::records::Empty;
+
+impl Store {
+    /// Ends the shares of deleted team folders, and looks for the versions that a promotion has left unreplicated, unless that was
+    /// done. A standby gets the result from its primary.
+    #[doc(hidden)]
+    pub async fn upgrade_to_format_14(&self) -> Result<(), Error> {
+        let (done, role) = (SystemRow::Upgraded14.row(), self.site_role().await?);
+        if !role.is_primary() || self.metadata.get::<Empty>(&done).await?.is_some() {
+            return Ok(());
+        }
+        let ended = self.end_unbound_shares().await?;
+        if ended > 0 {
+            tracing::warn!(ended, "shares of deleted team folders were ended");
+        }
+        if role.state.is_some_and(|state| state.term > 1) {
+            self.find_unreplicated().await?;
+        }
+        self.put_row(done, &Empty).await
+    }
+}
