@@ -4,7 +4,7 @@
 SHELL := /usr/bin/env bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help run build check test test-all select conformance s3-tests model bench profile instructions drill fleet races route-costs image package
+.PHONY: help run build check test test-all select conformance s3-tests model simulate bench profile instructions drill fleet races route-costs image package
 
 # Installs and builds what the machine lacks, and sets the environment of a build in the recipe.
 environment := environment=$$(setup/env.sh) && eval "$$environment"
@@ -24,6 +24,7 @@ help:
 	@echo "make conformance  real clients against a server"
 	@echo "make s3-tests     the public ceph/s3-tests suite against a server"
 	@echo "make model        a million steps on the store and on its model; a power cut or an error at every point"
+	@echo "make simulate     random steps on whole servers and on a model of the manual (HOLDALL_SIMULATOR_RUNS=1000)"
 	@echo "make drill        break disks in every known way and count what was lost (ARGS=\"--only frozen\")"
 	@echo "make fleet        break servers, databases and part stores of a deployment with several servers (DRILL=machines ARGS=--short)"
 	@echo "make races        16 writers on three keys, and a search for an order that explains the results (RACES_SECONDS=600)"
@@ -75,6 +76,11 @@ route-costs:
 model:
 	@$(environment) && HOLDALL_MODEL_OPERATIONS=$${HOLDALL_MODEL_OPERATIONS:-1000000} HOLDALL_SWEEP=long \
 	    cargo test --locked --features failpoints,select,hdfs --test model --test sweep -- --nocapture $(ARGS)
+
+simulate:
+	@$(environment) && HOLDALL_SIMULATOR_RUNS=$${HOLDALL_SIMULATOR_RUNS:-200} \
+	    cargo test --locked --workspace --features failpoints,select,hdfs --test simulator -- \
+	    --exact the_servers_keep_the_promises_of_the_manual --nocapture
 
 bench:
 	@$(release) && benches/run.sh $(ARGS)

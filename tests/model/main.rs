@@ -30,6 +30,7 @@ use rig::Storage;
 use rig::world::Shape;
 use rig::world::Step;
 use rig::world::World;
+use shrink::RunFailure;
 
 /// Number of parallel runs. Most steps wait for threads of the store.
 const PARALLEL_RUNS: usize = 4;
@@ -83,13 +84,6 @@ struct TestRun {
     shape: Shape,
 }
 
-/// Step and reason of a failure.
-#[derive(Debug)]
-struct RunFailure {
-    at: usize,
-    message: String,
-}
-
 /// Number of events by type.
 type Tally = BTreeMap<&'static str, usize>;
 
@@ -114,7 +108,7 @@ fn run_seed(series: &Series, seed: u64, steps: usize) -> Tally {
     let run = TestRun { seed, shape: series.shapes[seed as usize % series.shapes.len()] };
     let steps = trace::steps(seed, steps, run.shape);
     run.run(&steps).unwrap_or_else(|failure| {
-        let (trace, message) = shrink::shrink(&run, &steps, &failure);
+        let (trace, message) = shrink::shrink(&steps, &failure, |steps| run.run(steps).map(drop));
         let lines: String = trace.iter().map(|step| format!("  {step:?}\n")).collect();
         panic!(
             "seed {seed}, {:?}, step {} of {}: {}\nshortened to {} steps:\n{lines}with the result: {message}",

@@ -81,6 +81,12 @@ impl Server {
         self.running.as_ref().unwrap().admin_address
     }
 
+    /// Returns the address of the console, if there is one.
+    #[allow(dead_code, reason = "the simulator uses it")]
+    pub fn console_address(&self) -> Option<SocketAddr> {
+        self.running.as_ref().unwrap().console_address
+    }
+
     /// Returns the address of the website listener, if there is one.
     pub fn websites(&self) -> Option<SocketAddr> {
         self.running.as_ref().unwrap().website_address
