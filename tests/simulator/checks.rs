@@ -71,12 +71,14 @@ impl World<'_> {
             Ok::<_, String>(page["entries"].as_array().cloned().unwrap_or_default())
         };
         let [primary, standby] = &self.sites[..] else { return Ok(()) };
+        if bucket.was_emptied && self.model.has_taken_over {
+            return Ok(());
+        }
         // The manual marks the ids of entries that a comparison has written.
-        let may_keep =
-            |entry: &Value| bucket.was_emptied || entry["id"].as_str().unwrap().as_bytes()[16] >= b'c';
+        let is_compared = |entry: &Value| entry["id"].as_str().unwrap().as_bytes()[16] >= b'c';
         let (own, copied) = (entries(primary)?, entries(standby)?);
-        let is_equal = own.iter().all(|entry| copied.contains(entry))
-            && copied.iter().all(|entry| own.contains(entry) || may_keep(entry));
+        let is_equal = own.iter().all(|entry| copied.contains(entry) || is_compared(entry))
+            && copied.iter().all(|entry| own.contains(entry) || bucket.was_emptied || is_compared(entry));
         ensure(is_equal, || {
             format!("the trash of {} has {own:?} on the primary, and {copied:?} on the standby", bucket.name)
         })

@@ -79,6 +79,8 @@ pub struct Model {
     pub backup: Option<(String, [Option<Bucket>; SLOTS])>,
     /// `true` once a version of a replicated bucket was deleted. Only a handover passes on such a deletion while it waits.
     pub has_deleted_version: bool,
+    /// `true` after a promotion without a handover. Each site then empties its earlier trash itself.
+    pub has_taken_over: bool,
     /// Ids of the requests that must have caused an event, by bucket and key, oldest first.
     pub notified: BTreeMap<(String, &'static str), Vec<String>>,
 }

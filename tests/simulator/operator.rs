@@ -128,7 +128,11 @@ impl World<'_> {
         standby.cable.cut();
         self.time.pass(Duration::from_secs(6));
         require(self.command(1, "POST", "site/promote", &Value::Null)?, |reply| reply["promoted"] == true)?;
-        self.swap_sites().map(|()| Some("take over"))
+        self.swap_sites()?;
+        self.model.has_taken_over = true;
+        self.time
+            .until(|| require(self.sites[0].ask("site")?, |site| site["complete"] == true))
+            .map(|_| Some("take over"))
     }
 
     fn swap_sites(&mut self) -> Result<(), String> {

@@ -162,7 +162,8 @@ impl<'a> UploadTable<'a> {
         if ended.is_none_or(|ended| ended.record.outcome != UploadOutcome::Aborted) {
             return Ok(false);
         }
-        self.store.confirm_receipt(bucket).await.map(|()| true)
+        // Any site can confirm it, because no other one has the open upload.
+        self.store.confirm_unchanged(Some(bucket)).await.map(|()| true)
     }
 
     /// Stores `staged` as part `number` and replaces any earlier part with this number.

@@ -142,6 +142,7 @@ system_rows! {
     UnfinishedRestore   "backup/unfinished"        Cursor            Deployment   Nothing Local   Local   Local;
     SiteRole            "site/role"                SiteState         Deployment   Buckets Copied  Local   Local;
     SiteProgress        "site/progress"            SiteProgress      Deployment   Nothing Copied  Local   Local;
+    SiteHistory         "site/history"             SiteHistory       Deployment   Nothing Copied  Local   Local;
     SiteRequest         "site/request"             Empty             Deployment   Nothing Copied  Local   Local;
 
     // Jobs and totals.

@@ -73,18 +73,20 @@ impl TrashId {
     /// Bit in the number of an entry that a standby has written itself. The entry of the primary for the same change replaces it.
     pub const PROVISIONAL: u32 = 1 << 31;
 
-    /// Further bit of such an entry if a comparison has removed its version. The primary may never have had that version, and the
-    /// time of its removal is unknown.
-    pub const DIVERGED: u32 = 1 << 30;
+    /// Further bit of such an entry if a comparison has written it. The primary may never have had what it keeps.
+    pub const COMPARED: u32 = 1 << 30;
 
-    /// Returns whether the entry has the bit [`Self::DIVERGED`].
-    pub const fn is_diverged(self) -> bool {
-        self.is_provisional() && self.number & Self::DIVERGED != 0
+    /// Further bit if its version came from the primary. The true time of the change is then earlier, and unknown.
+    pub const UNDATED: u32 = 1 << 29;
+
+    /// Returns whether the number has all of these bits.
+    pub const fn has(self, bits: u32) -> bool {
+        self.number & bits == bits
     }
 
     /// Returns whether a standby has written the entry itself.
     pub const fn is_provisional(self) -> bool {
-        self.number & Self::PROVISIONAL != 0
+        self.has(Self::PROVISIONAL)
     }
 
     fn to_bytes(self) -> Vec<u8> {

@@ -130,6 +130,7 @@ pub use profile::SessionList;
 pub use profile::UserProfile;
 pub use recovery::BackupPlan;
 pub use recovery::BackupSummary;
+pub use recovery::SiteHistory;
 pub use recovery::SiteProgress;
 pub use recovery::SiteRole;
 pub use recovery::SiteState;

@@ -96,6 +96,17 @@ pub struct SiteProgress {
 
 impl Record for SiteProgress {}
 
+/// The part of the history in the trash that a site does not share with the other one.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SiteHistory {
+    /// Up to this time, each site has its own entries.
+    pub own_until: Timestamp,
+    /// The term at whose end this site had sent all its changes.
+    pub handed_over: Option<u64>,
+}
+
+impl Record for SiteHistory {}
+
 /// Longest time between a failure of a scheduled backup and the next attempt.
 const RETRY_MAX: Duration = Duration::from_secs(300);
 

@@ -292,7 +292,7 @@ impl Backups<'_> {
                 incoming,
                 keep_at_least: None,
                 is_from_primary: false,
-                trash: self.store.trash(),
+                undated_after: None,
             };
             loop {
                 let mut missing = MissingContent::default();
@@ -332,7 +332,7 @@ impl Backups<'_> {
             incoming,
             keep_at_least: None,
             is_from_primary: false,
-            trash: self.store.trash(),
+            undated_after: None,
         })
         .remove_some()
         .await?

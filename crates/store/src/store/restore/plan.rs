@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::base::Timestamp;
 use crate::base::VersionId;
+use crate::meta::keys::trash::TrashId;
 use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
 use crate::s3::object_lock::Retention;
@@ -54,8 +55,8 @@ const fn identity(version: VersionId) -> u128 {
 impl LaterChanges {
     /// Adds the next entry of the trash. Entries must come oldest first.
     pub(super) fn add(&mut self, TrashEntry { name, version }: TrashEntry) {
-        // The change is not part of the history that this site has continued.
-        if name.id.is_diverged() {
+        // The primary has emptied its own entry, so the change was before the horizon.
+        if name.id.has(TrashId::PROVISIONAL | TrashId::UNDATED) {
             return;
         }
         let changes = self.0.entry(identity(version.record.head.version)).or_default();

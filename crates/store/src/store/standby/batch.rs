@@ -198,10 +198,8 @@ impl SiteSession {
         let is_removal = |state: &KeyRows| state.rows.iter().all(|row| matches!(row, Difference::Delete(_)));
         let (removals, mut unsent) =
             (states.extract_if(.., |state| is_removal(state)).collect::<Vec<_>>(), UnsentRows::default());
-        // A comparison must first tell the standby which of its entries the primary's may replace. Otherwise the deletion of an
-        // entry that was never sent must come last, to find the provisional one that is left.
-        let (first, last): (Vec<_>, Vec<_>) =
-            entries.into_iter().partition(|entry| is_removal(entry) == keeps);
+        // The deletion of an entry finds the provisional ones that no other entry has replaced.
+        let (last, first): (Vec<_>, Vec<_>) = entries.into_iter().partition(is_removal);
         for some in
             [&states, &removals, &first, &last].into_iter().flat_map(|states| states.chunks(KEYS_AT_ONCE))
         {

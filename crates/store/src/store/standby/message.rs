@@ -6,6 +6,7 @@ use std::time::Duration;
 use serde::Deserialize;
 use serde::Serialize;
 
+use crate::base::Timestamp;
 use crate::client::ClientError;
 use crate::client::OutgoingRequest;
 use crate::client::S3Client;
@@ -56,7 +57,7 @@ pub(super) struct SiteMessage {
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum SiteRequest {
     /// Become the standby of the sender.
-    Join { stored_master_key: Vec<u8>, force: bool },
+    Join { stored_master_key: Vec<u8>, force: bool, own_history_until: Timestamp },
     /// Note that the sender is alive, and whether the standby has got all data once.
     Heartbeat { is_complete: bool },
     /// Make rows of identities and targets equal.

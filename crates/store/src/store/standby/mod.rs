@@ -19,6 +19,7 @@ pub mod message;
 mod receive;
 pub mod role;
 pub mod send;
+mod shared_history;
 mod takeover;
 
 use std::sync::Arc;
@@ -104,6 +105,7 @@ impl Store {
         let join = SiteRequest::Join {
             stored_master_key: stored.map(|row| row.record.position).unwrap_or_default(),
             force,
+            own_history_until: self.own_history_until().await?,
         };
         if let SiteReply::Superseded(_) =
             SiteLink::new(self, url, &state)?.send(join, Duration::ZERO).await?.reply

@@ -15,6 +15,7 @@ use super::message::SiteAnswer;
 use super::message::SiteMessage;
 use super::message::SiteReply;
 use super::message::SiteRequest;
+use super::shared_history::JoiningPrimary;
 use super::takeover::Takeover;
 use crate::base::Timestamp;
 use crate::meta::ColumnFamily;
@@ -37,6 +38,7 @@ use crate::meta::records::SiteProgress;
 use crate::meta::records::SiteRole;
 use crate::meta::records::SiteState;
 use crate::meta::records::TrashSince;
+use crate::meta::records::TrashedBucket;
 use crate::meta::transfer;
 use crate::meta::transfer::Difference;
 use crate::s3::name::ObjectKey;
@@ -73,8 +75,9 @@ impl Store {
 
     async fn reply_to(&self, message: SiteMessage) -> Result<SiteReply, RecoveryError> {
         let row = self.metadata.get::<SiteState>(&recovery::site()).await?;
-        if let SiteRequest::Join { stored_master_key, force } = &message.request {
-            return self.join(row, &message, stored_master_key, *force).await;
+        if let SiteRequest::Join { stored_master_key, force, own_history_until } = &message.request {
+            let primary = JoiningPrimary { term: message.term, own_history_until: *own_history_until };
+            return self.join(row, &message, primary, stored_master_key, *force).await;
         }
         let row = match row {
             Some(row) if row.record.term > message.term && row.record.master_key == message.master_key => {
@@ -88,10 +91,10 @@ impl Store {
             return Ok(SiteReply::Restarting);
         }
         self.note_contact(&message).await?;
-        let incoming = &self.recovery.incoming;
+        let (incoming, own_until) = (&self.recovery.incoming, self.own_history_until().await?);
         Ok(match message.request {
             SiteRequest::Join { .. } | SiteRequest::Heartbeat { .. } => SiteReply::Done,
-            SiteRequest::Rows(rows) => self.copy_rows(rows).await.map(|()| SiteReply::Done)?,
+            SiteRequest::Rows(rows) => self.copy_rows(rows, own_until).await.map(|()| SiteReply::Done)?,
             SiteRequest::Receipts(rows) => self.copy_receipts(rows).await.map(|()| SiteReply::Done)?,
             SiteRequest::Buckets { buckets, keeps } => {
                 self.copy_buckets(buckets, keeps.then_some(KEEP_DIVERGED)).await?
@@ -100,7 +103,7 @@ impl Store {
                 if forgets {
                     incoming.clear();
                 }
-                let copy = |key| self.copy_key(key, keeps.then_some(KEEP_DIVERGED));
+                let copy = |key| self.copy_key(key, keeps.then_some(KEEP_DIVERGED), own_until);
                 SiteReply::Missing(stream::iter(keys).map(copy).buffered(PARALLEL).try_collect().await?)
             }
             SiteRequest::Inline(rows) => {
@@ -125,6 +128,7 @@ impl Store {
         &self,
         row: Option<Stored<SiteState>>,
         message: &SiteMessage,
+        joining: JoiningPrimary,
         stored_master_key: &[u8],
         force: bool,
     ) -> Result<SiteReply, RecoveryError> {
@@ -157,6 +161,7 @@ impl Store {
             transaction.put(SystemRow::MasterKey.row(), &Cursor { position: stored_master_key.to_vec() });
         }
         transaction.delete(recovery::site_request());
+        self.join_history(&mut transaction, joining, is_empty).await?;
         let now = self.clock.now();
         transaction.put(
             recovery::site_progress(),
@@ -200,7 +205,7 @@ impl Store {
     }
 
     /// Commits rows of identities, targets and the trash.
-    async fn copy_rows(&self, rows: Vec<Difference>) -> Result<(), RecoveryError> {
+    async fn copy_rows(&self, rows: Vec<Difference>, own_until: Timestamp) -> Result<(), RecoveryError> {
         let mut transaction = Transaction::from_primary();
         for difference in rows {
             let row = difference.key();
@@ -212,8 +217,13 @@ impl Store {
             match difference {
                 Difference::Write(row) if trash::is_horizon(&row.key) => {
                     let horizon = row.decode::<TrashSince>()?.record.0;
-                    self.trash().advance_horizon(&mut transaction, row.key, horizon).await?;
+                    if horizon > own_until {
+                        self.trash().advance_horizon(&mut transaction, row.key, horizon).await?;
+                    }
                 }
+                Difference::Write(row)
+                    if trash::is_history(&row.key)
+                        && row.decode::<TrashedBucket>()?.record.at <= own_until => {}
                 Difference::Write(row) => transaction.copy_row(row),
                 // They may describe entries that only this site has.
                 Difference::Delete(row) if trash::is_history(&row) => {}
@@ -268,7 +278,7 @@ impl Store {
                     keep_at_least,
                     is_from_primary: true,
                     // A restore to a time must bring back a bucket that only this site had.
-                    trash: self.trash().of_standby(false),
+                    undated_after: None,
                 };
                 if copier.remove_some().await?
                     || self.buckets().delete_with(&name, Transaction::from_primary, keep_at_least).await?
@@ -297,9 +307,13 @@ impl Store {
         &self,
         KeyRows { bucket, key, rows }: KeyRows,
         keep_at_least: Option<Duration>,
+        own_until: Timestamp,
     ) -> Result<MissingContent, RecoveryError> {
         if let Some(name) = rows.first().and_then(|first| TrashKey::of_entry(first.key())) {
-            return Ok(self.copy_entry(&name, &rows, keep_at_least.is_some()).await?);
+            let (incoming, keeps) = (&self.recovery.incoming, keep_at_least.is_some());
+            return Ok(EntryCopier { store: self, incoming, keeps, own_until }
+                .make_equal(&name, &rows)
+                .await?);
         }
         let (Some(bucket), Ok(name)) =
             (&self.buckets().get_by_name(&bucket).await?, ObjectKey::new(key.as_str()))
@@ -325,24 +339,9 @@ impl Store {
             incoming: &self.recovery.incoming,
             keep_at_least,
             is_from_primary: true,
-            trash: self.trash().of_standby(keep_at_least.is_some()),
+            undated_after: keep_at_least.map(|_| own_until),
         };
         Ok(copier.make_equal(&name, &wanted).await?)
-    }
-
-    async fn copy_entry(
-        &self,
-        name: &TrashKey,
-        rows: &[Difference],
-        keeps: bool,
-    ) -> Result<MissingContent, Error> {
-        let copier = EntryCopier { store: self, incoming: &self.recovery.incoming, keeps };
-        match rows {
-            [Difference::Write(entry), Difference::Write(expiry)] => {
-                copier.add(name, &entry.decode()?.record, &expiry.decode()?.record).await
-            }
-            _ => copier.remove(name).await.map(|()| MissingContent::default()),
-        }
     }
 }
 

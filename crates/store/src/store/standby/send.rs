@@ -200,7 +200,7 @@ impl SiteSession {
                     .await?;
             }
             SiteRole::Retired if is_settled && changes.is_empty() && self.compared.is_some() => {
-                self.hand_over(store).await?;
+                self.hand_over(store, self.link.state.term).await?;
             }
             _ => {}
         }
@@ -260,6 +260,8 @@ impl SiteSession {
         let is_due =
             self.compared.map_or(self.comparing.is_none(), |last| timer::since(last) > COMPARE_INTERVAL);
         if is_due || request.is_some() || run != self.compared_run {
+            // A primary of an earlier release must record this before it can hand over.
+            store.own_history_until().await?;
             (self.comparing, self.compared, self.compared_run) = (Some(compare::start()), None, run);
             (self.unsent, self.awaits_unsent) = (HashSet::new(), false);
         }

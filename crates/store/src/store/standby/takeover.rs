@@ -43,6 +43,7 @@ impl Store {
         Stored { revision, record: old }: Stored<SiteState>,
         takeover: Takeover,
     ) -> Result<(), RecoveryError> {
+        self.note_handover(None).await?;
         self.prepare_buckets(takeover).await?;
         if takeover != Takeover::Resumed {
             self.prepare_replication(takeover).await?;
@@ -127,13 +128,14 @@ impl Store {
 
 impl SiteSession {
     /// Makes the standby the primary. It has all changes of this site.
-    pub(super) async fn hand_over(&self, store: &Store) -> Result<(), RecoveryError> {
+    pub(super) async fn hand_over(&self, store: &Store, term: u64) -> Result<(), RecoveryError> {
         for target in store.job_state().replication_targets().await? {
             let arn = target.record.arn();
             for queue in [refused_queue(&arn), arn] {
                 self.move_unreplicated(store, &queue).await?;
             }
         }
+        store.note_handover(Some(term)).await?;
         let sequencer = store.job_state().last_sequencer().await?;
         self.send(store, SiteRequest::HandOver { sequencer }).await.map(drop)
     }

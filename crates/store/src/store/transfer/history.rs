@@ -2,9 +2,6 @@
 //!
 //! A standby gets the state of a key before the entries of its changes. For each version that it removes, it writes a provisional
 //! entry, which keeps the content. The entry of the primary replaces that one, with the true time and kind.
-//!
-//! A comparison first makes the entries provisional that only the standby has: those of an earlier release, and of its own time as
-//! the primary.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -19,6 +16,7 @@ use crate::meta::keys::trash::TrashKey;
 use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
 use crate::meta::records::TrashExpiry;
+use crate::meta::transfer::Difference;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::commit::CommitOutcome;
@@ -42,6 +40,8 @@ pub(in crate::store) struct EntryCopier<'a> {
     pub(in crate::store) incoming: &'a IncomingContent,
     /// `true` if the sites may have diverged. Then no content and no metadata is deleted that only the standby has.
     pub(in crate::store) keeps: bool,
+    /// Up to this time, the standby has its own history.
+    pub(in crate::store) own_until: Timestamp,
 }
 
 /// Returns whether an entry of this kind and record makes another one of its key redundant. Without `is_exact`, the other one may
@@ -53,7 +53,7 @@ fn replaces(kind: TrashKind, object: &records::Object, other: &TrashEntry, is_ex
     match (kind, other.name.id.kind) {
         (K::Removed | K::Renamed, K::Removed | K::Renamed) => {
             is_same_version(object, record)
-                && (has_same_metadata || !is_exact && !other.name.id.is_diverged())
+                && (has_same_metadata || !is_exact && !other.name.id.has(TrashId::COMPARED))
         }
         (K::Changed, K::Changed) => object.head.version == record.head.version && has_same_metadata,
         _ => false,
@@ -61,8 +61,23 @@ fn replaces(kind: TrashKind, object: &records::Object, other: &TrashEntry, is_ex
 }
 
 impl EntryCopier<'_> {
+    /// Makes an entry equal to that of the primary. `rows` are the entry and the row with its expiry date.
+    pub(in crate::store) async fn make_equal(
+        self,
+        name: &TrashKey,
+        rows: &[Difference],
+    ) -> Result<MissingContent, Error> {
+        match rows {
+            _ if name.id.at <= self.own_until => Ok(MissingContent::default()),
+            [Difference::Write(entry), Difference::Write(expiry)] => {
+                self.add(name, &entry.decode()?.record, &expiry.decode()?.record).await
+            }
+            _ => self.remove(name).await.map(|()| MissingContent::default()),
+        }
+    }
+
     /// Commits an entry of the primary, unless it exists or its content is missing. Returns what is missing.
-    pub(in crate::store) async fn add(
+    async fn add(
         self,
         name: &TrashKey,
         object: &records::Object,
@@ -103,7 +118,7 @@ impl EntryCopier<'_> {
     }
 
     /// Deletes an entry that the primary does not have, unless it must be kept.
-    pub(in crate::store) async fn remove(self, name: &TrashKey) -> Result<(), Error> {
+    async fn remove(self, name: &TrashKey) -> Result<(), Error> {
         let mut retry = self.store.commit_retry(&trash::entries_of(name.bucket, &name.key));
         loop {
             retry.next_attempt().await?;
@@ -112,40 +127,25 @@ impl EntryCopier<'_> {
                 None if !self.keeps => self.stand_in(name).await?,
                 found => found,
             };
-            let has_changes = match found {
-                Some(entry) if self.keeps => self.keep(&mut transaction, &entry).await?,
-                Some(entry) => {
-                    self.store.trash().delete_entry(&mut transaction, &entry).await.map(|()| true)?
-                }
-                None => false,
+            let entry = match found {
+                Some(entry) if !self.keeps || self.is_redundant(&mut transaction, &entry).await? => entry,
+                _ => return self.store.confirm_unchanged(Some(name.bucket)).await,
             };
-            if !has_changes {
-                return self.store.confirm_unchanged(Some(name.bucket)).await;
-            }
+            self.store.trash().delete_entry(&mut transaction, &entry).await?;
             if self.store.try_commit(transaction).await? {
                 return Ok(());
             }
         }
     }
 
-    /// Makes an entry that only the standby has provisional, or deletes it if one of the primary keeps the same. Returns whether
-    /// that changes anything.
-    async fn keep(self, transaction: &mut Transaction, entry: &TrashEntry) -> Result<bool, Error> {
+    /// Returns whether an entry of the primary replaces a provisional one, and makes the transaction require that it stays.
+    async fn is_redundant(self, transaction: &mut Transaction, entry: &TrashEntry) -> Result<bool, Error> {
         let (name, object) = (&entry.name, &entry.version.record);
-        let since =
-            if name.id.kind == TrashKind::Changed { Timestamp::default() } else { object.head.modified };
-        let twins = self.twins(name, object, since).await?;
-        if let Some(twin) = twins.into_iter().find(|twin| !twin.name.id.is_provisional()) {
-            transaction.expect(Expect::Revision(twin.version.row, twin.version.revision));
-            return self.store.trash().delete_entry(transaction, entry).await.map(|()| true);
-        }
-        let expiry = self.store.metadata.get::<TrashExpiry>(&name.by_time()).await?;
-        let Some(expiry) = expiry.filter(|_| !name.id.is_provisional()) else { return Ok(false) };
-        let id = TrashId { number: name.id.number % TrashId::DIVERGED | TrashId::PROVISIONAL, ..name.id };
-        let provisional = TrashKey { id, ..name.clone() };
-        let object = self.take_over(transaction, entry, &provisional, object).await?;
-        write_rows(transaction, &provisional, &object, &expiry.record);
-        Ok(true)
+        let twins = self.twins(name, object, object.head.modified).await?;
+        let twin = twins.into_iter().find(|twin| name.id.is_provisional() && !twin.name.id.is_provisional());
+        Ok(twin
+            .map(|twin| transaction.expect(Expect::Revision(twin.version.row, twin.version.revision)))
+            .is_some())
     }
 
     /// Returns the provisional entry for an entry that the primary has deleted before it was sent.
@@ -154,7 +154,7 @@ impl EntryCopier<'_> {
             return Ok(None);
         }
         let stands_in = |TrashEntry { name: own, version }: &TrashEntry| match (name.id.kind, own.id.kind) {
-            _ if !own.id.is_provisional() || own.id.is_diverged() => false,
+            _ if !own.id.is_provisional() || own.id.has(TrashId::COMPARED) => false,
             (TrashKind::Removed | TrashKind::Renamed, TrashKind::Removed) => {
                 version.record.head.modified <= name.id.at
             }
@@ -177,12 +177,13 @@ impl EntryCopier<'_> {
 
     /// Returns the entries of a key that either site may have written from this time on.
     async fn entries_since(self, name: &TrashKey, since: Timestamp) -> Result<Vec<TrashEntry>, Error> {
-        let since = Timestamp::from_millis(since.as_millis().saturating_sub(SKEW_MAX.as_millis() as u64));
+        let since = Timestamp::from_millis(since.as_millis().saturating_sub(SKEW_MAX.as_millis() as u64))
+            .max(self.own_until);
         let after = trash::entries_until(name.bucket, &name.key, since);
         self.store.trash().scan(trash::entries_of(name.bucket, &name.key), Some(after), SEARCHED_MAX).await
     }
 
-    /// Gives the content of an entry to the new entry `name`, and deletes the old one. Returns the new record.
+    /// Gives the content of a provisional entry to the entry `name`, and deletes the provisional one. Returns the new record.
     async fn take_over(
         self,
         transaction: &mut Transaction,

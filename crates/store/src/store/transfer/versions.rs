@@ -11,11 +11,13 @@ use serde::Serialize;
 use futures_util::future::try_join_all;
 
 use crate::base::BlobId;
+use crate::base::Timestamp;
 use crate::meta::RowKey;
 use crate::meta::Stored;
 use crate::meta::Transaction;
 use crate::meta::UsageDelta;
 use crate::meta::keys;
+use crate::meta::keys::trash::TrashId;
 use crate::meta::records;
 use crate::meta::records::Empty;
 use crate::meta::records::Layout;
@@ -53,8 +55,8 @@ pub(in crate::store) struct VersionCopier<'a> {
     /// Time for which the trash keeps removed versions, even if the bucket has no trash.
     pub(in crate::store) keep_at_least: Option<Duration>,
     pub(in crate::store) is_from_primary: bool,
-    /// The trash that gets removed versions.
-    pub(in crate::store) trash: Trash<'a>,
+    /// In a comparison, the time after which versions came from the primary. Their entries in the trash are undated.
+    pub(in crate::store) undated_after: Option<Timestamp>,
 }
 
 impl MissingContent {
@@ -80,7 +82,7 @@ pub(super) fn is_same_version(one: &records::Object, other: &records::Object) ->
     head(one) == head(other) && place(one) == place(other) && one.body.encryption == other.body.encryption
 }
 
-impl VersionCopier<'_> {
+impl<'a> VersionCopier<'a> {
     /// Commits the rows of a key, unless something is missing. Returns what is missing.
     pub(in crate::store) async fn make_equal(
         self,
@@ -122,6 +124,16 @@ impl VersionCopier<'_> {
         }
     }
 
+    /// Returns the trash that keeps a version, or its earlier metadata.
+    fn trash_for(self, version: &records::Object) -> Trash<'a> {
+        let bits = [
+            (self.is_from_primary, TrashId::PROVISIONAL),
+            (self.keep_at_least.is_some(), TrashId::COMPARED),
+            (self.undated_after.is_some_and(|time| version.head.modified > time), TrashId::UNDATED),
+        ];
+        self.store.trash().marking(bits.into_iter().filter(|(is_set, _)| *is_set).map(|(_, bit)| bit).sum())
+    }
+
     /// Removes the versions that none of the wanted rows has.
     async fn remove_old(
         self,
@@ -130,8 +142,9 @@ impl VersionCopier<'_> {
         old: &[Object],
         wanted: &WantedRows,
     ) -> Result<(), Error> {
-        let (trash, bucket) = (self.trash, versioned_key.bucket);
+        let bucket = versioned_key.bucket;
         for Object { row, record, .. } in old {
+            let trash = self.trash_for(record);
             let owner = || versioned_key.owner(record.head.version);
             transaction.delete(row.clone());
             self.store.discharge_version(transaction, (bucket, owner), record).await?;
@@ -171,7 +184,12 @@ impl VersionCopier<'_> {
             if let Some(old) = old.iter().map(|old| &old.record).find(|old| is_same_version(old, new)) {
                 let mut moved = new.clone();
                 moved.body.layout = old.body.layout.clone();
-                self.trash.keep_metadata(transaction, versioned_key, (old, &moved), self.keep_at_least)?;
+                self.trash_for(old).keep_metadata(
+                    transaction,
+                    versioned_key,
+                    (old, &moved),
+                    self.keep_at_least,
+                )?;
                 transaction.put(row, &moved);
                 let owner = versioned_key.owner(moved.head.version);
                 self.store.charge_version(transaction, (versioned_key.bucket, owner), &moved).await?;

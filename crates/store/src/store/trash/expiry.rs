@@ -78,7 +78,7 @@ impl Trash<'_> {
         let next = entries.get(BATCH - 1).map(|last| last.name.clone());
         entries.retain(|entry| entry.name.id.at <= until);
         // The other keys keep their history.
-        let horizon = prefix.is_empty().then_some(until);
+        let horizon = entries.iter().map(|entry| entry.name.id.at).max().filter(|_| prefix.is_empty());
         Ok((self.delete_entries(&entries, horizon).await?, next))
     }
 

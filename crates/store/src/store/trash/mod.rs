@@ -58,9 +58,9 @@ impl Store {
 }
 
 impl Trash<'_> {
-    /// Returns the trash as a standby writes to it when it applies changes of its primary.
-    pub(in crate::store) const fn of_standby(self, is_diverged: bool) -> Self {
-        Self { origin: TrashId::PROVISIONAL | if is_diverged { TrashId::DIVERGED } else { 0 }, ..self }
+    /// Returns the trash whose new entries have these bits of [`TrashId`] in their numbers.
+    pub(in crate::store) const fn marking(self, origin: u32) -> Self {
+        Self { origin, ..self }
     }
 
     /// Returns the time for which a bucket keeps new entries, or `None` if its trash is off.
@@ -172,7 +172,7 @@ impl Trash<'_> {
     }
 
     fn new_id(self, kind: TrashKind) -> TrashId {
-        let number = self.store.recovery.trash_counter.fetch_add(1, Ordering::Relaxed) % TrashId::DIVERGED;
+        let number = self.store.recovery.trash_counter.fetch_add(1, Ordering::Relaxed) % TrashId::UNDATED;
         TrashId { at: self.store.clock.now(), number: number | self.origin, kind }
     }
 }
