@@ -25,7 +25,6 @@ mod world;
 
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
-use std::ops::Range;
 
 use holdall_core::sys::timer::TestClock;
 
@@ -35,8 +34,8 @@ use shrink::RunFailure;
 use time::Time;
 use world::World;
 
-/// The seeds of `make test`.
-const SEEDS: Range<u64> = 1..9;
+/// The seeds of `make test`. Together they play every step.
+const SEEDS: [u64; 6] = [1, 10, 22, 26, 38, 41];
 
 /// Runs steps on new servers. Returns the names of the steps that had an effect.
 fn run(time: &Time, plan: &Plan, steps: &[Step]) -> Result<Vec<&'static str>, RunFailure> {
@@ -84,9 +83,12 @@ fn print_coverage(played: &BTreeMap<&str, usize>, plans: &[Plan]) {
 fn the_servers_keep_the_promises_of_the_manual() {
     let Some(clock) = TestClock::take() else { return };
     let time = Time::new(clock);
-    let first = setting("HOLDALL_SIMULATOR_SEED").unwrap_or(SEEDS.start);
-    let count = setting("HOLDALL_SIMULATOR_RUNS").unwrap_or(SEEDS.end - SEEDS.start);
-    let plans: Vec<Plan> = (first..first + count).map(Plan::of_seed).collect();
+    let (first, count) = (setting("HOLDALL_SIMULATOR_SEED"), setting("HOLDALL_SIMULATOR_RUNS"));
+    let seeds = match (first, count) {
+        (None, None) => SEEDS.to_vec(),
+        _ => (first.unwrap_or(1)..).take(count.unwrap_or(1) as usize).collect(),
+    };
+    let plans: Vec<Plan> = seeds.iter().copied().map(Plan::of_seed).collect();
     let (mut played, mut failed) = (BTreeMap::new(), Vec::new());
     for plan in &plans {
         match run(&time, plan, &plan.steps) {
@@ -99,7 +101,7 @@ fn the_servers_keep_the_promises_of_the_manual() {
     }
     print_coverage(&played, &plans);
     assert!(failed.is_empty(), "the runs with the seeds {failed:?} have failed");
-    if (first..first + count) == SEEDS {
+    if seeds == SEEDS {
         let missing: Vec<_> = plan::STEP_NAMES.iter().filter(|name| !played.contains_key(*name)).collect();
         assert!(missing.is_empty(), "the fixed seeds never play {missing:?}");
     }
