@@ -44,7 +44,7 @@ PARTS = 8
 # Members of the output that are about one run or one server, and not about the effect of a command.
 VOLATILE = {"lastModified", "time", "speed", "duration", "elapsed", "transferred", "totalCount", "totalSize", "id", "ID", "Id", "updatedAt",
             "timestamp", "CreateDate", "UpdateDate", "etag", "until", "timeLeft", "share", "Date", "Usage", "expiration", "host", "port",
-            "userAgent", "trace", "sysinfo", "eventTime", "modTime", "ModTime", "checksum", "Owner", "writeQuorum", "uptime"}
+            "userAgent", "trace", "sysinfo", "eventTime", "modTime", "ModTime", "checksum", "Owner", "writeQuorum"}
 
 # Messages that tell a user nothing.
 NO_REASON = re.compile(r"JSON input|invalid character|context canceled|^\d{3} [A-Z]|^EOF|TTY|^$")
