@@ -144,7 +144,8 @@ def main() -> int:
     os.environ.setdefault("HOLDALL_TEST_ON_ROOT", directory_on_root())
     tests = discover(chosen.artifacts.read_text(encoding="utf-8"), pathlib.Path("Cargo.toml").read_text(encoding="utf-8"))
     # Many tests wait for timers and disks, so there are more of them than processors.
-    jobs = 2 * len(os.sched_getaffinity(0))
+    # Tests that need a store share it, and one of them compares a listing of all its objects.
+    jobs = 1 if chosen.needing else 2 * len(os.sched_getaffinity(0))
     return run([test for test in tests if not chosen.needing or chosen.needing in test.variables()], jobs, LIMIT)
 
 
