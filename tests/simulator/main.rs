@@ -25,6 +25,7 @@ mod world;
 
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use holdall_core::sys::timer::TestClock;
 
@@ -34,8 +35,15 @@ use shrink::RunFailure;
 use time::Time;
 use world::World;
 
-/// The seeds of `make test`. Together they play every step.
-const SEEDS: [u64; 6] = [1, 10, 22, 26, 38, 41];
+/// The seeds of `make test`, each with steps that its run must play.
+const SEEDS: [(u64, &[&str]); 6] = [
+    (1, &["put", "delete", "delete version", "create bucket", "delete bucket", "pass seconds", "settle"]),
+    (10, &["add standby", "fail over", "restore to a time", "empty the trash"]),
+    (22, &["upload", "append", "copy", "tag", "restart"]),
+    (26, &["rename", "set member"]),
+    (38, &["cut", "pass days"]),
+    (41, &["back up", "restore a backup", "take over"]),
+];
 
 /// Runs steps on new servers. Returns the names of the steps that had an effect.
 fn run(time: &Time, plan: &Plan, steps: &[Step]) -> Result<Vec<&'static str>, RunFailure> {
@@ -79,16 +87,9 @@ fn print_coverage(played: &BTreeMap<&str, usize>, plans: &[Plan]) {
     }
 }
 
-#[test]
-fn the_servers_keep_the_promises_of_the_manual() {
-    let Some(clock) = TestClock::take() else { return };
-    let time = Time::new(clock);
-    let (first, count) = (setting("HOLDALL_SIMULATOR_SEED"), setting("HOLDALL_SIMULATOR_RUNS"));
-    let seeds = match (first, count) {
-        (None, None) => SEEDS.to_vec(),
-        _ => (first.unwrap_or(1)..).take(count.unwrap_or(1) as usize).collect(),
-    };
-    let plans: Vec<Plan> = seeds.iter().copied().map(Plan::of_seed).collect();
+/// Runs some seeds. Returns how often each step had an effect.
+fn simulate(clock: TestClock, seeds: Range<u64>) -> BTreeMap<&'static str, usize> {
+    let (time, plans) = (Time::new(clock), Vec::from_iter(seeds.map(Plan::of_seed)));
     let (mut played, mut failed) = (BTreeMap::new(), Vec::new());
     for plan in &plans {
         match run(&time, plan, &plan.steps) {
@@ -101,8 +102,57 @@ fn the_servers_keep_the_promises_of_the_manual() {
     }
     print_coverage(&played, &plans);
     assert!(failed.is_empty(), "the runs with the seeds {failed:?} have failed");
-    if seeds == SEEDS {
-        let missing: Vec<_> = plan::STEP_NAMES.iter().filter(|name| !played.contains_key(*name)).collect();
-        assert!(missing.is_empty(), "the fixed seeds never play {missing:?}");
+    played
+}
+
+/// Runs one of the fixed seeds.
+fn simulate_fixed(index: usize) {
+    let Some(clock) = TestClock::take() else { return };
+    let (seed, steps) = SEEDS[index];
+    let played = simulate(clock, seed..seed + 1);
+    assert!(steps.iter().all(|name| played.contains_key(name)), "seed {seed} must play {steps:?}");
+}
+
+/// Runs the seeds that the environment selects, or else the first fixed one.
+#[test]
+fn the_servers_keep_the_promises_of_the_manual() {
+    match (setting("HOLDALL_SIMULATOR_SEED"), setting("HOLDALL_SIMULATOR_RUNS")) {
+        (None, None) => simulate_fixed(0),
+        (first, count) => {
+            let Some(clock) = TestClock::take() else { return };
+            let first = first.unwrap_or(1);
+            simulate(clock, first..first + count.unwrap_or(1));
+        }
     }
+}
+
+#[test]
+fn restores_follow_failovers() {
+    simulate_fixed(1);
+}
+
+#[test]
+fn writes_meet_restarts() {
+    simulate_fixed(2);
+}
+
+#[test]
+fn teams_meet_a_standby() {
+    simulate_fixed(3);
+}
+
+#[test]
+fn replication_meets_cut_links() {
+    simulate_fixed(4);
+}
+
+#[test]
+fn backups_meet_a_takeover() {
+    simulate_fixed(5);
+}
+
+#[test]
+fn the_fixed_seeds_play_every_step() {
+    let played: BTreeSet<_> = SEEDS.iter().flat_map(|(_, steps)| steps.iter().copied()).collect();
+    assert_eq!(played, BTreeSet::from(plan::STEP_NAMES));
 }
