@@ -36,6 +36,13 @@ impl Calendar {
             false => at,
         }
     }
+
+    /// Returns the beginning of the day after that of `now`.
+    #[doc(hidden)]
+    pub fn next_day(&self, now: Timestamp) -> Timestamp {
+        let days = u32::from(*self != Self::default());
+        self.midnight(now.plus(std::time::Duration::from_millis(1)), days)
+    }
 }
 
 /// Properties of a version that rules read.

@@ -231,7 +231,7 @@ impl LifecycleJob {
             let mut checks: Vec<Timestamp> = later.iter().map(|action| action.at).collect();
             for action in &due {
                 if self.run(bucket_rules, &key, action).await? == ActionOutcome::CheckAgain {
-                    checks.push(self.store.calendar().midnight(self.clock.now(), 1));
+                    checks.push(self.store.calendar().next_day(self.clock.now()));
                 }
             }
             next_check = checks.into_iter().chain(next_check).min();
