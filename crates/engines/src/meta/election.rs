@@ -140,6 +140,7 @@ impl Sequencer {
         self.set.lead(Some(Arc::clone(&database)));
         // Caches may contain rows of a group that the new leader does not have.
         self.set.anything_changed();
+        self.set.elections.fetch_add(1, Ordering::AcqRel);
         self.leading = Some(CurrentLeader { slot, database, since: timer::now() });
         let majority = self.members.iter().filter(|member| member.voter && member.takes_writes()).count();
         self.reason = self.below_majority(majority);

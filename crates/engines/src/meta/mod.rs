@@ -376,6 +376,12 @@ impl MetadataStore {
     pub fn has_stopped(&self) -> bool {
         self.set.has_stopped()
     }
+
+    /// Returns the number of elections since the start. Each can undo commits that reads have seen.
+    #[doc(hidden)]
+    pub fn elections(&self) -> u64 {
+        self.set.elections.load(std::sync::atomic::Ordering::Acquire)
+    }
 }
 
 #[cfg(any(test, feature = "testing"))]

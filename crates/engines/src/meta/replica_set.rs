@@ -39,6 +39,8 @@ pub(super) struct ReplicaSet {
     pub(super) invalidations: Invalidations,
     /// `true` if no commit is acknowledged now.
     stopped: AtomicBool,
+    /// Number of elections that have ended.
+    pub(super) elections: AtomicU64,
     closing: AtomicBool,
     /// `true` while a migration ends.
     paused: AtomicBool,
@@ -60,6 +62,7 @@ impl ReplicaSet {
             identity_generation: AtomicU64::new(0),
             invalidations: Invalidations::default(),
             stopped: AtomicBool::new(true),
+            elections: AtomicU64::new(0),
             closing: AtomicBool::new(false),
             paused: AtomicBool::new(false),
             closed: OnceLock::new(),

@@ -47,6 +47,7 @@ use crate::s3::name::BucketName;
 use crate::s3::operation::Operation;
 use crate::s3::target::Route;
 use crate::s3::target::Target;
+use crate::store::ReadEpoch;
 use crate::sys::entropy::Entropy;
 use crate::sys::metrics::Metrics;
 use crate::sys::timer;
@@ -227,6 +228,26 @@ impl Gateway {
             });
         }
         Ok((Admitted::new(self, arrival, sender, buckets, &mut log.bill, turn), verified))
+    }
+
+    /// Returns the epoch of the rows that a request reads from now on.
+    pub(crate) fn read_epoch(&self) -> ReadEpoch {
+        self.service.read_epoch()
+    }
+
+    /// Checks that the reply to a possible change does not rest on rows that can still be undone. A client takes 404, 409 or 412
+    /// for the success of its first attempt.
+    pub(crate) async fn confirm_refusal(
+        &self,
+        method: &str,
+        status: u16,
+        epoch: ReadEpoch,
+    ) -> Result<(), Error> {
+        let only_reads = matches!(method, "GET" | "HEAD" | "OPTIONS" | "PROPFIND" | "REPORT" | "SEARCH");
+        match matches!(status, 404 | 409 | 412) && !only_reads {
+            true => Box::pin(self.service.confirm_refusal(epoch)).await,
+            false => Ok(()),
+        }
     }
 
     /// Returns the domains whose subdomains are bucket names in a request.

@@ -57,7 +57,7 @@ pub async fn serve(
 ) -> HttpResponse {
     let log = gateway.begin_log(gateway.limiter.client(head), head);
     let (scope, id, peer) = (log.scope().clone(), log.id(), head.conn_data::<Rc<Peer>>());
-    let mut served = pin!(serve_logged(front_end, head, payload, log));
+    let mut served = pin!(serve_logged(gateway, front_end, head, payload, log));
     poll_fn(|cx| {
         let _entered = (scope.enter(), peer.map(|peer| peer.enter(id.0)));
         served.as_mut().poll(cx)
@@ -66,6 +66,7 @@ pub async fn serve(
 }
 
 async fn serve_logged(
+    gateway: &Gateway,
     front_end: &impl FrontEnd,
     head: &HttpRequest,
     payload: dev::Payload,
@@ -73,11 +74,17 @@ async fn serve_logged(
 ) -> HttpResponse {
     let socket = head.extensions().get::<SocketBody>().cloned();
     let mut body = RequestBody::new(payload).with_socket(socket);
-    let request = Request::new(head);
-    let result = match &request {
+    let (request, epoch) = (Request::new(head), gateway.read_epoch());
+    let mut result = match &request {
         Ok(request) => front_end.handle(request, &mut body, &mut log).await,
         Err(error) => Err(error.clone()),
     };
+    let status = result.as_ref().map_or_else(|error| error.code.status(), |reply| reply.status.as_u16());
+    if log.identity.is_some()
+        && let Err(error) = gateway.confirm_refusal(head.method().as_str(), status, epoch).await
+    {
+        result = Err(error);
+    }
     let is_fully_read = request.as_ref().is_ok_and(|request| body.is_fully_read(request));
     log.received = body.received();
     let mut reply = result.unwrap_or_else(|error| {

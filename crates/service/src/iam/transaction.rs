@@ -11,6 +11,7 @@ use super::name::Name;
 use crate::base::AccountId;
 use crate::s3::error_code::ErrorCode;
 use crate::store::Expect;
+use crate::store::ReadEpoch;
 use crate::store::RowKey;
 use crate::store::Transaction;
 use crate::store::identity_keys;
@@ -63,6 +64,7 @@ impl IamService {
 pub(super) struct IamTransaction<'a> {
     pub(super) call: &'a IamContext<'a>,
     changes: Transaction,
+    epoch: ReadEpoch,
     is_change: bool,
     /// `true` if a transaction without changes is a read, which also works while the metadata accepts no commits.
     pub(super) may_only_read: bool,
@@ -82,6 +84,7 @@ impl IamContext<'_> {
         IamTransaction {
             call: self,
             changes: Transaction::new(),
+            epoch: self.service.store.read_epoch(),
             is_change: false,
             may_only_read: false,
             allowed: None,
@@ -253,7 +256,7 @@ impl IamTransaction<'_> {
     async fn commit(mut self) -> Result<bool, Error> {
         if !self.is_change {
             if !self.may_only_read {
-                self.call.service.store.confirm_unchanged(None).await?;
+                self.call.service.store.confirm_unchanged(self.epoch, None).await?;
             }
             return Ok(true);
         }

@@ -278,6 +278,18 @@ impl Service {
         Ok(self.store.check_majority()?)
     }
 
+    /// Returns the epoch of the rows that a request reads from now on.
+    #[doc(hidden)]
+    pub fn read_epoch(&self) -> crate::store::ReadEpoch {
+        self.store.read_epoch()
+    }
+
+    /// Checks that a change may be refused for the rows that it has read in this epoch.
+    #[doc(hidden)]
+    pub async fn confirm_refusal(&self, epoch: crate::store::ReadEpoch) -> Result<(), Error> {
+        Ok(self.store.confirm_refusal(epoch).await?)
+    }
+
     /// Refuses all but the operator on a retired site. It does not know which access the other site has taken away.
     #[doc(hidden)]
     pub fn check_not_retired(&self, identity: &crate::base::Identity) -> Result<(), Error> {

@@ -49,7 +49,7 @@ impl Service {
 
     async fn upgrade_bucket(&self, row: &records::Bucket) -> Result<(), Error> {
         if self.store.buckets().usage(row.id).await?.quota.bytes.is_some() {
-            self.store.charge_open_uploads(row.id).await?;
+            self.store.charges().charge_open_uploads(row.id).await?;
         }
         let (Some(text), Ok(name)) = (configured::<BucketPolicy>(row)?, BucketName::new(&row.name)) else {
             return Ok(());

@@ -18,6 +18,11 @@ impl Store {
         self
     }
 
+    /// Returns whether permanent deletes get audit records.
+    pub(super) const fn audits_deletes(&self) -> bool {
+        self.recovery.audits_deletes
+    }
+
     /// Records that a version was removed from its bucket.
     pub(super) fn audit_delete(
         &self,
@@ -25,9 +30,6 @@ impl Store {
         version: VersionId,
         cause: &ChangeOrigin,
     ) {
-        if !self.recovery.audits_deletes {
-            return;
-        }
         let (bucket, key) = (versioned_key.bucket(), versioned_key.key.as_str());
         let (operation, caller, address, request_id) = match cause {
             ChangeOrigin::Request { operation, identity, address, id, .. } => {

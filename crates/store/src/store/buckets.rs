@@ -89,8 +89,9 @@ impl<'a> BucketCatalog<'a> {
         let key = keys::bucket(&bucket.name);
         self.add_account_listeners(&mut bucket).await?;
         loop {
+            let epoch = self.store.read_epoch();
             if let Some(existing) = self.store.metadata.get::<records::Bucket>(&key).await? {
-                self.store.confirm_unchanged(None).await?;
+                self.store.confirm_unchanged(epoch, None).await?;
                 return Ok(Err(existing));
             }
             let mut transaction = Transaction::new();
@@ -151,6 +152,17 @@ impl<'a> BucketCatalog<'a> {
         }
     }
 
+    /// Checks that a request may succeed without a commit, because this row of its bucket is durable.
+    #[doc(hidden)]
+    pub async fn confirm(self, bucket: &Bucket) -> Result<(), Error> {
+        let epoch = self.store.read_epoch();
+        let now = self.store.metadata.get::<records::Bucket>(&keys::bucket(&bucket.record.name)).await?;
+        if now.is_none_or(|now| now.record != bucket.record) {
+            return Err(Error::unavailable("the bucket has changed during the request"));
+        }
+        self.store.confirm_unchanged(epoch, None).await
+    }
+
     /// Sets the quota of a bucket. It also applies to writes that are in progress.
     pub async fn set_quota(self, bucket: &Bucket, quota: Quota) -> Result<(), UpdateError<Infallible>> {
         let key = keys::bucket(&bucket.record.name);
@@ -164,7 +176,7 @@ impl<'a> BucketCatalog<'a> {
             transaction.set_quota(row.record.id, quota);
             if self.store.try_commit(transaction).await? {
                 if quota.bytes.is_some() {
-                    self.store.charge_open_uploads(row.record.id).await?;
+                    self.store.charges().charge_open_uploads(row.record.id).await?;
                 }
                 return Ok(());
             }

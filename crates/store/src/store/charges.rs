@@ -93,30 +93,44 @@ fn replace(transaction: &mut Transaction, bucket: BucketId, row: RowKey, old: u6
     }
 }
 
+/// Operations on charges.
+#[derive(Clone, Copy)]
+pub struct Charges<'a> {
+    pub(crate) store: &'a Store,
+}
+
 impl Store {
-    async fn byte_quota(&self, bucket: BucketId) -> Result<Option<u64>, Error> {
-        Ok(self.buckets().usage(bucket).await?.quota.bytes)
+    /// Returns the operations on charges.
+    #[doc(hidden)]
+    pub const fn charges(&self) -> Charges<'_> {
+        Charges { store: self }
+    }
+}
+
+impl Charges<'_> {
+    async fn byte_quota(self, bucket: BucketId) -> Result<Option<u64>, Error> {
+        Ok(self.store.buckets().usage(bucket).await?.quota.bytes)
     }
 
     /// Charges a new version. `owner` is the key by which blobs reference it.
     pub(super) async fn charge_version(
-        &self,
+        self,
         transaction: &mut Transaction,
-        (bucket, owner): (BucketId, RowKey),
+        (bucket, owner): (BucketId, impl FnOnce() -> RowKey),
         version: &records::Object,
     ) -> Result<(), Error> {
         let bytes = version_bytes(version);
         // The reads are rare, and their futures would enlarge that of every request.
         if bytes > 0 && Box::pin(self.byte_quota(bucket)).await?.is_some() {
             let charge = QuotaCharge { bytes, ..QuotaCharge::default() };
-            replace(transaction, bucket, keys::version_charge(bucket, &owner), 0, Some(charge));
+            replace(transaction, bucket, keys::version_charge(bucket, &owner()), 0, Some(charge));
         }
         Ok(())
     }
 
     /// Removes the charge of a version. The transaction must expect the revision of this version.
     pub(super) async fn discharge_version(
-        &self,
+        self,
         transaction: &mut Transaction,
         (bucket, owner): (BucketId, impl FnOnce() -> RowKey),
         version: &records::Object,
@@ -125,7 +139,7 @@ impl Store {
             return Ok(());
         }
         let row = keys::version_charge(bucket, &owner());
-        if let Some(old) = Box::pin(self.metadata.get::<QuotaCharge>(&row)).await? {
+        if let Some(old) = Box::pin(self.store.metadata.get::<QuotaCharge>(&row)).await? {
             replace(transaction, bucket, row, old.record.bytes, None);
         }
         Ok(())
@@ -133,19 +147,20 @@ impl Store {
 
     /// Charges an open upload, whose part `added` replaces `removed`.
     pub(super) async fn charge_upload(
-        &self,
+        self,
         transaction: &mut Transaction,
         (bucket, upload): (BucketId, &Upload),
         added: Option<&Part>,
         removed: Option<&Part>,
     ) -> Result<(), Error> {
         let row = keys::upload_charge(bucket, &upload.id);
-        let (old, quota) = (self.metadata.get::<QuotaCharge>(&row).await?, self.byte_quota(bucket).await?);
+        let (old, quota) =
+            (self.store.metadata.get::<QuotaCharge>(&row).await?, self.byte_quota(bucket).await?);
         let (count, bytes) = match &old {
             Some(old) => (old.record.parts, old.record.part_bytes),
             None if quota.is_none() => return Ok(()),
             None => {
-                let parts = self.uploads().part_rows(Some(bucket), &upload.id, 0, PARTS_MAX).await?;
+                let parts = self.store.uploads().part_rows(Some(bucket), &upload.id, 0, PARTS_MAX).await?;
                 (parts.len() as u64, parts.iter().map(|(_, part)| part.record.size).sum())
             }
         };
@@ -159,16 +174,16 @@ impl Store {
 
     /// Removes the charge of an upload. Its bucket may have been deleted. Returns whether it had one.
     pub(super) async fn discharge_upload(
-        &self,
+        self,
         transaction: &mut Transaction,
         bucket: BucketId,
         upload: &crate::base::UploadId,
     ) -> Result<bool, Error> {
         let row = keys::upload_charge(bucket, upload);
-        let old = self.metadata.get::<QuotaCharge>(&row).await?;
+        let old = self.store.metadata.get::<QuotaCharge>(&row).await?;
         transaction.expect_unchanged(row.clone(), old.as_ref().map(|old| old.revision));
         let Some(old) = old else { return Ok(false) };
-        if self.metadata.usage(bucket).await?.is_some() {
+        if self.store.metadata.usage(bucket).await?.is_some() {
             transaction.expect(Expect::BucketExists(bucket));
             replace(transaction, bucket, row, old.record.bytes, None);
         } else {
@@ -178,18 +193,20 @@ impl Store {
     }
 
     /// Charges the open uploads of a bucket that has got a quota. An upload that changes meanwhile charges itself.
-    #[doc(hidden)]
-    pub async fn charge_open_uploads(&self, bucket: BucketId) -> Result<(), Error> {
+    pub async fn charge_open_uploads(self, bucket: BucketId) -> Result<(), Error> {
         let mut after = None;
         loop {
-            let rows =
-                self.metadata.scan::<Upload>(keys::open_uploads(bucket), after, ENDED_UPLOADS_MAX).await?;
+            let rows = self
+                .store
+                .metadata
+                .scan::<Upload>(keys::open_uploads(bucket), after, ENDED_UPLOADS_MAX)
+                .await?;
             after = rows.get(ENDED_UPLOADS_MAX - 1).map(|(row, _)| row.clone());
             for (row, upload) in rows {
                 let mut transaction = super::commit::bucket_transaction(bucket);
                 transaction.expect(Expect::Revision(row, upload.revision));
                 self.charge_upload(&mut transaction, (bucket, &upload.record), None, None).await?;
-                self.try_commit(transaction).await?;
+                self.store.try_commit(transaction).await?;
             }
             if after.is_none() {
                 return Ok(());
@@ -198,15 +215,16 @@ impl Store {
     }
 
     /// Deletes the oldest rows of ended uploads if a bucket has too many. They are not charged, and the sweep comes late.
-    pub(super) async fn trim_ended_uploads(&self, bucket: BucketId) -> Result<(), Error> {
+    pub(super) async fn trim_ended_uploads(self, bucket: BucketId) -> Result<(), Error> {
         let prefix = keys::ended_uploads_of(bucket);
         let mut rows: Vec<(RowKey, Stored<EndedUpload>)> = self
+            .store
             .metadata
             .scan(prefix, Some(Receipt::end_of_restores(bucket)), ENDED_UPLOADS_MAX * 5 / 4)
             .await?;
         rows.sort_by_key(|(_, ended)| std::cmp::Reverse(ended.record.at));
         for (row, ended) in rows.iter().skip(ENDED_UPLOADS_MAX) {
-            self.uploads().forget(row, ended.record.id, ended.revision).await?;
+            self.store.uploads().forget(row, ended.record.id, ended.revision).await?;
         }
         Ok(())
     }

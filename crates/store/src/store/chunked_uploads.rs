@@ -4,13 +4,13 @@
 use super::Bucket;
 use super::CommittedObject;
 use super::Completion;
+use super::Error;
 use super::NewObject;
 use super::PARTS_MAX;
 use super::UpdateError;
 use super::UploadTable;
-use super::commit::CommitOutcome;
-use super::commit::StagedBlobs;
-use super::commit::versioned_transaction;
+use super::change::Change;
+use super::change::Provenance;
 use super::uploads::completed_outcome;
 use crate::base::BucketId;
 use crate::base::UploadId;
@@ -59,51 +59,39 @@ impl UploadTable<'_> {
         plan: impl Fn(&Upload, &[Part]) -> Result<Completion, R>,
         check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
     ) -> Result<Option<CommittedObject>, UpdateError<R>> {
-        let objects = self.store.objects();
-        let mut retry = self.store.commit_retry(&(bucket.record.id, key));
-        loop {
-            retry.next_attempt().await?;
+        let (objects, mut was_charged) = (self.store.objects(), false);
+        let complete = async |mut change: Change<'_>, was_charged: &mut bool| {
             let Some(upload) = self.get(source, from, id).await? else { return Ok(None) };
-            let (target, rows) = (
-                objects.versioned_key(bucket, key).await?,
-                self.part_rows(Some(source), id, 0, PARTS_MAX).await?,
-            );
+            let rows = self.part_rows(Some(source), id, 0, PARTS_MAX).await?;
             let parts: Vec<Part> = rows.iter().map(|(_, row)| row.record.clone()).collect();
             let mut completion = plan(&upload.record, &parts).map_err(UpdateError::Refused)?;
             let mut chosen: Vec<PartEntry> = completion.parts.clone();
             chosen.sort_by_key(|part| part.number);
             completion.parts.iter_mut().zip(1..).for_each(|(part, number)| part.number = number);
-            let mut pending =
-                self.pending_object(&with_attributes(&upload.record, new.clone()), completion, &new.cause);
+            let mut pending = self.pending_object(&with_attributes(&upload.record, new.clone()), completion);
             // The buckets can be in different databases, so the object gets inline bodies of its own, as a copy does.
             let scope =
-                if source == target.bucket { RowScope::Transaction } else { RowScope::Bucket(source) };
+                if source == change.key.bucket { RowScope::Transaction } else { RowScope::Bucket(source) };
             if scope != RowScope::Transaction && self.store.several_databases().is_some() {
                 pending.object.body.layout = Layout::Parts(pending.parts);
-                let Some(copy) = objects.shared_layout(&pending.object).await? else { continue };
+                // A part was replaced after it was read.
+                let copy = objects.shared_layout(&pending.object).await?.ok_or(Error::Overloaded)?;
                 (pending.object.body.layout, pending.parts, pending.inline) = copy;
                 chosen.clear();
             }
-            let mut transaction = versioned_transaction(&target);
-            transaction.set_scope(scope);
-            self.consume_parts(&mut transaction, &rows, &chosen);
-            let was_charged = self.store.discharge_upload(&mut transaction, source, id).await?;
-            transaction.set_scope(RowScope::Transaction);
-            objects.put_latest_within_quota(&mut transaction, &target, &mut pending, &check).await?;
-            let committed = CommittedObject::of(&target, &pending.object);
-            transaction.set_scope(scope);
-            self.end_upload(&mut transaction, source, &upload, completed_outcome(&committed));
-            transaction.set_scope(RowScope::Transaction);
+            change.write(&mut pending, Provenance::Dated, &check).await?;
+            let committed = CommittedObject::of(change.key, &pending.object);
+            change.rows().set_scope(scope);
+            self.consume_parts(change.rows(), &rows, &chosen);
+            *was_charged = self.store.charges().discharge_upload(change.rows(), source, id).await?;
+            self.end_upload(change.rows(), source, &upload, completed_outcome(&committed));
+            change.rows().set_scope(RowScope::Transaction);
             failpoint!("store::chunks::before_commit");
-            match self.store.commit_with_blobs(transaction, &mut StagedBlobs::default()).await? {
-                CommitOutcome::Committed => {
-                    self.limit_ended_uploads(source, was_charged).await;
-                    return Ok(Some(committed));
-                }
-                CommitOutcome::BucketChanged | CommitOutcome::Conflict => {}
-                CommitOutcome::OverQuota => return Err(UpdateError::OverQuota),
-            }
-        }
+            Ok(Some(committed))
+        };
+        let committed = objects.request(bucket, key, &new.cause, &mut was_charged, complete).await?;
+        self.limit_ended_uploads(source, was_charged).await;
+        Ok(committed)
     }
 }
 

@@ -26,8 +26,6 @@ use super::Error;
 use super::Store;
 use super::blobs::uncommitted_blobs::BlobGuard;
 use super::engines::TransactionOutcome;
-use super::folder_marks;
-use super::objects::versioned_key::VersionedKey;
 use crate::base::BucketId;
 use crate::meta::Expect;
 use crate::meta::RowKey;
@@ -56,6 +54,11 @@ impl StagedBlobs {
             .filter_map(BlobGuard::reservation)
             .for_each(|reservation| reservation.redeem(transaction));
         first..transaction.expectations()
+    }
+
+    /// Adds blobs.
+    pub(super) fn extend(&mut self, blobs: impl IntoIterator<Item = BlobGuard>) {
+        self.blobs.extend(blobs);
     }
 
     /// Returns the blobs that no commit has taken.
@@ -169,8 +172,7 @@ pub(super) enum CommitOutcome {
     Committed,
     /// A row has changed. The caller must read it again and build a new transaction.
     Conflict,
-    /// The bucket of [`bucket_transaction`] was deleted, or the versioning state of [`versioned_transaction`]
-    /// has changed.
+    /// The first precondition has failed: the bucket was deleted, or its versioning state has changed.
     BucketChanged,
     /// The transaction would exceed the quota of the bucket.
     OverQuota,
@@ -185,14 +187,9 @@ pub(super) fn bucket_transaction(bucket: BucketId) -> Transaction {
     transaction
 }
 
-/// Returns a transaction that is committed only if the versioning state of the bucket is still that of
-/// `versioned_key`.
-pub(super) fn versioned_transaction(versioned_key: &VersionedKey<'_>) -> Transaction {
-    let mut transaction = Transaction::new();
-    transaction.expect(Expect::Versioning(versioned_key.bucket, versioned_key.versioning));
-    folder_marks::touch(&mut transaction, versioned_key);
-    transaction
-}
+/// The leadership of the metadata under which rows are read. A new leader can undo commits that were visible but not durable.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ReadEpoch(u64);
 
 impl Store {
     /// Returns the retry loop for changes of `row`.
@@ -203,7 +200,7 @@ impl Store {
         CommitRetry { row_lock, guard: None, attempts: 0 }
     }
 
-    /// Commits a transaction that was created by [`bucket_transaction`] or [`versioned_transaction`]. After a
+    /// Commits a transaction whose first precondition is about its bucket, as in [`bucket_transaction`]. After a
     /// conflict, `staged_blobs` contains the blobs again.
     pub(super) async fn commit_with_blobs(
         &self,
@@ -211,7 +208,7 @@ impl Store {
         staged_blobs: &mut StagedBlobs,
     ) -> Result<CommitOutcome, Error> {
         let _activity = self.client_activity.enter();
-        self.check_in_time(&mut transaction).await?;
+        self.late_writes().check_in_time(&mut transaction).await?;
         self.apply_role(&mut transaction).await?;
         let quota = transaction.expected(|expect| matches!(expect, Expect::Quota(..)));
         staged_blobs.blobs.iter().for_each(|blob| blob.add_rows(self, &mut transaction));
@@ -240,25 +237,36 @@ impl Store {
 
     /// Commits a transaction that references no new blob. Returns `false` after a conflict.
     pub(super) async fn try_commit(&self, mut transaction: Transaction) -> Result<bool, Error> {
-        self.check_in_time(&mut transaction).await?;
+        self.late_writes().check_in_time(&mut transaction).await?;
         self.apply_role(&mut transaction).await?;
         let outcome = self.metadata.commit(transaction, StagedBlobs::default()).await?;
         Ok(matches!(outcome, TransactionOutcome::Committed(_)))
     }
 
-    /// Checks that a change may succeed without a commit, because the rows that it has read are durable. `bucket` is set for rows
-    /// of objects and uploads. The future is boxed, because it would enlarge that of every request.
+    /// Returns the epoch of the reads that follow.
+    #[doc(hidden)]
+    pub fn read_epoch(&self) -> ReadEpoch {
+        ReadEpoch(self.metadata.local().map_or(0, |local| local.store().elections()))
+    }
+
+    /// Checks that a change may succeed without a commit, because the rows that it has read in this epoch are durable. `bucket` is
+    /// set for rows of objects and uploads. The future is boxed, because it would enlarge that of every request.
     ///
     /// # Errors
-    /// The metadata accepts no commits, so an earlier one may still take effect or be undone.
+    /// An earlier commit may still take effect, or may be undone.
     #[doc(hidden)]
     pub fn confirm_unchanged(
         &self,
+        epoch: ReadEpoch,
         bucket: Option<BucketId>,
     ) -> Pin<Box<impl Future<Output = Result<(), Error>>>> {
         Box::pin(async move {
             let Some(databases) = self.databases() else {
-                return self.metadata.commit(Transaction::barrier(), StagedBlobs::default()).await.map(drop);
+                self.metadata.commit(Transaction::barrier(), StagedBlobs::default()).await?;
+                return match self.read_epoch() == epoch {
+                    true => Ok(()),
+                    false => Err(Error::unavailable("the metadata has elected a leader during the request")),
+                };
             };
             // PostgreSQL shows no row before it is durable.
             match bucket
@@ -268,6 +276,12 @@ impl Store {
                 false => Err(Error::unavailable("the database acknowledges no commits")),
             }
         })
+    }
+
+    /// Checks that a change may be refused for the rows that it has read in this epoch. Only RocksDB shows rows before they are durable.
+    #[doc(hidden)]
+    pub async fn confirm_refusal(&self, epoch: ReadEpoch) -> Result<(), Error> {
+        if self.is_shared() { Ok(()) } else { self.confirm_unchanged(epoch, None).await }
     }
 
     /// Writes one row, whatever it contained before.

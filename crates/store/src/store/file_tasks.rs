@@ -36,7 +36,6 @@ use crate::store::Object;
 use crate::store::RenameInput;
 use crate::store::Store;
 use crate::store::UpdateError;
-use crate::store::restore::RecoveryError;
 use crate::store::sharing::is_folder;
 use crate::sys::failpoint::failpoint;
 
@@ -275,8 +274,8 @@ impl TaskStep<'_> {
             _ if object.revision > self.task.checked => Err(UpdateError::Refused(())),
             FileTaskKind::Delete => self.delete(&from, object).await,
             FileTaskKind::Restore => {
-                match self.store.restores().put_back_as(&self.source, &from, object).await {
-                    Err(RecoveryError::Store(error)) => Err(error.into()),
+                match self.store.trash().put_back_as(&self.source, &from, object).await {
+                    Err(UpdateError::Store(error)) => Err(error.into()),
                     result => result.map_err(|_| UpdateError::Refused(())),
                 }
             }

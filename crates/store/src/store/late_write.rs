@@ -28,17 +28,32 @@ fn is_setting(row: &RowKey) -> bool {
     row.family() == ColumnFamily::Bucket || keys::identity::decides(row)
 }
 
+/// The guard against late writes.
+#[derive(Clone, Copy)]
+pub(crate) struct LateWrites<'a> {
+    pub(crate) store: &'a Store,
+}
+
 impl Store {
+    /// Returns the guard against late writes.
+    pub(crate) const fn late_writes(&self) -> LateWrites<'_> {
+        LateWrites { store: self }
+    }
+}
+
+impl LateWrites<'_> {
     /// Records the time of a change that a client makes, and that the row itself does not show afterwards.
-    pub(super) fn note_change(&self, transaction: &mut Transaction, row: &RowKey) {
+    pub(super) fn note_change(self, transaction: &mut Transaction, row: &RowKey) {
         if let Some(peer) = Peer::current() {
-            transaction
-                .put(keys::last_change(row), &LastChange { at: self.clock.now(), request: peer.request() });
+            transaction.put(
+                keys::last_change(row),
+                &LastChange { at: self.store.clock.now(), request: peer.request() },
+            );
         }
     }
 
     /// Refuses the transaction of a request whose client has closed the connection, if it would replace a newer change.
-    pub(super) async fn check_in_time(&self, transaction: &mut Transaction) -> Result<(), Error> {
+    pub(super) async fn check_in_time(self, transaction: &mut Transaction) -> Result<(), Error> {
         let Some((age, request)) = Peer::current().map(|peer| (peer.age_if_closed(), peer.request())) else {
             return Ok(());
         };
@@ -52,12 +67,12 @@ impl Store {
     }
 
     async fn check_unchanged(
-        &self,
+        self,
         transaction: &Transaction,
         age: Duration,
         request: u64,
     ) -> Result<(), Error> {
-        let now = self.clock.now();
+        let now = self.store.clock.now();
         // Two milliseconds make up for the rounding of the times.
         let sent = Timestamp::from_millis(now.as_millis().saturating_sub(age.as_millis() as u64) + 2);
         let writes_part = |row: &RowKey| row.family() == ColumnFamily::Part;
@@ -82,17 +97,21 @@ impl Store {
     }
 
     /// Returns the date in a row, and the time of the last change that another request has noted for it.
-    async fn change_times(&self, row: &RowKey, request: u64) -> Result<[Option<Timestamp>; 2], Error> {
+    async fn change_times(self, row: &RowKey, request: u64) -> Result<[Option<Timestamp>; 2], Error> {
         let date = match row.family() {
-            ColumnFamily::Current | ColumnFamily::Version => {
-                self.metadata.get::<records::Object>(row).await?.map(|object| object.record.head.modified)
-            }
+            ColumnFamily::Current | ColumnFamily::Version => self
+                .store
+                .metadata
+                .get::<records::Object>(row)
+                .await?
+                .map(|object| object.record.head.modified),
             ColumnFamily::Part => {
-                self.metadata.get::<records::Part>(row).await?.map(|part| part.record.modified)
+                self.store.metadata.get::<records::Part>(row).await?.map(|part| part.record.modified)
             }
             _ => None,
         };
-        let noted = self.metadata.get::<LastChange>(&keys::last_change(row)).await?.map(|noted| noted.record);
+        let noted =
+            self.store.metadata.get::<LastChange>(&keys::last_change(row)).await?.map(|noted| noted.record);
         Ok([date, noted.filter(|noted| noted.request != request).map(|noted| noted.at)])
     }
 }

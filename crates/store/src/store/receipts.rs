@@ -120,12 +120,14 @@ impl Store {
 impl ReceiptTable<'_> {
     /// Returns the version id that a request has written, or `None` if the request has no receipt.
     pub async fn written_version(self, receipt: &Receipt) -> Result<Option<Option<VersionId>>, Error> {
+        let epoch = self.store.read_epoch();
         let Some(UploadOutcome::Completed { version, .. }) =
             self.get(receipt).await?.map(|ended| ended.outcome)
         else {
             return Ok(None);
         };
-        self.store.confirm_receipt(receipt.bucket).await?;
+        self.store.confirm_unchanged(epoch, Some(receipt.bucket)).await?;
+        self.store.check_receipts().await?;
         Ok(Some(version))
     }
 

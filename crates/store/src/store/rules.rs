@@ -60,13 +60,6 @@ impl Store {
         if self.hdd_classes.iter().any(|class| class == name) { VolumeClass::Hdd } else { VolumeClass::Ssd }
     }
 
-    /// Returns whether the content of an object belongs on other volumes after a change or a copy.
-    pub(super) fn changes_class(&self, old: &records::Object, new: &records::Object) -> bool {
-        self.volume_class(&old.head.storage_class) != self.volume_class(&new.head.storage_class)
-            && new.body.is_on_volumes()
-            && self.has_classes()
-    }
-
     /// Describes a new blob that is not compressed.
     pub(super) fn new_blob(&self, content_length: Option<u64>, storage_class: &str) -> NewBlob {
         NewBlob { content_length, stored: StoredLength::Same, class: Some(self.volume_class(storage_class)) }

@@ -21,10 +21,11 @@ use super::Store;
 use super::UpdateError;
 use super::blobs::stage::StagedBody;
 use super::buckets::Bucket;
+use super::change::Change;
+use super::change::Provenance;
 use super::commit::CommitOutcome;
 use super::commit::StagedBlobs;
 use super::commit::bucket_transaction;
-use super::commit::versioned_transaction;
 use super::objects::object::CommittedObject;
 use super::objects::object::NewObject;
 use super::objects::object::PendingObject;
@@ -120,7 +121,7 @@ impl<'a> UploadTable<'a> {
         let row = keys::open_upload(bucket.record.id, &upload.key, &upload.id);
         transaction.put(row, &DetailedUpload { upload: upload.clone(), predecessor });
         self.store.outbox().schedule_abortion(&mut transaction, &bucket.record, upload)?;
-        self.store.charge_upload(&mut transaction, (bucket.record.id, upload), None, None).await?;
+        self.store.charges().charge_upload(&mut transaction, (bucket.record.id, upload), None, None).await?;
         transaction.expect_quota(bucket.record.id);
         match self.store.commit_with_blobs(transaction, &mut StagedBlobs::default()).await? {
             CommitOutcome::Committed => Ok(()),
@@ -157,13 +158,14 @@ impl<'a> UploadTable<'a> {
     /// Returns whether an upload was aborted recently.
     #[doc(hidden)]
     pub async fn was_aborted(self, bucket: BucketId, key: &ObjectKey, id: &UploadId) -> Result<bool, Error> {
+        let epoch = self.store.read_epoch();
         let ended =
             self.store.metadata.get::<EndedUpload>(&keys::ended_upload(bucket, key.as_str(), id)).await?;
         if ended.is_none_or(|ended| ended.record.outcome != UploadOutcome::Aborted) {
             return Ok(false);
         }
         // Any site can confirm it, because no other one has the open upload.
-        self.store.confirm_unchanged(Some(bucket)).await.map(|()| true)
+        self.store.confirm_unchanged(epoch, Some(bucket)).await.map(|()| true)
     }
 
     /// Stores `staged` as part `number` and replaces any earlier part with this number.
@@ -222,6 +224,7 @@ impl<'a> UploadTable<'a> {
                 self.store.objects().release_part(&mut transaction, &old.body, &row);
             }
             self.store
+                .charges()
                 .charge_upload(&mut transaction, (bucket, &upload.record), Some(&part), old.as_ref())
                 .await?;
             transaction.expect_quota(bucket);
@@ -319,53 +322,44 @@ impl<'a> UploadTable<'a> {
         plan: impl Fn(&Upload, &[Part]) -> Result<Completion, R>,
         check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
     ) -> Result<CompleteOutcome, UpdateError<R>> {
-        let mut versioned_key = self.store.objects().versioned_key(bucket, key).await?;
-        let mut retry = self.store.commit_retry(&versioned_key.lock());
-        loop {
-            retry.next_attempt().await?;
-            let Some(upload) = self.get(bucket.record.id, key, id).await? else {
-                return self.earlier_completion(bucket.record.id, key, id).await;
+        let (objects, bucket_id) = (self.store.objects(), bucket.record.id);
+        let complete = async |mut change: Change<'_>, (was_charged, is_redundant): &mut (bool, bool)| {
+            let Some(upload) = self.get(bucket_id, key, id).await? else {
+                return self.earlier_completion(bucket_id, key, id).await;
             };
-            let rows = self.part_rows(Some(bucket.record.id), id, 0, PARTS_MAX).await?;
+            let rows = self.part_rows(Some(bucket_id), id, 0, PARTS_MAX).await?;
             let parts: Vec<Part> = rows.iter().map(|(_, row)| row.record.clone()).collect();
             let completion = plan(&upload.record, &parts).map_err(UpdateError::Refused)?;
-            let mut pending = self.pending_object(&upload.record, completion, cause);
-            let objects = self.store.objects();
+            let mut pending = self.pending_object(&upload.record, completion);
             if let Some(original) = cause.original()
                 && let Some(existing) =
-                    Box::pin(objects.existing_copy(&versioned_key, original, &pending.object.head)).await?
+                    Box::pin(objects.existing_copy(change.key, original, &pending.object.head)).await?
             {
-                self.abort(bucket.record.id, key, id).await?;
-                return Ok(CompleteOutcome::Done(CommittedObject::of(&versioned_key, &existing)));
+                *is_redundant = true;
+                return Ok(CompleteOutcome::Done(CommittedObject::of(change.key, &existing)));
             }
-            let mut transaction = versioned_transaction(&versioned_key);
-            self.consume_parts(&mut transaction, &rows, &pending.parts);
-            let was_charged = self.store.discharge_upload(&mut transaction, bucket.record.id, id).await?;
-            self.store
-                .objects()
-                .put_latest_within_quota(&mut transaction, &versioned_key, &mut pending, &check)
-                .await?;
-            let committed = CommittedObject::of(&versioned_key, &pending.object);
-            self.end_upload(&mut transaction, bucket.record.id, &upload, completed_outcome(&committed));
-            match self.store.commit_with_blobs(transaction, &mut StagedBlobs::default()).await? {
-                CommitOutcome::Committed => {
-                    self.limit_ended_uploads(bucket.record.id, was_charged).await;
-                    return Ok(CompleteOutcome::Done(committed));
-                }
-                CommitOutcome::BucketChanged => {
-                    versioned_key = self.store.objects().versioned_key(bucket, key).await?
-                }
-                CommitOutcome::Conflict => {}
-                CommitOutcome::OverQuota => return Err(UpdateError::OverQuota),
-            }
+            self.consume_parts(change.rows(), &rows, &pending.parts);
+            *was_charged = self.store.charges().discharge_upload(change.rows(), bucket_id, id).await?;
+            change.write(&mut pending, Provenance::Dated, &check).await?;
+            let committed = CommittedObject::of(change.key, &pending.object);
+            self.end_upload(change.rows(), bucket_id, &upload, completed_outcome(&committed));
+            Ok(CompleteOutcome::Done(committed))
+        };
+        let mut cleanup = (false, false);
+        let outcome = objects.request(bucket, key, cause, &mut cleanup, complete).await?;
+        let (was_charged, is_redundant) = cleanup;
+        if is_redundant {
+            self.abort(bucket_id, key, id).await?;
         }
+        self.limit_ended_uploads(bucket_id, was_charged).await;
+        Ok(outcome)
     }
 
     /// Trims the rows of ended uploads after every 16th upload that had a charge, on average.
     pub(super) async fn limit_ended_uploads(self, bucket: BucketId, was_charged: bool) {
         if was_charged
             && self.store.new_inline_id().as_bytes()[15].is_multiple_of(16)
-            && let Err(error) = Box::pin(self.store.trim_ended_uploads(bucket)).await
+            && let Err(error) = Box::pin(self.store.charges().trim_ended_uploads(bucket)).await
         {
             tracing::warn!(%error, "the rows of ended uploads cannot be deleted; the sweep will delete them");
         }
@@ -380,7 +374,7 @@ impl<'a> UploadTable<'a> {
     ) -> Result<CompleteOutcome, UpdateError<R>> {
         let ended =
             self.store.metadata.get::<EndedUpload>(&keys::ended_upload(bucket, key.as_str(), id)).await?;
-        self.store.confirm_receipt(bucket).await?;
+        self.store.check_receipts().await?;
         match ended.map(|ended| ended.record.outcome) {
             Some(UploadOutcome::Completed { etag, size, modified, checksum, version }) => {
                 Ok(CompleteOutcome::Already(CommittedObject {
@@ -412,12 +406,7 @@ impl<'a> UploadTable<'a> {
         transaction.put(keys::ended_upload(bucket, key, id), &ended);
     }
 
-    pub(super) fn pending_object(
-        self,
-        upload: &Upload,
-        completion: Completion,
-        cause: &ChangeOrigin,
-    ) -> PendingObject {
+    pub(super) fn pending_object(self, upload: &Upload, completion: Completion) -> PendingObject {
         let mut inline = Vec::new();
         let size = completion.parts.iter().map(|part| part.size).sum();
         let layout = self.store.objects().layout_of(&completion.parts, &mut inline);
@@ -436,7 +425,7 @@ impl<'a> UploadTable<'a> {
         };
         let object =
             self.store.objects().object_record(new, (size, completion.etag), completion.checksum, layout);
-        PendingObject { object, parts: completion.parts, inline, cause: cause.clone() }
+        PendingObject { object, parts: completion.parts, inline, shared_from: None }
     }
 
     /// Deletes the part rows. The blobs of the chosen parts lose the reference of the part; the object
@@ -464,15 +453,16 @@ impl<'a> UploadTable<'a> {
         let mut retry = self.store.commit_retry(&keys::open_upload(bucket, key.as_str(), id));
         loop {
             retry.next_attempt().await?;
+            let epoch = self.store.read_epoch();
             let Some(upload) = self.get(bucket, key, id).await? else {
-                self.store.confirm_unchanged(Some(bucket)).await?;
+                self.store.confirm_unchanged(epoch, Some(bucket)).await?;
                 return Ok(false);
             };
             let rows = self.part_rows(Some(bucket), id, 0, PARTS_MAX).await?;
             let mut transaction = Transaction::new();
             self.consume_parts(&mut transaction, &rows, &[]);
             self.end_upload(&mut transaction, bucket, &upload, UploadOutcome::Aborted);
-            let was_charged = self.store.discharge_upload(&mut transaction, bucket, id).await?;
+            let was_charged = self.store.charges().discharge_upload(&mut transaction, bucket, id).await?;
             if self.store.try_commit(transaction).await? {
                 self.limit_ended_uploads(bucket, was_charged).await;
                 return Ok(true);
@@ -489,7 +479,7 @@ impl<'a> UploadTable<'a> {
         self.consume_parts(&mut transaction, &rows, &[]);
         transaction.delete(key.clone());
         if let Some(bucket) = keys::bucket_of_upload(key) {
-            self.store.discharge_upload(&mut transaction, bucket, &id).await?;
+            self.store.charges().discharge_upload(&mut transaction, bucket, &id).await?;
         }
         // After a conflict, the next pass of the sweep finds the row again.
         self.store.try_commit(transaction).await.map(|_| ())

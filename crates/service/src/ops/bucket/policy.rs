@@ -47,8 +47,7 @@ pub async fn put(call: &OperationContext<'_>, bucket: &BucketName, text: &[u8]) 
     let current = configured::<BucketPolicy>(&row.record)?.map(|current| current.0).unwrap_or_default();
     // A tool that writes back what it has read must not change the meaning.
     if minio::is_marked_form(&current, &text) {
-        call.store().confirm_unchanged(None).await?;
-        return Ok(());
+        return Ok(call.store().buckets().confirm(&row).await?);
     }
     // Neither must `mc anonymous`, which adds statements to a policy. A `Deny` for everyone would then stop all users.
     let is_from_minio =

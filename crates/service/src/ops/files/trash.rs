@@ -20,8 +20,8 @@ use crate::s3::operation::Operation;
 use crate::s3::versioning::Versioning;
 use crate::store::TrashKey;
 use crate::store::TrashKind;
+use crate::store::UpdateError;
 use crate::store::records::BucketTrash;
-use crate::store::restore::RecoveryError;
 use crate::store::sharing::is_folder;
 use crate::store::trash::entries::TrashEntry;
 
@@ -268,13 +268,14 @@ impl FileLayer<'_> {
         let gone = || Error::with(ErrorCode::NoSuchEntity, "This version does not exist any more.");
         let entry = versions.into_iter().find(|entry| entry.name.id.to_string() == id).ok_or_else(gone)?;
         self.check_quota(&bucket, 0, entry.version.record.head.size.saturating_sub(size)).await?;
-        match self.store().restores().put_back_as(&bucket.row, &object_key(key)?, &entry.version).await {
+        match self.store().trash().put_back_as(&bucket.row, &object_key(key)?, &entry.version).await {
             Ok(()) => Ok(()),
-            Err(RecoveryError::Store(error)) => Err(error.into()),
-            Err(reason) => Err(Error::with(
+            Err(UpdateError::Store(error)) => Err(error.into()),
+            Err(UpdateError::Refused(reason)) => Err(Error::with(
                 ErrorCode::InvalidObjectState,
                 format!("The version was not restored: {reason}."),
             )),
+            Err(_) => Err(Error::new(ErrorCode::NoSuchBucket)),
         }
     }
 }

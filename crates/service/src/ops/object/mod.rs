@@ -395,17 +395,11 @@ impl OperationContext<'_> {
             let (bucket, object) = self.object(name).await?;
             let mut updated = object.clone();
             change(&bucket, &mut updated).await?;
-            if !self.cause().changes(&object.record, &updated.record) {
-                self.store().confirm_unchanged(Some(bucket.record.id)).await?;
-            } else if !self
-                .store()
-                .objects()
-                .update_object(&bucket, &name.key, &updated, &self.cause())
-                .await?
-            {
-                continue;
+            let cause = self.cause();
+            let is_needed = |old: &crate::store::records::Object| cause.changes(old, &updated.record);
+            if self.store().objects().update_if(&bucket, &name.key, &updated, &cause, is_needed).await? {
+                return public_version(&bucket, object.record.head.version);
             }
-            return public_version(&bucket, object.record.head.version);
         }
         Err(Error::new(ErrorCode::SlowDown))
     }

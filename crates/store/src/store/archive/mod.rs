@@ -28,9 +28,9 @@ use super::RemoteStorage;
 use super::Store;
 use super::Throttle;
 use super::UpdateError;
-use super::commit::CommitOutcome;
+use super::change::Cause;
+use super::change::Change;
 use super::commit::StagedBlobs;
-use super::commit::bucket_transaction;
 use super::objects::object::Object;
 use super::objects::versioned_key::VersionedKey;
 use crate::base::BucketId;
@@ -44,6 +44,7 @@ use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records;
 use crate::meta::records::ArchiveTask;
+use crate::meta::records::Archived;
 use crate::meta::records::Restoration;
 use crate::s3::name::ObjectKey;
 use crate::store::Outbox;
@@ -72,9 +73,6 @@ pub struct DueArchiveTask {
 /// Number of rows that are read at once.
 const BATCH: usize = 1000;
 
-/// Number of attempts to commit. This is enough for any version whose metadata does not change all the time.
-const ATTEMPTS_MAX: usize = 64;
-
 /// Version whose part files must move.
 #[derive(Clone, Copy)]
 struct Version<'a> {
@@ -82,13 +80,6 @@ struct Version<'a> {
     object: &'a Object,
     /// The task that is being processed.
     task: &'a DueArchiveTask,
-}
-
-impl Version<'_> {
-    /// Returns the row key that references from the part files contain.
-    fn owner(&self) -> RowKey {
-        self.versioned_key.owner(self.object.record.head.version)
-    }
 }
 
 /// Change that a version needs in the archive or on the volumes.
@@ -181,44 +172,35 @@ impl<'a> ArchiveQueue<'a> {
         }
     }
 
-    /// Commits the change that `change` makes to a version, also if its other metadata changes in the
-    /// meantime. Returns `false` without a change if the version was deleted or its content was replaced or
-    /// moved.
-    async fn commit_change(
+    /// Ends the task of a version, and records its new state in the archive, also if its other metadata changes in the meantime.
+    /// Returns `false` without a change if the version was deleted or its content was replaced or moved.
+    async fn commit_move(
         self,
-        version: Version<'_>,
+        Version { versioned_key, object, task }: Version<'_>,
+        archived: Archived,
         mut staged_blobs: StagedBlobs,
-        change: impl Fn(&mut Transaction, &mut records::Object) -> Result<(), Error>,
     ) -> Result<bool, Error> {
-        let Version { versioned_key, object, task } = version;
-        let mut object = object.clone();
-        for _ in 0..ATTEMPTS_MAX {
-            let mut record = object.record.clone();
-            let mut transaction = bucket_transaction(versioned_key.bucket);
-            transaction.delete(task.key.clone());
-            transaction.expect(Expect::Revision(object.row.clone(), object.revision));
-            change(&mut transaction, &mut record)?;
-            transaction.put(object.row.clone(), &record);
-            match self.store.commit_with_blobs(transaction, &mut staged_blobs).await? {
-                CommitOutcome::Committed => return Ok(true),
-                CommitOutcome::Conflict => {}
-                CommitOutcome::BucketChanged | CommitOutcome::OverQuota => return Ok(false),
+        let (objects, read) = (self.store.objects(), &object.record);
+        let is_in_place = |now: &Object| {
+            (&now.record.body.layout, &now.record.body.archived) == (&read.body.layout, &read.body.archived)
+        };
+        let plan = async |mut change: Change<'_>, _: &mut ()| {
+            let found = objects.version(change.key.bucket, change.key.key, read.head.version).await?;
+            let Some(old) = found.filter(is_in_place) else { return Ok(false) };
+            change.rows().delete(task.key.clone());
+            if read.body.archived.is_none() {
+                change.rows().delete(keys::archive_delete_task(archived.id));
             }
-            let location = |object: &Object| {
-                let body = &object.record.body;
-                (body.layout.clone(), body.archived.clone())
-            };
-            let now = self
-                .store
-                .objects()
-                .version(versioned_key.bucket, versioned_key.key, object.record.head.version)
-                .await?;
-            match now.filter(|now| location(now) == location(&object)) {
-                Some(now) => object = now,
-                None => return Ok(false),
-            }
+            let mut new = old.record.clone();
+            new.body.archived = Some(Box::new(archived.clone()));
+            change.update(old, new).await?;
+            Ok::<_, UpdateError<Infallible>>(true)
+        };
+        let key = versioned_key.with_key(versioned_key.key);
+        match objects.change(key, Cause::Archive, &mut staged_blobs, &mut (), plan).await {
+            Err(UpdateError::Store(error)) => Err(error),
+            moved => Ok(moved.unwrap_or(false)),
         }
-        Ok(false)
     }
 
     /// Postpones a failed task.

@@ -10,7 +10,6 @@ use super::remote::SLICE_BYTES;
 use crate::base::BlobId;
 use crate::meta::Transaction;
 use crate::meta::keys;
-use crate::meta::records;
 use crate::meta::records::ArchiveDeleteTask;
 use crate::meta::records::Archived;
 use crate::store::ArchiveQueue;
@@ -40,7 +39,7 @@ impl<'a> ArchiveQueue<'a> {
         };
         let Some(blobs) = blobs else { return Ok(0) };
         reading.pin_blobs(blobs.clone());
-        let (id, owner) = (self.store.new_blob_id(), version.owner());
+        let id = self.store.new_blob_id();
         let _lock = self.store.blob_locks.try_lock(id);
         if !blobs.is_empty() {
             let mut transaction = Transaction::new();
@@ -56,13 +55,7 @@ impl<'a> ArchiveQueue<'a> {
             bytes += self.send(id, *blob, throttle).await?;
         }
         failpoint!("store::archive::sent");
-        let change = |transaction: &mut Transaction, record: &mut records::Object| {
-            record.body.archived = Some(Box::new(Archived { id, restoration: None }));
-            transaction.delete(keys::archive_delete_task(id));
-            blobs.iter().for_each(|blob| self.store.outbox().drop_reference(transaction, *blob, &owner));
-            Ok(())
-        };
-        if !self.commit_change(version, StagedBlobs::default(), change).await? {
+        if !self.commit_move(version, Archived { id, restoration: None }, StagedBlobs::default()).await? {
             return Ok(0);
         }
         self.store.metrics.archived_bytes.inc_by(bytes);

@@ -7,20 +7,16 @@ use super::remote::read_range;
 use super::remote::read_tail;
 use crate::base::BlobId;
 use crate::base::VolumeClass;
-use crate::meta::Transaction;
 use crate::meta::keys;
-use crate::meta::records;
-use crate::meta::records::ArchiveTask;
+use crate::meta::records::Archived;
 use crate::meta::records::ReclaimTask;
 use crate::meta::records::Restoration;
 use crate::store::ArchiveQueue;
-use crate::store::ChangeOrigin;
 use crate::store::Error;
 use crate::store::Throttle;
 use crate::store::blobs::uncommitted_blobs::BlobGuard;
 use crate::store::commit::StagedBlobs;
 use crate::store::engines::NewBlob;
-use crate::store::jobs::events::ObjectChange;
 use crate::sys::failpoint::failpoint;
 use crate::sys::timer;
 use crate::volume::BUFFER_BYTES;
@@ -36,7 +32,7 @@ impl<'a> ArchiveQueue<'a> {
         days: u32,
         throttle: &P,
     ) -> Result<u64, Error> {
-        let (object, owner) = (&version.object.record, version.owner());
+        let object = &version.object.record;
         self.store.check_room()?;
         let Some(archived) = &object.body.archived else { return Ok(0) };
         let Some(blobs) = self.store.objects().blobs_of(object).await? else { return Ok(0) };
@@ -55,19 +51,8 @@ impl<'a> ArchiveQueue<'a> {
         }
         failpoint!("store::archive::fetched");
         let until = self.store.calendar().midnight(self.store.clock.now(), days);
-        let change = |transaction: &mut Transaction, record: &mut records::Object| {
-            blobs.iter().for_each(|blob| transaction.put_empty(keys::blobref(*blob, &owner)));
-            set_restoration(record, Some(Restoration::Until(until)));
-            let bucket = version.versioned_key.bucket().name.clone();
-            transaction.put(keys::archive_task(until, &owner), &ArchiveTask { bucket, has_failed: false });
-            self.store.outbox().record_event(
-                transaction,
-                version.versioned_key,
-                (ObjectChange::Restored, &ChangeOrigin::Server),
-                record,
-            )
-        };
-        if !self.commit_change(version, StagedBlobs::new(guards), change).await? {
+        let restored = Archived { id: archived.id, restoration: Some(Restoration::Until(until)) };
+        if !self.commit_move(version, restored, StagedBlobs::new(guards)).await? {
             return Ok(0);
         }
         self.store.metrics.restored_bytes.inc_by(bytes);
@@ -76,19 +61,10 @@ impl<'a> ArchiveQueue<'a> {
 
     /// Releases the copies of a version on the volumes.
     pub(super) async fn expire_restore(self, version: Version<'_>) -> Result<u64, Error> {
-        let Some(blobs) = self.store.objects().blobs_of(&version.object.record).await? else { return Ok(0) };
-        let owner = version.owner();
-        let change = |transaction: &mut Transaction, record: &mut records::Object| {
-            set_restoration(record, None);
-            blobs.iter().for_each(|blob| self.store.outbox().drop_reference(transaction, *blob, &owner));
-            self.store.outbox().record_event(
-                transaction,
-                version.versioned_key,
-                (ObjectChange::RestoreExpired, &ChangeOrigin::Server),
-                record,
-            )
-        };
-        self.commit_change(version, StagedBlobs::default(), change).await.map(|_| 0)
+        let Some(archived) = &version.object.record.body.archived else { return Ok(0) };
+        self.commit_move(version, Archived { id: archived.id, restoration: None }, StagedBlobs::default())
+            .await
+            .map(|_| 0)
     }
 
     /// Returns [`Error::NoSpace`] if the blobs of an archived object do not fit on the volumes of a class, before any payload
@@ -165,12 +141,6 @@ impl<'a> ArchiveQueue<'a> {
         let footer = old.footer();
         let tail = Tail::new((blob, footer.created), length, &rest, sums, footer.md5, old.owner());
         Ok((self.store.blobs().finish(guard, sink, tail).await?, length))
-    }
-}
-
-fn set_restoration(record: &mut records::Object, restoration: Option<Restoration>) {
-    if let Some(archived) = &mut record.body.archived {
-        archived.restoration = restoration;
     }
 }
 

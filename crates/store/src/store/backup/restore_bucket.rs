@@ -48,6 +48,7 @@ use crate::store::Throttle;
 use crate::store::backup::Backups;
 use crate::store::backup::repository::Repository;
 use crate::store::backup::target::BackupTarget;
+use crate::store::change::CopyRules;
 use crate::store::restore::RecoveryError;
 use crate::store::restore::refuse;
 use crate::store::transfer::blob::BlobSlice;
@@ -286,14 +287,8 @@ impl Backups<'_> {
         wanted.sort_by_cached_key(|(_, wanted)| object(wanted).map(|object| first_body(&object.body.layout)));
         for batch in wanted.chunks(BATCH) {
             let incoming = &IncomingContent::verifying();
-            let copier = VersionCopier {
-                store: self.store,
-                bucket: &bucket,
-                incoming,
-                keep_at_least: None,
-                is_from_primary: false,
-                undated_after: None,
-            };
+            let copier =
+                VersionCopier { store: self.store, bucket: &bucket, incoming, rules: CopyRules::default() };
             loop {
                 let mut missing = MissingContent::default();
                 for more in
@@ -326,16 +321,9 @@ impl Backups<'_> {
             documents,
         });
         let incoming = &IncomingContent::default();
-        if (VersionCopier {
-            store: self.store,
-            bucket,
-            incoming,
-            keep_at_least: None,
-            is_from_primary: false,
-            undated_after: None,
-        })
-        .remove_some()
-        .await?
+        if (VersionCopier { store: self.store, bucket, incoming, rules: CopyRules::default() })
+            .remove_some()
+            .await?
         {
             return Ok(true);
         }

@@ -34,6 +34,7 @@ use crate::s3::event::EventType;
 use crate::s3::name::ObjectKey;
 use crate::store::Error;
 use crate::store::JobState;
+use crate::store::change::store_copy_states;
 use crate::store::objects::object::Object;
 
 /// Number of existing versions that are put into a queue at the same time.
@@ -212,8 +213,7 @@ impl<'a> JobState<'a> {
                     Some(state) => replication.set_state(queue, state),
                     None => replication.copies.retain(|copy| copy.queue != queue),
                 }
-                transaction.expect(Expect::Revision(object.row.clone(), object.revision));
-                transaction.put(object.row, &object.record);
+                store_copy_states(&mut transaction, object);
             }
             if self.store.try_commit(transaction).await? {
                 return Ok(());
@@ -290,9 +290,8 @@ impl<'a> JobState<'a> {
             let mut change = change_of(bucket, key.as_str(), when, &object.record, target);
             EXISTING.clone_into(&mut change.rule);
             let mut transaction = Transaction::new();
-            transaction.expect(Expect::Revision(object.row.clone(), object.revision));
             enqueue(&mut transaction, &mut object.record, *effect, (change, notes.clone()));
-            transaction.put(object.row, &object.record);
+            store_copy_states(&mut transaction, object);
             // Copies to other targets, and new versions, change the row as well.
             if self.store.try_commit(transaction).await? {
                 return Ok(is_copied);
@@ -395,8 +394,7 @@ impl<'a> JobState<'a> {
         {
             copy.version.clone_from(&change.copy);
         }
-        transaction.expect(Expect::Revision(now.row.clone(), now.revision));
-        transaction.put(now.row, &now.record);
+        store_copy_states(transaction, now);
         Ok(true)
     }
 }

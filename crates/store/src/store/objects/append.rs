@@ -24,9 +24,10 @@ use crate::store::UpdateError;
 use crate::store::blobs::stage::StagedBody;
 use crate::store::blobs::uncommitted_blobs::BlobGuard;
 use crate::store::buckets::Bucket;
-use crate::store::commit::CommitOutcome;
+use crate::store::change::Cause;
+use crate::store::change::Change;
+use crate::store::change::Provenance;
 use crate::store::commit::StagedBlobs;
-use crate::store::commit::versioned_transaction;
 use crate::store::uploads::PARTS_MAX;
 
 /// Result of an append.
@@ -59,31 +60,31 @@ impl<'a> ObjectIndex<'a> {
         check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
     ) -> Result<AppendOutcome, UpdateError<R>> {
         let (part, guard) = NewPart::from_staged(staged);
-        let mut staged_blobs = StagedBlobs::new(guard);
-        let mut retry = self.store.commit_retry(&self.versioned_key::<R>(bucket, key).await?.lock());
-        loop {
-            retry.next_attempt().await?;
-            let versioned_key = self.versioned_key(bucket, key).await?;
-            let current = self.read_row(versioned_key.current()).await?;
-            if let Some(refused) = check_append(current.as_ref(), offset, &new) {
-                return Ok(refused);
-            }
-            let Some(mut pending) = self.extended_object(current.as_ref(), &new, &part).await? else {
-                continue;
-            };
-            let mut transaction = versioned_transaction(&versioned_key);
-            // `put_latest_within_quota` reads the object again. If another append was committed in between,
-            // this precondition fails.
-            transaction.expect_unchanged(versioned_key.current(), current.as_ref().map(|row| row.revision));
-            self.put_latest_within_quota(&mut transaction, &versioned_key, &mut pending, &check).await?;
-            match self.store.commit_with_blobs(transaction, &mut staged_blobs).await? {
-                CommitOutcome::Committed => {
-                    return Ok(AppendOutcome::Done(CommittedObject::of(&versioned_key, &pending.object)));
+        let plan = async |mut change: Change<'_>, _: &mut ()| {
+            let mut current = self.read_row(change.key.current()).await?;
+            let mut pending = loop {
+                if let Some(refused) = check_append(current.as_ref(), offset, &new) {
+                    return Ok(refused);
                 }
-                CommitOutcome::BucketChanged | CommitOutcome::Conflict => {}
-                CommitOutcome::OverQuota => return Err(UpdateError::OverQuota),
-            }
-        }
+                if let Some(pending) = self.extended_object(current.as_ref(), &new, &part).await? {
+                    break pending;
+                }
+                let now = self.read_row(change.key.current()).await?;
+                if revision(now.as_ref()) == revision(current.as_ref()) {
+                    return Err(
+                        Error::internal("append to an object", "its inline content is missing").into()
+                    );
+                }
+                current = now;
+            };
+            // The write reads the object again. If another append was committed in between, this precondition fails.
+            let row = change.key.current();
+            change.rows().expect_unchanged(row, revision(current.as_ref()));
+            change.write(&mut pending, Provenance::Dated, &check).await?;
+            Ok(AppendOutcome::Done(CommittedObject::of(change.key, &pending.object)))
+        };
+        let key = self.versioned_key(bucket, key).await?;
+        self.change(key, Cause::Request(&new.cause), &mut StagedBlobs::new(guard), &mut (), plan).await
     }
 
     /// Returns the object with another part at its end. Returns `None` if the object has changed since it was
@@ -106,7 +107,7 @@ impl<'a> ObjectIndex<'a> {
         inline.extend(part.inline.clone());
         let layout = self.layout_of(&parts, &mut inline);
         let object = self.extended_record(current, new, &parts, layout);
-        Ok(Some(PendingObject { object, parts, inline, cause: new.cause.clone() }))
+        Ok(Some(PendingObject { object, parts, inline, shared_from: None }))
     }
 
     /// Returns the parts of an object, and the inline bodies that must be written again. An object without
@@ -184,6 +185,10 @@ impl NewPart {
         let entry = PartEntry { number: 0, size, md5: digests.md5, checksum, body };
         (Self { entry, inline }, guard)
     }
+}
+
+fn revision(object: Option<&Object>) -> Option<u64> {
+    object.map(|object| object.revision)
 }
 
 /// Returns the outcome of an append that the current object does not permit, or `None` if it does.

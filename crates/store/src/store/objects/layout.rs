@@ -2,12 +2,10 @@
 
 use bytes::Bytes;
 
-use super::versioned_key::VersionedKey;
 use crate::base::BlobId;
 use crate::meta::RowKey;
 use crate::meta::Transaction;
 use crate::meta::keys;
-use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
 use crate::meta::records::ArchiveDeleteTask;
 use crate::meta::records::Layout;
@@ -18,7 +16,6 @@ use crate::meta::records::RepairTask;
 use crate::store::Error;
 use crate::store::ObjectIndex;
 use crate::store::Outbox;
-use crate::store::receipts::Receipt;
 
 /// Layout of an object, its parts, and the inline bodies to write with it.
 pub(in crate::store) type SharedLayout = (Layout, Vec<PartEntry>, Vec<(BlobId, Bytes)>);
@@ -130,33 +127,6 @@ impl<'a> ObjectIndex<'a> {
             true => Ok(self.blobs_of(object).await?.unwrap_or_default()),
             false => Ok(Vec::new()),
         }
-    }
-
-    /// Releases a version that a transaction removes from its bucket, or moves it to the trash.
-    pub(in crate::store) async fn release(
-        self,
-        transaction: &mut Transaction,
-        versioned_key: &VersionedKey<'_>,
-        object: &records::Object,
-        kind: TrashKind,
-    ) -> Result<(), Error> {
-        let owner = || versioned_key.owner(object.head.version);
-        self.store.discharge_version(transaction, (versioned_key.bucket, owner), object).await?;
-        Receipt::delete_restore(transaction, versioned_key.bucket, versioned_key.key, &object.head);
-        if let Some(keep) = self.store.trash().keep_of(versioned_key.bucket())? {
-            // Its future would enlarge that of every request.
-            return Box::pin(self.store.trash().keep_version(
-                transaction,
-                versioned_key,
-                object,
-                (kind, keep),
-            ))
-            .await;
-        }
-        if self.release_content(transaction, owner, object).await? {
-            self.release_archived(transaction, object);
-        }
-        Ok(())
     }
 
     /// Deletes the inline bodies of an object, and leaves its blobs to the reclaimer. `owner` returns the key in their references.

@@ -29,22 +29,20 @@ use crate::s3::name::ObjectKey;
 use crate::s3::object_lock::Retention;
 use crate::s3::tagging::Tags;
 use crate::store::ObjectIndex;
-use crate::store::blobs::recode::enqueue_recodes;
-use crate::store::folder_marks;
 
 use super::current_row::CurrentRow;
 use super::versioned_key::VersionedKey;
+use crate::base::VolumeClass;
 use crate::store::ChangeOrigin;
 use crate::store::Error;
 use crate::store::Staged;
 use crate::store::UpdateError;
 use crate::store::blobs::stage::StagedBody;
 use crate::store::buckets::Bucket;
-use crate::store::commit::CommitOutcome;
+use crate::store::change::Cause;
+use crate::store::change::Change;
+use crate::store::change::Provenance;
 use crate::store::commit::StagedBlobs;
-use crate::store::commit::bucket_transaction;
-use crate::store::commit::versioned_transaction;
-use crate::store::jobs::events::ObjectChange;
 
 /// Version of an object as it was read.
 #[derive(Debug, Clone)]
@@ -120,7 +118,8 @@ pub(in crate::store) struct PendingObject {
     pub(in crate::store) parts: Vec<PartEntry>,
     /// Inline bodies and manifests.
     pub(in crate::store) inline: Vec<(BlobId, Bytes)>,
-    pub(in crate::store) cause: ChangeOrigin,
+    /// Class of the volumes of its content, if it shares that with another version.
+    pub(in crate::store) shared_from: Option<VolumeClass>,
 }
 
 /// Result of a copy.
@@ -133,6 +132,11 @@ pub enum CopyOutcome {
 }
 
 impl PendingObject {
+    /// Returns a version that has neither parts nor inline bodies.
+    pub(in crate::store) const fn without_content(object: records::Object) -> Self {
+        Self { object, parts: Vec::new(), inline: Vec::new(), shared_from: None }
+    }
+
     /// Returns the blobs that the object references on the volumes.
     pub(in crate::store) fn blobs(&self) -> impl Iterator<Item = BlobId> {
         let whole = if let Layout::Blob(id) = self.object.body.layout { Some(id) } else { None };
@@ -147,10 +151,10 @@ impl PendingObject {
     pub(in crate::store) fn write_content(
         &self,
         transaction: &mut Transaction,
-        owner: &RowKey,
+        owner: impl Fn() -> RowKey,
         compresses: bool,
     ) {
-        self.blobs().for_each(|id| transaction.put_empty(keys::blobref(id, owner)));
+        self.blobs().for_each(|id| transaction.put_empty(keys::blobref(id, &owner())));
         for (id, bytes) in &self.inline {
             match compresses && self.object.body.encryption.is_none() {
                 true => transaction.put_compressed_inline(*id, bytes),
@@ -187,38 +191,28 @@ impl<'a> ObjectIndex<'a> {
         let (cause, known_current) = (new.cause.clone(), new.known_current.clone());
         let object =
             self.object_record(new, (staged.size, ETag::plain(staged.digests.md5)), checksum, layout);
-        let mut pending = PendingObject { object, parts: Vec::new(), inline, cause };
+        let mut pending = PendingObject { inline, ..PendingObject::without_content(object) };
         let mut staged_blobs = StagedBlobs::new(guard);
         // An `async fn` would also keep `new` and `staged` in the future of every request.
         async move {
             let mut versioned_key = self.versioned_key(bucket, key).await?;
             versioned_key.known_current = known_current;
-            let mut retry = self.store.commit_retry(&versioned_key.lock());
-            loop {
-                retry.next_attempt().await?;
-                if let Some(original) = pending.cause.original()
+            let plan = async |mut change: Change<'_>, pending: &mut PendingObject| {
+                if let Some(original) = cause.original()
                     && let Some(existing) =
-                        Box::pin(self.existing_copy(&versioned_key, original, &pending.object.head)).await?
+                        Box::pin(self.existing_copy(change.key, original, &pending.object.head)).await?
                 {
-                    self.store.confirm_unchanged(Some(versioned_key.bucket)).await?;
-                    return Ok(CommittedObject::of(&versioned_key, &existing));
+                    return Ok(CommittedObject::of(change.key, &existing));
                 }
-                let mut transaction = versioned_transaction(&versioned_key);
-                self.put_latest_within_quota(&mut transaction, &versioned_key, &mut pending, &check).await?;
-                match self.store.commit_with_blobs(transaction, &mut staged_blobs).await? {
-                    CommitOutcome::Committed => {
-                        return Ok(CommittedObject::of(&versioned_key, &pending.object));
-                    }
-                    CommitOutcome::BucketChanged => versioned_key = self.versioned_key(bucket, key).await?,
-                    CommitOutcome::Conflict => {}
-                    CommitOutcome::OverQuota => return Err(UpdateError::OverQuota),
-                }
-            }
+                change.write(pending, Provenance::Dated, &check).await?;
+                Ok(CommittedObject::of(change.key, &pending.object))
+            };
+            self.change(versioned_key, Cause::Request(&cause), &mut staged_blobs, &mut pending, plan).await
         }
     }
 
-    /// Replaces the metadata of a version; its content stays the same. Returns `false` if the version has
-    /// changed since it was read: nothing was written, and the caller must read it again.
+    /// Replaces the metadata of a version; its content stays the same. Returns `false`
+    /// if the version has changed since it was read: nothing was written, and the caller must read it again.
     #[doc(hidden)]
     pub async fn update_object(
         self,
@@ -227,64 +221,27 @@ impl<'a> ObjectIndex<'a> {
         updated: &Object,
         cause: &ChangeOrigin,
     ) -> Result<bool, UpdateError<Infallible>> {
-        self.store.check_room()?;
-        let versioned_key = self.versioned_key(bucket, key).await?;
-        let mut transaction = bucket_transaction(bucket.record.id);
-        folder_marks::touch(&mut transaction, &versioned_key);
-        if !self.replace_metadata(&mut transaction, &versioned_key, updated, cause).await? {
-            return Ok(false);
-        }
-        match self.store.commit_with_blobs(transaction, &mut StagedBlobs::default()).await? {
-            CommitOutcome::Committed => Ok(true),
-            CommitOutcome::Conflict => Ok(false),
-            CommitOutcome::OverQuota => Err(UpdateError::OverQuota),
-            CommitOutcome::BucketChanged => Err(UpdateError::NoSuchBucket),
-        }
+        self.update_if(bucket, key, updated, cause, |_| true).await
     }
 
-    /// Adds the new metadata of a version to a transaction. Returns `false` if the version has changed since it was read.
-    pub(in crate::store) async fn replace_metadata(
+    /// The same, but `is_needed` gets the stored version and decides whether it is replaced.
+    #[doc(hidden)]
+    pub async fn update_if(
         self,
-        transaction: &mut Transaction,
-        versioned_key: &VersionedKey<'_>,
+        bucket: &Bucket,
+        key: &ObjectKey,
         updated: &Object,
         cause: &ChangeOrigin,
-    ) -> Result<bool, Error> {
-        transaction.expect(Expect::Revision(updated.row.clone(), updated.revision));
-        let Some(old) =
-            self.read_row(updated.row.clone()).await?.filter(|old| old.revision == updated.revision)
-        else {
-            return Ok(false);
+        is_needed: impl Fn(&records::Object) -> bool,
+    ) -> Result<bool, UpdateError<Infallible>> {
+        let plan = async |mut change: Change<'_>, _: &mut ()| {
+            let Some(old) = self.reread(updated).await? else { return Ok(false) };
+            if is_needed(&old.record) {
+                change.update(old, updated.record.clone()).await?;
+            }
+            Ok(true)
         };
-        let (id, owner) = (versioned_key.bucket, versioned_key.owner(updated.record.head.version));
-        self.store.discharge_version(transaction, (id, || owner.clone()), &old.record).await?;
-        self.store.charge_version(transaction, (id, owner), &updated.record).await?;
-        let may_grow = old.record.body.tags != updated.record.body.tags
-            || old.record.body.acl != updated.record.body.acl;
-        if may_grow {
-            transaction.expect_quota(id);
-        }
-        self.store.note_change(transaction, &updated.row);
-        let change = (&old.record, &updated.record);
-        self.store.trash().keep_metadata(transaction, versioned_key, change, None)?;
-        let replicated = self.store.outbox().replicate_change(transaction, versioned_key, cause, change)?;
-        transaction.put(updated.row.clone(), replicated.as_ref().unwrap_or(&updated.record));
-        self.store.outbox().schedule_lifecycle_task(transaction, versioned_key)?;
-        self.store.outbox().schedule_move(transaction, versioned_key, &updated.record);
-        if self.store.changes_class(&old.record, &updated.record) {
-            let parts = Box::pin(self.part_entries(&old.record.body.layout)).await?.unwrap_or_default();
-            enqueue_recodes(transaction, &updated.record, &parts);
-        }
-        // A copied change can bring only its time.
-        if old.record != updated.record {
-            self.store.outbox().record_event(
-                transaction,
-                versioned_key,
-                (ObjectChange::MetadataChanged, cause),
-                &updated.record,
-            )?;
-        }
-        Ok(true)
+        self.request(bucket, key, cause, &mut (), plan).await
     }
 
     /// Makes the content of `source` the current object of `key` as well. Blobs are shared and not copied, so
@@ -299,42 +256,60 @@ impl<'a> ObjectIndex<'a> {
         new: NewObject,
         check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
     ) -> Result<CopyOutcome, UpdateError<R>> {
-        self.store.check_room()?;
-        let from = &source.record;
-        let Some((layout, parts, inline)) = self.shared_layout(from).await? else {
+        let (from, cause) = (&source.record, new.cause.clone());
+        let object = self.object_record(
+            new,
+            (from.head.size, from.head.etag),
+            from.body.checksum.clone(),
+            Layout::Empty,
+        );
+        let Some(mut pending) = self.sharing_content(from, object).await? else {
             return Ok(CopyOutcome::SourceChanged);
         };
-        let (checksum, cause) = (from.body.checksum.clone(), new.cause.clone());
-        let object = self.object_record(new, (from.head.size, from.head.etag), checksum, layout);
-        let mut pending = PendingObject { object, parts, inline, cause };
-        let mut versioned_key = self.versioned_key(bucket, key).await?;
-        let mut retry = self.store.commit_retry(&versioned_key.lock());
-        loop {
-            retry.next_attempt().await?;
-            let mut transaction = versioned_transaction(&versioned_key);
-            transaction.expect(Expect::Revision(source.row.clone(), source.revision));
-            if self.store.changes_class(from, &pending.object) {
-                enqueue_recodes(&mut transaction, &pending.object, &pending.parts);
-            }
-            self.put_latest_within_quota(&mut transaction, &versioned_key, &mut pending, &check).await?;
-            match self.store.commit_with_blobs(transaction, &mut StagedBlobs::default()).await? {
-                CommitOutcome::Committed => {
-                    return Ok(CopyOutcome::Done(CommittedObject::of(&versioned_key, &pending.object)));
-                }
-                CommitOutcome::BucketChanged => versioned_key = self.versioned_key(bucket, key).await?,
-                CommitOutcome::Conflict => {}
-                CommitOutcome::OverQuota => return Err(UpdateError::OverQuota),
-            }
-            if self.has_changed(source).await? {
+        let plan = async |mut change: Change<'_>, pending: &mut PendingObject| {
+            if change.follows_conflict() && self.has_changed(source).await? {
                 return Ok(CopyOutcome::SourceChanged);
             }
-        }
+            change.rows().expect(Expect::Revision(source.row.clone(), source.revision));
+            change.write(pending, Provenance::Dated, &check).await?;
+            Ok(CopyOutcome::Done(CommittedObject::of(change.key, &pending.object)))
+        };
+        self.request(bucket, key, &cause, &mut pending, plan).await
+    }
+
+    /// Runs the [change](Self::change) of a request that brings no new blob.
+    pub(in crate::store) async fn request<D, T, R>(
+        self,
+        bucket: &Bucket,
+        key: &ObjectKey,
+        origin: &ChangeOrigin,
+        draft: &mut D,
+        plan: impl AsyncFnOnce(Change<'_>, &mut D) -> Result<T, UpdateError<R>> + Copy,
+    ) -> Result<T, UpdateError<R>> {
+        let key = self.versioned_key(bucket, key).await?;
+        self.change(key, Cause::Request(origin), &mut StagedBlobs::default(), draft, plan).await
+    }
+
+    /// Returns `object` with the content of `source`, or `None` if that was deleted. The source must not be archived.
+    pub(in crate::store) async fn sharing_content(
+        self,
+        source: &records::Object,
+        mut object: records::Object,
+    ) -> Result<Option<PendingObject>, Error> {
+        let Some((layout, parts, inline)) = self.shared_layout(source).await? else { return Ok(None) };
+        object.body.layout = layout;
+        let shared_from = Some(self.store.volume_class(&source.head.storage_class));
+        Ok(Some(PendingObject { object, parts, inline, shared_from }))
+    }
+
+    /// Returns the stored form of a version, or `None` if it has changed since it was read.
+    pub(in crate::store) async fn reread(self, object: &Object) -> Result<Option<Object>, Error> {
+        Ok(self.read_row(object.row.clone()).await?.filter(|now| now.revision == object.revision))
     }
 
     /// Returns whether a version has changed since it was read.
     pub(in crate::store) async fn has_changed(self, object: &Object) -> Result<bool, Error> {
-        let now = self.store.metadata.get::<records::Object>(&object.row).await?;
-        Ok(now.is_none_or(|now| now.revision != object.revision))
+        Ok(self.reread(object).await?.is_none())
     }
 
     pub(in crate::store) fn object_record(
@@ -369,68 +344,5 @@ impl<'a> ObjectIndex<'a> {
                 replication: None,
             },
         }
-    }
-
-    /// Adds the rows that make `pending` the latest version of a key to `transaction`, and requires that the
-    /// quota of the bucket permits it.
-    pub(in crate::store) async fn put_latest_within_quota<R>(
-        self,
-        transaction: &mut Transaction,
-        versioned_key: &VersionedKey<'_>,
-        pending: &mut PendingObject,
-        check: &impl Fn(Option<&ObjectHead>) -> Result<(), R>,
-    ) -> Result<(), UpdateError<R>> {
-        self.put_latest(transaction, versioned_key, pending, check).await?;
-        transaction.expect_quota(versioned_key.bucket);
-        Ok(())
-    }
-
-    /// Adds the rows that make `pending` the latest version of a key to `transaction`, without a quota check.
-    pub(in crate::store) async fn put_latest<R>(
-        self,
-        transaction: &mut Transaction,
-        versioned_key: &VersionedKey<'_>,
-        pending: &mut PendingObject,
-        check: &impl Fn(Option<&ObjectHead>) -> Result<(), R>,
-    ) -> Result<(), UpdateError<R>> {
-        let latest = self.latest(versioned_key).await?;
-        let current = latest.as_ref().map(|latest| &latest.record.head).filter(|head| !head.is_delete_marker);
-        check(current).map_err(UpdateError::Refused)?;
-        if let Some(original) = pending.cause.original().cloned() {
-            return Box::pin(self.put_replica(transaction, (versioned_key, latest), pending, &original))
-                .await;
-        }
-        let change = self.demote_latest(transaction, versioned_key, latest, &pending.object.head).await?;
-        change.stamp(&mut pending.object.head);
-        self.apply_latest_change(transaction, versioned_key, &change).await?;
-        // An append or a rename begins with the row of another version, whose copies are not those of the new one.
-        pending.object.body.replication = None;
-        self.store.outbox().replicate(transaction, versioned_key, &pending.cause, &mut pending.object)?;
-        // Write the new references after the old version is released: a copy of an object onto itself
-        // references the same blobs again.
-        self.write_pending(transaction, versioned_key, pending, versioned_key.current()).await?;
-        self.store.outbox().record_event(
-            transaction,
-            versioned_key,
-            (ObjectChange::Written, &pending.cause),
-            &pending.object,
-        )?;
-        Ok(())
-    }
-
-    /// Adds the row of a new version, and everything that it references.
-    pub(in crate::store) async fn write_pending(
-        self,
-        transaction: &mut Transaction,
-        versioned_key: &VersionedKey<'_>,
-        pending: &PendingObject,
-        row: RowKey,
-    ) -> Result<(), Error> {
-        let owner = versioned_key.owner(pending.object.head.version);
-        let compresses = !pending.inline.is_empty() && self.store.compresses(versioned_key.bucket())?;
-        pending.write_content(transaction, &owner, compresses);
-        self.store.outbox().schedule_move(transaction, versioned_key, &pending.object);
-        transaction.put(row, &pending.object);
-        self.store.charge_version(transaction, (versioned_key.bucket, owner), &pending.object).await
     }
 }

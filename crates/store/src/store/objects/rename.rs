@@ -3,9 +3,6 @@
 use super::object::CommittedObject;
 use super::object::Object;
 use super::object::PendingObject;
-use super::versioned_key::VersionedKey;
-use crate::meta::Expect;
-use crate::meta::Transaction;
 use crate::meta::keys::files;
 use crate::meta::records::ObjectHead;
 use crate::s3::name::ObjectKey;
@@ -17,9 +14,8 @@ use crate::store::Error;
 use crate::store::ObjectIndex;
 use crate::store::UpdateError;
 use crate::store::buckets::Bucket;
-use crate::store::commit::CommitOutcome;
-use crate::store::commit::StagedBlobs;
-use crate::store::commit::versioned_transaction;
+use crate::store::change::Change;
+use crate::store::change::Provenance;
 use crate::store::folder_marks;
 use crate::store::receipts::Receipt;
 use crate::store::sharing::is_folder;
@@ -65,106 +61,52 @@ impl<'a> ObjectIndex<'a> {
         receipt: Option<&Receipt>,
         check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
     ) -> Result<CopyOutcome, UpdateError<R>> {
-        self.store.check_room()?;
-        let Some(mut pending) = self.renamed_object(&input).await? else {
+        let RenameInput { bucket, from, source, to, retention, owner, cause } = input;
+        let mut object = source.record.clone();
+        object.body.retention = Retention::stricter(object.body.retention, retention);
+        let Some(mut pending) = self.sharing_content(&source.record, object).await? else {
             return Ok(CopyOutcome::SourceChanged);
         };
-        let (bucket, keys) = (&input.bucket.record, (input.from.as_str(), input.to.as_str()));
-        let keeps_id = keeps_shares && is_folder(keys.0) && folder_marks::has_marks(bucket);
+        let keys = (from.as_str(), to.as_str());
+        let keeps_id = keeps_shares && is_folder(keys.0) && folder_marks::has_marks(&bucket.record);
         if keeps_id {
-            Box::pin(self.store.keep_folder_id(bucket, keys, &mut pending.object)).await?;
+            Box::pin(self.store.keep_folder_id(&bucket.record, keys, &mut pending.object)).await?;
         }
-        let target = self.versioned_key::<R>(input.bucket, input.to).await?;
-        let mut retry = self.store.commit_retry(&target.lock());
-        loop {
-            retry.next_attempt().await?;
-            let target = self.versioned_key(input.bucket, input.to).await?;
-            let mut transaction = versioned_transaction(&target);
-            self.write_new_key(&mut transaction, (input.from, &target), &mut pending, &check).await?;
-            let (old_key, to) = (target.with_key(input.from), input.to.as_str());
-            folder_marks::touch(&mut transaction, &old_key);
-            if keeps_id {
-                transaction.put_empty(files::folder_moved(bucket.id, keys.0));
-            }
-            self.remove_old_key(&mut transaction, &old_key, &input).await?;
-            // The marker of a folder moves without its files.
-            let follows = keeps_shares && !is_folder(input.from.as_str()) && !is_folder(to);
-            self.store.sharing().follow(&mut transaction, &old_key, follows.then_some(to)).await?;
-            transaction.expect_quota(target.bucket);
-            // The object keeps its date.
-            self.store.note_change(&mut transaction, &target.current());
-            let committed = CommittedObject::of(&target, &pending.object);
-            if let Some(receipt) = receipt {
-                receipt.issue(&mut transaction, self.store.clock.now(), &committed);
-            }
-            match self.store.commit_with_blobs(transaction, &mut StagedBlobs::default()).await? {
-                CommitOutcome::Committed => {
-                    if receipt.is_some() {
-                        self.store.receipts().limit(bucket.id).await;
-                    }
-                    return Ok(CopyOutcome::Done(committed));
-                }
-                CommitOutcome::OverQuota => return Err(UpdateError::OverQuota),
-                CommitOutcome::BucketChanged | CommitOutcome::Conflict => {}
-            }
-            let is_repeated = match receipt {
-                Some(receipt) => self.store.receipts().get(receipt).await?.is_some(),
-                None => false,
-            };
-            if is_repeated || self.has_changed(input.source).await? {
+        // The marker of a folder moves without its files.
+        let heir = (keeps_shares && !is_folder(keys.0) && !is_folder(keys.1)).then_some(keys.1);
+        let plan = async |mut change: Change<'_>, pending: &mut PendingObject| {
+            if change.follows_conflict() && self.is_obsolete(source, receipt).await? {
                 return Ok(CopyOutcome::SourceChanged);
             }
-        }
-    }
-
-    /// Returns the object to write to the new key, or `None` if the source has changed.
-    async fn renamed_object(self, input: &RenameInput<'_>) -> Result<Option<PendingObject>, Error> {
-        let Some((layout, parts, inline)) = self.shared_layout(&input.source.record).await? else {
-            return Ok(None);
-        };
-        let mut object = input.source.record.clone();
-        object.body.layout = layout;
-        object.body.retention = Retention::stricter(object.body.retention, input.retention);
-        let cause = input.cause.clone();
-        Ok(Some(PendingObject { object, parts, inline, cause }))
-    }
-
-    /// Makes `pending` the latest version of the new key.
-    async fn write_new_key<R>(
-        self,
-        transaction: &mut Transaction,
-        (from, target): (&ObjectKey, &VersionedKey<'_>),
-        pending: &mut PendingObject,
-        check: &impl Fn(Option<&ObjectHead>) -> Result<(), R>,
-    ) -> Result<(), UpdateError<R>> {
-        if target.versioning != Versioning::Never {
-            // The previous version of the new key becomes noncurrent at this date.
-            pending.object.head.modified = self.store.clock.now();
-        }
-        self.put_latest(transaction, target, pending, check).await?;
-        let is_new_key =
-            transaction.expected(|expect| matches!(expect, Expect::Absent(row) if *row == target.current()));
-        if target.versioning == Versioning::Never && is_new_key.is_some() {
-            self.store.trash().note_rename(transaction, target, from.as_str())?;
-        }
-        Ok(())
-    }
-
-    /// Deletes the source, or makes a delete marker the latest version of the old key if the bucket has
-    /// versioning.
-    async fn remove_old_key(
-        self,
-        transaction: &mut Transaction,
-        old_key: &VersionedKey<'_>,
-        input: &RenameInput<'_>,
-    ) -> Result<(), Error> {
-        let source = input.source.clone();
-        match old_key.versioning {
-            Versioning::Never => self.delete_version_row(transaction, old_key, source, input.cause).await,
-            Versioning::Enabled | Versioning::Suspended => {
-                let by = (input.owner, input.cause);
-                self.put_delete_marker(transaction, old_key, Some(source), by).await.map(drop)
+            let mut provenance = Provenance::Renamed(keys.0);
+            if change.key.versioning != Versioning::Never {
+                // The previous version of the new key becomes noncurrent at this date.
+                (pending.object.head.modified, provenance) = (self.store.clock.now(), Provenance::Dated);
             }
+            change.write(pending, provenance, &check).await?;
+            let old_key = change.key.with_key(from);
+            change.of_key(&old_key).delete(Some(source.clone()), owner, heir).await?;
+            if keeps_id {
+                change.rows().put_empty(files::folder_moved(bucket.record.id, keys.0));
+            }
+            let committed = CommittedObject::of(change.key, &pending.object);
+            if let Some(receipt) = receipt {
+                receipt.issue(change.rows(), self.store.clock.now(), &committed);
+            }
+            Ok(CopyOutcome::Done(committed))
+        };
+        let outcome = self.request(bucket, to, cause, &mut pending, plan).await?;
+        if receipt.is_some() {
+            self.store.receipts().limit(bucket.record.id).await;
+        }
+        Ok(outcome)
+    }
+
+    /// Returns whether the source of a rename has changed, or whether a repetition of the request has done it.
+    async fn is_obsolete(self, source: &Object, receipt: Option<&Receipt>) -> Result<bool, Error> {
+        match receipt {
+            Some(receipt) if self.store.receipts().get(receipt).await?.is_some() => Ok(true),
+            _ => self.has_changed(source).await,
         }
     }
 }

@@ -10,13 +10,9 @@ use std::time::Duration;
 use super::object::Object;
 use super::object::PendingObject;
 use super::versioned_key::VersionedKey;
-use super::versions::LatestChange;
 use crate::base::ParseIdError;
 use crate::base::Timestamp;
 use crate::base::VersionId;
-use crate::meta::Expect;
-use crate::meta::RowKey;
-use crate::meta::Transaction;
 use crate::meta::records;
 use crate::meta::records::ObjectHead;
 use crate::meta::records::ObjectReplication;
@@ -27,14 +23,11 @@ use crate::s3::operation::Operation;
 use crate::s3::versioning::Versioning;
 use crate::store::ChangeOrigin;
 use crate::store::DeleteOutcome;
-use crate::store::Error;
 use crate::store::ObjectIndex;
 use crate::store::UpdateError;
 use crate::store::buckets::Bucket;
-use crate::store::commit::CommitOutcome;
-use crate::store::commit::StagedBlobs;
-use crate::store::commit::versioned_transaction;
-use crate::store::jobs::events::ObjectChange;
+use crate::store::change::Change;
+use crate::store::change::Provenance;
 
 /// The original of a version that is copied, or of a change of its metadata.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -63,6 +56,32 @@ impl Original {
             true => Ok(()),
             false => Err(UpdateError::CannotReplicate("its date is in the future; compare the clocks")),
         }
+    }
+
+    /// Gives a copied version the identity of this original.
+    pub(in crate::store) fn stamp<R>(
+        &self,
+        copy: &mut records::Object,
+        versioning: Versioning,
+        now: Timestamp,
+    ) -> Result<(), UpdateError<R>> {
+        let version = match versioning {
+            Versioning::Never if self.version.is_null() => VersionId::NULL,
+            Versioning::Never => return Err(UpdateError::CannotReplicate("the bucket has no versioning")),
+            Versioning::Enabled | Versioning::Suspended => self.version,
+        };
+        if version.number() > now.plus(CLOCK_DIFFERENCE_MAX).as_millis() * 1000 {
+            // Later versions must have higher ids, which would soon end.
+            return Err(UpdateError::CannotReplicate(
+                "its version id is from the future; compare the clocks",
+            ));
+        }
+        let head = &mut copy.head;
+        (head.version, head.modified, head.etag) = (version, self.modified, self.etag.unwrap_or(head.etag));
+        let (is_imported, is_replica) = (self.is_import, !self.is_import);
+        copy.body.replication =
+            Some(Box::new(ObjectReplication { is_replica, is_imported, ..ObjectReplication::default() }));
+        Ok(())
     }
 }
 
@@ -213,27 +232,6 @@ impl ObjectIndex<'_> {
         }
     }
 
-    /// Adds the rows of a copied version to `transaction`.
-    pub(super) async fn put_replica<R>(
-        self,
-        transaction: &mut Transaction,
-        (versioned_key, latest): (&VersionedKey<'_>, Option<Object>),
-        pending: &mut PendingObject,
-        original: &Original,
-    ) -> Result<(), UpdateError<R>> {
-        let row =
-            self.place_replica(transaction, (versioned_key, latest), &mut pending.object, original).await?;
-        self.store.outbox().replicate(transaction, versioned_key, &pending.cause, &mut pending.object)?;
-        self.write_pending(transaction, versioned_key, pending, row).await?;
-        self.store.outbox().record_event(
-            transaction,
-            versioned_key,
-            (ObjectChange::Written, &pending.cause),
-            &pending.object,
-        )?;
-        Ok(())
-    }
-
     /// Creates a delete marker that another server has created.
     #[doc(hidden)]
     pub async fn put_replica_marker<R>(
@@ -243,130 +241,14 @@ impl ObjectIndex<'_> {
         (owner, cause): (&str, &ChangeOrigin),
         original: &Original,
     ) -> Result<DeleteOutcome, UpdateError<R>> {
-        let created =
-            DeleteOutcome { existed: true, version: Some(original.version), is_delete_marker: true };
-        let mut versioned_key = self.versioned_key(bucket, key).await?;
-        let mut retry = self.store.commit_retry(&versioned_key.lock());
-        loop {
-            retry.next_attempt().await?;
-            let mut marker = self.new_delete_marker(owner);
-            if self.existing_copy(&versioned_key, original, &marker.head).await?.is_some() {
-                self.store.confirm_unchanged(Some(versioned_key.bucket)).await?;
-                return Ok(created);
+        let plan = async |mut change: Change<'_>, _: &mut ()| {
+            let mut marker = PendingObject::without_content(self.new_delete_marker(owner));
+            if self.existing_copy(change.key, original, &marker.object.head).await?.is_none() {
+                original.stamp(&mut marker.object, change.key.versioning, self.store.clock.now())?;
+                change.insert(change.latest().await?, &mut marker, Provenance::Earlier).await?;
             }
-            let mut transaction = versioned_transaction(&versioned_key);
-            let latest = self.latest(&versioned_key).await?;
-            let hides_object = latest.as_ref().is_some_and(|latest| !latest.record.head.is_delete_marker);
-            let row =
-                self.place_replica(&mut transaction, (&versioned_key, latest), &mut marker, original).await?;
-            if hides_object && row == versioned_key.delete_marker() {
-                self.store.sharing().follow(&mut transaction, &versioned_key, None).await?;
-            }
-            if !hides_object {
-                transaction.expect_quota(versioned_key.bucket);
-            }
-            self.store.outbox().replicate(&mut transaction, &versioned_key, cause, &mut marker)?;
-            transaction.put(row, &marker);
-            self.store.outbox().record_event(
-                &mut transaction,
-                &versioned_key,
-                (ObjectChange::DeleteMarkerCreated, cause),
-                &marker,
-            )?;
-            match self.store.commit_with_blobs(transaction, &mut StagedBlobs::default()).await? {
-                CommitOutcome::Committed => return Ok(created),
-                CommitOutcome::BucketChanged => versioned_key = self.versioned_key(bucket, key).await?,
-                CommitOutcome::Conflict => {}
-                CommitOutcome::OverQuota => return Err(UpdateError::OverQuota),
-            }
-        }
-    }
-
-    /// Gives a copied version the identity of its original, and makes room for its row: that of the latest version if no newer one
-    /// exists. Returns the row.
-    async fn place_replica<R>(
-        self,
-        transaction: &mut Transaction,
-        (versioned_key, latest): (&VersionedKey<'_>, Option<Object>),
-        object: &mut records::Object,
-        original: &Original,
-    ) -> Result<RowKey, UpdateError<R>> {
-        let mut version = original.version;
-        if versioned_key.versioning == Versioning::Never {
-            if !version.is_null() {
-                return Err(UpdateError::CannotReplicate("the bucket has no versioning"));
-            }
-            version = VersionId::NULL;
-        }
-        let latest_possible = self.store.clock.now().plus(CLOCK_DIFFERENCE_MAX).as_millis() * 1000;
-        if version.number() > latest_possible {
-            // Later versions must have higher ids, which would soon end.
-            return Err(UpdateError::CannotReplicate(
-                "its version id is from the future; compare the clocks",
-            ));
-        }
-        let head = &mut object.head;
-        (head.version, head.modified) = (version, original.modified);
-        head.etag = original.etag.unwrap_or(head.etag);
-        let (is_imported, is_replica) = (original.is_import, !original.is_import);
-        object.body.replication =
-            Some(Box::new(ObjectReplication { is_replica, is_imported, ..ObjectReplication::default() }));
-        Ok(self.place_version(transaction, (versioned_key, latest), &object.head, true).await?)
-    }
-
-    /// Makes room for a version that has its id and its date already. Returns its row.
-    pub(in crate::store) async fn place_version(
-        self,
-        transaction: &mut Transaction,
-        (versioned_key, latest): (&VersionedKey<'_>, Option<Object>),
-        head: &ObjectHead,
-        notes_arrival: bool,
-    ) -> Result<RowKey, Error> {
-        let version = head.version;
-        let is_older = |latest: &Object| {
-            let latest = latest.record.head.version;
-            latest.position() < version.position() || latest.is_same(version)
+            Ok(DeleteOutcome { existed: true, version: Some(original.version), is_delete_marker: true })
         };
-        let (row, change) = match latest {
-            Some(latest) if !is_older(&latest) => {
-                // The version stays noncurrent as long as the latest one is the same.
-                transaction.expect(Expect::Revision(latest.row, latest.revision));
-                self.place_noncurrent(transaction, versioned_key, head).await?
-            }
-            latest => {
-                let row = match head.is_delete_marker {
-                    true => versioned_key.delete_marker(),
-                    false => versioned_key.current(),
-                };
-                let identity = (version, head.modified, head.size);
-                (row, self.demote(transaction, versioned_key, latest, identity).await?)
-            }
-        };
-        self.apply_latest_change(transaction, versioned_key, &change).await?;
-        if notes_arrival && !change.replaces() {
-            self.store.trash().note_arrival(transaction, versioned_key, version)?;
-        }
-        Ok(row)
-    }
-
-    /// Makes room for a version that is not the latest. A null version replaces the older one.
-    async fn place_noncurrent(
-        self,
-        transaction: &mut Transaction,
-        versioned_key: &VersionedKey<'_>,
-        head: &ObjectHead,
-    ) -> Result<(RowKey, LatestChange), Error> {
-        let row = versioned_key.noncurrent(head.version);
-        let removed = match self.read_row(row.clone()).await? {
-            Some(old) if head.version.is_null() => {
-                transaction.expect(Expect::Revision(row.clone(), old.revision));
-                Some(old.record)
-            }
-            _ => {
-                transaction.expect(Expect::Absent(row.clone()));
-                None
-            }
-        };
-        Ok((row, LatestChange::new(head.size, removed)))
+        self.request(bucket, key, cause, &mut (), plan).await
     }
 }

@@ -12,6 +12,7 @@ use crate::s3::name::ObjectKey;
 use crate::s3::versioning::Versioning;
 use crate::store::Bucket;
 use crate::store::Error;
+use crate::store::Object;
 
 /// Key of an object with the cached row and the versioning state of its bucket. Builds the row keys of its
 /// versions.
@@ -63,8 +64,13 @@ impl<'a> VersionedKey<'a> {
     }
 
     /// Returns the row key of a version that is not the latest.
-    pub(super) fn noncurrent(&self, id: VersionId) -> RowKey {
+    pub(in crate::store) fn noncurrent(&self, id: VersionId) -> RowKey {
         keys::version(self.bucket, self.key.as_str(), id)
+    }
+
+    /// Returns whether a version is the latest one in a bucket that can have others.
+    pub(in crate::store) fn is_latest_of_many(&self, version: &Object) -> bool {
+        self.versioning != Versioning::Never && version.row != self.noncurrent(version.record.head.version)
     }
 
     /// Returns the row key that references from blobs to a version contain. It stays the same when the

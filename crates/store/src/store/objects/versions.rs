@@ -1,39 +1,17 @@
-//! Versions of a key: the latest version, the noncurrent versions, and the moves between them.
-//!
-//! ```text
-//!                     latest                     noncurrent
-//!   an object         row `current` ───────────▶ row `version`, in the order of version ids;
-//!   a delete marker   row `delete_marker` ─────▶ the null version has a fixed key
-//!                                         ◀───── the newest, when the latest version is deleted permanently
-//! ```
-//!
-//! Invariants:
-//! - A key has one latest version, in one of two rows. If there is no latest version, the key has no versions at all.
-//! - Every transaction that changes which version is the latest requires that the row of the previous latest version is unchanged. So these changes are serialized for each key, and noncurrent versions need few other preconditions.
-//! - The content and the references of a version never move: only its row moves.
-//! - Every commit requires that the versioning state of the bucket is the state that the transaction was built for.
-
-use std::sync::atomic::Ordering;
+//! Reads and deletes the versions of a key. [`crate::store::change`] decides which rows they have.
 
 use super::object::Object;
 use super::versioned_key::VersionedKey;
 use crate::base::BucketId;
-use crate::base::Timestamp;
 use crate::base::VersionId;
-use crate::meta::Expect;
 use crate::meta::ListVersionsQuery;
 use crate::meta::RowKey;
-use crate::meta::Transaction;
-use crate::meta::UsageDelta;
 use crate::meta::VersionPage;
 use crate::meta::keys;
-use crate::meta::keys::ColumnFamily;
-use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
 use crate::meta::records::Layout;
 use crate::meta::records::ObjectBody;
 use crate::meta::records::ObjectHead;
-use crate::meta::records::ObjectReplication;
 use crate::s3::etag::ETag;
 use crate::s3::name::ObjectKey;
 use crate::s3::versioning::Versioning;
@@ -42,10 +20,7 @@ use crate::store::Error;
 use crate::store::ObjectIndex;
 use crate::store::UpdateError;
 use crate::store::buckets::Bucket;
-use crate::store::commit::CommitOutcome;
-use crate::store::commit::StagedBlobs;
-use crate::store::commit::versioned_transaction;
-use crate::store::jobs::events::ObjectChange;
+use crate::store::change::Change;
 
 /// Number of versions that a search reads at a time.
 const VERSIONS_PER_PAGE: usize = 1000;
@@ -59,40 +34,6 @@ pub struct DeleteOutcome {
     pub version: Option<VersionId>,
     /// `true` if `version` is a delete marker.
     pub is_delete_marker: bool,
-}
-
-/// Effect of a new latest version on its key and its bucket.
-pub(super) struct LatestChange {
-    /// Id of the new version.
-    version: VersionId,
-    /// Date of the new version, which is not before that of the previous latest version.
-    modified: Timestamp,
-    /// Version that the new one replaces, if it does not become noncurrent.
-    removed: Option<records::Object>,
-    /// Change of the bucket's counters.
-    usage: UsageDelta,
-}
-
-impl LatestChange {
-    /// Returns the effect of a version of this size, which replaces `removed`.
-    pub(super) fn new(size: u64, removed: Option<records::Object>) -> Self {
-        let usage = match &removed {
-            Some(old) => UsageDelta::new(0, size as i64 - old.head.size as i64),
-            None => UsageDelta::new(1, size as i64),
-        };
-        Self { version: VersionId::NULL, modified: Timestamp::default(), removed, usage }
-    }
-
-    /// Returns whether the new version replaces one with the same id.
-    pub(super) const fn replaces(&self) -> bool {
-        self.removed.is_some()
-    }
-
-    /// Sets version id and date of the new version.
-    pub(super) const fn stamp(&self, head: &mut ObjectHead) {
-        head.version = self.version;
-        head.modified = self.modified;
-    }
 }
 
 impl<'a> ObjectIndex<'a> {
@@ -238,104 +179,24 @@ impl<'a> ObjectIndex<'a> {
 
     /// Returns the key of a write with the current row of its bucket. `bucket` can be older, if a long
     /// request read it at its start.
-    pub(in crate::store) async fn versioned_key<'k, R>(
+    pub(in crate::store) fn versioned_key<'k, R>(
         self,
         bucket: &Bucket,
         key: &'k ObjectKey,
+    ) -> impl Future<Output = Result<VersionedKey<'k>, UpdateError<R>>> {
+        self.key_in(&bucket.record, key)
+    }
+
+    /// The same for the record of a bucket.
+    pub(in crate::store) async fn key_in<'k, R>(
+        self,
+        bucket: &records::Bucket,
+        key: &'k ObjectKey,
     ) -> Result<VersionedKey<'k>, UpdateError<R>> {
-        let row = self.store.buckets().get_by_name(&bucket.record.name).await?;
+        let row = self.store.buckets().get_by_name(&bucket.name).await?;
         // A new bucket with the same name is not the bucket of the caller.
-        let row = row.filter(|row| row.record.id == bucket.record.id).ok_or(UpdateError::NoSuchBucket)?;
+        let row = row.filter(|row| row.record.id == bucket.id).ok_or(UpdateError::NoSuchBucket)?;
         Ok(VersionedKey::new(row, key)?)
-    }
-
-    /// Makes the latest version noncurrent because a new version with this `head` follows. If the new version
-    /// replaces it instead, or replaces the null version, that row is deleted. The caller applies the returned
-    /// change: it [stamps](LatestChange::stamp) the new version and calls [`Self::apply_latest_change`].
-    pub(super) async fn demote_latest(
-        self,
-        transaction: &mut Transaction,
-        versioned_key: &VersionedKey<'_>,
-        latest: Option<Object>,
-        head: &ObjectHead,
-    ) -> Result<LatestChange, Error> {
-        let version = match versioned_key.versioning {
-            Versioning::Never => VersionId::NULL,
-            Versioning::Enabled => self.new_version(latest.as_ref()),
-            Versioning::Suspended => self.new_version(latest.as_ref()).to_null(),
-        };
-        // A later write must not have an earlier date, even if the clock was set back.
-        let earliest = latest.as_ref().map_or(head.modified, |latest| latest.record.head.modified);
-        let modified = head.modified.max(earliest);
-        self.demote(transaction, versioned_key, latest, (version, modified, head.size)).await
-    }
-
-    /// The same for a new version with this id, date and size.
-    pub(super) async fn demote(
-        self,
-        transaction: &mut Transaction,
-        versioned_key: &VersionedKey<'_>,
-        latest: Option<Object>,
-        (version, modified, size): (VersionId, Timestamp, u64),
-    ) -> Result<LatestChange, Error> {
-        let mut removed = None;
-        match latest {
-            None => {
-                transaction.expect(Expect::Absent(versioned_key.current()));
-                if versioned_key.versioning != Versioning::Never {
-                    transaction.expect(Expect::Absent(versioned_key.delete_marker()));
-                }
-            }
-            Some(Object { row, revision, record }) => {
-                if versioned_key.versioning != Versioning::Never {
-                    transaction.delete(row.clone());
-                }
-                transaction.expect(Expect::Revision(row, revision));
-                if record.head.version.is_same(version) {
-                    removed = Some(record);
-                } else {
-                    transaction.put(versioned_key.noncurrent(record.head.version), &record);
-                }
-            }
-        }
-        if versioned_key.versioning != Versioning::Never
-            && version.is_null()
-            && removed.is_none()
-            // Only while versioning is suspended. The future of this read would enlarge that of every request.
-            && let Some(null) = Box::pin(self.read_row(versioned_key.noncurrent(VersionId::NULL))).await?
-        {
-            transaction.expect(Expect::Revision(null.row.clone(), null.revision));
-            transaction.delete(null.row);
-            removed = Some(null.record);
-        }
-        Ok(LatestChange { version, modified, ..LatestChange::new(size, removed) })
-    }
-
-    /// Releases the content of the removed version, updates the counters of the bucket and schedules the
-    /// lifecycle check of the key.
-    pub(super) async fn apply_latest_change(
-        self,
-        transaction: &mut Transaction,
-        versioned_key: &VersionedKey<'_>,
-        change: &LatestChange,
-    ) -> Result<(), Error> {
-        if let Some(removed) = &change.removed {
-            self.release(transaction, versioned_key, removed, TrashKind::Removed).await?;
-        }
-        transaction.count(versioned_key.bucket, change.usage);
-        self.store.outbox().schedule_lifecycle_task(transaction, versioned_key)
-    }
-
-    /// Returns a version id that is higher than that of the latest version and of all versions that this
-    /// process has created.
-    fn new_version(self, latest: Option<&Object>) -> VersionId {
-        // A replica can return a row that is newer than the newest commit of a majority. If the clock of a shared database
-        // was set back, the latest version is newer than its commit.
-        let minimum = latest.map_or(0, |latest| latest.revision.max(latest.record.head.version.number() + 1));
-        // Servers that copy from each other have different numbers of commits, but the same time.
-        let now = self.store.clock.now().as_millis() * 1000;
-        let count = self.store.version_counter.fetch_add(1, Ordering::Relaxed);
-        VersionId::new(self.store.metadata.newest_commit().max(minimum).max(now), count)
     }
 
     /// Deletes the current object of a key. Without versioning it is deleted permanently, otherwise a delete
@@ -348,49 +209,16 @@ impl<'a> ObjectIndex<'a> {
         (owner, cause): (&str, &ChangeOrigin),
         check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
     ) -> Result<DeleteOutcome, UpdateError<R>> {
-        let mut versioned_key = self.versioned_key(bucket, key).await?;
-        let mut retry = self.store.commit_retry(&versioned_key.lock());
-        loop {
-            retry.next_attempt().await?;
-            let latest = self.latest(&versioned_key).await?;
-            let current = latest.as_ref().filter(|latest| !latest.record.head.is_delete_marker);
-            check(current.map(|current| &current.record.head)).map_err(UpdateError::Refused)?;
-            let mut transaction = versioned_transaction(&versioned_key);
+        let plan = async |mut change: Change<'_>, _: &mut ()| {
+            let latest = change.latest().await?;
+            let current =
+                latest.as_ref().map(|latest| &latest.record.head).filter(|head| !head.is_delete_marker);
+            check(current).map_err(UpdateError::Refused)?;
             let existed = current.is_some();
-            let mut removes_version = true;
-            let deleted = match (versioned_key.versioning, latest) {
-                (Versioning::Never, None) => {
-                    self.store.confirm_unchanged(Some(versioned_key.bucket)).await?;
-                    return Ok(DeleteOutcome { existed, version: None, is_delete_marker: false });
-                }
-                (Versioning::Never, Some(current)) => {
-                    self.delete_version_row(&mut transaction, &versioned_key, current, cause).await?;
-                    DeleteOutcome { existed, version: None, is_delete_marker: false }
-                }
-                (Versioning::Enabled | Versioning::Suspended, latest) => {
-                    let marker;
-                    (marker, removes_version) = self
-                        .put_delete_marker(&mut transaction, &versioned_key, latest, (owner, cause))
-                        .await?;
-                    // A full bucket allows deletions, but no markers that delete nothing.
-                    if !existed {
-                        transaction.expect_quota(versioned_key.bucket);
-                    }
-                    DeleteOutcome { existed, version: Some(marker), is_delete_marker: true }
-                }
-            };
-            match self.store.commit_with_blobs(transaction, &mut StagedBlobs::default()).await? {
-                CommitOutcome::Committed => {
-                    if removes_version {
-                        self.store.audit_delete(&versioned_key, VersionId::NULL, cause);
-                    }
-                    return Ok(deleted);
-                }
-                CommitOutcome::BucketChanged => versioned_key = self.versioned_key(bucket, key).await?,
-                CommitOutcome::Conflict => {}
-                CommitOutcome::OverQuota => return Err(UpdateError::OverQuota),
-            }
-        }
+            let marker = change.delete(latest, owner, None).await?;
+            Ok(DeleteOutcome { existed, version: marker, is_delete_marker: marker.is_some() })
+        };
+        self.request(bucket, key, cause, &mut (), plan).await
     }
 
     /// Deletes a version permanently. If it is the latest version, the newest noncurrent version becomes the
@@ -428,109 +256,18 @@ impl<'a> ObjectIndex<'a> {
         cause: &ChangeOrigin,
         check: impl Fn(Option<&records::Object>) -> Result<(), R>,
     ) -> Result<DeleteOutcome, UpdateError<R>> {
-        let mut versioned_key = self.versioned_key(bucket, key).await?;
-        let mut retry = self.store.commit_retry(&versioned_key.lock());
-        loop {
-            retry.next_attempt().await?;
-            let found = self.version(versioned_key.bucket, key, id).await?;
+        let plan = async |mut change: Change<'_>, _: &mut ()| {
+            let found = self.version(change.key.bucket, key, id).await?;
             check(found.as_ref().map(|version| &version.record)).map_err(UpdateError::Refused)?;
-            let Some(version) = found else {
-                self.store.confirm_unchanged(Some(versioned_key.bucket)).await?;
-                return Ok(DeleteOutcome { existed: false, version: Some(id), is_delete_marker: false });
-            };
-            let mut transaction = versioned_transaction(&versioned_key);
-            let is_delete_marker = version.record.head.is_delete_marker;
-            let noncurrent = versioned_key.noncurrent(version.record.head.version);
-            let is_latest = versioned_key.versioning != Versioning::Never && version.row != noncurrent;
-            if is_latest && !may_be_latest {
-                return Ok(DeleteOutcome { existed: false, version: Some(id), is_delete_marker });
+            let is_delete_marker = found.as_ref().is_some_and(|version| version.record.head.is_delete_marker);
+            let found = found.filter(|version| may_be_latest || !change.key.is_latest_of_many(version));
+            let existed = found.is_some();
+            if let Some(version) = found {
+                change.remove(version).await?;
             }
-            self.delete_version_row(&mut transaction, &versioned_key, version, cause).await?;
-            if is_latest {
-                self.promote_noncurrent(&mut transaction, &versioned_key).await?;
-            }
-            self.store.outbox().schedule_lifecycle_task(&mut transaction, &versioned_key)?;
-            match self.store.commit_with_blobs(transaction, &mut StagedBlobs::default()).await? {
-                CommitOutcome::Committed => {
-                    self.store.audit_delete(&versioned_key, id, cause);
-                    return Ok(DeleteOutcome { existed: true, version: Some(id), is_delete_marker });
-                }
-                CommitOutcome::BucketChanged => versioned_key = self.versioned_key(bucket, key).await?,
-                CommitOutcome::Conflict | CommitOutcome::OverQuota => {}
-            }
-        }
-    }
-
-    /// Deletes the row of a version and releases its content.
-    pub(in crate::store) async fn delete_version_row(
-        self,
-        transaction: &mut Transaction,
-        versioned_key: &VersionedKey<'_>,
-        Object { row, revision, record }: Object,
-        cause: &ChangeOrigin,
-    ) -> Result<(), Error> {
-        self.store.note_change(transaction, &row);
-        if !cause.is_rename() && row.family() == ColumnFamily::Current {
-            self.store.sharing().follow(transaction, versioned_key, None).await?;
-        }
-        transaction.delete(row.clone());
-        transaction.expect(Expect::Revision(row, revision));
-        let kind = if cause.is_rename() { TrashKind::Renamed } else { TrashKind::Removed };
-        self.release(transaction, versioned_key, &record, kind).await?;
-        transaction.count(versioned_key.bucket, UsageDelta::new(-1, -(record.head.size as i64)));
-        self.store.outbox().replicate_delete(transaction, versioned_key, cause, &record)?;
-        self.store.outbox().record_event(transaction, versioned_key, (ObjectChange::Removed, cause), &record)
-    }
-
-    /// Makes the newest noncurrent version the latest.
-    async fn promote_noncurrent(
-        self,
-        transaction: &mut Transaction,
-        versioned_key: &VersionedKey<'_>,
-    ) -> Result<(), Error> {
-        let prefix = keys::versions_of(versioned_key.bucket, versioned_key.key.as_str());
-        let marker = versioned_key.delete_marker();
-        // The scan starts after the row of the latest delete marker. The first two rows are the null version
-        // and the newest of the other versions.
-        let rows = self.store.metadata.scan::<records::Object>(prefix, Some(marker.clone()), 2).await?;
-        let newest = rows.into_iter().max_by_key(|(_, version)| version.record.head.version.position());
-        let Some((row, version)) = newest else { return Ok(()) };
-        transaction.expect(Expect::Revision(row.clone(), version.revision));
-        transaction.delete(row);
-        let place = if version.record.head.is_delete_marker { marker } else { versioned_key.current() };
-        transaction.put(place, &version.record);
-        Ok(())
-    }
-
-    /// Makes a new delete marker of `owner` the latest version. Returns its id, and whether it replaces the null version.
-    pub(in crate::store) async fn put_delete_marker(
-        self,
-        transaction: &mut Transaction,
-        versioned_key: &VersionedKey<'_>,
-        latest: Option<Object>,
-        (owner, cause): (&str, &ChangeOrigin),
-    ) -> Result<(VersionId, bool), Error> {
-        if !cause.is_rename() {
-            self.store.sharing().follow(transaction, versioned_key, None).await?;
-        }
-        let mut marker = self.new_delete_marker(owner);
-        let change = self.demote_latest(transaction, versioned_key, latest, &marker.head).await?;
-        change.stamp(&mut marker.head);
-        self.apply_latest_change(transaction, versioned_key, &change).await?;
-        if matches!(cause, ChangeOrigin::Server) {
-            // No rule copies it, because rules of the lifecycle run on the other side, too.
-            marker.body.replication =
-                Some(Box::new(ObjectReplication { is_local: true, ..ObjectReplication::default() }));
-        }
-        self.store.outbox().replicate(transaction, versioned_key, cause, &mut marker)?;
-        transaction.put(versioned_key.delete_marker(), &marker);
-        self.store.outbox().record_event(
-            transaction,
-            versioned_key,
-            (ObjectChange::DeleteMarkerCreated, cause),
-            &marker,
-        )?;
-        Ok((marker.head.version, change.replaces()))
+            Ok(DeleteOutcome { existed, version: Some(id), is_delete_marker })
+        };
+        self.request(bucket, key, cause, &mut (), plan).await
     }
 
     /// Returns a delete marker without a version id.

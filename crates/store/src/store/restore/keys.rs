@@ -8,19 +8,11 @@ use futures_util::stream;
 
 use super::plan;
 use super::plan::LaterChanges;
-use super::plan::PastVersion;
-use super::plan::RestoreAction;
 use super::refuse;
 use crate::base::BucketId;
-use crate::base::Caller;
-use crate::base::Identity;
-use crate::base::RequestId;
 use crate::base::Timestamp;
-use crate::base::VersionId;
-use crate::meta::Expect;
 use crate::meta::RowKey;
 use crate::meta::Stored;
-use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::keys::trash;
 use crate::meta::keys::trash::TrashKey;
@@ -28,21 +20,13 @@ use crate::meta::keys::trash::TrashKind;
 use crate::meta::records;
 use crate::meta::records::RestoreCounts;
 use crate::s3::name::ObjectKey;
-use crate::s3::operation::Operation;
 use crate::s3::versioning::Versioning;
 use crate::store::Bucket;
-use crate::store::ChangeOrigin;
 use crate::store::Error;
-use crate::store::Object;
-use crate::store::commit::CommitOutcome;
-use crate::store::commit::StagedBlobs;
-use crate::store::commit::versioned_transaction;
-use crate::store::jobs::events::ObjectChange;
-use crate::store::objects::object::PendingObject;
-use crate::store::objects::versioned_key::VersionedKey;
 use crate::store::restore::RecoveryError;
 use crate::store::restore::Restores;
-use crate::store::trash::entries::TrashEntry;
+use crate::store::trash::undo::PastVersion;
+use crate::store::trash::undo::RestoreAction;
 
 /// Rows that are read at once.
 const PAGE: usize = 1000;
@@ -162,7 +146,10 @@ impl Restores<'_> {
         let mut done = Vec::new();
         'attempts: for _ in 0..ATTEMPTS_MAX {
             let actions = self.actions(scope, key).await?;
-            actions.iter().try_for_each(|action| check_archived(action, scope.target.record.id))?;
+            actions
+                .iter()
+                .try_for_each(|action| action.check_archived(scope.target.record.id))
+                .or_else(refuse)?;
             for action in actions {
                 if applies && !self.apply(&scope.target, &name, &action).await? {
                     continue 'attempts;
@@ -221,29 +208,11 @@ impl Restores<'_> {
                 }
                 _ => return refuse("this version is in the bucket already"),
             };
-            check_archived(&action, bucket.record.id)?;
             if self.apply(bucket, &key, &action).await? {
                 return Ok(());
             }
         }
         refuse("clients change the key all the time")
-    }
-
-    /// Makes the content of an entry of the trash the object of a key, in a bucket without versioning.
-    pub async fn put_back_as(
-        self,
-        bucket: &Bucket,
-        key: &ObjectKey,
-        entry: &Object,
-    ) -> Result<(), RecoveryError> {
-        let action =
-            RestoreAction::PutBack(PastVersion { record: entry.record.clone(), source: entry.clone() });
-        check_archived(&action, bucket.record.id)?;
-        if self.apply(bucket, key, &action).await? {
-            Ok(())
-        } else {
-            refuse("the file has changed meanwhile")
-        }
     }
 
     /// Commits an action. Returns `false` if the key has changed, and must be read again.
@@ -253,113 +222,7 @@ impl Restores<'_> {
         key: &ObjectKey,
         action: &RestoreAction,
     ) -> Result<bool, RecoveryError> {
-        let objects = self.store.objects();
-        let versioned_key = objects.versioned_key::<Error>(bucket, key).await?;
-        let latest = objects.latest(&versioned_key).await?;
-        let may_replace = versioned_key.versioning == Versioning::Enabled || latest.is_none();
-        if !may_replace && self.store.trash().keep_of(versioned_key.bucket())?.is_none() {
-            return refuse(
-                "the trash is off, so the current object would be lost; `holdall bucket trash` turns it on",
-            );
-        }
-        let mut transaction = versioned_transaction(&versioned_key);
-        match (action, latest) {
-            (RestoreAction::PutBack(past), latest) => {
-                let Some(pending) = self.content_of(&mut transaction, past).await? else { return Ok(false) };
-                self.put_back(&mut transaction, (&versioned_key, latest), pending).await?;
-            }
-            (RestoreAction::Copy(past), _) => {
-                let Some(mut pending) = self.content_of(&mut transaction, past).await? else {
-                    return Ok(false);
-                };
-                pending.object.head.modified = self.store.clock.now();
-                objects
-                    .put_latest::<Error>(&mut transaction, &versioned_key, &mut pending, &|_| Ok(()))
-                    .await?;
-            }
-            (RestoreAction::Update(updated), _) => {
-                if !objects
-                    .replace_metadata(
-                        &mut transaction,
-                        &versioned_key,
-                        updated,
-                        &cause(Operation::PutObjectTagging),
-                    )
-                    .await?
-                {
-                    return Ok(false);
-                }
-            }
-            (RestoreAction::Delete, None) => return Ok(true),
-            (RestoreAction::Delete, Some(current)) if versioned_key.versioning == Versioning::Never => {
-                objects
-                    .delete_version_row(
-                        &mut transaction,
-                        &versioned_key,
-                        current,
-                        &cause(Operation::DeleteObject),
-                    )
-                    .await?;
-            }
-            (RestoreAction::Delete, latest) => {
-                let deleted_by = (bucket.record.owner.as_str(), &cause(Operation::DeleteObject));
-                objects.put_delete_marker(&mut transaction, &versioned_key, latest, deleted_by).await?;
-            }
-        }
-        Ok(self.store.commit_with_blobs(transaction, &mut StagedBlobs::default()).await?
-            == CommitOutcome::Committed)
-    }
-
-    /// Returns a new version that shares the content of an earlier one, or `None` if that is gone. An archived version cannot
-    /// share its content, so its entry leaves the trash.
-    async fn content_of(
-        self,
-        transaction: &mut Transaction,
-        past: &PastVersion,
-    ) -> Result<Option<PendingObject>, Error> {
-        let (objects, source, mut object) = (self.store.objects(), &past.source, past.record.clone());
-        object.body.replication = None;
-        let cause =
-            cause(if object.head.is_delete_marker { Operation::DeleteObject } else { Operation::CopyObject });
-        if let Some(name) = TrashKey::of_entry(&source.row).filter(|_| object.body.archived.is_some()) {
-            TrashEntry { name, version: source.clone() }.delete_rows(transaction);
-            for blob in objects.referenced_blobs(&object).await? {
-                transaction.delete(keys::blobref(blob, &source.row));
-            }
-            let parts = objects.part_entries(&object.body.layout).await?;
-            return Ok(parts.map(|parts| PendingObject { object, parts, inline: Vec::new(), cause }));
-        }
-        let Some((layout, parts, inline)) = objects.shared_layout(&source.record).await? else {
-            return Ok(None);
-        };
-        transaction.expect(Expect::Revision(source.row.clone(), source.revision));
-        object.body.layout = layout;
-        Ok(Some(PendingObject { object, parts, inline, cause }))
-    }
-
-    /// Adds a version with the id and the date that it has.
-    async fn put_back(
-        self,
-        transaction: &mut Transaction,
-        (versioned_key, latest): (&VersionedKey<'_>, Option<Object>),
-        mut pending: PendingObject,
-    ) -> Result<(), Error> {
-        let (objects, outbox) = (self.store.objects(), self.store.outbox());
-        if versioned_key.versioning == Versioning::Never {
-            pending.object.head.version = VersionId::NULL;
-        }
-        // The trash has lost the entry of an archived version, so its history is as if it had never been deleted.
-        let notes_arrival = pending.object.body.archived.is_none();
-        let row = objects
-            .place_version(transaction, (versioned_key, latest), &pending.object.head, notes_arrival)
-            .await?;
-        outbox.replicate(transaction, versioned_key, &pending.cause, &mut pending.object)?;
-        objects.write_pending(transaction, versioned_key, &pending, row).await?;
-        let change = match pending.object.head.is_delete_marker {
-            true => ObjectChange::DeleteMarkerCreated,
-            false => ObjectChange::Written,
-        };
-        outbox.record_event(transaction, versioned_key, (change, &pending.cause), &pending.object)
+        Ok(self.store.trash().undo(bucket, key, action).await?)
     }
 }
 
@@ -375,36 +238,5 @@ impl RestorePage {
             }
         }
         self.changes.push((key, is_removed));
-    }
-}
-
-/// Refuses an action that needs a second reference to archived content. It can only move from the trash back to its bucket.
-fn check_archived(action: &RestoreAction, target: BucketId) -> Result<(), RecoveryError> {
-    match action {
-        RestoreAction::PutBack(past)
-            if TrashKey::of_entry(&past.source.row).is_some_and(|name| name.bucket == target) =>
-        {
-            Ok(())
-        }
-        RestoreAction::PutBack(past) | RestoreAction::Copy(past) if past.record.body.archived.is_some() => {
-            refuse(format!(
-                "its version {} is archived, and cannot have a second place; copy it with an S3 client",
-                past.record.head.version
-            ))
-        }
-        _ => Ok(()),
-    }
-}
-
-/// Returns the origin of the changes of a restore. Events and replication treat them as requests of the root user.
-fn cause(operation: Operation) -> ChangeOrigin {
-    let identity = Identity::Authenticated(Arc::new(Caller::main_root("")));
-    ChangeOrigin::Request {
-        operation,
-        identity,
-        address: None,
-        id: RequestId(0),
-        original: None,
-        user_agent: None,
     }
 }

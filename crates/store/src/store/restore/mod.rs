@@ -68,10 +68,17 @@ impl From<crate::meta::Error> for RecoveryError {
     }
 }
 
-impl From<UpdateError<Error>> for RecoveryError {
-    fn from(error: UpdateError<Error>) -> Self {
+impl From<String> for RecoveryError {
+    fn from(reason: String) -> Self {
+        Self::Refused(reason)
+    }
+}
+
+impl<R: Into<Self>> From<UpdateError<R>> for RecoveryError {
+    fn from(error: UpdateError<R>) -> Self {
         match error {
-            UpdateError::Store(error) | UpdateError::Refused(error) => Self::Store(error),
+            UpdateError::Store(error) => Self::Store(error),
+            UpdateError::Refused(reason) => reason.into(),
             UpdateError::NoSuchBucket => Self::Refused("the bucket was deleted meanwhile".to_owned()),
             UpdateError::OverQuota => Self::Refused("the quota of the bucket is exceeded".to_owned()),
             UpdateError::CannotReplicate(reason) => Self::Refused(reason.to_owned()),

@@ -13,28 +13,8 @@ use crate::s3::versioning::Versioning;
 use crate::store::Object;
 use crate::store::trash::entries::TrashEntry;
 use crate::store::trash::entries::with_metadata;
-
-/// A version as it was at the time of a restore.
-#[derive(Debug, Clone)]
-pub(super) struct PastVersion {
-    /// The version with the metadata of that time.
-    pub(super) record: records::Object,
-    /// The row that has its content now: a version, or an entry of the trash.
-    pub(super) source: Object,
-}
-
-/// One commit of a restore.
-#[derive(Debug, Clone)]
-pub(super) enum RestoreAction {
-    /// Adds the version with its id and its date. Without versioning, it replaces the current object.
-    PutBack(PastVersion),
-    /// Makes a copy of the version the latest one.
-    Copy(PastVersion),
-    /// Gives an existing version its earlier metadata.
-    Update(Object),
-    /// Deletes the current object, as DeleteObject does.
-    Delete,
-}
+use crate::store::trash::undo::PastVersion;
+use crate::store::trash::undo::RestoreAction;
 
 /// The first changes of a key's versions after the time of a restore. Later ones do not matter.
 #[derive(Default)]

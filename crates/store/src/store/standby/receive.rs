@@ -46,6 +46,7 @@ use crate::store::DeleteBucketOutcome;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::bucket_index::write_bucket;
+use crate::store::change::CopyRules;
 use crate::store::restore::RecoveryError;
 use crate::store::restore::refuse;
 use crate::store::transfer::history::EntryCopier;
@@ -275,10 +276,8 @@ impl Store {
                     store: self,
                     bucket,
                     incoming: &self.recovery.incoming,
-                    keep_at_least,
-                    is_from_primary: true,
                     // A restore to a time must bring back a bucket that only this site had.
-                    undated_after: None,
+                    rules: CopyRules { keep_at_least, is_from_primary: true, undated_after: None },
                 };
                 if copier.remove_some().await?
                     || self.buckets().delete_with(&name, Transaction::from_primary, keep_at_least).await?
@@ -337,9 +336,11 @@ impl Store {
             store: self,
             bucket,
             incoming: &self.recovery.incoming,
-            keep_at_least,
-            is_from_primary: true,
-            undated_after: keep_at_least.map(|_| own_until),
+            rules: CopyRules {
+                keep_at_least,
+                is_from_primary: true,
+                undated_after: keep_at_least.map(|_| own_until),
+            },
         };
         Ok(copier.make_equal(&name, &wanted).await?)
     }

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use parking_lot::RwLock;
 
-use crate::base::BucketId;
 use crate::base::Timestamp;
 use crate::meta::RowKey;
 use crate::meta::Transaction;
@@ -104,10 +103,8 @@ impl Store {
         self.site_role().await?.check_primary()
     }
 
-    /// Confirms that a receipt which was just read can answer a repeated request. That of a retired site may describe a write that
-    /// the new primary lacks.
-    pub(in crate::store) async fn confirm_receipt(&self, bucket: BucketId) -> Result<(), Error> {
-        self.confirm_unchanged(Some(bucket)).await?;
+    /// Checks that receipts can answer repeated requests. Those of a retired site may describe writes that the new primary lacks.
+    pub(in crate::store) async fn check_receipts(&self) -> Result<(), Error> {
         self.site_role().await?.check_primary()
     }
 

@@ -11,11 +11,8 @@ use crate::meta::records::Empty;
 use crate::meta::records::Layout;
 use crate::meta::records::PartBody;
 use crate::meta::records::PartEntry;
-use crate::store::ChangeOrigin;
 use crate::store::Error;
 use crate::store::Store;
-use crate::store::blobs::uncommitted_blobs::BlobGuard;
-use crate::store::commit::CommitOutcome;
 use crate::store::commit::StagedBlobs;
 use crate::store::objects::object::PendingObject;
 use crate::store::transfer::incoming::IncomingContent;
@@ -62,26 +59,25 @@ impl IncomingContent {
             }
             Layout::Empty | Layout::Blob(_) => {}
         }
-        Ok(PendingObject { object, parts, inline, cause: ChangeOrigin::Server })
+        Ok(PendingObject { object, parts, inline, shared_from: None })
     }
 
-    /// Makes sure that blobs exist when the transaction is committed. Returns those that have arrived, and adds those that
+    /// Makes sure that blobs exist when a transaction is committed. Stages those that have arrived, and adds those that
     /// are nowhere to `missing`.
-    async fn take_blobs(
+    pub(super) async fn stage(
         &self,
         store: &Store,
-        transaction: &mut Transaction,
+        (transaction, staged): (&mut Transaction, &mut StagedBlobs),
         blobs: BTreeSet<BlobId>,
         missing: &mut MissingContent,
-    ) -> Result<Vec<BlobGuard>, Error> {
-        let mut guards = Vec::new();
+    ) -> Result<(), Error> {
         for blob in blobs {
             let arrived = self.blobs.lock().remove(&blob);
             if let Some(guard) = arrived {
                 if store.has_classes() {
                     transaction.put_empty(keys::recode(blob));
                 }
-                guards.push(guard);
+                staged.extend([guard]);
                 continue;
             }
             // A row can only get a reference from a row that still has one.
@@ -92,24 +88,11 @@ impl IncomingContent {
                 _ => missing.blobs.push(blob),
             }
         }
-        Ok(guards)
+        Ok(())
     }
 
-    /// Commits a transaction that references these blobs. Returns `None` without a commit if anything is missing.
-    pub(super) async fn commit(
-        &self,
-        store: &Store,
-        mut transaction: Transaction,
-        blobs: BTreeSet<BlobId>,
-        missing: &mut MissingContent,
-    ) -> Result<Option<CommitOutcome>, Error> {
-        let mut staged_blobs =
-            StagedBlobs::new(self.take_blobs(store, &mut transaction, blobs, missing).await?);
-        let outcome = match missing.is_empty() {
-            true => Some(store.commit_with_blobs(transaction, &mut staged_blobs).await?),
-            false => None,
-        };
-        self.blobs.lock().extend(staged_blobs.into_guards().map(|guard| (guard.id(), guard)));
-        Ok(outcome)
+    /// Keeps the staged blobs that no commit has taken for the next attempt.
+    pub(super) fn take_back(&self, staged: &mut StagedBlobs) {
+        self.blobs.lock().extend(std::mem::take(staged).into_guards().map(|guard| (guard.id(), guard)));
     }
 }

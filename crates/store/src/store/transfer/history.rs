@@ -20,6 +20,7 @@ use crate::meta::transfer::Difference;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::commit::CommitOutcome;
+use crate::store::commit::StagedBlobs;
 use crate::store::transfer::incoming::IncomingContent;
 use crate::store::transfer::versions::MissingContent;
 use crate::store::transfer::versions::is_same_version;
@@ -86,9 +87,10 @@ impl EntryCopier<'_> {
         let mut retry = self.store.commit_retry(&trash::entries_of(name.bucket, &name.key));
         loop {
             retry.next_attempt().await?;
+            let epoch = self.store.read_epoch();
             let (mut transaction, mut missing) = (Transaction::from_primary(), MissingContent::default());
             if self.store.trash().entry(name).await?.is_some() {
-                return self.store.confirm_unchanged(Some(name.bucket)).await.map(|()| missing);
+                return self.store.confirm_unchanged(epoch, Some(name.bucket)).await.map(|()| missing);
             }
             transaction.expect(Expect::Absent(name.entry()));
             let mut blobs = BTreeSet::new();
@@ -100,7 +102,7 @@ impl EntryCopier<'_> {
                     let pending = self.incoming.with_content(self.store, object, &mut missing)?;
                     pending.write_content(
                         &mut transaction,
-                        &name.entry(),
+                        || name.entry(),
                         self.compresses(&expiry.bucket).await?,
                     );
                     blobs.extend(pending.blobs());
@@ -108,10 +110,14 @@ impl EntryCopier<'_> {
                 }
             };
             write_rows(&mut transaction, name, &object, expiry);
-            if matches!(
-                self.incoming.commit(self.store, transaction, blobs, &mut missing).await?,
-                None | Some(CommitOutcome::Committed)
-            ) {
+            let mut staged = StagedBlobs::default();
+            self.incoming.stage(self.store, (&mut transaction, &mut staged), blobs, &mut missing).await?;
+            let outcome = match missing.is_empty() {
+                true => self.store.commit_with_blobs(transaction, &mut staged).await.map(Some),
+                false => Ok(None),
+            };
+            self.incoming.take_back(&mut staged);
+            if matches!(outcome?, None | Some(CommitOutcome::Committed)) {
                 return Ok(missing);
             }
         }
@@ -122,6 +128,7 @@ impl EntryCopier<'_> {
         let mut retry = self.store.commit_retry(&trash::entries_of(name.bucket, &name.key));
         loop {
             retry.next_attempt().await?;
+            let epoch = self.store.read_epoch();
             let mut transaction = Transaction::from_primary();
             let found = match self.store.trash().entry(name).await? {
                 None if !self.keeps => self.stand_in(name).await?,
@@ -129,7 +136,7 @@ impl EntryCopier<'_> {
             };
             let entry = match found {
                 Some(entry) if !self.keeps || self.is_redundant(&mut transaction, &entry).await? => entry,
-                _ => return self.store.confirm_unchanged(Some(name.bucket)).await,
+                _ => return self.store.confirm_unchanged(epoch, Some(name.bucket)).await,
             };
             self.store.trash().delete_entry(&mut transaction, &entry).await?;
             if self.store.try_commit(transaction).await? {

@@ -1,9 +1,8 @@
 //! Makes rows of one key equal to those of another store, in one commit. References, counters and the trash follow from the
 //! difference. No event is sent, and nothing is replicated: the source has done that.
 
-use std::collections::BTreeSet;
+use std::convert::Infallible;
 use std::sync::Arc;
-use std::time::Duration;
 
 use serde::Deserialize;
 use serde::Serialize;
@@ -11,13 +10,10 @@ use serde::Serialize;
 use futures_util::future::try_join_all;
 
 use crate::base::BlobId;
-use crate::base::Timestamp;
+use crate::meta::Expect;
 use crate::meta::RowKey;
 use crate::meta::Stored;
-use crate::meta::Transaction;
-use crate::meta::UsageDelta;
 use crate::meta::keys;
-use crate::meta::keys::trash::TrashId;
 use crate::meta::records;
 use crate::meta::records::Empty;
 use crate::meta::records::Layout;
@@ -27,12 +23,17 @@ use crate::store::Bucket;
 use crate::store::Error;
 use crate::store::Object;
 use crate::store::Store;
-use crate::store::commit::CommitOutcome;
-use crate::store::commit::bucket_transaction;
+use crate::store::UpdateError;
+use crate::store::change::AddedVersion;
+use crate::store::change::Cause;
+use crate::store::change::Change;
+use crate::store::change::CopyRules;
+use crate::store::change::KeptVersion;
+use crate::store::change::Provenance;
+use crate::store::change::Transition;
+use crate::store::commit::StagedBlobs;
 use crate::store::objects::versioned_key::VersionedKey;
-use crate::store::receipts::Receipt;
 use crate::store::transfer::incoming::IncomingContent;
-use crate::store::trash::Trash;
 
 /// The rows of one key, each with the version that it must have, or with none.
 pub(in crate::store) type WantedRows = Vec<(RowKey, Option<records::Object>)>;
@@ -52,11 +53,7 @@ pub(in crate::store) struct VersionCopier<'a> {
     pub(in crate::store) store: &'a Store,
     pub(in crate::store) bucket: &'a Arc<Bucket>,
     pub(in crate::store) incoming: &'a IncomingContent,
-    /// Time for which the trash keeps removed versions, even if the bucket has no trash.
-    pub(in crate::store) keep_at_least: Option<Duration>,
-    pub(in crate::store) is_from_primary: bool,
-    /// In a comparison, the time after which versions came from the primary. Their entries in the trash are undated.
-    pub(in crate::store) undated_after: Option<Timestamp>,
+    pub(in crate::store) rules: CopyRules,
 }
 
 impl MissingContent {
@@ -82,128 +79,63 @@ pub(super) fn is_same_version(one: &records::Object, other: &records::Object) ->
     head(one) == head(other) && place(one) == place(other) && one.body.encryption == other.body.encryption
 }
 
-impl<'a> VersionCopier<'a> {
+impl VersionCopier<'_> {
     /// Commits the rows of a key, unless something is missing. Returns what is missing.
     pub(in crate::store) async fn make_equal(
         self,
         key: &ObjectKey,
         wanted: &WantedRows,
     ) -> Result<MissingContent, Error> {
-        let versioned_key = VersionedKey::new(Arc::clone(self.bucket), key)?;
-        let mut retry = self.store.commit_retry(&versioned_key.lock());
-        loop {
-            retry.next_attempt().await?;
-            let mut transaction = bucket_transaction(versioned_key.bucket);
-            transaction.is_from_primary = self.is_from_primary;
-            let (mut old, mut is_equal) = (Vec::new(), true);
-            for (row, new) in wanted {
-                let found = self.store.objects().read_row(row.clone()).await?;
-                transaction.expect_unchanged(row.clone(), found.as_ref().map(|found| found.revision));
-                is_equal &= found.as_ref().map(|found| comparable(found.record.clone()))
-                    == new.clone().map(comparable);
-                old.extend(found);
-            }
-            let mut missing = MissingContent {
-                rows: unseen_rows(&versioned_key, &old, wanted),
-                ..MissingContent::default()
-            };
-            if is_equal || !missing.is_empty() {
-                self.store.confirm_unchanged(Some(versioned_key.bucket)).await?;
-                return Ok(missing);
-            }
-            self.remove_old(&mut transaction, &versioned_key, &old, wanted).await?;
-            let new_blobs =
-                self.write_new(&mut transaction, (&versioned_key, &old), wanted, &mut missing).await?;
-            match self.incoming.commit(self.store, transaction, new_blobs, &mut missing).await? {
-                None | Some(CommitOutcome::Committed) => return Ok(missing),
-                Some(CommitOutcome::BucketChanged) => {
-                    return Err(Error::unavailable("the bucket was deleted meanwhile"));
-                }
-                Some(CommitOutcome::Conflict | CommitOutcome::OverQuota) => {}
+        let (key, mut staged) = (VersionedKey::new(Arc::clone(self.bucket), key)?, StagedBlobs::default());
+        let plan = async |change: Change<'_>, _: &mut ()| Ok(self.plan(change, wanted).await?);
+        let copied =
+            self.store.objects().change(key, Cause::Copy(self.rules), &mut staged, &mut (), plan).await;
+        self.incoming.take_back(&mut staged);
+        copied.map_err(|error: UpdateError<Infallible>| match error {
+            UpdateError::Store(error) => error,
+            _ => Error::unavailable("the bucket was deleted meanwhile"),
+        })
+    }
+
+    async fn plan(self, mut change: Change<'_>, wanted: &WantedRows) -> Result<MissingContent, Error> {
+        self.incoming.take_back(change.rows_and_blobs().1);
+        let (mut old, mut is_equal) = (Vec::new(), true);
+        for (row, new) in wanted {
+            let found = self.store.objects().read_row(row.clone()).await?;
+            is_equal &=
+                found.as_ref().map(|found| comparable(found.record.clone())) == new.clone().map(comparable);
+            match found {
+                Some(found) => old.push(found),
+                None => change.rows().expect(Expect::Absent(row.clone())),
             }
         }
-    }
-
-    /// Returns the trash that keeps a version, or its earlier metadata.
-    fn trash_for(self, version: &records::Object) -> Trash<'a> {
-        let bits = [
-            (self.is_from_primary, TrashId::PROVISIONAL),
-            (self.keep_at_least.is_some(), TrashId::COMPARED),
-            (self.undated_after.is_some_and(|time| version.head.modified > time), TrashId::UNDATED),
-        ];
-        self.store.trash().marking(bits.into_iter().filter(|(is_set, _)| *is_set).map(|(_, bit)| bit).sum())
-    }
-
-    /// Removes the versions that none of the wanted rows has.
-    async fn remove_old(
-        self,
-        transaction: &mut Transaction,
-        versioned_key: &VersionedKey<'_>,
-        old: &[Object],
-        wanted: &WantedRows,
-    ) -> Result<(), Error> {
-        let bucket = versioned_key.bucket;
-        for Object { row, record, .. } in old {
-            let trash = self.trash_for(record);
-            let owner = || versioned_key.owner(record.head.version);
-            transaction.delete(row.clone());
-            self.store.discharge_version(transaction, (bucket, owner), record).await?;
-            if wanted.iter().filter_map(|(_, new)| new.as_ref()).any(|new| is_same_version(record, new)) {
-                continue;
-            }
-            Receipt::delete_restore(transaction, bucket, versioned_key.key, &record.head);
-            transaction.count(bucket, UsageDelta::new(-1, -(record.head.size as i64)));
-            match trash.keep_of(versioned_key.bucket())?.max(self.keep_at_least) {
-                Some(keep) => {
-                    trash
-                        .keep_version(
-                            transaction,
-                            versioned_key,
-                            record,
-                            (crate::store::TrashKind::Removed, keep),
-                        )
-                        .await?
-                }
-                // Files in the archive belong to the source.
-                None => drop(self.store.objects().release_content(transaction, owner, record).await?),
-            }
+        let mut missing =
+            MissingContent { rows: unseen_rows(change.key, &old, wanted), ..MissingContent::default() };
+        if is_equal || !missing.is_empty() {
+            return Ok(missing);
         }
-        Ok(())
-    }
-
-    /// Writes the wanted versions. Returns the blobs that the new ones among them reference.
-    async fn write_new(
-        self,
-        transaction: &mut Transaction,
-        (versioned_key, old): (&VersionedKey<'_>, &[Object]),
-        wanted: &WantedRows,
-        missing: &mut MissingContent,
-    ) -> Result<BTreeSet<BlobId>, Error> {
-        let mut blobs = BTreeSet::new();
+        let (mut kept, mut new_versions) = (Vec::new(), Vec::new());
         for (row, new) in wanted.iter().filter_map(|(row, new)| Some((row.clone(), new.as_ref()?))) {
-            if let Some(old) = old.iter().map(|old| &old.record).find(|old| is_same_version(old, new)) {
-                let mut moved = new.clone();
-                moved.body.layout = old.body.layout.clone();
-                self.trash_for(old).keep_metadata(
-                    transaction,
-                    versioned_key,
-                    (old, &moved),
-                    self.keep_at_least,
-                )?;
-                transaction.put(row, &moved);
-                let owner = versioned_key.owner(moved.head.version);
-                self.store.charge_version(transaction, (versioned_key.bucket, owner), &moved).await?;
-                continue;
+            match old.extract_if(.., |old| is_same_version(&old.record, new)).next() {
+                Some(old) => {
+                    let mut new = Box::new(new.clone());
+                    new.body.layout = old.record.body.layout.clone();
+                    kept.push(KeptVersion { old, row, new: Some(new) });
+                }
+                None => new_versions.push((row, self.incoming.with_content(self.store, new, &mut missing)?)),
             }
-            if !self.store.parts.has_room_for_rows() {
-                return Err(Error::NoSpace);
-            }
-            let pending = self.incoming.with_content(self.store, new, missing)?;
-            blobs.extend(pending.blobs());
-            transaction.count(versioned_key.bucket, UsageDelta::new(1, new.head.size as i64));
-            self.store.objects().write_pending(transaction, versioned_key, &pending, row).await?;
         }
-        Ok(blobs)
+        let blobs = new_versions.iter().flat_map(|(_, version)| version.blobs()).collect();
+        self.incoming.stage(self.store, change.rows_and_blobs(), blobs, &mut missing).await?;
+        if missing.is_empty() {
+            let added = new_versions.iter_mut().map(|(row, version)| AddedVersion {
+                row: row.clone(),
+                version,
+                provenance: Provenance::Dated,
+            });
+            change.apply(Transition { removed: old, kept, added: added.collect(), heir: None }).await?;
+        }
+        Ok(missing)
     }
 
     /// Removes some versions of the bucket. Returns `false` if there were none.

@@ -13,6 +13,7 @@ pub mod buckets;
 pub mod entries;
 pub(crate) mod expiry;
 mod history;
+pub(crate) mod undo;
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;

@@ -1,0 +1,360 @@
+//! Derives the effects of a change from the old and the new versions of a key.
+//!
+//! | effect | request | restore | copy | archive |
+//! |---|---|---|---|---|
+//! | counters, charges, references to blobs, tasks of the archive, recoding | yes | yes | yes | yes |
+//! | trash | yes | yes | provisional | |
+//! | events | yes | yes | | yes |
+//! | replication, lifecycle tasks, folder marks, links, late writes, audit | yes | yes | | |
+//! | quota, reserve of disk space | yes | | reserve | |
+
+use std::time::Duration;
+
+use super::Cause;
+use super::Change;
+use crate::base::VersionId;
+use crate::base::VolumeClass;
+use crate::meta::ColumnFamily;
+use crate::meta::Expect;
+use crate::meta::RowKey;
+use crate::meta::Transaction;
+use crate::meta::UsageDelta;
+use crate::meta::keys;
+use crate::meta::keys::trash::TrashId;
+use crate::meta::keys::trash::TrashKind;
+use crate::meta::records;
+use crate::s3::versioning::Versioning;
+use crate::store::ChangeOrigin;
+use crate::store::Error;
+use crate::store::Object;
+use crate::store::Store;
+use crate::store::blobs::recode::enqueue_recodes;
+use crate::store::folder_marks;
+use crate::store::jobs::events::ObjectChange;
+use crate::store::objects::object::PendingObject;
+use crate::store::objects::versioned_key::VersionedKey;
+use crate::store::receipts::Receipt;
+use crate::store::trash::Trash;
+
+/// The versions of one key that a commit removes, keeps in another form, and adds.
+#[derive(Default)]
+pub(in crate::store) struct Transition<'a> {
+    pub(in crate::store) removed: Vec<Object>,
+    pub(in crate::store) kept: Vec<KeptVersion>,
+    pub(in crate::store) added: Vec<AddedVersion<'a>>,
+    /// Key that takes over the links and shares if this one loses its object.
+    pub(in crate::store) heir: Option<&'a str>,
+}
+
+/// A version that keeps its content.
+pub(in crate::store) struct KeptVersion {
+    pub(in crate::store) old: Object,
+    /// Its row afterwards.
+    pub(in crate::store) row: RowKey,
+    /// Its new record, or `None` if only the row moves.
+    pub(in crate::store) new: Option<Box<records::Object>>,
+}
+
+pub(in crate::store) struct AddedVersion<'a> {
+    pub(in crate::store) row: RowKey,
+    pub(in crate::store) version: &'a mut PendingObject,
+    pub(in crate::store) provenance: Provenance<'a>,
+}
+
+/// The past of an added version. The trash needs an entry for it unless its date shows when it was added.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::store) enum Provenance<'a> {
+    /// Its date, or the entries that come with it, show that.
+    Dated,
+    /// It has the earlier date of another place.
+    Earlier,
+    /// It had this key before, and keeps its date.
+    Renamed(&'a str),
+}
+
+/// The way in which a version is removed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Removal {
+    Deleted,
+    /// An object with the same version id takes its place.
+    Overwritten,
+    /// A delete marker with the same version id takes its place.
+    OverwrittenByMarker,
+}
+
+impl Transition<'_> {
+    fn writes(&self, row: &RowKey) -> bool {
+        self.added.iter().any(|added| added.row == *row) || self.kept.iter().any(|kept| kept.row == *row)
+    }
+
+    fn old_rows(&self) -> impl Iterator<Item = &RowKey> {
+        self.removed.iter().chain(self.kept.iter().map(|kept| &kept.old)).map(|old| &old.row)
+    }
+
+    /// Returns whether the current object goes, and no new one takes its place.
+    fn loses_object(&self) -> bool {
+        let is_current = |row: &RowKey| row.family() == ColumnFamily::Current;
+        let stays = |kept: &KeptVersion| is_current(&kept.old.row) && is_current(&kept.row);
+        self.old_rows().any(is_current)
+            && !self.kept.iter().any(stays)
+            && !self.added.iter().any(|added| is_current(&added.row))
+    }
+
+    fn removal_of(added: &[AddedVersion<'_>], old: VersionId) -> Removal {
+        match added.iter().map(|added| &added.version.object.head).find(|new| new.version.is_same(old)) {
+            None => Removal::Deleted,
+            Some(new) if new.is_delete_marker => Removal::OverwrittenByMarker,
+            Some(_) => Removal::Overwritten,
+        }
+    }
+
+    /// Returns whether the change must fit into the quota. A full bucket allows deletions and locks, but no markers that delete nothing.
+    fn needs_quota(&self) -> bool {
+        let grows = |KeptVersion { old, new, .. }: &KeptVersion| {
+            let old = &old.record.body;
+            new.as_ref().is_some_and(|new| (&old.tags, &old.acl) != (&new.body.tags, &new.body.acl))
+        };
+        !self.added.is_empty() && !self.loses_object() || self.kept.iter().any(grows)
+    }
+
+    /// Returns whether the change adds to the metadata without a body, whose upload checks the free space.
+    fn needs_room(&self) -> bool {
+        self.added.iter().any(|added| added.version.shared_from.is_some())
+            || self.kept.iter().any(|kept| kept.new.is_some())
+    }
+}
+
+impl<'a> Change<'a> {
+    /// Adds a transition and all its effects to the commit. The commit requires that the old versions are unchanged.
+    pub(in crate::store) async fn apply(&mut self, transition: Transition<'_>) -> Result<(), Error> {
+        self.limit(&transition)?;
+        self.attempt.changes_versions = true;
+        for row in transition.old_rows().filter(|row| !transition.writes(row)) {
+            self.rows().delete(row.clone());
+        }
+        if self.cause.origin().is_some() {
+            self.change_key(&transition).await?;
+        }
+        let Transition { removed, kept, mut added, .. } = transition;
+        // Old references go first, because a copy of an object onto itself references the same blobs again.
+        for old in removed {
+            let version = old.record.head.version;
+            self.remove_version(&old, Transition::removal_of(&added, version)).await?;
+            self.rows().expect(Expect::Revision(old.row, old.revision));
+            // The entry of the replaced version shows the time.
+            for new in added.iter_mut().filter(|new| new.version.object.head.version.is_same(version)) {
+                self.note_provenance(new);
+                new.provenance = Provenance::Dated;
+            }
+        }
+        for KeptVersion { old, row, new } in kept {
+            match new {
+                // Its future would enlarge that of every request.
+                Some(new) => Box::pin(self.update_version(&old, row, *new)).await?,
+                None => self.rows().put(row, &old.record),
+            }
+            self.rows().expect(Expect::Revision(old.row, old.revision));
+        }
+        for new in added {
+            self.add_version(new).await?;
+        }
+        Ok(())
+    }
+
+    fn limit(&mut self, transition: &Transition<'_>) -> Result<(), Error> {
+        match self.cause {
+            Cause::Request(_) => {
+                self.attempt.needs_quota |= transition.needs_quota();
+                if transition.needs_room() { self.store.check_room() } else { Ok(()) }
+            }
+            Cause::Copy(_) if !transition.added.is_empty() && !self.store.parts.has_room_for_rows() => {
+                Err(Error::NoSpace)
+            }
+            Cause::Restore(_) | Cause::Copy(_) | Cause::Archive => Ok(()),
+        }
+    }
+
+    /// Adds the effects on the key as a whole.
+    async fn change_key(&mut self, transition: &Transition<'_>) -> Result<(), Error> {
+        let (store, key) = (self.store, self.key);
+        folder_marks::touch(self.rows(), key);
+        let loses_object = transition.loses_object();
+        if loses_object {
+            store.sharing().follow(self.rows(), key, transition.heir).await?;
+        }
+        let is_gone = loses_object && key.versioning == Versioning::Never;
+        if is_gone { Ok(()) } else { store.outbox().schedule_lifecycle_task(self.rows(), key) }
+    }
+
+    async fn remove_version(
+        &mut self,
+        Object { row, record, .. }: &Object,
+        removal: Removal,
+    ) -> Result<(), Error> {
+        let (store, key) = (self.store, self.key);
+        let owner = || key.owner(record.head.version);
+        self.rows().count(key.bucket, UsageDelta::new(-1, -(record.head.size as i64)));
+        store.charges().discharge_version(self.rows(), (key.bucket, owner), record).await?;
+        Receipt::delete_restore(self.rows(), key.bucket, key.key, &record.head);
+        let is_rename = self.cause.is_rename();
+        let kind =
+            if is_rename && removal == Removal::Deleted { TrashKind::Renamed } else { TrashKind::Removed };
+        self.release(record, kind).await?;
+        let Some(origin) = self.cause.origin() else { return Ok(()) };
+        if removal != Removal::Overwritten && !is_rename && store.audits_deletes() {
+            self.attempt.deleted.push(record.head.version);
+        }
+        if removal == Removal::Deleted {
+            store.late_writes().note_change(self.rows(), row);
+            store.outbox().replicate_delete(self.rows(), key, origin, record)?;
+            store.outbox().record_event(self.rows(), key, (ObjectChange::Removed, origin), record)?;
+        }
+        Ok(())
+    }
+
+    /// Gives the content of a removed version to the trash, or to the jobs that delete it.
+    async fn release(&mut self, version: &records::Object, kind: TrashKind) -> Result<(), Error> {
+        let (objects, key, (trash, least)) = (self.store.objects(), self.key, self.trash_for(version));
+        if let Some(keep) = trash.keep_of(key.bucket())?.max(least) {
+            // Its future would enlarge that of every request.
+            return Box::pin(trash.keep_version(self.rows(), key, version, (kind, keep))).await;
+        }
+        let has_files =
+            objects.release_content(self.rows(), || key.owner(version.head.version), version).await?;
+        // The files of a copy in the archive belong to its source.
+        if has_files && !matches!(self.cause, Cause::Copy(_)) {
+            objects.release_archived(self.rows(), version);
+        }
+        Ok(())
+    }
+
+    /// Returns the trash that keeps a version or its earlier metadata, and the time for which it does so in any case.
+    fn trash_for(&self, version: &records::Object) -> (Trash<'a>, Option<Duration>) {
+        let Cause::Copy(rules) = self.cause else { return (self.store.trash(), None) };
+        let bits = [
+            (rules.is_from_primary, TrashId::PROVISIONAL),
+            (rules.keep_at_least.is_some(), TrashId::COMPARED),
+            (rules.undated_after.is_some_and(|time| version.head.modified > time), TrashId::UNDATED),
+        ];
+        let bits = bits.into_iter().filter(|(is_set, _)| *is_set).map(|(_, bit)| bit).sum();
+        (self.store.trash().marking(bits), rules.keep_at_least)
+    }
+
+    async fn update_version(
+        &mut self,
+        old: &Object,
+        row: RowKey,
+        mut new: records::Object,
+    ) -> Result<(), Error> {
+        let (store, key, old) = (self.store, self.key, &old.record);
+        let owner = || key.owner(old.head.version);
+        if !matches!(self.cause, Cause::Archive) {
+            store.charges().discharge_version(self.rows(), (key.bucket, owner), old).await?;
+            store.charges().charge_version(self.rows(), (key.bucket, owner), &new).await?;
+        }
+        let (trash, least) = self.trash_for(old);
+        trash.keep_metadata(self.rows(), key, (old, &new), least)?;
+        self.move_content(old, &new).await?;
+        if let Some(origin) = self.cause.origin() {
+            store.late_writes().note_change(self.rows(), &row);
+            let replicated = store.outbox().replicate_change(self.rows(), key, origin, (old, &new))?;
+            // A copied change can bring only its time.
+            if *old != new {
+                store.outbox().record_event(
+                    self.rows(),
+                    key,
+                    (ObjectChange::MetadataChanged, origin),
+                    &new,
+                )?;
+            }
+            new = replicated.unwrap_or(new);
+        }
+        self.rows().put(row, &new);
+        Ok(())
+    }
+
+    /// Adds the effects of another storage class, and of another place of the content.
+    async fn move_content(&mut self, old: &records::Object, new: &records::Object) -> Result<(), Error> {
+        let (store, key) = (self.store, self.key);
+        let is_in_place =
+            old.head.storage_class == new.head.storage_class && old.body.archived == new.body.archived;
+        if !is_in_place || self.cause.origin().is_some() {
+            store.outbox().schedule_move(self.rows(), key, new);
+        }
+        if self.needs_recoding(store.volume_class(&old.head.storage_class), new) {
+            let parts = store.objects().part_entries(&new.body.layout).await?.unwrap_or_default();
+            enqueue_recodes(self.rows(), new, &parts);
+        }
+        if old.body.is_on_volumes() == new.body.is_on_volumes() {
+            return Ok(());
+        }
+        let owner = key.owner(new.head.version);
+        for blob in store.objects().referenced_blobs(old).await? {
+            store.outbox().drop_reference(self.rows(), blob, &owner);
+        }
+        for blob in store.objects().referenced_blobs(new).await? {
+            self.rows().put_empty(keys::blobref(blob, &owner));
+        }
+        let change = match (&old.body.archived, new.body.is_on_volumes()) {
+            (None, _) => return Ok(()),
+            (Some(_), true) => ObjectChange::Restored,
+            (Some(_), false) => ObjectChange::RestoreExpired,
+        };
+        store.outbox().record_event(self.rows(), key, (change, &ChangeOrigin::Server), new)
+    }
+
+    /// Returns whether the content of a version belongs on other volumes than those of this class.
+    fn needs_recoding(&self, class: VolumeClass, version: &records::Object) -> bool {
+        class != self.store.volume_class(&version.head.storage_class)
+            && version.body.is_on_volumes()
+            && self.store.has_classes()
+    }
+
+    /// Records the time of a rename, which the date of its object does not show.
+    fn note_provenance(&mut self, new: &AddedVersion<'_>) {
+        if let Provenance::Renamed(_) = new.provenance {
+            self.store.late_writes().note_change(self.rows(), &new.row);
+        }
+    }
+
+    async fn add_version(&mut self, new: AddedVersion<'_>) -> Result<(), Error> {
+        self.note_provenance(&new);
+        let (store, key, AddedVersion { row, version, provenance }) = (self.store, self.key, new);
+        let (id, size) = (version.object.head.version, version.object.head.size);
+        self.rows().count(key.bucket, UsageDelta::new(1, size as i64));
+        match provenance {
+            Provenance::Dated => {}
+            Provenance::Earlier => store.trash().note_arrival(self.rows(), key, id)?,
+            Provenance::Renamed(from) => store.trash().note_rename(self.rows(), key, from)?,
+        }
+        let compresses = !version.inline.is_empty() && store.compresses(key.bucket())?;
+        version.write_content(self.rows(), || key.owner(id), compresses);
+        store.outbox().schedule_move(self.rows(), key, &version.object);
+        if version.shared_from.is_some_and(|class| self.needs_recoding(class, &version.object)) {
+            enqueue_recodes(self.rows(), &version.object, &version.parts);
+        }
+        if let Some(origin) = self.cause.origin() {
+            store.outbox().replicate(self.rows(), key, origin, &mut version.object)?;
+            let change = match version.object.head.is_delete_marker {
+                true => ObjectChange::DeleteMarkerCreated,
+                false => ObjectChange::Written,
+            };
+            store.outbox().record_event(self.rows(), key, (change, origin), &version.object)?;
+        }
+        self.rows().put(row, &version.object);
+        store.charges().charge_version(self.rows(), (key.bucket, || key.owner(id)), &version.object).await
+    }
+}
+
+/// Does the effects that are no rows.
+pub(super) fn after_commit(store: &Store, key: &VersionedKey<'_>, cause: Cause<'_>, deleted: &[VersionId]) {
+    if let Some(origin) = cause.origin() {
+        deleted.iter().for_each(|version| store.audit_delete(key, *version, origin));
+    }
+}
+
+/// Writes a version whose states of replication have changed. These record the progress of a job, and have no effects.
+pub(in crate::store) fn store_copy_states(transaction: &mut Transaction, version: Object) {
+    transaction.expect(Expect::Revision(version.row.clone(), version.revision));
+    transaction.put(version.row, &version.record);
+}

@@ -1,0 +1,177 @@
+//! The one function that changes versions of objects.
+//!
+//! ```text
+//!   plan: reads the key ─▶ placement: old and new versions ─▶ effects: all other rows ─▶ commit ─▶ result of the plan
+//!     ▲                                                                                    │
+//!     └───────────────────────────────────── conflict ─────────────────────────────────────┘
+//! ```
+//!
+//! Requests, folder tasks, lifecycle rules, restores, the archive and arriving copies all call [`ObjectIndex::change`].
+//! `placement` decides which rows the versions get, and `effects` derives the rest from that and from the [`Cause`].
+//!
+//! Invariants:
+//! - The result of a plan is returned only if its commit is durable, or if it changes nothing and the rows that it read are.
+//! - A version and its effects are one commit.
+
+mod effects;
+mod placement;
+
+use std::time::Duration;
+
+use super::ChangeOrigin;
+use super::ObjectIndex;
+use super::Store;
+use super::UpdateError;
+use super::commit::CommitOutcome;
+use super::commit::StagedBlobs;
+use super::objects::versioned_key::VersionedKey;
+use crate::base::Timestamp;
+use crate::base::VersionId;
+use crate::meta::Expect;
+use crate::meta::Transaction;
+
+pub(in crate::store) use effects::AddedVersion;
+pub(in crate::store) use effects::KeptVersion;
+pub(in crate::store) use effects::Provenance;
+pub(in crate::store) use effects::Transition;
+pub(super) use effects::store_copy_states;
+
+/// The reason for a change. It selects the effects.
+#[derive(Debug, Clone, Copy)]
+pub(in crate::store) enum Cause<'a> {
+    /// A request, or a rule of the bucket. It has all effects.
+    Request(&'a ChangeOrigin),
+    /// A restore from the trash or from older versions. It is like a request that no quota or reserve limits.
+    Restore(&'a ChangeOrigin),
+    /// A copy of the rows of another store. That store has sent the events, replicated the versions and changed the links.
+    Copy(CopyRules),
+    /// A move of content to or from the archive.
+    Archive,
+}
+
+/// The treatment of the versions that a copy replaces.
+#[derive(Debug, Clone, Copy, Default)]
+pub(in crate::store) struct CopyRules {
+    /// Time for which the trash keeps removed versions, even if the bucket has no trash.
+    pub(in crate::store) keep_at_least: Option<Duration>,
+    pub(in crate::store) is_from_primary: bool,
+    /// In a comparison, the time after which versions came from the primary. Their entries in the trash are undated.
+    pub(in crate::store) undated_after: Option<Timestamp>,
+}
+
+/// One attempt to change a key, as its plan sees it.
+pub(in crate::store) struct Change<'a> {
+    store: &'a Store,
+    pub(in crate::store) key: &'a VersionedKey<'a>,
+    cause: Cause<'a>,
+    attempt: &'a mut Attempt,
+    blobs: &'a mut StagedBlobs,
+}
+
+/// The result of a plan that waits for its commit.
+#[derive(Default)]
+struct Attempt {
+    transaction: Transaction,
+    follows_conflict: bool,
+    changes_versions: bool,
+    needs_quota: bool,
+    /// Versions for the audit log.
+    deleted: Vec<VersionId>,
+}
+
+impl<'a> Cause<'a> {
+    /// Returns the caller, if this store is the first to make the change.
+    const fn origin(self) -> Option<&'a ChangeOrigin> {
+        match self {
+            Self::Request(origin) | Self::Restore(origin) => Some(origin),
+            Self::Copy(_) | Self::Archive => None,
+        }
+    }
+
+    fn is_rename(self) -> bool {
+        self.origin().is_some_and(ChangeOrigin::is_rename)
+    }
+}
+
+impl Change<'_> {
+    /// Returns the transaction, for preconditions and for rows other than versions. They are dropped if no version changes.
+    pub(in crate::store) const fn rows(&mut self) -> &mut Transaction {
+        &mut self.attempt.transaction
+    }
+
+    /// The same, with the new blobs that the versions reference.
+    pub(in crate::store) const fn rows_and_blobs(&mut self) -> (&mut Transaction, &mut StagedBlobs) {
+        (&mut self.attempt.transaction, self.blobs)
+    }
+
+    /// Returns whether an earlier attempt had a conflict. Rows that the caller read before the change may then be outdated.
+    pub(in crate::store) const fn follows_conflict(&self) -> bool {
+        self.attempt.follows_conflict
+    }
+
+    /// Returns the change of another key of the bucket in the same commit.
+    pub(super) const fn of_key<'b>(&'b mut self, key: &'b VersionedKey<'b>) -> Change<'b> {
+        Change { store: self.store, key, cause: self.cause, attempt: self.attempt, blobs: self.blobs }
+    }
+}
+
+impl Attempt {
+    fn new(key: &VersionedKey<'_>, cause: Cause<'_>, follows_conflict: bool) -> Self {
+        let mut transaction = Transaction::new();
+        transaction.expect(match cause {
+            // The versioning state of a copy follows that of its source, and need not have arrived yet.
+            Cause::Copy(_) => Expect::BucketExists(key.bucket),
+            _ => Expect::Versioning(key.bucket, key.versioning),
+        });
+        transaction.is_from_primary = matches!(cause, Cause::Copy(rules) if rules.is_from_primary);
+        Self { transaction, follows_conflict, ..Self::default() }
+    }
+
+    fn take_transaction(&mut self, key: &VersionedKey<'_>) -> Transaction {
+        if self.needs_quota {
+            self.transaction.expect_quota(key.bucket);
+        }
+        std::mem::take(&mut self.transaction)
+    }
+}
+
+impl ObjectIndex<'_> {
+    /// Runs a plan and commits its change. After a conflict, the plan runs again on the new rows, so it can check conditions.
+    /// Blobs that no commit has taken stay in `blobs`. Each attempt gets `draft`, such as the version to write.
+    ///
+    /// The plan is copied for each attempt, because the compiler cannot prove the future of an `AsyncFnMut` to be `Send`.
+    pub(in crate::store) async fn change<D, T, R>(
+        self,
+        mut key: VersionedKey<'_>,
+        cause: Cause<'_>,
+        blobs: &mut StagedBlobs,
+        draft: &mut D,
+        plan: impl AsyncFnOnce(Change<'_>, &mut D) -> Result<T, UpdateError<R>> + Copy,
+    ) -> Result<T, UpdateError<R>> {
+        let store = self.store;
+        let (mut retry, mut follows_conflict) = (store.commit_retry(&key.lock()), false);
+        loop {
+            retry.next_attempt().await?;
+            let (epoch, mut attempt) = (store.read_epoch(), Attempt::new(&key, cause, follows_conflict));
+            let result =
+                plan(Change { store, key: &key, cause, attempt: &mut attempt, blobs }, draft).await?;
+            if !attempt.changes_versions {
+                store.confirm_unchanged(epoch, Some(key.bucket)).await?;
+                return Ok(result);
+            }
+            match (store.commit_with_blobs(attempt.take_transaction(&key), blobs).await?, cause) {
+                (CommitOutcome::Committed, _) => {
+                    effects::after_commit(store, &key, cause, &attempt.deleted);
+                    return Ok(result);
+                }
+                (CommitOutcome::OverQuota, _) => return Err(UpdateError::OverQuota),
+                (CommitOutcome::BucketChanged, Cause::Copy(_)) => return Err(UpdateError::NoSuchBucket),
+                (CommitOutcome::Conflict, Cause::Copy(_)) => {}
+                (CommitOutcome::BucketChanged | CommitOutcome::Conflict, _) => {
+                    key = Box::pin(self.key_in(key.bucket(), key.key)).await?;
+                }
+            }
+            follows_conflict = true;
+        }
+    }
+}

@@ -1,0 +1,185 @@
+//! Undoes one change of a key, with a version from the trash or an older one. Restores and the tasks of the file layer use it.
+
+use std::sync::Arc;
+
+use super::Trash;
+use super::entries::TrashEntry;
+use crate::base::BucketId;
+use crate::base::Caller;
+use crate::base::Identity;
+use crate::base::RequestId;
+use crate::base::VersionId;
+use crate::meta::Expect;
+use crate::meta::Transaction;
+use crate::meta::keys;
+use crate::meta::keys::trash::TrashKey;
+use crate::meta::records;
+use crate::s3::name::ObjectKey;
+use crate::s3::operation::Operation;
+use crate::s3::versioning::Versioning;
+use crate::store::Bucket;
+use crate::store::ChangeOrigin;
+use crate::store::Error;
+use crate::store::Object;
+use crate::store::UpdateError;
+use crate::store::change::Cause;
+use crate::store::change::Change;
+use crate::store::change::Provenance;
+use crate::store::commit::StagedBlobs;
+use crate::store::objects::object::PendingObject;
+
+const WOULD_BE_LOST: &str =
+    "the trash is off, so the current object would be lost; `holdall bucket trash` turns it on";
+
+/// A version as it was at the time of a restore.
+#[derive(Debug, Clone)]
+pub(in crate::store) struct PastVersion {
+    /// The version with the metadata of that time.
+    pub(in crate::store) record: records::Object,
+    /// The row that has its content now: a version, or an entry of the trash.
+    pub(in crate::store) source: Object,
+}
+
+/// One commit of a restore.
+#[derive(Debug, Clone)]
+pub(in crate::store) enum RestoreAction {
+    /// Adds the version with its id and its date. Without versioning, it replaces the current object.
+    PutBack(PastVersion),
+    /// Makes a copy of the version the latest one.
+    Copy(PastVersion),
+    /// Gives an existing version its earlier metadata.
+    Update(Object),
+    /// Deletes the current object, as DeleteObject does.
+    Delete,
+}
+
+impl RestoreAction {
+    /// Refuses an action that needs a second reference to archived content. That can only move from the trash back to its bucket.
+    pub(in crate::store) fn check_archived(&self, target: BucketId) -> Result<(), String> {
+        match self {
+            Self::PutBack(past)
+                if TrashKey::of_entry(&past.source.row).is_some_and(|name| name.bucket == target) =>
+            {
+                Ok(())
+            }
+            Self::PutBack(past) | Self::Copy(past) if past.record.body.archived.is_some() => Err(format!(
+                "its version {} is archived, and cannot have a second place; copy it with an S3 client",
+                past.record.head.version
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns the request of the root user as which events and replication treat the action.
+    fn origin(&self) -> ChangeOrigin {
+        let operation = match self {
+            Self::PutBack(past) | Self::Copy(past) if !past.record.head.is_delete_marker => {
+                Operation::CopyObject
+            }
+            Self::PutBack(_) | Self::Copy(_) | Self::Delete => Operation::DeleteObject,
+            Self::Update(_) => Operation::PutObjectTagging,
+        };
+        let identity = Identity::Authenticated(Arc::new(Caller::main_root("")));
+        ChangeOrigin::Request {
+            operation,
+            identity,
+            address: None,
+            id: RequestId(0),
+            original: None,
+            user_agent: None,
+        }
+    }
+}
+
+impl Trash<'_> {
+    /// Makes the content of an entry the object of a key, in a bucket without versioning. A refusal has its reason.
+    pub async fn put_back_as(
+        self,
+        bucket: &Bucket,
+        key: &ObjectKey,
+        entry: &Object,
+    ) -> Result<(), UpdateError<String>> {
+        let action =
+            RestoreAction::PutBack(PastVersion { record: entry.record.clone(), source: entry.clone() });
+        match self.undo(bucket, key, &action).await? {
+            true => Ok(()),
+            false => Err(UpdateError::Refused("the file has changed meanwhile".to_owned())),
+        }
+    }
+
+    /// Commits an action. Returns `false` if the key has changed, and must be read again. A refusal has its reason.
+    pub(in crate::store) async fn undo(
+        self,
+        bucket: &Bucket,
+        key: &ObjectKey,
+        action: &RestoreAction,
+    ) -> Result<bool, UpdateError<String>> {
+        action.check_archived(bucket.record.id).map_err(UpdateError::Refused)?;
+        let plan = async |change: Change<'_>, _: &mut ()| match change.follows_conflict() {
+            true => Ok(false),
+            false => self.plan_undo(change, action).await,
+        };
+        let key = self.store.objects().versioned_key(bucket, key).await?;
+        self.store
+            .objects()
+            .change(key, Cause::Restore(&action.origin()), &mut StagedBlobs::default(), &mut (), plan)
+            .await
+    }
+
+    async fn plan_undo(
+        self,
+        mut change: Change<'_>,
+        action: &RestoreAction,
+    ) -> Result<bool, UpdateError<String>> {
+        let (key, latest) = (change.key, change.latest().await?);
+        if key.versioning != Versioning::Enabled && latest.is_some() && self.keep_of(key.bucket())?.is_none()
+        {
+            return Err(UpdateError::Refused(WOULD_BE_LOST.to_owned()));
+        }
+        match action {
+            RestoreAction::PutBack(past) => {
+                let Some(mut pending) = self.content_of(change.rows(), past).await? else { return Ok(false) };
+                if key.versioning == Versioning::Never {
+                    pending.object.head.version = VersionId::NULL;
+                }
+                // The trash has lost the entry of an archived version, so its history is as if it had never been deleted.
+                let provenance =
+                    if past.record.body.archived.is_some() { Provenance::Dated } else { Provenance::Earlier };
+                change.insert(latest, &mut pending, provenance).await?;
+            }
+            RestoreAction::Copy(past) => {
+                let Some(mut pending) = self.content_of(change.rows(), past).await? else { return Ok(false) };
+                pending.object.head.modified = self.store.clock.now();
+                change.write(&mut pending, Provenance::Dated, &|_| Ok(())).await?;
+            }
+            RestoreAction::Update(updated) => {
+                let Some(old) = self.store.objects().reread(updated).await? else { return Ok(false) };
+                change.update(old, updated.record.clone()).await?;
+            }
+            RestoreAction::Delete if latest.is_none() => {}
+            RestoreAction::Delete => drop(change.delete(latest, &key.bucket().owner, None).await?),
+        }
+        Ok(true)
+    }
+
+    /// Returns a new version that shares the content of an earlier one, or `None` if that is gone. An archived version cannot
+    /// share its content, so its entry leaves the trash.
+    async fn content_of(
+        self,
+        transaction: &mut Transaction,
+        past: &PastVersion,
+    ) -> Result<Option<PendingObject>, Error> {
+        let (objects, source, mut object) = (self.store.objects(), &past.source, past.record.clone());
+        object.body.replication = None;
+        if let Some(name) = TrashKey::of_entry(&source.row).filter(|_| object.body.archived.is_some()) {
+            TrashEntry { name, version: source.clone() }.delete_rows(transaction);
+            for blob in objects.referenced_blobs(&object).await? {
+                transaction.delete(keys::blobref(blob, &source.row));
+            }
+            let parts = objects.part_entries(&object.body.layout).await?;
+            return Ok(parts.map(|parts| PendingObject { parts, ..PendingObject::without_content(object) }));
+        }
+        transaction.expect(Expect::Revision(source.row.clone(), source.revision));
+        objects.sharing_content(&source.record, object).await
+    }
+}
