@@ -15,11 +15,11 @@ pub use compat::{
 };
 pub use holdall_core::failpoint;
 
-// Rank 13: checks and rebuilds the volumes of a stopped server.
+// Rank 16: checks and rebuilds the volumes of a stopped server.
 mod check;
-// Rank 14: command line, with one file for each subcommand.
+// Rank 17: command line, with one file for each subcommand.
 pub mod cli;
-// Rank 12: moves the data of another server here.
+// Rank 15: moves the data of another server here.
 pub mod import;
-// Rank 12: starts all parts of the server in order, and stops them in reverse order.
+// Rank 15: starts all parts of the server in order, and stops them in reverse order.
 pub mod server;

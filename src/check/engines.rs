@@ -78,7 +78,7 @@ pub(crate) fn run(
     crate::server::runtime()?.block_on(async {
         progress.stage("rows", 1);
         // The copies of a move would look like rows without their objects.
-        let at_rest = async || match engines.store.several_databases() {
+        let at_rest = async || match engines.store.engines().several_databases() {
             Some(databases) => {
                 let version = databases.check_at_rest().await?;
                 databases.check_same_map().await.map(|()| version)

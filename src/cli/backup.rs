@@ -29,10 +29,10 @@ use holdall_front::api::admin::recovery::wire::BackupPlanDocument;
 use holdall_front::api::admin::recovery::wire::BackupPlanList;
 use holdall_front::api::admin::recovery::wire::NewBackup;
 use holdall_front::api::admin::recovery::wire::NewBucketRestore;
-use holdall_store::store::backup::repository::Repository;
-use holdall_store::store::backup::target::BackupTarget;
+use holdall_store::recovery::RecoveryError;
+use holdall_store::recovery::backup::repository::Repository;
+use holdall_store::recovery::backup::target::BackupTarget;
 use holdall_store::store::records::BackupPlan;
-use holdall_store::store::restore::RecoveryError;
 
 /// Save a running deployment to a folder or to a bucket of another server, and restore it
 #[derive(Args)]

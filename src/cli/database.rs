@@ -113,7 +113,7 @@ struct ListedDatabase {
 /// A database cannot be reached, or the change is refused.
 pub(super) fn run(args: &DatabaseArgs) -> anyhow::Result<()> {
     let store = server::engines::join(&load(args.config.as_ref())?)?;
-    let databases = store.databases().context("storage.engines is not set")?;
+    let databases = store.engines().databases().context("storage.engines is not set")?;
     let reads = matches!(args.command, DatabaseCommand::List { .. } | DatabaseCommand::Find { .. });
     anyhow::ensure!(
         reads || !databases.is_single(),
@@ -185,7 +185,7 @@ async fn execute(command: &DatabaseCommand, store: &Store, databases: &Databases
 
 async fn add(store: &Store, databases: &Databases, name: &str, is_reserved: bool) -> anyhow::Result<()> {
     if databases.configured().iter().any(|known| known == name) {
-        let lacking = store.servers_without(name).await?.join(", ");
+        let lacking = store.engines().servers_without(name).await?.join(", ");
         anyhow::ensure!(
             lacking.is_empty(),
             "storage.engines.databases lacks {name} on these servers; restart them with it: {lacking}"
@@ -202,7 +202,7 @@ async fn add(store: &Store, databases: &Databases, name: &str, is_reserved: bool
 /// Refuses to move buckets to where a server could not follow them.
 async fn check_servers(store: &Store, databases: &Databases) -> anyhow::Result<()> {
     for name in databases.summaries().iter().skip(1).map(|summary| &summary.name) {
-        let failing = store.await_servers(name).await?.join(", ");
+        let failing = store.engines().await_servers(name).await?.join(", ");
         anyhow::ensure!(
             failing.is_empty(),
             "these servers cannot use the database {name}, and their `holdall status` says why: {failing}"
@@ -227,7 +227,7 @@ async fn id_of(store: &Store, bucket: &str) -> anyhow::Result<BucketId> {
 
 async fn list(store: &Store, databases: &Databases, json: bool) -> anyhow::Result<()> {
     let (summaries, mut warnings) = databases.probe().await?;
-    let contents = store.database_contents(&summaries).await?;
+    let contents = store.engines().database_contents(&summaries).await?;
     warnings.extend(databases.unfinished_move());
     let unused =
         databases.configured().into_iter().filter(|name| summaries.iter().all(|used| used.name != *name));

@@ -148,13 +148,13 @@ fn adopt(args: &AdoptArgs) -> anyhow::Result<()> {
     );
     let found = engines::inspect(loaded).context("nothing was adopted")?;
     anyhow::ensure!(found.has_deployment, "nothing was adopted: the database is empty");
-    say!("database    {}", found.store.primary_name().unwrap_or_default());
+    say!("database    {}", found.store.health().primary_name().unwrap_or_default());
     say!("part store  {}", loaded.config.storage.engines.parts.as_deref().unwrap_or_default());
     match &found.mismatch {
         Some(mismatch) => say!("Servers refuse them now: {mismatch}."),
         None => say!("Servers accept them already."),
     }
-    if let Some(databases) = found.store.several_databases() {
+    if let Some(databases) = found.store.engines().several_databases() {
         say!(
             "This also adopts {}. Each bucket has the objects and the quota that its own database knows.",
             databases.configured().join(", ")

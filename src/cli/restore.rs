@@ -23,7 +23,7 @@ use holdall_front::api::admin::recovery::wire::RestoreDocument;
 use holdall_front::api::admin::recovery::wire::RestoreList;
 use holdall_front::api::admin::recovery::wire::RestorePreview;
 use holdall_front::api::admin::wire::Job;
-use holdall_store::store::restore::add_counts;
+use holdall_store::recovery::restore::add_counts;
 
 /// Keys of each kind that the plan names.
 const EXAMPLES_MAX: usize = 10;

@@ -7,7 +7,7 @@ use holdall_core::auth::Secret;
 use holdall_core::config::Report;
 use holdall_core::config::Sources;
 use holdall_core::sys::machine::Machine;
-use holdall_store::store::migration::CopiedBack;
+use holdall_store::recovery::migration::CopiedBack;
 
 use super::settings::Config;
 use super::settings::Loaded;

@@ -28,7 +28,7 @@ pub mod identity_keys {
 }
 
 pub mod migration {
-    pub use holdall_store::store::migration::{
+    pub use holdall_store::recovery::migration::{
         CopiedBack, Migration, MigrationError, MigrationProgress, MigrationTarget, Moved, has_ended,
         is_incoming, is_unfinished, moved,
     };

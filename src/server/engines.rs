@@ -42,7 +42,7 @@ fn shared_settings(config: &Config, root: &RootCredentials, store: &Store) -> BT
         ("credentials.access_key", secret(&root.access_key)),
         ("credentials.secret_key", secret(root.secret_key.expose())),
         ("storage.engines.reclaim_delay", show_duration(config.storage.engines.reclaim_delay)),
-        (DATABASES, list(store.databases().map(Databases::configured).unwrap_or_default())),
+        (DATABASES, list(store.engines().databases().map(Databases::configured).unwrap_or_default())),
         ("storage.trash", store.trash().default_keep().map_or_else(|| "off".to_owned(), show_duration)),
         ("s3.region", s3.region.clone()),
         ("s3.any_region", s3.any_region.to_string()),
@@ -76,7 +76,7 @@ pub(super) fn announce(
     root: &RootCredentials,
     (address, machine): (SocketAddr, &Machine),
 ) -> Result<Option<HeartbeatJob>, Error> {
-    if !store.is_distributed() || store.is_trial() {
+    if !store.is_distributed() || store.health().is_trial() {
         return Ok(None);
     }
     let name = match address.ip().is_unspecified() {
@@ -96,10 +96,16 @@ pub(super) fn announce(
     let mut job = HeartbeatJob::new(Arc::clone(store), description);
     runtime()?.block_on(async {
         // Settings and keys have been checked, so a server that cannot start fences no others.
-        store.raise_shared_format().await.map_err(storage::start_error)?;
+        store.engines().raise_shared_format().await.map_err(storage::start_error)?;
         // The reclaim job needs the delays of the other servers before its first step.
         job.advance().await;
-        store.engine_warnings().await.iter().flatten().for_each(|warning| tracing::warn!("{warning}"));
+        store
+            .health()
+            .engine_warnings()
+            .await
+            .iter()
+            .flatten()
+            .for_each(|warning| tracing::warn!("{warning}"));
         Ok(Some(job))
     })
 }
@@ -137,9 +143,14 @@ pub(crate) struct InspectedEngines {
 /// An engine does not answer, or the engines are of different deployments.
 pub(crate) fn inspect(loaded: &Loaded) -> Result<InspectedEngines, Error> {
     let (store, runtime) = (open_unbound(loaded, EngineAccess::ReadOnly)?, runtime()?);
-    let mismatch =
-        runtime.block_on(store.inspect_engines(parts_url(&loaded.config))).map_err(storage::start_error)?;
-    Ok(InspectedEngines { has_deployment: runtime.block_on(store.has_deployment())?, store, mismatch })
+    let mismatch = runtime
+        .block_on(store.engines().inspect_engines(parts_url(&loaded.config)))
+        .map_err(storage::start_error)?;
+    Ok(InspectedEngines {
+        has_deployment: runtime.block_on(store.engines().has_deployment())?,
+        store,
+        mismatch,
+    })
 }
 
 /// Makes the database and the part store of the configuration belong to each other. Blocks the thread. Returns a sentence for each
@@ -149,7 +160,9 @@ pub(crate) fn inspect(loaded: &Loaded) -> Result<InspectedEngines, Error> {
 /// An engine does not answer or accepts no writes, or the engines are of different deployments.
 pub(crate) fn adopt(loaded: &Loaded, hold: Option<Duration>) -> Result<Vec<String>, Error> {
     let store = open_unbound(loaded, EngineAccess::of(&loaded.config))?;
-    runtime()?.block_on(store.adopt_engines(parts_url(&loaded.config), hold)).map_err(storage::start_error)
+    runtime()?
+        .block_on(store.engines().adopt_engines(parts_url(&loaded.config), hold))
+        .map_err(storage::start_error)
 }
 
 /// Keeps all parts for this time from now on. Blocks the thread.
@@ -158,7 +171,9 @@ pub(crate) fn adopt(loaded: &Loaded, hold: Option<Duration>) -> Result<Vec<Strin
 /// A server with this configuration would not start.
 pub(crate) fn hold(loaded: &Loaded, time: Duration) -> Result<(), Error> {
     let store = open_unbound(loaded, EngineAccess::of(&loaded.config))?;
-    runtime()?.block_on(store.hold_parts(parts_url(&loaded.config), time)).map_err(storage::start_error)
+    runtime()?
+        .block_on(store.engines().hold_parts(parts_url(&loaded.config), time))
+        .map_err(storage::start_error)
 }
 
 /// Opens the shared engines of an existing deployment with the checks of a server. Blocks the thread.
@@ -167,12 +182,14 @@ pub(crate) fn hold(loaded: &Loaded, time: Duration) -> Result<(), Error> {
 /// A server with this configuration would not start, or none has started yet.
 pub(crate) fn join(loaded: &Loaded) -> Result<Store, Error> {
     let (store, runtime) = (open_unbound(loaded, EngineAccess::of(&loaded.config))?, runtime()?);
-    if !runtime.block_on(store.has_deployment())? {
+    if !runtime.block_on(store.engines().has_deployment())? {
         return Err(Error::Other(
             "the first database is empty: start a server on it, or correct storage.engines.metadata"
                 .to_owned(),
         ));
     }
-    runtime.block_on(store.bind_engines(parts_url(&loaded.config))).map_err(storage::start_error)?;
+    runtime
+        .block_on(store.engines().bind_engines(parts_url(&loaded.config)))
+        .map_err(storage::start_error)?;
     Ok(store)
 }

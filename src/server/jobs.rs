@@ -57,7 +57,7 @@ pub(super) fn start(
     heartbeat: Option<HeartbeatJob>,
     machine: &Machine,
 ) -> Result<JobRunner, Error> {
-    if store.is_trial() {
+    if store.health().is_trial() {
         return run(store, machine, Vec::new);
     }
     let (sweep, scrub_interval) = (live_settings.sweep.clone(), live_settings.scrub_interval.clone());

@@ -19,11 +19,11 @@ use holdall_engines::meta::MetadataStore;
 use holdall_front::api::admin::AdminError;
 use holdall_front::api::admin::AdminErrorKind;
 use holdall_front::api::admin::wire;
-use holdall_store::store::migration::CopiedBack;
-use holdall_store::store::migration::MigrationTarget;
-use holdall_store::store::migration::Moved;
-use holdall_store::store::migration::is_unfinished;
-use holdall_store::store::migration::moved;
+use holdall_store::recovery::migration::CopiedBack;
+use holdall_store::recovery::migration::MigrationTarget;
+use holdall_store::recovery::migration::Moved;
+use holdall_store::recovery::migration::is_unfinished;
+use holdall_store::recovery::migration::moved;
 
 /// Connects to the engines in a request of an operator. Blocks the thread.
 pub(super) fn connect(engines: wire::Engines) -> Result<MigrationTarget, AdminError> {

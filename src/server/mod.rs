@@ -138,6 +138,9 @@ pub struct RunningServer {
     pub website_address: Option<SocketAddr>,
     /// Address of the console, if there is one.
     pub console_address: Option<SocketAddr>,
+    /// Address of the WebDAV listener, if there is one.
+    #[doc(hidden)]
+    pub webdav_address: Option<SocketAddr>,
     /// Settings that can change while the server runs.
     pub live_settings: LiveSettings,
     http: http::server::Server,
@@ -160,7 +163,8 @@ pub struct RunningServer {
 ///
 /// # Errors
 /// The message tells the operator why the server cannot start. Nothing runs in that case.
-pub(crate) fn start_serving(config: &Config) -> Result<(RunningServer, StartupBanner), Error> {
+#[doc(hidden)]
+pub fn start_serving(config: &Config) -> Result<(RunningServer, StartupBanner), Error> {
     start_with(config, EngineAccess::of(config))
 }
 
@@ -215,7 +219,7 @@ fn start_with(config: &Config, access: EngineAccess) -> Result<(RunningServer, S
     let root = recovery::load_keys(config, (&opened, &credential_files), root, (&store, &machine))?;
     let heartbeat = engines::announce(config, &store, &root, (address, &machine))?;
     let service = service(config, (root, sources), &store, &machine);
-    if !is_moving && !store.is_trial() && prepare_store(&store)? {
+    if !is_moving && !store.health().is_trial() && prepare_store(&store)? {
         apply_setup(config, &service)?;
         default_buckets::create(&config.default_buckets, &service)?;
     }
@@ -246,6 +250,7 @@ fn start_with(config: &Config, access: EngineAccess) -> Result<(RunningServer, S
         admin_address,
         website_address,
         console_address,
+        webdav_address: banner.webdav,
         live_settings,
         http,
         pages,
@@ -305,7 +310,7 @@ impl RunningServer {
             // The last traces are lost if the receiver does not answer.
             let _ = traces.shutdown_with_timeout(LAST_TRACES_TIMEOUT);
         }
-        self.store.leave().await;
+        self.store.engines().leave().await;
         drop(self.store);
         if let Some(handles) = self.open_handles {
             handles.close();
@@ -320,7 +325,7 @@ fn prepare_store(store: &Store) -> Result<bool, Error> {
     if let Err(error) = runtime.block_on(store.trash().note_default()) {
         tracing::warn!(%error, "the default of the trash was not recorded; the next start tries again");
     }
-    Ok(runtime.block_on(store.site_role())?.is_primary())
+    Ok(runtime.block_on(store.role().current())?.is_primary())
 }
 
 /// Upgrades data of earlier formats and applies the setup file, before the listeners start.
@@ -481,8 +486,16 @@ fn admin_state(
     backend: Arc<ServerControl>,
 ) -> admin::AdminState {
     let readiness = |check| readiness_check(store, is_stopping, check);
-    admin::AdminState::new(store.metrics(), readiness(Store::check_serving), authenticator, backend)
-        .with_store(store, [readiness(Store::check_reads), readiness(Store::check_writable)])
+    admin::AdminState::new(
+        store.metrics(),
+        readiness(|store| store.health().check_serving()),
+        authenticator,
+        backend,
+    )
+    .with_store(
+        store,
+        [readiness(|store| store.role().check_reads()), readiness(|store| store.health().check_writable())],
+    )
 }
 
 /// Creates a readiness check of the admin listener.

@@ -25,13 +25,14 @@ use holdall_core::config::Config;
 use holdall_core::crypto::MasterKey;
 use holdall_engines::meta::records::BackupSummary;
 use holdall_service::ops::RootCredentials;
+use holdall_store::recovery::Recovery as _;
+use holdall_store::recovery::RecoveryError;
+use holdall_store::recovery::backup::repository::Repository;
+use holdall_store::recovery::backup::target::BackupTarget;
+use holdall_store::recovery::lost_key::LostItem;
 use holdall_store::store::Machine;
+use holdall_store::store::RecoveryKeys;
 use holdall_store::store::Store;
-use holdall_store::store::backup::repository::Repository;
-use holdall_store::store::backup::target::BackupTarget;
-use holdall_store::store::lost_key::LostItem;
-use holdall_store::store::recovery::RecoveryKeys;
-use holdall_store::store::restore::RecoveryError;
 
 /// The result of the restore of a whole backup.
 pub(crate) struct RestoredBackup {
@@ -134,7 +135,7 @@ pub(crate) fn give_up_master_key(
     }
     with_store(config, &machine, |store, opened| {
         let (files, runtime) = (opened.credential_files(), runtime()?);
-        if runtime.block_on(store.servers())?.iter().any(|server| server.is_running) {
+        if runtime.block_on(store.engines().servers())?.iter().any(|server| server.is_running) {
             return Err(Error::Other(
                 "a server is running, and still has the master key. Stop all servers first".to_owned(),
             ));
@@ -145,7 +146,7 @@ pub(crate) fn give_up_master_key(
             ));
         }
         runtime
-            .block_on(store.give_up_master_key(deletes, report))
+            .block_on(holdall_store::recovery::lost_key::give_up_master_key(&store, deletes, report))
             .map_err(|error| Error::Other(error.to_string()))?;
         if deletes { opened.replace_master_key(&files, config, &machine) } else { Ok(()) }
     })

@@ -153,15 +153,16 @@ impl OpenedStorage {
         let url = super::engines::parts_url(config);
         let checked = runtime()?.block_on(async {
             if !engines.metadata.first().is_read_only() {
-                store.bind_engines(url).await?;
+                store.engines().bind_engines(url).await?;
                 return Ok(engines.metadata.check_refusals()?);
             }
             tracing::warn!("this server is a read-only trial: it refuses all changes, and runs no job");
             store
+                .engines()
                 .inspect_engines(url)
                 .await?
                 .inspect(|why| tracing::info!("other servers refuse these engines: {why}"));
-            match store.has_deployment().await? {
+            match store.engines().has_deployment().await? {
                 true => Ok(()),
                 false => Err(store::Error::Unavailable { reason: "the database is empty".to_owned() }),
             }

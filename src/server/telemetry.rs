@@ -123,13 +123,24 @@ where
     fmt::layer().with_ansi(has_colors).fmt_fields(PrintableFields).event_format(line)
 }
 
+/// Modules that log under the name that they had in a release: the beginning of the path, and the beginning of the target.
+const RELEASED_TARGETS: [(&str, &str); 4] = [
+    ("local::membership", "store::volumes::membership"),
+    ("local", "store::volumes::local"),
+    ("recovery", "store"),
+    ("resources", "store"),
+];
+
 /// Removes the name of an internal crate from the target in a line, so that filters and alerts on `holdall::store` do not depend
 /// on the crate of a module. `before` is the text in front of the target.
 fn with_stable_target(line: String, before: &str, event: &Event<'_>) -> String {
     let target = event.metadata().target();
     match target.split_once("::").filter(|(name, _)| name.starts_with("holdall_")) {
         Some((_, module)) => {
-            line.replacen(&format!("{before}{target}"), &format!("{before}holdall::{module}"), 1)
+            let moved =
+                RELEASED_TARGETS.iter().find_map(|(now, then)| Some((*then, module.strip_prefix(now)?)));
+            let (start, rest) = moved.unwrap_or(("", module));
+            line.replacen(&format!("{before}{target}"), &format!("{before}holdall::{start}{rest}"), 1)
         }
         None => line,
     }

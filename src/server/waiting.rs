@@ -16,8 +16,8 @@ use holdall_core::sys::timer::sleep;
 use holdall_core::sys::timer::timeout;
 use holdall_engines::meta::SqlMetadataStore;
 use holdall_front::http;
-use holdall_store::store::migration::has_ended;
-use holdall_store::store::migration::is_incoming;
+use holdall_store::recovery::migration::has_ended;
+use holdall_store::recovery::migration::is_incoming;
 
 /// Interval between two looks at the database.
 const INTERVAL: Duration = Duration::from_millis(250);

@@ -16,7 +16,7 @@ const SKIPPED_FUNCTIONS: [&str; 7] =
 const SKIPPED_FILES: [&str; 2] = ["at ./tests/", "at /rustc/"];
 
 /// Source files that wrap all requests. They are only reported if there is no other line.
-const WRAPPERS: [&str; 3] = ["http/guard/service.rs", "http/server.rs", "store/blocking.rs"];
+const WRAPPERS: [&str; 3] = ["http/guard/service.rs", "http/server.rs", "resources/blocking.rs"];
 
 /// Starts or stops the recording.
 pub fn set_recording(is_on: bool) {

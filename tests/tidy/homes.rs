@@ -89,7 +89,7 @@ pub const HOMES: &[(&str, &[&str])] = &[
     ("std::fs", &["sys/", "config/load.rs", "cli/", "import/disks/"]),
     ("SystemTime", &["sys/clock.rs", "cli/"]),
     ("OffsetDateTime::now_utc", &[]),
-    ("spawn_blocking", &["store/blocking.rs", "meta/sql/listing.rs"]),
+    ("spawn_blocking", &["resources/blocking.rs", "meta/sql/listing.rs"]),
     ("println!", &["cli/", "server/"]),
     ("eprintln!", &["cli/", "server/", "sys/entropy.rs"]),
     ("dbg!", &[]),

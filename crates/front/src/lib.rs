@@ -21,13 +21,14 @@ use holdall_engines::meta;
 use holdall_jobs::jobs;
 use holdall_service::iam;
 use holdall_service::ops;
+use holdall_store::recovery;
 use holdall_store::store;
 
-// Rank 10: the APIs: S3, IAM and STS, the admin calls of MinIO, and the admin API.
+// Rank 13: the APIs: S3, IAM and STS, the admin calls of MinIO, and the admin API.
 pub mod api;
-// Rank 11: the console: a page for people, its calls, and share links.
+// Rank 14: the console: a page for people, its calls, and share links.
 pub mod console;
-// Rank 8: admits every request: limits, authentication, audit, logs and metrics.
+// Rank 11: admits every request: limits, authentication, audit, logs and metrics.
 pub mod gateway;
-// Rank 9: HTTP: the listener, and the bodies of requests and replies.
+// Rank 12: HTTP: the listener, and the bodies of requests and replies.
 pub mod http;

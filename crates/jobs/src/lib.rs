@@ -15,9 +15,10 @@ use holdall_core::tls;
 use holdall_engines::meta;
 #[cfg(test)]
 use holdall_engines::volume;
+use holdall_store::recovery;
 use holdall_store::store;
 
-// Rank 8: clients of message brokers, which receive event notifications.
+// Rank 11: clients of message brokers, which receive event notifications.
 pub mod brokers;
-// Rank 7: background jobs.
+// Rank 10: background jobs.
 pub mod jobs;

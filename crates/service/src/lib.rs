@@ -16,9 +16,10 @@ use holdall_core::s3;
 use holdall_core::sys;
 use holdall_core::tls;
 use holdall_engines::meta;
+use holdall_store::recovery;
 use holdall_store::store;
 
-// Rank 6: IAM and STS: accounts, users, roles, policies, access keys and sessions.
+// Rank 9: IAM and STS: accounts, users, roles, policies, access keys and sessions.
 pub mod iam;
-// Rank 7: S3 operations.
+// Rank 10: S3 operations.
 pub mod ops;

@@ -13,5 +13,11 @@ use holdall_core::sys;
 use holdall_engines::meta;
 use holdall_engines::volume;
 
-// Rank 5: objects and their versions, in transactions over metadata and part files.
+// Rank 6: the local volumes of one machine.
+mod local;
+// Rank 8: backups, the standby, migrations and restores.
+pub mod recovery;
+// Rank 5: threads, memory and errors.
+mod resources;
+// Rank 7: objects and their versions, in transactions over metadata and part files.
 pub mod store;

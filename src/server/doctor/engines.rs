@@ -25,14 +25,15 @@ pub(crate) fn examine(loaded: &Loaded) -> Vec<Diagnosis> {
         Diagnosis::error("engines", mismatch.clone(), change)
     });
     let diagnose = if config.storage.strict { Diagnosis::error } else { Diagnosis::warning };
-    let settings = engines.store.unsafe_database_settings().into_iter().map(|setting| {
+    let settings = engines.store.health().unsafe_database_settings().into_iter().map(|setting| {
         let problem = format!("the database has {setting}, so it can lose acknowledged writes");
         diagnose("engines", problem, "turn it on in postgresql.conf")
     });
-    let warnings = runtime().ok().and_then(|runtime| runtime.block_on(engines.store.engine_warnings()).ok());
+    let warnings =
+        runtime().ok().and_then(|runtime| runtime.block_on(engines.store.health().engine_warnings()).ok());
     let warnings =
         warnings.into_iter().flatten().map(|warning| Diagnosis { area: "engines", ..of_warning(warning) });
-    let database = engines.store.shared_engines().filter(|_| engines.has_deployment);
+    let database = engines.store.engines().shared_engines().filter(|_| engines.has_deployment);
     let key = database.and_then(|(database, _)| master_key::check(database, &config.credentials).err());
     let key = key.map(|error| {
         Diagnosis::error("credentials", error.to_string(), "set the key that the other servers have")

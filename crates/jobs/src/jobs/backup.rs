@@ -9,6 +9,7 @@ use super::worker::Job;
 use super::worker::Sharing;
 use super::worker::Step;
 use super::worker::StepFuture;
+use crate::recovery::Recovery as _;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::Throttle;
@@ -44,7 +45,7 @@ impl BackupJob {
             Some((next, plan)) if next <= now || plan.requested.is_some() => {
                 control.begin(Progress::default());
                 self.store.backups().run(plan, &CountingThrottle(control)).await?;
-                self.store.update_recovery_metrics().await?;
+                crate::recovery::update_metrics(&self.store).await?;
                 Ok(Step::Busy)
             }
             _ => {

@@ -42,8 +42,8 @@ impl HeartbeatJob {
         self.last_beat = Some(timer::now());
         let known = differing_settings(&self.servers);
         self.description.databases =
-            self.store.databases().map(|databases| databases.usable()).unwrap_or_default();
-        self.servers = self.store.announce(&self.description).await?;
+            self.store.engines().databases().map(|databases| databases.usable()).unwrap_or_default();
+        self.servers = self.store.engines().announce(&self.description).await?;
         for difference in differing_settings(&self.servers).iter().filter(|it| !known.contains(it)) {
             tracing::warn!("{difference}");
         }
@@ -54,7 +54,7 @@ impl HeartbeatJob {
     /// Does the work that is due, within a few seconds.
     pub async fn advance(&mut self) {
         let work = async {
-            self.store.release_expired_blobs().await;
+            self.store.engines().release_expired_blobs().await;
             if self.last_beat.is_none_or(|last| timer::since(last) >= LEASE / 3) {
                 self.beat().await
             } else {
@@ -65,7 +65,7 @@ impl HeartbeatJob {
         if let Ok(Err(error)) = timeout(STEP_MAX, work).await {
             tracing::debug!(%error, "the heartbeat has failed");
         }
-        self.store.update_engine_metrics(&self.servers);
+        self.store.health().update_engine_metrics(&self.servers);
     }
 }
 

@@ -8,9 +8,9 @@ use super::Progress;
 use super::worker::Job;
 use super::worker::Step;
 use super::worker::StepFuture;
+use crate::recovery::migration::Migration;
 use crate::store::Error;
 use crate::store::Store;
-use crate::store::migration::Migration;
 
 /// Time until the job looks for a new target without a command.
 const PAUSE: Duration = Duration::from_secs(60);

@@ -9,6 +9,7 @@ use super::worker::Job;
 use super::worker::Sharing;
 use super::worker::Step;
 use super::worker::StepFuture;
+use crate::recovery::Recovery as _;
 use crate::store::Error;
 use crate::store::Store;
 

@@ -9,8 +9,8 @@ use super::worker::Job;
 use super::worker::Sharing;
 use super::worker::Step;
 use super::worker::StepFuture;
+use crate::recovery::standby::send::SiteSender;
 use crate::store::Store;
-use crate::store::standby::send::SiteSender;
 
 /// Time until a site without a standby looks for one without a command.
 const PAUSE_ALONE: Duration = Duration::from_secs(30);
@@ -77,7 +77,7 @@ impl Job for RecoveryMetricsJob {
     }
 
     fn step<'a>(&'a mut self, _control: &'a JobControl) -> StepFuture<'a> {
-        Box::pin(async move { self.0.update_recovery_metrics().await.map(|()| Step::Idle) })
+        Box::pin(async move { crate::recovery::update_metrics(&self.0).await.map(|()| Step::Idle) })
     }
 }
 
@@ -112,7 +112,11 @@ impl Job for OnPrimary {
 
     fn step<'a>(&'a mut self, control: &'a JobControl) -> StepFuture<'a> {
         Box::pin(async move {
-            if self.0.site_role().await?.is_primary() { self.1.step(control).await } else { Ok(Step::Idle) }
+            if self.0.role().current().await?.is_primary() {
+                self.1.step(control).await
+            } else {
+                Ok(Step::Idle)
+            }
         })
     }
 }

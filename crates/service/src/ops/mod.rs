@@ -275,7 +275,7 @@ impl Service {
     /// Checks that a majority of the metadata replicas accepts commits.
     #[doc(hidden)]
     pub fn check_majority(&self) -> Result<(), Error> {
-        Ok(self.store.check_majority()?)
+        Ok(self.store.health().check_majority()?)
     }
 
     /// Returns the epoch of the rows that a request reads from now on.
@@ -293,7 +293,9 @@ impl Service {
     /// Refuses all but the operator on a retired site. It does not know which access the other site has taken away.
     #[doc(hidden)]
     pub fn check_not_retired(&self, identity: &crate::base::Identity) -> Result<(), Error> {
-        match self.store.is_retired() && !identity.caller().is_some_and(crate::base::Caller::is_operator) {
+        match self.store.role().is_retired()
+            && !identity.caller().is_some_and(crate::base::Caller::is_operator)
+        {
             true => Err(Error::with(
                 ErrorCode::AccessDenied,
                 "This site is retired. Use the site that has taken over.",
@@ -305,13 +307,13 @@ impl Service {
     /// Returns whether so few volumes have failed that every blob can still be read.
     #[doc(hidden)]
     pub fn has_read_quorum(&self) -> bool {
-        self.store.has_read_quorum()
+        self.store.health().has_read_quorum()
     }
 
     /// Returns whether the metadata can be read, and whether a load balancer should send requests here.
     #[doc(hidden)]
     pub fn reads_and_serves(&self) -> (bool, bool) {
-        (self.store.check_readable().is_ok(), self.store.check_serving().is_ok())
+        (self.store.health().check_readable().is_ok(), self.store.health().check_serving().is_ok())
     }
 
     /// Region of this server.

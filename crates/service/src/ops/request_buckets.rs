@@ -109,7 +109,7 @@ impl Service {
         current: CurrentRow,
     ) -> Result<RequestBuckets, Error> {
         // The number is read first: a row that changes in between counts as newer.
-        let read_at = self.store.authorized_commit();
+        let read_at = self.store.engines().authorized_commit();
         Ok(RequestBuckets {
             read_at,
             target: self.find_bucket(target).await?,

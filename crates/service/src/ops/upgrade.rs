@@ -6,6 +6,7 @@ use super::Service;
 use super::bucket::configured;
 use crate::policy::PolicyDocument;
 use crate::policy::PolicyType;
+use crate::recovery::Recovery as _;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::name::BucketName;
 use crate::store::records;
@@ -21,7 +22,7 @@ impl Service {
     pub async fn upgrade(&self) -> Result<(), Error> {
         self.upgrade_to_format_4().await?;
         self.upgrade_files().await?;
-        Ok(self.store.upgrade_to_format_14().await?)
+        Ok(self.store.sites().upgrade_to_format_14().await?)
     }
 
     /// Binds stored policies to unique ids, charges open uploads to their quotas, and gives home folders their limits.

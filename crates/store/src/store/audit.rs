@@ -9,23 +9,37 @@ use crate::store::objects::versioned_key::VersionedKey;
 /// Target of the audit records of changes in the log.
 pub const CHANGES: &str = "holdall::audit::changes";
 
+/// The writer of audit records for permanent deletes.
+#[derive(Clone, Copy)]
+pub struct DeleteAudit<'a> {
+    pub(crate) store: &'a Store,
+}
+
 impl Store {
+    /// Returns the writer of audit records for permanent deletes.
+    #[doc(hidden)]
+    pub const fn audit(&self) -> DeleteAudit<'_> {
+        DeleteAudit { store: self }
+    }
+
     /// Sets whether the audit log gets a record for each permanent delete.
     #[must_use]
     #[doc(hidden)]
     pub const fn with_audited_deletes(mut self, audits_deletes: bool) -> Self {
-        self.recovery.audits_deletes = audits_deletes;
+        self.rules.audits_deletes = audits_deletes;
         self
     }
+}
 
+impl DeleteAudit<'_> {
     /// Returns whether permanent deletes get audit records.
-    pub(super) const fn audits_deletes(&self) -> bool {
-        self.recovery.audits_deletes
+    pub(super) const fn audits_deletes(self) -> bool {
+        self.store.rules.audits_deletes
     }
 
     /// Records that a version was removed from its bucket.
     pub(super) fn audit_delete(
-        &self,
+        self,
         versioned_key: &VersionedKey<'_>,
         version: VersionId,
         cause: &ChangeOrigin,
@@ -47,16 +61,15 @@ impl Store {
             operation,
             resource = format!("arn:aws:s3:::{}/{key}", bucket.name),
             version = %version,
-            in_trash = matches!(self.trash().keep_of(bucket), Ok(Some(_))),
+            in_trash = matches!(self.store.trash().keep_of(bucket), Ok(Some(_))),
             code = "OK",
             "deleted"
         );
     }
 
     /// Records that entries of the trash were deleted. `place` is a bucket, and may have a pattern of keys.
-    #[doc(hidden)]
-    pub fn audit_emptying(&self, operation: &str, place: &str, TrashSize { entries, bytes }: TrashSize) {
-        if self.recovery.audits_deletes && entries > 0 {
+    pub fn audit_emptying(self, operation: &str, place: &str, TrashSize { entries, bytes }: TrashSize) {
+        if self.store.rules.audits_deletes && entries > 0 {
             let resource = format!("arn:aws:s3:::{place}");
             tracing::info!(target: CHANGES, operation, resource, entries, bytes, code = "OK", "deleted");
         }

@@ -5,10 +5,9 @@ use std::time::Duration;
 use super::Error;
 use super::RemotePartFiles;
 use super::Store;
+use super::databases::SharedEngines;
 use super::engines::MetadataEngine;
 use super::engines::PartEngine;
-use super::migration::RETIRED;
-use super::migration::is_incoming;
 use super::servers;
 use crate::meta::ColumnFamily;
 use crate::meta::Garbage;
@@ -24,16 +23,26 @@ const OTHER_DEPLOYMENT: &str = "the database and the part store belong to differ
 const EMPTY_DATABASE: &str =
     "the database is empty, but the part store belongs to a deployment: is this the right database?";
 
-impl Store {
-    /// Returns the first database and the part store of shared mode.
-    #[doc(hidden)]
-    pub fn shared_engines(&self) -> Option<(&SqlMetadataStore, &RemotePartFiles)> {
-        match (&self.metadata, self.parts.as_ref()) {
-            (MetadataEngine::Shared(database), PartEngine::Remote(parts)) => Some((database.first(), parts)),
-            _ => None,
-        }
-    }
+/// Message about a database whose data has moved to volumes.
+pub(crate) const RETIRED: &str = "the data of this database has moved to volumes; delete the schema holdall_moved to use the \
+                                  database for another deployment";
 
+/// Engines that a migration fills, and that are bound to the deployment.
+pub(crate) struct BoundTarget {
+    pub(crate) name: String,
+    pub(crate) metadata: SqlMetadataStore,
+    pub(crate) parts: RemotePartFiles,
+}
+
+/// Returns whether a database waits for the end of a migration.
+///
+/// # Errors
+/// The database does not answer.
+pub async fn is_incoming(metadata: &SqlMetadataStore) -> Result<bool, crate::meta::Error> {
+    Ok(metadata.get::<Cursor>(&SystemRow::Incoming.row()).await?.is_some())
+}
+
+impl Store {
     /// Checks that the part store belongs to the database, and binds new ones to each other. Otherwise, a server with the
     /// wrong part store would write parts that the other servers do not find, and a server with a copy of the database would
     /// delete parts of the original.
@@ -41,12 +50,21 @@ impl Store {
     /// # Errors
     /// They do not belong to each other, or one of them does not answer.
     pub async fn check_shared_engines(&self) -> Result<(), Error> {
-        self.bind_engines("the part store").await
+        self.engines().bind_engines("the part store").await
+    }
+}
+
+impl<'a> SharedEngines<'a> {
+    /// Returns the first database and the part store of shared mode.
+    pub fn shared_engines(self) -> Option<(&'a SqlMetadataStore, &'a RemotePartFiles)> {
+        match (&self.store.metadata, self.store.parts.as_ref()) {
+            (MetadataEngine::Shared(database), PartEngine::Remote(parts)) => Some((database.first(), parts)),
+            _ => None,
+        }
     }
 
     /// Does the same for a part store with this URL.
-    #[doc(hidden)]
-    pub async fn bind_engines(&self, url: &str) -> Result<(), Error> {
+    pub async fn bind_engines(self, url: &str) -> Result<(), Error> {
         let Some((database, parts)) = self.shared_engines() else { return Ok(()) };
         if database.is_retired().await? {
             return Err(Error::unavailable(RETIRED));
@@ -60,8 +78,8 @@ impl Store {
                 return Err(Error::unavailable(EMPTY_DATABASE));
             }
             // After a conflict, another new server has written the row.
-            let row = Cursor { position: self.random_bytes().to_vec() };
-            self.replace_row(SystemRow::Deployment.row(), None, &row).await?;
+            let row = Cursor { position: self.store.random_bytes().to_vec() };
+            self.store.replace_row(SystemRow::Deployment.row(), None, &row).await?;
         };
         // The row of the deployment and the marker of a migration are written together.
         if is_incoming(database).await? {
@@ -71,7 +89,7 @@ impl Store {
         }
         // Read before the part store, because another new server writes it after the part store.
         let note = SystemRow::PartStore.row();
-        let has_part_store = self.metadata.get::<Empty>(&note).await?.is_some();
+        let has_part_store = self.store.metadata.get::<Empty>(&note).await?.is_some();
         let has_parts = !database.scan::<Empty>(keys::all(ColumnFamily::BlobRef), None, 1).await?.is_empty();
         match parts.deployment().await? {
             Some(bound) if bound == deployment => {}
@@ -88,13 +106,12 @@ impl Store {
         if let Some(databases) = self.databases() {
             databases.bind(parts.further_marks(url)).await?;
         }
-        if has_part_store { Ok(()) } else { self.put_row(note, &Empty).await }
+        if has_part_store { Ok(()) } else { self.store.put_row(note, &Empty).await }
     }
 
     /// Checks only that the engines have data of the same deployment, which is enough to read. Returns the reason why a server
     /// would refuse them.
-    #[doc(hidden)]
-    pub async fn inspect_engines(&self, url: &str) -> Result<Option<String>, Error> {
+    pub async fn inspect_engines(self, url: &str) -> Result<Option<String>, Error> {
         let Some((database, parts)) = self.shared_engines() else { return Ok(None) };
         if database.is_retired().await? {
             return Err(Error::unavailable(RETIRED));
@@ -123,16 +140,14 @@ impl Store {
     }
 
     /// Returns whether the database has a deployment.
-    #[doc(hidden)]
-    pub async fn has_deployment(&self) -> Result<bool, Error> {
+    pub async fn has_deployment(self) -> Result<bool, Error> {
         let has_tables = self.shared_engines().is_none_or(|(database, _)| database.has_tables());
         Ok(has_tables && self.deployment_id().await?.is_some())
     }
 
     /// Makes the engines belong to each other, although a server would refuse them. No part is deleted during `hold`,
     /// which has a default. Returns a sentence for each bucket about which several databases disagreed.
-    #[doc(hidden)]
-    pub async fn adopt_engines(&self, url: &str, hold: Option<Duration>) -> Result<Vec<String>, Error> {
+    pub async fn adopt_engines(self, url: &str, hold: Option<Duration>) -> Result<Vec<String>, Error> {
         let (Some((database, parts)), Some(databases)) = (self.shared_engines(), self.databases()) else {
             return Ok(Vec::new());
         };
@@ -148,14 +163,14 @@ impl Store {
         }
         // The copies of a move would look like rows without their objects.
         if databases.unfinished_move().is_none()
-            && let Some(example) = self.maintenance().check_rows(1, 1).await?.examples.first()
+            && let Some(example) = self.store.maintenance().check_rows(1, 1).await?.examples.first()
         {
             return Err(Error::unavailable(format!(
                 "the database is incomplete, as after a restore that broke off: {example}. Restore it again"
             )));
         }
         if !databases.is_single() {
-            let ended = self.end_unbound_grants().await?;
+            let ended = self.store.sharing().end_unbound_grants().await?;
             reconciled.extend((ended > 0).then(|| {
                 format!(
                     "shares and links that the database of their bucket does not know were ended: {ended}"
@@ -169,28 +184,27 @@ impl Store {
     }
 
     /// Keeps all parts for this time from now on. The engines must belong to each other.
-    #[doc(hidden)]
-    pub async fn hold_parts(&self, url: &str, time: Duration) -> Result<(), Error> {
+    pub async fn hold_parts(self, url: &str, time: Duration) -> Result<(), Error> {
         let Some((database, _)) = self.shared_engines() else { return Ok(()) };
         self.bind_engines(url).await?;
         Ok(database.hold(time).await?)
     }
 
     /// Returns whether parts may be deleted now. On volumes, they always may.
-    pub(super) async fn may_delete(&self, garbage: Garbage) -> Result<bool, Error> {
+    pub(super) async fn may_delete(self, garbage: Garbage) -> Result<bool, Error> {
         match self.databases() {
             Some(databases) => Ok(databases.may_delete(garbage).await?),
             None => Ok(true),
         }
     }
 
-    pub(super) async fn deployment_id(&self) -> Result<Option<Vec<u8>>, Error> {
-        let row = self.metadata.get::<Cursor>(&SystemRow::Deployment.row()).await?;
+    pub(crate) async fn deployment_id(self) -> Result<Option<Vec<u8>>, Error> {
+        let row = self.store.metadata.get::<Cursor>(&SystemRow::Deployment.row()).await?;
         Ok(row.map(|row| deployment_of(&row.record.position).to_vec()))
     }
 
-    async fn first_reference(&self) -> Result<Option<crate::base::BlobId>, Error> {
-        let rows = self.metadata.scan::<Empty>(keys::all(ColumnFamily::BlobRef), None, 1).await?;
+    async fn first_reference(self) -> Result<Option<crate::base::BlobId>, Error> {
+        let rows = self.store.metadata.scan::<Empty>(keys::all(ColumnFamily::BlobRef), None, 1).await?;
         Ok(rows.first().and_then(|(key, _)| keys::blob_of_reference(key)))
     }
 }

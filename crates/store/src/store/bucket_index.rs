@@ -65,7 +65,7 @@ fn terms_of(bucket: &Bucket) -> impl Iterator<Item = BucketTerm<'_>> {
 }
 
 /// Changes the row of a bucket and its entries. `None` stands for a bucket that does not exist before, or afterwards.
-pub(super) fn write_bucket(transaction: &mut Transaction, before: Option<&Bucket>, after: Option<&Bucket>) {
+pub(crate) fn write_bucket(transaction: &mut Transaction, before: Option<&Bucket>, after: Option<&Bucket>) {
     let Some(name) = before.or(after).map(|bucket| bucket.name.as_str()) else { return };
     let lacks = |bucket: Option<&Bucket>, term: &BucketTerm<'_>| bucket.is_none_or(|row| !term.matches(row));
     for term in before.into_iter().flat_map(terms_of).filter(|term| lacks(after, term)) {
@@ -131,7 +131,7 @@ impl BucketCatalog<'_> {
     /// Returns whether a server of an earlier release may create buckets without entries.
     #[doc(hidden)]
     pub async fn has_unindexed_writer(self) -> Result<bool, Error> {
-        let servers = self.store.servers().await?;
+        let servers = self.store.engines().servers().await?;
         Ok(servers.iter().any(|server| server.description.as_ref().is_none_or(|it| it.format < FIRST_FORMAT)))
     }
 

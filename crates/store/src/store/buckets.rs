@@ -51,7 +51,7 @@ impl<'a> BucketCatalog<'a> {
         self.store.buckets.last_known(name.as_str())
     }
 
-    pub(super) async fn get_by_name(self, name: &str) -> Result<Option<Arc<Bucket>>, Error> {
+    pub(crate) async fn get_by_name(self, name: &str) -> Result<Option<Arc<Bucket>>, Error> {
         let (cache, tracker) = (&self.store.buckets, self.store.metadata.tracker());
         if let Some(row) = cache.get(name, tracker) {
             return Ok(Some(row));
@@ -201,7 +201,7 @@ impl<'a> BucketCatalog<'a> {
     }
 
     /// Deletes a bucket in transactions that `begin` creates. The trash keeps it for at least the time `least`.
-    pub(super) async fn delete_with(
+    pub(crate) async fn delete_with(
         self,
         name: &str,
         begin: fn() -> Transaction,

@@ -72,7 +72,7 @@ impl UploadTable<'_> {
             // The buckets can be in different databases, so the object gets inline bodies of its own, as a copy does.
             let scope =
                 if source == change.key.bucket { RowScope::Transaction } else { RowScope::Bucket(source) };
-            if scope != RowScope::Transaction && self.store.several_databases().is_some() {
+            if scope != RowScope::Transaction && self.store.engines().several_databases().is_some() {
                 pending.object.body.layout = Layout::Parts(pending.parts);
                 // A part was replaced after it was read.
                 let copy = objects.shared_layout(&pending.object).await?.ok_or(Error::Overloaded)?;

@@ -36,12 +36,12 @@ use crate::sys::failpoint::failpoint;
 /// New blobs that a transaction references. The committer owns them until the outcome of the commit is known.
 /// So they are kept or deleted correctly even if the client's request was cancelled.
 #[derive(Default)]
-pub(super) struct StagedBlobs {
+pub(crate) struct StagedBlobs {
     blobs: Vec<BlobGuard>,
 }
 
 impl StagedBlobs {
-    pub(super) fn new(blobs: impl IntoIterator<Item = BlobGuard>) -> Self {
+    pub(crate) fn new(blobs: impl IntoIterator<Item = BlobGuard>) -> Self {
         Self { blobs: blobs.into_iter().collect() }
     }
 
@@ -119,6 +119,19 @@ pub enum UpdateError<R> {
     Store(Error),
 }
 
+impl UpdateError<Error> {
+    /// Returns the error for a caller that treats all of them alike.
+    #[doc(hidden)]
+    pub fn into_store_error(self) -> Error {
+        match self {
+            Self::Refused(error) | Self::Store(error) => error,
+            Self::NoSuchBucket => Error::unavailable("the bucket was deleted meanwhile"),
+            Self::OverQuota => Error::unavailable("the quota of the bucket is exceeded"),
+            Self::CannotReplicate(reason) => Error::unavailable(reason),
+        }
+    }
+}
+
 impl<R> From<Error> for UpdateError<R> {
     fn from(error: Error) -> Self {
         Self::Store(error)
@@ -145,7 +158,7 @@ impl Default for RowLocks {
 }
 
 /// Retry loop of one request that changes one row.
-pub(super) struct CommitRetry<'a> {
+pub(crate) struct CommitRetry<'a> {
     row_lock: &'a Mutex<()>,
     guard: Option<MutexGuard<'a, ()>>,
     attempts: usize,
@@ -153,7 +166,7 @@ pub(super) struct CommitRetry<'a> {
 
 impl CommitRetry<'_> {
     /// Starts the next attempt. After the first conflict it waits for the lock of the row.
-    pub(super) async fn next_attempt(&mut self) -> Result<(), Error> {
+    pub(crate) async fn next_attempt(&mut self) -> Result<(), Error> {
         self.attempts += 1;
         if self.attempts > ATTEMPTS_MAX {
             return Err(Error::Overloaded);
@@ -167,7 +180,7 @@ impl CommitRetry<'_> {
 
 /// Result of one attempt to commit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum CommitOutcome {
+pub(crate) enum CommitOutcome {
     /// The transaction is durable.
     Committed,
     /// A row has changed. The caller must read it again and build a new transaction.
@@ -193,23 +206,23 @@ pub struct ReadEpoch(u64);
 
 impl Store {
     /// Returns the retry loop for changes of `row`.
-    pub(super) fn commit_retry(&self, row: &impl Hash) -> CommitRetry<'_> {
+    pub(crate) fn commit_retry(&self, row: &impl Hash) -> CommitRetry<'_> {
         let mut hasher = DefaultHasher::new();
         row.hash(&mut hasher);
-        let row_lock = &self.row_locks.0[hasher.finish() as usize % LOCKS];
+        let row_lock = &self.commits.row_locks.0[hasher.finish() as usize % LOCKS];
         CommitRetry { row_lock, guard: None, attempts: 0 }
     }
 
     /// Commits a transaction whose first precondition is about its bucket, as in [`bucket_transaction`]. After a
     /// conflict, `staged_blobs` contains the blobs again.
-    pub(super) async fn commit_with_blobs(
+    pub(crate) async fn commit_with_blobs(
         &self,
         mut transaction: Transaction,
         staged_blobs: &mut StagedBlobs,
     ) -> Result<CommitOutcome, Error> {
-        let _activity = self.client_activity.enter();
+        let _activity = self.requests.client_activity.enter();
         self.late_writes().check_in_time(&mut transaction).await?;
-        self.apply_role(&mut transaction).await?;
+        self.role().apply_role(&mut transaction).await?;
         let quota = transaction.expected(|expect| matches!(expect, Expect::Quota(..)));
         staged_blobs.blobs.iter().for_each(|blob| blob.add_rows(self, &mut transaction));
         let reservations = staged_blobs.redeem(&mut transaction);
@@ -222,7 +235,7 @@ impl Store {
             TransactionOutcome::Conflict { which, staged_blobs: returned } => {
                 *staged_blobs = returned;
                 if reservations.contains(&which) {
-                    return Err(self.abandon(staged_blobs.ids()).await);
+                    return Err(self.engines().abandon(staged_blobs.ids()).await);
                 }
                 // The next attempt must not use the cached row of the bucket again.
                 self.refresh().await?;
@@ -236,9 +249,9 @@ impl Store {
     }
 
     /// Commits a transaction that references no new blob. Returns `false` after a conflict.
-    pub(super) async fn try_commit(&self, mut transaction: Transaction) -> Result<bool, Error> {
+    pub(crate) async fn try_commit(&self, mut transaction: Transaction) -> Result<bool, Error> {
         self.late_writes().check_in_time(&mut transaction).await?;
-        self.apply_role(&mut transaction).await?;
+        self.role().apply_role(&mut transaction).await?;
         let outcome = self.metadata.commit(transaction, StagedBlobs::default()).await?;
         Ok(matches!(outcome, TransactionOutcome::Committed(_)))
     }
@@ -261,7 +274,7 @@ impl Store {
         bucket: Option<BucketId>,
     ) -> Pin<Box<impl Future<Output = Result<(), Error>>>> {
         Box::pin(async move {
-            let Some(databases) = self.databases() else {
+            let Some(databases) = self.engines().databases() else {
                 self.metadata.commit(Transaction::barrier(), StagedBlobs::default()).await?;
                 return match self.read_epoch() == epoch {
                     true => Ok(()),
@@ -285,7 +298,7 @@ impl Store {
     }
 
     /// Writes one row, whatever it contained before.
-    pub(super) async fn put_row<R: Record>(&self, key: RowKey, record: &R) -> Result<(), Error> {
+    pub(crate) async fn put_row<R: Record>(&self, key: RowKey, record: &R) -> Result<(), Error> {
         let mut transaction = Transaction::new();
         transaction.put(key, record);
         self.try_commit(transaction).await.map(drop)
@@ -293,7 +306,7 @@ impl Store {
 
     /// Writes one row that was read with this revision; `None` means that there was no row. Returns `false`
     /// if the row has changed since.
-    pub(super) async fn replace_row<R: Record>(
+    pub(crate) async fn replace_row<R: Record>(
         &self,
         key: RowKey,
         revision: Option<u64>,
@@ -306,7 +319,7 @@ impl Store {
     }
 
     /// Deletes one row that was read with this revision. Returns `false` if the row has changed since.
-    pub(super) async fn delete_row(&self, key: RowKey, revision: Option<u64>) -> Result<bool, Error> {
+    pub(crate) async fn delete_row(&self, key: RowKey, revision: Option<u64>) -> Result<bool, Error> {
         let mut transaction = Transaction::new();
         transaction.expect_unchanged(key.clone(), revision);
         transaction.delete(key);

@@ -24,31 +24,41 @@ pub struct DatabaseContent {
     pub bytes: u64,
 }
 
+/// Operations on the databases, the part store and the servers of shared mode.
+#[derive(Clone, Copy)]
+pub struct SharedEngines<'a> {
+    pub(crate) store: &'a Store,
+}
+
 impl Store {
-    /// Returns the databases of shared mode.
+    /// Returns the operations of shared mode. On volumes, they do nothing.
     #[doc(hidden)]
-    pub const fn databases(&self) -> Option<&Databases> {
-        match &self.metadata {
+    pub const fn engines(&self) -> SharedEngines<'_> {
+        SharedEngines { store: self }
+    }
+}
+
+impl<'a> SharedEngines<'a> {
+    /// Returns the databases of shared mode.
+    pub const fn databases(self) -> Option<&'a Databases> {
+        match &self.store.metadata {
             MetadataEngine::Shared(databases) => Some(databases),
             MetadataEngine::Local(_) => None,
         }
     }
 
     /// Returns the databases, if the settings name more than one.
-    #[doc(hidden)]
-    pub fn several_databases(&self) -> Option<&Databases> {
+    pub fn several_databases(self) -> Option<&'a Databases> {
         self.databases().filter(|databases| !databases.is_single())
     }
 
     /// Returns a revision up to which all rows are older than the cached buckets and permissions.
-    #[doc(hidden)]
-    pub fn authorized_commit(&self) -> u64 {
-        self.databases().map_or_else(|| self.newest_commit(), Databases::newest_in_all)
+    pub fn authorized_commit(self) -> u64 {
+        self.databases().map_or_else(|| self.store.newest_commit(), Databases::newest_in_all)
     }
 
     /// Returns the names of the running servers whose settings lack a database.
-    #[doc(hidden)]
-    pub async fn servers_without(&self, database: &str) -> Result<Vec<String>, Error> {
+    pub async fn servers_without(self, database: &str) -> Result<Vec<String>, Error> {
         let servers = self.servers().await?.into_iter().filter(|server| server.is_running);
         let lacking = servers.filter_map(|server| {
             let Some(description) = server.description else { return Some(server.id) };
@@ -62,8 +72,7 @@ impl Store {
     }
 
     /// Waits until each running server reports that it can use a database. Returns the names of those that do not.
-    #[doc(hidden)]
-    pub async fn await_servers(&self, database: &str) -> Result<Vec<String>, Error> {
+    pub async fn await_servers(self, database: &str) -> Result<Vec<String>, Error> {
         // Afterwards, a server that was killed no longer counts as running.
         let deadline = timer::now() + LEASE * 4 / 3;
         loop {
@@ -86,12 +95,12 @@ impl Store {
     }
 
     pub(super) async fn visit_buckets(
-        &self,
+        self,
         mut visit: impl AsyncFnMut(&[records::Bucket]) -> Result<(), Error>,
     ) -> Result<(), Error> {
         let mut after = None;
         loop {
-            let (mut buckets, has_more) = self.buckets().list(after.as_deref(), "", BATCH).await?;
+            let (mut buckets, has_more) = self.store.buckets().list(after.as_deref(), "", BATCH).await?;
             visit(&buckets).await?;
             if !has_more {
                 return Ok(());
@@ -101,9 +110,8 @@ impl Store {
     }
 
     /// Counts the content of each database, by its number.
-    #[doc(hidden)]
     pub async fn database_contents(
-        &self,
+        self,
         summaries: &[DatabaseSummary],
     ) -> Result<BTreeMap<u8, DatabaseContent>, Error> {
         let mut contents: BTreeMap<u8, DatabaseContent> = BTreeMap::new();
@@ -115,8 +123,11 @@ impl Store {
                 );
                 let content = contents.entry(summary.number).or_default();
                 content.buckets += ids.len() as u64;
-                for usage in
-                    self.buckets().usages(if summary.state.failure.is_none() { &ids } else { &[] }).await?
+                for usage in self
+                    .store
+                    .buckets()
+                    .usages(if summary.state.failure.is_none() { &ids } else { &[] })
+                    .await?
                 {
                     content.objects += usage.objects.max(0).unsigned_abs();
                     content.bytes += usage.bytes.max(0).unsigned_abs();

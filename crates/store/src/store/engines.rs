@@ -1,7 +1,7 @@
 //! The storage engines of a deployment: metadata and part files are on this machine, or in shared
 //! engines.
 //!
-//! On one machine, [`super::volumes::local`] provides them with RocksDB and part files. The dispatch is
+//! On one machine, [`crate::local`] provides them with RocksDB and part files. The dispatch is
 //! static, so the local engines return data from memory without a change of thread.
 
 use std::ops::Range;
@@ -10,23 +10,21 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use super::Error;
-use super::blobs::read_cache::ReadCache;
-use super::blobs::upload_buffers::SharedBuffer;
 use super::commit::StagedBlobs;
 use super::dependencies;
 use super::dependencies::ReadTracker;
+use super::engine_commit;
 use super::remote::RemotePart;
 use super::remote::RemotePartFiles;
 use super::remote::RemoteSink;
-use super::shared_commit;
-use super::volumes::local;
-use super::volumes::local::LocalMetadata;
-use super::volumes::local::LocalPartFiles;
-use super::volumes::local::Written;
 use crate::base::BlobId;
 use crate::base::BucketId;
 use crate::base::ErasureCode;
-use crate::base::VolumeClass;
+use crate::local;
+use crate::local::LocalMetadata;
+use crate::local::LocalPartFiles;
+use crate::local::NewBlob;
+use crate::local::Written;
 use crate::meta::Coverage;
 use crate::meta::Databases;
 use crate::meta::ListPage;
@@ -42,12 +40,14 @@ use crate::meta::VersionPage;
 use crate::meta::keys;
 use crate::meta::records::Record;
 use crate::meta::records::Usage;
+use crate::resources::read_cache::ReadCache;
+use crate::resources::upload_buffers::SharedBuffer;
 use crate::sys::trace;
 use crate::volume::PartTail;
 use crate::volume::Tail;
 
 /// Result of a commit.
-pub(super) enum TransactionOutcome {
+pub(crate) enum TransactionOutcome {
     /// The transaction is durable. Its rows have this revision.
     Committed(u64),
     /// A precondition failed and nothing changed. The caller gets the blobs back for another attempt.
@@ -61,7 +61,7 @@ pub(super) enum TransactionOutcome {
 
 /// Metadata of the deployment: an ordered map of rows with optimistic transactions. Cloning it is cheap.
 #[derive(Clone)]
-pub(super) enum MetadataEngine {
+pub(crate) enum MetadataEngine {
     /// RocksDB on the volumes of this machine.
     Local(LocalMetadata),
     /// Shared databases.
@@ -69,48 +69,11 @@ pub(super) enum MetadataEngine {
 }
 
 /// Part files of the deployment: immutable blobs, which are stored redundantly.
-pub(super) enum PartEngine {
+pub(crate) enum PartEngine {
     /// Volumes of this machine.
     Local(Arc<LocalPartFiles>),
     /// Storage of another system.
     Remote(RemotePartFiles),
-}
-
-/// Properties of a blob that are known before it is written. They determine its volumes and its code.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct NewBlob {
-    /// Length before compression.
-    pub(super) content_length: Option<u64>,
-    pub(super) stored: StoredLength,
-    /// Class of the volumes; `None` for any.
-    pub(super) class: Option<VolumeClass>,
-}
-
-/// Length of the payload of a new blob.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum StoredLength {
-    /// As long as the content. Space is preallocated.
-    Same,
-    /// An estimate.
-    About(u64),
-    Unknown,
-}
-
-impl NewBlob {
-    /// Describes a copy of the blob with this tail.
-    pub(super) fn copy_of(tail: &PartTail, class: VolumeClass) -> Self {
-        let stored = tail.frames().map_or(StoredLength::Same, |_| StoredLength::About(tail.footer().length));
-        Self { content_length: Some(tail.content_length()), stored, class: Some(class) }
-    }
-
-    /// Returns the probable length of the payload.
-    pub(super) const fn expected_length(&self) -> Option<u64> {
-        match self.stored {
-            StoredLength::Same => self.content_length,
-            StoredLength::About(length) => Some(length),
-            StoredLength::Unknown => None,
-        }
-    }
 }
 
 /// Writer of a blob. If it is dropped before [`Sink::finish`], the blob is incomplete and never read.
@@ -127,14 +90,14 @@ pub(super) enum Writes {
 }
 
 /// Reader of a blob.
-pub(super) enum OpenPart {
+pub(crate) enum OpenPart {
     Local(local::OpenBlob),
     Remote(RemotePart),
 }
 
 impl MetadataEngine {
     /// Returns the metadata on this machine, if it is there.
-    pub(super) const fn local(&self) -> Option<&LocalMetadata> {
+    pub(crate) const fn local(&self) -> Option<&LocalMetadata> {
         match self {
             Self::Local(local) => Some(local),
             Self::Shared(_) => None,
@@ -156,7 +119,7 @@ impl MetadataEngine {
     }
 
     /// Reads one row.
-    pub(super) fn get<R: Record>(
+    pub(crate) fn get<R: Record>(
         &self,
         key: &RowKey,
     ) -> impl Future<Output = Result<Option<Stored<R>>, Error>> {
@@ -205,7 +168,7 @@ impl MetadataEngine {
 
     /// Reads up to `limit` rows whose keys begin with `prefix` and follow `after`, in the order of their
     /// keys.
-    pub(super) fn scan<R: Record>(
+    pub(crate) fn scan<R: Record>(
         &self,
         prefix: RowKey,
         after: Option<RowKey>,
@@ -283,7 +246,7 @@ impl MetadataEngine {
     }
 
     /// Returns the exact usage of a bucket, or `None` if the bucket does not exist.
-    pub(super) async fn usage(&self, bucket: BucketId) -> Result<Option<Usage>, Error> {
+    pub(crate) async fn usage(&self, bucket: BucketId) -> Result<Option<Usage>, Error> {
         match self {
             Self::Local(local) => local.usage(bucket).await,
             Self::Shared(shared) => Ok(Box::pin(
@@ -311,15 +274,17 @@ impl MetadataEngine {
 
     /// Commits a transaction and keeps or deletes the blobs in `staged_blobs`, even if the caller no longer
     /// waits.
-    pub(super) async fn commit(
+    pub(crate) async fn commit(
         &self,
         transaction: Transaction,
         staged_blobs: StagedBlobs,
     ) -> Result<TransactionOutcome, Error> {
         let _span = trace::span("commit metadata");
         match self {
-            Self::Local(local) => local.commit(transaction, staged_blobs).await,
-            Self::Shared(shared) => Box::pin(shared_commit::commit(shared, transaction, staged_blobs)).await,
+            Self::Local(local) => engine_commit::to_volumes(local, transaction, staged_blobs).await,
+            Self::Shared(shared) => {
+                Box::pin(engine_commit::to_databases(shared, transaction, staged_blobs)).await
+            }
         }
     }
 
@@ -340,7 +305,7 @@ impl MetadataEngine {
     }
 
     /// Returns the revision of the newest commit that reads are known to see.
-    pub(super) fn newest_commit(&self) -> u64 {
+    pub(crate) fn newest_commit(&self) -> u64 {
         match self {
             Self::Local(local) => local.newest_commit(),
             Self::Shared(shared) => shared.first().newest_commit(),
@@ -393,7 +358,7 @@ impl PartEngine {
     }
 
     /// Opens a blob for verified reads. Returns `None` if no copy exists.
-    pub(super) async fn open(&self, blob: BlobId) -> Result<Option<OpenPart>, Error> {
+    pub(crate) async fn open(&self, blob: BlobId) -> Result<Option<OpenPart>, Error> {
         self.open_at(blob, 0).await
     }
 
@@ -414,7 +379,7 @@ impl PartEngine {
     }
 
     /// Reads and verifies a range.
-    pub(super) async fn read(&self, part: &mut OpenPart, range: Range<u64>) -> Result<Bytes, Error> {
+    pub(crate) async fn read(&self, part: &mut OpenPart, range: Range<u64>) -> Result<Bytes, Error> {
         match (self, part) {
             (Self::Local(local), OpenPart::Local(part)) => local.read(part, range).await,
             (_, OpenPart::Remote(part)) => Box::pin(part.read(range)).await,
@@ -433,7 +398,7 @@ impl PartEngine {
     }
 
     /// Deletes a blob.
-    pub(super) async fn remove(&self, blob: BlobId) -> Result<(), Error> {
+    pub(crate) async fn remove(&self, blob: BlobId) -> Result<(), Error> {
         match self {
             Self::Local(local) => local.remove(blob).await,
             Self::Remote(remote) => Box::pin(remote.remove(blob)).await,
@@ -459,7 +424,7 @@ impl PartEngine {
     }
 
     /// Returns whether there is enough free space for new rows, so that the reserve for deletes remains.
-    pub(super) fn has_room_for_rows(&self) -> bool {
+    pub(crate) fn has_room_for_rows(&self) -> bool {
         match self {
             Self::Local(local) => local.has_room_for_rows(),
             Self::Remote(_) => true,
@@ -543,7 +508,7 @@ impl OpenPart {
     }
 
     /// Starts to read a range that is needed next. Returns whether it did.
-    pub(super) fn read_ahead(&mut self, range: Range<u64>) -> bool {
+    pub(crate) fn read_ahead(&mut self, range: Range<u64>) -> bool {
         match self {
             Self::Local(local) => local.read_ahead(range),
             Self::Remote(remote) => remote.read_ahead(range),
@@ -560,7 +525,7 @@ impl OpenPart {
     }
 
     /// Returns the length of the payload, if it is known.
-    pub(super) fn length(&self) -> Option<u64> {
+    pub(crate) fn length(&self) -> Option<u64> {
         match self {
             Self::Local(local) => local.length(),
             Self::Remote(remote) => Some(remote.length()),
@@ -576,7 +541,7 @@ impl OpenPart {
     }
 
     /// Returns the bytes after the payload, if they are known.
-    pub(super) fn tail(&self) -> Option<Vec<u8>> {
+    pub(crate) fn tail(&self) -> Option<Vec<u8>> {
         match self {
             Self::Local(local) => local.tail(),
             Self::Remote(remote) => Some(remote.tail().bytes().to_vec()),

@@ -11,8 +11,8 @@ use sha2::Digest as _;
 use sha2::Sha256;
 
 use super::Error;
-use super::Store;
 use super::folder_marks::FolderEpoch;
+use super::folder_marks::Folders;
 use crate::base::BucketId;
 use crate::meta::keys::files;
 use crate::meta::records::Bucket;
@@ -41,11 +41,10 @@ fn bound_id(id: &str, bucket: BucketId, key: &str, epoch: &FolderEpoch) -> Strin
     format!("{id}{}", digest(&[id, &file_id(bucket, key), &epoch.of_ids]))
 }
 
-impl Store {
+impl Folders<'_> {
     /// Returns the id of a folder. Only in a bucket with an epoch does it stay when the folder moves.
-    #[doc(hidden)]
     pub async fn folder_id(
-        &self,
+        self,
         (bucket, epoch): (BucketId, Option<&FolderEpoch>),
         key: &str,
         marker: Option<&Object>,
@@ -60,13 +59,13 @@ impl Store {
         {
             return Ok(id.to_owned());
         }
-        let moved = self.metadata.get::<Empty>(&files::folder_moved(bucket, key)).await?;
+        let moved = self.store.metadata.get::<Empty>(&files::folder_moved(bucket, key)).await?;
         Ok(digest(&[&file_id(bucket, key), &epoch.of_ids, &moved.map_or(0, |row| row.revision).to_string()]))
     }
 
     /// Writes the id of a folder into its marker, which is about to move. The commit must write the row [`files::folder_moved`].
     pub(super) async fn keep_folder_id(
-        &self,
+        self,
         bucket: &Bucket,
         (from, to): (&str, &str),
         marker: &mut Object,

@@ -1,31 +1,29 @@
 //! The locks of WebDAV. They last an hour at most, so backups, migrations and the standby leave them out.
 
 use super::Error;
-use super::Store;
 use super::UpdateError;
 use super::commit::bucket_transaction;
+use super::folder_marks::Folders;
 use crate::base::BucketId;
 use crate::meta::keys::files;
 use crate::meta::records::DriveLock;
 use crate::meta::records::DriveLocks;
 
-impl Store {
+impl Folders<'_> {
     /// Returns the locks of a bucket that have not expired.
-    #[doc(hidden)]
-    pub async fn file_locks(&self, bucket: BucketId) -> Result<Vec<DriveLock>, Error> {
+    pub async fn file_locks(self, bucket: BucketId) -> Result<Vec<DriveLock>, Error> {
         Ok(self.read_locks(bucket).await?.0)
     }
 
     /// Changes the locks of a bucket. After a conflict, `change` is called again with the new locks.
-    #[doc(hidden)]
     pub async fn change_file_locks<T, R>(
-        &self,
+        self,
         bucket: BucketId,
         change: impl Fn(&mut Vec<DriveLock>) -> Result<T, R>,
     ) -> Result<T, UpdateError<R>> {
-        self.check_primary().await?;
+        self.store.role().check_primary().await?;
         let row = files::locks(bucket);
-        let mut retry = self.commit_retry(&row);
+        let mut retry = self.store.commit_retry(&row);
         loop {
             retry.next_attempt().await?;
             let (mut locks, revision) = self.read_locks(bucket).await?;
@@ -36,20 +34,20 @@ impl Store {
                 true => transaction.delete(row.clone()),
                 false => transaction.put(row.clone(), &DriveLocks(locks)),
             }
-            if self.try_commit(transaction).await? {
+            if self.store.try_commit(transaction).await? {
                 return Ok(outcome);
             }
-            if self.metadata.usage(bucket).await?.is_none() {
+            if self.store.metadata.usage(bucket).await?.is_none() {
                 return Err(UpdateError::NoSuchBucket);
             }
         }
     }
 
-    async fn read_locks(&self, bucket: BucketId) -> Result<(Vec<DriveLock>, Option<u64>), Error> {
-        let Some(row) = self.metadata.get::<DriveLocks>(&files::locks(bucket)).await? else {
+    async fn read_locks(self, bucket: BucketId) -> Result<(Vec<DriveLock>, Option<u64>), Error> {
+        let Some(row) = self.store.metadata.get::<DriveLocks>(&files::locks(bucket)).await? else {
             return Ok((Vec::new(), None));
         };
-        let now = self.now();
+        let now = self.store.now();
         Ok((row.record.0.into_iter().filter(|lock| lock.expires > now).collect(), Some(row.revision)))
     }
 }

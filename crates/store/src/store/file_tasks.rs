@@ -165,7 +165,7 @@ impl FileTasks<'_> {
 
     /// Stores a task that has been authorized.
     pub async fn add(self, row: RowKey, task: &FileTask) -> Result<(), Error> {
-        self.store.check_primary().await?;
+        self.store.role().check_primary().await?;
         // A new folder must not get the links of an earlier one with its name.
         for item in task.items.iter().filter(|item| item.to.ends_with('/')) {
             self.store.sharing().follow_folder(task.target.1, &item.to, None).await?;

@@ -40,46 +40,58 @@ pub(super) fn touch(transaction: &mut Transaction, changed: &VersionedKey<'_>) {
     }
 }
 
+/// Operations on the versions, the ids and the locks in homes and team folders.
+#[derive(Clone, Copy)]
+pub struct Folders<'a> {
+    pub(crate) store: &'a Store,
+}
+
 impl Store {
-    /// Returns a number that changes with everything below a folder of a home or team folder.
+    /// Returns the operations for sync clients and WebDAV.
     #[doc(hidden)]
-    pub async fn folder_version(&self, bucket: BucketId, folder: &str) -> Result<u64, Error> {
-        let mark = self.metadata.get_in::<Empty>(Some(bucket), &files::folder_mark(bucket, folder)).await?;
+    pub const fn folders(&self) -> Folders<'_> {
+        Folders { store: self }
+    }
+}
+
+impl Folders<'_> {
+    /// Returns a number that changes with everything below a folder of a home or team folder.
+    pub async fn folder_version(self, bucket: BucketId, folder: &str) -> Result<u64, Error> {
+        let mark =
+            self.store.metadata.get_in::<Empty>(Some(bucket), &files::folder_mark(bucket, folder)).await?;
         // Marks do not move with their bucket.
-        let arrival = self.databases().map_or(0, |databases| databases.arrival_of(bucket));
+        let arrival = self.store.engines().databases().map_or(0, |databases| databases.arrival_of(bucket));
         Ok(mark.map_or(0, |mark| mark.revision).max(arrival))
     }
 
     /// Returns the epoch of a home or team folder. A standby writes no marks, so it has no epoch.
-    #[doc(hidden)]
-    pub async fn folder_epoch(&self, bucket: &str) -> Result<Option<FolderEpoch>, Error> {
-        if !self.site_role().await?.is_primary() {
+    pub async fn folder_epoch(self, bucket: &str) -> Result<Option<FolderEpoch>, Error> {
+        if !self.store.role().current().await?.is_primary() {
             return Ok(None);
         }
         let history = self.history().await?;
         Ok(Some(FolderEpoch {
-            of_versions: format!("{history}/{}", self.run_id().await?),
+            of_versions: format!("{history}/{}", self.store.run_id().await?),
             of_ids: format!("{history}/{}", self.last_restore(bucket).await?),
         }))
     }
 
     /// Returns a number that changes with each restore of a bucket.
-    async fn last_restore(&self, bucket: &str) -> Result<u64, Error> {
-        Ok(self.metadata.get::<Empty>(&files::restored(bucket)).await?.map_or(0, |row| row.revision))
+    async fn last_restore(self, bucket: &str) -> Result<u64, Error> {
+        Ok(self.store.metadata.get::<Empty>(&files::restored(bucket)).await?.map_or(0, |row| row.revision))
     }
 
     /// Returns a text that changes when one of these buckets may have lost its newest files: after a restore of the bucket or of
     /// a backup, and after a change of sites. It stays when the user gets or loses a bucket, unless the lost one was also restored:
     /// a restore can end shares. With `are_all`, the user has no other buckets.
-    #[doc(hidden)]
     pub async fn restore_fingerprint(
-        &self,
+        self,
         user: &str,
         buckets: &[&str],
         are_all: bool,
     ) -> Result<String, Error> {
         loop {
-            let row = self.metadata.get::<ToldRestores>(&files::restore_told(user)).await?;
+            let row = self.store.metadata.get::<ToldRestores>(&files::restore_told(user)).await?;
             let (revision, before) = row.map(|row| (row.revision, row.record)).unzip();
             let mut told = before.clone().unwrap_or_default();
             for (bucket, known) in
@@ -95,7 +107,7 @@ impl Store {
                 }
             }
             if before.as_ref() == Some(&told)
-                || self.replace_row(files::restore_told(user), revision, &told).await?
+                || self.store.replace_row(files::restore_told(user), revision, &told).await?
             {
                 return Ok(format!("{}/{}", self.history().await?, told.count));
             }
@@ -103,20 +115,20 @@ impl Store {
     }
 
     /// Changes the fingerprint of a bucket. A restore does this before and after each step.
-    pub(super) async fn note_restore(&self, bucket: &str) -> Result<(), Error> {
-        self.put_row(files::restored(bucket), &Empty).await
+    pub(crate) async fn note_restore(self, bucket: &str) -> Result<(), Error> {
+        self.store.put_row(files::restored(bucket), &Empty).await
     }
 
     /// Returns the name of the history of this metadata. The first call chooses its random part.
-    async fn history(&self) -> Result<String, Error> {
-        let term = self.site_role().await?.state.map_or(1, |state| state.term);
-        let adoption = if self.is_shared() { self.run_id().await? } else { 0 };
+    async fn history(self) -> Result<String, Error> {
+        let term = self.store.role().current().await?.state.map_or(1, |state| state.term);
+        let adoption = if self.store.is_shared() { self.store.run_id().await? } else { 0 };
         loop {
-            if let Some(row) = self.metadata.get::<Cursor>(&files::sync_history()).await? {
+            if let Some(row) = self.store.metadata.get::<Cursor>(&files::sync_history()).await? {
                 return Ok(format!("{}/{term}/{adoption}", hex::encode(row.record.position)));
             }
-            let position = self.random_bytes().to_vec();
-            self.replace_row(files::sync_history(), None, &Cursor { position }).await?;
+            let position = self.store.random_bytes().to_vec();
+            self.store.replace_row(files::sync_history(), None, &Cursor { position }).await?;
         }
     }
 }

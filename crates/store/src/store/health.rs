@@ -96,25 +96,38 @@ fn reason(error: Error) -> String {
     }
 }
 
+/// The readiness of a store.
+#[derive(Clone, Copy)]
+pub struct Health<'a> {
+    pub(crate) store: &'a Store,
+}
+
 impl Store {
+    /// Returns the checks of readiness.
+    #[doc(hidden)]
+    pub const fn health(&self) -> Health<'_> {
+        Health { store: self }
+    }
+
     /// Checks whether writes can be acknowledged now. It uses the results of recent requests and reads no
     /// disk.
     ///
     /// # Errors
     /// Metadata accepts no commits, or fewer volumes than the write quorum respond.
     pub fn check_ready(&self) -> Result<(), Error> {
-        self.check_readable()?;
-        match self.shared_engines() {
+        self.health().check_readable()?;
+        match self.engines().shared_engines() {
             Some((database, _)) if database.is_read_only() => Err(Error::unavailable(TRIAL)),
             Some(_) if self.metadata.has_stopped() => Err(Error::unavailable(COMMITS_WAIT)),
-            _ => self.check_majority().and_then(|()| self.parts.check_ready()),
+            _ => self.health().check_majority().and_then(|()| self.parts.check_ready()),
         }
     }
+}
 
+impl Health<'_> {
     /// Checks that a majority of the metadata replicas accepts commits. Shared engines have no such replicas.
-    #[doc(hidden)]
-    pub fn check_majority(&self) -> Result<(), Error> {
-        match !self.is_shared() && self.metadata.has_stopped() {
+    pub fn check_majority(self) -> Result<(), Error> {
+        match !self.store.is_shared() && self.store.metadata.has_stopped() {
             true => {
                 Err(Error::unavailable("metadata accepts no commits: too few of its replicas can be written"))
             }
@@ -123,20 +136,22 @@ impl Store {
     }
 
     /// Checks whether clients can write now. A standby cannot, although its engines accept writes.
-    #[doc(hidden)]
-    pub fn check_writable(&self) -> Result<(), Error> {
-        if let Some(why) = self.shared_engines().and_then(|(database, _)| write_failure_of(&database.state()))
+    pub fn check_writable(self) -> Result<(), Error> {
+        if let Some(why) = self
+            .store
+            .engines()
+            .shared_engines()
+            .and_then(|(database, _)| write_failure_of(&database.state()))
         {
             return Err(Error::unavailable(why));
         }
-        self.check_ready().and_then(|()| self.recovery.role.check_last_known())
+        self.store.check_ready().and_then(|()| self.store.site.role.check_last_known())
     }
 
     /// Returns why a server with volumes refuses all writes now, and what its operator can do.
-    #[doc(hidden)]
-    pub fn write_refusal(&self) -> Option<String> {
-        let has_room = |()| if self.parts.has_room_for_rows() { Ok(()) } else { Err(Error::NoSpace) };
-        match self.check_ready().and_then(has_room).err()? {
+    pub fn write_refusal(self) -> Option<String> {
+        let has_room = |()| if self.store.parts.has_room_for_rows() { Ok(()) } else { Err(Error::NoSpace) };
+        match self.store.check_ready().and_then(has_room).err()? {
             Error::NoSpace => Some("the disks are full; delete objects, or add a volume".to_owned()),
             error => {
                 Some(format!("{}; bring the failed volumes back, or see docs/recovery.md", reason(error)))
@@ -145,15 +160,13 @@ impl Store {
     }
 
     /// Returns whether the shared engines were opened read-only.
-    #[doc(hidden)]
-    pub fn is_trial(&self) -> bool {
-        self.shared_engines().is_some_and(|(database, _)| database.is_read_only())
+    pub fn is_trial(self) -> bool {
+        self.store.engines().shared_engines().is_some_and(|(database, _)| database.is_read_only())
     }
 
     /// Checks whether the metadata can be read, which is enough for listings and small objects.
-    #[doc(hidden)]
-    pub fn check_readable(&self) -> Result<(), Error> {
-        match (self.shared_engines(), self.metadata.local()) {
+    pub fn check_readable(self) -> Result<(), Error> {
+        match (self.store.engines().shared_engines(), self.store.metadata.local()) {
             (Some((database, _)), _) if !database.is_reachable() => {
                 Err(Error::unavailable(database.state().failure.unwrap_or_default()))
             }
@@ -163,34 +176,32 @@ impl Store {
     }
 
     /// Returns whether so few volumes have failed that every blob can still be read. Shared engines have no volumes.
-    #[doc(hidden)]
-    pub fn has_read_quorum(&self) -> bool {
-        self.local_volumes.members().has_read_quorum()
+    pub fn has_read_quorum(self) -> bool {
+        self.store.local_volumes.members().has_read_quorum()
     }
 
     /// Checks whether a load balancer should send requests here. Commits to a shared database wait on all servers at once, so a
     /// server stays in service for its reads.
-    #[doc(hidden)]
-    pub fn check_serving(&self) -> Result<(), Error> {
-        match self.is_shared() {
-            true => self.check_readable().and_then(|()| self.parts.check_ready()),
-            false => self.check_ready(),
+    pub fn check_serving(self) -> Result<(), Error> {
+        match self.store.is_shared() {
+            true => self.check_readable().and_then(|()| self.store.parts.check_ready()),
+            false => self.store.check_ready(),
         }
     }
 
     /// Asks both engines whether they answer, and returns their state. `None` on volumes.
-    #[doc(hidden)]
-    pub async fn engine_health(&self) -> Option<EngineHealth> {
-        let ((database, parts), databases) = (self.shared_engines()?, self.databases()?);
+    pub async fn engine_health(self) -> Option<EngineHealth> {
+        let ((database, parts), databases) =
+            (self.store.engines().shared_engines()?, self.store.engines().databases()?);
         let is_trial = database.is_read_only();
         let rows = async {
             database.refresh_mark().await?;
             // The rows of a trial describe the servers of the original.
-            let servers = if is_trial { Vec::new() } else { self.servers().await? };
+            let servers = if is_trial { Vec::new() } else { self.store.engines().servers().await? };
             let (mut further, mistakes) = databases.probe().await?;
             further.remove(0);
             let damaged = match further.iter().all(|further| further.state.failure.is_none()) {
-                true => self.maintenance().damaged_parts(DAMAGED_SHOWN).await?,
+                true => self.store.maintenance().damaged_parts(DAMAGED_SHOWN).await?,
                 false => Vec::new(),
             };
             Ok::<_, Error>((servers, damaged, further, mistakes))
@@ -203,7 +214,7 @@ impl Store {
             Default::default()
         });
         let (part_store_failure, write_failure) = (probed.err().map(reason), parts.write_failure());
-        let scrubbed = self.last_scrub.read().map(|scrub| scrub.began);
+        let scrubbed = self.store.inspection.last_scrub.read().map(|scrub| scrub.began);
         let is_unverified = state.failure.is_none()
             && state.verify_from.is_some_and(|from| scrubbed.is_none_or(|began| began < from));
         Some(EngineHealth {
@@ -220,13 +231,16 @@ impl Store {
     }
 
     /// Updates the metrics of the shared engines from the results of recent requests.
-    #[doc(hidden)]
-    pub fn update_engine_metrics(&self, servers: &[KnownServer]) {
-        let (Some((_, parts)), Some(databases)) = (self.shared_engines(), self.databases()) else { return };
+    pub fn update_engine_metrics(self, servers: &[KnownServer]) {
+        let (Some((_, parts)), Some(databases)) =
+            (self.store.engines().shared_engines(), self.store.engines().databases())
+        else {
+            return;
+        };
         let (summaries, part_store_answers) = (databases.summaries(), parts.check().is_ok());
         let states = || summaries.iter().map(|summary| &summary.state);
         let all_answer = states().all(|state| state.failure.is_none());
-        self.metrics.engines(&EngineFigures {
+        self.store.metrics.engines(&EngineFigures {
             database: [all_answer, states().all(DatabaseState::serves_writes)],
             part_store: [part_store_answers, part_store_answers && parts.write_failure().is_none()],
             doubts: states().flat_map(|state| &state.doubts).count(),
@@ -238,21 +252,22 @@ impl Store {
     }
 
     /// Returns the primary of the shared database as `host:port/database`.
-    #[doc(hidden)]
-    pub fn primary_name(&self) -> Option<String> {
-        Some(self.shared_engines()?.0.state().primary?.0)
+    pub fn primary_name(self) -> Option<String> {
+        Some(self.store.engines().shared_engines()?.0.state().primary?.0)
     }
 
     /// Returns the settings of the shared database with which it can lose acknowledged writes.
-    #[doc(hidden)]
-    pub fn unsafe_database_settings(&self) -> Vec<String> {
-        self.shared_engines().map(|(database, _)| database.state().unsafe_settings).unwrap_or_default()
+    pub fn unsafe_database_settings(self) -> Vec<String> {
+        self.store
+            .engines()
+            .shared_engines()
+            .map(|(database, _)| database.state().unsafe_settings)
+            .unwrap_or_default()
     }
 
     /// Returns problems of the shared engines that keep no server from working.
-    #[doc(hidden)]
-    pub async fn engine_warnings(&self) -> Result<Vec<&'static str>, Error> {
-        let Some((database, parts)) = self.shared_engines() else { return Ok(Vec::new()) };
+    pub async fn engine_warnings(self) -> Result<Vec<&'static str>, Error> {
+        let Some((database, parts)) = self.store.engines().shared_engines() else { return Ok(Vec::new()) };
         let warnings = [
             (
                 database.fails_over_unsafely().await?,

@@ -14,8 +14,9 @@ impl Store {
             self.entropy.fill(&mut bytes);
             BucketId(u64::from_be_bytes(bytes))
         };
-        let is_usable =
-            |id: &BucketId| self.several_databases().is_none_or(|databases| databases.accepts_new(*id));
+        let is_usable = |id: &BucketId| {
+            self.engines().several_databases().is_none_or(|databases| databases.accepts_new(*id))
+        };
         std::iter::repeat_with(random).take(ATTEMPTS).find(is_usable).unwrap_or_else(random)
     }
 
@@ -38,7 +39,7 @@ impl Store {
         BlobId::from_bytes(bytes)
     }
 
-    pub(super) fn random_bytes(&self) -> [u8; 16] {
+    pub(crate) fn random_bytes(&self) -> [u8; 16] {
         let mut bytes = [0; 16];
         self.entropy.fill(&mut bytes);
         bytes

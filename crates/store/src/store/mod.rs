@@ -13,27 +13,24 @@
 //! - If a client disconnects during the commit, the commit still decides about its blobs: their ownership travels with the transaction ([`commit::StagedBlobs`]), not with the future of the request.
 //! - Reads that started before a blob lost its last reference can finish: the reclaimer waits for them ([`blobs::active_reads`]).
 //!
-//! `ops` and `jobs` call this module. It has no HTTP code and checks no permissions. Only [`blocking`] starts
-//! work on blocking threads. The types in [`engines`] hide where metadata and blobs are.
+//! `ops` and `jobs` call this module. It has no HTTP code and checks no permissions. Every change of
+//! a version passes [`change`]. The types in [`engines`] hide where metadata and blobs are.
 
 mod archive;
 pub mod audit;
-pub mod backup;
-mod binding;
-mod blobs;
-mod blocking;
+pub(crate) mod binding;
+pub(crate) mod blobs;
 mod bucket_cache;
 pub mod bucket_index;
 mod buckets;
-pub mod budget;
 pub(crate) mod change;
 mod charges;
 mod chunked_uploads;
-mod commit;
+pub(crate) mod commit;
 mod databases;
 mod dependencies;
-mod engines;
-mod error;
+mod engine_commit;
+pub(crate) mod engines;
 mod event_targets;
 pub mod file_ids;
 mod file_locks;
@@ -42,42 +39,32 @@ pub mod folder_marks;
 mod health;
 mod identity;
 mod ids;
-mod jobs;
+pub(crate) mod jobs;
 mod late_write;
-pub mod lost_key;
-pub mod migration;
-mod objects;
+pub(crate) mod objects;
 pub mod receipts;
 mod reconcile;
-pub mod recovery;
 pub mod released;
-mod remote;
-pub mod restore;
+pub(crate) mod remote;
+pub mod role;
 mod rules;
 mod s3_errors;
 mod servers;
-mod shared_commit;
 mod shared_mode;
 pub mod sharing;
 pub mod site;
-mod snapshot;
-pub mod standby;
+mod site_keys;
+mod state;
 mod totals;
 pub(crate) mod transfer;
 pub mod trash;
 mod unbound_grants;
-mod upgrade;
 mod uploads;
 mod usage_history;
 mod volumes;
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
-use std::sync::atomic::AtomicU64;
 use std::time::Duration;
-
-use parking_lot::Mutex;
-use parking_lot::RwLock;
 
 use crate::meta::Databases;
 use crate::meta::MetadataStore;
@@ -87,28 +74,16 @@ use crate::sys::clock::Clock;
 use crate::sys::entropy::Entropy;
 use crate::sys::metrics::Metrics;
 
+use crate::local::LocalMetadata;
+use crate::local::LocalPartFiles;
+use crate::local::membership::MembershipService;
 pub use crate::meta::invalidation::Dependencies;
-use blobs::active_reads::ActiveReads;
-use blobs::blob_locks::BlobLocks;
-use blobs::downloads::Downloads;
-use blobs::frame_encoder::CompressorPool;
-use blobs::hashers::Hashers;
-use blobs::protection::BlobCounts;
-use blobs::read_cache::ReadCache;
-use blobs::redundancy::BlobCounters;
-use blobs::suspect_blobs::SuspectBlobs;
-use blobs::uncommitted_blobs::UncommittedBlobs;
-use blobs::upload_buffers::UploadBuffers;
+use crate::resources::upload_buffers::UploadBuffers;
 use bucket_cache::BucketCache;
-use commit::RowLocks;
 use engines::MetadataEngine;
 use engines::PartEngine;
 use jobs::Outbox;
-use migration::BoundTarget;
 use shared_mode::SharedMode;
-use volumes::local::LocalMetadata;
-use volumes::local::LocalPartFiles;
-use volumes::membership::MembershipService;
 
 pub use crate::meta::Expect;
 pub use crate::meta::ListItem;
@@ -131,8 +106,30 @@ pub use crate::meta::records;
 pub use crate::base::VolumeClass;
 pub use crate::base::VolumeLabel;
 pub use crate::base::VolumeRole;
+pub use crate::local::BlobFiles;
+pub use crate::local::RecodeOutcome;
+pub use crate::local::RepairOutcome;
+pub use crate::local::RepairSummary;
+pub use crate::local::membership::DiscoveredVolumes;
+pub use crate::local::membership::LabelError;
+pub use crate::local::membership::METADATA;
+pub use crate::local::membership::MembershipError;
+pub use crate::local::membership::PoolStatus;
+pub use crate::local::membership::PrivateFile;
+pub use crate::local::membership::VolumeHealth;
+pub use crate::local::membership::VolumeState;
+pub use crate::local::membership::VolumeStatus;
 pub use crate::meta::ReplicaStatus;
 pub use crate::meta::Role;
+pub use crate::resources::Error;
+pub use crate::resources::Machine;
+pub use crate::resources::Settings;
+pub use crate::resources::blocking::PendingTask;
+pub use crate::resources::blocking::ThreadPool;
+pub use crate::resources::budget;
+pub use crate::resources::throttle::ClientActivity;
+pub use crate::resources::throttle::Throttle;
+pub use crate::resources::throttle::Unthrottled;
 pub use crate::volume::capacity;
 pub use crate::volume::voters_for;
 pub use archive::ArchiveQueue;
@@ -154,21 +151,16 @@ pub use blobs::read::ObjectReader;
 pub use blobs::read::OpenError;
 pub use blobs::redundancy::Redundancy;
 pub use blobs::redundancy::ScrubSummary;
-pub use blobs::repair::RepairOutcome;
-pub use blobs::repair::RepairSummary;
 pub use blobs::row_check::RowFindings;
 pub use blobs::scrub::ScrubResult;
 pub use blobs::stage::StageError;
 pub use blobs::stage::StageOptions;
 pub use blobs::stage::Staged;
-pub use blocking::PendingTask;
-pub use blocking::ThreadPool;
 pub use buckets::Bucket;
 pub use buckets::BucketCatalog;
 pub use buckets::DeleteBucketOutcome;
 pub use commit::ReadEpoch;
 pub use commit::UpdateError;
-pub use error::Error;
 pub use event_targets::EventTargetTable;
 pub use health::EngineHealth;
 pub use identity::IdentityStore;
@@ -198,9 +190,6 @@ pub use jobs::replication::skipped_queue;
 pub use jobs::replication_outbox::RuleEffect;
 pub use jobs::replication_outbox::rule_effect;
 pub use jobs::replication_removals::removals_queue;
-pub use jobs::throttle::ClientActivity;
-pub use jobs::throttle::Throttle;
-pub use jobs::throttle::Unthrottled;
 pub use objects::ObjectIndex;
 pub use objects::append::AppendOutcome;
 pub use objects::current_row::CurrentRow;
@@ -220,9 +209,12 @@ pub use remote::RemoteChunks;
 pub use remote::RemoteFuture;
 pub use remote::RemotePartFiles;
 pub use remote::RemoteStorage;
+pub use role::STANDBY_QUEUE;
 pub use servers::KnownServer;
 pub use servers::ServerDescription;
 pub use servers::differing_settings;
+pub use site_keys::MasterKeyCheck;
+pub use site_keys::RecoveryKeys;
 pub use uploads::CompleteOutcome;
 pub use uploads::Completion;
 pub use uploads::PARTS_MAX;
@@ -232,99 +224,30 @@ pub use usage_history::CountedUsage;
 pub use usage_history::UsageHistoryTable;
 pub use usage_history::UsageOf;
 pub use volumes::Volumes;
-pub use volumes::local::BlobFiles;
-pub use volumes::local::RecodeOutcome;
-pub use volumes::membership::DiscoveredVolumes;
-pub use volumes::membership::LabelError;
-pub use volumes::membership::METADATA;
-pub use volumes::membership::MembershipError;
-pub use volumes::membership::PoolStatus;
-pub use volumes::membership::PrivateFile;
-pub use volumes::membership::VolumeHealth;
-pub use volumes::membership::VolumeState;
-pub use volumes::membership::VolumeStatus;
-
-/// Settings of the store that an operator can choose.
-#[derive(Debug, Clone)]
-pub struct Settings {
-    /// Copies of each blob, at least 1. With fewer volumes there are fewer copies.
-    pub replicas: usize,
-    /// Bodies of up to this size, in bytes, are stored with their metadata.
-    pub inline_limit: usize,
-    /// Memory for the buffers of all uploads, in bytes. Downloads use half as much in addition.
-    pub upload_memory_bytes: usize,
-    /// Memory for blocks that were slow to read and are read often, in bytes.
-    pub hot_memory_bytes: usize,
-    /// Length of a day for lifecycle rules.
-    pub calendar: Calendar,
-    /// Threads for metadata reads that miss the cache. An eighth as many compute digests.
-    pub threads: usize,
-}
-
-/// Services of the machine. Tests replace them.
-#[derive(Clone)]
-pub struct Machine {
-    /// Returns the date of new objects and rows.
-    pub clock: Arc<dyn Clock>,
-    /// Source of random identifiers.
-    pub entropy: Arc<dyn Entropy>,
-    /// Metrics for operators.
-    pub metrics: Arc<Metrics>,
-}
 
 /// Buckets, objects and volumes of one deployment.
 pub struct Store {
-    metadata: MetadataEngine,
-    parts: Arc<PartEngine>,
+    pub(crate) metadata: MetadataEngine,
+    pub(crate) parts: Arc<PartEngine>,
     /// Volumes of this machine. There is none if the part files are in a shared part store.
-    local_volumes: Arc<LocalPartFiles>,
-    upload_buffers: Arc<UploadBuffers>,
-    /// `None` on one machine.
-    shared_mode: Option<SharedMode>,
-    hashers: Hashers,
-    compressors: CompressorPool,
-    buckets: BucketCache,
-    uncommitted_blobs: Arc<UncommittedBlobs>,
-    active_reads: Arc<ActiveReads>,
-    downloads: Arc<Downloads>,
-    read_cache: Arc<ReadCache>,
-    row_locks: RowLocks,
-    /// Counter that makes the ids of versions unique that are created at the same commit.
-    version_counter: AtomicU64,
-    client_activity: Arc<ClientActivity>,
-    has_ended_listening: AtomicBool,
-    /// Events of reads that are not written yet.
-    read_events: Mutex<jobs::events::ReadEvents>,
-    access_logs: Arc<AccessLogs>,
-    blob_locks: Arc<BlobLocks>,
-    suspect_blobs: Arc<SuspectBlobs>,
-    /// Number of the newest commit when the store was opened.
-    opened_at: u64,
-    site_identity: tokio::sync::OnceCell<site::SiteIdentity>,
-    blob_counters: Arc<BlobCounters>,
-    census: RwLock<Option<Arc<Census>>>,
-    last_scrub: RwLock<Option<ScrubSummary>>,
-    metrics: Arc<Metrics>,
-    clock: Arc<dyn Clock>,
-    entropy: Arc<dyn Entropy>,
-    settings: Settings,
-    /// `true` if buckets without a setting of their own compress new bodies.
-    compresses_by_default: bool,
-    /// Storage classes whose objects belong on hard disks.
-    hdd_classes: Vec<String>,
-    /// `true` if a job has changed so many files that the census must count them again.
-    needs_census: AtomicBool,
-    /// Blobs that the first census has found so far.
-    first_counts: RwLock<BlobCounts>,
-    archive: Option<ArchiveTier>,
-    /// Connection for downloads from the archive, from the first one on.
-    archive_opener: Mutex<Option<Arc<remote::PartOpener>>>,
-    broken_reads: Arc<blobs::reply::BrokenReads>,
-    /// Engines that the data must move to. The job `migrate` takes them.
-    migration_target: Mutex<Option<BoundTarget>>,
+    pub(crate) local_volumes: Arc<LocalPartFiles>,
     /// `None` if there are no volumes.
     membership_service: Option<MembershipService>,
-    recovery: recovery::RecoveryState,
+    /// `None` on one machine.
+    shared_mode: Option<SharedMode>,
+    pub(crate) archive: Option<ArchiveTier>,
+    buckets: BucketCache,
+    commits: state::Commits,
+    transfers: state::Transfers,
+    pub(crate) guards: state::BlobGuards,
+    inspection: state::Inspection,
+    requests: state::Requests,
+    pub(crate) site: state::Site,
+    rules: state::Rules,
+    pub(crate) settings: Settings,
+    pub(crate) metrics: Arc<Metrics>,
+    pub(crate) clock: Arc<dyn Clock>,
+    pub(crate) entropy: Arc<dyn Entropy>,
 }
 
 /// Engines of a store that is being opened.
@@ -395,7 +318,7 @@ impl Store {
     }
 
     /// Returns the operations that add rows for background jobs to a transaction.
-    pub(in crate::store) const fn outbox(&self) -> Outbox<'_> {
+    pub(crate) const fn outbox(&self) -> Outbox<'_> {
         Outbox { store: self }
     }
 }
@@ -411,8 +334,8 @@ impl Store {
         settings: Settings,
     ) -> Result<Self, Error> {
         let mut discovered = volumes.into();
-        volumes::deployment::check_deployment(&meta, &discovered)?;
-        let has_new_labels = volumes::membership::adopt_labels_of_row(&mut discovered.roster, &meta)?;
+        crate::local::deployment::check_deployment(&meta, &discovered)?;
+        let has_new_labels = crate::local::membership::adopt_labels_of_row(&mut discovered.roster, &meta)?;
         let upload_buffers = Arc::new(UploadBuffers::new(settings.upload_memory_bytes));
         let (buffers, metrics) = (Arc::clone(&upload_buffers), Arc::clone(&machine.metrics));
         let metadata = LocalMetadata::new(Arc::clone(&meta), settings.threads);
@@ -479,50 +402,25 @@ impl Store {
         let Machine { clock, entropy, metrics } = machine;
         let Engines { metadata, parts, local_volumes, upload_buffers, membership_service, shared_mode } =
             engines;
-        // Servers that copy from each other must not create two versions with the same id.
-        let mut first_count = [0; 8];
-        entropy.fill(&mut first_count);
-        let version_counter = AtomicU64::new(u64::from_be_bytes(first_count) >> 2);
         Self {
-            opened_at: metadata.newest_commit(),
-            site_identity: tokio::sync::OnceCell::new(),
+            commits: state::Commits::new(metadata.newest_commit(), entropy.as_ref()),
+            transfers: state::Transfers::new(upload_buffers, &settings, &metrics),
             metadata,
             parts: Arc::new(parts),
             local_volumes,
-            upload_buffers,
             membership_service,
             shared_mode,
-            hashers: Hashers::new((settings.threads / 8).max(1)),
-            compressors: CompressorPool::new((settings.threads / 4).max(1)),
+            archive: None,
             buckets: BucketCache::default(),
-            uncommitted_blobs: Arc::default(),
-            active_reads: Arc::default(),
-            downloads: Arc::new(Downloads::new(settings.upload_memory_bytes as u64 / 2)),
-            read_cache: Arc::new(ReadCache::new(0, settings.hot_memory_bytes as u64, Arc::clone(&metrics))),
-            row_locks: RowLocks::default(),
-            version_counter,
-            client_activity: Arc::default(),
-            has_ended_listening: AtomicBool::new(false),
-            read_events: Mutex::default(),
-            access_logs: Arc::default(),
-            blob_locks: Arc::default(),
-            suspect_blobs: Arc::default(),
-            blob_counters: Arc::default(),
-            census: RwLock::default(),
-            last_scrub: RwLock::default(),
+            guards: state::BlobGuards::default(),
+            inspection: state::Inspection::default(),
+            requests: state::Requests::default(),
+            site: state::Site::default(),
+            rules: state::Rules::default(),
+            settings,
             metrics,
             clock,
             entropy,
-            settings,
-            compresses_by_default: false,
-            hdd_classes: Vec::new(),
-            needs_census: AtomicBool::new(false),
-            first_counts: RwLock::default(),
-            archive: None,
-            archive_opener: Mutex::default(),
-            broken_reads: Arc::default(),
-            migration_target: Mutex::default(),
-            recovery: recovery::RecoveryState::default(),
         }
     }
 
@@ -531,7 +429,7 @@ impl Store {
         self.is_shared()
     }
 
-    const fn is_shared(&self) -> bool {
+    pub(crate) const fn is_shared(&self) -> bool {
         self.shared_mode.is_some()
     }
 
@@ -539,7 +437,7 @@ impl Store {
     /// Deletes, and all other operations that free space, skip this check: the reserve exists for them. A standby
     /// refuses here too, before it reads a body.
     fn check_room(&self) -> Result<(), Error> {
-        self.recovery.role.check_current(self)?;
+        self.site.role.check_current(self)?;
         match self.parts.has_room_for_rows() {
             true => Ok(()),
             false => Err(Error::NoSpace),
@@ -569,16 +467,16 @@ impl Store {
 
     /// Returns the tracker of client operations in progress.
     pub fn client_activity(&self) -> Arc<ClientActivity> {
-        Arc::clone(&self.client_activity)
+        Arc::clone(&self.requests.client_activity)
     }
 
     /// Returns the server access log records that are not written yet.
     pub const fn access_logs(&self) -> &Arc<AccessLogs> {
-        &self.access_logs
+        &self.requests.access_logs
     }
 }
 
 #[cfg(any(test, feature = "testing"))]
 pub mod fixture;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;

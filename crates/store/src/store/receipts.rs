@@ -127,7 +127,7 @@ impl ReceiptTable<'_> {
             return Ok(None);
         };
         self.store.confirm_unchanged(epoch, Some(receipt.bucket)).await?;
-        self.store.check_receipts().await?;
+        self.store.role().check_receipts().await?;
         Ok(Some(version))
     }
 
@@ -152,7 +152,7 @@ impl ReceiptTable<'_> {
         cause: &ChangeOrigin,
     ) -> Result<bool, Error> {
         self.store.check_room()?;
-        self.store.check_primary().await?;
+        self.store.role().check_primary().await?;
         let (receipt, head) = (Receipt::of_restore(bucket.record.id, key, &object.head), &object.head);
         let mut transaction = bucket_transaction(bucket.record.id);
         transaction.expect(Expect::Revision(row.clone(), *revision));
@@ -173,7 +173,11 @@ impl ReceiptTable<'_> {
             let (name, content) = (EventName::Typed(kind), Some(&restored));
             let source =
                 EventSource { bucket: &bucket.record, key: key.as_str(), name, cause, content, version };
-            self.store.events_of(&source)?.iter().for_each(|event| transaction.add_detailed_event(event));
+            self.store
+                .outbox()
+                .events_of(&source)?
+                .iter()
+                .for_each(|event| transaction.add_detailed_event(event));
         }
         self.store.try_commit(transaction).await
     }

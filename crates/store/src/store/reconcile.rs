@@ -1,7 +1,7 @@
 //! Makes the rows of buckets agree with their counters, after databases were restored to different times.
 
 use super::Error;
-use super::Store;
+use super::databases::SharedEngines;
 use crate::base::BucketId;
 use crate::base::MAIN_CANONICAL_ID;
 use crate::meta::Databases;
@@ -11,12 +11,13 @@ use crate::meta::keys;
 use crate::meta::records;
 use crate::meta::records::BucketVersioning;
 use crate::meta::records::Empty;
+use crate::meta::records::RestoreTask;
 use crate::meta::records::Usage;
 use crate::s3::versioning::Versioning;
 
-impl Store {
+impl SharedEngines<'_> {
     /// Gives each bucket its counters, and all objects a bucket. Returns one sentence for each change.
-    pub(super) async fn reconcile_buckets(&self, databases: &Databases) -> Result<Vec<String>, Error> {
+    pub(super) async fn reconcile_buckets(self, databases: &Databases) -> Result<Vec<String>, Error> {
         let (mut unclaimed, mut changes, mut region) = (databases.all_usage().await?, Vec::new(), None);
         let reconcile = async |buckets: &[records::Bucket]| {
             for bucket in buckets {
@@ -30,8 +31,13 @@ impl Store {
         // Objects without any bucket are a broken restore, which the check of the rows reports.
         let Some(region) = region else { return Ok(changes) };
         // A restore writes the row of its bucket last.
-        for (_, task) in self.restores().list().await?.into_iter().filter(|(_, task)| task.ended.is_none()) {
-            unclaimed.remove(&task.bucket_id.0);
+        let restores = self
+            .store
+            .metadata
+            .scan::<RestoreTask>(keys::recovery::restore(""), None, usize::MAX >> 1)
+            .await?;
+        for (_, task) in restores.into_iter().filter(|(_, task)| task.record.ended.is_none()) {
+            unclaimed.remove(&task.record.bucket_id.0);
         }
         for (id, usage) in unclaimed {
             changes.extend(self.recover_bucket(BucketId(id), &usage, &region).await?);
@@ -39,14 +45,15 @@ impl Store {
         Ok(changes)
     }
 
-    async fn has_versions(&self, bucket: BucketId) -> Result<bool, Error> {
-        let has =
-            async |prefix| self.metadata.scan::<Empty>(prefix, None, 1).await.map(|rows| !rows.is_empty());
+    async fn has_versions(self, bucket: BucketId) -> Result<bool, Error> {
+        let has = async |prefix| {
+            self.store.metadata.scan::<Empty>(prefix, None, 1).await.map(|rows| !rows.is_empty())
+        };
         Ok(has(keys::objects(bucket)).await? || has(keys::versions_from(bucket, "")).await?)
     }
 
     async fn reconcile_counters(
-        &self,
+        self,
         bucket: &records::Bucket,
         usage: Option<Usage>,
     ) -> Result<Option<String>, Error> {
@@ -59,13 +66,13 @@ impl Store {
             None => "is unknown to its database; it is empty now, and has no quota",
         };
         transaction.set_versioning(bucket.id, versioning);
-        self.try_commit(transaction).await?;
+        self.store.try_commit(transaction).await?;
         Ok(Some(format!("the bucket {} {change}", bucket.name)))
     }
 
     /// Creates a private bucket of the main account for objects that have none.
     async fn recover_bucket(
-        &self,
+        self,
         id: BucketId,
         usage: &Usage,
         region: &str,
@@ -75,21 +82,22 @@ impl Store {
             let mut transaction = Transaction::new();
             transaction.expect(Expect::NoObjects(id));
             transaction.drop_usage(id);
-            return self.try_commit(transaction).await.map(|_| None);
+            return self.store.try_commit(transaction).await.map(|_| None);
         }
         let name = format!("recovered-{:016x}", id.0);
         let mut bucket = records::Bucket {
             id,
             name: name.clone(),
             owner: MAIN_CANONICAL_ID.to_owned(),
-            created: self.clock.now(),
+            created: self.store.clock.now(),
             region: region.to_owned(),
             documents: records::Documents::default(),
         };
         if usage.versioning != Versioning::Never {
             bucket.configure(&BucketVersioning(usage.versioning));
         }
-        self.buckets()
+        self.store
+            .buckets()
             .create(bucket, None)
             .await?
             .map_err(|_| Error::unavailable(format!("the name {name} is taken")))?;

@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use super::Error;
 use super::LEASE;
-use super::Store;
+use super::databases::SharedEngines;
 use crate::base::Timestamp;
 use crate::meta;
 use crate::meta::RowKey;
@@ -125,22 +125,22 @@ pub(super) fn unusable_databases(servers: &[KnownServer]) -> impl Iterator<Item 
     })
 }
 
-impl Store {
+impl SharedEngines<'_> {
     /// Records the format of this release in the shared database, which fences the servers of earlier releases.
-    #[doc(hidden)]
-    pub async fn raise_shared_format(&self) -> Result<(), Error> {
+    pub async fn raise_shared_format(self) -> Result<(), Error> {
         let Some((database, _)) = self.shared_engines() else { return Ok(()) };
         Ok(database.raise_format().await?)
     }
 
     /// Returns all servers of the deployment by their names, also those of earlier releases.
-    #[doc(hidden)]
-    pub async fn servers(&self) -> Result<Vec<KnownServer>, Error> {
+    pub async fn servers(self) -> Result<Vec<KnownServer>, Error> {
         let Some((database, _)) = self.shared_engines() else { return Ok(Vec::new()) };
         // A server writes its row before its first lease, and deletes it after its last one.
-        let leases = self.metadata.scan::<Lease>(keys::lease("reclaim/"), None, SERVERS_MAX).await?;
+        let leases = self.store.metadata.scan::<Lease>(keys::lease("reclaim/"), None, SERVERS_MAX).await?;
         let mut servers = described(database).await?;
-        for (_, lease) in leases.into_iter().filter(|(_, lease)| lease.record.until > self.shared_time()) {
+        for (_, lease) in
+            leases.into_iter().filter(|(_, lease)| lease.record.until > self.store.shared_time())
+        {
             let id = hex::encode(lease.record.server);
             if servers.iter().all(|server| server.id != id) {
                 let last_seen = Timestamp::from_millis(lease.revision / 1000);
@@ -153,9 +153,9 @@ impl Store {
 
     /// Renews the row of this server, and returns all servers that have one. From now on, this server deletes parts after the
     /// longest delay of them.
-    #[doc(hidden)]
-    pub async fn announce(&self, description: &ServerDescription) -> Result<Vec<KnownServer>, Error> {
-        let (Some((database, _)), Some(shared_mode)) = (self.shared_engines(), &self.shared_mode) else {
+    pub async fn announce(self, description: &ServerDescription) -> Result<Vec<KnownServer>, Error> {
+        let (Some((database, _)), Some(shared_mode)) = (self.shared_engines(), &self.store.shared_mode)
+        else {
             return Ok(Vec::new());
         };
         let (id, mut servers) = (hex::encode(shared_mode.server), described(database).await?);
@@ -164,7 +164,7 @@ impl Store {
             // A silent server with the same name is a former process of this one.
             let is_former = server.description.as_ref().is_some_and(|other| other.name == description.name);
             let is_gone = !server.is_running
-                && (is_former || self.shared_time().since(server.last_seen) > FORGET_AFTER);
+                && (is_former || self.store.shared_time().since(server.last_seen) > FORGET_AFTER);
             if is_gone && server.id != id {
                 transaction.delete(server_key(&server.id));
             }
@@ -175,16 +175,15 @@ impl Store {
         let position = serde_json::to_vec(description)
             .map_err(|error| Error::internal("announce", error.to_string()))?;
         transaction.put(server_key(&id), &Cursor { position });
-        self.try_commit(transaction).await?;
+        self.store.try_commit(transaction).await?;
         let description = Some(description.clone());
-        servers.push(KnownServer { id, description, last_seen: self.shared_time(), is_running: true });
+        servers.push(KnownServer { id, description, last_seen: self.store.shared_time(), is_running: true });
         Ok(servers)
     }
 
     /// Gives back what this server has in the shared engines, and marks its last changes. Called when the server stops.
-    #[doc(hidden)]
-    pub async fn leave(&self) {
-        let (Some(databases), Some(shared_mode)) = (self.databases(), &self.shared_mode) else {
+    pub async fn leave(self) {
+        let (Some(databases), Some(shared_mode)) = (self.databases(), &self.store.shared_mode) else {
             return;
         };
         let mut transaction = Transaction::new();
@@ -192,8 +191,8 @@ impl Store {
         let left = async {
             // After an error, the others forget the row, and the next change is marked.
             let _ = tokio::join!(
-                self.release_reserved_blobs(),
-                self.try_commit(transaction),
+                self.store.release_reserved_blobs(),
+                self.store.try_commit(transaction),
                 databases.mark_last_changes()
             );
         };

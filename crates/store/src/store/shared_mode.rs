@@ -23,6 +23,7 @@ use super::BlobMaintenance;
 use super::Error;
 use super::Store;
 use super::blobs::uncommitted_blobs::BlobGuard;
+use super::databases::SharedEngines;
 use super::engines::TransactionOutcome;
 use crate::base::BlobId;
 use crate::base::BucketId;
@@ -142,9 +143,16 @@ impl Store {
         self.metadata.refresh().await
     }
 
+    /// Gives back the rights that this server has not used. Called when the server stops.
+    pub async fn release_reserved_blobs(&self) {
+        self.engines().release_reserved(|_| true).await;
+    }
+}
+
+impl SharedEngines<'_> {
     /// Returns the right to create a part in shared engines. On one machine, there is none.
-    pub(super) async fn reserve_blob(&self, bucket: BucketId) -> Result<Option<Reservation>, Error> {
-        let (Some(shared_mode), Some(databases)) = (&self.shared_mode, self.databases()) else {
+    pub(super) async fn reserve_blob(self, bucket: BucketId) -> Result<Option<Reservation>, Error> {
+        let (Some(shared_mode), Some(databases)) = (&self.store.shared_mode, self.databases()) else {
             return Ok(None);
         };
         // Otherwise the upload would wait for a reservation that waits for the database.
@@ -160,9 +168,10 @@ impl Store {
         }
         if reserved.unused.is_empty() {
             let (since, count) = (timer::now(), (reserved.last_count * 2).clamp(1, RESERVED_MAX));
-            let blobs: Vec<BlobId> = (0..count).map(|_| self.new_blob_id()).collect();
+            let blobs: Vec<BlobId> = (0..count).map(|_| self.store.new_blob_id()).collect();
             for blob in &blobs {
-                transaction.put(keys::reclaim(*blob), &ReclaimTask { blob: *blob, at: self.shared_time() });
+                transaction
+                    .put(keys::reclaim(*blob), &ReclaimTask { blob: *blob, at: self.store.shared_time() });
             }
             let revision = self.commit_for_revision(transaction).await?;
             let revision = revision.ok_or_else(|| Error::unavailable("no part could be reserved"))?;
@@ -172,19 +181,14 @@ impl Store {
         Ok(reserved.unused.pop())
     }
 
-    /// Gives back the rights that this server has not used. Called when the server stops.
-    pub async fn release_reserved_blobs(&self) {
-        self.release_reserved(|_| true).await;
-    }
-
     /// Gives back the rights that are too old to be used. The reclaim job would look for their parts in vain.
-    #[doc(hidden)]
-    pub async fn release_expired_blobs(&self) {
-        self.release_reserved(|since| self.shared_mode.as_ref().is_some_and(|mode| mode.is_due(since))).await;
+    pub async fn release_expired_blobs(self) {
+        self.release_reserved(|since| self.store.shared_mode.as_ref().is_some_and(|mode| mode.is_due(since)))
+            .await;
     }
 
-    async fn release_reserved(&self, is_due: impl Fn(Instant) -> bool) {
-        let Some(shared_mode) = &self.shared_mode else { return };
+    async fn release_reserved(self, is_due: impl Fn(Instant) -> bool) {
+        let Some(shared_mode) = &self.store.shared_mode else { return };
         for (database, reserved) in (0..=u8::MAX).zip(&shared_mode.reserved) {
             let mut transaction = Transaction::new();
             {
@@ -197,15 +201,16 @@ impl Store {
                 reserved.give_back(&mut transaction);
             }
             // After an error, the reclaim job finds the rows.
-            if let Err(error) = self.try_commit(transaction).await {
+            if let Err(error) = self.store.try_commit(transaction).await {
                 tracing::debug!(%error, "reserved parts are left to the reclaim job");
             }
         }
     }
 
     /// Postpones the reclaim row of a part that is still being uploaded, if it is due.
-    pub(super) async fn keep_reserved(&self, guard: &mut BlobGuard) -> Result<(), Error> {
-        let (Some(shared_mode), Some(reservation)) = (&self.shared_mode, guard.reservation_mut()) else {
+    pub(super) async fn keep_reserved(self, guard: &mut BlobGuard) -> Result<(), Error> {
+        let (Some(shared_mode), Some(reservation)) = (&self.store.shared_mode, guard.reservation_mut())
+        else {
             return Ok(());
         };
         if !shared_mode.is_due(reservation.since) {
@@ -223,29 +228,29 @@ impl Store {
 
     /// Writes the reclaim rows of parts again, because others were deleted while the upload went on. Returns the error for the
     /// client.
-    pub(super) async fn abandon(&self, blobs: impl IntoIterator<Item = BlobId>) -> Error {
+    pub(super) async fn abandon(self, blobs: impl IntoIterator<Item = BlobId>) -> Error {
         let mut transaction = Transaction::new();
         for blob in blobs {
-            transaction.put(keys::reclaim(blob), &ReclaimTask { blob, at: self.shared_time() });
+            transaction.put(keys::reclaim(blob), &ReclaimTask { blob, at: self.store.shared_time() });
         }
-        if let Err(error) = self.try_commit(transaction).await {
+        if let Err(error) = self.store.try_commit(transaction).await {
             tracing::warn!(%error, "the bytes of an abandoned upload may stay in the part store");
         }
         Error::unavailable("the upload took too long, and its part was deleted")
     }
 
     /// Writes a reclaim row again. Returns its new revision, or `None` if the row has changed.
-    async fn postpone(&self, blob: BlobId, revision: u64, scope: RowScope) -> Result<Option<u64>, Error> {
+    async fn postpone(self, blob: BlobId, revision: u64, scope: RowScope) -> Result<Option<u64>, Error> {
         let mut transaction = Transaction::new();
         transaction.set_scope(scope);
         transaction.expect(Expect::Revision(keys::reclaim(blob), revision));
-        transaction.put(keys::reclaim(blob), &ReclaimTask { blob, at: self.shared_time() });
+        transaction.put(keys::reclaim(blob), &ReclaimTask { blob, at: self.store.shared_time() });
         self.commit_for_revision(transaction).await
     }
 
     /// Commits a transaction and returns its revision, or `None` after a conflict.
-    async fn commit_for_revision(&self, transaction: Transaction) -> Result<Option<u64>, Error> {
-        match self.metadata.commit(transaction, super::commit::StagedBlobs::default()).await? {
+    async fn commit_for_revision(self, transaction: Transaction) -> Result<Option<u64>, Error> {
+        match self.store.metadata.commit(transaction, super::commit::StagedBlobs::default()).await? {
             TransactionOutcome::Committed(revision) => Ok(Some(revision)),
             TransactionOutcome::Conflict { .. } => Ok(None),
         }
@@ -278,10 +283,10 @@ impl<'a> BlobMaintenance<'a> {
     /// # Errors
     /// The database does not answer.
     pub async fn protect_reads(self) -> Result<(), Error> {
-        for blob in self.store.active_reads.pinned_blobs() {
+        for blob in self.store.guards.active_reads.pinned_blobs() {
             let row = self.store.metadata.get::<ReclaimTask>(&keys::reclaim(blob)).await?;
             if let Some(row) = row {
-                self.store.postpone(blob, row.revision, RowScope::Transaction).await?;
+                self.store.engines().postpone(blob, row.revision, RowScope::Transaction).await?;
             }
         }
         Ok(())
@@ -295,20 +300,23 @@ impl<'a> BlobMaintenance<'a> {
         row: &Stored<ReclaimTask>,
     ) -> Result<bool, Error> {
         let blob = row.record.blob;
-        if row.revision > shared_mode.cutoff(self.store.databases().map_or(0, Databases::settled_time)) {
+        if row.revision
+            > shared_mode.cutoff(self.store.engines().databases().map_or(0, Databases::settled_time))
+        {
             return Ok(false);
         }
         let mut revision = row.revision;
         if !self.is_referenced(blob).await? {
-            if !self.store.may_delete(Garbage::Reclaimed).await? {
+            if !self.store.engines().may_delete(Garbage::Reclaimed).await? {
                 return Ok(false);
             }
             // From here on, no upload can reference the part.
-            let Some(claimed) = self.store.postpone(blob, revision, RowScope::Transaction).await? else {
+            let Some(claimed) = self.store.engines().postpone(blob, revision, RowScope::Transaction).await?
+            else {
                 return Ok(false);
             };
             // An upload only withdraws the copy of the row that its own database has.
-            if self.store.several_databases().is_some() && self.is_referenced(blob).await? {
+            if self.store.engines().several_databases().is_some() && self.is_referenced(blob).await? {
                 return Ok(false);
             }
             revision = claimed;

@@ -29,7 +29,7 @@ const PAGE: usize = 1000;
 /// Operations on the lists of links and shares.
 #[derive(Clone, Copy)]
 pub struct SharedPaths<'a> {
-    store: &'a Store,
+    pub(super) store: &'a Store,
 }
 
 impl Store {
@@ -183,7 +183,7 @@ impl SharedPaths<'_> {
     }
 
     /// Moves the links and shares of one key to the key `to`, or ends them.
-    pub(in crate::store) async fn follow_path(
+    pub(crate) async fn follow_path(
         self,
         bucket: BucketId,
         from: &str,

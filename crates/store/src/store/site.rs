@@ -69,7 +69,7 @@ impl Store {
     }
 
     /// Returns a number that changes whenever the metadata may have gone back in time.
-    pub(super) async fn run_id(&self) -> Result<u64, Error> {
+    pub(crate) async fn run_id(&self) -> Result<u64, Error> {
         Ok(self.site_identity().await?.run)
     }
 
@@ -83,7 +83,7 @@ impl Store {
             let run = if self.is_shared() { adoption_of(&mark) } else { u64::from_be_bytes(random) };
             Ok::<_, Error>(SiteIdentity { deployment: deployment_of(&mark).to_vec(), run })
         };
-        self.site_identity.get_or_try_init(read).await
+        self.site.identity.get_or_try_init(read).await
     }
 }
 

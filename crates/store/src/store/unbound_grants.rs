@@ -9,7 +9,7 @@ use futures_util::TryStreamExt as _;
 use futures_util::stream;
 
 use super::Error;
-use super::Store;
+use super::sharing::SharedPaths;
 use crate::meta::RowKey;
 use crate::meta::Stored;
 use crate::meta::Transaction;
@@ -58,26 +58,26 @@ impl PathGrant for ShareLink {
     }
 }
 
-impl Store {
+impl SharedPaths<'_> {
     /// Ends the shares that are not listed. Returns their number.
-    pub(super) async fn end_unbound_shares(&self) -> Result<u64, Error> {
+    pub(crate) async fn end_unbound_shares(self) -> Result<u64, Error> {
         self.end_unlisted::<FileShare>(SystemRow::Share.row()).await
     }
 
     /// Ends all shares and links that are not listed. Returns their number.
-    pub(super) async fn end_unbound_grants(&self) -> Result<u64, Error> {
+    pub(super) async fn end_unbound_grants(self) -> Result<u64, Error> {
         // A standby gets the right rows with its next comparison.
-        if !self.site_role().await?.is_primary() {
+        if !self.store.role().current().await?.is_primary() {
             return Ok(0);
         }
         let shares = self.end_unbound_shares().await?;
         Ok(shares + self.end_unlisted::<ShareLink>(identity::all_of(identity::Kind::ShareLink)).await?)
     }
 
-    async fn end_unlisted<G: PathGrant>(&self, prefix: RowKey) -> Result<u64, Error> {
+    async fn end_unlisted<G: PathGrant>(self, prefix: RowKey) -> Result<u64, Error> {
         let (mut ended, mut after) = (0, None);
         loop {
-            let rows = self.metadata.scan::<G>(prefix.clone(), after, PAGE).await?;
+            let rows = self.store.metadata.scan::<G>(prefix.clone(), after, PAGE).await?;
             let checked = stream::iter(&rows)
                 .map(|(row, grant)| self.end_if_unlisted(row, grant))
                 .buffer_unordered(PARALLEL);
@@ -90,12 +90,12 @@ impl Store {
     }
 
     /// Returns whether the grant was ended. A conflict means that a request has changed it, and its list with it.
-    async fn end_if_unlisted(&self, row: &RowKey, grant: &Stored<impl PathGrant>) -> Result<bool, Error> {
+    async fn end_if_unlisted(self, row: &RowKey, grant: &Stored<impl PathGrant>) -> Result<bool, Error> {
         let ((bucket, key), mut transaction) = (grant.record.path(), Transaction::new());
         let mut list = SharedPath::default();
-        if let Some(bucket) = self.buckets().get_by_name(bucket).await? {
+        if let Some(bucket) = self.store.buckets().get_by_name(bucket).await? {
             let path = files::shared_path(bucket.record.id, key);
-            let found = self.metadata.get::<SharedPath>(&path).await?;
+            let found = self.store.metadata.get::<SharedPath>(&path).await?;
             transaction.expect_unchanged(path, found.as_ref().map(|found| found.revision));
             list = found.map_or(list, |found| found.record);
         }
@@ -105,7 +105,7 @@ impl Store {
         }
         transaction.expect_unchanged(row.clone(), Some(grant.revision));
         rows.into_iter().for_each(|row| transaction.delete(row));
-        self.try_commit(transaction).await
+        self.store.try_commit(transaction).await
     }
 }
 

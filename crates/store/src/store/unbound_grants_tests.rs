@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::meta::records::Empty;
+use crate::recovery::Recovery as _;
 use crate::store::fixture::Fixture;
 
 #[tokio::test]
@@ -17,7 +18,7 @@ async fn the_first_start_ends_the_shares_that_no_path_lists() {
     }
     let list = SharedPath { links: Vec::new(), shares: vec!["1/ann/listed".to_owned()] };
     store.put_row(files::shared_path(bucket.record.id, ""), &list).await.unwrap();
-    store.upgrade_to_format_14().await.unwrap();
+    store.sites().upgrade_to_format_14().await.unwrap();
     let left = store.metadata.scan::<Empty>(SystemRow::Share.row(), None, 10).await.unwrap();
     assert_eq!(Vec::from_iter(left.iter().filter_map(|(row, _)| files::share_in(row))), ["1/ann/listed"]);
 }

@@ -374,7 +374,7 @@ impl<'a> UploadTable<'a> {
     ) -> Result<CompleteOutcome, UpdateError<R>> {
         let ended =
             self.store.metadata.get::<EndedUpload>(&keys::ended_upload(bucket, key.as_str(), id)).await?;
-        self.store.check_receipts().await?;
+        self.store.role().check_receipts().await?;
         match ended.map(|ended| ended.record.outcome) {
             Some(UploadOutcome::Completed { etag, size, modified, checksum, version }) => {
                 Ok(CompleteOutcome::Already(CommittedObject {
@@ -498,7 +498,7 @@ impl<'a> UploadTable<'a> {
     }
 
     /// Deletes the uploads of a deleted bucket that the sweep has not reached yet, so that they do not return with the bucket.
-    pub(super) async fn forget_all(self, bucket: BucketId) -> Result<(), Error> {
+    pub(crate) async fn forget_all(self, bucket: BucketId) -> Result<(), Error> {
         let prefix = keys::open_uploads_of(bucket);
         while let Some((key, upload)) =
             self.store.metadata.scan::<Upload>(prefix.clone(), None, 1).await?.pop()

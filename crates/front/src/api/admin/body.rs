@@ -15,7 +15,7 @@ use super::error::AdminError;
 use super::error::AdminErrorKind;
 use crate::base::Sha256Digest;
 use crate::base::decode_text;
-use crate::store::standby::message::SITE_MESSAGE_BYTES_MAX;
+use crate::recovery::standby::message::SITE_MESSAGE_BYTES_MAX;
 use crate::sys::timer;
 
 /// Maximum length of a body in bytes. The longest field is a path of at most 4095 bytes.

@@ -98,7 +98,7 @@ pub(super) async fn report(
     let (store, mut reports) = (request.state.store.upgrade(), Vec::new());
     // A standby copies nothing, and has no states of the targets.
     let is_primary = match &store {
-        Some(store) => store.site_role().await?.is_primary(),
+        Some(store) => store.role().current().await?.is_primary(),
         None => true,
     };
     for target in targets {

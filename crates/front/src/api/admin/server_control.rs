@@ -26,6 +26,8 @@ use crate::jobs::JobRegistry;
 use crate::jobs::JobStatus;
 use crate::jobs::lifecycle;
 use crate::ops::Service;
+use crate::recovery::migration::MigrationError;
+use crate::recovery::migration::MigrationTarget;
 use crate::s3::date;
 use crate::s3::name::BucketName;
 use crate::store;
@@ -37,8 +39,6 @@ use crate::store::ThreadPool;
 use crate::store::VolumeRole;
 use crate::store::VolumeState;
 use crate::store::VolumeStatus;
-use crate::store::migration::MigrationError;
-use crate::store::migration::MigrationTarget;
 
 /// The store and the jobs of a running server.
 pub struct ServerControl {

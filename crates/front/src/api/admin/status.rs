@@ -25,7 +25,7 @@ use crate::sys::clock::SystemClock;
 pub(super) async fn status(request: &AdminRequest<'_>) -> Result<FullStatus, AdminError> {
     let backend = &request.state.backend;
     let engines = match request.state.store.upgrade() {
-        Some(store) => store.engine_health().await,
+        Some(store) => store.health().engine_health().await,
         None => None,
     };
     let mut status = wire::Status {
@@ -61,7 +61,7 @@ async fn add_rows(
         Some(store) => {
             let redundancy = store.maintenance().redundancy().await?;
             let mut report = ProtectionReport::of(&store, &redundancy).await?;
-            let refusal = store.write_refusal().map(|why| format!("all writes fail: {why}"));
+            let refusal = store.health().write_refusal().map(|why| format!("all writes fail: {why}"));
             status.reasons.extend(refusal.or_else(|| report.full_pool()));
             if !is_root(request.sender) {
                 // The permission for the status does not include the listing of buckets.
@@ -156,7 +156,7 @@ pub(super) async fn servers(request: &AdminRequest<'_>) -> Result<ServerList, Ad
             "this server has volumes, and shares no engines with others",
         ));
     };
-    let servers = store.servers().await?;
+    let servers = store.engines().servers().await?;
     Ok(ServerList {
         differences: differing_settings(&servers),
         servers: servers.into_iter().map(Into::into).collect(),

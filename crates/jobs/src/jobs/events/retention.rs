@@ -144,7 +144,7 @@ impl EventRetentionJob {
         // Changes that wait for a copy are never dropped.
         let copied = self.store.job_state().replication_targets().await?;
         awaited.retain(|arn| !copied.iter().any(|target| arn.starts_with(&target.record.arn())));
-        awaited.retain(|arn| arn != crate::store::standby::STANDBY_QUEUE);
+        awaited.retain(|arn| arn != crate::store::STANDBY_QUEUE);
         self.counters.retain(|arn, _| awaited.contains(arn));
         self.missing_since.retain(|arn, _| awaited.contains(arn) && !self.targets.contains(arn));
         let mut step = Step::Idle;

@@ -28,11 +28,7 @@ impl IamService {
     ) -> Result<bool, Error> {
         let Some(bucket) = self.bucket_of(link).await? else { return Ok(false) };
         let (sharing, path) = (self.store.sharing(), (bucket.record.id, link.key.as_str()));
-        sharing
-            .enable(&bucket)
-            .await
-            .map_err(crate::store::restore::RecoveryError::from)
-            .map_err(crate::store::Error::from)?;
+        sharing.enable(&bucket).await.map_err(crate::store::UpdateError::into_store_error)?;
         let add = |path: &mut SharedPath| {
             path.links.retain(|known| known != id);
             path.links.push(id.to_owned());

@@ -124,7 +124,7 @@ impl IamService {
             };
             is_limited = link.record.downloads_max.is_some();
             // The primary overwrites the counts of its standby.
-            if is_limited && !self.store.site_role().await?.is_primary() {
+            if is_limited && !self.store.role().current().await?.is_primary() {
                 return Err(Error::with(
                     ErrorCode::AccessDenied,
                     "A link with a limit on downloads only works on the primary site.",

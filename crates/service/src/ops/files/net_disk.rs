@@ -63,7 +63,7 @@ impl Service {
     pub(in crate::ops) async fn upgrade_files(&self) -> Result<(), Error> {
         let identities = self.store.identities();
         if identities.get::<Empty>(&file_keys::upgraded()).await?.is_some()
-            || !self.store.site_role().await?.is_primary()
+            || !self.store.role().current().await?.is_primary()
         {
             return Ok(());
         }

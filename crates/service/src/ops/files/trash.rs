@@ -206,7 +206,7 @@ impl FileLayer<'_> {
                 self.require(&bucket, FileAccess::Object(Operation::DeleteObject, &entry.name.key)).await?;
             }
             let size = trash.delete_entries(&entries, Some(now)).await?;
-            self.store().audit_emptying("EmptyTrash", bucket.name.as_str(), size);
+            self.store().audit().audit_emptying("EmptyTrash", bucket.name.as_str(), size);
             if after.is_none() {
                 self.context.entry("holdall:EmptyTrash", &format!("arn:aws:s3:::{}", bucket.name)).changed();
                 return Ok(());

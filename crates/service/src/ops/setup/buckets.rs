@@ -38,7 +38,6 @@ use crate::store::records::AccountPublicAccess;
 use crate::store::records::BucketLifecycle;
 use crate::store::records::BucketTrash;
 use crate::store::records::Quota;
-use crate::store::restore::RecoveryError;
 
 /// The settings in the order in which they are applied, each after those that it needs. Configurations with an id follow them,
 /// as `inventory/ID`.
@@ -159,7 +158,7 @@ impl SetupRun<'_> {
                 .trash()
                 .configure(&current, trash)
                 .await
-                .map_err(|error| crate::store::Error::from(RecoveryError::from(error)))?;
+                .map_err(crate::store::UpdateError::into_store_error)?;
             self.add_change("bucket", &wanted.name, "trash set");
         }
         Ok(())

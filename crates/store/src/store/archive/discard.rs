@@ -41,10 +41,10 @@ impl<'a> ArchiveQueue<'a> {
         let Some(ParsedKey::Discard(id)) = key.parse() else { return Ok(false) };
         // As in the reclaimer: the row can be newer than the last acknowledged commit.
         let is_settled = row.revision <= self.store.metadata.newest_commit();
-        if row.record.at > now || !is_settled || self.store.active_reads.may_need(id, row.revision) {
+        if row.record.at > now || !is_settled || self.store.guards.active_reads.may_need(id, row.revision) {
             return Ok(false);
         }
-        let Some(_lock) = self.store.blob_locks.try_lock(id) else { return Ok(false) };
+        let Some(_lock) = self.store.guards.blob_locks.try_lock(id) else { return Ok(false) };
         self.delete_all(&prefix(id)).await?;
         let mut transaction = Transaction::new();
         transaction.expect(Expect::Revision(key.clone(), row.revision));

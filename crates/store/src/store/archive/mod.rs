@@ -96,8 +96,9 @@ enum ArchiveAction {
 impl Store {
     /// Adds an archive to the store.
     #[must_use]
-    pub fn with_archive(self, archive: ArchiveTier) -> Self {
-        Self { archive: Some(archive), archive_opener: Default::default(), ..self }
+    pub fn with_archive(mut self, archive: ArchiveTier) -> Self {
+        (self.archive, self.transfers.archive_opener) = (Some(archive), Default::default());
+        self
     }
 
     fn archive(&self) -> Result<&ArchiveTier, Error> {

@@ -32,7 +32,7 @@ impl<'a> ArchiveQueue<'a> {
         throttle: &P,
     ) -> Result<u64, Error> {
         // A delete in the meantime must not remove the part files before they are sent.
-        let mut reading = self.store.active_reads.enter(self.store.metadata.newest_commit());
+        let mut reading = self.store.guards.active_reads.enter(self.store.metadata.newest_commit());
         let blobs = match self.store.objects().has_changed(version.object).await? {
             true => None,
             false => self.store.objects().blobs_of(&version.object.record).await?,
@@ -40,7 +40,7 @@ impl<'a> ArchiveQueue<'a> {
         let Some(blobs) = blobs else { return Ok(0) };
         reading.pin_blobs(blobs.clone());
         let id = self.store.new_blob_id();
-        let _lock = self.store.blob_locks.try_lock(id);
+        let _lock = self.store.guards.blob_locks.try_lock(id);
         if !blobs.is_empty() {
             let mut transaction = Transaction::new();
             transaction.put(

@@ -9,7 +9,7 @@ use crate::store::remote::PartOpener;
 impl<'a> ArchiveQueue<'a> {
     /// Returns the opener of the part files in the archive. The first call starts its threads.
     pub(in crate::store) fn opener(self) -> Result<Arc<PartOpener>, Error> {
-        let mut started = self.store.archive_opener.lock();
+        let mut started = self.store.transfers.archive_opener.lock();
         if let Some(opener) = started.as_ref() {
             return Ok(Arc::clone(opener));
         }

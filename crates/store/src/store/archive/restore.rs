@@ -7,6 +7,7 @@ use super::remote::read_range;
 use super::remote::read_tail;
 use crate::base::BlobId;
 use crate::base::VolumeClass;
+use crate::local::NewBlob;
 use crate::meta::keys;
 use crate::meta::records::Archived;
 use crate::meta::records::ReclaimTask;
@@ -16,7 +17,6 @@ use crate::store::Error;
 use crate::store::Throttle;
 use crate::store::blobs::uncommitted_blobs::BlobGuard;
 use crate::store::commit::StagedBlobs;
-use crate::store::engines::NewBlob;
 use crate::sys::failpoint::failpoint;
 use crate::sys::timer;
 use crate::volume::BUFFER_BYTES;
@@ -41,7 +41,7 @@ impl<'a> ArchiveQueue<'a> {
         let (mut locks, mut guards, mut bytes) = (Vec::new(), Vec::new(), 0);
         for blob in &blobs {
             // While the blob is locked it is not unlinked, so a new reference can join an existing one.
-            locks.push(self.store.blob_locks.try_lock(*blob).ok_or_else(|| busy(*blob))?);
+            locks.push(self.store.guards.blob_locks.try_lock(*blob).ok_or_else(|| busy(*blob))?);
             if !self.store.maintenance().is_referenced(*blob).await? {
                 self.check_unused(*blob).await?;
                 let (guard, length) = self.fetch((archived.id, *blob), class, throttle).await?;
@@ -95,7 +95,8 @@ impl<'a> ArchiveQueue<'a> {
     async fn check_unused(self, blob: BlobId) -> Result<(), Error> {
         let row = self.store.metadata.get::<ReclaimTask>(&keys::reclaim(blob)).await?;
         let is_needed = |revision| {
-            revision > self.store.metadata.newest_commit() || self.store.active_reads.may_need(blob, revision)
+            revision > self.store.metadata.newest_commit()
+                || self.store.guards.active_reads.may_need(blob, revision)
         };
         match row.is_some_and(|row| is_needed(row.revision)) {
             true => Err(busy(blob)),
@@ -130,7 +131,7 @@ impl<'a> ArchiveQueue<'a> {
                     rest = bytes.to_vec();
                     break;
                 }
-                let mut buffer = self.store.upload_buffers.take().await?;
+                let mut buffer = self.store.transfers.upload_buffers.take().await?;
                 buffer.fill_from(bytes);
                 let writes = sink.write(buffer.share(), from + number * BUFFER_BYTES as u64);
                 sink.settle(writes).await?;

@@ -15,7 +15,7 @@ use crate::base::BlobId;
 
 /// Registry of the running reads.
 #[derive(Default)]
-pub(in crate::store) struct ActiveReads {
+pub(crate) struct ActiveReads {
     state: Mutex<State>,
 }
 
@@ -29,7 +29,7 @@ struct State {
 
 impl ActiveReads {
     /// Registers a read that sees all commits up to `newest_commit`.
-    pub(in crate::store) fn enter(self: &Arc<Self>, newest_commit: u64) -> ReadGuard {
+    pub(crate) fn enter(self: &Arc<Self>, newest_commit: u64) -> ReadGuard {
         *self.state.lock().unpinned_reads.entry(newest_commit).or_insert(0) += 1;
         ReadGuard { active_reads: Arc::clone(self), started_at: Some(newest_commit), blobs: Vec::new() }
     }
@@ -68,7 +68,7 @@ impl State {
 }
 
 /// Running read. It ends when the guard is dropped.
-pub(in crate::store) struct ReadGuard {
+pub(crate) struct ReadGuard {
     active_reads: Arc<ActiveReads>,
     /// Newest commit at the start of the read; `None` after the blobs are pinned.
     started_at: Option<u64>,

@@ -7,9 +7,9 @@
 use std::collections::HashMap;
 
 use crate::base::VolumeId;
+use crate::local::VolumeMap;
+use crate::local::VolumePool;
 use crate::meta::records::BlobLocation;
-use crate::store::volumes::local::VolumeMap;
-use crate::store::volumes::local::VolumePool;
 use crate::volume::capacity;
 
 /// A volume gets files if it lacks more than this part of its share, and more than chance explains.

@@ -10,20 +10,20 @@ use crate::base::BlobId;
 
 /// Set of locked blobs.
 #[derive(Default)]
-pub(in crate::store) struct BlobLocks {
+pub(crate) struct BlobLocks {
     blobs: Mutex<HashSet<BlobId>>,
 }
 
 impl BlobLocks {
     /// Locks a blob until the returned guard is dropped. Returns `None` if the blob is already locked.
-    pub(in crate::store) fn try_lock(self: &Arc<Self>, blob: BlobId) -> Option<BlobLock> {
+    pub(crate) fn try_lock(self: &Arc<Self>, blob: BlobId) -> Option<BlobLock> {
         let is_free = self.blobs.lock().insert(blob);
         is_free.then(|| BlobLock { blob_locks: Arc::clone(self), blob })
     }
 }
 
 /// Guard of a locked blob.
-pub(in crate::store) struct BlobLock {
+pub(crate) struct BlobLock {
     blob_locks: Arc<BlobLocks>,
     blob: BlobId,
 }

@@ -7,9 +7,9 @@ use std::task::ready;
 
 use bytes::Bytes;
 
-use super::upload_buffers::Buffer;
 use crate::base::Md5Digest;
 use crate::base::Sha256Digest;
+use crate::resources::upload_buffers::Buffer;
 use crate::s3::checksum::Checksum;
 use crate::s3::checksum::ChecksumAlgorithm;
 use crate::s3::error_code::ErrorCode;

@@ -20,6 +20,9 @@ use crate::base::BlobId;
 use crate::base::ErasureCode;
 use crate::base::Timestamp;
 use crate::base::VolumeId;
+use crate::local::VolumeMap;
+use crate::local::VolumeSlot;
+use crate::local::files_at;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records::BlobLocation;
@@ -29,9 +32,6 @@ use crate::meta::records::RepairTask;
 use crate::store::BlobFiles;
 use crate::store::BlobMaintenance;
 use crate::store::Error;
-use crate::store::volumes::local::VolumeMap;
-use crate::store::volumes::local::VolumeSlot;
-use crate::store::volumes::local::files_at;
 use crate::volume::PartName;
 use crate::volume::VolumeState;
 
@@ -380,7 +380,7 @@ impl<'a> BlobMaintenance<'a> {
             misplaced_bytes: 0,
             enqueued: 0,
             unreferenced: 0,
-            counters: self.store.blob_counters.read(),
+            counters: self.store.inspection.blob_counters.read(),
         }
     }
 
@@ -392,7 +392,7 @@ impl<'a> BlobMaintenance<'a> {
     pub async fn census_shard(self, census: &mut Census, shard: u8) -> Result<Vec<BlobId>, Error> {
         let contents = self.read_directory(census, shard).await?;
         census.doubtful.clone_from(&contents.blobs);
-        census.doubtful.retain(|blob| self.store.suspect_blobs.contains(*blob));
+        census.doubtful.retain(|blob| self.store.inspection.suspect_blobs.contains(*blob));
         let mut positions = vec![0; census.volumes.len()];
         let mut repairs = Vec::new();
         let mut misplaced_blobs = Vec::new();
@@ -404,7 +404,7 @@ impl<'a> BlobMaintenance<'a> {
                 (contents.locations.get(blob), contents.queued_repairs.get(blob).copied());
             let (placement, is_confused) = census.examine((*blob, &files), location, queued);
             if is_confused {
-                self.store.suspect_blobs.insert(*blob);
+                self.store.inspection.suspect_blobs.insert(*blob);
             }
             match placement {
                 BlobPlacement::Complete => {
@@ -437,7 +437,7 @@ impl<'a> BlobMaintenance<'a> {
 
     /// Reads the references, the repair rows, the locations and the directories, in this order.
     async fn read_directory(self, census: &mut Census, shard: u8) -> Result<CensusDirectory, Error> {
-        census.counters[usize::from(shard)] = self.store.blob_counters.read()[usize::from(shard)];
+        census.counters[usize::from(shard)] = self.store.inspection.blob_counters.read()[usize::from(shard)];
         let blobs = self.referenced_blobs(shard).await?;
         census.unreferenced += self.count_unreferenced(shard, &blobs).await?;
         let queued_repairs = self.queued_repairs(shard).await?;
@@ -533,13 +533,13 @@ impl<'a> BlobMaintenance<'a> {
         // responds again.
         census.placement.responding.retain(|volume| listed.contains(volume));
         let census = Arc::new(census);
-        *self.store.census.write() = Some(Arc::clone(&census));
+        *self.store.inspection.census.write() = Some(Arc::clone(&census));
         census
     }
 
     /// Returns the last complete census, or `None` if there was none since the start of the server.
     pub fn census(self) -> Option<Arc<Census>> {
-        self.store.census.read().clone()
+        self.store.inspection.census.read().clone()
     }
 
     /// Returns how many copies of referenced blobs the last census found on a volume. Returns `None` if there was no

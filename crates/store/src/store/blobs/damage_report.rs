@@ -24,7 +24,7 @@ impl BlobStore<'_> {
         DamageReport {
             metadata: self.store.metadata.clone(),
             clock: Arc::clone(&self.store.clock),
-            suspect_blobs: Arc::clone(&self.store.suspect_blobs),
+            suspect_blobs: Arc::clone(&self.store.inspection.suspect_blobs),
         }
     }
 }

@@ -19,6 +19,7 @@ use crate::store::BlobMaintenance;
 use crate::store::Error;
 use crate::store::TrashKey;
 use crate::store::Unthrottled;
+use crate::store::transfer::blob::read_whole;
 
 /// Maximum number of objects that are named for one part. Copies of an object share its parts.
 const OWNERS_MAX: usize = 100;
@@ -64,7 +65,7 @@ impl BlobMaintenance<'_> {
         for shard in 0..=u8::MAX {
             self.census_shard(&mut census, shard).await?;
             for &blob in &census.doubtful {
-                if self.store.read_whole(blob, &Unthrottled).await.is_err()
+                if read_whole(self.store, blob, &Unthrottled).await.is_err()
                     && self.is_referenced(blob).await?
                 {
                     return Ok(Some(blob));
@@ -168,10 +169,7 @@ impl BlobMaintenance<'_> {
     }
 
     /// Returns the names of some buckets by their ids.
-    pub(in crate::store) async fn bucket_names(
-        self,
-        mut wanted: Vec<BucketId>,
-    ) -> Result<HashMap<u64, String>, Error> {
+    pub(crate) async fn bucket_names(self, mut wanted: Vec<BucketId>) -> Result<HashMap<u64, String>, Error> {
         let (mut names, mut after, mut has_more) = (HashMap::new(), None::<String>, true);
         while has_more && !wanted.is_empty() {
             let buckets;

@@ -13,12 +13,12 @@ use parking_lot::Mutex;
 use zstd_safe::DCtx;
 
 use super::read::chunk_end;
-use super::read_cache;
-use super::read_cache::EntryKind;
-use super::read_cache::PIECE_BYTES;
-use super::read_cache::REFERENCE_FROM_BYTES;
-use super::read_cache::ReadCache;
 use crate::base::BlobId;
+use crate::resources::read_cache;
+use crate::resources::read_cache::EntryKind;
+use crate::resources::read_cache::PIECE_BYTES;
+use crate::resources::read_cache::REFERENCE_FROM_BYTES;
+use crate::resources::read_cache::ReadCache;
 use crate::volume::FRAME_BYTES;
 use crate::volume::Frame;
 use crate::volume::Frames;

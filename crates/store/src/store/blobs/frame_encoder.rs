@@ -10,8 +10,8 @@ use tokio::sync::OwnedSemaphorePermit;
 use tokio::sync::Semaphore;
 use zstd_safe::CCtx;
 
+use crate::resources::blocking::ThreadPool;
 use crate::store::Error;
-use crate::store::blocking::ThreadPool;
 use crate::volume::BUFFER_BYTES;
 use crate::volume::FRAME_BYTES;
 

@@ -14,9 +14,9 @@ use tokio::sync::oneshot;
 use super::digest;
 use super::digest::BodyHasher;
 use super::hash_backlog::Backlog;
+use crate::resources::blocking::QUEUED_TASKS_MAX;
+use crate::resources::blocking::ThreadPool;
 use crate::store::Error;
-use crate::store::blocking::QUEUED_TASKS_MAX;
-use crate::store::blocking::ThreadPool;
 
 /// Maximum number of buffers that a thread processes in parallel: the number of lanes in the widest vector.
 const PARALLEL_BUFFERS: usize = 16;

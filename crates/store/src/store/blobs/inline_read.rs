@@ -5,10 +5,10 @@ use std::ops::Range;
 use bytes::Bytes;
 
 use super::encryption;
-use super::read_cache::PIECE_BYTES;
 use crate::base::BlobId;
 use crate::base::BucketId;
 use crate::crypto::DataKey;
+use crate::resources::read_cache::PIECE_BYTES;
 use crate::store::BlobStore;
 use crate::store::Error;
 use crate::store::OpenError;
@@ -16,7 +16,7 @@ use crate::store::OpenError;
 impl BlobStore<'_> {
     /// Returns a complete inline body, as it is stored.
     async fn inline_body(self, bucket: Option<BucketId>, id: BlobId) -> Result<Bytes, OpenError> {
-        let cache = &self.store.read_cache;
+        let cache = &self.store.transfers.read_cache;
         if let Some(bytes) = cache.get(id, &(0..PIECE_BYTES), PIECE_BYTES) {
             return Ok(bytes);
         }

@@ -23,7 +23,6 @@ pub(super) mod part_scrub;
 pub(super) mod part_sweep;
 pub(super) mod protection;
 pub(super) mod read;
-pub(super) mod read_cache;
 pub(super) mod reclaim;
 pub(super) mod recode;
 pub(super) mod redundancy;
@@ -33,8 +32,7 @@ pub(super) mod row_check;
 pub(super) mod scrub;
 pub(super) mod stage;
 pub(super) mod suspect_blobs;
-pub(super) mod uncommitted_blobs;
-pub(super) mod upload_buffers;
+pub(crate) mod uncommitted_blobs;
 mod upload_compression;
 
 use crate::store::Store;

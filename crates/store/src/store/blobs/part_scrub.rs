@@ -13,10 +13,10 @@ use crate::meta::Stored;
 use crate::meta::keys;
 use crate::meta::records::Empty;
 use crate::meta::records::RepairTask;
+use crate::resources::throttle::Throttle;
 use crate::store::BlobMaintenance;
 use crate::store::Error;
 use crate::store::ScrubResult;
-use crate::store::jobs::throttle::Throttle;
 use crate::sys::timer;
 
 /// Number of bytes verified at once: the usual length of a piece.
@@ -84,7 +84,7 @@ impl BlobMaintenance<'_> {
                 false => Ok(PartVerdict::Deleted),
             },
             // One part must not block the others.
-            Err(error) => match self.store.shared_engines() {
+            Err(error) => match self.store.engines().shared_engines() {
                 Some((_, parts)) if parts.probe().await.is_ok() => Ok(PartVerdict::Unread(error.to_string())),
                 _ => Err(error),
             },

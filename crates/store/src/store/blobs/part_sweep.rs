@@ -30,13 +30,13 @@ impl BlobMaintenance<'_> {
     /// Starts to list the part store. Returns `None` on volumes.
     #[doc(hidden)]
     pub fn list_parts(self) -> Option<PartListing> {
-        self.store.shared_engines().map(|(_, parts)| parts.list())
+        self.store.engines().shared_engines().map(|(_, parts)| parts.list())
     }
 
     /// Returns the orphans among some objects of the part store. Objects with other names are left alone.
     #[doc(hidden)]
     pub async fn orphans_among(self, names: Vec<String>) -> Result<Vec<Orphan>, Error> {
-        let Some(database) = self.store.databases() else { return Ok(Vec::new()) };
+        let Some(database) = self.store.engines().databases() else { return Ok(Vec::new()) };
         let mut listed: BTreeMap<BlobId, Vec<String>> = BTreeMap::new();
         for name in names {
             if let Some(blob) = blob_of_name(&name) {
@@ -60,9 +60,9 @@ impl BlobMaintenance<'_> {
     /// Hands the orphans among some objects to the reclaim job, and returns their number.
     #[doc(hidden)]
     pub async fn sweep_parts(self, names: Vec<String>) -> Result<usize, Error> {
-        let Some((_, parts)) = self.store.shared_engines() else { return Ok(0) };
+        let Some((_, parts)) = self.store.engines().shared_engines() else { return Ok(0) };
         let orphans = self.orphans_among(names).await?;
-        if orphans.is_empty() || !self.store.may_delete(Garbage::Orphans).await? {
+        if orphans.is_empty() || !self.store.engines().may_delete(Garbage::Orphans).await? {
             return Ok(0);
         }
         for orphan in &orphans {

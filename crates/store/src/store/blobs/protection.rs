@@ -60,7 +60,7 @@ impl BlobMaintenance<'_> {
     #[doc(hidden)]
     pub fn report_first_counts(self, running: &Census) {
         if self.census().is_none() {
-            *self.store.first_counts.write() = BlobCounts::of(running);
+            *self.store.inspection.first_counts.write() = BlobCounts::of(running);
         }
     }
 
@@ -87,7 +87,8 @@ impl BlobMaintenance<'_> {
         if let Some(census) = census {
             return Ok(BlobCounts::of(census));
         }
-        let (mut counts, mut sample) = (self.store.first_counts.read().clone(), BlobCounts::default());
+        let (mut counts, mut sample) =
+            (self.store.inspection.first_counts.read().clone(), BlobCounts::default());
         for code in self.sample_codes().await? {
             *sample.by_scheme.entry(Some((code.data, code.parity))).or_default() += 1;
             sample.weaker += u64::from(usize::from(code.parity) + 1 < self.store.replicas());

@@ -23,14 +23,11 @@ use super::damage_report::DamageReport;
 use super::downloads::Download;
 use super::encryption::Decryption;
 use super::encryption::EncryptedRange;
-use super::read_cache;
-use super::read_cache::EntryKind;
-use super::read_cache::PIECE_BYTES;
-use super::read_cache::ReadCache;
 use super::reply::ReadProgress;
 use crate::base::BlobId;
 use crate::crypto::DataKey;
 use crate::crypto::sealed_bytes;
+use crate::local::AT_ONCE_BYTES;
 use crate::meta::keys;
 use crate::meta::records;
 use crate::meta::records::Archived;
@@ -38,6 +35,11 @@ use crate::meta::records::Layout;
 use crate::meta::records::PartBody;
 use crate::meta::records::PartEntry;
 use crate::meta::records::RepairTask;
+use crate::resources::read_cache;
+use crate::resources::read_cache::EntryKind;
+use crate::resources::read_cache::PIECE_BYTES;
+use crate::resources::read_cache::ReadCache;
+use crate::resources::throttle::ActivityGuard;
 use crate::s3;
 use crate::store::BlobStore;
 use crate::store::BodyError;
@@ -47,11 +49,9 @@ use crate::store::Error;
 use crate::store::ExpectedDigests;
 use crate::store::engines::OpenPart;
 use crate::store::engines::PartEngine;
-use crate::store::jobs::throttle::ActivityGuard;
 use crate::store::objects::object::Object;
 use crate::store::remote::PartLocation;
 use crate::store::remote::RemoteDownload;
-use crate::store::volumes::local::AT_ONCE_BYTES;
 
 /// Reason why an object could not be opened.
 #[derive(Debug, thiserror::Error)]
@@ -185,7 +185,7 @@ impl<'a> BlobStore<'a> {
             let bytes = self.read_inline((owner, id), object.record.head.size, &range, data_key).await?;
             return Ok(ObjectReader::from_bytes(bytes));
         }
-        let mut read_guard = self.store.active_reads.enter(self.store.metadata.newest_commit());
+        let mut read_guard = self.store.guards.active_reads.enter(self.store.metadata.newest_commit());
         // The reclaim job of shared engines waits long enough for this read.
         if !self.store.is_shared() && self.store.objects().has_changed(object).await? {
             return Err(OpenError::Changed);
@@ -216,15 +216,18 @@ impl<'a> BlobStore<'a> {
         let store = self.store;
         let (opener, location, cache) = match (archived, &*store.parts) {
             (Some(id), _) => (store.archive_queue().opener()?, PartLocation::Archive(id), None),
-            (None, PartEngine::Remote(parts)) => {
-                (Arc::clone(&parts.opener), PartLocation::PartStore, Some(Arc::clone(&store.read_cache)))
-            }
+            (None, PartEngine::Remote(parts)) => (
+                Arc::clone(&parts.opener),
+                PartLocation::PartStore,
+                Some(Arc::clone(&store.transfers.read_cache)),
+            ),
             (None, PartEngine::Local(_)) => return Err(Error::internal("open", "the parts are on volumes")),
         };
-        let download = RemoteDownload::new((opener, location), segments, store.downloads.enter(), cache);
+        let download =
+            RemoteDownload::new((opener, location), segments, store.transfers.downloads.enter(), cache);
         // The repair queue is about the part store or the volumes, and never about the archive.
         let report = archived.is_none().then(|| (self.damage_report(), Arc::clone(&store.metrics)));
-        let guards = (read_guard, store.client_activity.enter());
+        let guards = (read_guard, store.requests.client_activity.enter());
         Ok(futures_util::stream::unfold(
             (download, report, guards),
             async |(mut download, report, guards)| {
@@ -267,10 +270,10 @@ impl<'a> BlobStore<'a> {
             compressed: None,
             range_ahead: None,
             needs_disk: false,
-            read_cache: Arc::clone(&self.store.read_cache),
-            download: self.store.downloads.enter(),
+            read_cache: Arc::clone(&self.store.transfers.read_cache),
+            download: self.store.transfers.downloads.enter(),
             _read_guard: read_guard,
-            _activity: self.store.client_activity.enter(),
+            _activity: self.store.requests.client_activity.enter(),
         }
     }
 

@@ -94,11 +94,11 @@ impl<'a> BlobMaintenance<'a> {
         // Reads can return commits that are not acknowledged yet. If such a commit is lost, the row that references the
         // blob exists again.
         let is_settled = row.revision <= self.store.metadata.newest_commit();
-        if !is_settled || self.store.active_reads.may_need(blob, row.revision) {
+        if !is_settled || self.store.guards.active_reads.may_need(blob, row.revision) {
             return Ok(None);
         }
         // A repair could write a copy after the others are deleted, and that copy would remain.
-        let Some(_lock) = self.store.blob_locks.try_lock(blob) else { return Ok(None) };
+        let Some(_lock) = self.store.guards.blob_locks.try_lock(blob) else { return Ok(None) };
         let (mut transaction, mut deleted) = (Transaction::new(), None);
         if !self.is_referenced(blob).await? {
             failpoint!("store::reclaim::before_unlink");
@@ -122,7 +122,7 @@ impl<'a> BlobMaintenance<'a> {
         if self.store.try_commit(transaction).await?
             && let Some(blob) = deleted
         {
-            self.store.blob_counters.count_deleted(blob);
+            self.store.inspection.blob_counters.count_deleted(blob);
         }
         Ok(true)
     }
@@ -130,11 +130,11 @@ impl<'a> BlobMaintenance<'a> {
     /// Returns whether a row references the blob, or a running upload owns it.
     pub(in crate::store) async fn is_in_use(self, blob: BlobId) -> Result<bool, Error> {
         // The uploads must be checked first: an upload owns its blob until the rows that reference it are committed.
-        Ok(self.store.uncommitted_blobs.contains(blob) || self.is_referenced(blob).await?)
+        Ok(self.store.guards.uncommitted_blobs.contains(blob) || self.is_referenced(blob).await?)
     }
 
     /// Returns whether a row references the blob.
-    pub(in crate::store) async fn is_referenced(self, blob: BlobId) -> Result<bool, Error> {
+    pub(crate) async fn is_referenced(self, blob: BlobId) -> Result<bool, Error> {
         Ok(!self.store.metadata.scan::<Empty>(keys::blobrefs(blob), None, 1).await?.is_empty())
     }
 

@@ -77,7 +77,9 @@ impl BlobMaintenance<'_> {
     /// The same with the reason why a blob must wait. Unless it must, its row in the queue is deleted.
     #[doc(hidden)]
     pub async fn recode<P: Throttle>(self, blob: BlobId, throttle: &P) -> Result<RecodeOutcome, Error> {
-        let Some(_lock) = self.store.blob_locks.try_lock(blob) else { return Ok(RecodeOutcome::Locked) };
+        let Some(_lock) = self.store.guards.blob_locks.try_lock(blob) else {
+            return Ok(RecodeOutcome::Locked);
+        };
         let row = self.store.metadata.get::<Empty>(&keys::recode(blob)).await?;
         let outcome = match self.is_referenced(blob).await? {
             true => self.store.local_volumes.recode(blob, self.wanted_class(blob).await?, throttle).await,
@@ -100,13 +102,13 @@ impl BlobMaintenance<'_> {
     /// Makes the rebalance job count all files again.
     #[doc(hidden)]
     pub fn request_census(self) {
-        self.store.needs_census.store(true, Ordering::Relaxed);
+        self.store.inspection.needs_census.store(true, Ordering::Relaxed);
     }
 
     /// Returns whether a census was requested since the last call.
     #[doc(hidden)]
     pub fn take_census_request(self) -> bool {
-        self.store.needs_census.swap(false, Ordering::Relaxed)
+        self.store.inspection.needs_census.swap(false, Ordering::Relaxed)
     }
 
     /// Returns the fastest class that an object of a blob asks for. A part of an open upload keeps its class.

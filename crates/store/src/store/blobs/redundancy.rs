@@ -109,7 +109,7 @@ impl<'a> BlobMaintenance<'a> {
             }
             // Blobs that were created since the census have all copies, or are in the queue.
             census::add_count(&mut counts, replicas, 0);
-            let total = census.blobs_now(&self.store.blob_counters);
+            let total = census.blobs_now(&self.store.inspection.blob_counters);
             let others = counts.iter().sum::<u64>() - counts[replicas];
             counts[replicas] = total.saturating_sub(others);
             counts
@@ -117,7 +117,7 @@ impl<'a> BlobMaintenance<'a> {
         let unreachable = census.as_ref().map_or(0, |census| census.unreachable());
         let responding = members.slots().iter().filter(|slot| slot.answers());
         let quarantined = join_all(responding.clone().map(|slot| slot.quarantined())).await;
-        let last_scrub = *self.store.last_scrub.read();
+        let last_scrub = *self.store.inspection.last_scrub.read();
         // In a part store, the repair queue has all damage that is left.
         let is_clean =
             last_scrub.is_none_or(|scrub| (scrub.bad == 0 || self.store.is_shared()) && scrub.unread == 0);
@@ -153,7 +153,7 @@ impl<'a> BlobMaintenance<'a> {
 
     /// Sets the result of the last complete scrub. The scrub job saves it and sets it again after a restart.
     pub fn set_last_scrub(self, summary: ScrubSummary) {
-        *self.store.last_scrub.write() = Some(summary);
+        *self.store.inspection.last_scrub.write() = Some(summary);
     }
 
     fn update_metrics(self, redundancy: &Redundancy) {

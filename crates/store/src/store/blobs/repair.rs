@@ -7,6 +7,10 @@
 //! reference is removed during a repair, the blob is deleted afterwards, with its new files.
 
 use crate::base::BlobId;
+use crate::local::RepairOutcome;
+use crate::local::RepairRequest;
+use crate::local::RepairSummary;
+use crate::local::temporary_id;
 use crate::meta::RowKey;
 use crate::meta::Stored;
 use crate::meta::keys;
@@ -15,48 +19,7 @@ use crate::meta::records::RepairTask;
 use crate::store::BlobMaintenance;
 use crate::store::Error;
 use crate::store::Throttle;
-use crate::store::volumes::local::RepairRequest;
-use crate::store::volumes::local::temporary_id;
 use crate::sys::failpoint::failpoint;
-
-/// Result of a repair.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum RepairOutcome {
-    /// Every home volume has a good copy or shard.
-    Healthy,
-    /// There are enough good copies, but one of them cannot be moved to its home volume now.
-    Misplaced,
-    /// This number of copies is still missing and cannot be created now.
-    Degraded(usize),
-    /// No volume that responds has a good copy, and the good blocks of the damaged copies are not enough for one.
-    Lost,
-    /// No row references the blob any more, so it needs no repair.
-    Unreferenced,
-    /// Another job has locked the blob.
-    Locked,
-}
-
-/// Result and work of a repair.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct RepairSummary {
-    /// Result of the repair.
-    pub outcome: RepairOutcome,
-    /// Number of copies created.
-    pub copies: usize,
-    /// Number of bytes written for these copies.
-    pub bytes: u64,
-    /// Number of bad copies moved to quarantine.
-    pub quarantined: usize,
-    /// Number of copies deleted from volumes where they do not belong.
-    pub removed: usize,
-}
-
-impl RepairSummary {
-    /// Creates the summary of a repair that has changed nothing.
-    pub(in crate::store) const fn unchanged(outcome: RepairOutcome) -> Self {
-        Self { outcome, copies: 0, bytes: 0, quarantined: 0, removed: 0 }
-    }
-}
 
 impl<'a> BlobMaintenance<'a> {
     /// Returns up to `limit` rows of the repair queue after `after`, in the order of the blob ids.
@@ -84,7 +47,7 @@ impl<'a> BlobMaintenance<'a> {
         target: Option<&BlobLocation>,
         throttle: &P,
     ) -> Result<RepairSummary, Error> {
-        let Some(_lock) = self.store.blob_locks.try_lock(blob) else {
+        let Some(_lock) = self.store.guards.blob_locks.try_lock(blob) else {
             return Ok(RepairSummary::unchanged(RepairOutcome::Locked));
         };
         let row = self.store.metadata.get::<RepairTask>(&keys::repair(blob)).await?;
@@ -92,13 +55,13 @@ impl<'a> BlobMaintenance<'a> {
             self.update_repair_row(blob, row.as_ref(), None).await?;
             return Ok(RepairSummary::unchanged(RepairOutcome::Unreferenced));
         }
-        let is_suspect = self.store.suspect_blobs.remove(blob);
+        let is_suspect = self.store.inspection.suspect_blobs.remove(blob);
         // The list of suspect blobs is lost when the server stops, so an older row may be about hidden damage.
-        let is_old = row.as_ref().is_some_and(|row| row.revision <= self.store.opened_at);
+        let is_old = row.as_ref().is_some_and(|row| row.revision <= self.store.commits.opened_at);
         let queued = row.as_ref().map_or(0, |row| usize::from(row.record.missing));
         let request = RepairRequest { blob, is_suspect: is_suspect || is_old, queued, target };
         // The sweep must not delete a file with the temporary id as an orphan.
-        let _claim = self.store.uncommitted_blobs.claim(temporary_id(blob));
+        let _claim = self.store.guards.uncommitted_blobs.claim(temporary_id(blob));
         let repaired = self.store.local_volumes.repair(request, throttle).await?;
         let (summary, outcome, replicas) =
             (repaired.summary, repaired.summary.outcome, self.store.replicas());
@@ -109,9 +72,9 @@ impl<'a> BlobMaintenance<'a> {
             self.enqueue_recode(blob).await?;
         }
         // If a read has found damage during the repair, the row stays, so that the next repair reads every copy.
-        let is_suspect_again = self.store.suspect_blobs.contains(blob);
+        let is_suspect_again = self.store.inspection.suspect_blobs.contains(blob);
         if is_suspect && outcome != RepairOutcome::Healthy {
-            self.store.suspect_blobs.insert(blob);
+            self.store.inspection.suspect_blobs.insert(blob);
         }
         failpoint!("store::repair::before_row");
         let missing = match outcome {

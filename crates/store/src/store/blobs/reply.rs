@@ -84,7 +84,7 @@ impl ReadProgress {
             revision: object.revision,
             version: object.record.head.version,
             read: start..start,
-            broken_reads: Arc::clone(&store.broken_reads),
+            broken_reads: Arc::clone(&store.transfers.broken_reads),
         }
     }
 
@@ -112,7 +112,7 @@ impl BlobStore<'_> {
         range: Range<u64>,
         data_key: Option<&DataKey>,
     ) -> Result<ObjectReader, OpenError> {
-        if let Some(offset) = self.store.broken_reads.find(object, &range) {
+        if let Some(offset) = self.store.transfers.broken_reads.find(object, &range) {
             Box::pin(self.try_again(bucket, object, offset..range.end, data_key)).await?;
         }
         let opened = self.open_in(Some(bucket), object, range, data_key).await;
@@ -136,7 +136,12 @@ impl BlobStore<'_> {
             Ok(())
         };
         read.await.map_err(|error| named_open_error(error, bucket, object))?;
-        self.store.broken_reads.0.write().retain(|read| !read.is_of(object) || read.offset != range.start);
+        self.store
+            .transfers
+            .broken_reads
+            .0
+            .write()
+            .retain(|read| !read.is_of(object) || read.offset != range.start);
         Ok(())
     }
 }

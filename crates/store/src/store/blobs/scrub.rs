@@ -4,14 +4,14 @@ use tokio::sync::mpsc;
 
 use crate::base::BlobId;
 use crate::base::VolumeId;
+use crate::local::FileVerdict;
+use crate::local::LocalMetadata;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records::RepairTask;
 use crate::store::BlobMaintenance;
 use crate::store::Error;
 use crate::store::Throttle;
-use crate::store::volumes::local::FileVerdict;
-use crate::store::volumes::local::LocalMetadata;
 use crate::sys::timer;
 
 /// Result of verifying one copy.
@@ -96,12 +96,12 @@ impl<'a> BlobMaintenance<'a> {
 
     /// Adds a blob with a damaged copy to the repair queue. Copies of blobs that no row references are skipped.
     async fn report_bad_copy(self, volume: VolumeId, blob: BlobId, why: &str) -> Result<ScrubResult, Error> {
-        if self.store.uncommitted_blobs.contains(blob) || !self.is_referenced(blob).await? {
+        if self.store.guards.uncommitted_blobs.contains(blob) || !self.is_referenced(blob).await? {
             return Ok(ScrubResult::Skipped);
         }
         tracing::warn!(%blob, %volume, why, "the scrub found a bad copy");
         self.store.metrics.copies_bad.inc();
-        self.store.suspect_blobs.insert(blob);
+        self.store.inspection.suspect_blobs.insert(blob);
         let key = keys::repair(blob);
         // Only the repair can tell whether damaged shards are too many, because their bad blocks may differ.
         let has_shards = self.store.local_volumes.location(blob).await?.is_some_and(|it| it.code.is_some());

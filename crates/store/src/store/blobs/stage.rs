@@ -34,13 +34,13 @@ use super::frame_encoder::PIECE_UNIT_BYTES;
 use super::hashers::PendingDigests;
 use super::hashers::UploadGuard;
 use super::uncommitted_blobs::BlobGuard;
-use super::upload_buffers::Buffer;
-use super::upload_buffers::SharedBuffer;
 use super::upload_compression::UploadCompression;
 use crate::base::BlobId;
 use crate::base::Md5Digest;
 use crate::crypto::Sealing;
 use crate::meta::records::BlobOwner;
+use crate::resources::upload_buffers::Buffer;
+use crate::resources::upload_buffers::SharedBuffer;
 use crate::s3::checksum::ChecksumAlgorithm;
 use crate::store::BlobStore;
 use crate::store::BodyError;
@@ -149,7 +149,7 @@ impl<'a> BlobStore<'a> {
             return Err(StageError::TooLarge { max_bytes: options.max_bytes });
         }
         self.store.check_room()?;
-        let _activity = self.store.client_activity.enter();
+        let _activity = self.store.requests.client_activity.enter();
         let hasher = BodyHasher::expecting(&source.expected_digests(), options.algorithm);
         let inline_limit = if may_be_inline { self.store.settings.inline_limit } else { 0 };
         match self.read_first_chunks(source, options.max_bytes, inline_limit).await? {
@@ -172,7 +172,7 @@ impl<'a> BlobStore<'a> {
         holder: &str,
     ) -> Result<Staged, StageError> {
         let waiting = self.store.metrics.load.uploads.enter();
-        let buffer = self.store.upload_buffers.take_first(holder).await?;
+        let buffer = self.store.transfers.upload_buffers.take_first(holder).await?;
         drop(waiting);
         // The blob is registered before its first byte is written, so that the sweep never treats it as an orphan.
         let guard = self.register_new(options.owner.bucket).await?;
@@ -223,7 +223,7 @@ impl<'a> BlobStore<'a> {
         if body.len() < PARALLEL_HASH_MIN_BYTES {
             hasher.update_inline(&body);
         } else {
-            hasher = *self.store.hashers.start(Box::new(hasher), body.clone())?.finish().await?;
+            hasher = *self.store.transfers.hashers.start(Box::new(hasher), body.clone())?.finish().await?;
         }
         let (mut digests, _) = hasher.verify(expected_digests)?;
         let size = body.len() as u64;
@@ -308,7 +308,7 @@ impl<'a> Upload<'a> {
             writes: None,
             sink,
             hasher: HasherState::Idle(Box::new(hasher)),
-            _hashing: store.hashers.enter(),
+            _hashing: store.transfers.hashers.enter(),
             encryption: None,
             compression,
             buffer: Some(buffer),
@@ -344,7 +344,7 @@ impl<'a> Upload<'a> {
             }
             // Without a buffer, the next bytes would be copied.
             if source.length().is_some_and(|length| received < length)
-                && self.store.upload_buffers.are_plentiful()
+                && self.store.transfers.upload_buffers.are_plentiful()
             {
                 self.ensure_buffer().await?;
             }
@@ -361,7 +361,8 @@ impl<'a> Upload<'a> {
             if self.buffer.is_none() && self.writes.is_none() && !self.has_output() {
                 return Ok(receive(source, None).await);
             }
-            if timer::since(self.buffer_since) >= FILL_MAX && self.store.upload_buffers.are_scarce() {
+            if timer::since(self.buffer_since) >= FILL_MAX && self.store.transfers.upload_buffers.are_scarce()
+            {
                 self.release_buffers().await?;
                 continue;
             }
@@ -401,7 +402,7 @@ impl<'a> Upload<'a> {
     /// Gets a buffer if there is none. It begins with the rest of the buffer that was released before.
     async fn ensure_buffer(&mut self) -> Result<(), Error> {
         if self.buffer.is_none() {
-            let mut buffer = match self.store.upload_buffers.try_take() {
+            let mut buffer = match self.store.transfers.upload_buffers.try_take() {
                 Some(free) => free,
                 None => Box::pin(self.wait_for_buffer()).await?,
             };
@@ -418,10 +419,10 @@ impl<'a> Upload<'a> {
             self.write_output().await?;
         }
         self.sink.iter_mut().for_each(Sink::send_held);
-        self.store.hashers.flush()?;
+        self.store.transfers.hashers.flush()?;
         // The previous buffer counts as used until then, and could be the one that this upload waits for.
         self.finish_writes().await?;
-        self.store.upload_buffers.take_next().await
+        self.store.transfers.upload_buffers.take_next().await
     }
 
     /// Copies a chunk into buffers, and writes each buffer that is full.
@@ -446,15 +447,15 @@ impl<'a> Upload<'a> {
     /// Starts to hash a buffer, after the previous ones.
     pub(super) async fn hash_buffer(&mut self, buffer: &SharedBuffer) -> Result<(), Error> {
         if let HasherState::Busy(digests) = &self.hasher
-            && self.store.upload_buffers.are_plentiful()
+            && self.store.transfers.upload_buffers.are_plentiful()
             && digests.append(buffer.to_bytes()).await?
         {
             return Ok(());
         }
         let hasher = self.idle_hasher().await?;
-        self.hasher = HasherState::Busy(self.store.hashers.start(hasher, buffer.to_bytes())?);
-        if self.store.upload_buffers.are_scarce() {
-            self.store.hashers.flush()?;
+        self.hasher = HasherState::Busy(self.store.transfers.hashers.start(hasher, buffer.to_bytes())?);
+        if self.store.transfers.upload_buffers.are_scarce() {
+            self.store.transfers.hashers.flush()?;
         }
         Ok(())
     }
@@ -477,7 +478,7 @@ impl<'a> Upload<'a> {
     /// Starts to write the next bytes of the payload when the previous ones are written.
     pub(super) async fn write_stored(&mut self, buffer: SharedBuffer) -> Result<(), Error> {
         self.finish_writes().await?;
-        self.store.keep_reserved(&mut self.guard).await?;
+        self.store.engines().keep_reserved(&mut self.guard).await?;
         let length = buffer.len() as u64;
         self.writes = Some(self.sink.as_mut().ok_or_else(no_sink)?.write(buffer, self.offset));
         self.offset += length;

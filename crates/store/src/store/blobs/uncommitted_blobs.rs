@@ -9,6 +9,7 @@ use super::redundancy::BlobCounters;
 use crate::base::BlobId;
 use crate::base::BucketId;
 use crate::base::ErasureCode;
+use crate::local::Written;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::store::BlobStore;
@@ -17,7 +18,6 @@ use crate::store::Store;
 use crate::store::engines::PartEngine;
 use crate::store::engines::Sink;
 use crate::store::shared_mode::Reservation;
-use crate::store::volumes::local::Written;
 use crate::volume::Tail;
 
 /// Blobs that exist on volumes and are not referenced by a committed row yet. The sweep must not delete them as orphans.
@@ -49,7 +49,7 @@ impl Drop for ClaimedId<'_> {
 }
 
 /// Owner of a blob that no row references yet. Dropping it deletes the copies in the background.
-pub(in crate::store) struct BlobGuard {
+pub(crate) struct BlobGuard {
     id: BlobId,
     /// Code of the shards; `None` for copies.
     code: Option<ErasureCode>,
@@ -137,14 +137,14 @@ impl Drop for BlobGuard {
 impl<'a> BlobStore<'a> {
     /// Registers a new blob. This must happen before its first byte is written.
     pub(in crate::store) fn register(self, id: BlobId) -> BlobGuard {
-        self.store.uncommitted_blobs.blobs.lock().insert(id);
+        self.store.guards.uncommitted_blobs.blobs.lock().insert(id);
         BlobGuard {
             id,
             code: None,
             written: Written::default(),
             parts: Arc::clone(&self.store.parts),
-            uncommitted_blobs: Arc::clone(&self.store.uncommitted_blobs),
-            counters: Arc::clone(&self.store.blob_counters),
+            uncommitted_blobs: Arc::clone(&self.store.guards.uncommitted_blobs),
+            counters: Arc::clone(&self.store.inspection.blob_counters),
             reservation: None,
             drop_action: DropAction::Delete,
         }
@@ -159,7 +159,7 @@ impl<'a> BlobStore<'a> {
 
     /// Registers a new blob with a random id.
     pub(in crate::store) async fn register_new(self, bucket: BucketId) -> Result<BlobGuard, Error> {
-        let reservation = self.store.reserve_blob(bucket).await?;
+        let reservation = self.store.engines().reserve_blob(bucket).await?;
         let id =
             reservation.as_ref().map_or_else(|| self.store.new_blob_id(), |reservation| reservation.blob);
         let mut guard = self.register(id);

@@ -14,15 +14,15 @@ use futures_util::future::LocalBoxFuture;
 use super::frame_encoder::FrameEncoder;
 use super::stage::HasherState;
 use super::stage::Upload;
-use super::upload_buffers::Buffer;
-use super::upload_buffers::SharedBuffer;
 use crate::base::Md5Digest;
+use crate::local::NewBlob;
+use crate::local::StoredLength;
 use crate::meta::records::BlobOwner;
+use crate::resources::upload_buffers::Buffer;
+use crate::resources::upload_buffers::SharedBuffer;
 use crate::store::Error;
 use crate::store::StageOptions;
 use crate::store::Store;
-use crate::store::engines::NewBlob;
-use crate::store::engines::StoredLength;
 use crate::sys::disk::ALIGNMENT;
 use crate::volume::BlockSums;
 use crate::volume::Tail;
@@ -79,7 +79,7 @@ impl UploadCompression {
     async fn add(&mut self, upload: &mut Upload<'_>, buffer: Buffer) -> Result<Option<SharedBuffer>, Error> {
         let (store, buffer) = (upload.store, buffer.share());
         // Content that shrinks a lot causes few writes.
-        store.keep_reserved(&mut upload.guard).await?;
+        store.engines().keep_reserved(&mut upload.guard).await?;
         // The first frame that shrinks needs the block checksums without this buffer.
         let is_hashed_first = self.sums.is_some();
         if is_hashed_first {
@@ -88,7 +88,9 @@ impl UploadCompression {
         let must_copy = self.output.is_some() || !self.unwritten_rest.is_empty();
         let encoded = match !must_copy && self.encoder.skip(buffer.len()) {
             true => None,
-            false => Some(store.compressors.encode(&mut self.encoder, buffer.clone(), must_copy).await?),
+            false => {
+                Some(store.transfers.compressors.encode(&mut self.encoder, buffer.clone(), must_copy).await?)
+            }
         };
         let encoded = encoded.filter(|encoded| encoded.bytes().is_some());
         if !is_hashed_first {
@@ -123,7 +125,7 @@ impl UploadCompression {
         if stored.is_empty() {
             return Ok(None);
         }
-        let mut next = match upload.store.upload_buffers.try_take() {
+        let mut next = match upload.store.transfers.upload_buffers.try_take() {
             Some(free) => free,
             None => {
                 upload.hasher = HasherState::Idle(upload.idle_hasher().await?);

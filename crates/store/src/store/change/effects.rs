@@ -38,32 +38,32 @@ use crate::store::trash::Trash;
 
 /// The versions of one key that a commit removes, keeps in another form, and adds.
 #[derive(Default)]
-pub(in crate::store) struct Transition<'a> {
-    pub(in crate::store) removed: Vec<Object>,
-    pub(in crate::store) kept: Vec<KeptVersion>,
-    pub(in crate::store) added: Vec<AddedVersion<'a>>,
+pub(crate) struct Transition<'a> {
+    pub(crate) removed: Vec<Object>,
+    pub(crate) kept: Vec<KeptVersion>,
+    pub(crate) added: Vec<AddedVersion<'a>>,
     /// Key that takes over the links and shares if this one loses its object.
-    pub(in crate::store) heir: Option<&'a str>,
+    pub(crate) heir: Option<&'a str>,
 }
 
 /// A version that keeps its content.
-pub(in crate::store) struct KeptVersion {
-    pub(in crate::store) old: Object,
+pub(crate) struct KeptVersion {
+    pub(crate) old: Object,
     /// Its row afterwards.
-    pub(in crate::store) row: RowKey,
+    pub(crate) row: RowKey,
     /// Its new record, or `None` if only the row moves.
-    pub(in crate::store) new: Option<Box<records::Object>>,
+    pub(crate) new: Option<Box<records::Object>>,
 }
 
-pub(in crate::store) struct AddedVersion<'a> {
-    pub(in crate::store) row: RowKey,
-    pub(in crate::store) version: &'a mut PendingObject,
-    pub(in crate::store) provenance: Provenance<'a>,
+pub(crate) struct AddedVersion<'a> {
+    pub(crate) row: RowKey,
+    pub(crate) version: &'a mut PendingObject,
+    pub(crate) provenance: Provenance<'a>,
 }
 
 /// The past of an added version. The trash needs an entry for it unless its date shows when it was added.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::store) enum Provenance<'a> {
+pub(crate) enum Provenance<'a> {
     /// Its date, or the entries that come with it, show that.
     Dated,
     /// It has the earlier date of another place.
@@ -126,7 +126,7 @@ impl Transition<'_> {
 
 impl<'a> Change<'a> {
     /// Adds a transition and all its effects to the commit. The commit requires that the old versions are unchanged.
-    pub(in crate::store) async fn apply(&mut self, transition: Transition<'_>) -> Result<(), Error> {
+    pub(crate) async fn apply(&mut self, transition: Transition<'_>) -> Result<(), Error> {
         self.limit(&transition)?;
         self.attempt.changes_versions = true;
         for row in transition.old_rows().filter(|row| !transition.writes(row)) {
@@ -201,7 +201,7 @@ impl<'a> Change<'a> {
             if is_rename && removal == Removal::Deleted { TrashKind::Renamed } else { TrashKind::Removed };
         self.release(record, kind).await?;
         let Some(origin) = self.cause.origin() else { return Ok(()) };
-        if removal != Removal::Overwritten && !is_rename && store.audits_deletes() {
+        if removal != Removal::Overwritten && !is_rename && store.audit().audits_deletes() {
             self.attempt.deleted.push(record.head.version);
         }
         if removal == Removal::Deleted {
@@ -349,7 +349,7 @@ impl<'a> Change<'a> {
 /// Does the effects that are no rows.
 pub(super) fn after_commit(store: &Store, key: &VersionedKey<'_>, cause: Cause<'_>, deleted: &[VersionId]) {
     if let Some(origin) = cause.origin() {
-        deleted.iter().for_each(|version| store.audit_delete(key, *version, origin));
+        deleted.iter().for_each(|version| store.audit().audit_delete(key, *version, origin));
     }
 }
 

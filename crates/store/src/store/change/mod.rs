@@ -30,15 +30,15 @@ use crate::base::VersionId;
 use crate::meta::Expect;
 use crate::meta::Transaction;
 
-pub(in crate::store) use effects::AddedVersion;
-pub(in crate::store) use effects::KeptVersion;
-pub(in crate::store) use effects::Provenance;
-pub(in crate::store) use effects::Transition;
+pub(crate) use effects::AddedVersion;
+pub(crate) use effects::KeptVersion;
+pub(crate) use effects::Provenance;
+pub(crate) use effects::Transition;
 pub(super) use effects::store_copy_states;
 
 /// The reason for a change. It selects the effects.
 #[derive(Debug, Clone, Copy)]
-pub(in crate::store) enum Cause<'a> {
+pub(crate) enum Cause<'a> {
     /// A request, or a rule of the bucket. It has all effects.
     Request(&'a ChangeOrigin),
     /// A restore from the trash or from older versions. It is like a request that no quota or reserve limits.
@@ -51,18 +51,18 @@ pub(in crate::store) enum Cause<'a> {
 
 /// The treatment of the versions that a copy replaces.
 #[derive(Debug, Clone, Copy, Default)]
-pub(in crate::store) struct CopyRules {
+pub(crate) struct CopyRules {
     /// Time for which the trash keeps removed versions, even if the bucket has no trash.
-    pub(in crate::store) keep_at_least: Option<Duration>,
-    pub(in crate::store) is_from_primary: bool,
+    pub(crate) keep_at_least: Option<Duration>,
+    pub(crate) is_from_primary: bool,
     /// In a comparison, the time after which versions came from the primary. Their entries in the trash are undated.
-    pub(in crate::store) undated_after: Option<Timestamp>,
+    pub(crate) undated_after: Option<Timestamp>,
 }
 
 /// One attempt to change a key, as its plan sees it.
-pub(in crate::store) struct Change<'a> {
+pub(crate) struct Change<'a> {
     store: &'a Store,
-    pub(in crate::store) key: &'a VersionedKey<'a>,
+    pub(crate) key: &'a VersionedKey<'a>,
     cause: Cause<'a>,
     attempt: &'a mut Attempt,
     blobs: &'a mut StagedBlobs,
@@ -95,12 +95,12 @@ impl<'a> Cause<'a> {
 
 impl Change<'_> {
     /// Returns the transaction, for preconditions and for rows other than versions. They are dropped if no version changes.
-    pub(in crate::store) const fn rows(&mut self) -> &mut Transaction {
+    pub(crate) const fn rows(&mut self) -> &mut Transaction {
         &mut self.attempt.transaction
     }
 
     /// The same, with the new blobs that the versions reference.
-    pub(in crate::store) const fn rows_and_blobs(&mut self) -> (&mut Transaction, &mut StagedBlobs) {
+    pub(crate) const fn rows_and_blobs(&mut self) -> (&mut Transaction, &mut StagedBlobs) {
         (&mut self.attempt.transaction, self.blobs)
     }
 
@@ -140,7 +140,7 @@ impl ObjectIndex<'_> {
     /// Blobs that no commit has taken stay in `blobs`. Each attempt gets `draft`, such as the version to write.
     ///
     /// The plan is copied for each attempt, because the compiler cannot prove the future of an `AsyncFnMut` to be `Send`.
-    pub(in crate::store) async fn change<D, T, R>(
+    pub(crate) async fn change<D, T, R>(
         self,
         mut key: VersionedKey<'_>,
         cause: Cause<'_>,

@@ -186,7 +186,7 @@ impl Change<'_> {
         let minimum = latest.map_or(0, |latest| latest.revision.max(latest.record.head.version.number() + 1));
         // Servers that copy from each other have different numbers of commits, but the same time.
         let now = self.store.clock.now().as_millis() * 1000;
-        let count = self.store.version_counter.fetch_add(1, Ordering::Relaxed);
+        let count = self.store.commits.version_counter.fetch_add(1, Ordering::Relaxed);
         VersionId::new(self.store.metadata.newest_commit().max(minimum).max(now), count)
     }
 

@@ -17,7 +17,7 @@ use crate::s3::event_match::EventName;
 use crate::s3::event_match::RuleMatch;
 use crate::store::ChangeOrigin;
 use crate::store::Error;
-use crate::store::Store;
+use crate::store::Outbox;
 use crate::store::listens_until;
 
 /// Data of an event that all its targets get.
@@ -36,9 +36,9 @@ pub fn has_event_rules(bucket: &records::Bucket) -> Result<bool, Error> {
     Ok(bucket.shared::<BucketNotifications>()?.is_some() || bucket.shared::<BucketListeners>()?.is_some())
 }
 
-impl Store {
+impl Outbox<'_> {
     /// Returns an event for each target that a notification rule names.
-    pub(in crate::store) fn events_of(&self, source: &EventSource<'_>) -> Result<Vec<DetailedEvent>, Error> {
+    pub(in crate::store) fn events_of(self, source: &EventSource<'_>) -> Result<Vec<DetailedEvent>, Error> {
         let EventSource { bucket, key, name, cause, content, version } = *source;
         // The source of an import has sent the event when the change happened there.
         if cause.original().is_some_and(|original| original.is_import) {
@@ -49,9 +49,10 @@ impl Store {
         let mut matching: Vec<RuleMatch<'_>> =
             rules.iter().flat_map(|rules| event_match::matches(&rules.0, name, key)).collect();
         let listening = listeners.iter().flat_map(|rules| event_match::matches(&rules.0, name, key));
-        matching.extend(
-            listening.filter(|found| !found.is_only_for_aws && listens_until(found.rule) > self.clock.now()),
-        );
+        matching
+            .extend(listening.filter(|found| {
+                !found.is_only_for_aws && listens_until(found.rule) > self.store.clock.now()
+            }));
         let (identity, address, request_id) = match cause {
             ChangeOrigin::Server => (None, None, None),
             ChangeOrigin::Request { identity, address, id, .. } => (Some(identity), *address, Some(*id)),
@@ -62,7 +63,7 @@ impl Store {
         let event = |found: RuleMatch<'_>| DetailedEvent {
             event: Event {
                 kind: name.kind(),
-                at: self.clock.now(),
+                at: self.store.clock.now(),
                 bucket: bucket.name.clone(),
                 bucket_owner: bucket.owner.clone(),
                 region: bucket.region.clone(),
@@ -85,7 +86,7 @@ impl Store {
 
     /// Returns the events of something that AWS reports and MinIO does not.
     pub(in crate::store) fn events_only_for_aws(
-        &self,
+        self,
         source: &EventSource<'_>,
     ) -> Result<Vec<DetailedEvent>, Error> {
         let Some(rules) = source.bucket.shared::<BucketNotifications>()? else { return Ok(Vec::new()) };

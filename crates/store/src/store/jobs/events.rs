@@ -36,12 +36,12 @@ use crate::store::Error;
 use crate::store::JobState;
 use crate::store::Original;
 use crate::store::Outbox;
+use crate::store::STANDBY_QUEUE;
 use crate::store::Store;
 use crate::store::objects::versioned_key::VersionedKey;
-use crate::store::standby::STANDBY_QUEUE;
 
 /// Number of events that are written at once. Each commit numbers its events with a byte.
-pub(in crate::store) const EVENTS_OF_COMMIT: usize = 200;
+pub(crate) const EVENTS_OF_COMMIT: usize = 200;
 
 /// Beginning of the ARNs of clients that listen to events.
 pub const LISTENER: &str = "listen:";
@@ -172,7 +172,7 @@ impl<'a> Outbox<'a> {
                 .then_some(object),
             version: (versioned_key.versioning != Versioning::Never).then_some(object.head.version),
         };
-        self.store.events_of(&change)?.iter().for_each(|event| transaction.add_detailed_event(event));
+        self.events_of(&change)?.iter().for_each(|event| transaction.add_detailed_event(event));
         Ok(())
     }
 }
@@ -194,12 +194,12 @@ pub struct ObjectRead {
 impl Store {
     /// Ends the replies to clients that listen to events, which would otherwise go on for ever. Called when the server stops.
     pub fn end_listening(&self) {
-        self.has_ended_listening.store(true, Ordering::Relaxed);
+        self.requests.has_ended_listening.store(true, Ordering::Relaxed);
     }
 
     /// Returns whether clients that listen to events must end now.
     pub fn has_ended_listening(&self) -> bool {
-        self.has_ended_listening.load(Ordering::Relaxed)
+        self.requests.has_ended_listening.load(Ordering::Relaxed)
     }
 }
 
@@ -255,7 +255,7 @@ impl<'a> JobState<'a> {
     pub async fn write_read_events(self) -> Result<(), Error> {
         loop {
             let events: Vec<DetailedEvent> = {
-                let waiting = &mut self.store.read_events.lock().waiting;
+                let waiting = &mut self.store.requests.read_events.lock().waiting;
                 let count = waiting.len().min(EVENTS_OF_COMMIT);
                 waiting.drain(..count).collect()
             };
@@ -265,7 +265,7 @@ impl<'a> JobState<'a> {
             let mut transaction = Transaction::new();
             events.iter().for_each(|event| transaction.add_detailed_event(event));
             if let Err(error) = self.store.try_commit(transaction).await {
-                self.store.read_events.lock().waiting.splice(..0, events);
+                self.store.requests.read_events.lock().waiting.splice(..0, events);
                 return Err(error);
             }
         }
@@ -274,7 +274,7 @@ impl<'a> JobState<'a> {
     /// Returns how many events of reads were dropped since the last call, by the ARN of their target.
     #[doc(hidden)]
     pub fn take_lost_reads(self) -> BTreeMap<String, u64> {
-        std::mem::take(&mut self.store.read_events.lock().lost)
+        std::mem::take(&mut self.store.requests.read_events.lock().lost)
     }
 
     /// Records that a client has read an object, if a notification rule asks for it. The event waits in memory for a moment, so reads
@@ -289,11 +289,11 @@ impl<'a> JobState<'a> {
     ) -> Result<(), Error> {
         let version = Some(object.head.version).filter(|version| !version.is_null());
         let source = EventSource { bucket, key, name: read.name, cause, content: Some(object), version };
-        let mut events = self.store.events_of(&source)?;
+        let mut events = self.store.outbox().events_of(&source)?;
         for details in events.iter_mut().filter_map(|event| event.details.as_mut()) {
             (details.range, details.length) = (read.range.clone(), read.length);
         }
-        let mut reads = self.store.read_events.lock();
+        let mut reads = self.store.requests.read_events.lock();
         for event in events {
             if reads.waiting.len() >= READS_MAX {
                 self.store.metrics.events_dropped.inc();
@@ -316,13 +316,13 @@ impl<'a> JobState<'a> {
     ) -> Result<(), Error> {
         let source =
             EventSource { bucket, key, name: EventName::NOTHING_REMOVED, cause, content: None, version };
-        let mut events = self.store.events_of(&source)?;
+        let mut events = self.store.outbox().events_of(&source)?;
         // A receiver would take the event of a missing version for the deletion of a key that can still exist.
         if version.is_none()
             && matches!(cause, ChangeOrigin::Request { operation: Operation::DeleteObjects, .. })
         {
             events.extend(
-                self.store.events_only_for_aws(&EventSource {
+                self.store.outbox().events_only_for_aws(&EventSource {
                     name: EventName::Typed(EventType::Delete),
                     ..source
                 })?,

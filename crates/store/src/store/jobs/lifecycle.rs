@@ -106,7 +106,7 @@ impl<'a> Outbox<'a> {
     }
 
     /// Schedules a scan of all keys of a bucket if its lifecycle rules have changed.
-    pub(in crate::store) fn schedule_bucket_scan(
+    pub(crate) fn schedule_bucket_scan(
         self,
         transaction: &mut Transaction,
         before: Option<&records::Bucket>,

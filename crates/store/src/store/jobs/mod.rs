@@ -3,7 +3,7 @@
 pub(super) mod access_logs;
 pub(super) mod account_listeners;
 pub(super) mod event_source;
-pub(super) mod events;
+pub(crate) mod events;
 pub(super) mod lease;
 pub(super) mod lease_holder;
 pub(super) mod lifecycle;
@@ -14,16 +14,15 @@ pub(super) mod replication;
 pub(super) mod replication_outbox;
 pub(super) mod replication_removals;
 pub(super) mod replication_state;
-pub(super) mod sequencers;
+pub(crate) mod sequencers;
 pub(super) mod state;
-pub(super) mod throttle;
 
 use crate::store::Store;
 
 /// Adds rows for background jobs to a transaction. A job finds such a row exactly if the change was
 /// committed.
 #[derive(Clone, Copy)]
-pub(in crate::store) struct Outbox<'a> {
+pub(crate) struct Outbox<'a> {
     pub(in crate::store) store: &'a Store,
 }
 

@@ -106,7 +106,7 @@ impl JobState<'_> {
         // Reads leave out rows that are newer than the last known time of the database.
         self.store.refresh().await?;
         loop {
-            let is_complete = self.store.databases().is_none_or(Databases::are_reachable);
+            let is_complete = self.store.engines().databases().is_none_or(Databases::are_reachable);
             let settled = self.store.newest_commit().saturating_sub(REORDERING_MICROS);
             let is_settled = |row: &RowKey| matches!(row.parse(), Some(ParsedKey::Event(_, time, _)) if time <= settled && is_complete);
             let page = limit + cursor.returned.len().min(limit);

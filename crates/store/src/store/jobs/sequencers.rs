@@ -31,7 +31,7 @@ impl Sequencers {
     }
 
     /// Gives all commits this base. It is for new metadata, in which no event waits yet.
-    pub(in crate::store) fn start_at(transaction: &mut Transaction, base: u64) {
+    pub(crate) fn start_at(transaction: &mut Transaction, base: u64) {
         transaction.put(row(), &Self { base, earlier: Vec::new() }.encode());
     }
 
@@ -69,13 +69,13 @@ impl JobState<'_> {
     }
 
     /// Returns the sequencer of the last commit.
-    pub(in crate::store) async fn last_sequencer(self) -> Result<u64, Error> {
+    pub(crate) async fn last_sequencer(self) -> Result<u64, Error> {
         Ok(self.sequencers().await?.of(self.store.metadata.newest_commit()))
     }
 
     /// Adds to the transaction of a promotion that later events follow those of the other site. `last` is its last sequencer, if
     /// that is known. The time in microseconds is above it in any case, and is what a shared database numbers its commits by.
-    pub(in crate::store) async fn continue_sequencers(
+    pub(crate) async fn continue_sequencers(
         self,
         transaction: &mut Transaction,
         last: u64,

@@ -119,10 +119,7 @@ impl<'a> ObjectIndex<'a> {
     }
 
     /// Returns the blobs that have a reference from an object. An object that is only in the archive has none.
-    pub(in crate::store) async fn referenced_blobs(
-        self,
-        object: &records::Object,
-    ) -> Result<Vec<BlobId>, Error> {
+    pub(crate) async fn referenced_blobs(self, object: &records::Object) -> Result<Vec<BlobId>, Error> {
         match object.body.is_on_volumes() {
             true => Ok(self.blobs_of(object).await?.unwrap_or_default()),
             false => Ok(Vec::new()),

@@ -6,7 +6,7 @@ pub(super) mod layout;
 pub(super) mod object;
 pub(super) mod rename;
 pub(super) mod replica;
-pub(super) mod versioned_key;
+pub(crate) mod versioned_key;
 pub(super) mod versions;
 
 use crate::store::Store;

@@ -47,7 +47,7 @@ use crate::store::commit::StagedBlobs;
 /// Version of an object as it was read.
 #[derive(Debug, Clone)]
 pub struct Object {
-    pub(in crate::store) row: RowKey,
+    pub(crate) row: RowKey,
     /// Number of the commit that wrote the row.
     pub revision: u64,
     /// Metadata of the version.
@@ -112,8 +112,8 @@ impl CommittedObject {
 }
 
 /// Object row that is ready to be committed, and everything that the same transaction writes.
-pub(in crate::store) struct PendingObject {
-    pub(in crate::store) object: records::Object,
+pub(crate) struct PendingObject {
+    pub(crate) object: records::Object,
     /// All parts of a multipart object, also if the layout contains them in a manifest.
     pub(in crate::store) parts: Vec<PartEntry>,
     /// Inline bodies and manifests.
@@ -138,7 +138,7 @@ impl PendingObject {
     }
 
     /// Returns the blobs that the object references on the volumes.
-    pub(in crate::store) fn blobs(&self) -> impl Iterator<Item = BlobId> {
+    pub(crate) fn blobs(&self) -> impl Iterator<Item = BlobId> {
         let whole = if let Layout::Blob(id) = self.object.body.layout { Some(id) } else { None };
         let parts = self
             .parts
@@ -148,7 +148,7 @@ impl PendingObject {
     }
 
     /// Adds the inline bodies, and the references of the row `owner` to the blobs, to a transaction.
-    pub(in crate::store) fn write_content(
+    pub(crate) fn write_content(
         &self,
         transaction: &mut Transaction,
         owner: impl Fn() -> RowKey,

@@ -16,10 +16,10 @@ use crate::store::Object;
 
 /// Key of an object with the cached row and the versioning state of its bucket. Builds the row keys of its
 /// versions.
-pub(in crate::store) struct VersionedKey<'a> {
-    pub(in crate::store) bucket: BucketId,
-    pub(in crate::store) key: &'a ObjectKey,
-    pub(in crate::store) versioning: Versioning,
+pub(crate) struct VersionedKey<'a> {
+    pub(crate) bucket: BucketId,
+    pub(crate) key: &'a ObjectKey,
+    pub(crate) versioning: Versioning,
     row: Arc<Bucket>,
     /// Current object of the key, if the request has read it before.
     pub(super) known_current: CurrentRow,
@@ -27,7 +27,7 @@ pub(in crate::store) struct VersionedKey<'a> {
 
 impl<'a> VersionedKey<'a> {
     /// Returns a key of the bucket with this row.
-    pub(in crate::store) fn new(row: Arc<Bucket>, key: &'a ObjectKey) -> Result<Self, Error> {
+    pub(crate) fn new(row: Arc<Bucket>, key: &'a ObjectKey) -> Result<Self, Error> {
         let (bucket, versioning) = (row.record.id, row.record.versioning()?);
         Ok(Self { bucket, key, versioning, row, known_current: CurrentRow::default() })
     }

@@ -132,11 +132,7 @@ impl<'a> ObjectIndex<'a> {
     }
 
     /// Returns all versions of a key, with the current object first.
-    pub(in crate::store) async fn all_versions(
-        self,
-        bucket: BucketId,
-        key: &str,
-    ) -> Result<Vec<Object>, Error> {
+    pub(crate) async fn all_versions(self, bucket: BucketId, key: &str) -> Result<Vec<Object>, Error> {
         let mut versions = Vec::from_iter(self.read_row(keys::current(bucket, key)).await?);
         let mut after = None;
         loop {
@@ -154,7 +150,7 @@ impl<'a> ObjectIndex<'a> {
         }
     }
 
-    pub(in crate::store) async fn read_row(self, row: RowKey) -> Result<Option<Object>, Error> {
+    pub(crate) async fn read_row(self, row: RowKey) -> Result<Option<Object>, Error> {
         let found = self.store.metadata.get::<records::Object>(&row).await?;
         Ok(found.map(|found| Object { row, revision: found.revision, record: found.record }))
     }

@@ -29,6 +29,8 @@ use super::transfer::ReadFailure;
 use super::transfer::Transfer;
 use super::transfer::TransferMemory;
 use crate::base::BlobId;
+use crate::resources::read_cache::PIECE_BYTES;
+use crate::resources::read_cache::ReadCache;
 use crate::store::Error;
 use crate::store::blobs::downloads::BorrowingDownload;
 use crate::store::blobs::downloads::Download;
@@ -38,8 +40,6 @@ use crate::store::blobs::frame_decoder::payload_range;
 use crate::store::blobs::read::Segment;
 use crate::store::blobs::read::SegmentBody;
 use crate::store::blobs::read::chunk_end;
-use crate::store::blobs::read_cache::PIECE_BYTES;
-use crate::store::blobs::read_cache::ReadCache;
 use crate::volume::BLOCK_BYTES;
 
 /// Maximum number of steps that run at the same time. Eight pieces are 32 MiB, which 10 Gbit/s transfer in 27 ms.

@@ -82,7 +82,7 @@ fn unbound(database: SqlMetadataStore, parts: &Arc<ObservedStore>) -> Store {
 /// Starts a server, or returns the reason why it does not start.
 async fn start_at(database: &TestDatabase, parts: &Arc<ObservedStore>, url: &str) -> Result<Store, String> {
     let store = unbound(database.connect(), parts);
-    store.bind_engines(url).await.map(|()| store).map_err(|error| error.to_string())
+    store.engines().bind_engines(url).await.map(|()| store).map_err(|error| error.to_string())
 }
 
 pub(super) async fn start(database: &TestDatabase, parts: &Arc<ObservedStore>) -> Result<Store, String> {
@@ -152,11 +152,11 @@ fn a_copy_of_the_database_is_refused_and_can_be_tried() {
             assert!(refusal.contains(advice), "{refusal}");
         }
         let trial = unbound(SqlMetadataStore::connect_read_only(&copy.url).unwrap(), parts);
-        assert!(trial.inspect_engines("s3://parts").await.unwrap().unwrap().contains("is a copy"));
+        assert!(trial.engines().inspect_engines("s3://parts").await.unwrap().unwrap().contains("is a copy"));
         assert!(read(&trial, bucket, "old").await.is_some() && read(&trial, bucket, "new").await.is_none());
         let refused = trial.blobs().register_new(BucketId(1)).await.err().unwrap();
         assert_eq!(crate::s3::error::Error::from(refused).code, ErrorCode::AccessDenied);
-        assert!(trial.check_serving().is_ok() && trial.check_ready().is_err());
+        assert!(trial.health().check_serving().is_ok() && trial.check_ready().is_err());
         timer::sleep(DELAY * 2).await;
         assert!(reclaim(&trial).await > 0);
         assert!(read(live, bucket, "new").await.is_some());
@@ -169,28 +169,28 @@ fn an_adoption_holds_deletions_and_stops_the_original() {
     let RestoredCopy { live, bucket, parts, original, copy } = &RestoredCopy::make("adopted");
     original.run(async {
         let adopt = async |hold| {
-            unbound(copy.connect(), parts).adopt_engines("s3://parts", Some(hold)).await.unwrap()
+            unbound(copy.connect(), parts).engines().adopt_engines("s3://parts", Some(hold)).await.unwrap()
         };
         delete(live, bucket, "old").await;
-        live.leave().await;
+        live.engines().leave().await;
         adopt(Duration::from_secs(3600)).await;
         let (restored, names) = (start(copy, parts).await.unwrap(), parts.part_names());
         timer::sleep(DELAY * 2).await;
         assert!(reclaim(&restored).await > 0, "the part of `new` is held");
-        assert!(restored.engine_health().await.unwrap().database.hold_until.is_some());
+        assert!(restored.health().engine_health().await.unwrap().database.hold_until.is_some());
 
         // The original would delete the part of `old`, which the adopted database needs.
         live.refresh().await.unwrap();
         let rows = live.maintenance().reclaim_queue(None, 1000).await.unwrap();
         assert!(live.maintenance().reclaim_many(&rows).await.iter().all(Result::is_err) && !rows.is_empty());
         assert_eq!(parts.part_names(), names);
-        assert!(live.check_readable().unwrap_err().to_string().contains("is a copy"));
+        assert!(live.health().check_readable().unwrap_err().to_string().contains("is a copy"));
         assert!(live.objects().get(bucket.record.id, &name("new")).await.is_err());
         assert!(start(original, parts).await.is_err());
 
         adopt(Duration::ZERO).await;
         let server = start(copy, parts).await.unwrap();
-        assert!(server.engine_health().await.unwrap().is_unverified);
+        assert!(server.health().engine_health().await.unwrap().is_unverified);
         server.maintenance().sweep_parts(names.clone()).await.unwrap();
         timer::sleep(DELAY * 2).await;
         assert_eq!(reclaim(&server).await, 0);
@@ -205,10 +205,10 @@ fn a_forgotten_server_acknowledges_nothing_after_an_adoption_and_a_longer_hold_s
     let RestoredCopy { live, bucket, parts, original, copy } = &RestoredCopy::make("forgotten");
     original.run(async {
         let idle = start(original, parts).await.unwrap();
-        live.hold_parts("s3://parts", Duration::from_secs(7 * 86_400)).await.unwrap();
-        live.leave().await;
-        let until = live.engine_health().await.unwrap().database.hold_until.unwrap();
-        unbound(copy.connect(), parts).adopt_engines("s3://parts", None).await.unwrap();
+        live.engines().hold_parts("s3://parts", Duration::from_secs(7 * 86_400)).await.unwrap();
+        live.engines().leave().await;
+        let until = live.health().engine_health().await.unwrap().database.hold_until.unwrap();
+        unbound(copy.connect(), parts).engines().adopt_engines("s3://parts", None).await.unwrap();
         let staged = stage(&idle, &body(1, 10)).await;
         assert!(
             idle.objects()
@@ -216,9 +216,9 @@ fn a_forgotten_server_acknowledges_nothing_after_an_adoption_and_a_longer_hold_s
                 .await
                 .is_err()
         );
-        assert!(live.engine_health().await.unwrap().database.failure.unwrap().contains("is a copy"));
+        assert!(live.health().engine_health().await.unwrap().database.failure.unwrap().contains("is a copy"));
         let restored = start(copy, parts).await.unwrap();
-        assert_eq!(restored.engine_health().await.unwrap().database.hold_until, Some(until));
+        assert_eq!(restored.health().engine_health().await.unwrap().database.hold_until, Some(until));
     });
 }
 
@@ -230,7 +230,7 @@ fn a_database_that_went_back_in_time_is_refused() {
     let mark = database.sql("SELECT v FROM holdall.system WHERE k = 'deployment'").concat().concat();
     database.run(async {
         put(&server, &*bucket(&server).await, "later", LARGE).await;
-        server.leave().await;
+        server.engines().leave().await;
     });
     drop(server);
     database.sql(&format!("UPDATE holdall.system SET v = '{mark}' WHERE k = 'deployment'"));
@@ -244,7 +244,7 @@ fn a_copy_of_the_part_store_is_refused_but_another_url_is_not() {
     let (database, parts) = (TestDatabase::create("stores"), Arc::<ObservedStore>::default());
     database.run(async {
         let server = start(&database, &parts).await.unwrap();
-        server.announce(&ServerDescription::default()).await.unwrap();
+        server.engines().announce(&ServerDescription::default()).await.unwrap();
         let equal = parts.copy().await;
         let refusal = start_at(&database, &equal, "s3://backup").await.err().unwrap();
         assert!(refusal.contains("the running servers use another part store"), "{refusal}");
@@ -252,13 +252,13 @@ fn a_copy_of_the_part_store_is_refused_but_another_url_is_not() {
 
         let older = parts.copy().await;
         put(&server, &*bucket(&server).await, "later", LARGE).await;
-        server.leave().await;
+        server.engines().leave().await;
         drop(server);
         let refusal = start_at(&database, &older, "s3://backup").await.err().unwrap();
         assert!(refusal.contains("the part store is older"), "{refusal}");
         // The operator has stopped all servers, and has then moved all objects.
         let moved = start_at(&database, &parts.copy().await, "s3://new-home").await.unwrap();
-        assert!(moved.engine_health().await.unwrap().is_unverified, "the copy may be incomplete");
+        assert!(moved.health().engine_health().await.unwrap().is_unverified, "the copy may be incomplete");
         assert!(moved.job_state().has_request("scrub").await.unwrap());
         assert!(start(&database, &parts).await.is_err(), "one server still has the former URL");
     });
@@ -273,8 +273,8 @@ fn a_part_store_that_is_rolled_back_under_a_server_is_verified() {
         let (bucket, backup) = (bucket(&server).await, parts.get("deployment", None).await.unwrap().unwrap());
         let change = async |key| {
             put(&server, &bucket, key, LARGE).await;
-            server.shared_engines().unwrap().0.mark_last_changes().await.unwrap();
-            server.engine_health().await.unwrap().is_unverified
+            server.engines().shared_engines().unwrap().0.mark_last_changes().await.unwrap();
+            server.health().engine_health().await.unwrap().is_unverified
         };
         assert!(!change("a").await && !change("b").await);
         parts.put("deployment", vec![backup]).await.unwrap();
@@ -291,7 +291,8 @@ fn a_restore_that_broke_off_is_not_adopted() {
     for table in ["blobref", "current", "inline", "bucket", "usage"] {
         let copy = restore(original, "incomplete_table");
         copy.sql(&format!("TRUNCATE holdall.\"{table}\""));
-        let adopted = original.run(unbound(copy.connect(), parts).adopt_engines("s3://parts", None));
+        let adopted =
+            original.run(unbound(copy.connect(), parts).engines().adopt_engines("s3://parts", None));
         assert!(adopted.unwrap_err().to_string().contains("incomplete"), "{table}");
         copy.sql("ALTER TABLE holdall.system DROP CONSTRAINT system_pkey");
         assert!(
@@ -306,8 +307,9 @@ fn a_restore_that_broke_off_is_not_adopted() {
 fn a_hold_keeps_parts_until_it_is_ended() {
     let (database, parts) = (TestDatabase::create("hold"), Arc::<ObservedStore>::default());
     database.run(async {
-        let hold =
-            async |time| unbound(database.connect(), &parts).hold_parts("s3://parts", time).await.unwrap();
+        let hold = async |time| {
+            unbound(database.connect(), &parts).engines().hold_parts("s3://parts", time).await.unwrap()
+        };
         std::mem::forget(stage(&start(&database, &parts).await.unwrap(), &body(1, LARGE)).await);
         hold(Duration::from_secs(3600)).await;
         timer::sleep(DELAY * 2).await;
@@ -335,7 +337,7 @@ fn a_server_starts_on_a_read_only_database_and_serves_reads() {
             let _ = server.try_commit(crate::meta::Transaction::new()).await;
             timer::sleep(Duration::from_millis(100)).await;
         }
-        assert!(server.check_serving().is_ok() && server.check_ready().is_err());
+        assert!(server.health().check_serving().is_ok() && server.check_ready().is_err());
         let refused = server.try_commit(crate::meta::Transaction::new()).await.unwrap_err().to_string();
         assert!(refused.contains("acknowledges no commits"), "writes fail without an attempt: {refused}");
         assert!(read(&server, &bucket, "key").await.is_some());
@@ -352,7 +354,7 @@ fn a_mark_that_only_reached_the_database_stops_neither_a_start_nor_deletions() {
         put(&server, &bucket, "key", LARGE).await;
         parts.is_full.store(true, Ordering::Relaxed);
         delete(&server, &bucket, "key").await;
-        server.leave().await;
+        server.engines().leave().await;
         drop(server);
         let server = start(&database, &parts).await.unwrap();
         timer::sleep(DELAY * 2).await;
@@ -391,13 +393,13 @@ fn a_quiet_server_sends_the_part_store_no_request() {
         for key in ["a", "b", "c", "d"] {
             put(&server, &bucket, key, LARGE).await;
         }
-        server.shared_engines().unwrap().0.mark_last_changes().await.unwrap();
+        server.engines().shared_engines().unwrap().0.mark_last_changes().await.unwrap();
         let before = parts.requests.load(Ordering::Relaxed);
         timer::sleep(DELAY * 2).await;
-        server.release_expired_blobs().await;
+        server.engines().release_expired_blobs().await;
         server.job_state().hold_lease("job").await.unwrap();
-        server.announce(&ServerDescription::default()).await.unwrap();
-        server.shared_engines().unwrap().0.mark_last_changes().await.unwrap();
+        server.engines().announce(&ServerDescription::default()).await.unwrap();
+        server.engines().shared_engines().unwrap().0.mark_last_changes().await.unwrap();
         assert_eq!((reclaim(&server).await, parts.requests.load(Ordering::Relaxed)), (0, before));
     });
 }
@@ -413,11 +415,11 @@ fn the_longest_reclaim_delay_of_all_servers_counts() {
             ServerDescription { name: "b".to_owned(), reclaim_delay_seconds: 3600, ..Default::default() };
         std::mem::forget(stage(&hasty, &body(1, LARGE)).await);
         timer::sleep(DELAY * 2).await;
-        patient.announce(&description).await.unwrap();
-        assert_eq!(hasty.announce(&ServerDescription::default()).await.unwrap().len(), 2);
+        patient.engines().announce(&description).await.unwrap();
+        assert_eq!(hasty.engines().announce(&ServerDescription::default()).await.unwrap().len(), 2);
         assert_eq!(reclaim(&hasty).await, 1);
-        patient.leave().await;
-        hasty.announce(&ServerDescription::default()).await.unwrap();
+        patient.engines().leave().await;
+        hasty.engines().announce(&ServerDescription::default()).await.unwrap();
         assert_eq!(reclaim(&hasty).await, 0);
     });
 }
@@ -428,8 +430,8 @@ fn a_running_server_stops_at_a_newer_format() {
     let (database, parts) = (TestDatabase::create("format"), Arc::default());
     let server = database.run(start(&database, &parts)).unwrap();
     database.sql("UPDATE holdall.generation SET format = 15 WHERE id = 1");
-    assert!(database.run(server.may_delete(crate::meta::Garbage::Reclaimed)).is_err());
-    assert!(server.check_readable().unwrap_err().to_string().contains("format 15 is newer"));
+    assert!(database.run(server.engines().may_delete(crate::meta::Garbage::Reclaimed)).is_err());
+    assert!(server.health().check_readable().unwrap_err().to_string().contains("format 15 is newer"));
 }
 
 #[test]
@@ -442,6 +444,6 @@ fn only_a_starting_server_raises_the_format_of_a_database() {
     database.sql("UPDATE holdall.generation SET format = 1 WHERE id = 1");
     drop(database.run(start(&database, &parts)).unwrap());
     assert_eq!(format(), "1", "commands open the database while servers of the earlier release run");
-    database.run(server.raise_shared_format()).unwrap();
+    database.run(server.engines().raise_shared_format()).unwrap();
     assert_eq!(format(), "14");
 }

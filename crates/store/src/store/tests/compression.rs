@@ -97,7 +97,7 @@ impl Fixture {
 
     /// Registers so many downloads that each gets the smallest chunks.
     fn crowd(&self) -> Vec<blobs::downloads::Download> {
-        (0..1000).map(|_| self.store.downloads.enter()).collect()
+        (0..1000).map(|_| self.store.transfers.downloads.enter()).collect()
     }
 }
 
@@ -234,9 +234,9 @@ async fn an_object_can_have_compressed_raw_and_inline_parts() {
 async fn an_upload_needs_a_single_buffer() {
     let fixture = Fixture::new(1, 1).with_compression();
     let bucket = fixture.bucket("bucket").await;
-    let _other_upload = fixture.store.hashers.enter();
+    let _other_upload = fixture.store.transfers.hashers.enter();
     for left in [1, 2] {
-        let _held = fixture.store.upload_buffers.hold_all_but(left);
+        let _held = fixture.store.transfers.upload_buffers.hold_all_but(left);
         for content in [mixed(1), text(1, LARGE), vec![0; LARGE]] {
             fixture.put(&bucket, "key", &content).await;
             assert!(fixture.get(&bucket, "key").await.unwrap() == content);
@@ -248,14 +248,14 @@ async fn an_upload_needs_a_single_buffer() {
 async fn many_uploads_share_few_buffers() {
     let fixture = Fixture::new(1, 1).with_compression();
     let bucket = fixture.bucket("bucket").await;
-    let _held = fixture.store.upload_buffers.hold_all_but(4);
+    let _held = fixture.store.transfers.upload_buffers.hold_all_but(4);
     let content = [text(1, 700_000), noise(1, 600_000)].concat();
     let keys: Vec<_> = (0..24).map(|number| number.to_string()).collect();
     without_time_limits(join_all(keys.iter().map(|key| fixture.put(&bucket, key, &content)))).await;
     for key in &keys {
         assert!(fixture.get(&bucket, key).await.unwrap() == content);
     }
-    assert_eq!(fixture.store.upload_buffers.free(), 4);
+    assert_eq!(fixture.store.transfers.upload_buffers.free(), 4);
 }
 
 /// Body of unknown length. When its upload holds nothing but compressed bytes, it makes the task yield at the next wait.
@@ -292,7 +292,7 @@ impl ByteSource for YieldingBody<'_> {
 #[tokio::test]
 async fn an_upload_never_waits_for_a_buffer_while_it_holds_one() {
     let fixture = Fixture::new(1, 1).with_compression();
-    let buffers = &fixture.store.upload_buffers;
+    let buffers = &fixture.store.transfers.upload_buffers;
     let (all, has_yielded, mut taken) = (buffers.free(), Cell::new(false), None);
     let mut source = YieldingBody {
         chunks: vec![text(1, BUFFER_BYTES).into(); 2],
@@ -317,7 +317,7 @@ async fn the_body_of_a_slow_client_is_compressed_while_buffers_are_scarce() {
     let fixture = Fixture::new(1, 1).with_compression();
     let bucket = fixture.bucket("bucket").await;
     let content = text(1, 700_123);
-    let _held = fixture.store.upload_buffers.hold_all_but(1);
+    let _held = fixture.store.transfers.upload_buffers.hold_all_but(1);
     fixture
         .put_from(&bucket, "key", &mut Drip::new(content.clone(), 100_003, Duration::from_millis(600)))
         .await;
@@ -328,7 +328,7 @@ async fn the_body_of_a_slow_client_is_compressed_while_buffers_are_scarce() {
 #[tokio::test]
 async fn a_stalled_upload_returns_its_output_buffer() {
     let fixture = Fixture::new(1, 1).with_compression();
-    let buffers = &fixture.store.upload_buffers;
+    let buffers = &fixture.store.transfers.upload_buffers;
     let all = buffers.free();
     // The body stalls exactly after one buffer, so the upload holds only compressed bytes.
     let mut source = Drip::new(text(1, LARGE), BUFFER_BYTES, Duration::from_secs(600));

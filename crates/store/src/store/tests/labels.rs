@@ -3,11 +3,11 @@
 use crate::base::VolumeClass;
 use crate::base::VolumeLabel;
 use crate::base::VolumeRole;
+use crate::local::membership::adopt_labels_of_row;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records::VolumeLabels;
 use crate::store::fixture::Fixture;
-use crate::store::volumes::membership::adopt_labels_of_row;
 use crate::sys::disk::RealDisk;
 use crate::volume::Roster;
 

@@ -312,7 +312,7 @@ async fn only_force_replaces_the_volume_with_the_last_sound_copy() {
         // The damage is known only after a read. A restart leaves only its row in the repair queue.
         assert!(fixture.read(&fixture.object(&bucket, "key").await.unwrap(), 0..40_000).await.is_err());
         let blob = files[0].1.file_name().unwrap().to_str().unwrap().parse().unwrap();
-        assert!(fixture.store.suspect_blobs.remove(blob));
+        assert!(fixture.store.inspection.suspect_blobs.remove(blob));
         let refused = volumes.replace(id, &root).await.unwrap_err();
         assert!(refused.to_string().contains("key \"key\""), "{refused}");
         volumes.replace_by_force(id, root).await.unwrap();

@@ -46,7 +46,7 @@ impl ByteSource for Drip {
 #[tokio::test]
 async fn stalled_uploads_return_their_buffers() {
     let fixture = Fixture::new(1, 1);
-    let count = fixture.store.upload_buffers.free();
+    let count = fixture.store.transfers.upload_buffers.free();
     let slow = (0..2 * count).map(|_| {
         let store = Arc::clone(&fixture.store);
         async move {
@@ -76,7 +76,7 @@ async fn an_upload_continues_after_it_has_returned_its_buffer() {
     let fixture = Fixture::new(2, 2);
     let bucket = fixture.bucket("bucket").await;
     let sent = body(9, 700_123);
-    let held = fixture.store.upload_buffers.hold_all_but(1);
+    let held = fixture.store.transfers.upload_buffers.hold_all_but(1);
     let mut source = Drip::new(sent.clone(), 100_003, Duration::from_millis(600));
     let staged = fixture.store.blobs().stage(&mut source, plan(ExpectedDigests::default())).await.unwrap();
     drop(held);
@@ -94,8 +94,8 @@ async fn an_upload_continues_after_it_has_returned_its_buffer() {
 #[tokio::test]
 async fn an_upload_needs_a_single_buffer() {
     let fixture = Fixture::new(1, 1);
-    let _other_upload = fixture.store.hashers.enter();
-    let _held = fixture.store.upload_buffers.hold_all_but(1);
+    let _other_upload = fixture.store.transfers.hashers.enter();
+    let _held = fixture.store.transfers.upload_buffers.hold_all_but(1);
     fixture.stage(&body(4, LARGE)).await;
 }
 
@@ -126,7 +126,7 @@ async fn many_concurrent_downloads_read_in_small_chunks() {
 async fn uploads_wait_in_turn_and_only_new_ones_are_refused() {
     let settings = Settings { upload_memory_bytes: 8 << 20, ..settings(1) };
     let fixture = Fixture::open_on(tempfile::tempdir().unwrap(), Arc::new(RealDisk), 1, settings);
-    let held = fixture.store.upload_buffers.hold_all_but(0);
+    let held = fixture.store.transfers.upload_buffers.hold_all_but(0);
     let (sent, ended) = (body(3, 100_000), parking_lot::Mutex::new(Vec::new()));
     let stage = async |holder: &'static str| {
         let (mut source, options) = (Body::new(&sent), plan(ExpectedDigests::default()));

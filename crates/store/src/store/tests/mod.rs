@@ -3,7 +3,7 @@
 
 mod binding;
 mod buckets;
-pub(super) mod compression;
+pub(crate) mod compression;
 mod events;
 mod faults;
 mod labels;

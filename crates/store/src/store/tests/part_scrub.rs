@@ -77,7 +77,7 @@ fn the_scrub_names_every_kind_of_damage_until_it_is_gone() {
         parts.put(&names[3], vec![saved[3].slice(..1000)]).await.unwrap();
         assert_eq!(scrub(&store).await, (1, 4));
         assert_eq!(recheck(&store).await, ["flipped", "no last object", "no piece", "short"]);
-        assert_eq!(store.engine_health().await.unwrap().problems().len(), 4);
+        assert_eq!(store.health().engine_health().await.unwrap().problems().len(), 4);
 
         delete(&store, &bucket, "short").await;
         parts.put(&names[1], vec![saved[1].clone()]).await.unwrap();

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::*;
-use crate::store::volumes::local::AT_ONCE_BYTES;
+use crate::local::AT_ONCE_BYTES;
 use crate::sys::disk::Lasts;
 use crate::sys::disk::SimDisk;
 use crate::volume::BLOCK_BYTES;

@@ -99,7 +99,7 @@ fn slow_uploads_and_downloads_keep_their_parts() {
         second.objects().delete_object(&bucket, &name("a"), ("owner", &server), always).await.unwrap();
         for _ in 0..8 {
             timer::sleep(DELAY / 3).await;
-            first.keep_reserved(&mut upload).await.unwrap();
+            first.engines().keep_reserved(&mut upload).await.unwrap();
             first.maintenance().protect_reads().await.unwrap();
             reclaim(second).await;
         }
@@ -182,7 +182,7 @@ fn servers_divide_the_tasks_of_a_job() {
 fn each_part_is_reclaimed_by_one_server() {
     let servers = Servers::start("reclaimed");
     servers.database.run(async {
-        servers.first.abandon((0..64).map(|_| servers.first.new_blob_id())).await;
+        servers.first.engines().abandon((0..64).map(|_| servers.first.new_blob_id())).await;
         let mut found = Vec::new();
         for server in [&servers.first, &servers.second] {
             server.job_state().hold_shard("reclaim").await.unwrap();

@@ -8,16 +8,18 @@ use serde::Deserialize;
 use serde::Serialize;
 
 use crate::base::BlobId;
+use crate::local::NewBlob;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records::BlobOwner;
 use crate::meta::transfer::RawBytes;
 use crate::store::Error;
 use crate::store::Store;
+use crate::store::Throttle;
 use crate::store::blobs::uncommitted_blobs::BlobGuard;
-use crate::store::engines::NewBlob;
 use crate::store::engines::OpenPart;
 use crate::store::engines::Sink;
+use crate::sys::timer;
 use crate::sys::timer::timeout;
 use crate::volume::BUFFER_BYTES;
 use crate::volume::BlockSums;
@@ -32,16 +34,16 @@ const BUFFER_WAIT: Duration = Duration::from_millis(50);
 
 /// A piece of a part file.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(in crate::store) struct BlobSlice {
+pub(crate) struct BlobSlice {
     pub(in crate::store) blob: BlobId,
     pub(in crate::store) number: u32,
     /// Block table, owner and footer. Only the first slice has them.
     pub(in crate::store) tail: RawBytes,
-    pub(in crate::store) payload: RawBytes,
+    pub(crate) payload: RawBytes,
 }
 
 /// Reader of the slices of a blob.
-pub(in crate::store) struct SliceReader<'a> {
+pub(crate) struct SliceReader<'a> {
     store: &'a Store,
     blob: BlobId,
     part: OpenPart,
@@ -50,7 +52,7 @@ pub(in crate::store) struct SliceReader<'a> {
 }
 
 /// Writer of a blob that exists elsewhere. If it is dropped, the sweep deletes its files.
-pub(in crate::store) struct BlobWriter {
+pub(crate) struct BlobWriter {
     guard: BlobGuard,
     sink: Sink,
     tail: PartTail,
@@ -61,20 +63,20 @@ pub(in crate::store) struct BlobWriter {
 }
 
 /// Returns the number of slices of a payload.
-pub(in crate::store) fn slice_count(length: u64) -> u32 {
+pub(crate) fn slice_count(length: u64) -> u32 {
     length.div_ceil(SLICE_BYTES).max(1) as u32
 }
 
 impl BlobSlice {
     /// Decodes the tail in the first slice.
-    pub(in crate::store) fn part_tail(&self) -> Result<PartTail, Error> {
+    pub(crate) fn part_tail(&self) -> Result<PartTail, Error> {
         PartTail::decode(self.blob, &self.tail.0).map_err(|reason| damaged(self.blob, reason))
     }
 }
 
 impl<'a> SliceReader<'a> {
     /// Opens a blob. A blob without a copy is damaged, even if it was only deleted.
-    pub(in crate::store) async fn open(store: &'a Store, blob: BlobId) -> Result<Self, Error> {
+    pub(crate) async fn open(store: &'a Store, blob: BlobId) -> Result<Self, Error> {
         let part = store.parts.open(blob).await?.ok_or_else(|| damaged(blob, "no copy was found"))?;
         let (Some(length), Some(tail)) = (part.length(), part.tail()) else {
             return Err(damaged(blob, "its tail cannot be read"));
@@ -82,12 +84,12 @@ impl<'a> SliceReader<'a> {
         Ok(Self { store, blob, part, length, tail: tail.into() })
     }
 
-    pub(in crate::store) fn count(&self) -> u32 {
+    pub(crate) fn count(&self) -> u32 {
         slice_count(self.length)
     }
 
     /// Reads and verifies a slice.
-    pub(in crate::store) async fn read(&mut self, number: u32) -> Result<BlobSlice, Error> {
+    pub(crate) async fn read(&mut self, number: u32) -> Result<BlobSlice, Error> {
         let start = u64::from(number) * SLICE_BYTES;
         let end = self.length.min(start + SLICE_BYTES);
         let mut payload = BytesMut::with_capacity(end.saturating_sub(start) as usize);
@@ -102,7 +104,7 @@ impl<'a> SliceReader<'a> {
 
 impl BlobWriter {
     /// Creates the files of a blob that no row references.
-    pub(in crate::store) async fn create(store: &Store, blob: BlobId, tail: PartTail) -> Result<Self, Error> {
+    pub(crate) async fn create(store: &Store, blob: BlobId, tail: PartTail) -> Result<Self, Error> {
         let guard = store.blobs().register_copy(blob);
         // An earlier attempt may have left files.
         if let Err(error) = store.parts.remove(blob).await {
@@ -114,12 +116,12 @@ impl BlobWriter {
     }
 
     /// Returns the number of the next slice, or `None` after the last one.
-    pub(in crate::store) fn next_slice(&self) -> Option<u32> {
+    pub(crate) fn next_slice(&self) -> Option<u32> {
         (self.written < self.tail.footer().length).then_some((self.written / SLICE_BYTES) as u32)
     }
 
     /// Verifies and writes the next bytes. They must fill whole buffers, or end the payload.
-    pub(in crate::store) async fn write(&mut self, store: &Store, bytes: &Bytes) -> Result<(), Error> {
+    pub(crate) async fn write(&mut self, store: &Store, bytes: &Bytes) -> Result<(), Error> {
         let (end, length) = (self.written + bytes.len() as u64, self.tail.footer().length);
         let fits = end == length || end < length && bytes.len().is_multiple_of(BUFFER_BYTES);
         if !fits || !self.tail.is_sound(bytes, self.written) {
@@ -131,11 +133,11 @@ impl BlobWriter {
                 self.rest = Bytes::copy_from_slice(chunk);
                 break;
             }
-            let mut buffer = match timeout(BUFFER_WAIT, store.upload_buffers.take()).await {
+            let mut buffer = match timeout(BUFFER_WAIT, store.transfers.upload_buffers.take()).await {
                 Ok(buffer) => buffer?,
                 Err(_) => {
                     self.sink.release().await?;
-                    store.upload_buffers.take().await?
+                    store.transfers.upload_buffers.take().await?
                 }
             };
             buffer.fill_from(chunk);
@@ -149,7 +151,7 @@ impl BlobWriter {
     }
 
     /// Makes the blob durable, and returns its guard.
-    pub(in crate::store) async fn finish(self, store: &Store) -> Result<BlobGuard, Error> {
+    pub(crate) async fn finish(self, store: &Store) -> Result<BlobGuard, Error> {
         let Self { guard, sink, tail, sums, written, rest } = self;
         let footer = tail.footer();
         if written != footer.length {
@@ -162,7 +164,7 @@ impl BlobWriter {
 
 impl BlobGuard {
     /// Adds the rows about the files of a copied blob to the transaction that references it.
-    pub(in crate::store) fn add_rows_of_copy(&self, store: &Store, transaction: &mut Transaction) {
+    pub(crate) fn add_rows_of_copy(&self, store: &Store, transaction: &mut Transaction) {
         self.add_rows(store, transaction);
         // The blob went to the storage class of its upload, and its objects may have another one now.
         if store.has_classes() {
@@ -171,12 +173,22 @@ impl BlobGuard {
     }
 
     /// The same for a blob that had other files before.
-    pub(in crate::store) fn replace_rows_of_copy(&self, store: &Store, transaction: &mut Transaction) {
+    pub(crate) fn replace_rows_of_copy(&self, store: &Store, transaction: &mut Transaction) {
         if !self.has_location() {
             store.local_volumes.put_location(transaction, self.id(), None);
         }
         self.add_rows_of_copy(store, transaction);
     }
+}
+
+/// Reads and verifies all bytes of a blob.
+pub(crate) async fn read_whole<P: Throttle>(store: &Store, blob: BlobId, throttle: &P) -> Result<(), Error> {
+    let mut reader = SliceReader::open(store, blob).await?;
+    for number in 0..reader.count() {
+        let (begun, slice) = (timer::now(), reader.read(number).await?);
+        throttle.spent(slice.payload.0.len() as u64, timer::since(begun)).await;
+    }
+    Ok(())
 }
 
 fn damaged(blob: BlobId, reason: &str) -> Error {

@@ -2,8 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use serde::Deserialize;
+use serde::Serialize;
+
 use crate::base::BlobId;
 use crate::meta::Expect;
+use crate::meta::RowKey;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::records;
@@ -16,11 +20,25 @@ use crate::store::Store;
 use crate::store::commit::StagedBlobs;
 use crate::store::objects::object::PendingObject;
 use crate::store::transfer::incoming::IncomingContent;
-use crate::store::transfer::versions::MissingContent;
+
+/// The things that must arrive before the rows of a key can be committed.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct MissingContent {
+    pub(crate) inline: Vec<BlobId>,
+    pub(crate) blobs: Vec<BlobId>,
+    /// Further rows of the key. Without them, a version that has only moved would look deleted.
+    pub(crate) rows: Vec<RowKey>,
+}
+
+impl MissingContent {
+    pub(crate) fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+}
 
 impl IncomingContent {
     /// Returns a new version with its inline bodies under new ids. Adds those that have not arrived to `missing`.
-    pub(super) fn with_content(
+    pub(crate) fn with_content(
         &self,
         store: &Store,
         new: &records::Object,
@@ -64,7 +82,7 @@ impl IncomingContent {
 
     /// Makes sure that blobs exist when a transaction is committed. Stages those that have arrived, and adds those that
     /// are nowhere to `missing`.
-    pub(super) async fn stage(
+    pub(crate) async fn stage(
         &self,
         store: &Store,
         (transaction, staged): (&mut Transaction, &mut StagedBlobs),
@@ -92,7 +110,7 @@ impl IncomingContent {
     }
 
     /// Keeps the staged blobs that no commit has taken for the next attempt.
-    pub(super) fn take_back(&self, staged: &mut StagedBlobs) {
+    pub(crate) fn take_back(&self, staged: &mut StagedBlobs) {
         self.blobs.lock().extend(std::mem::take(staged).into_guards().map(|guard| (guard.id(), guard)));
     }
 }

@@ -8,8 +8,6 @@ use parking_lot::Mutex;
 use serde::Deserialize;
 use serde::Serialize;
 
-use super::blob::BlobSlice;
-use super::blob::BlobWriter;
 use crate::base::BlobId;
 use crate::meta::ParsedKey;
 use crate::meta::Row;
@@ -18,6 +16,8 @@ use crate::meta::records::ReclaimTask;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::blobs::uncommitted_blobs::BlobGuard;
+use crate::store::transfer::blob::BlobSlice;
+use crate::store::transfer::blob::BlobWriter;
 
 /// Inline bodies and blobs, by the ids that they have at their source. The sender bounds them: it sends only what the
 /// versions of one batch lack.
@@ -32,7 +32,7 @@ pub struct IncomingContent {
 
 /// The state of a blob after a slice.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(in crate::store) enum SliceOutcome {
+pub(crate) enum SliceOutcome {
     /// The slice with this number must follow.
     Next(u32),
     /// The blob is here.
@@ -43,12 +43,12 @@ pub(in crate::store) enum SliceOutcome {
 
 impl IncomingContent {
     /// Returns no content. A blob that this store has counts as missing until it has been verified.
-    pub(in crate::store) fn verifying() -> Self {
+    pub(crate) fn verifying() -> Self {
         Self { verified: Some(Mutex::default()), ..Self::default() }
     }
 
     /// Records that a blob of this store has been read completely.
-    pub(in crate::store) fn add_verified(&self, blob: BlobId) {
+    pub(crate) fn add_verified(&self, blob: BlobId) {
         if let Some(verified) = &self.verified {
             verified.lock().insert(blob);
         }
@@ -60,14 +60,14 @@ impl IncomingContent {
     }
 
     /// Forgets all content. The sweep deletes the files.
-    pub(in crate::store) fn clear(&self) {
+    pub(crate) fn clear(&self) {
         self.inline.lock().clear();
         self.blobs.lock().clear();
         self.writers.lock().clear();
     }
 
     /// Adds the row of an inline body, after its checksum is verified.
-    pub(in crate::store) fn add_inline(&self, row: &Row) -> Result<(), Error> {
+    pub(crate) fn add_inline(&self, row: &Row) -> Result<(), Error> {
         let Some(ParsedKey::Inline(id)) = row.parse() else {
             return Err(Error::internal("take an inline body", row.key.describe()));
         };
@@ -76,11 +76,7 @@ impl IncomingContent {
     }
 
     /// Writes a slice of a blob.
-    pub(in crate::store) async fn add_slice(
-        &self,
-        store: &Store,
-        slice: &BlobSlice,
-    ) -> Result<SliceOutcome, Error> {
+    pub(crate) async fn add_slice(&self, store: &Store, slice: &BlobSlice) -> Result<SliceOutcome, Error> {
         let blob = slice.blob;
         let begun =
             self.writers.lock().remove(&blob).filter(|writer| writer.next_slice() == Some(slice.number));
@@ -89,7 +85,7 @@ impl IncomingContent {
             None if self.blobs.lock().contains_key(&blob) => return Ok(SliceOutcome::Complete),
             None if slice.number > 0 => return Ok(SliceOutcome::Next(0)),
             // In this order, because a commit ends the first state, and a delete ends the second.
-            None if store.uncommitted_blobs.contains(blob) => return Ok(SliceOutcome::Later),
+            None if store.guards.uncommitted_blobs.contains(blob) => return Ok(SliceOutcome::Later),
             None if store.maintenance().is_referenced(blob).await? => return Ok(SliceOutcome::Complete),
             None if store.metadata.get::<ReclaimTask>(&keys::reclaim(blob)).await?.is_some() => {
                 return Ok(SliceOutcome::Later);

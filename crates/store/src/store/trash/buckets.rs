@@ -22,7 +22,7 @@ const PAGE: usize = 200;
 
 impl Trash<'_> {
     /// Keeps the settings of a bucket that a transaction replaces. The rules of clients that listen are no settings.
-    pub(in crate::store) fn keep_settings(
+    pub(crate) fn keep_settings(
         self,
         transaction: &mut Transaction,
         old: &records::Bucket,
@@ -71,7 +71,7 @@ impl Trash<'_> {
     }
 
     /// Calls `visit` for each of these rows.
-    pub(in crate::store) async fn visit_buckets(
+    pub(crate) async fn visit_buckets(
         self,
         name: Option<&str>,
         mut visit: impl FnMut(TrashedBucket),
@@ -106,7 +106,7 @@ impl Trash<'_> {
     }
 
     /// Returns the row of a bucket as it was at a time. `last` is its newest row.
-    pub(in crate::store) async fn settings_at(
+    pub(crate) async fn settings_at(
         self,
         last: &records::Bucket,
         at: Timestamp,

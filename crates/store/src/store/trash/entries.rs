@@ -149,7 +149,7 @@ impl Trash<'_> {
         }
     }
 
-    pub(in crate::store) async fn scan(
+    pub(crate) async fn scan(
         self,
         prefix: RowKey,
         after: Option<RowKey>,
@@ -177,7 +177,7 @@ impl TrashEntry {
     }
 
     /// Adds the deletion of the rows of this entry to a transaction. The caller releases its content, or takes it.
-    pub(in crate::store) fn delete_rows(&self, transaction: &mut Transaction) {
+    pub(crate) fn delete_rows(&self, transaction: &mut Transaction) {
         let Object { row, revision, .. } = &self.version;
         transaction.expect(Expect::Revision(row.clone(), *revision));
         transaction.delete(row.clone());
@@ -187,7 +187,7 @@ impl TrashEntry {
 }
 
 /// Adds the rows of an entry to a transaction, without its content. Returns the key of the entry.
-pub(in crate::store) fn write_rows(
+pub(crate) fn write_rows(
     transaction: &mut Transaction,
     name: &TrashKey,
     object: &records::Object,
@@ -201,10 +201,7 @@ pub(in crate::store) fn write_rows(
 }
 
 /// Returns a version with the metadata of another one that clients can change: tags, ACL and locks.
-pub(in crate::store) fn with_metadata(
-    mut object: records::Object,
-    from: &records::Object,
-) -> records::Object {
+pub(crate) fn with_metadata(mut object: records::Object, from: &records::Object) -> records::Object {
     let (body, from) = (&mut object.body, &from.body);
     (body.tags, body.acl) = (from.tags.clone(), from.acl.clone());
     (body.retention, body.legal_hold) = (from.retention, from.legal_hold);

@@ -62,7 +62,7 @@ impl Trash<'_> {
         }
         let horizon = due.last().map(|entry| entry.name.id.at);
         let deleted = self.delete_entries(&due, horizon).await?;
-        self.store.audit_emptying("ExpireTrash", name, deleted);
+        self.store.audit().audit_emptying("ExpireTrash", name, deleted);
         Ok(deleted)
     }
 
@@ -110,7 +110,7 @@ impl Trash<'_> {
     }
 
     /// Adds the deletion of an entry and of its content to a transaction.
-    pub(in crate::store) async fn delete_entry(
+    pub(crate) async fn delete_entry(
         self,
         transaction: &mut Transaction,
         entry: &TrashEntry,
@@ -131,7 +131,7 @@ impl Trash<'_> {
         let live = self.store.objects().all_versions(entry.name.bucket, &entry.name.key).await?;
         let entries = self.scan(trash::entries_of(entry.name.bucket, &entry.name.key), None, BATCH).await?;
         let others = entries.iter().filter(|other| other.name != entry.name).map(|other| &other.version);
-        Ok(self.store.site_role().await?.is_primary()
+        Ok(self.store.role().current().await?.is_primary()
             && live.iter().chain(others).all(|version| id(version) != id(&entry.version)))
     }
 

@@ -105,7 +105,7 @@ impl Trash<'_> {
     }
 
     /// Returns whether a key has had another file or folder after a time: by a rename, or by the deletion of a folder.
-    pub(in crate::store) async fn has_changed_hands(
+    pub(crate) async fn has_changed_hands(
         self,
         bucket: BucketId,
         key: &str,

@@ -53,7 +53,7 @@ impl Store {
     #[must_use]
     #[doc(hidden)]
     pub fn with_trash(mut self, keep: Option<Duration>) -> Self {
-        self.recovery.default_trash = keep;
+        self.rules.default_trash = keep;
         self
     }
 }
@@ -67,12 +67,12 @@ impl Trash<'_> {
     /// Returns the time for which a bucket keeps new entries, or `None` if its trash is off.
     pub fn keep_of(self, bucket: &records::Bucket) -> Result<Option<Duration>, Error> {
         let own = bucket.shared::<BucketTrash>()?.and_then(|setting| setting.keep);
-        Ok(own.or(self.store.recovery.default_trash).filter(|keep| !keep.is_zero()))
+        Ok(own.or(self.store.rules.default_trash).filter(|keep| !keep.is_zero()))
     }
 
     /// Returns the time for buckets without a setting of their own.
     pub const fn default_keep(self) -> Option<Duration> {
-        self.store.recovery.default_trash
+        self.store.rules.default_trash
     }
 
     /// Changes the setting of a bucket. The time in `setting` is ignored.
@@ -91,7 +91,7 @@ impl Trash<'_> {
         let row = self.store.metadata.get::<TrashSince>(&trash::default_since()).await?;
         let now = TrashSince(self.store.clock.now());
         // After a conflict, another server has done the same.
-        match (row, self.store.recovery.default_trash) {
+        match (row, self.store.rules.default_trash) {
             (None, Some(_)) => self.store.replace_row(trash::default_since(), None, &now).await.map(drop),
             (Some(row), None) => {
                 self.store.delete_row(trash::default_since(), Some(row.revision)).await.map(drop)
@@ -117,7 +117,7 @@ impl Trash<'_> {
     }
 
     /// Adds to a transaction that a horizon moves forward to this time, unless it is later already.
-    pub(in crate::store) async fn advance_horizon(
+    pub(crate) async fn advance_horizon(
         self,
         transaction: &mut Transaction,
         row: RowKey,
@@ -173,10 +173,10 @@ impl Trash<'_> {
     }
 
     fn new_id(self, kind: TrashKind) -> TrashId {
-        let number = self.store.recovery.trash_counter.fetch_add(1, Ordering::Relaxed) % TrashId::UNDATED;
+        let number = self.store.commits.trash_counter.fetch_add(1, Ordering::Relaxed) % TrashId::UNDATED;
         TrashId { at: self.store.clock.now(), number: number | self.origin, kind }
     }
 }
 
 #[cfg(test)]
-pub(in crate::store) mod tests;
+pub(crate) mod tests;

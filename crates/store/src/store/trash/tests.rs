@@ -13,7 +13,7 @@ use crate::store::fixture::LARGE;
 use crate::store::fixture::body;
 use crate::sys::timer;
 
-pub(in crate::store) const DAY: Duration = Duration::from_secs(86_400);
+pub(crate) const DAY: Duration = Duration::from_secs(86_400);
 
 /// Changes the trash of a bucket, and returns its new row.
 async fn configure(fixture: &Fixture, bucket: &Bucket, setting: BucketTrash) -> Arc<Bucket> {
@@ -26,14 +26,14 @@ fn keeping(keep: Duration) -> BucketTrash {
 }
 
 /// Returns a store with the bucket `bucket`, whose trash keeps entries for this time.
-pub(in crate::store) async fn with_trash(keep: Duration) -> (Fixture, Arc<Bucket>) {
+pub(crate) async fn with_trash(keep: Duration) -> (Fixture, Arc<Bucket>) {
     let fixture = Fixture::new(1, 1);
     let bucket = configure(&fixture, &*fixture.bucket("bucket").await, keeping(keep)).await;
     (fixture, bucket)
 }
 
 /// Returns a time after all earlier changes, and before all later ones.
-pub(in crate::store) async fn moment(fixture: &Fixture) -> Timestamp {
+pub(crate) async fn moment(fixture: &Fixture) -> Timestamp {
     let now = fixture.store.now();
     timer::sleep(Duration::from_millis(2)).await;
     now

@@ -33,16 +33,16 @@ const WOULD_BE_LOST: &str =
 
 /// A version as it was at the time of a restore.
 #[derive(Debug, Clone)]
-pub(in crate::store) struct PastVersion {
+pub(crate) struct PastVersion {
     /// The version with the metadata of that time.
-    pub(in crate::store) record: records::Object,
+    pub(crate) record: records::Object,
     /// The row that has its content now: a version, or an entry of the trash.
-    pub(in crate::store) source: Object,
+    pub(crate) source: Object,
 }
 
 /// One commit of a restore.
 #[derive(Debug, Clone)]
-pub(in crate::store) enum RestoreAction {
+pub(crate) enum RestoreAction {
     /// Adds the version with its id and its date. Without versioning, it replaces the current object.
     PutBack(PastVersion),
     /// Makes a copy of the version the latest one.
@@ -55,7 +55,7 @@ pub(in crate::store) enum RestoreAction {
 
 impl RestoreAction {
     /// Refuses an action that needs a second reference to archived content. That can only move from the trash back to its bucket.
-    pub(in crate::store) fn check_archived(&self, target: BucketId) -> Result<(), String> {
+    pub(crate) fn check_archived(&self, target: BucketId) -> Result<(), String> {
         match self {
             Self::PutBack(past)
                 if TrashKey::of_entry(&past.source.row).is_some_and(|name| name.bucket == target) =>
@@ -108,7 +108,7 @@ impl Trash<'_> {
     }
 
     /// Commits an action. Returns `false` if the key has changed, and must be read again. A refusal has its reason.
-    pub(in crate::store) async fn undo(
+    pub(crate) async fn undo(
         self,
         bucket: &Bucket,
         key: &ObjectKey,

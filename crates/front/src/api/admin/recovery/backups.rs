@@ -11,8 +11,9 @@ use crate::api::admin::endpoints::Operation;
 use crate::api::admin::error::AdminError;
 use crate::api::admin::handler::json;
 use crate::config::parse_duration;
+use crate::recovery::Recovery as _;
+use crate::recovery::backup::BackupOptions;
 use crate::s3::name::BucketName;
-use crate::store::backup::BackupOptions;
 
 /// Bounds of the time between two backups, in seconds: up to a year.
 const EVERY_SECONDS: std::ops::RangeInclusive<u64> = 1..=366 * 86_400;

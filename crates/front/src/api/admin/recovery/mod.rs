@@ -21,11 +21,12 @@ use super::identity::percent_decode;
 use crate::base::Timestamp;
 use crate::config::parse_duration;
 use crate::jobs::Command;
+use crate::recovery::Recovery as _;
+use crate::recovery::RecoveryError;
 use crate::s3::date;
 use crate::s3::name::BucketName;
 use crate::store::Store;
 use crate::store::records::SiteRole;
-use crate::store::restore::RecoveryError;
 
 pub(super) use trash::owner_if_allowed;
 
@@ -78,7 +79,7 @@ pub(super) async fn report(
             .for_each(|reason| reason.push_str(&hint));
     }
     reasons.extend(plans.iter().filter_map(|plan| plan.problem(store.now())));
-    let site = store.site_status().await?;
+    let site = store.sites().site_status().await?;
     reasons.extend(site.as_ref().and_then(|site| {
         match (site.state.role, site.lag) {
             (SiteRole::Retired, _) => Some(

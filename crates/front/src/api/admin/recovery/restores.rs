@@ -10,10 +10,11 @@ use crate::api::admin::body;
 use crate::api::admin::endpoints::Operation;
 use crate::api::admin::error::AdminError;
 use crate::api::admin::handler::json;
+use crate::recovery::Recovery as _;
+use crate::recovery::restore::keys::RestorePage;
+use crate::recovery::restore::request::CheckedRestore;
+use crate::recovery::restore::request::TimeRestore;
 use crate::s3::date;
-use crate::store::restore::keys::RestorePage;
-use crate::store::restore::request::CheckedRestore;
-use crate::store::restore::request::TimeRestore;
 
 /// Keys of each kind that a page of a preview names.
 const EXAMPLES_MAX: usize = 10;

@@ -9,8 +9,9 @@ use crate::api::admin::body;
 use crate::api::admin::endpoints::Operation;
 use crate::api::admin::error::AdminError;
 use crate::api::admin::handler::json;
+use crate::recovery::Recovery as _;
+use crate::recovery::standby::Promotion;
 use crate::store::records::SiteRole;
-use crate::store::standby::Promotion;
 
 impl RecoveryRequest<'_> {
     pub(super) async fn site(&self) -> Result<HttpResponse, AdminError> {
@@ -18,12 +19,12 @@ impl RecoveryRequest<'_> {
         match self.request.operation {
             Operation::AddStandby => {
                 let wire::NewStandby { url, force } = body::parse(&self.request.body)?;
-                self.store.add_standby(&url, force).await?;
+                self.store.sites().add_standby(&url, force).await?;
                 self.wake("site");
             }
-            Operation::RemoveStandby => self.store.remove_standby().await?,
+            Operation::RemoveStandby => self.store.sites().remove_standby().await?,
             Operation::PromoteSite => {
-                let (promoted, missed) = match self.store.promote(self.request.force()?).await? {
+                let (promoted, missed) = match self.store.sites().promote(self.request.force()?).await? {
                     Promotion::Waiting => (false, None),
                     Promotion::Done(missed) => (true, missed),
                 };
@@ -44,11 +45,11 @@ impl RecoveryRequest<'_> {
             complete: false,
             lag_seconds: None,
         };
-        Ok(json(StatusCode::OK, &self.store.site_status().await?.map_or(alone, Into::into)))
+        Ok(json(StatusCode::OK, &self.store.sites().site_status().await?.map_or(alone, Into::into)))
     }
 
     pub(super) async fn site_message(&self) -> Result<HttpResponse, AdminError> {
-        let answer = self.store.answer_primary(&self.request.body).await?;
+        let answer = self.store.sites().answer_primary(&self.request.body).await?;
         Ok(HttpResponse::Ok().content_type("application/octet-stream").body(answer))
     }
 }

@@ -15,6 +15,8 @@ use crate::base::BucketId;
 use crate::ops::bucket::configured;
 use crate::ops::setup::buckets::parse_keep;
 use crate::ops::setup::buckets::show_keep;
+use crate::recovery::Recovery as _;
+use crate::recovery::RecoveryError;
 use crate::s3::date;
 use crate::s3::name::BucketName;
 use crate::store::Bucket;
@@ -23,7 +25,6 @@ use crate::store::TrashKey;
 use crate::store::TrashKind;
 use crate::store::records;
 use crate::store::records::BucketTrash;
-use crate::store::restore::RecoveryError;
 use crate::store::trash::entries::TrashEntry;
 
 /// Buckets or entries of a page.
@@ -117,7 +118,7 @@ impl RecoveryRequest<'_> {
         let after = after.map(|after| position(bucket, &after)).transpose()?;
         let until = until.map_or(Ok(now), |until| self.time(&until))?.min(now);
         let (size, next) = self.store.trash().empty((bucket, &prefix), until, after.as_ref()).await?;
-        self.store.audit_emptying("EmptyTrash", &format!("{}/{prefix}*", self.bucket_name()?), size);
+        self.store.audit().audit_emptying("EmptyTrash", &format!("{}/{prefix}*", self.bucket_name()?), size);
         if next.is_none() {
             self.wake("trash");
         }

@@ -4,15 +4,15 @@ use serde::Deserialize;
 use serde::Serialize;
 
 use crate::config::show_duration;
+use crate::recovery::backup::target::BackupTarget;
+use crate::recovery::standby::SiteStatus;
 use crate::s3::date;
-use crate::store::backup::target::BackupTarget;
 use crate::store::records::BackupPlan;
 use crate::store::records::BackupSummary;
 use crate::store::records::RestoreCounts;
 use crate::store::records::RestoreSource;
 use crate::store::records::RestoreTask;
 use crate::store::records::SiteRole;
-use crate::store::standby::SiteStatus;
 
 /// The part of the status that is about these subjects.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

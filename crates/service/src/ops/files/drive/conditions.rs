@@ -124,7 +124,7 @@ impl Drive<'_> {
             let result = match test {
                 StateTest::Token(token) => {
                     met.tokens.push(token.clone());
-                    let locks = self.files.store().file_locks(bucket.id()).await?;
+                    let locks = self.files.store().folders().file_locks(bucket.id()).await?;
                     // A client names the lock of a folder when it adds or removes a member.
                     let parent = path.parent().trim_end_matches('/');
                     locks.iter().any(|lock| {

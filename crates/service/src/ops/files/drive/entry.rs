@@ -115,10 +115,10 @@ impl EntryMaker {
         marker: Option<&records::Object>,
     ) -> Result<DriveEntry, Error> {
         let (epoch, version) = match &self.epoch {
-            Some(epoch) => (&epoch.of_versions, self.store.folder_version(self.bucket, key).await?),
+            Some(epoch) => (&epoch.of_versions, self.store.folders().folder_version(self.bucket, key).await?),
             None => (&self.random, 0),
         };
-        let id = self.store.folder_id((self.bucket, self.epoch.as_ref()), key, marker).await?;
+        let id = self.store.folders().folder_id((self.bucket, self.epoch.as_ref()), key, marker).await?;
         let etag = digest(&[&id, epoch, &format!("{version}/{}", self.may_change)]);
         Ok(DriveEntry { id, is_folder: true, etag, ..self.entry(key, marker) })
     }
@@ -165,6 +165,7 @@ impl Drive<'_> {
             let fingerprint = self
                 .files
                 .store()
+                .folders()
                 .restore_fingerprint(&self.files.caller.user_id(), &buckets, at.list == Some(PlaceList::Top))
                 .await?;
             entry.fingerprint = Some(digest(&[&fingerprint]));
@@ -227,7 +228,7 @@ impl Drive<'_> {
             created: bucket.row.record.created,
             epoch: self.epoch(&bucket).await?,
             random: self.random(),
-            locks: store.file_locks(bucket.id()).await?,
+            locks: store.folders().file_locks(bucket.id()).await?,
             may_change: object_key(&probe).is_ok()
                 && self.files.allows(&bucket, FileAccess::Object(Operation::PutObject, &probe)).await?,
             may_read: object_key(&probe).is_ok()
@@ -252,7 +253,7 @@ impl Drive<'_> {
 
     async fn epoch(&self, bucket: &OpenBucket) -> Result<Option<FolderEpoch>, Error> {
         match bucket.files.is_net_disk {
-            true => Ok(self.files.store().folder_epoch(&bucket.row.record.name).await?),
+            true => Ok(self.files.store().folders().folder_epoch(&bucket.row.record.name).await?),
             false => Ok(None),
         }
     }
@@ -261,7 +262,7 @@ impl Drive<'_> {
     pub(super) async fn folder_id(&self, bucket: &OpenBucket, folder: &str) -> Result<String, Error> {
         let marker = self.files.store().objects().get(bucket.id(), &object_key(folder)?).await?;
         let (epoch, marker) = (self.epoch(bucket).await?, marker.as_ref().map(|marker| &marker.record));
-        Ok(self.files.store().folder_id((bucket.id(), epoch.as_ref()), folder, marker).await?)
+        Ok(self.files.store().folders().folder_id((bucket.id(), epoch.as_ref()), folder, marker).await?)
     }
 
     /// Returns what is at a path, if the caller may list its folder, or read it.

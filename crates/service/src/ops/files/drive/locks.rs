@@ -79,7 +79,7 @@ impl Drive<'_> {
         met: &MetConditions,
     ) -> Result<(), Error> {
         let (locks, mut touched) =
-            (self.files.store().file_locks(bucket.id()).await?, vec![path.stem.as_str()]);
+            (self.files.store().folders().file_locks(bucket.id()).await?, vec![path.stem.as_str()]);
         if change == PathChange::Existence {
             touched.push(path.parent().trim_end_matches('/'));
             touched.extend(
@@ -100,11 +100,11 @@ impl Drive<'_> {
     /// Ends the locks of a path that no longer exists, and of everything in it.
     pub(super) async fn end_locks(&self, bucket: &OpenBucket, path: &BucketPath) -> Result<(), Error> {
         let has_ended = |lock: &DriveLock| lock.path == path.stem || is_inside(&lock.path, &path.stem);
-        if self.files.store().file_locks(bucket.id()).await?.iter().any(has_ended) {
+        if self.files.store().folders().file_locks(bucket.id()).await?.iter().any(has_ended) {
             let end = |locks: &mut Vec<DriveLock>| {
                 Ok::<_, Error>(locks.extract_if(.., |lock| has_ended(lock)).count())
             };
-            self.files.store().change_file_locks(bucket.id(), end).await?;
+            self.files.store().folders().change_file_locks(bucket.id(), end).await?;
         }
         Ok(())
     }
@@ -141,7 +141,7 @@ impl Drive<'_> {
         };
         let mut is_new = false;
         if occupant.is_none() {
-            add(&mut store.file_locks(bucket.id()).await?, &lock)?;
+            add(&mut store.folders().file_locks(bucket.id()).await?, &lock)?;
             self.require_parent(&bucket, path).await?;
             self.require_unlocked((&bucket, path), PathChange::Existence, met).await?;
             let (attributes, body) =
@@ -151,7 +151,7 @@ impl Drive<'_> {
                 written => is_new = written.map(|_| true)?,
             }
         }
-        store.change_file_locks(bucket.id(), |locks| add(locks, &lock)).await?;
+        store.folders().change_file_locks(bucket.id(), |locks| add(locks, &lock)).await?;
         Ok((lock, is_new))
     }
 
@@ -177,7 +177,7 @@ impl Drive<'_> {
             path.stem.clone()
         };
         self.files.require(&bucket, FileAccess::Object(Operation::PutObject, &key)).await?;
-        Ok(store.change_file_locks(bucket.id(), refresh).await?)
+        Ok(store.folders().change_file_locks(bucket.id(), refresh).await?)
     }
 
     /// Ends a lock of the caller. People who may change all of a home or team folder can end any lock in it.
@@ -198,7 +198,7 @@ impl Drive<'_> {
                 false => Err(Error::with(ErrorCode::AccessDenied, "The lock belongs to another user.")),
             }
         };
-        Ok(self.files.store().change_file_locks(bucket.id(), unlock).await?)
+        Ok(self.files.store().folders().change_file_locks(bucket.id(), unlock).await?)
     }
 }
 

@@ -1,7 +1,7 @@
 use super::*;
 use crate::base::AccountId;
-use crate::store::engines::NewBlob;
-use crate::store::engines::StoredLength;
+use crate::local::NewBlob;
+use crate::local::StoredLength;
 use crate::sys::timer;
 
 #[tokio::test]
@@ -106,14 +106,14 @@ async fn a_full_store_refuses_new_users_but_changes_and_deletes_them() {
         store.identities().commit(transaction).await
     };
     assert!(add("ann").await.unwrap());
-    assert_eq!(store.write_refusal(), None);
+    assert_eq!(store.health().write_refusal(), None);
     ward.break_volume(0, On::Everything, Fault::Room(0));
     let begun = timer::now();
     while !matches!(add("bob").await, Err(Error::NoSpace)) {
         assert!(timer::since(begun) < Duration::from_secs(20), "nobody noticed that it is full");
         timer::sleep(Duration::from_millis(20)).await;
     }
-    assert!(store.write_refusal().unwrap().starts_with("the disks are full"));
+    assert!(store.health().write_refusal().unwrap().starts_with("the disks are full"));
     let there = store.identities().get::<records::Empty>(&key("ann")).await.unwrap().unwrap();
     let mut rewritten = Transaction::new();
     rewritten.expect(Expect::Revision(key("ann"), there.revision));

@@ -53,7 +53,7 @@ async fn uploads_on_a_hung_volume_share_one_delay_and_return_their_buffers() {
     // on the hung volume, and fails when that takes ten seconds.
     assert!(staged.iter().all(Result::is_ok));
     drop(staged);
-    let free = ward.fixture.store.upload_buffers.free();
+    let free = ward.fixture.store.transfers.upload_buffers.free();
     assert_eq!(free, (64 << 20) / BUFFER_BYTES, "although threads still hang in their writes");
 }
 

@@ -22,9 +22,9 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use super::*;
-use crate::store::volumes::local::LAG_MAX;
-use crate::store::volumes::local::VolumeSlot;
-use crate::store::volumes::membership::VolumeHealth;
+use crate::local::LAG_MAX;
+use crate::local::VolumeSlot;
+use crate::local::membership::VolumeHealth;
 use crate::sys::timer;
 use crate::sys::timer::TestClock;
 use crate::volume::BUFFER_BYTES;

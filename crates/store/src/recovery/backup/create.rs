@@ -1,0 +1,181 @@
+//! Makes a backup. If the process stops after a step, the next attempt continues:
+//!
+//! 1. The parts that rows reference now are copied. The next attempt finds them in the listing.
+//! 2. A snapshot is taken. Its rows and their new parts are written, with checkpoints. The next attempt has a later snapshot, and
+//!    writes only the rows that the checkpoint lacks.
+//! 3. The manifest is written. From here on, the backup exists.
+//! 4. The checkpoint is deleted. If it stays, the next backup starts from it, and writes some rows again.
+
+use std::time::Duration;
+
+use super::catalog::CHECKPOINT;
+use super::catalog::MANIFESTS;
+use super::catalog::RowSegment;
+use super::catalog::families;
+use super::parts::PartCopier;
+use super::parts::referenced_by;
+use super::segments::SegmentWriter;
+use crate::base::BlobId;
+use crate::base::Timestamp;
+use crate::meta::ColumnFamily;
+use crate::meta::Row;
+use crate::meta::keys;
+use crate::meta::keys::SystemRow;
+use crate::meta::keys::recovery;
+use crate::meta::records;
+use crate::meta::records::BackupSummary;
+use crate::meta::records::Cursor;
+use crate::recovery::RecoveryError;
+use crate::recovery::backup::Backups;
+use crate::recovery::backup::catalog::BackupManifest;
+use crate::recovery::backup::repository::Repository;
+use crate::recovery::copier::snapshot::Snapshot;
+use crate::recovery::refuse;
+use crate::s3::date;
+use crate::store::Error;
+use crate::store::Throttle;
+use crate::sys::failpoint::failpoint;
+use crate::sys::timer;
+
+/// References read at once.
+const BATCH: usize = 1000;
+
+/// Parts are copied before the snapshot until one round is faster than this, or for this many rounds. So the snapshot is short.
+const ROUND_MAX: Duration = Duration::from_secs(30);
+const ROUNDS_MAX: usize = 5;
+
+impl Backups<'_> {
+    /// Makes a backup. Also returns whether it has continued an earlier attempt.
+    pub(super) async fn create<P: Throttle>(
+        self,
+        repository: &Repository,
+        throttle: &P,
+    ) -> Result<(BackupSummary, bool), RecoveryError> {
+        for _ in 0..ROUNDS_MAX {
+            let begun = timer::now();
+            self.copy_current_parts(repository, throttle).await?;
+            if timer::since(begun) < ROUND_MAX {
+                break;
+            }
+        }
+        failpoint!("store::backup::after_parts");
+        let (previous, was_resumed) = previous_segments(repository).await?;
+        let mut writer = SegmentWriter::new(repository, previous).await?;
+        // In shared mode, the reclaim delay protects the parts of the snapshot.
+        let mut protection = Some(self.store.guards.active_reads.enter(self.store.metadata.newest_commit()));
+        let (snapshot, time) = (Snapshot::of(self.store).await?, self.store.clock.now());
+        let mut manifest = self.new_manifest(&snapshot, repository, time).await?;
+        let mut parts = PartCopier::new(self.store, repository);
+        for family in families() {
+            let mut after = Some(keys::all(family));
+            while let Some(start) = after {
+                let begun = timer::now();
+                let page = snapshot.rows_after(&start).await?;
+                after = page.rows.last().filter(|_| !page.is_last).map(|last| last.key.clone());
+                if let Some((blob, error)) = parts.copy(&referenced_by(&page.rows), throttle).await?.pop() {
+                    return self.refuse_unread(blob, &error).await;
+                }
+                let bytes = page.rows.iter().map(|row| row.length() as u64).sum();
+                for row in page.rows.into_iter().filter(|row| recovery::is_in_backup(&row.key)) {
+                    count(&mut manifest.summary, &row)?;
+                    writer.add(row).await?;
+                }
+                throttle.spent(bytes, timer::since(begun)).await;
+            }
+            protection = protection.filter(|_| family != ColumnFamily::BlobRef);
+        }
+        drop(snapshot);
+        manifest.pages = repository.put_segments(&writer.finish().await?).await?;
+        (manifest.summary.written, manifest.summary.read) = repository.transferred();
+        let summary = manifest.summary.clone();
+        failpoint!("store::backup::before_manifest");
+        repository.put(&format!("{MANIFESTS}/{}", summary.id), manifest).await?;
+        failpoint!("store::backup::after_manifest");
+        repository.files.delete(CHECKPOINT).await?;
+        Ok((summary, was_resumed))
+    }
+
+    /// Copies the parts that rows reference now. One that cannot be read may be deleted by the time of the snapshot.
+    async fn copy_current_parts<P: Throttle>(
+        self,
+        repository: &Repository,
+        throttle: &P,
+    ) -> Result<(), RecoveryError> {
+        let (mut parts, mut after) = (PartCopier::new(self.store, repository), None);
+        loop {
+            let blobs = self.store.maintenance().referenced_blob_page(after, BATCH).await?;
+            let Some(last) = blobs.last() else { return Ok(()) };
+            after = Some(*last);
+            parts.copy(&blobs, throttle).await?;
+        }
+    }
+
+    async fn new_manifest(
+        self,
+        snapshot: &Snapshot,
+        repository: &Repository,
+        time: Timestamp,
+    ) -> Result<BackupManifest, RecoveryError> {
+        let (keys, row) = (self.store.recovery_keys()?, SystemRow::MasterKey.row());
+        let master_key = snapshot
+            .rows(vec![row.clone()])
+            .await?
+            .remove(&row)
+            .map(|row| row.decode::<Cursor>())
+            .transpose()?;
+        // Ids are in the order of the backups, even if the clock was set back.
+        let id_at = |time: Timestamp| date::iso(time).replace(['-', ':'], "").replace('.', "-");
+        let newest = repository.backup_ids().await?.pop().unwrap_or_default();
+        if id_at(time) <= newest {
+            return refuse(format!(
+                "the target has the backup {newest}, which is not older than now; check the clock"
+            ));
+        }
+        Ok(BackupManifest {
+            summary: BackupSummary { id: id_at(time), time, ..BackupSummary::default() },
+            pages: Vec::new(),
+            sequencer: self.store.job_state().last_sequencer().await?,
+            key_fingerprint: keys.fingerprint,
+            stored_master_key: master_key.map(|row| row.record.position).unwrap_or_default(),
+            generated_root: keys.generated_root.clone(),
+        })
+    }
+
+    /// Fails a backup that would lack a part, and names its object.
+    async fn refuse_unread<T>(self, blob: BlobId, error: &Error) -> Result<T, RecoveryError> {
+        match self.store.maintenance().owners_of(&[blob]).await?.first() {
+            Some(owner) => {
+                refuse(format!("{owner}. Repair or delete it; a backup without it would be incomplete"))
+            }
+            None => refuse(format!("a part was deleted before it was copied; try again ({error})")),
+        }
+    }
+}
+
+/// Returns the segments that a new backup builds on, and whether they are those of a checkpoint. Damaged ones only cost a
+/// larger backup.
+async fn previous_segments(repository: &Repository) -> Result<(Vec<RowSegment>, bool), RecoveryError> {
+    let is_unusable =
+        |error: &RecoveryError| matches!(error, RecoveryError::Damaged { .. } | RecoveryError::Unknown(_));
+    let checkpoint = async { repository.segments(&repository.get::<Vec<BlobId>>(CHECKPOINT).await?).await };
+    match checkpoint.await {
+        Err(error) if is_unusable(&error) => {}
+        segments => return Ok((segments?, true)),
+    }
+    match async { repository.segments(&repository.manifest(None).await?.pages).await }.await {
+        Err(error) if is_unusable(&error) => Ok((Vec::new(), false)),
+        segments => Ok((segments?, false)),
+    }
+}
+
+/// Adds a row to the figures of a backup.
+fn count(summary: &mut BackupSummary, row: &Row) -> Result<(), Error> {
+    summary.buckets += u64::from(row.key.family() == ColumnFamily::Bucket);
+    if keys::bucket_of_object(&row.key).is_some() && !keys::trash::is_entry(&row.key) {
+        let records::Object { head, body } = row.decode::<records::Object>()?.record;
+        summary.objects += u64::from(!head.is_delete_marker);
+        summary.bytes += head.size;
+        summary.archived += u64::from(!body.is_on_volumes());
+    }
+    Ok(())
+}

@@ -1,0 +1,207 @@
+//! Backups of a running deployment, as of one moment, in a folder or in a bucket of another server.
+//!
+//! ```text
+//!   copy new parts ─▶ snapshot ─▶ rows that the last backup lacks, and their parts ─▶ manifest ─▶ delete old backups
+//! ```
+//!
+//! `target` and `repository` are the files, `catalog` and `segments` the rows in them, and `parts` the part files. `create`,
+//! `prune`, `verify`, `restore_all` and `restore_bucket` are the operations. This file has the plans, which the job `backup`
+//! follows. `docs/format.md` describes the bytes.
+//!
+//! Invariants:
+//! - The manifest is written last. A backup without it does not exist, and one with it has all its files.
+//! - Files never change, and each has a checksum that includes its name. A file that fails it is never used.
+//! - A file is deleted only after every manifest that names it.
+
+pub(crate) mod catalog;
+mod create;
+mod parts;
+mod prune;
+pub mod repository;
+mod restore_all;
+mod restore_bucket;
+mod segments;
+pub mod target;
+pub mod verify;
+
+use std::path::Path;
+use std::time::Duration;
+
+use zeroize::Zeroizing;
+
+use crate::meta::keys::recovery;
+use crate::meta::records::BackupPlan;
+use crate::meta::transfer;
+use crate::recovery::RecoveryError;
+use crate::recovery::backup::repository::Repository;
+use crate::recovery::backup::target::BackupTarget;
+use crate::recovery::refuse;
+use crate::store::Error;
+use crate::store::RecoveryKeys;
+use crate::store::Store;
+use crate::store::Throttle;
+
+/// Maximum number of targets. Each has a row, and two series in the metrics.
+const PLANS_MAX: usize = 32;
+
+/// Operations on backups.
+#[derive(Clone, Copy)]
+pub struct Backups<'a> {
+    pub(in crate::recovery) store: &'a Store,
+}
+
+/// The options of `holdall backup create`. A schedule that is not given stays as it is.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct BackupOptions {
+    pub every: Option<Duration>,
+    pub keep: Option<u32>,
+    pub reads_back: bool,
+    /// `true` if the target may have backups of another deployment.
+    pub takes_over: bool,
+}
+
+impl Backups<'_> {
+    /// Returns the plans of all targets.
+    pub async fn plans(self) -> Result<Vec<BackupPlan>, Error> {
+        let rows =
+            self.store.metadata.scan::<BackupPlan>(recovery::backup_plan(""), None, PLANS_MAX * 2).await?;
+        Ok(rows.into_iter().map(|(_, row)| row.record).collect())
+    }
+
+    /// Prepares a target, and asks the job for a backup to it. Only this creates a repository, so a schedule never writes to
+    /// the mount point of a disk that is away.
+    pub async fn request(
+        self,
+        target: &BackupTarget,
+        options: BackupOptions,
+    ) -> Result<BackupPlan, RecoveryError> {
+        let (name, plans) = (&target.location, self.plans().await?);
+        if plans.len() >= PLANS_MAX && plans.iter().all(|plan| plan.name != *name) {
+            return refuse(format!(
+                "there are {PLANS_MAX} targets already; remove one with `holdall backup forget`"
+            ));
+        }
+        let volumes = self.store.volumes().list();
+        if let Some(volume) = volumes.iter().find(|volume| Path::new(name).starts_with(&volume.path)) {
+            return refuse(format!(
+                "{name} is inside the volume {}, and would be lost with it",
+                volume.path.display()
+            ));
+        }
+        let repository = Repository::open_or_create(target, &self.store.machine()).await?;
+        repository.claim(&self.deployment().await?, options.takes_over).await?;
+        let (sealed, now) = (self.seal(target)?, self.store.clock.now());
+        let change = |old: Option<BackupPlan>| {
+            let (every, keep) = old.as_ref().map_or((None, None), |old| (old.every, old.keep));
+            Some(BackupPlan {
+                name: name.clone(),
+                target: sealed.clone(),
+                every: options.every.or(every),
+                keep: options.keep.or(keep),
+                reads_back: options.reads_back,
+                requested: Some(now),
+                created: old.as_ref().map_or(now, |old| old.created),
+                last: old.and_then(|old| old.last),
+                failure: None,
+            })
+        };
+        self.change(name, change).await?.ok_or_else(|| RecoveryError::Unknown(name.clone()))
+    }
+
+    /// Deletes a plan. The backups stay.
+    pub async fn forget(self, id: &str) -> Result<(), RecoveryError> {
+        let row = recovery::backup_plan(id);
+        let plan = self.store.metadata.get::<BackupPlan>(&row).await?;
+        let plan = plan
+            .ok_or_else(|| RecoveryError::Unknown("the server makes no backups to this target".to_owned()))?;
+        Ok(self.change(&plan.record.name, |_| None).await.map(drop)?)
+    }
+
+    /// Makes the next backup of a plan, deletes old ones, and records the result in the plan.
+    pub async fn run<P: Throttle>(self, plan: &BackupPlan, throttle: &P) -> Result<(), Error> {
+        let backup = async {
+            // Its backups would push out those with newer data.
+            if self.store.role().is_retired() {
+                return refuse("this site is retired; make backups on the site that has taken over");
+            }
+            let repository = Repository::open(&self.unseal(&plan.target)?, &self.store.machine()).await?;
+            let repository = repository.reading_back(plan.reads_back);
+            repository.check_owner(&self.deployment().await?).await?;
+            repository.raise_format().await?;
+            repository.remove_known_damage().await?;
+            let (summary, was_resumed) = self.create(&repository, throttle).await?;
+            // Older backups stay while the new one is damaged.
+            if plan.is_verification_due(summary.time) {
+                repository.verify_and_remove(&summary.id).await?;
+            }
+            Ok::<_, RecoveryError>((repository.prune(plan.keep, was_resumed).await.err(), summary))
+        };
+        let (summary, failure) = match backup.await {
+            Ok((pruning, summary)) => {
+                (Some(summary), pruning.map(|error| format!("old backups were not deleted: {error}")))
+            }
+            Err(error) => (None, Some(error.to_string())),
+        };
+        match &failure {
+            Some(reason) => tracing::warn!(target = plan.name, reason, "a backup has failed"),
+            None => tracing::info!(target = plan.name, "a backup is complete"),
+        }
+        let failure = failure.map(|reason| (self.store.clock.now(), reason));
+        let record = |now: Option<BackupPlan>| {
+            let now = now?;
+            // A request that came during the backup wants a later moment.
+            let requested = now.requested.filter(|requested| Some(*requested) != plan.requested);
+            Some(BackupPlan {
+                requested,
+                last: summary.clone().or(now.last),
+                failure: failure.clone(),
+                ..now
+            })
+        };
+        self.change(&plan.name, record).await.map(drop)
+    }
+
+    /// Replaces or deletes a plan.
+    async fn change(
+        self,
+        name: &str,
+        change: impl Fn(Option<BackupPlan>) -> Option<BackupPlan>,
+    ) -> Result<Option<BackupPlan>, Error> {
+        let row = recovery::backup_plan(&BackupPlan::id_of(name));
+        loop {
+            let old = self.store.metadata.get::<BackupPlan>(&row).await?;
+            let revision = old.as_ref().map(|old| old.revision);
+            let new = change(old.map(|old| old.record));
+            let is_written = match &new {
+                Some(new) => self.store.replace_row(row.clone(), revision, new).await?,
+                None => self.store.delete_row(row.clone(), revision).await?,
+            };
+            if is_written {
+                return Ok(new);
+            }
+        }
+    }
+
+    async fn deployment(self) -> Result<String, Error> {
+        Ok(hex::encode(self.store.engines().deployment_id().await?.unwrap_or_default()))
+    }
+
+    fn seal(self, target: &BackupTarget) -> Result<Vec<u8>, Error> {
+        let plain = Zeroizing::new(transfer::encode(target));
+        Ok(self.store.recovery_keys()?.sealing.seal(
+            &plain,
+            RecoveryKeys::PURPOSE,
+            self.store.entropy.as_ref(),
+        ))
+    }
+
+    fn unseal(self, sealed: &[u8]) -> Result<BackupTarget, RecoveryError> {
+        let plain = self.store.recovery_keys()?.sealing.open(sealed, RecoveryKeys::PURPOSE).ok();
+        let target = plain.and_then(|plain| transfer::decode(&plain));
+        target
+            .map_or_else(|| refuse("its keys were sealed with another master key; run the command again"), Ok)
+    }
+}
+
+#[cfg(test)]
+mod tests;

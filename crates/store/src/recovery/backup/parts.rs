@@ -1,0 +1,163 @@
+//! The part files in a backup. Each slice is a file, `parts/xx/<blob>-<number>-<count>`, so a listing shows what is complete.
+
+use std::collections::BTreeSet;
+use std::collections::HashMap;
+
+use futures_util::StreamExt as _;
+use futures_util::TryStreamExt as _;
+use futures_util::stream;
+
+use super::repository::damaged;
+use crate::base::BlobId;
+use crate::meta::Row;
+use crate::meta::keys;
+use crate::recovery::RecoveryError;
+use crate::recovery::backup::repository::Repository;
+use crate::store::Error;
+use crate::store::Store;
+use crate::store::Throttle;
+use crate::store::transfer::blob::BlobSlice;
+use crate::store::transfer::blob::SliceReader;
+use crate::store::transfer::blob::slice_count;
+use crate::sys::timer;
+
+/// Number of parts that are copied at the same time. Each has up to three copies of a slice in memory.
+pub(super) const PARALLEL: usize = 4;
+
+/// Copies parts to a repository. The listing of one folder is in memory, so blobs must come in the order of their ids.
+pub(super) struct PartCopier<'a> {
+    store: &'a Store,
+    repository: &'a Repository,
+    listed: Option<(u8, PartFolder)>,
+}
+
+/// The slices in one folder: for each blob their number, and those that exist.
+#[derive(Default)]
+pub(super) struct PartFolder(HashMap<BlobId, (u32, BTreeSet<u32>)>);
+
+/// Returns the folder of the blobs whose ids begin with a byte.
+pub(super) fn folder(first: u8) -> String {
+    format!("parts/{first:02x}")
+}
+
+fn slice_name(blob: BlobId, number: u32, count: u32) -> String {
+    format!("{}/{blob}-{number}-{count}", folder(blob.as_bytes()[0]))
+}
+
+/// Returns the blob, the number and the count in the name of a slice.
+pub(super) fn parse_name(name: &str) -> Option<(BlobId, u32, u32)> {
+    let mut fields = name.splitn(3, '-');
+    Some((fields.next()?.parse().ok()?, fields.next()?.parse().ok()?, fields.next()?.parse().ok()?))
+}
+
+impl PartFolder {
+    fn is_complete(&self, blob: BlobId) -> bool {
+        self.0.get(&blob).is_some_and(|(count, present)| (0..*count).all(|number| present.contains(&number)))
+    }
+
+    /// Returns the number of slices of a blob.
+    pub(super) fn count(&self, blob: BlobId) -> Result<u32, RecoveryError> {
+        let name = format!("{}/{blob}-*", folder(blob.as_bytes()[0]));
+        self.0
+            .get(&blob)
+            .map(|(count, _)| *count)
+            .ok_or(RecoveryError::Damaged { name, reason: "is missing" })
+    }
+}
+
+impl Repository {
+    /// Returns the folder of a blob. `listed` keeps it for the next blob.
+    pub(super) async fn part_folder<'f>(
+        &self,
+        listed: &'f mut Option<(u8, PartFolder)>,
+        blob: BlobId,
+    ) -> Result<&'f mut PartFolder, RecoveryError> {
+        let first = blob.as_bytes()[0];
+        if listed.as_ref().is_none_or(|(known, _)| *known != first) {
+            let mut slices = PartFolder::default();
+            for (blob, number, count) in
+                self.files.list(&folder(first)).await?.iter().filter_map(|name| parse_name(name))
+            {
+                slices.0.entry(blob).or_insert_with(|| (count, BTreeSet::new())).1.insert(number);
+            }
+            *listed = Some((first, slices));
+        }
+        Ok(&mut listed.get_or_insert_with(|| (first, PartFolder::default())).1)
+    }
+
+    /// Reads a slice of a blob that has `count` of them.
+    pub(super) async fn slice(
+        &self,
+        blob: BlobId,
+        number: u32,
+        count: u32,
+    ) -> Result<BlobSlice, RecoveryError> {
+        let name = slice_name(blob, number, count);
+        let slice: BlobSlice = self.get(&name).await?;
+        let has_count = || slice.part_tail().is_ok_and(|tail| slice_count(tail.footer().length) == count);
+        if number > 0 || has_count() { Ok(slice) } else { Err(damaged(&name)) }
+    }
+}
+
+/// Splits blobs in the order of their ids into those of one folder each.
+pub(super) fn by_folder(blobs: &[BlobId]) -> impl Iterator<Item = &[BlobId]> {
+    blobs.chunk_by(|one, other| one.as_bytes()[0] == other.as_bytes()[0])
+}
+
+/// Returns the blobs that rows reference, without repetitions. The rows are in the order of their keys.
+pub(super) fn referenced_by(rows: &[Row]) -> Vec<BlobId> {
+    let mut blobs: Vec<BlobId> = rows.iter().filter_map(|row| keys::blob_of_reference(&row.key)).collect();
+    blobs.dedup();
+    blobs
+}
+
+impl<'a> PartCopier<'a> {
+    pub(super) const fn new(store: &'a Store, repository: &'a Repository) -> Self {
+        Self { store, repository, listed: None }
+    }
+
+    /// Copies the slices that the repository lacks. Returns the blobs that cannot be read, each with its error.
+    pub(super) async fn copy<P: Throttle>(
+        &mut self,
+        blobs: &[BlobId],
+        throttle: &P,
+    ) -> Result<Vec<(BlobId, Error)>, RecoveryError> {
+        let (store, repository, mut unread) = (self.store, self.repository, Vec::new());
+        for blobs in by_folder(blobs) {
+            let slices = repository.part_folder(&mut self.listed, blobs[0]).await?;
+            let copy =
+                async |blob: BlobId| match copy_blob((store, repository), (blob, slices), throttle).await {
+                    Err(RecoveryError::Store(error @ Error::Damaged { .. })) => Ok((blob, Err(error))),
+                    copied => copied.map(|count| (blob, Ok(count))),
+                };
+            let missing = blobs.iter().copied().filter(|blob| !slices.is_complete(*blob));
+            let copied: Vec<_> =
+                stream::iter(missing).map(copy).buffer_unordered(PARALLEL).try_collect().await?;
+            for (blob, count) in copied {
+                match count {
+                    Ok(count) => drop(slices.0.insert(blob, (count, (0..count).collect()))),
+                    Err(error) => unread.push((blob, error)),
+                }
+            }
+        }
+        Ok(unread)
+    }
+}
+
+/// Copies the slices of a blob that its folder lacks, and returns the number of all.
+async fn copy_blob<P: Throttle>(
+    (store, repository): (&Store, &Repository),
+    (blob, slices): (BlobId, &PartFolder),
+    throttle: &P,
+) -> Result<u32, RecoveryError> {
+    let mut reader = SliceReader::open(store, blob).await?;
+    let (count, present) = (reader.count(), slices.0.get(&blob).map(|(_, present)| present));
+    for number in (0..count).filter(|number| present.is_none_or(|present| !present.contains(number))) {
+        let begun = timer::now();
+        let slice = reader.read(number).await?;
+        let bytes = slice.payload.0.len() as u64;
+        repository.put(&slice_name(blob, number, count), slice).await?;
+        throttle.spent(bytes, timer::since(begun)).await;
+    }
+    Ok(count)
+}

@@ -1,0 +1,204 @@
+//! Restores a whole backup into new volumes or engines. If the process stops after a step, the same call continues:
+//!
+//! 1. A row marks the metadata as incomplete. No server starts on it.
+//! 2. The rows are written, each reference after its part. Parts that have a reference are not read again.
+//! 3. The mark is deleted, and the metadata is synced.
+
+use std::cell::RefCell;
+
+use futures_util::StreamExt as _;
+use futures_util::TryStreamExt as _;
+use futures_util::stream;
+
+use super::parts::PARALLEL;
+use super::parts::PartFolder;
+use super::parts::by_folder;
+use super::parts::referenced_by;
+use crate::base::BlobId;
+use crate::meta::ParsedKey;
+use crate::meta::Row;
+use crate::meta::RowKey;
+use crate::meta::Transaction;
+use crate::meta::UsageDelta;
+use crate::meta::keys;
+use crate::meta::keys::SystemRow;
+use crate::meta::keys::recovery;
+use crate::meta::records;
+use crate::meta::records::Cursor;
+use crate::meta::records::Empty;
+use crate::meta::records::Usage;
+use crate::recovery::RecoveryError;
+use crate::recovery::backup::Backups;
+use crate::recovery::backup::catalog::BackupManifest;
+use crate::recovery::backup::repository::Repository;
+use crate::recovery::refuse;
+use crate::s3::event::DetailedEvent;
+use crate::store::Error;
+use crate::store::STANDBY_QUEUE;
+use crate::store::blobs::uncommitted_blobs::BlobGuard;
+use crate::store::commit::StagedBlobs;
+use crate::store::jobs::events::EVENTS_OF_COMMIT;
+use crate::store::jobs::sequencers::Sequencers;
+use crate::store::transfer::blob::BlobWriter;
+use crate::sys::failpoint::failpoint;
+
+/// Rows in one commit.
+const BATCH: usize = 250;
+
+/// Jobs that would change other servers with the old state of a backup. They stay paused until an operator resumes them.
+const PAUSED_JOBS: [&str; 2] = ["replication", "archive"];
+
+impl Backups<'_> {
+    /// Writes all rows and parts of a backup into this store, which must be new. No client may use it. Returns the names of
+    /// the jobs that are paused. With `skipped`, damaged parts are added to it, and their objects cannot be read.
+    pub async fn restore_all(
+        self,
+        repository: &Repository,
+        manifest: &BackupManifest,
+        skipped: Option<&RefCell<Vec<BlobId>>>,
+    ) -> Result<Vec<&'static str>, RecoveryError> {
+        self.mark_unfinished(&manifest.summary.id).await?;
+        let segments = repository.segments(&manifest.pages).await?;
+        self.forget_events().await?;
+        let mut listed = None;
+        for segment in &segments {
+            for rows in repository.rows(segment).await?.chunks(BATCH) {
+                let guards = self.write_parts(repository, &mut listed, &referenced_by(rows), skipped).await?;
+                self.write_rows(rows, guards).await?;
+                failpoint!("store::backup::after_rows");
+            }
+        }
+        let has_targets = !self.store.job_state().replication_targets().await?.is_empty();
+        let has_archive = manifest.summary.archived > 0 || self.has_row(keys::archive_delete_tasks()).await?;
+        let paused: Vec<&str> = PAUSED_JOBS
+            .into_iter()
+            .zip([has_targets, has_archive])
+            .filter_map(|(job, is_due)| is_due.then_some(job))
+            .collect();
+        let mut transaction = Transaction::new();
+        for job in &paused {
+            let state = self.store.job_state().load(job).await?.unwrap_or_default();
+            transaction.put(keys::job(job), &records::Job { paused: true, ..state });
+        }
+        // Commits of a shared database are numbered by its clock, which is higher than any base.
+        if !self.store.is_shared() {
+            Sequencers::start_at(&mut transaction, manifest.sequencer);
+        }
+        transaction.delete(recovery::unfinished_restore());
+        self.store.try_commit(transaction).await?;
+        self.store.metadata.local().map_or(Ok(()), |local| local.store().sync())?;
+        Ok(paused)
+    }
+
+    /// Returns the backup whose restore into this store has not ended.
+    pub async fn unfinished_restore(self) -> Result<Option<String>, Error> {
+        let mark = self.store.metadata.get::<Cursor>(&recovery::unfinished_restore()).await?;
+        Ok(mark.map(|mark| String::from_utf8_lossy(&mark.record.position).into_owned()))
+    }
+
+    async fn mark_unfinished(self, id: &str) -> Result<(), RecoveryError> {
+        match self.unfinished_restore().await? {
+            Some(begun) if begun == id => Ok(()),
+            Some(begun) => refuse(format!(
+                "the storage has a part of the backup {begun}; name that one with --id, or use new storage"
+            )),
+            // Every server writes the master key at its first start.
+            None if self.has_row(SystemRow::MasterKey.row()).await?
+                || self.has_row(keys::bucket("")).await? =>
+            {
+                refuse(
+                    "a server has used this storage; restore into new directories, or into an empty database and part store",
+                )
+            }
+            None => Ok(self
+                .store
+                .put_row(recovery::unfinished_restore(), &Cursor { position: id.into() })
+                .await?),
+        }
+    }
+
+    async fn has_row(self, prefix: RowKey) -> Result<bool, Error> {
+        Ok(!self.store.metadata.scan::<Empty>(prefix, None, 1).await?.is_empty())
+    }
+
+    /// Deletes the events of an earlier attempt. They get new keys, so they would be there twice.
+    async fn forget_events(self) -> Result<(), Error> {
+        loop {
+            let events = self.store.job_state().events(None, BATCH).await?;
+            if events.is_empty() {
+                return Ok(());
+            }
+            self.store.job_state().forget_events(events.into_iter().map(|(row, _)| row)).await?;
+        }
+    }
+
+    /// Writes those of the blobs that no row references yet.
+    async fn write_parts(
+        self,
+        repository: &Repository,
+        listed: &mut Option<(u8, PartFolder)>,
+        blobs: &[BlobId],
+        skipped: Option<&RefCell<Vec<BlobId>>>,
+    ) -> Result<Vec<BlobGuard>, RecoveryError> {
+        let mut guards = Vec::new();
+        for blobs in by_folder(blobs) {
+            let slices = &*repository.part_folder(listed, blobs[0]).await?;
+            let write = async |blob: &BlobId| {
+                if self.store.maintenance().is_referenced(*blob).await? {
+                    return Ok(None);
+                }
+                let count = slices.count(*blob)?;
+                let first = repository.slice(*blob, 0, count).await?;
+                let mut writer = BlobWriter::create(self.store, *blob, first.part_tail()?).await?;
+                writer.write(self.store, &first.payload.0).await?;
+                for number in 1..count {
+                    writer
+                        .write(self.store, &repository.slice(*blob, number, count).await?.payload.0)
+                        .await?;
+                }
+                Ok::<_, RecoveryError>(Some(writer.finish(self.store).await?))
+            };
+            let write_or_skip = async |blob: &BlobId| match (write(blob).await, skipped) {
+                (Err(RecoveryError::Damaged { .. }), Some(skipped)) => {
+                    skipped.borrow_mut().push(*blob);
+                    Ok(None)
+                }
+                (written, _) => written,
+            };
+            let written: Vec<_> =
+                stream::iter(blobs).map(write_or_skip).buffer_unordered(PARALLEL).try_collect().await?;
+            guards.extend(written.into_iter().flatten());
+        }
+        Ok(guards)
+    }
+
+    /// Commits rows together with the blobs that they reference.
+    async fn write_rows(self, rows: &[Row], guards: Vec<BlobGuard>) -> Result<(), Error> {
+        let (mut transaction, mut events) = (Transaction::new(), Vec::new());
+        guards.iter().for_each(|guard| guard.add_rows_of_copy(self.store, &mut transaction));
+        for row in rows {
+            match row.parse() {
+                Some(ParsedKey::Usage(bucket)) => {
+                    let (wanted, before) =
+                        (row.decode::<Usage>()?.record, self.store.buckets().usage(bucket).await?);
+                    transaction.count(
+                        bucket,
+                        UsageDelta::new(wanted.objects - before.objects, wanted.bytes - before.bytes),
+                    );
+                    transaction.set_versioning(bucket, wanted.versioning);
+                    transaction.set_quota(bucket, wanted.quota);
+                }
+                Some(ParsedKey::Event(..)) => events.push(row.decode::<DetailedEvent>()?.record),
+                _ => transaction.copy_row(row.clone()),
+            }
+        }
+        self.store.metadata.commit(transaction, StagedBlobs::new(guards)).await?;
+        events.retain(|event| event.event.receiver != STANDBY_QUEUE);
+        for some in events.chunks(EVENTS_OF_COMMIT) {
+            let mut transaction = Transaction::new();
+            some.iter().for_each(|event| transaction.add_detailed_event(event));
+            self.store.try_commit(transaction).await?;
+        }
+        Ok(())
+    }
+}

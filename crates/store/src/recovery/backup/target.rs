@@ -1,0 +1,164 @@
+//! The place of backups: a folder of this machine, or a bucket of an S3 server.
+
+use std::io;
+use std::path::Path;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use serde::Deserialize;
+use serde::Serialize;
+use zeroize::Zeroizing;
+
+use crate::client::configured_credentials;
+use crate::client::storage::RemoteStorage as _;
+use crate::client::storage::s3::BucketClient;
+use crate::client::storage::url::remote_bucket;
+use crate::recovery::RecoveryError;
+use crate::recovery::refuse;
+use crate::resources::blocking::ThreadPool;
+use crate::store::Error;
+use crate::sys::clock::Clock;
+use crate::sys::disk::Disk as _;
+use crate::sys::disk::RealDisk;
+use crate::sys::disk::read_file;
+use crate::sys::disk::replace_file;
+
+/// Maximum length of a folder's path or a URL in bytes.
+const LOCATION_BYTES_MAX: usize = 1024;
+
+/// A target with all that is needed to use it. It has no `Debug` implementation, because it contains secrets.
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct BackupTarget {
+    /// An absolute path, `s3://bucket@endpoint/prefix` or `s3+http://bucket@endpoint/prefix`.
+    pub location: String,
+    pub access_key: Option<String>,
+    pub secret_key: Option<Zeroizing<String>>,
+    pub region: Option<String>,
+    /// Passphrase of encrypted backups.
+    pub passphrase: Option<Zeroizing<String>>,
+}
+
+/// The files of a target, by their names below it.
+pub(super) enum TargetFiles {
+    Folder(PathBuf, ThreadPool),
+    Bucket(Box<BucketClient>),
+}
+
+impl TargetFiles {
+    /// Sends no request, and reads no file.
+    pub(super) fn new(target: &BackupTarget, clock: Arc<dyn Clock>) -> Result<Self, RecoveryError> {
+        let BackupTarget { location, access_key, secret_key, region, .. } = target.clone();
+        if location.len() > LOCATION_BYTES_MAX || location.contains('\0') {
+            return refuse(format!("a target has at most {LOCATION_BYTES_MAX} bytes, and no NUL"));
+        }
+        let (scheme, rest) = match location.split_once("://") {
+            _ if location.starts_with('/') => {
+                return Ok(Self::Folder(location.into(), ThreadPool::new("backup", 8)));
+            }
+            Some(("s3", rest)) => ("https", rest),
+            Some(("s3+http", rest)) => ("http", rest),
+            _ => {
+                return refuse(
+                    "a target is an absolute path, s3://bucket@endpoint/prefix or s3+http://bucket@endpoint/prefix",
+                );
+            }
+        };
+        let credentials =
+            configured_credentials(access_key, secret_key, region.unwrap_or_else(|| "us-east-1".to_owned()));
+        let bucket = remote_bucket(scheme, rest, credentials)
+            .or_else(|why| refuse(format!("{location} cannot be used: {why}")))?;
+        Ok(Self::Bucket(Box::new(BucketClient::new(bucket, clock))))
+    }
+
+    /// Writes a file completely or not at all. It is durable when this returns.
+    pub(super) async fn put(&self, name: &str, bytes: Bytes) -> Result<(), Error> {
+        let write = move |path: &Path| {
+            let folder = path.parent().unwrap_or(path);
+            let new: Vec<&Path> =
+                folder.ancestors().take_while(|folder| RealDisk.stat(folder).is_err()).collect();
+            RealDisk.create_dirs(folder)?;
+            new.iter().filter_map(|folder| folder.parent()).try_for_each(|parent| RealDisk.sync_dir(parent))
+        };
+        match self {
+            Self::Folder(root, threads) => {
+                on_disk(threads, ("write", root.join(name)), move |path| {
+                    write(path).and_then(|()| replace_file(&RealDisk, path, &bytes))
+                })
+                .await
+            }
+            Self::Bucket(bucket) => bucket.put(name, vec![bytes]).await.map_err(Error::unavailable),
+        }
+    }
+
+    /// Reads a file. Returns `None` if it does not exist.
+    pub(super) async fn get(&self, name: &str) -> Result<Option<Bytes>, Error> {
+        match self {
+            Self::Folder(root, threads) => {
+                on_disk(threads, ("read", root.join(name)), |path| {
+                    if_present(read_file(&RealDisk, path).map(Bytes::from))
+                })
+                .await
+            }
+            Self::Bucket(bucket) => bucket.get(name, None).await.map_err(Error::unavailable),
+        }
+    }
+
+    /// Returns the names of the files in a folder, without the folder.
+    pub(super) async fn list(&self, folder: &str) -> Result<Vec<String>, Error> {
+        match self {
+            Self::Folder(root, threads) => {
+                on_disk(threads, ("list", root.join(folder)), |path| {
+                    Ok(if_present(RealDisk.list(path))?.unwrap_or_default())
+                })
+                .await
+            }
+            Self::Bucket(bucket) => {
+                bucket.list_folder(&format!("{folder}/")).await.map_err(Error::unavailable)
+            }
+        }
+    }
+
+    /// Deletes a file if it exists.
+    pub(super) async fn delete(&self, name: &str) -> Result<(), Error> {
+        match self {
+            Self::Folder(root, threads) => {
+                on_disk(threads, ("delete", root.join(name)), |path| {
+                    if_present(RealDisk.remove(path)).map(drop)
+                })
+                .await
+            }
+            Self::Bucket(bucket) => bucket.delete(name).await.map_err(Error::unavailable),
+        }
+    }
+
+    /// Makes the deletions in a folder durable.
+    pub(super) async fn sync(&self, folder: &str) -> Result<(), Error> {
+        match self {
+            Self::Folder(root, threads) => {
+                on_disk(threads, ("sync", root.join(folder)), |path| RealDisk.sync_dir(path)).await
+            }
+            Self::Bucket(_) => Ok(()),
+        }
+    }
+}
+
+async fn on_disk<T: Send + 'static>(
+    threads: &ThreadPool,
+    (operation, path): (&'static str, PathBuf),
+    work: impl FnOnce(&Path) -> io::Result<T> + Send + 'static,
+) -> Result<T, Error> {
+    let work = move || {
+        work(&path)
+            .map_err(|error| Error::unavailable(format!("cannot {operation} {}: {error}", path.display())))
+    };
+    threads.run(work).await?
+}
+
+fn if_present<T>(result: io::Result<T>) -> io::Result<Option<T>> {
+    match result {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        other => other.map(Some),
+    }
+}

@@ -1,0 +1,288 @@
+#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "tests")]
+//! Packs are small in these tests, so that few rows have many segments. `conformance/bad-days` tests whole backups.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use proptest::prelude::*;
+use tempfile::TempDir;
+
+use super::BackupOptions;
+use crate::auth::Secret;
+use crate::auth::sign::Credentials;
+use crate::base::BucketId;
+use crate::base::Timestamp;
+use crate::crypto::MasterKey;
+use crate::local::temporary_id;
+use crate::meta::Row;
+use crate::meta::keys;
+use crate::meta::records::BackupPlan;
+use crate::meta::records::BackupSummary;
+use crate::meta::records::Cursor;
+use crate::recovery::Recovery as _;
+use crate::recovery::RecoveryError;
+use crate::s3::name::BucketName;
+use crate::store::RecoveryKeys;
+use crate::store::Unthrottled;
+use crate::store::fixture::Fixture;
+use crate::store::fixture::LARGE;
+use crate::store::fixture::body;
+
+use super::catalog::RowSegment;
+use super::repository::Repository;
+use super::segments::SegmentWriter;
+use super::target::BackupTarget;
+
+async fn open(folder: &TempDir, passphrase: Option<&str>) -> Result<Repository, RecoveryError> {
+    let location = folder.path().to_str().unwrap().to_owned();
+    let target = BackupTarget {
+        location,
+        passphrase: passphrase.map(|text| text.to_owned().into()),
+        ..BackupTarget::default()
+    };
+    Repository::open_or_create(&target, &Fixture::new(1, 1).store.machine()).await
+}
+
+/// Writes rows with these values after an earlier backup, and checks that the segments give exactly these rows.
+async fn write(
+    repository: &Repository,
+    previous: Vec<RowSegment>,
+    values: &BTreeMap<u16, u8>,
+) -> Vec<RowSegment> {
+    let row = |(number, value): (&u16, &u8)| {
+        let name = format!("{number:05}");
+        let key = if *number < 500 { keys::bucket(&name) } else { keys::current(BucketId(1), &name) };
+        Row::of(key, &Cursor { position: vec![*value; 100] })
+    };
+    let (rows, mut found): (Vec<Row>, Vec<Row>) = (values.iter().map(row).collect(), Vec::new());
+    let mut writer = SegmentWriter::new(repository, previous).await.unwrap();
+    for row in &rows {
+        writer.add(row.clone()).await.unwrap();
+    }
+    let segments = writer.finish().await.unwrap();
+    for segment in &segments {
+        found.extend(repository.rows(segment).await.unwrap());
+    }
+    let digests = |rows: &[Row]| rows.iter().map(|row| row.digest(b"")).collect::<Vec<_>>();
+    assert_eq!(digests(&found), digests(&rows));
+    segments
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 8, ..ProptestConfig::default() })]
+
+    #[test]
+    fn each_backup_has_exactly_its_rows(rounds in prop::collection::vec(prop::collection::vec((0_u16..1000, any::<Option<u8>>()), 0..400), 1..8)) {
+        tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(async {
+            let folder = tempfile::tempdir().unwrap();
+            let (repository, mut values, mut segments) = (open(&folder, None).await.unwrap(), BTreeMap::new(), Vec::new());
+            for changes in rounds {
+                for (number, value) in changes {
+                    values.remove(&number);
+                    values.extend(value.map(|value| (number, value)));
+                }
+                segments = write(&repository, segments, &values).await;
+            }
+        });
+    }
+}
+
+#[tokio::test]
+async fn unchanged_rows_are_not_written_again() {
+    let folder = tempfile::tempdir().unwrap();
+    let (repository, values) =
+        (open(&folder, None).await.unwrap(), (0..1000).map(|number| (number, 1)).collect());
+    let first = write(&repository, Vec::new(), &values).await;
+    let written = repository.transferred().0;
+    assert_eq!(write(&repository, first.clone(), &values).await, first);
+    assert_eq!(repository.transferred().0, written);
+}
+
+#[tokio::test]
+async fn a_file_under_another_name_is_damaged() {
+    for passphrase in [None, Some("passphrase")] {
+        let folder = tempfile::tempdir().unwrap();
+        let repository = open(&folder, passphrase).await.unwrap();
+        repository.put("one", "text".to_owned()).await.unwrap();
+        repository.files.put("other", repository.files.get("one").await.unwrap().unwrap()).await.unwrap();
+        assert_eq!(repository.get::<String>("one").await.unwrap(), "text");
+        assert!(matches!(repository.get::<String>("other").await, Err(RecoveryError::Damaged { .. })));
+        assert!(matches!(open(&folder, Some("another")).await, Err(RecoveryError::Refused(_))));
+    }
+}
+
+#[tokio::test]
+async fn the_format_of_a_target_is_raised_and_a_higher_one_is_refused() {
+    let folder = tempfile::tempdir().unwrap();
+    open(&folder, Some("passphrase")).await.unwrap();
+    let path = folder.path().join("holdall-backup.json");
+    let current = std::fs::read_to_string(&path).unwrap();
+    let with_format = |format: u16| current.replace(r#""format":14"#, &format!(r#""format":{format}"#));
+    std::fs::write(&path, with_format(1)).unwrap();
+    let repository = open(&folder, Some("passphrase")).await.unwrap();
+    assert_ne!(std::fs::read_to_string(&path).unwrap(), current, "a restore only reads");
+    repository.raise_format().await.unwrap();
+    assert_eq!(std::fs::read_to_string(&path).unwrap(), current);
+    std::fs::write(&path, with_format(15)).unwrap();
+    assert!(matches!(open(&folder, Some("passphrase")).await, Err(RecoveryError::Refused(_))));
+}
+
+#[tokio::test]
+async fn a_second_deployment_must_take_a_target_over() {
+    let folder = tempfile::tempdir().unwrap();
+    let repository = open(&folder, None).await.unwrap();
+    repository.claim("first", false).await.unwrap();
+    assert!(repository.claim("second", false).await.is_err());
+    repository.claim("second", true).await.unwrap();
+    assert!(repository.check_owner("first").await.is_err());
+}
+
+/// Gives a store the keys that a server would give it.
+fn with_keys(fixture: Fixture) -> Fixture {
+    let root =
+        Credentials { access_key: String::new(), secret: Secret::new(String::new()), region: String::new() };
+    let (sealing, can_open) = (MasterKey::new([1; 32]), Box::new(|_: &[u8]| Ok(())));
+    fixture.store.set_recovery_keys(RecoveryKeys {
+        sealing,
+        fingerprint: 0,
+        root,
+        generated_root: None,
+        can_open,
+    });
+    fixture
+}
+
+/// Backs up an object of two slices on three volumes, calls `damage` with the backup and the part files, and restores the bucket
+/// as `restored`. Returns the error of the restore.
+async fn restore_after(
+    fixture: &Fixture,
+    content: &[u8],
+    damage: impl FnOnce(&Path, &[PathBuf]),
+) -> Option<String> {
+    let (backups, folder) = (fixture.store.backups(), tempfile::tempdir().unwrap());
+    fixture.put(&*fixture.bucket("bucket").await, "key", content).await;
+    let target =
+        BackupTarget { location: folder.path().to_str().unwrap().to_owned(), ..BackupTarget::default() };
+    let plan = backups.request(&target, BackupOptions::default()).await.unwrap();
+    backups.run(&plan, &Unthrottled).await.unwrap();
+    damage(folder.path(), &fixture.files().into_iter().map(|(_, path)| path).collect::<Vec<_>>());
+    fixture.store.volumes().check_now().await.unwrap();
+    let (name, into) = (BucketName::new("bucket").unwrap(), BucketName::new("restored").unwrap());
+    let (id, mut task) = backups.start_restore((&target, None), &name, Some(&into)).await.unwrap();
+    while task.ended.is_none() {
+        match fixture.store.restores().advance(&id, &Unthrottled).await {
+            Ok(advanced) => task = advanced.unwrap(),
+            // The job would try again.
+            Err(error) => return Some(error.to_string()),
+        }
+    }
+    task.error
+}
+
+/// Changes a byte in the second slice of each file.
+fn rot(files: &[PathBuf]) {
+    for path in files {
+        let mut bytes = std::fs::read(path).unwrap();
+        bytes[TWO_SLICES - 10] ^= 1;
+        std::fs::write(path, bytes).unwrap();
+    }
+}
+
+const TWO_SLICES: usize = (4 << 20) + 1000;
+
+#[tokio::test]
+async fn a_restored_bucket_has_sound_content_although_the_server_has_lost_it() {
+    let delete = |files: &[PathBuf]| files.iter().for_each(|path| std::fs::remove_file(path).unwrap());
+    let content = body(1, TWO_SLICES);
+    for damage in [(|_| {}) as fn(&[PathBuf]), rot, delete] {
+        let fixture = with_keys(Fixture::new(3, 2));
+        assert_eq!(restore_after(&fixture, &content, |_, files| damage(files)).await, None);
+        for name in ["restored", "bucket"] {
+            let bucket = fixture.store.buckets().get_by_name(name).await.unwrap().unwrap();
+            assert!(fixture.get(&bucket, "key").await.unwrap() == content, "{name}");
+        }
+        assert_eq!(fixture.files().len(), 2);
+    }
+}
+
+#[tokio::test]
+async fn a_restore_keeps_a_damaged_file_if_no_new_one_can_be_written() {
+    let fixture = with_keys(Fixture::new(1, 1));
+    let block_the_new_file = |_: &Path, files: &[PathBuf]| {
+        rot(files);
+        let blob = files[0].file_name().unwrap().to_str().unwrap().parse().unwrap();
+        std::fs::create_dir(files[0].with_file_name(temporary_id(blob).to_string())).unwrap();
+    };
+    assert!(restore_after(&fixture, &body(1, TWO_SLICES), block_the_new_file).await.is_some());
+    let bucket = fixture.store.buckets().get_by_name("bucket").await.unwrap().unwrap();
+    let object = fixture.object(&bucket, "key").await.unwrap();
+    assert!(fixture.read(&object, 0..1000).await.unwrap() == body(1, 1000), "the sound blocks stay");
+}
+
+#[tokio::test]
+async fn a_restore_keeps_damaged_files_that_it_cannot_replace() {
+    let content = body(1, TWO_SLICES);
+    let first = |path: PathBuf| std::fs::read_dir(path).unwrap().next().unwrap().unwrap().path();
+    let fixture = with_keys(Fixture::new(3, 2));
+    let damage_both = |backup: &Path, files: &[PathBuf]| {
+        rot(files);
+        std::fs::write(first(first(backup.join("parts"))), "damage").unwrap();
+    };
+    assert!(restore_after(&fixture, &content, damage_both).await.unwrap().contains("damaged"));
+    assert_eq!(fixture.files().len(), 2);
+
+    let fixture = with_keys(Fixture::new(3, 3));
+    let (volume, unplugged) =
+        (fixture.directory.path().join("disk2"), fixture.directory.path().join("unplugged"));
+    let unplug_the_sound_copy = |_: &Path, files: &[PathBuf]| {
+        rot(&files[..2]);
+        std::fs::rename(&volume, &unplugged).unwrap();
+    };
+    assert!(restore_after(&fixture, &content, unplug_the_sound_copy).await.unwrap().contains("unreachable"));
+    assert!(fixture.store.buckets().get_by_name("restored").await.unwrap().is_none());
+}
+
+#[tokio::test]
+async fn the_first_scheduled_backup_of_a_week_finds_damage_and_the_next_one_repairs_it() {
+    let (fixture, folder) = (with_keys(Fixture::new(1, 1)), tempfile::tempdir().unwrap());
+    fixture.put(&*fixture.bucket("bucket").await, "key", &body(1, LARGE)).await;
+    let target =
+        BackupTarget { location: folder.path().to_str().unwrap().to_owned(), ..BackupTarget::default() };
+    let options = BackupOptions {
+        every: Some(Duration::from_secs(3600)),
+        reads_back: true,
+        ..BackupOptions::default()
+    };
+    let (backups, old) = (fixture.store.backups(), Some(BackupSummary::default()));
+    let plan = BackupPlan { last: old, ..backups.request(&target, options).await.unwrap() };
+    let problem_after_backup = async || {
+        backups.run(&plan, &Unthrottled).await.unwrap();
+        backups.plans().await.unwrap()[0].problem(fixture.store.now())
+    };
+    assert_eq!(problem_after_backup().await, None);
+
+    let first = |path: PathBuf| std::fs::read_dir(path).unwrap().next().unwrap().unwrap().path();
+    std::fs::write(first(first(folder.path().join("parts"))), "damage").unwrap();
+    assert!(problem_after_backup().await.unwrap().contains("is damaged; it belongs to bucket/key"));
+    assert_eq!(problem_after_backup().await, None);
+}
+
+#[test]
+fn a_schedule_is_late_after_two_intervals() {
+    let (hour, time) = (Duration::from_secs(3600), Timestamp::from_secs(1000));
+    let plan = BackupPlan {
+        name: "/backup".to_owned(),
+        target: Vec::new(),
+        every: Some(hour),
+        keep: None,
+        reads_back: true,
+        requested: None,
+        created: time,
+        last: Some(BackupSummary { time, ..BackupSummary::default() }),
+        failure: None,
+    };
+    assert_eq!((plan.next(), plan.problem(time.plus(hour * 2))), (Some(time.plus(hour)), None));
+    assert!(plan.problem(time.plus(hour * 3)).is_some());
+}

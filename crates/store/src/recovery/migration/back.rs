@@ -1,0 +1,376 @@
+//! Moves a deployment from shared engines to new volumes, while other servers use the engines.
+//!
+//! Rows get new revisions, because they are written by normal transactions. Until the end, a row in the new metadata marks it as
+//! incomplete.
+
+use std::collections::BTreeSet;
+use std::collections::HashMap;
+use std::collections::HashSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::StreamExt as _;
+use futures_util::TryStreamExt as _;
+use futures_util::stream;
+
+use super::INCOMING;
+use super::MigrationError;
+use super::RETIRED;
+use super::is_incoming;
+use super::pass::EXTRA_ROWS;
+use super::pass::families;
+use super::pass::is_copied;
+use super::pass::is_moved;
+use super::pass::local;
+use super::pass::referenced_part;
+use super::refused;
+use super::slowdown::Slowdown;
+use crate::base::BlobId;
+use crate::meta::ColumnFamily;
+use crate::meta::ParsedKey;
+use crate::meta::Row;
+use crate::meta::RowKey;
+use crate::meta::SqlMetadataStore;
+use crate::meta::Transaction;
+use crate::meta::UsageDelta;
+use crate::meta::deployment_of;
+use crate::meta::keys;
+use crate::meta::keys::SystemRow;
+use crate::meta::records::Bucket;
+use crate::meta::records::Cursor;
+use crate::meta::records::Empty;
+use crate::meta::records::Event;
+use crate::meta::records::Usage;
+use crate::meta::transfer::Difference;
+use crate::recovery::copier::compare::differences;
+use crate::s3::event::DetailedEvent;
+use crate::store::Error;
+use crate::store::RemoteStorage;
+use crate::store::Store;
+use crate::store::blobs::uncommitted_blobs::BlobGuard;
+use crate::store::commit::StagedBlobs;
+use crate::store::engines::TransactionOutcome;
+use crate::store::jobs::events::EVENTS_OF_COMMIT;
+use crate::store::jobs::sequencers::Sequencers;
+use crate::store::remote::RemotePartFiles;
+use crate::store::transfer::blob::BlobWriter;
+use crate::sys::timer;
+use crate::sys::timer::timeout;
+use crate::volume::BUFFER_BYTES;
+use crate::volume::PartTail;
+
+/// Number of rows of a page. Inline bodies are long.
+const PAGE_ROWS: usize = 2000;
+const PAGE_BODIES: usize = 100;
+
+/// Maximum number of changed rows that are copied at once. Each may contain an inline body.
+const CHANGES_AT_ONCE: usize = 500;
+
+/// Number of parts that are copied at the same time.
+const PARALLEL: usize = 8;
+
+/// Time to copy the remaining changes, at which few enough are left for a pause.
+const ROUND_MAX: Duration = Duration::from_secs(1);
+
+/// Maximum number of events that wait for their targets at the end. They are copied in the pause.
+const EVENTS_MAX: usize = 20_000;
+
+/// Maximum length of the pause. If it is over, the servers write again, and the command fails.
+const PAUSE_MAX: Duration = Duration::from_secs(20);
+
+/// Result of a copy to volumes.
+#[derive(Debug, Default, Clone, Copy)]
+pub struct CopiedBack {
+    /// Number of rows that were written.
+    pub rows: u64,
+    /// Length of the parts that were written.
+    pub bytes: u64,
+    /// Time for which no server could write.
+    pub pause: Duration,
+}
+
+/// Engines that are copied to the volumes of a store.
+struct Source<'a> {
+    store: &'a Store,
+    metadata: SqlMetadataStore,
+    parts: RemotePartFiles,
+    copied: CopiedBack,
+}
+
+impl Store {
+    /// Copies all data of shared engines to the new volumes of this store, and ends the use of the engines. No client may use
+    /// this store. After an error, the next call continues.
+    ///
+    /// # Errors
+    /// The volumes have other data, or an engine does not answer.
+    pub async fn copy_from_shared(
+        &self,
+        metadata: SqlMetadataStore,
+        parts: Arc<dyn RemoteStorage>,
+    ) -> Result<CopiedBack, MigrationError> {
+        let parts = RemotePartFiles::new(parts, Arc::clone(&self.metrics), &self.settings)?;
+        let mark = INCOMING.row();
+        let marked = self.metadata.get::<Cursor>(&mark).await?.map(|row| row.record.position);
+        if metadata.is_retired().await? {
+            // An earlier attempt may have been interrupted after its last step in the database.
+            return match marked {
+                Some(deployment) if metadata.has_moved_out(&deployment).await? => {
+                    self.remove_mark().await?;
+                    Ok(CopiedBack::default())
+                }
+                _ => refused(RETIRED),
+            };
+        }
+        let Some(row) = metadata.get::<Cursor>(&SystemRow::Deployment.row()).await? else {
+            return refused("the database is empty");
+        };
+        let deployment = deployment_of(&row.record.position).to_vec();
+        if is_incoming(&metadata).await? {
+            return refused(
+                "the data of these engines is incomplete, because a migration to them has not ended",
+            );
+        }
+        if parts.deployment().await?.as_ref() != Some(&deployment) {
+            return refused("the database and the part store belong to different deployments");
+        }
+        match marked {
+            Some(marked) if marked == deployment => {}
+            None if self.metadata.scan::<Bucket>(keys::bucket(""), None, 1).await?.is_empty() => {
+                // The buckets arrive without their entries.
+                self.buckets().set_has_index(false).await?;
+                self.put_row(mark, &Cursor { position: deployment }).await?;
+            }
+            _ => return refused("the volumes have data of another deployment; use new directories"),
+        }
+        let mut source = Source { store: self, metadata, parts, copied: CopiedBack::default() };
+        source.metadata.record_changes().await?;
+        // The second comparison finds whatever the first one has missed.
+        source.compare().await?;
+        source.compare().await?;
+        source.end().await?;
+        self.remove_mark().await?;
+        Ok(source.copied)
+    }
+
+    /// Marks the metadata as complete.
+    async fn remove_mark(&self) -> Result<(), Error> {
+        let mut transaction = Transaction::new();
+        transaction.delete(INCOMING.row());
+        self.try_commit(transaction).await?;
+        Ok(local(self)?.store().sync()?)
+    }
+}
+
+impl Source<'_> {
+    /// Compares all rows and copies those that differ.
+    async fn compare(&mut self) -> Result<(), Error> {
+        for family in families() {
+            let limit = if family == ColumnFamily::Inline { PAGE_BODIES } else { PAGE_ROWS };
+            let mut after: Option<RowKey> = None;
+            loop {
+                let mut page = self.metadata.rows(family, after.as_ref(), None, limit).await?;
+                let mut until = page.last().map(|row| row.key.clone()).filter(|_| page.len() == limit);
+                let (from, rows_max) = (after.clone(), page.len() + EXTRA_ROWS);
+                let there = local(self.store)?
+                    .read(move |reader| reader.rows(family, from.as_ref(), (rows_max, usize::MAX)));
+                let mut there = there.await?;
+                let last = there.rows.last().map(|row| row.key.clone()).filter(|_| !there.is_last);
+                if let Some(last) = last
+                    && until.as_ref().is_none_or(|until| last.order(until).is_lt())
+                {
+                    until = Some(last);
+                }
+                let is_inside = |row: &Row| until.as_ref().is_none_or(|until| row.key.order(until).is_le());
+                page.retain(is_inside);
+                there.rows.retain(is_inside);
+                let mut found = differences(page, there.rows, Row::has_same_content);
+                found.retain(|difference| is_copied(difference) && !keys::is_event(difference.key()));
+                self.write(found).await?;
+                after = until;
+                if after.is_none() {
+                    break;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Copies at least `count` of the rows that servers have changed, if there are as many.
+    async fn copy_changes(&mut self, count: usize) -> Result<(), Error> {
+        let mut left = count;
+        loop {
+            let changed = self.metadata.take_changes(CHANGES_AT_ONCE).await?;
+            left = left.saturating_sub(changed.len());
+            let is_last = changed.len() < CHANGES_AT_ONCE || left == 0;
+            // Events get new places at the end.
+            let is_copied = |key: &RowKey| is_moved(key) && !keys::is_event(key);
+            let changed: HashSet<RowKey> = changed.into_iter().filter(is_copied).collect();
+            let changed: Vec<RowKey> = changed.into_iter().collect();
+            let rows = self.metadata.existing_rows(&changed).await?;
+            let mut rows: HashMap<RowKey, Row> = rows.into_iter().map(|row| (row.key.clone(), row)).collect();
+            let current =
+                |key: RowKey| rows.remove(&key).map_or_else(|| Difference::Delete(key), Difference::Write);
+            self.write(changed.into_iter().map(current).collect()).await?;
+            if is_last {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Pauses the writes of all servers, copies the rest, and ends the use of the database.
+    async fn end(&mut self) -> Result<(), Error> {
+        let mut slowdown = Slowdown::default();
+        loop {
+            let begun = timer::now();
+            let count = self.metadata.count_changes().await?;
+            let metadata = self.metadata.clone();
+            let pause = async |time| {
+                // If the pause fails, clients just go on.
+                let paused = metadata.pause_writes().await;
+                timer::sleep(time).await;
+                drop(paused);
+            };
+            tokio::select! {
+                copied = self.copy_changes(count) => copied?,
+                never = slowdown.run(pause) => match never {},
+            }
+            if timer::since(begun) < ROUND_MAX {
+                break;
+            }
+            slowdown.adapt(timer::since(begun));
+        }
+        let waiting = self.metadata.scan::<Event>(keys::events(), None, EVENTS_MAX + 1).await?.len();
+        if waiting > EVENTS_MAX {
+            return Err(Error::unavailable(format!(
+                "more than {EVENTS_MAX} events wait for their targets; wait until they are delivered (holdall event-target list)"
+            )));
+        }
+        let begun = timer::now();
+        let paused = self.metadata.pause_writes().await?;
+        let rest = async {
+            self.copy_changes(usize::MAX).await?;
+            self.copy_events().await
+        };
+        let slow = || Error::unavailable("the last changes took too long; run the command again");
+        timeout(PAUSE_MAX, rest).await.map_err(|_| slow())??;
+        local(self.store)?.store().sync()?;
+        paused.retire_tables().await?;
+        self.copied.pause = timer::since(begun);
+        Ok(())
+    }
+
+    /// Copies the events that wait for their targets, in their order. The numbers of commits on the volumes are lower than those of the
+    /// database, so their sequencers continue from the last one there.
+    async fn copy_events(&self) -> Result<(), Error> {
+        let events = self.metadata.scan::<DetailedEvent>(keys::events(), None, EVENTS_MAX * 2).await?;
+        let mut first = Transaction::new();
+        Sequencers::start_at(&mut first, self.metadata.newest_commit());
+        // An earlier attempt may have been interrupted here.
+        let old = self.store.job_state().events(None, EVENTS_MAX * 2).await?;
+        old.into_iter().for_each(|(key, _)| first.delete(key));
+        self.store.try_commit(first).await?;
+        for some in events.chunks(EVENTS_OF_COMMIT) {
+            let mut transaction = Transaction::new();
+            some.iter().for_each(|(_, event)| transaction.add_detailed_event(&event.record));
+            self.store.try_commit(transaction).await?;
+        }
+        Ok(())
+    }
+
+    /// Writes rows in one transaction, after the parts that they reference.
+    async fn write(&mut self, differences: Vec<Difference>) -> Result<(), Error> {
+        if differences.is_empty() {
+            return Ok(());
+        }
+        let needed = differences.iter().filter_map(|difference| match difference {
+            Difference::Write(row) => referenced_part(&row.key),
+            Difference::Delete(_) => None,
+        });
+        let needed: BTreeSet<BlobId> = needed.collect();
+        let fetch = async |blob: BlobId| Ok::<_, Error>((blob, self.fetch(blob).await?));
+        let fetched = stream::iter(needed).map(fetch).buffer_unordered(PARALLEL);
+        let fetched: HashMap<BlobId, Fetched> = fetched.try_collect().await?;
+        let (mut transaction, mut guards, mut gone) = (Transaction::new(), Vec::new(), BTreeSet::new());
+        for (blob, fetched) in fetched {
+            match fetched {
+                Fetched::Part(guard, length) => {
+                    guard.add_rows_of_copy(self.store, &mut transaction);
+                    self.copied.bytes += length;
+                    guards.push(guard);
+                }
+                Fetched::Gone => {
+                    gone.insert(blob);
+                }
+                Fetched::Present => {}
+            }
+        }
+        for difference in differences {
+            match difference {
+                counters if counters.key().family() == ColumnFamily::Usage => {
+                    self.set_counters(counters, &mut transaction).await?;
+                }
+                Difference::Write(row)
+                    if referenced_part(&row.key).is_some_and(|blob| gone.contains(&blob)) => {}
+                Difference::Write(row) => {
+                    self.copied.rows += 1;
+                    transaction.copy_row(row);
+                }
+                Difference::Delete(key) => transaction.delete(key),
+            }
+        }
+        match self.store.metadata.commit(transaction, StagedBlobs::new(guards)).await? {
+            TransactionOutcome::Committed(_) => Ok(()),
+            TransactionOutcome::Conflict { .. } => {
+                Err(Error::internal("copy rows", "an unexpected conflict"))
+            }
+        }
+    }
+
+    /// Copies a part to the volumes, unless a row there references it.
+    async fn fetch(&self, blob: BlobId) -> Result<Fetched, Error> {
+        if self.store.maintenance().is_referenced(blob).await? {
+            return Ok(Fetched::Present);
+        }
+        let Some(mut part) = self.parts.open(blob).await? else {
+            let references = self.metadata.scan::<Empty>(keys::blobrefs(blob), None, 1).await?;
+            let lost = || Error::Damaged { blob, reason: "the part store does not have it".to_owned() };
+            return if references.is_empty() { Ok(Fetched::Gone) } else { Err(lost()) };
+        };
+        let length = part.length();
+        let tail = PartTail::decode(blob, part.tail().bytes());
+        let tail = tail.map_err(|reason| Error::Damaged { blob, reason: reason.to_owned() })?;
+        let mut writer = BlobWriter::create(self.store, blob, tail).await?;
+        for from in (0..length).step_by(BUFFER_BYTES) {
+            writer.write(self.store, &part.read(from..length.min(from + BUFFER_BYTES as u64)).await?).await?;
+        }
+        Ok(Fetched::Part(writer.finish(self.store).await?, length))
+    }
+
+    /// Adds the writes that give a bucket its counters. The committer only accepts changes of counters.
+    async fn set_counters(&self, counters: Difference, transaction: &mut Transaction) -> Result<(), Error> {
+        let Some(ParsedKey::Usage(bucket)) = counters.key().parse() else {
+            return Err(Error::internal("copy rows", "counters name no bucket"));
+        };
+        let Difference::Write(row) = counters else {
+            transaction.drop_usage(bucket);
+            return Ok(());
+        };
+        let usage = row.decode::<Usage>()?.record;
+        let before = local(self.store)?.usage(bucket).await?.unwrap_or_default();
+        transaction
+            .count(bucket, UsageDelta::new(usage.objects - before.objects, usage.bytes - before.bytes));
+        transaction.set_versioning(bucket, usage.versioning);
+        transaction.set_quota(bucket, usage.quota);
+        Ok(())
+    }
+}
+
+/// Result of copying a part.
+enum Fetched {
+    /// The part is on the volumes, and no row references it yet.
+    Part(BlobGuard, u64),
+    /// A row on the volumes references it already.
+    Present,
+    /// It was deleted meanwhile.
+    Gone,
+}

@@ -1,0 +1,242 @@
+//! Restores the keys of a bucket from its versions and its trash, a page at a time.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use futures_util::StreamExt as _;
+use futures_util::stream;
+
+use super::plan;
+use super::plan::LaterChanges;
+use super::refuse;
+use crate::base::BucketId;
+use crate::base::Timestamp;
+use crate::meta::RowKey;
+use crate::meta::Stored;
+use crate::meta::keys;
+use crate::meta::keys::trash;
+use crate::meta::keys::trash::TrashKey;
+use crate::meta::keys::trash::TrashKind;
+use crate::meta::records;
+use crate::meta::records::RestoreCounts;
+use crate::recovery::RecoveryError;
+use crate::recovery::restore::Restores;
+use crate::s3::name::ObjectKey;
+use crate::s3::versioning::Versioning;
+use crate::store::Bucket;
+use crate::store::Error;
+use crate::store::trash::undo::PastVersion;
+use crate::store::trash::undo::RestoreAction;
+
+/// Rows that are read at once.
+const PAGE: usize = 1000;
+
+/// Keys that are restored at the same time, so that their commits share syncs.
+const PARALLEL: usize = 64;
+
+/// Number of times that a key is read again because a client has changed it meanwhile.
+const ATTEMPTS_MAX: usize = 8;
+
+/// The keys, the time and the buckets of a restore.
+#[derive(Debug, Clone)]
+pub struct RestoreScope {
+    pub source: BucketId,
+    /// In a preview, this can be a bucket that does not exist yet.
+    pub target: Arc<Bucket>,
+    pub prefix: String,
+    pub to: Timestamp,
+}
+
+/// The result of one page of keys.
+#[derive(Debug, Default)]
+pub struct RestorePage {
+    pub counts: RestoreCounts,
+    /// The keys that change, with `true` for those that lose their object.
+    pub changes: Vec<(String, bool)>,
+    pub failures: Vec<String>,
+    /// Key after which the next page begins.
+    pub next: Option<String>,
+}
+
+/// Keys in order, with `true` for those that may have changed since the time of the restore.
+#[derive(Default)]
+struct KeyPage {
+    keys: BTreeMap<String, bool>,
+    /// Last key of the page, if more may follow.
+    end: Option<String>,
+}
+
+impl KeyPage {
+    /// Adds the keys of a page of rows.
+    fn add(&mut self, rows: Vec<(String, bool)>) {
+        let last = rows.get(PAGE - 1).map(|(key, _)| key.clone());
+        // The last key may have further rows.
+        for (key, has_changed) in rows.into_iter().chain(last.clone().map(|key| (key, true))) {
+            *self.keys.entry(key).or_default() |= has_changed;
+        }
+        self.end = self.end.take().into_iter().chain(last).min();
+    }
+}
+
+impl Restores<'_> {
+    /// Finds the changes that the keys after `after` need, and makes them if `applies`.
+    pub async fn page(
+        self,
+        scope: &RestoreScope,
+        after: Option<&str>,
+        applies: bool,
+    ) -> Result<RestorePage, RecoveryError> {
+        let KeyPage { mut keys, end } = self.keys_after(scope, after).await?;
+        keys.retain(|key, _| end.as_ref().is_none_or(|end| key <= end));
+        let mut page = RestorePage { next: end, ..RestorePage::default() };
+        page.counts.keys = keys.len() as u64;
+        let changed = keys.into_iter().filter_map(|(key, has_changed)| has_changed.then_some(key));
+        let restore = async |key: String| {
+            let actions = self.restore_key(scope, &key, applies).await;
+            (key, actions)
+        };
+        let mut results = stream::iter(changed).map(restore).buffered(PARALLEL);
+        while let Some((key, actions)) = results.next().await {
+            match actions {
+                Ok(actions) => page.count(key, &actions),
+                Err(RecoveryError::Store(error)) => return Err(error.into()),
+                Err(reason) => {
+                    page.counts.failed += 1;
+                    page.failures.push(format!("{key}: {reason}"));
+                }
+            }
+        }
+        Ok(page)
+    }
+
+    /// Returns the next keys that have a version or an entry of the trash in the source, or an object in the target.
+    async fn keys_after(self, scope: &RestoreScope, after: Option<&str>) -> Result<KeyPage, Error> {
+        let (source, target, prefix) = (scope.source, scope.target.record.id, scope.prefix.as_str());
+        let current = |bucket| (keys::current(bucket, prefix), after.map(|key| keys::current(bucket, key)));
+        let behind =
+            |of_key: fn(BucketId, &str) -> RowKey| after.map(|key| trash::behind(of_key(source, key)));
+        let mut ranges =
+            vec![current(source), (keys::versions_from(source, prefix), behind(keys::versions_of))];
+        ranges.extend((target != source).then(|| current(target)));
+        let mut page = KeyPage::default();
+        for (prefix, after) in ranges {
+            let rows = self.store.metadata.scan::<records::Object>(prefix, after, PAGE).await?;
+            let key = |(row, version): (RowKey, Stored<records::Object>)| {
+                Some((keys::object_key(&row)?, target != source || version.record.head.modified > scope.to))
+            };
+            page.add(rows.into_iter().filter_map(key).collect());
+        }
+        let entries = self
+            .store
+            .trash()
+            .scan(trash::entries_from(source, prefix), behind(trash::entries_of), PAGE)
+            .await?;
+        page.add(entries.into_iter().map(|entry| (entry.name.key, entry.name.id.at > scope.to)).collect());
+        Ok(page)
+    }
+
+    /// Returns the actions that a key needs, after it has done them if `applies`.
+    async fn restore_key(
+        self,
+        scope: &RestoreScope,
+        key: &str,
+        applies: bool,
+    ) -> Result<Vec<RestoreAction>, RecoveryError> {
+        let name = ObjectKey::new(key).or_else(|error| refuse(error.to_string()))?;
+        let mut done = Vec::new();
+        'attempts: for _ in 0..ATTEMPTS_MAX {
+            let actions = self.actions(scope, key).await?;
+            actions
+                .iter()
+                .try_for_each(|action| action.check_archived(scope.target.record.id))
+                .or_else(refuse)?;
+            for action in actions {
+                if applies && !self.apply(&scope.target, &name, &action).await? {
+                    continue 'attempts;
+                }
+                done.push(action);
+            }
+            return Ok(done);
+        }
+        refuse("clients change it all the time")
+    }
+
+    async fn actions(self, scope: &RestoreScope, key: &str) -> Result<Vec<RestoreAction>, Error> {
+        // A version that moves to the trash between the two reads is found twice. In the other order, it would be missed.
+        let live = self.store.objects().all_versions(scope.source, key).await?;
+        let (mut changes, mut after) =
+            (LaterChanges::default(), Some(trash::entries_until(scope.source, key, scope.to)));
+        while after.is_some() {
+            let entries = self.store.trash().scan(trash::entries_of(scope.source, key), after, PAGE).await?;
+            after = entries.get(PAGE - 1).map(|last| last.name.entry());
+            entries.into_iter().for_each(|entry| changes.add(entry));
+        }
+        let (past, target) = (changes.undo(&live, scope.to), &scope.target.record);
+        let now = match target.id == scope.source {
+            true => live,
+            false => self.store.objects().all_versions(target.id, key).await?,
+        };
+        Ok(plan::actions(&past, &now, target.versioning()?))
+    }
+
+    /// Brings back the version or the metadata in one entry of the trash. With versioning, it takes its old place among the versions.
+    pub async fn restore_entry(self, bucket: &Bucket, name: &TrashKey) -> Result<(), RecoveryError> {
+        let key = ObjectKey::new(name.key.as_str()).or_else(|error| refuse(error.to_string()))?;
+        for _ in 0..ATTEMPTS_MAX {
+            let entry =
+                self.store.trash().entry(name).await?.filter(|entry| entry.name.id.kind != TrashKind::Added);
+            let entry = entry.ok_or_else(|| {
+                RecoveryError::Unknown(format!("the trash has no entry {} of {:?}", name.id, name.key))
+            })?;
+            let past = PastVersion { record: entry.version.record.clone(), source: entry.version };
+            let now = self.store.objects().all_versions(bucket.record.id, &name.key).await?;
+            let same = now.iter().find(|now| now.record.head.version.is_same(past.record.head.version));
+            let action = match bucket.record.versioning()? {
+                _ if name.id.kind == TrashKind::Changed => {
+                    let Some(same) = same.filter(|same| same.record.head.modified <= name.id.at) else {
+                        return refuse(
+                            "the version that had this metadata is not in the bucket; restore it first",
+                        );
+                    };
+                    let Some(updated) = plan::update(same, &past.record) else { return Ok(()) };
+                    RestoreAction::Update(updated)
+                }
+                Versioning::Never => RestoreAction::PutBack(past),
+                _ if same.is_none() => RestoreAction::PutBack(past),
+                _ if past.record.head.version.is_null() && !past.record.head.is_delete_marker => {
+                    RestoreAction::Copy(past)
+                }
+                _ => return refuse("this version is in the bucket already"),
+            };
+            if self.apply(bucket, &key, &action).await? {
+                return Ok(());
+            }
+        }
+        refuse("clients change the key all the time")
+    }
+
+    /// Commits an action. Returns `false` if the key has changed, and must be read again.
+    async fn apply(
+        self,
+        bucket: &Bucket,
+        key: &ObjectKey,
+        action: &RestoreAction,
+    ) -> Result<bool, RecoveryError> {
+        Ok(self.store.trash().undo(bucket, key, action).await?)
+    }
+}
+
+impl RestorePage {
+    fn count(&mut self, key: String, actions: &[RestoreAction]) {
+        let Some(last) = actions.last() else { return };
+        let is_removed = matches!(last, RestoreAction::Delete);
+        self.counts.removed += u64::from(is_removed);
+        self.counts.restored += u64::from(!is_removed);
+        for action in actions {
+            if let RestoreAction::PutBack(past) | RestoreAction::Copy(past) = action {
+                self.counts.bytes += past.record.head.size;
+            }
+        }
+        self.changes.push((key, is_removed));
+    }
+}

@@ -1,0 +1,194 @@
+//! The messages from a primary to its standby, and the connection that sends them to the admin listener there.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use serde::Deserialize;
+use serde::Serialize;
+
+use crate::base::Timestamp;
+use crate::client::ClientError;
+use crate::client::OutgoingRequest;
+use crate::client::S3Client;
+use crate::client::S3Endpoint;
+use crate::client::Uri;
+use crate::client::text_header;
+use crate::client::within;
+use crate::meta::Row;
+use crate::meta::RowKey;
+use crate::meta::records::Quota;
+use crate::meta::records::SiteState;
+use crate::meta::transfer;
+use crate::meta::transfer::Difference;
+use crate::recovery::RecoveryError;
+use crate::recovery::refuse;
+use crate::store::Error;
+use crate::store::Store;
+use crate::store::transfer::blob::BlobSlice;
+use crate::store::transfer::content::MissingContent;
+use crate::store::transfer::incoming::SliceOutcome;
+
+/// Path of the endpoint.
+const PATH: &str = "/admin/v1/site/messages";
+
+/// First byte of each message and answer. Another one is refused, because messages contain rows.
+pub(super) const PROTOCOL: u8 = crate::base::DATA_FORMAT as u8;
+
+/// Maximum length of a message: a slice with its tail, or a batch of rows with one very long row.
+pub const SITE_MESSAGE_BYTES_MAX: usize = 16 << 20;
+
+/// Time limit of a message without content, and the lowest rate in bytes per second for the rest.
+const TIME_MAX: Duration = Duration::from_secs(20);
+const RATE_MIN: u64 = 64 << 10;
+
+/// A request, with the facts about its sender.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct SiteMessage {
+    pub(super) term: u64,
+    pub(super) primary: u64,
+    /// Fingerprint of the master key.
+    pub(super) master_key: u64,
+    /// Age of the oldest change that the standby lacks.
+    pub(super) lag: Duration,
+    pub(super) request: SiteRequest,
+}
+
+/// A request of a primary. `keeps` says that versions which the standby removes must go to its trash.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) enum SiteRequest {
+    /// Become the standby of the sender.
+    Join { stored_master_key: Vec<u8>, force: bool, own_history_until: Timestamp },
+    /// Note that the sender is alive, and whether the standby has got all data once.
+    Heartbeat { is_complete: bool },
+    /// Make rows of identities and targets equal.
+    Rows(Vec<Difference>),
+    /// Make buckets equal.
+    Buckets { buckets: Vec<BucketState>, keeps: bool },
+    /// Make the rows of keys equal. With `forgets`, no content that has arrived earlier is needed any more.
+    Keys { keys: Vec<KeyRows>, keeps: bool, forgets: bool },
+    /// Take inline bodies that keys lack.
+    Inline(Vec<Row>),
+    /// Take a slice of a blob that a key lacks.
+    Slice(BlobSlice),
+    /// Compare the sum of the digests of the rows after `after`, up to and including `until`.
+    Compare { after: RowKey, until: Option<RowKey>, sum: u64 },
+    /// Become the primary. The sender refuses writes, and has sent all changes. No event of it has a higher sequencer.
+    HandOver { sequencer: u64 },
+    /// Make rows of ended uploads equal.
+    Receipts(Vec<Difference>),
+    /// Add these changes to the queues of replication, before a handover.
+    Unreplicated(Vec<Row>),
+}
+
+/// A bucket as the primary has it. Without a row, it does not exist.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(super) struct BucketState {
+    pub(super) name: String,
+    pub(super) row: Option<Row>,
+    pub(super) quota: Quota,
+}
+
+/// Rows of one key as the primary has them: its versions, or one entry of the trash and the row with its expiry date.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(super) struct KeyRows {
+    pub(super) bucket: String,
+    pub(super) key: String,
+    pub(super) rows: Vec<Difference>,
+}
+
+/// A reply, with the facts about the standby.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct SiteAnswer {
+    /// Changes whenever the standby may have lost data: at a restart, or after a restore of its database.
+    pub(super) run: u64,
+    /// `true` if an operator has asked to promote the standby.
+    pub(super) wants_promotion: bool,
+    pub(super) reply: SiteReply,
+}
+
+/// A reply of a standby.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) enum SiteReply {
+    Done,
+    /// A part of the work is done. The same request must follow.
+    Again,
+    /// The standby is starting again with the master key of the primary.
+    Restarting,
+    /// The receiver is in this higher term, so the sender is no primary any more.
+    Superseded(u64),
+    /// For each key of the request, what it lacks.
+    Missing(Vec<MissingContent>),
+    Slice(SliceOutcome),
+    /// The rows differ. These are their digests, up to and including `until`.
+    Digests {
+        rows: Vec<(RowKey, u64)>,
+        until: Option<RowKey>,
+    },
+}
+
+/// The connection of a primary to its standby. Both have the same root credentials.
+pub(super) struct SiteLink {
+    client: S3Client,
+    server: S3Endpoint,
+    pub(super) state: SiteState,
+}
+
+impl SiteLink {
+    /// Sends no request.
+    pub(super) fn new(store: &Store, url: &str, state: &SiteState) -> Result<Self, RecoveryError> {
+        let is_server = |uri: Uri| {
+            matches!(uri.scheme_str(), Some("http" | "https"))
+                && uri.path_and_query().is_some_and(|path| path == "/")
+        };
+        if url.len() > 1024 || url.contains('@') || url.ends_with('/') || !url.parse().is_ok_and(is_server) {
+            return refuse(
+                "the URL of a site is that of its admin listener, without a path, such as https://b.example.com:9001",
+            );
+        }
+        let server =
+            S3Endpoint { endpoint: url.to_owned(), credentials: store.recovery_keys()?.root.clone() };
+        Ok(Self { client: S3Client::new(Arc::clone(&store.clock)), server, state: state.clone() })
+    }
+
+    /// Sends a request once.
+    pub(super) async fn send(
+        &self,
+        request: SiteRequest,
+        lag: Duration,
+    ) -> Result<SiteAnswer, RecoveryError> {
+        let SiteState { term, primary, master_key, .. } = self.state;
+        let body = transfer::encode(&(PROTOCOL, SiteMessage { term, primary, master_key, lag, request }));
+        let time_max = TIME_MAX + Duration::from_secs(body.len() as u64 / RATE_MIN);
+        let headers = vec![text_header("content-type", "application/octet-stream")];
+        let request =
+            OutgoingRequest { path: PATH.to_owned(), ..OutgoingRequest::new("POST", headers, body) };
+        let exchange = async {
+            let response = self.client.request(&self.server, request).await?.success().await?;
+            response.read().await.map_err(ClientError::Unavailable)
+        };
+        let response = within(time_max, exchange).await.map_err(|error| self.explain(error))?;
+        match transfer::decode::<(u8, SiteAnswer)>(&response.body) {
+            Some((PROTOCOL, answer)) => Ok(answer),
+            _ => refuse(self.server.describe("the answer is not that of a Holdall of this release")),
+        }
+    }
+
+    fn explain(&self, error: ClientError) -> RecoveryError {
+        let ClientError::Status(reply) = &error else {
+            return Error::unavailable(self.server.describe(error)).into();
+        };
+        let document: serde_json::Value = serde_json::from_slice(&reply.response.body).unwrap_or_default();
+        let reason = match (document["code"].as_str(), document["message"].as_str()) {
+            (Some("InvalidAccessKeyId" | "SignatureDoesNotMatch"), _) => {
+                "it has other root credentials; start both sites with the same"
+            }
+            (Some("NotFound"), _) => "its release cannot be a standby; upgrade it",
+            (_, Some(message)) => message,
+            _ => "it is no admin listener of Holdall; the S3 listener and the console have other addresses",
+        };
+        match reply.response.status {
+            500.. => Error::unavailable(self.server.describe(reason)).into(),
+            _ => RecoveryError::Refused(self.server.describe(reason)),
+        }
+    }
+}

@@ -1,0 +1,212 @@
+//! A second site that is kept equal to this one, and takes over when an operator promotes it.
+//!
+//! ```text
+//!   primary:  commit ─▶ queue of changed rows ─┐
+//!             comparison of all rows ──────────┴─▶ their state now ─▶ standby: rows, then missing content, then one commit for each key
+//! ```
+//!
+//! The store guards the commits and fills the queue, `send` and `compare` run on the primary, `receive` on the standby, and
+//! `message` is their protocol. `takeover` turns a standby into a primary. This file has the commands of operators.
+//!
+//! Invariants:
+//! - A change and its row in the queue are one commit. The row is deleted after the standby has committed the change or a later one.
+//! - The standby accepts messages only from the primary of its term. A primary that learns of a higher term refuses writes.
+//! - A version that a comparison removes from the standby goes to its trash, so a write that only one site has is not lost.
+
+mod batch;
+mod compare;
+pub mod message;
+mod receive;
+pub mod send;
+mod shared_history;
+mod takeover;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::meta::Stored;
+use crate::meta::Transaction;
+use crate::meta::keys::SystemRow;
+use crate::meta::keys::recovery;
+use crate::meta::records::Cursor;
+use crate::meta::records::Empty;
+use crate::meta::records::Event;
+use crate::meta::records::SiteProgress;
+use crate::meta::records::SiteRole;
+use crate::meta::records::SiteState;
+use crate::recovery::RecoveryError;
+use crate::recovery::refuse;
+use crate::store::Error;
+use crate::store::STANDBY_QUEUE;
+use crate::store::Store;
+use message::SiteLink;
+use message::SiteReply;
+use message::SiteRequest;
+use takeover::Takeover;
+
+/// Time without a message after which a standby does not wait for its primary. An idle primary sends one each second.
+const SILENCE_MAX: Duration = Duration::from_secs(5);
+
+/// The state of a site, for operators.
+#[derive(Debug, Clone)]
+pub struct SiteStatus {
+    pub state: Arc<SiteState>,
+    /// `false` until the standby has got all data once.
+    pub is_complete: bool,
+    /// Age of the oldest change that the standby may lack. `None` if this site neither has nor is a standby.
+    pub lag: Option<Duration>,
+}
+
+/// Result of a request to promote a site.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Promotion {
+    /// The primary is stopping its writes, and sends the last changes.
+    Waiting,
+    /// This site is the primary. It may lack the changes of this time, if it has not waited for the old primary.
+    Done(Option<Duration>),
+}
+
+/// Operations on the primary and its standby.
+#[derive(Clone, Copy)]
+pub struct Sites<'a> {
+    pub(super) store: &'a Store,
+}
+
+impl Sites<'_> {
+    /// Returns the state of this site, or `None` if it never had a standby.
+    pub async fn site_status(self) -> Result<Option<SiteStatus>, Error> {
+        let Some(state) = self.store.role().current().await?.state else { return Ok(None) };
+        let (progress, now) = (self.site_progress().await?, self.store.clock.now());
+        let lag = match (state.role, &state.standby) {
+            (SiteRole::Standby, _) => Some(now.since(progress.equal_at)),
+            (_, Some(_)) if !progress.is_complete => Some(now.since(progress.equal_at)),
+            (_, Some(_)) => {
+                let oldest = self.store.job_state().queued::<Event>(STANDBY_QUEUE, None, 1).await?.pop();
+                Some(oldest.map_or(Duration::ZERO, |(_, oldest)| now.since(oldest.record.at)))
+            }
+            (_, None) => None,
+        };
+        Ok(Some(SiteStatus { state, is_complete: progress.is_complete, lag }))
+    }
+
+    /// Makes the server at a URL the standby of this site. With `force`, it may have data that is not known to be older.
+    pub async fn add_standby(self, url: &str, force: bool) -> Result<(), RecoveryError> {
+        self.store.role().check_primary().await?;
+        if self.store.role().current().await?.state.is_none() {
+            let primary = self.store.new_bucket_id().0;
+            let master_key = self.store.recovery_keys()?.fingerprint;
+            let first = SiteState { role: SiteRole::Primary, term: 1, primary, standby: None, master_key };
+            self.store.replace_row(recovery::site(), None, &first).await?;
+        }
+        let Stored { revision, record: state } = self.site_row().await?;
+        if let Some(other) = state.standby.as_ref().filter(|other| *other != url) {
+            return refuse(format!("this site has the standby {other}; remove it first"));
+        }
+        let stored = self.store.metadata.get::<Cursor>(&SystemRow::MasterKey.row()).await?;
+        let join = SiteRequest::Join {
+            stored_master_key: stored.map(|row| row.record.position).unwrap_or_default(),
+            force,
+            own_history_until: self.own_history_until().await?,
+        };
+        if let SiteReply::Superseded(_) =
+            SiteLink::new(self.store, url, &state)?.send(join, Duration::ZERO).await?.reply
+        {
+            return refuse(format!(
+                "{url} was promoted after this site; run `holdall site add` there, with the URL of this site"
+            ));
+        }
+        let mut transaction = Transaction::new();
+        transaction.put(
+            recovery::site_progress(),
+            &SiteProgress { equal_at: self.store.clock.now(), ..SiteProgress::default() },
+        );
+        transaction.put_empty(recovery::site_request());
+        self.change_site(transaction, revision, &SiteState { standby: Some(url.to_owned()), ..state }).await
+    }
+
+    /// Stops the copy to the standby. That site stays a standby until it is promoted.
+    pub async fn remove_standby(self) -> Result<(), RecoveryError> {
+        let Stored { revision, record: state } = self.site_row().await?;
+        if state.standby.is_none() {
+            return refuse("this site has no standby");
+        }
+        self.change_site(Transaction::new(), revision, &SiteState { standby: None, ..state }).await
+    }
+
+    /// Makes this site the primary. While the old one answers, it hands over, so that no write is missed. `force` does not wait for it.
+    pub async fn promote(self, force: bool) -> Result<Promotion, RecoveryError> {
+        let (row, progress, now) =
+            (self.site_row().await?, self.site_progress().await?, self.store.clock.now());
+        match row.record.role {
+            SiteRole::Primary => return Ok(Promotion::Done(None)),
+            _ if force => {}
+            SiteRole::Retired => {
+                return refuse(
+                    "the standby of this site has taken over, and may have newer data. Run `holdall site add` there, with \
+                               the URL of this site. If that site is lost, use --force",
+                );
+            }
+            SiteRole::Standby if !progress.is_complete => {
+                return refuse(
+                    "the standby has not got all data yet. Wait for `holdall site status`, or use --force to accept that",
+                );
+            }
+            SiteRole::Standby if now.since(progress.contact) < SILENCE_MAX => {
+                self.store.put_row(recovery::site_request(), &Empty).await?;
+                return Ok(Promotion::Waiting);
+            }
+            SiteRole::Standby => {}
+        }
+        let lag = (row.record.role == SiteRole::Standby).then(|| now.since(progress.equal_at));
+        let takeover = match row.record.role {
+            SiteRole::Standby => Takeover::Forced { is_complete: progress.is_complete },
+            _ => Takeover::Resumed,
+        };
+        self.become_primary(row, takeover).await?;
+        Ok(Promotion::Done(lag))
+    }
+
+    /// Makes the job `site` compare all rows with the standby, because rows have changed without a row in the queue.
+    pub(in crate::recovery) async fn request_comparison(self) -> Result<(), Error> {
+        match self.store.role().current().await?.has_standby() {
+            true => self.store.put_row(recovery::site_request(), &Empty).await,
+            false => Ok(()),
+        }
+    }
+
+    async fn site_row(self) -> Result<Stored<SiteState>, RecoveryError> {
+        let row = self.store.metadata.get::<SiteState>(&recovery::site()).await?;
+        row.map_or_else(|| refuse("this site neither has a standby nor is one"), Ok)
+    }
+
+    /// Returns how far the copy between the two sites has come.
+    pub(in crate::recovery) async fn site_progress(self) -> Result<SiteProgress, Error> {
+        Ok(self
+            .store
+            .metadata
+            .get::<SiteProgress>(&recovery::site_progress())
+            .await?
+            .map(|row| row.record)
+            .unwrap_or_default())
+    }
+
+    /// Commits a transaction together with a new state of this site. A `revision` of 0 means that it had none.
+    async fn change_site(
+        self,
+        mut transaction: Transaction,
+        revision: u64,
+        state: &SiteState,
+    ) -> Result<(), RecoveryError> {
+        transaction.expect_unchanged(recovery::site(), (revision != 0).then_some(revision));
+        transaction.put(recovery::site(), state);
+        if !self.store.try_commit(transaction).await? {
+            return Err(Error::unavailable("the role of this site has just changed; try again").into());
+        }
+        tracing::info!(role = ?state.role, term = state.term, standby = state.standby, "the state of this site has changed");
+        self.store.refresh().await?;
+        Ok(self.store.role().current().await.map(drop)?)
+    }
+}
+
+#[cfg(test)]
+mod tests;

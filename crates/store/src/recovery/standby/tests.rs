@@ -1,0 +1,55 @@
+#![allow(clippy::unwrap_used, reason = "tests")]
+//! The role of one site. `conformance/bad-days` tests two sites together.
+
+use std::convert::Infallible;
+
+use crate::meta::Transaction;
+use crate::meta::keys;
+use crate::meta::records::Event;
+use crate::meta::records::SiteRole;
+use crate::meta::records::SiteState;
+use crate::store::ChangeOrigin;
+use crate::store::Store;
+use crate::store::fixture::Fixture;
+use crate::store::fixture::name;
+
+use super::STANDBY_QUEUE;
+use crate::recovery::Recovery as _;
+use crate::store::role::rows_of;
+
+async fn take_role(store: &Store, role: SiteRole, standby: Option<&str>) {
+    let state = SiteState { role, term: 1, primary: 7, standby: standby.map(str::to_owned), master_key: 0 };
+    store.sites().change_site(Transaction::new(), 0, &state).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_primary_queues_the_rows_of_each_change() {
+    let fixture = Fixture::new(1, 1);
+    let bucket = fixture.bucket("bucket").await;
+    fixture.put(&bucket, "earlier", b"content").await;
+    take_role(&fixture.store, SiteRole::Primary, Some("http://127.0.0.1:1")).await;
+    fixture.put(&bucket, "key", b"content").await;
+    let queued = fixture.store.job_state().queued::<Event>(STANDBY_QUEUE, None, 10).await.unwrap();
+    let rows: Vec<_> = queued.iter().flat_map(|(_, change)| rows_of(&change.record).unwrap()).collect();
+    assert_eq!(rows, [keys::current(bucket.record.id, "key")]);
+}
+
+#[tokio::test]
+async fn only_a_forced_promotion_lets_a_retired_site_or_an_incomplete_standby_write() {
+    for role in [SiteRole::Standby, SiteRole::Retired] {
+        let fixture = Fixture::new(1, 1);
+        let (bucket, key) = (fixture.bucket("bucket").await, name("key"));
+        fixture.put(&bucket, "key", b"content").await;
+        take_role(&fixture.store, role, None).await;
+        let deleted = fixture
+            .store
+            .objects()
+            .delete_object(&bucket, &key, ("owner", &ChangeOrigin::Server), |_| Ok::<_, Infallible>(()))
+            .await;
+        assert!(deleted.is_err());
+        assert!(fixture.store.sites().promote(false).await.is_err());
+        fixture.store.sites().promote(true).await.unwrap();
+        assert!(fixture.delete(&bucket, "key").await);
+        assert_eq!(fixture.store.sites().site_status().await.unwrap().unwrap().state.term, 2);
+    }
+}
