@@ -29,35 +29,19 @@ use holdall_engines::meta::ParsedKey;
 use holdall_engines::meta::Row;
 use holdall_engines::meta::RowKey;
 use holdall_engines::meta::keys;
+use holdall_engines::meta::keys::DataRow;
 use holdall_engines::meta::keys::SystemRow;
-use holdall_engines::meta::keys::identity;
+use holdall_engines::meta::keys::catalogue::RowKind;
 use holdall_engines::meta::keys::trash::TrashKey;
-use holdall_engines::meta::records::AccessKey;
-use holdall_engines::meta::records::AccessKeyUse;
-use holdall_engines::meta::records::Account;
-use holdall_engines::meta::records::AccountName;
-use holdall_engines::meta::records::AccountPublicAccess;
 use holdall_engines::meta::records::Bucket;
-use holdall_engines::meta::records::Empty;
 use holdall_engines::meta::records::EndedUpload;
-use holdall_engines::meta::records::Group;
-use holdall_engines::meta::records::Invitation;
-use holdall_engines::meta::records::LifecycleTask;
-use holdall_engines::meta::records::Login;
-use holdall_engines::meta::records::ManagedPolicy;
 use holdall_engines::meta::records::Object;
-use holdall_engines::meta::records::OidcProvider;
 use holdall_engines::meta::records::Part;
-use holdall_engines::meta::records::PasswordPolicy;
 use holdall_engines::meta::records::QuotaCharge;
 use holdall_engines::meta::records::Record;
-use holdall_engines::meta::records::Role;
-use holdall_engines::meta::records::ShareLink;
-use holdall_engines::meta::records::ShareLinkUse;
 use holdall_engines::meta::records::TrashedBucket;
 use holdall_engines::meta::records::Upload;
 use holdall_engines::meta::records::Usage;
-use holdall_engines::meta::records::User;
 
 /// Results of the check of one metadata replica.
 pub(super) struct RowCheck<'a> {
@@ -133,7 +117,8 @@ impl<'a> RowCheck<'a> {
         // After all objects, versions and charges are counted.
         self.each(ColumnFamily::Usage, Self::usage)?;
         self.each(ColumnFamily::Due, Self::due)?;
-        self.each(ColumnFamily::Identity, Self::identity)?;
+        self.each(ColumnFamily::Outbox, Self::outbox)?;
+        self.each(ColumnFamily::Identity, Self::declared)?;
         self.check_usage_rows();
         Ok(())
     }
@@ -330,36 +315,25 @@ impl<'a> RowCheck<'a> {
         }
     }
 
-    fn due(&mut self, row: &Row, parsed: Option<ParsedKey>) -> Result<(), Error> {
-        match parsed {
-            Some(ParsedKey::Due(..)) => drop(self.decode::<LifecycleTask>(row)),
-            _ => self.add_unknown(row)?,
+    /// Checks that a row is of a known kind, and has its record.
+    fn declared(&mut self, row: &Row, _: Option<ParsedKey>) -> Result<(), Error> {
+        let Some(kind) = RowKind::of(&row.key) else { return self.add_unknown(row) };
+        if let Err(error) = (kind.verify)(row) {
+            self.findings.add(FindingKind::RowDamaged, || error.to_string());
         }
         Ok(())
     }
 
-    fn identity(&mut self, row: &Row, parsed: Option<ParsedKey>) -> Result<(), Error> {
-        use identity::Kind as K;
-        let Some(ParsedKey::Identity(kind)) = parsed else { return self.add_unknown(row) };
-        match kind {
-            K::Account => drop(self.decode::<Account>(row)),
-            K::AccountName => drop(self.decode::<AccountName>(row)),
-            K::AccessKey => drop(self.decode::<AccessKey>(row)),
-            K::AccessKeyUse => drop(self.decode::<AccessKeyUse>(row)),
-            K::User => drop(self.decode::<User>(row)),
-            K::Group => drop(self.decode::<Group>(row)),
-            K::Role => drop(self.decode::<Role>(row)),
-            K::Policy => drop(self.decode::<ManagedPolicy>(row)),
-            K::OidcProvider => drop(self.decode::<OidcProvider>(row)),
-            K::PublicAccess => drop(self.decode::<AccountPublicAccess>(row)),
-            K::Login => drop(self.decode::<Login>(row)),
-            K::PasswordPolicy => drop(self.decode::<PasswordPolicy>(row)),
-            K::Invitation => drop(self.decode::<Invitation>(row)),
-            K::ShareLink => drop(self.decode::<ShareLink>(row)),
-            K::ShareLinkUse => drop(self.decode::<ShareLinkUse>(row)),
-            K::KeyOf | K::Member | K::Attachment | K::ShareLinkOf => drop(self.decode::<Empty>(row)),
+    fn due(&mut self, row: &Row, parsed: Option<ParsedKey>) -> Result<(), Error> {
+        if parsed.is_some() { self.declared(row, parsed) } else { self.add_unknown(row) }
+    }
+
+    /// Checks a task or an event. The check of the part files reads the tasks that are about blobs.
+    fn outbox(&mut self, row: &Row, parsed: Option<ParsedKey>) -> Result<(), Error> {
+        match DataRow::of(&row.key) {
+            Some(DataRow::Reclaim | DataRow::Repair) => Ok(()),
+            _ => self.declared(row, parsed),
         }
-        Ok(())
     }
 
     /// Checks the record of a system row, and counts the charges.
@@ -378,11 +352,7 @@ impl<'a> RowCheck<'a> {
                     bucket.counted.bytes += bytes as i64;
                 }
             }
-            _ => {
-                if let Err(error) = kind.verify(row) {
-                    self.findings.add(FindingKind::RowDamaged, || error.to_string());
-                }
-            }
+            _ => self.declared(row, None)?,
         }
         Ok(())
     }

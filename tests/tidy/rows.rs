@@ -20,6 +20,6 @@ fn undeclared(path: &str, code: &str) -> Vec<String> {
     let is_undeclared = in_keys || code.contains("keys::system(");
     Vec::from_iter(
         is_undeclared
-            .then(|| format!("{path}: declare the row in meta/keys/catalogue.rs, and use SystemRow")),
+            .then(|| format!("{path}: declare the row in meta/keys/catalogue/system.rs, and use SystemRow")),
     )
 }

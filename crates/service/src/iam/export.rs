@@ -24,8 +24,8 @@ use crate::iam::context::IamContext;
 use crate::s3::date;
 use crate::s3::error_code::ErrorCode;
 use crate::store::RowKey;
-use crate::store::file_keys;
 use crate::store::identity_keys;
+use crate::store::named_by_export;
 use crate::store::records::AccessKey;
 use crate::store::records::AccessKeyOwner;
 use crate::store::records::Account;
@@ -89,13 +89,9 @@ impl IamService {
                     self.export_key(account, id, has_secrets, export).await?;
                 }
             }
-            for (what, prefix) in [
-                ("share links", identity_keys::all_share_links_of(account.id)),
-                ("shares, and members of team folders", file_keys::share(&format!("{}/", account.id))),
-                ("invitations", identity_keys::invitations(account.id)),
-            ] {
-                self.rows::<Empty>(prefix).await?.iter().for_each(|_| export.leave_out(what));
-            }
+        }
+        for (prefix, what) in named_by_export() {
+            self.for_each_row(prefix, |_, Empty| export.leave_out(what)).await?;
         }
         Ok(())
     }

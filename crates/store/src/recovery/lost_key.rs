@@ -17,11 +17,12 @@ use crate::meta::Stored;
 use crate::meta::Transaction;
 use crate::meta::keys;
 use crate::meta::keys::SystemRow;
+use crate::meta::keys::catalogue::AfterKeyLoss;
+use crate::meta::keys::catalogue::is_declared;
 use crate::meta::keys::identity;
 use crate::meta::keys::recovery;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::records;
-use crate::meta::records::BackupPlan;
 use crate::meta::records::Empty;
 use crate::meta::records::Encryption;
 use crate::meta::records::Login;
@@ -125,17 +126,14 @@ impl<F: FnMut(LostItem)> LostKeyPass<'_, F> {
             self.found("secret of the replication target", target.record.arn());
         }
         for plan in self.store.backups().plans().await? {
-            self.delete([recovery::backup_plan(&BackupPlan::id_of(&plan.name))]).await?;
             self.found("plan of the backups to", plan.name);
         }
         self.each(keys::event_target(""), async |pass, row, _: Stored<Empty>| {
             pass.found("event target", row.describe().rsplit('/').next().unwrap_or_default().to_owned());
-            pass.delete([row]).await
+            Ok(())
         })
         .await?;
-        // The fingerprints in the states of credentials depend on the key.
-        use SystemRow as R;
-        for kind in [R::KeyState, R::LinkState, R::InvitationState, R::RootState] {
+        for kind in SystemRow::all().filter(|row| row.kind().after_key_loss == AfterKeyLoss::Goes) {
             self.each(kind.row(), async |pass, row, _: Stored<Empty>| pass.delete([row]).await).await?;
         }
         Ok(())
@@ -148,11 +146,14 @@ impl<F: FnMut(LostItem)> LostKeyPass<'_, F> {
             K::AccessKey => self.found("access key", identity::id_in(&row)),
             K::ShareLink => self.found("share link", identity::id_in(&row)),
             K::Invitation => self.found("invitation", identity::names(&row).concat()),
-            K::AccessKeyUse | K::KeyOf | K::ShareLinkUse | K::ShareLinkOf => {}
-            K::User => return self.password(&row).await,
-            _ => return Ok(()),
+            K::User => self.password(&row).await?,
+            _ => {}
         }
-        self.delete([row]).await
+        if is_declared(&row, |kind| kind.after_key_loss == AfterKeyLoss::Goes) {
+            self.delete([row]).await
+        } else {
+            Ok(())
+        }
     }
 
     /// Removes the password of a user. The home folder stays.

@@ -1,7 +1,9 @@
 //! Corrects what earlier releases have left behind, at the first start with format 14.
 
 use crate::meta::keys::SystemRow;
+use crate::meta::records::DuePass;
 use crate::meta::records::Empty;
+use crate::recovery::copier::arrival::change_targets;
 use crate::recovery::standby::Sites;
 use crate::store::Error;
 
@@ -18,7 +20,7 @@ impl Sites<'_> {
             tracing::warn!(ended, "shares of deleted team folders were ended");
         }
         if role.state.is_some_and(|state| state.term > 1) {
-            self.find_unreplicated().await?;
+            change_targets(self.store, |state| state.demand(DuePass::Promotion)).await?;
         }
         self.store.put_row(done, &Empty).await
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::Error;
 use super::RemotePartFiles;
 use super::Store;
-use super::databases::SharedEngines;
+use super::databases::SharedEngineCalls;
 use super::engines::MetadataEngine;
 use super::engines::PartEngine;
 use super::servers;
@@ -54,7 +54,7 @@ impl Store {
     }
 }
 
-impl<'a> SharedEngines<'a> {
+impl<'a> SharedEngineCalls<'a> {
     /// Returns the first database and the part store of shared mode.
     pub fn shared_engines(self) -> Option<(&'a SqlMetadataStore, &'a RemotePartFiles)> {
         match (&self.store.metadata, self.store.parts.as_ref()) {

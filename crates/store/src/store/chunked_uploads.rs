@@ -9,7 +9,7 @@ use super::NewObject;
 use super::PARTS_MAX;
 use super::UpdateError;
 use super::UploadTable;
-use super::change::Change;
+use super::change::KeyChange;
 use super::change::Provenance;
 use super::uploads::completed_outcome;
 use crate::base::BucketId;
@@ -60,7 +60,7 @@ impl UploadTable<'_> {
         check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
     ) -> Result<Option<CommittedObject>, UpdateError<R>> {
         let (objects, mut was_charged) = (self.store.objects(), false);
-        let complete = async |mut change: Change<'_>, was_charged: &mut bool| {
+        let complete = async |mut change: KeyChange<'_>, was_charged: &mut bool| {
             let Some(upload) = self.get(source, from, id).await? else { return Ok(None) };
             let rows = self.part_rows(Some(source), id, 0, PARTS_MAX).await?;
             let parts: Vec<Part> = rows.iter().map(|(_, row)| row.record.clone()).collect();

@@ -26,19 +26,19 @@ pub struct DatabaseContent {
 
 /// Operations on the databases, the part store and the servers of shared mode.
 #[derive(Clone, Copy)]
-pub struct SharedEngines<'a> {
+pub struct SharedEngineCalls<'a> {
     pub(crate) store: &'a Store,
 }
 
 impl Store {
     /// Returns the operations of shared mode. On volumes, they do nothing.
     #[doc(hidden)]
-    pub const fn engines(&self) -> SharedEngines<'_> {
-        SharedEngines { store: self }
+    pub const fn engines(&self) -> SharedEngineCalls<'_> {
+        SharedEngineCalls { store: self }
     }
 }
 
-impl<'a> SharedEngines<'a> {
+impl<'a> SharedEngineCalls<'a> {
     /// Returns the databases of shared mode.
     pub const fn databases(self) -> Option<&'a Databases> {
         match &self.store.metadata {

@@ -98,15 +98,15 @@ fn reason(error: Error) -> String {
 
 /// The readiness of a store.
 #[derive(Clone, Copy)]
-pub struct Health<'a> {
+pub struct StoreHealth<'a> {
     pub(crate) store: &'a Store,
 }
 
 impl Store {
     /// Returns the checks of readiness.
     #[doc(hidden)]
-    pub const fn health(&self) -> Health<'_> {
-        Health { store: self }
+    pub const fn health(&self) -> StoreHealth<'_> {
+        StoreHealth { store: self }
     }
 
     /// Checks whether writes can be acknowledged now. It uses the results of recent requests and reads no
@@ -124,7 +124,7 @@ impl Store {
     }
 }
 
-impl Health<'_> {
+impl StoreHealth<'_> {
     /// Checks that a majority of the metadata replicas accepts commits. Shared engines have no such replicas.
     pub fn check_majority(self) -> Result<(), Error> {
         match !self.store.is_shared() && self.store.metadata.has_stopped() {

@@ -97,6 +97,7 @@ pub use crate::meta::UploadQuery;
 pub use crate::meta::UsageDelta;
 pub use crate::meta::VersionItem;
 pub use crate::meta::VersionPage;
+pub use crate::meta::keys::catalogue::named_by_export;
 pub use crate::meta::keys::files as file_keys;
 pub use crate::meta::keys::identity as identity_keys;
 pub use crate::meta::keys::trash::TrashKey;
@@ -242,7 +243,7 @@ pub struct Store {
     pub(crate) guards: state::BlobGuards,
     inspection: state::Inspection,
     requests: state::Requests,
-    pub(crate) site: state::Site,
+    pub(crate) site: state::SiteFields,
     rules: state::Rules,
     pub(crate) settings: Settings,
     pub(crate) metrics: Arc<Metrics>,
@@ -415,7 +416,7 @@ impl Store {
             guards: state::BlobGuards::default(),
             inspection: state::Inspection::default(),
             requests: state::Requests::default(),
-            site: state::Site::default(),
+            site: state::SiteFields::default(),
             rules: state::Rules::default(),
             settings,
             metrics,

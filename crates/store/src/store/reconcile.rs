@@ -1,7 +1,7 @@
 //! Makes the rows of buckets agree with their counters, after databases were restored to different times.
 
 use super::Error;
-use super::databases::SharedEngines;
+use super::databases::SharedEngineCalls;
 use crate::base::BucketId;
 use crate::base::MAIN_CANONICAL_ID;
 use crate::meta::Databases;
@@ -15,7 +15,7 @@ use crate::meta::records::RestoreTask;
 use crate::meta::records::Usage;
 use crate::s3::versioning::Versioning;
 
-impl SharedEngines<'_> {
+impl SharedEngineCalls<'_> {
     /// Gives each bucket its counters, and all objects a bucket. Returns one sentence for each change.
     pub(super) async fn reconcile_buckets(self, databases: &Databases) -> Result<Vec<String>, Error> {
         let (mut unclaimed, mut changes, mut region) = (databases.all_usage().await?, Vec::new(), None);

@@ -7,6 +7,7 @@ use parking_lot::RwLock;
 use crate::base::Timestamp;
 use crate::meta::RowKey;
 use crate::meta::Transaction;
+use crate::meta::keys::CopyKind;
 use crate::meta::keys::recovery;
 use crate::meta::records::Event;
 use crate::meta::records::SiteRole;
@@ -125,7 +126,7 @@ impl RoleGuard<'_> {
 
     /// Refuses a transaction that the role of this site does not allow, or adds its rows to the queue of the standby.
     pub(in crate::store) async fn apply_role(self, transaction: &mut Transaction) -> Result<(), Error> {
-        if !transaction.changed_rows().any(recovery::is_on_standby) {
+        if !transaction.changed_rows().any(|row| CopyKind::Standby.selects(row)) {
             return Ok(());
         }
         let role = match self.store.site.role.get(self.store.metadata.bucket_generation()) {
@@ -146,7 +147,7 @@ impl RoleGuard<'_> {
         }
         if role.has_standby() {
             let rows: Vec<&RowKey> =
-                transaction.changed_rows().filter(|row| recovery::is_on_standby(row)).collect();
+                transaction.changed_rows().filter(|row| CopyKind::Standby.selects(row)).collect();
             let change = change_of(&rows, self.store.clock.now());
             transaction.add_event(&change);
         }

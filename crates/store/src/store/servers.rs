@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use super::Error;
 use super::LEASE;
-use super::databases::SharedEngines;
+use super::databases::SharedEngineCalls;
 use crate::base::Timestamp;
 use crate::meta;
 use crate::meta::RowKey;
@@ -125,7 +125,7 @@ pub(super) fn unusable_databases(servers: &[KnownServer]) -> impl Iterator<Item 
     })
 }
 
-impl SharedEngines<'_> {
+impl SharedEngineCalls<'_> {
     /// Records the format of this release in the shared database, which fences the servers of earlier releases.
     pub async fn raise_shared_format(self) -> Result<(), Error> {
         let Some((database, _)) = self.shared_engines() else { return Ok(()) };

@@ -23,7 +23,7 @@ use super::BlobMaintenance;
 use super::Error;
 use super::Store;
 use super::blobs::uncommitted_blobs::BlobGuard;
-use super::databases::SharedEngines;
+use super::databases::SharedEngineCalls;
 use super::engines::TransactionOutcome;
 use crate::base::BlobId;
 use crate::base::BucketId;
@@ -149,7 +149,7 @@ impl Store {
     }
 }
 
-impl SharedEngines<'_> {
+impl SharedEngineCalls<'_> {
     /// Returns the right to create a part in shared engines. On one machine, there is none.
     pub(super) async fn reserve_blob(self, bucket: BucketId) -> Result<Option<Reservation>, Error> {
         let (Some(shared_mode), Some(databases)) = (&self.store.shared_mode, self.databases()) else {

@@ -95,7 +95,7 @@ pub(super) struct Requests {
 
 /// The place of this deployment among others.
 #[derive(Default)]
-pub(crate) struct Site {
+pub(crate) struct SiteFields {
     pub(super) identity: OnceCell<SiteIdentity>,
     pub(super) role: RoleCache,
     pub(super) keys: OnceLock<RecoveryKeys>,

@@ -21,7 +21,7 @@ use super::Store;
 use super::UpdateError;
 use super::blobs::stage::StagedBody;
 use super::buckets::Bucket;
-use super::change::Change;
+use super::change::KeyChange;
 use super::change::Provenance;
 use super::commit::CommitOutcome;
 use super::commit::StagedBlobs;
@@ -323,7 +323,7 @@ impl<'a> UploadTable<'a> {
         check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
     ) -> Result<CompleteOutcome, UpdateError<R>> {
         let (objects, bucket_id) = (self.store.objects(), bucket.record.id);
-        let complete = async |mut change: Change<'_>, (was_charged, is_redundant): &mut (bool, bool)| {
+        let complete = async |mut change: KeyChange<'_>, (was_charged, is_redundant): &mut (bool, bool)| {
             let Some(upload) = self.get(bucket_id, key, id).await? else {
                 return self.earlier_completion(bucket_id, key, id).await;
             };

@@ -1,17 +1,11 @@
 //! Says in which database a row is, if the metadata is in several. Also has the keys of the rows that join the databases.
 
 use super::ColumnFamily;
-use super::ENDED;
-use super::EVENT;
-use super::OPEN;
+use super::DataRow;
 use super::ParsedKey;
-use super::QUEUED_EVENT;
-use super::REPAIR;
 use super::RowKey;
 use super::SystemRow;
 use super::catalogue::RowOwner;
-use super::catalogue::owned_by;
-use super::trash;
 use crate::base::BucketId;
 
 /// Length of the key of an event in the first database. In the others, the number of the database follows.
@@ -35,61 +29,55 @@ pub(in crate::meta) enum RowHome {
 /// Returns the place of a row, or of the rows that begin with a prefix.
 pub(in crate::meta) fn home_of(row: &RowKey) -> RowHome {
     let id_at = |start: usize| Some(BucketId(u64::from_be_bytes(*row.bytes.get(start..)?.first_chunk()?)));
-    let bucket_at = |start| id_at(start).map_or(RowHome::SomeBucket, RowHome::Bucket);
-    match row.family {
-        ColumnFamily::Bucket | ColumnFamily::Identity => RowHome::Database(0),
-        ColumnFamily::Version if trash::is_entry(row) => bucket_at(8),
-        ColumnFamily::Current | ColumnFamily::Version | ColumnFamily::Usage => bucket_at(0),
-        ColumnFamily::Upload => bucket_at(1),
-        ColumnFamily::Part | ColumnFamily::Inline => RowHome::SomeBucket,
-        ColumnFamily::BlobRef => match row.parse() {
+    let Some(kind) = DataRow::of(row) else {
+        return match row.family {
+            ColumnFamily::System => home_of_system_row(row),
+            ColumnFamily::Identity => RowHome::Database(0),
+            ColumnFamily::Outbox => RowHome::Task(None),
+            _ => RowHome::SomeBucket,
+        };
+    };
+    match (kind, kind.kind().owner) {
+        (DataRow::Reference, _) => match row.parse() {
             Some(ParsedKey::BlobRef(_, owner)) => home_of(&owner),
             _ => RowHome::SomeBucket,
         },
-        ColumnFamily::Due => RowHome::Task(id_at(8)),
-        ColumnFamily::Outbox => match row.bytes.first().copied() {
-            Some(REPAIR | EVENT) => RowHome::Database(0),
-            Some(trash::BY_TIME) => bucket_at(1),
-            Some(QUEUED_EVENT) if row.bytes.len() >= EVENT_BYTES => {
-                RowHome::Database(row.bytes.get(EVENT_BYTES).copied().unwrap_or(0))
-            }
-            _ => RowHome::Task(None),
-        },
-        ColumnFamily::System => home_of_system_row(row),
+        (DataRow::Event, _) if row.bytes.len() >= EVENT_BYTES => {
+            RowHome::Database(row.bytes.get(EVENT_BYTES).copied().unwrap_or(0))
+        }
+        (DataRow::LifecycleTask, _) => RowHome::Task(id_at(8)),
+        (_, owner) => home_by_owner(owner, || id_at(kind.prefix_length())),
+    }
+}
+
+fn home_by_owner(owner: RowOwner, bucket: impl FnOnce() -> Option<BucketId>) -> RowHome {
+    match owner {
+        RowOwner::Deployment | RowOwner::Account => RowHome::Database(0),
+        RowOwner::Bucket => bucket().map_or(RowHome::SomeBucket, RowHome::Bucket),
+        RowOwner::Object => RowHome::SomeBucket,
+        RowOwner::Job => RowHome::Task(None),
+        RowOwner::EachDatabase => RowHome::EachDatabase,
     }
 }
 
 fn home_of_system_row(row: &RowKey) -> RowHome {
     let Some(kind) = SystemRow::of(row).map(SystemRow::kind) else {
         let covers_buckets =
-            owned_by(RowOwner::Bucket).any(|of| of.kind().key.as_bytes().starts_with(&row.bytes));
+            SystemRow::owned_by(RowOwner::Bucket).any(|of| of.kind().key.as_bytes().starts_with(&row.bytes));
         return if covers_buckets { RowHome::SomeBucket } else { RowHome::Database(0) };
     };
-    match kind.owner {
-        RowOwner::Deployment | RowOwner::Account => RowHome::Database(0),
-        RowOwner::EachDatabase => RowHome::EachDatabase,
-        RowOwner::Bucket => {
-            let id = row.bytes[kind.key.len()..].get(..16);
-            let id = id.and_then(|id| u64::from_str_radix(std::str::from_utf8(id).ok()?, 16).ok());
-            id.map_or(RowHome::SomeBucket, |id| RowHome::Bucket(BucketId(id)))
-        }
-    }
+    home_by_owner(kind.owner, || {
+        let id = std::str::from_utf8(row.bytes[kind.key.len()..].get(..16)?).ok()?;
+        u64::from_str_radix(id, 16).ok().map(BucketId)
+    })
 }
 
 /// Returns the prefix of each kind of row that is sorted by its bucket, except the counters.
 pub(in crate::meta) fn prefixes_of(bucket: BucketId) -> impl Iterator<Item = RowKey> {
-    let upload =
-        |state| RowKey::from_parts(ColumnFamily::Upload, [&[state][..], &bucket.0.to_be_bytes()].concat());
-    let rows = [
-        super::objects(bucket),
-        super::versions_from(bucket, ""),
-        trash::entries_from(bucket, ""),
-        trash::by_time(bucket),
-        upload(OPEN),
-        upload(ENDED),
-    ];
-    rows.into_iter()
-        .chain(owned_by(RowOwner::Bucket).map(move |kind| kind.key(format_args!("{:016x}", bucket.0))))
+    let data = DataRow::all().filter(|row| row.kind().owner == RowOwner::Bucket && *row != DataRow::Counters);
+    let system =
+        SystemRow::owned_by(RowOwner::Bucket).map(move |kind| kind.key(format_args!("{:016x}", bucket.0)));
+    data.map(move |row| row.rows_of(bucket)).chain(system)
 }
 
 /// Returns the key of the map from buckets to databases.

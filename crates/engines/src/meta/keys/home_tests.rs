@@ -3,6 +3,7 @@ use crate::base::BlobId;
 use crate::base::UploadId;
 use crate::meta::keys;
 use crate::meta::keys::system;
+use crate::meta::keys::trash;
 
 const BUCKET: BucketId = BucketId(0xfedc_ba98_7654_3210);
 

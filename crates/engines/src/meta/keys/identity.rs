@@ -6,13 +6,13 @@ use super::ColumnFamily;
 use super::RowKey;
 use super::SystemRow;
 use super::catalogue::DependentCache;
+use super::catalogue::RowKind;
 use super::catalogue::RowOwner;
-use super::catalogue::is_declared;
-use super::catalogue::owned_by;
+use super::catalogue::row_kind;
 use crate::base::AccountId;
 
 macro_rules! kinds {
-    ($($kind:ident $byte:literal $doc:literal;)*) => {
+    ($($kind:ident $byte:literal $($column:ident)* $(($what:literal))? [$($needs:literal)*] $doc:literal;)*) => {
         /// Kind of a row in this column family.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
         pub enum Kind { $(#[doc = $doc] $kind = $byte,)* }
@@ -20,30 +20,57 @@ macro_rules! kinds {
         impl Kind {
             /// All kinds.
             pub const ALL: &[Kind] = &[$(Kind::$kind,)*];
+
+            /// Returns the entry of this kind in the catalogue.
+            pub(super) const fn declaration(self) -> &'static RowKind {
+                match self {
+                    $(Self::$kind => &const { row_kind!(concat!("identity:", stringify!($kind)), $($column)* $(($what))? [$($needs)*]) },)*
+                }
+            }
         }
     };
 }
 
 kinds! {
-    Account 1 "account → Account";
-    AccountName 2 "a name, e-mail address or canonical id → AccountName";
-    AccessKey 3 "access key id → AccessKey";
-    AccessKeyUse 4 "access key id → AccessKeyUse";
-    KeyOf 5 "account, user (empty for root), access key id → Empty";
-    User 6 "account, name → User";
-    Group 7 "account, name → Group";
-    Member 8 "account, group, user → Empty";
-    Role 9 "account, name → Role";
-    Policy 10 "account, name → ManagedPolicy";
-    Attachment 11 "account, policy, kind and name of the entity → Empty";
-    OidcProvider 12 "account, URL → OidcProvider";
-    PublicAccess 13 "canonical id of an account → AccountPublicAccess";
-    Login 14 "account, unique id of the user (empty for root) → Login";
-    PasswordPolicy 15 "account → PasswordPolicy";
-    Invitation 16 "account, digest of the code → Invitation";
-    ShareLink 20 "id of a share link → ShareLink";
-    ShareLinkUse 21 "id of a share link → ShareLinkUse";
-    ShareLinkOf 22 "account, unique id of the owner (empty for root), id of a share link → Empty";
+    // kind, first byte, record           owner      cache   migration, backup, standby, key loss, export, needs
+    Account        1  Account             Deployment Callers Copied Copied Copied Stays  Setup []
+        "account → Account";
+    AccountName    2  AccountName         Deployment Callers Copied Copied Copied Stays  Setup []
+        "a name, e-mail address or canonical id → AccountName";
+    AccessKey      3  AccessKey           Deployment Callers Copied Copied Copied Goes   Setup ["credential/key/"]
+        "access key id → AccessKey";
+    AccessKeyUse   4  AccessKeyUse        Deployment Nothing Copied Copied Local  Goes   No    []
+        "access key id → AccessKeyUse";
+    KeyOf          5  Empty               Account    Callers Copied Copied Copied Goes   Setup []
+        "account, user (empty for root), access key id → Empty";
+    User           6  User                Account    Callers Copied Copied Copied Stays  Setup ["people/*/profile/"]
+        "account, name → User";
+    Group          7  Group               Account    Callers Copied Copied Copied Stays  Setup []
+        "account, name → Group";
+    Member         8  Empty               Account    Callers Copied Copied Copied Stays  Setup []
+        "account, group, user → Empty";
+    Role           9  Role                Account    Callers Copied Copied Copied Stays  Setup ["principals/*/"]
+        "account, name → Role";
+    Policy         10 ManagedPolicy       Account    Callers Copied Copied Copied Stays  Setup []
+        "account, name → ManagedPolicy";
+    Attachment     11 Empty               Account    Callers Copied Copied Copied Stays  Setup []
+        "account, policy, kind and name of the entity → Empty";
+    OidcProvider   12 OidcProvider        Account    Callers Copied Copied Copied Stays  Setup []
+        "account, URL → OidcProvider";
+    PublicAccess   13 AccountPublicAccess Deployment Callers Copied Copied Copied Stays  Setup []
+        "canonical id of an account → AccountPublicAccess";
+    Login          14 Login               Account    Callers Copied Copied Copied Varies Setup []
+        "account, unique id of the user (empty for root) → Login";
+    PasswordPolicy 15 PasswordPolicy      Account    Callers Copied Copied Copied Stays  Setup []
+        "account → PasswordPolicy";
+    Invitation     16 Invitation          Account    Callers Copied Copied Copied Goes   Named("invitations") ["credential/invitation/*/"]
+        "account, digest of the code → Invitation";
+    ShareLink      20 ShareLink           Deployment Callers Copied Copied Copied Goes   Named("share links") ["credential/link/" "shared-path/"]
+        "id of a share link → ShareLink";
+    ShareLinkUse   21 ShareLinkUse        Deployment Nothing Copied Copied Merged Goes   No    []
+        "id of a share link → ShareLinkUse";
+    ShareLinkOf    22 Empty               Account    Callers Copied Copied Copied Goes   No    []
+        "account, unique id of the owner (empty for root), id of a share link → Empty";
 }
 
 /// Offset of the names in keys that contain an account.
@@ -290,11 +317,9 @@ pub fn app_grant(digest: &str) -> RowKey {
 /// Returns the prefixes of all rows that belong to an account, except its own row, its names, and its access
 /// keys. [`all_keys_of`] returns the prefix of the rows with the ids of the access keys.
 pub fn belongings(account: AccountId) -> impl Iterator<Item = RowKey> {
-    use Kind as K;
-    let kinds = [K::KeyOf, K::User, K::Group, K::Member, K::Role, K::Policy, K::Attachment, K::OidcProvider];
-    let of_logins = [K::Login, K::PasswordPolicy, K::Invitation, K::ShareLinkOf];
-    let others = owned_by(RowOwner::Account).map(move |row| row.key_of(account, ""));
-    kinds.into_iter().chain(of_logins).map(move |kind| key(kind, Some(account), &[])).chain(others)
+    let kinds = Kind::ALL.iter().filter(|kind| kind.declaration().owner == RowOwner::Account);
+    let others = SystemRow::owned_by(RowOwner::Account).map(move |row| row.key_of(account, ""));
+    kinds.map(move |kind| key(*kind, Some(account), &[])).chain(others)
 }
 
 /// Returns the names in a key that contains an account, in lower case if they are case-insensitive. For a row
@@ -333,9 +358,9 @@ pub fn id_in(key: &RowKey) -> String {
 
 /// Returns whether identities or permissions of callers depend on this row.
 pub fn decides(key: &RowKey) -> bool {
-    key.family == ColumnFamily::Identity
-        && !matches!(kind(&key.bytes), Some(Kind::AccessKeyUse | Kind::ShareLinkUse))
-        || is_declared(key, |kind| kind.invalidates == DependentCache::Callers)
+    // A prefix of the whole column family has no kind.
+    RowKind::of(key)
+        .map_or(key.family == ColumnFamily::Identity, |kind| kind.invalidates == DependentCache::Callers)
 }
 
 /// Returns the kind of a row. Returns `None` if this release writes no such key.

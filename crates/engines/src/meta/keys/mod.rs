@@ -24,6 +24,8 @@ mod parsed;
 pub mod recovery;
 pub mod trash;
 
+pub use catalogue::CopyKind;
+pub use catalogue::DataRow;
 pub use catalogue::SystemRow;
 pub use location::blob_of_system_row;
 pub use location::location;
@@ -503,12 +505,7 @@ pub fn bucket_usage_history(bucket: BucketId) -> RowKey {
 /// Returns whether a row belongs to the data of a deployment. Other rows describe the machine or the database that stores
 /// them, and counters have a format of their own in each engine.
 pub fn is_portable(key: &RowKey) -> bool {
-    match key.family {
-        ColumnFamily::System => catalogue::is_declared(key, |kind| kind.migration.travels()),
-        ColumnFamily::Outbox => !key.bytes.starts_with(&[REPAIR]),
-        ColumnFamily::Usage => false,
-        _ => true,
-    }
+    key.family != ColumnFamily::Usage && CopyKind::Migration.selects(key)
 }
 
 /// Returns whether this is the key of a reclaim row.

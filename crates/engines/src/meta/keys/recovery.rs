@@ -1,15 +1,11 @@
-//! Keys of the system rows of restores, backups and the standby, and the rows that these copy.
+//! Keys of the system rows of restores, backups and the standby.
 
-use super::ColumnFamily;
-use super::ENDED;
+use super::CopyKind;
 use super::RowKey;
 use super::SystemRow;
 use super::catalogue::DependentCache;
+use super::catalogue::RowFate;
 use super::catalogue::is_declared;
-use super::identity;
-use super::is_portable;
-use super::is_reclaim;
-use super::trash;
 
 /// Returns the key of a restore. Without an id, it is the prefix of all.
 pub fn restore(id: &str) -> RowKey {
@@ -44,35 +40,10 @@ pub fn site_request() -> RowKey {
 /// Returns whether a change of this row outdates the cached rows of buckets. The role of the site and the map of buckets are
 /// cached with them.
 pub(in crate::meta) fn is_cached_with_buckets(row: &RowKey) -> bool {
-    row.family == ColumnFamily::Bucket || is_declared(row, |kind| kind.invalidates == DependentCache::Buckets)
+    is_declared(row, |kind| kind.invalidates == DependentCache::Buckets)
 }
 
-/// Returns whether a standby gets this row from its primary. It derives all other rows itself.
-pub fn is_on_standby(row: &RowKey) -> bool {
-    match row.family {
-        ColumnFamily::Bucket | ColumnFamily::Current | ColumnFamily::Version => true,
-        ColumnFamily::Identity => identity::kind(&row.bytes) != Some(identity::Kind::AccessKeyUse),
-        ColumnFamily::System => is_declared(row, |kind| kind.standby.travels()),
-        ColumnFamily::Upload => row.bytes.first() == Some(&ENDED),
-        _ => false,
-    }
-}
-
-/// Returns whether only a primary may change this row. A standby counts the downloads of links without a limit, and deletes
-/// old rows of ended uploads and of the trash, itself.
+/// Returns whether only a primary may change this row.
 pub fn needs_primary(row: &RowKey) -> bool {
-    match row.family {
-        ColumnFamily::Identity => identity::decides(row),
-        ColumnFamily::Upload => false,
-        _ => is_on_standby(row) && !trash::is_history(row),
-    }
-}
-
-/// Returns whether a backup contains this row.
-pub fn is_in_backup(row: &RowKey) -> bool {
-    match row.family {
-        ColumnFamily::Usage => true,
-        ColumnFamily::System => is_declared(row, |kind| kind.backup.travels()),
-        _ => is_portable(row) && !is_reclaim(row),
-    }
+    is_declared(row, |kind| kind.fate(CopyKind::Standby) == RowFate::Copied)
 }

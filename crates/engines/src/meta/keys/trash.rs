@@ -9,8 +9,6 @@ use std::str::FromStr;
 use super::ColumnFamily;
 use super::RowKey;
 use super::SystemRow;
-use super::catalogue::RowFate;
-use super::catalogue::is_declared;
 use super::escape;
 use super::parsed::unescaped;
 use crate::base::BucketId;
@@ -20,7 +18,7 @@ use crate::meta::records::Layout;
 use crate::meta::records::Object;
 
 /// First bytes of all entries. They sort behind the versions of all buckets.
-const ENTRY: [u8; 8] = [0xff; 8];
+pub(super) const ENTRY: [u8; 8] = [0xff; 8];
 
 /// Kind of the rows in the column family `outbox` that list the entries by time.
 pub(super) const BY_TIME: u8 = 7;
@@ -218,7 +216,7 @@ pub fn is_horizon(row: &RowKey) -> bool {
 /// Returns whether a row belongs to the history of a bucket: an entry, a horizon, replaced settings or a deleted bucket. Each site
 /// lets these rows expire itself.
 pub fn is_history(row: &RowKey) -> bool {
-    is_entry(row) || is_declared(row, |kind| kind.standby == RowFate::Merged)
+    is_entry(row) || matches!(SystemRow::of(row), Some(SystemRow::TrashHorizon | SystemRow::TrashedBucket))
 }
 
 /// Returns the key of the time since which the server has a default for the trash.

@@ -21,10 +21,12 @@ use crate::base::Timestamp;
 use crate::ops::Error;
 use crate::ops::bucket::configured;
 use crate::ops::object::ObjectRef;
+use crate::ops::object::copy_plan::CopyContent;
+use crate::ops::object::copy_plan::CopyPlan;
+use crate::ops::object::copy_plan::CopyStyle;
 use crate::ops::staging::require_room_in_trash;
 use crate::s3::date::iso;
 use crate::s3::date::parse_iso;
-use crate::s3::encryption::key_name;
 use crate::s3::error_code::ErrorCode;
 use crate::s3::operation::Operation;
 use crate::store::Object;
@@ -34,7 +36,6 @@ use crate::store::records::BucketObjectLock;
 use crate::store::records::FileTask;
 use crate::store::records::FileTaskItem;
 use crate::store::records::FileTaskKind;
-use crate::store::records::KeyHolder;
 use crate::store::sharing::is_folder;
 
 /// Files and folders that one call can name.
@@ -122,17 +123,6 @@ fn outermost(keys: &[String]) -> Result<Vec<String>, Error> {
     keys.sort();
     keys.dedup_by(|inner, outer| inner == outer || is_folder(outer) && inner.starts_with(outer.as_str()));
     Ok(keys)
-}
-
-/// Returns whether an object with this holder of its key can be in a bucket with a default. SSE-C takes precedence over a default.
-fn meets_default(holder: &KeyHolder, default: &KeyHolder) -> bool {
-    match (holder, default) {
-        (KeyHolder::KeyService { key_id, .. }, KeyHolder::KeyService { key_id: default, .. }) => {
-            key_name(key_id) == key_name(default)
-        }
-        (KeyHolder::Deployment { .. }, KeyHolder::KeyService { .. }) => false,
-        _ => true,
-    }
 }
 
 impl FileLayer<'_> {
@@ -392,26 +382,23 @@ impl FileLayer<'_> {
         if on_target.is_empty() {
             return Ok(());
         }
-        if !body.tags.is_empty() && is_copy {
-            self.require(source, FileAccess::Object(O::GetObjectTagging, from)).await?;
-            self.require(target, at_target(O::PutObjectTagging)).await?;
+        let plan = CopyPlan { source: &object.record, style: CopyStyle::File };
+        if let Some((read, set)) = plan.tag_operations().filter(|_| is_copy) {
+            self.require(source, FileAccess::Object(read, from)).await?;
+            self.require(target, at_target(set)).await?;
         }
-        let refuse = |reason| {
-            Err(Error::with(
-                ErrorCode::InvalidObjectState,
-                format!("The file {from:?} {reason}. Copy it with an S3 client."),
-            ))
-        };
-        // A copy shares the content of its source, so it cannot get the default encryption of its bucket.
+        // A task has no keys and reads no content, so it can only share that of its source.
         let default = self.service.default_key_holder(&target.row, None)?.filter(|_| is_copy);
-        match (body.encryption.as_ref().map(|encryption| &encryption.holder), default) {
-            _ if body.archived.is_some() => refuse("is archived"),
-            (None, Some(_)) => refuse("is not encrypted, but the target must be"),
-            (Some(holder), Some(default)) if !meets_default(holder, &default) => {
-                refuse("is encrypted with another key than the target must be")
-            }
-            _ => Ok(()),
-        }
+        let reason = match plan.content(default.as_ref()) {
+            CopyContent::Shared => return Ok(()),
+            _ if body.archived.is_some() => "is archived",
+            _ if body.encryption.is_none() => "is not encrypted, but the target must be",
+            _ => "is encrypted with another key than the target must be",
+        };
+        Err(Error::with(
+            ErrorCode::InvalidObjectState,
+            format!("The file {from:?} {reason}. Copy it with an S3 client."),
+        ))
     }
 
     pub(super) async fn check_quota(

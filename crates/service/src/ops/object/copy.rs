@@ -19,7 +19,6 @@ use crate::ops::encryption::EncryptionInfo;
 use crate::ops::staging::BodyPlace;
 use crate::policy::RequiredPermission;
 use crate::s3::checksum::ChecksumAlgorithm;
-use crate::s3::checksum::ChecksumType;
 use crate::s3::checksum::ObjectChecksum;
 use crate::s3::condition::Conditions;
 use crate::s3::condition::WriteConditions;
@@ -41,7 +40,6 @@ use crate::store::OpenError;
 use crate::store::StageOptions;
 use crate::store::records;
 use crate::store::records::BucketEncryption;
-use crate::store::records::KeyHolder;
 
 use super::Expiration;
 use super::NewObjectAttributes;
@@ -49,6 +47,9 @@ use super::OBJECT_BYTES_MAX;
 use super::ObjectRef;
 use super::check_write_conditions;
 use super::copy_not_arrived;
+use super::copy_plan::CopyContent;
+use super::copy_plan::CopyPlan;
+use super::copy_plan::CopyStyle;
 use super::public_version;
 
 /// `x-amz-copy-source` and its conditions.
@@ -89,6 +90,15 @@ impl Input {
     fn is_onto_itself(&self) -> bool {
         self.source.name.bucket == self.bucket && self.source.name.key == self.key
     }
+
+    fn plan<'a>(&self, source: &'a records::Object) -> CopyPlan<'a> {
+        let style = CopyStyle::S3 {
+            replaces_tags: self.replace_tags,
+            algorithm: self.algorithm,
+            is_onto_itself: self.is_onto_itself(),
+        };
+        CopyPlan { source, style }
+    }
 }
 
 /// Output of CopyObject.
@@ -109,10 +119,6 @@ pub struct Output {
     /// Encryption headers of the reply.
     pub encryption: Option<EncryptionInfo>,
 }
-
-/// Maximum size of a multipart object whose copy is written again, in bytes. The copy of a larger one would take too
-/// long, so it shares the parts and the ETag of its source.
-const MULTIPART_BYTES_MAX: u64 = 64 << 20;
 
 /// Attempts to open a source that other requests overwrite at the same time.
 const ATTEMPTS_MAX: usize = 64;
@@ -186,13 +192,9 @@ pub(super) async fn authorize_tags(
             RequiredPermission::new(Operation::PutObject.action(), Some(&input.bucket), Some(&input.key));
         call.require(&[write], RequestedChange { tags: &source.body.tags, is_new: true }).await?;
     }
-    if input.replace_tags || source.body.tags.is_empty() {
-        return Ok(());
-    }
-    let read = input.source.name.permission(Operation::GetObjectTagging);
-    call.require(&[read], RequestedChange::default()).await?;
-    let set =
-        RequiredPermission::new(Operation::PutObjectTagging.action(), Some(&input.bucket), Some(&input.key));
+    let Some((read, set)) = input.plan(source).tag_operations() else { return Ok(()) };
+    call.require(&[input.source.name.permission(read)], RequestedChange::default()).await?;
+    let set = RequiredPermission::new(set.action(), Some(&input.bucket), Some(&input.key));
     let change = RequestedChange { tags: &source.body.tags, is_new: true };
     call.require(&[set], change).await.map(drop)
 }
@@ -240,21 +242,6 @@ fn applies_default_encryption(
             .is_none_or(|old| discriminant(&old.holder) != discriminant(&holder)))
 }
 
-/// Returns whether the source is a multipart object that is small enough to be written again. The copy is then
-/// an object without parts, and its ETag the MD5 of its content, as on AWS.
-fn is_small_multipart(source: &records::Object) -> bool {
-    source.body.layout.parts_count().is_some() && source.head.size <= MULTIPART_BYTES_MAX
-}
-
-/// Returns whether the requested checksum can only be computed from the content.
-fn needs_content(algorithm: Option<ChecksumAlgorithm>, existing: Option<&ObjectChecksum>) -> bool {
-    algorithm.is_some_and(|algorithm| {
-        existing.is_none_or(|existing| {
-            existing.checksum.algorithm() != algorithm || existing.kind == ChecksumType::Composite
-        })
-    })
-}
-
 /// Copies one version of the source. Blobs are shared if possible. Their data key is then sealed for the key
 /// holder of the copy.
 async fn copy(
@@ -264,16 +251,10 @@ async fn copy(
     bucket: &Bucket,
     mut new: NewObject,
 ) -> Result<CopyOutcome, Error> {
-    let body = &source.record.body;
-    let source_encryption = body.encryption.as_deref();
-    let data_key = call.data_key(source_encryption, input.source.customer_key.as_ref()).await?;
-    let source_holder = source_encryption.map(|encryption| &encryption.holder);
+    let data_key =
+        call.data_key(source.record.body.encryption.as_deref(), input.source.customer_key.as_ref()).await?;
     let holder = call.key_holder_for(bucket, &input.attributes.encryption)?;
-    let must_copy_content = needs_content(input.algorithm, body.checksum.as_ref())
-        || !can_share_blobs(source_holder, holder.as_ref())
-        || body.archived.is_some()
-        || (is_small_multipart(&source.record) && !input.is_onto_itself());
-    if must_copy_content {
+    if input.plan(&source.record).content(holder.as_ref()) == CopyContent::Rewritten {
         // Boxed, because this future is large and rare. Otherwise it would increase the size of every
         // request.
         return Box::pin(copy_content(call, input, (source_bucket, source, data_key), bucket, new)).await;
@@ -282,22 +263,6 @@ async fn copy(
         new.encryption = Some(call.seal_data_key(holder, &key, None).await?);
     }
     copy_by_reference(call, input, source, bucket, new).await
-}
-
-/// Returns whether a copy can share encrypted blobs with its source, if only the key holder of the data key
-/// changes.
-///
-/// Blobs are never shared from or to SSE-C: no other key may open content that a customer encrypts, and the
-/// customer's key must not open older blobs. A change from SSE-KMS to SSE-S3 needs new blobs, because the
-/// ETag must become the MD5 of the content.
-const fn can_share_blobs(from: Option<&KeyHolder>, to: Option<&KeyHolder>) -> bool {
-    use KeyHolder as H;
-    matches!(
-        (from, to),
-        (None, None)
-            | (Some(H::Deployment { .. }), Some(H::Deployment { .. }))
-            | (Some(H::Deployment { .. } | H::KeyService { .. }), Some(H::KeyService { .. }))
-    )
 }
 
 async fn copy_by_reference(

@@ -6,6 +6,7 @@ pub mod append;
 pub mod attributes;
 pub mod copy;
 pub(in crate::ops) mod copy_not_arrived;
+pub(in crate::ops) mod copy_plan;
 pub mod delete;
 pub mod delete_many;
 pub mod encryption;

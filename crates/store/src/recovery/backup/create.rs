@@ -20,8 +20,8 @@ use crate::base::Timestamp;
 use crate::meta::ColumnFamily;
 use crate::meta::Row;
 use crate::meta::keys;
+use crate::meta::keys::CopyKind;
 use crate::meta::keys::SystemRow;
-use crate::meta::keys::recovery;
 use crate::meta::records;
 use crate::meta::records::BackupSummary;
 use crate::meta::records::Cursor;
@@ -76,7 +76,7 @@ impl Backups<'_> {
                     return self.refuse_unread(blob, &error).await;
                 }
                 let bytes = page.rows.iter().map(|row| row.length() as u64).sum();
-                for row in page.rows.into_iter().filter(|row| recovery::is_in_backup(&row.key)) {
+                for row in page.rows.into_iter().filter(|row| CopyKind::Backup.selects(&row.key)) {
                     count(&mut manifest.summary, &row)?;
                     writer.add(row).await?;
                 }

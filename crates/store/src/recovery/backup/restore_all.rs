@@ -15,30 +15,28 @@ use super::parts::PartFolder;
 use super::parts::by_folder;
 use super::parts::referenced_by;
 use crate::base::BlobId;
-use crate::meta::ParsedKey;
 use crate::meta::Row;
 use crate::meta::RowKey;
-use crate::meta::Transaction;
-use crate::meta::UsageDelta;
 use crate::meta::keys;
+use crate::meta::keys::CopyKind;
+use crate::meta::keys::DataRow;
 use crate::meta::keys::SystemRow;
 use crate::meta::keys::recovery;
 use crate::meta::records;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
-use crate::meta::records::Usage;
+use crate::meta::transfer::Difference;
 use crate::recovery::RecoveryError;
 use crate::recovery::backup::Backups;
 use crate::recovery::backup::catalog::BackupManifest;
 use crate::recovery::backup::repository::Repository;
+use crate::recovery::copier::arrival::CopyArrival;
+use crate::recovery::copier::rows::RowWriter;
 use crate::recovery::refuse;
 use crate::s3::event::DetailedEvent;
 use crate::store::Error;
 use crate::store::STANDBY_QUEUE;
 use crate::store::blobs::uncommitted_blobs::BlobGuard;
-use crate::store::commit::StagedBlobs;
-use crate::store::jobs::events::EVENTS_OF_COMMIT;
-use crate::store::jobs::sequencers::Sequencers;
 use crate::store::transfer::blob::BlobWriter;
 use crate::sys::failpoint::failpoint;
 
@@ -59,7 +57,7 @@ impl Backups<'_> {
     ) -> Result<Vec<&'static str>, RecoveryError> {
         self.mark_unfinished(&manifest.summary.id).await?;
         let segments = repository.segments(&manifest.pages).await?;
-        self.forget_events().await?;
+        RowWriter { store: self.store }.forget_events().await?;
         let mut listed = None;
         for segment in &segments {
             for rows in repository.rows(segment).await?.chunks(BATCH) {
@@ -75,14 +73,11 @@ impl Backups<'_> {
             .zip([has_targets, has_archive])
             .filter_map(|(job, is_due)| is_due.then_some(job))
             .collect();
-        let mut transaction = Transaction::new();
+        let mut transaction =
+            CopyArrival::complete(CopyKind::Backup, manifest.sequencer).rebuild(self.store).await?;
         for job in &paused {
             let state = self.store.job_state().load(job).await?.unwrap_or_default();
             transaction.put(keys::job(job), &records::Job { paused: true, ..state });
-        }
-        // Commits of a shared database are numbered by its clock, which is higher than any base.
-        if !self.store.is_shared() {
-            Sequencers::start_at(&mut transaction, manifest.sequencer);
         }
         transaction.delete(recovery::unfinished_restore());
         self.store.try_commit(transaction).await?;
@@ -119,17 +114,6 @@ impl Backups<'_> {
 
     async fn has_row(self, prefix: RowKey) -> Result<bool, Error> {
         Ok(!self.store.metadata.scan::<Empty>(prefix, None, 1).await?.is_empty())
-    }
-
-    /// Deletes the events of an earlier attempt. They get new keys, so they would be there twice.
-    async fn forget_events(self) -> Result<(), Error> {
-        loop {
-            let events = self.store.job_state().events(None, BATCH).await?;
-            if events.is_empty() {
-                return Ok(());
-            }
-            self.store.job_state().forget_events(events.into_iter().map(|(row, _)| row)).await?;
-        }
     }
 
     /// Writes those of the blobs that no row references yet.
@@ -174,31 +158,14 @@ impl Backups<'_> {
 
     /// Commits rows together with the blobs that they reference.
     async fn write_rows(self, rows: &[Row], guards: Vec<BlobGuard>) -> Result<(), Error> {
-        let (mut transaction, mut events) = (Transaction::new(), Vec::new());
-        guards.iter().for_each(|guard| guard.add_rows_of_copy(self.store, &mut transaction));
-        for row in rows {
-            match row.parse() {
-                Some(ParsedKey::Usage(bucket)) => {
-                    let (wanted, before) =
-                        (row.decode::<Usage>()?.record, self.store.buckets().usage(bucket).await?);
-                    transaction.count(
-                        bucket,
-                        UsageDelta::new(wanted.objects - before.objects, wanted.bytes - before.bytes),
-                    );
-                    transaction.set_versioning(bucket, wanted.versioning);
-                    transaction.set_quota(bucket, wanted.quota);
-                }
-                Some(ParsedKey::Event(..)) => events.push(row.decode::<DetailedEvent>()?.record),
-                _ => transaction.copy_row(row.clone()),
-            }
-        }
-        self.store.metadata.commit(transaction, StagedBlobs::new(guards)).await?;
+        let (events, others): (Vec<_>, Vec<_>) =
+            rows.iter().partition(|row| DataRow::of(&row.key) == Some(DataRow::Event));
+        let events = events.into_iter().map(|row| row.decode::<DetailedEvent>().map(|row| row.record));
+        let mut events = events.collect::<Result<Vec<_>, _>>()?;
+        // The restored deployment has no standby.
         events.retain(|event| event.event.receiver != STANDBY_QUEUE);
-        for some in events.chunks(EVENTS_OF_COMMIT) {
-            let mut transaction = Transaction::new();
-            some.iter().for_each(|event| transaction.add_detailed_event(event));
-            self.store.try_commit(transaction).await?;
-        }
-        Ok(())
+        let writer = RowWriter { store: self.store };
+        writer.write(others.into_iter().cloned().map(Difference::Write).collect(), guards).await?;
+        writer.append_events(&events).await
     }
 }

@@ -8,8 +8,10 @@
 //! A migration and the restore of a whole backup use `rows`. The standby and the restore of a bucket use `versions`, which derives
 //! references, counters and the trash as a request does.
 
+pub(super) mod arrival;
 pub(super) mod compare;
 pub(super) mod history;
 pub(super) mod rewrite;
+pub(super) mod rows;
 pub(super) mod snapshot;
 pub(super) mod versions;

@@ -22,11 +22,11 @@ use crate::store::Store;
 use crate::store::UpdateError;
 use crate::store::change::AddedVersion;
 use crate::store::change::Cause;
-use crate::store::change::Change;
 use crate::store::change::CopyRules;
 use crate::store::change::KeptVersion;
+use crate::store::change::KeyChange;
 use crate::store::change::Provenance;
-use crate::store::change::Transition;
+use crate::store::change::VersionTransition;
 use crate::store::commit::StagedBlobs;
 use crate::store::objects::versioned_key::VersionedKey;
 use crate::store::transfer::content::MissingContent;
@@ -69,7 +69,7 @@ impl VersionCopier<'_> {
         wanted: &WantedRows,
     ) -> Result<MissingContent, Error> {
         let (key, mut staged) = (VersionedKey::new(Arc::clone(self.bucket), key)?, StagedBlobs::default());
-        let plan = async |change: Change<'_>, _: &mut ()| Ok(self.plan(change, wanted).await?);
+        let plan = async |change: KeyChange<'_>, _: &mut ()| Ok(self.plan(change, wanted).await?);
         let copied =
             self.store.objects().change(key, Cause::Copy(self.rules), &mut staged, &mut (), plan).await;
         self.incoming.take_back(&mut staged);
@@ -79,7 +79,7 @@ impl VersionCopier<'_> {
         })
     }
 
-    async fn plan(self, mut change: Change<'_>, wanted: &WantedRows) -> Result<MissingContent, Error> {
+    async fn plan(self, mut change: KeyChange<'_>, wanted: &WantedRows) -> Result<MissingContent, Error> {
         self.incoming.take_back(change.rows_and_blobs().1);
         let (mut old, mut is_equal) = (Vec::new(), true);
         for (row, new) in wanted {
@@ -115,7 +115,9 @@ impl VersionCopier<'_> {
                 version,
                 provenance: Provenance::Dated,
             });
-            change.apply(Transition { removed: old, kept, added: added.collect(), heir: None }).await?;
+            change
+                .apply(VersionTransition { removed: old, kept, added: added.collect(), heir: None })
+                .await?;
         }
         Ok(missing)
     }

@@ -17,40 +17,35 @@ use super::INCOMING;
 use super::MigrationError;
 use super::RETIRED;
 use super::is_incoming;
-use super::pass::EXTRA_ROWS;
 use super::pass::families;
 use super::pass::is_copied;
-use super::pass::is_moved;
 use super::pass::local;
 use super::pass::referenced_part;
 use super::refused;
 use super::slowdown::Slowdown;
 use crate::base::BlobId;
 use crate::meta::ColumnFamily;
-use crate::meta::ParsedKey;
-use crate::meta::Row;
 use crate::meta::RowKey;
 use crate::meta::SqlMetadataStore;
 use crate::meta::Transaction;
-use crate::meta::UsageDelta;
 use crate::meta::deployment_of;
 use crate::meta::keys;
+use crate::meta::keys::CopyKind;
 use crate::meta::keys::SystemRow;
 use crate::meta::records::Bucket;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
 use crate::meta::records::Event;
-use crate::meta::records::Usage;
 use crate::meta::transfer::Difference;
-use crate::recovery::copier::compare::differences;
+use crate::recovery::copier::arrival::CopyArrival;
+use crate::recovery::copier::compare::ComparedPage;
+use crate::recovery::copier::compare::RowSource;
+use crate::recovery::copier::rows::RowWriter;
 use crate::s3::event::DetailedEvent;
 use crate::store::Error;
 use crate::store::RemoteStorage;
 use crate::store::Store;
 use crate::store::blobs::uncommitted_blobs::BlobGuard;
-use crate::store::commit::StagedBlobs;
-use crate::store::engines::TransactionOutcome;
-use crate::store::jobs::events::EVENTS_OF_COMMIT;
 use crate::store::jobs::sequencers::Sequencers;
 use crate::store::remote::RemotePartFiles;
 use crate::store::transfer::blob::BlobWriter;
@@ -168,22 +163,10 @@ impl Source<'_> {
             let limit = if family == ColumnFamily::Inline { PAGE_BODIES } else { PAGE_ROWS };
             let mut after: Option<RowKey> = None;
             loop {
-                let mut page = self.metadata.rows(family, after.as_ref(), None, limit).await?;
-                let mut until = page.last().map(|row| row.key.clone()).filter(|_| page.len() == limit);
-                let (from, rows_max) = (after.clone(), page.len() + EXTRA_ROWS);
-                let there = local(self.store)?
-                    .read(move |reader| reader.rows(family, from.as_ref(), (rows_max, usize::MAX)));
-                let mut there = there.await?;
-                let last = there.rows.last().map(|row| row.key.clone()).filter(|_| !there.is_last);
-                if let Some(last) = last
-                    && until.as_ref().is_none_or(|until| last.order(until).is_lt())
-                {
-                    until = Some(last);
-                }
-                let is_inside = |row: &Row| until.as_ref().is_none_or(|until| row.key.order(until).is_le());
-                page.retain(is_inside);
-                there.rows.retain(is_inside);
-                let mut found = differences(page, there.rows, Row::has_same_content);
+                let (source, here) =
+                    (RowSource::Database(&self.metadata), RowSource::Volumes(local(self.store)?));
+                let ComparedPage { differences: mut found, until, .. } =
+                    source.compare(here, family, after.as_ref(), (limit, usize::MAX)).await?;
                 found.retain(|difference| is_copied(difference) && !keys::is_event(difference.key()));
                 self.write(found).await?;
                 after = until;
@@ -203,14 +186,9 @@ impl Source<'_> {
             left = left.saturating_sub(changed.len());
             let is_last = changed.len() < CHANGES_AT_ONCE || left == 0;
             // Events get new places at the end.
-            let is_copied = |key: &RowKey| is_moved(key) && !keys::is_event(key);
+            let is_copied = |key: &RowKey| CopyKind::Migration.selects(key) && !keys::is_event(key);
             let changed: HashSet<RowKey> = changed.into_iter().filter(is_copied).collect();
-            let changed: Vec<RowKey> = changed.into_iter().collect();
-            let rows = self.metadata.existing_rows(&changed).await?;
-            let mut rows: HashMap<RowKey, Row> = rows.into_iter().map(|row| (row.key.clone(), row)).collect();
-            let current =
-                |key: RowKey| rows.remove(&key).map_or_else(|| Difference::Delete(key), Difference::Write);
-            self.write(changed.into_iter().map(current).collect()).await?;
+            self.write(RowSource::Database(&self.metadata).states(Vec::from_iter(changed)).await?).await?;
             if is_last {
                 return Ok(());
             }
@@ -259,26 +237,18 @@ impl Source<'_> {
         Ok(())
     }
 
-    /// Copies the events that wait for their targets, in their order. The numbers of commits on the volumes are lower than those of the
-    /// database, so their sequencers continue from the last one there.
+    /// Copies the events that wait for their targets, in their order, and makes their sequencers follow those of the database.
     async fn copy_events(&self) -> Result<(), Error> {
         let events = self.metadata.scan::<DetailedEvent>(keys::events(), None, EVENTS_MAX * 2).await?;
-        let mut first = Transaction::new();
-        Sequencers::start_at(&mut first, self.metadata.newest_commit());
-        // An earlier attempt may have been interrupted here.
-        let old = self.store.job_state().events(None, EVENTS_MAX * 2).await?;
-        old.into_iter().for_each(|(key, _)| first.delete(key));
-        self.store.try_commit(first).await?;
-        for some in events.chunks(EVENTS_OF_COMMIT) {
-            let mut transaction = Transaction::new();
-            some.iter().for_each(|(_, event)| transaction.add_detailed_event(&event.record));
-            self.store.try_commit(transaction).await?;
-        }
-        Ok(())
+        let writer = RowWriter { store: self.store };
+        writer.forget_events().await?;
+        writer.append_events(&Vec::from_iter(events.into_iter().map(|(_, event)| event.record))).await?;
+        let arrival = CopyArrival::complete(CopyKind::Migration, Sequencers::last_in(&self.metadata).await?);
+        self.store.try_commit(arrival.rebuild(self.store).await?).await.map(drop)
     }
 
     /// Writes rows in one transaction, after the parts that they reference.
-    async fn write(&mut self, differences: Vec<Difference>) -> Result<(), Error> {
+    async fn write(&mut self, mut differences: Vec<Difference>) -> Result<(), Error> {
         if differences.is_empty() {
             return Ok(());
         }
@@ -290,11 +260,10 @@ impl Source<'_> {
         let fetch = async |blob: BlobId| Ok::<_, Error>((blob, self.fetch(blob).await?));
         let fetched = stream::iter(needed).map(fetch).buffer_unordered(PARALLEL);
         let fetched: HashMap<BlobId, Fetched> = fetched.try_collect().await?;
-        let (mut transaction, mut guards, mut gone) = (Transaction::new(), Vec::new(), BTreeSet::new());
+        let (mut guards, mut gone) = (Vec::new(), BTreeSet::new());
         for (blob, fetched) in fetched {
             match fetched {
                 Fetched::Part(guard, length) => {
-                    guard.add_rows_of_copy(self.store, &mut transaction);
                     self.copied.bytes += length;
                     guards.push(guard);
                 }
@@ -304,26 +273,13 @@ impl Source<'_> {
                 Fetched::Present => {}
             }
         }
-        for difference in differences {
-            match difference {
-                counters if counters.key().family() == ColumnFamily::Usage => {
-                    self.set_counters(counters, &mut transaction).await?;
-                }
-                Difference::Write(row)
-                    if referenced_part(&row.key).is_some_and(|blob| gone.contains(&blob)) => {}
-                Difference::Write(row) => {
-                    self.copied.rows += 1;
-                    transaction.copy_row(row);
-                }
-                Difference::Delete(key) => transaction.delete(key),
-            }
-        }
-        match self.store.metadata.commit(transaction, StagedBlobs::new(guards)).await? {
-            TransactionOutcome::Committed(_) => Ok(()),
-            TransactionOutcome::Conflict { .. } => {
-                Err(Error::internal("copy rows", "an unexpected conflict"))
-            }
-        }
+        let is_written = |difference: &&Difference| matches!(difference, Difference::Write(_));
+        differences.retain(|row| {
+            !is_written(&row) || referenced_part(row.key()).is_none_or(|blob| !gone.contains(&blob))
+        });
+        let written = differences.iter().filter(is_written);
+        self.copied.rows += written.filter(|row| row.key().family() != ColumnFamily::Usage).count() as u64;
+        RowWriter { store: self.store }.write(differences, guards).await
     }
 
     /// Copies a part to the volumes, unless a row there references it.
@@ -344,24 +300,6 @@ impl Source<'_> {
             writer.write(self.store, &part.read(from..length.min(from + BUFFER_BYTES as u64)).await?).await?;
         }
         Ok(Fetched::Part(writer.finish(self.store).await?, length))
-    }
-
-    /// Adds the writes that give a bucket its counters. The committer only accepts changes of counters.
-    async fn set_counters(&self, counters: Difference, transaction: &mut Transaction) -> Result<(), Error> {
-        let Some(ParsedKey::Usage(bucket)) = counters.key().parse() else {
-            return Err(Error::internal("copy rows", "counters name no bucket"));
-        };
-        let Difference::Write(row) = counters else {
-            transaction.drop_usage(bucket);
-            return Ok(());
-        };
-        let usage = row.decode::<Usage>()?.record;
-        let before = local(self.store)?.usage(bucket).await?.unwrap_or_default();
-        transaction
-            .count(bucket, UsageDelta::new(usage.objects - before.objects, usage.bytes - before.bytes));
-        transaction.set_versioning(bucket, usage.versioning);
-        transaction.set_quota(bucket, usage.quota);
-        Ok(())
     }
 }
 

@@ -88,6 +88,7 @@ impl Migration {
         // When this is committed, all other commits have ended.
         store.try_commit(Transaction::end_migration()).await?;
         self.send_changes(store, target, throttle, Duration::MAX).await?;
+        continue_sequencers(store, target).await?;
         match self.misses_changes {
             true => Err(Error::unavailable("the engines are still different, so they are compared again")),
             false => Ok(()),
@@ -132,4 +133,14 @@ impl Migration {
         (self.phase, self.target) = (Phase::Idle, None);
         Ok(())
     }
+}
+
+/// Makes the events of the new database follow those of the volumes. The events that wait keep their keys there.
+async fn continue_sequencers(store: &Store, target: &BoundTarget) -> Result<(), Error> {
+    target.metadata.refresh().await?;
+    let sequencers =
+        store.job_state().sequencers().await?.moved(store.newest_commit(), target.metadata.newest_commit());
+    let mut transaction = Transaction::new();
+    sequencers.store(&mut transaction);
+    target.metadata.commit(transaction).await.map(drop).map_err(|error| Error::unavailable(error.to_string()))
 }

@@ -1,7 +1,6 @@
 //! Compares all rows of both engines and copies what differs. Between the pages, it sends the rows that clients have changed.
 
 use std::collections::BTreeSet;
-use std::collections::HashMap;
 use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,12 +14,13 @@ use crate::base::BlobId;
 use crate::local::LocalMetadata;
 use crate::meta::ColumnFamily;
 use crate::meta::MetadataStore;
-use crate::meta::Row;
 use crate::meta::RowKey;
 use crate::meta::Transaction;
 use crate::meta::keys;
+use crate::meta::keys::CopyKind;
 use crate::meta::transfer::Difference;
-use crate::recovery::copier::compare::differences;
+use crate::recovery::copier::compare::ComparedPage;
+use crate::recovery::copier::compare::RowSource;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::Throttle;
@@ -28,9 +28,6 @@ use crate::sys::timer;
 
 /// Maximum number of rows and bytes of a page.
 const PAGE: (usize, usize) = (5000, 4 << 20);
-
-/// Number of rows that the new engine may have in a page in addition to those of the old one.
-pub(super) const EXTRA_ROWS: usize = 100;
 
 /// Maximum number of parts that are copied before their references.
 const PARTS_AT_ONCE: usize = 256;
@@ -210,20 +207,11 @@ impl Migration {
         let Some(family) = families().nth(self.position.family) else {
             return self.end_comparison(metadata.store());
         };
-        let after = self.position.after.clone();
-        let begun = timer::now();
-        let mut page = metadata.read(move |reader| reader.rows(family, after.as_ref(), PAGE)).await?;
-        let mut until = page.rows.last().map(|row| row.key.clone()).filter(|_| !page.is_last);
-        let limit = page.rows.len() + EXTRA_ROWS;
-        let there = target.metadata.rows(family, self.position.after.as_ref(), until.as_ref(), limit).await?;
-        if there.len() == limit {
-            // More rows may follow, so the page ends here.
-            until = there.last().map(|row| row.key.clone());
-        }
-        let is_inside = |key: &RowKey| until.as_ref().is_none_or(|until| key.order(until).is_le());
-        page.rows.retain(|row| is_inside(&row.key));
-        progress.rows = page.rows.len() as u64;
-        let mut found = differences(page.rows, there, Row::eq);
+        let (begun, after, there) =
+            (timer::now(), self.position.after.as_ref(), RowSource::Database(&target.metadata));
+        let ComparedPage { differences: mut found, rows, mut until } =
+            RowSource::Volumes(metadata).compare(there, family, after, PAGE).await?;
+        progress.rows = rows as u64;
         found.retain(is_copied);
         if family == ColumnFamily::BlobRef && found.len() > PARTS_AT_ONCE {
             found.truncate(PARTS_AT_ONCE);
@@ -284,7 +272,7 @@ impl Migration {
         let (metadata, begun) = (local(store)?, timer::now());
         let changes = metadata.store().changed_rows().take();
         self.misses_changes |= changes.are_incomplete;
-        self.unsent.extend(changes.keys.into_iter().filter(is_moved));
+        self.unsent.extend(changes.keys.into_iter().filter(|key| CopyKind::Migration.selects(key)));
         if self.unsent.len() > UNSENT_MAX {
             tracing::info!(
                 "clients write faster than their changes are copied, so all rows are compared again"
@@ -295,13 +283,8 @@ impl Migration {
         unsent.sort_by_key(|key| key.family() != ColumnFamily::BlobRef);
         let mut bytes = 0;
         for changed in unsent.chunks(CHANGES_AT_ONCE) {
-            let wanted = changed.to_vec();
-            let rows = metadata.read(move |reader| reader.existing_rows(&wanted)).await?;
-            let mut rows: HashMap<RowKey, Row> = rows.into_iter().map(|row| (row.key.clone(), row)).collect();
-            let current = |key: &RowKey| {
-                rows.remove(key).map_or_else(|| Difference::Delete(key.clone()), Difference::Write)
-            };
-            let current: Vec<Difference> = changed.iter().map(current).filter(is_copied).collect();
+            let mut current = RowSource::Volumes(metadata).states(changed.to_vec()).await?;
+            current.retain(is_copied);
             bytes += apply(store, target, current, throttle).await?;
             for key in changed {
                 self.unsent.remove(key);
@@ -315,17 +298,12 @@ impl Migration {
     }
 }
 
-/// Returns whether a migration moves this row.
-pub(super) fn is_moved(key: &RowKey) -> bool {
-    keys::is_portable(key) || key.family() == ColumnFamily::Usage
-}
-
 /// Returns whether the new engine needs this change. It keeps reclaim rows that the old one has processed, because it may have
 /// its own copy of the part.
 pub(super) fn is_copied(difference: &Difference) -> bool {
     match difference {
-        Difference::Write(row) => is_moved(&row.key),
-        Difference::Delete(key) => is_moved(key) && !keys::is_reclaim(key),
+        Difference::Write(row) => CopyKind::Migration.selects(&row.key),
+        Difference::Delete(key) => CopyKind::Migration.selects(key) && !keys::is_reclaim(key),
     }
 }
 

@@ -22,16 +22,18 @@ use crate::meta::ParsedKey;
 use crate::meta::Row;
 use crate::meta::RowKey;
 use crate::meta::keys;
-use crate::meta::keys::recovery;
+use crate::meta::keys::CopyKind;
 use crate::meta::keys::trash;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::records;
 use crate::meta::records::EndedUpload;
+use crate::meta::records::TrashSince;
 use crate::meta::records::UploadOutcome;
 use crate::meta::records::Usage;
 use crate::meta::transfer;
 use crate::meta::transfer::Difference;
 use crate::recovery::RecoveryError;
+use crate::recovery::copier::compare;
 use crate::recovery::copier::snapshot::Snapshot;
 use crate::recovery::refuse;
 use crate::s3::versioning::Versioning;
@@ -102,10 +104,7 @@ fn messages<T: Serialize>(items: Vec<T>) -> Vec<Vec<T>> {
 /// Returns the state of each row in a snapshot.
 async fn row_states(snapshot: &Snapshot, rows: Vec<RowKey>) -> Result<Vec<Difference>, Error> {
     let found = snapshot.rows(rows.clone()).await?;
-    Ok(rows
-        .into_iter()
-        .map(|row| found.get(&row).cloned().map_or(Difference::Delete(row), Difference::Write))
-        .collect())
+    Ok(compare::states(rows, &found))
 }
 
 /// Returns the key and the version whose write a receipt confirms. That of a restore has no key.
@@ -147,6 +146,12 @@ async fn entry_states(snapshot: &Snapshot, entries: &[TrashKey]) -> Result<Vec<K
         .collect())
 }
 
+/// Returns the entry of the trash that a state writes.
+fn written_entry(state: &KeyRows) -> Option<TrashKey> {
+    let Difference::Write(row) = state.rows.first()? else { return None };
+    TrashKey::of_entry(&row.key)
+}
+
 /// Returns the key and the version that an entry of the trash is about, unless the entry was deleted.
 fn version_of_entry(state: &KeyRows) -> Option<((BucketId, String), Option<VersionId>)> {
     let Difference::Write(row) = state.rows.first()? else { return None };
@@ -170,7 +175,7 @@ impl SiteSession {
             (Vec::new(), BTreeSet::new(), BTreeMap::<(BucketId, String), Vec<RowKey>>::new());
         let (mut receipts, mut entries) = (Vec::new(), Vec::new());
         // The expiry date of an entry that could not be sent is in the queue too. It travels with its entry.
-        for row in rows.into_iter().filter(recovery::is_on_standby) {
+        for row in rows.into_iter().filter(|row| CopyKind::Standby.selects(row)) {
             match (row.parse(), keys::bucket_of_object(&row).zip(keys::object_key(&row))) {
                 (_, Some(key)) => keys.entry(key).or_default().push(row),
                 (Some(ParsedKey::Bucket(name)), _) => drop(names.insert(name)),
@@ -329,14 +334,10 @@ impl<P: Throttle> SiteBatch<'_, P> {
             rows.extend(left);
         }
         found.extend(self.snapshot.rows(further).await?);
-        let state = |(bucket, key, rows, _): (&records::Bucket, String, Vec<RowKey>, bool)| {
-            let state =
-                |row: RowKey| found.get(&row).cloned().map_or(Difference::Delete(row), Difference::Write);
-            KeyRows {
-                bucket: bucket.name.clone(),
-                key,
-                rows: HashSet::<RowKey>::from_iter(rows).into_iter().map(state).collect(),
-            }
+        let state = |(bucket, key, rows, _): (&records::Bucket, String, Vec<RowKey>, bool)| KeyRows {
+            bucket: bucket.name.clone(),
+            key,
+            rows: compare::states(HashSet::<RowKey>::from_iter(rows), &found),
         };
         Ok(wanted.into_iter().map(state).collect())
     }
@@ -365,9 +366,10 @@ impl<P: Throttle> SiteBatch<'_, P> {
                     keys.into_iter().zip(missing).filter(|(_, missing)| !missing.is_empty())
                 {
                     // Deleting a damaged version must free the standby, although the trash then has the same damage.
-                    if version_of_entry(&state).is_some()
+                    if let Some(entry) = written_entry(&state)
                         && missing.blobs.iter().any(|blob| unsent.damaged.contains(blob))
                     {
+                        self.report_gap(&entry).await?;
                         continue;
                     }
                     if missing.blobs.iter().any(|blob| unavailable.contains(blob)) {
@@ -391,6 +393,13 @@ impl<P: Throttle> SiteBatch<'_, P> {
         }
         unsent.rows.extend(states.iter().flat_map(|state| &state.rows).map(|row| row.key().clone()));
         Ok(())
+    }
+
+    /// Moves the horizon of the standby's trash past an entry that it cannot get, so that no restore there counts on that entry.
+    async fn report_gap(&self, entry: &TrashKey) -> Result<(), RecoveryError> {
+        tracing::warn!(key = entry.key, entry = %entry.id, "an entry of the trash is damaged, so the history of the standby begins after it");
+        let horizon = Row::of(trash::horizon(entry.bucket), &TrashSince(entry.id.at));
+        self.expect_done(SiteRequest::Rows(vec![Difference::Write(horizon)])).await
     }
 
     /// Sends blobs. Returns those that the standby cannot take yet, or that cannot be read.

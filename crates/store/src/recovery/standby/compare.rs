@@ -7,7 +7,7 @@ use crate::meta::ColumnFamily;
 use crate::meta::Row;
 use crate::meta::RowKey;
 use crate::meta::keys;
-use crate::meta::keys::recovery;
+use crate::meta::keys::CopyKind;
 use crate::meta::records;
 use crate::meta::transfer;
 use crate::recovery::copier::snapshot::Snapshot;
@@ -57,7 +57,7 @@ impl DigestPage {
         for _ in 0..if limit.is_some() { 2 } else { 1 } {
             let read = snapshot.rows_after(&start).await?;
             page.until = read.rows.last().filter(|_| !read.is_last).map(|last| last.key.clone());
-            for row in read.rows.into_iter().filter(|row| recovery::is_on_standby(&row.key)) {
+            for row in read.rows.into_iter().filter(|row| CopyKind::Standby.selects(&row.key)) {
                 page.rows.push((row.key.clone(), digest(store, row, salt).await?));
             }
             match &page.until {

@@ -25,6 +25,7 @@ use crate::meta::Stored;
 use crate::meta::Transaction;
 use crate::meta::UsageDelta;
 use crate::meta::keys;
+use crate::meta::keys::CopyKind;
 use crate::meta::keys::SystemRow;
 use crate::meta::keys::identity;
 use crate::meta::keys::recovery;
@@ -214,7 +215,7 @@ impl Sites<'_> {
         let mut transaction = Transaction::from_primary();
         for difference in rows {
             let row = difference.key();
-            if !recovery::is_on_standby(row)
+            if !CopyKind::Standby.selects(row)
                 || !matches!(row.family(), ColumnFamily::Identity | ColumnFamily::System)
             {
                 return refuse(format!("a standby does not take the row {}", row.describe()));

@@ -1,5 +1,4 @@
-//! Turns a standby into the primary. A standby has the data, but none of the work that waits for it, so this derives that work:
-//! the tasks of lifecycle rules, the queues of replication, and the next sequencer of events.
+//! Turns a standby into the primary. A handover also moves the waiting changes that the versions do not show.
 
 use super::batch::unexpected;
 use super::message::SiteReply;
@@ -7,25 +6,21 @@ use super::message::SiteRequest;
 use super::send::SiteSession;
 use crate::meta::Row;
 use crate::meta::Stored;
-use crate::meta::Transaction;
+use crate::meta::keys::CopyKind;
 use crate::meta::keys::recovery;
-use crate::meta::keys::trash;
-use crate::meta::records::DuePass;
-use crate::meta::records::Event;
-use crate::meta::records::ReplicationState;
 use crate::meta::records::SiteRole;
 use crate::meta::records::SiteState;
 use crate::recovery::Recovery as _;
 use crate::recovery::RecoveryError;
+use crate::recovery::copier::arrival::CopyArrival;
+use crate::recovery::copier::rows::RowWriter;
 use crate::recovery::standby::Sites;
+use crate::s3::event::DetailedEvent;
 use crate::s3::event::EventType;
 use crate::store::Error;
 use crate::store::Store;
 use crate::store::jobs::events::EVENTS_OF_COMMIT;
 use crate::store::refused_queue;
-
-/// Buckets that are prepared in one commit.
-const PAGE: usize = 1000;
 
 /// The way in which a site becomes the primary.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -46,13 +41,14 @@ impl Sites<'_> {
         takeover: Takeover,
     ) -> Result<(), RecoveryError> {
         self.note_handover(None).await?;
-        self.prepare_buckets(takeover).await?;
-        if takeover != Takeover::Resumed {
-            self.prepare_replication(takeover).await?;
-        }
-        let mut transaction = Transaction::new();
-        let sequencer = if let Takeover::HandOver { sequencer } = takeover { sequencer } else { 0 };
-        self.store.job_state().continue_sequencers(&mut transaction, sequencer).await?;
+        let arrival = CopyArrival {
+            copy: CopyKind::Standby,
+            last_sequencer: if let Takeover::HandOver { sequencer } = takeover { sequencer } else { 0 },
+            has_own_queues: takeover == Takeover::Resumed,
+            may_lack_changes: matches!(takeover, Takeover::Forced { .. }),
+            may_lack_history: takeover == Takeover::Forced { is_complete: false },
+        };
+        let mut transaction = arrival.rebuild(self.store).await?;
         transaction.delete(recovery::site_request());
         let (term, primary) = (old.term + 1, self.store.new_bucket_id().0);
         let new = SiteState { role: SiteRole::Primary, term, primary, standby: None, ..old };
@@ -64,71 +60,10 @@ impl Sites<'_> {
         Ok(())
     }
 
-    /// Schedules the lifecycle rules of all buckets. Without all data, their history begins now.
-    async fn prepare_buckets(self, takeover: Takeover) -> Result<(), Error> {
-        let mut after = None::<String>;
-        loop {
-            let (buckets, has_more) = self.store.buckets().list(after.as_deref(), "", PAGE).await?;
-            let mut transaction = Transaction::new();
-            for bucket in &buckets {
-                self.store.outbox().schedule_bucket_scan(&mut transaction, None, bucket);
-                if takeover == (Takeover::Forced { is_complete: false }) {
-                    self.store
-                        .trash()
-                        .advance_horizon(&mut transaction, trash::horizon(bucket.id), self.store.clock.now())
-                        .await?;
-                }
-            }
-            if !self.store.try_commit(transaction).await? {
-                continue;
-            }
-            if !has_more {
-                return Ok(());
-            }
-            after = buckets.last().map(|bucket| bucket.name.clone());
-        }
-    }
-
-    /// Makes the job `replication` find the versions that its targets lack.
-    pub(in crate::recovery) async fn find_unreplicated(self) -> Result<(), Error> {
-        self.change_targets(|state| state.demand(DuePass::Promotion)).await
-    }
-
-    /// Starts the replication of a former standby. Without a handover, the deletions that waited are lost, so the job also compares
-    /// both sides.
-    async fn prepare_replication(self, takeover: Takeover) -> Result<(), Error> {
-        self.change_targets(|state| {
-            // A target without a state counts as one of an older release.
-            state.due.retain(|pass| *pass != DuePass::Upgrade);
-            state.logged_from = self.store.clock.now();
-            state.demand(DuePass::Promotion);
-            if matches!(takeover, Takeover::Forced { .. }) {
-                state.demand(DuePass::Compare);
-            }
-        })
-        .await
-    }
-
-    async fn change_targets(self, change: impl Fn(&mut ReplicationState)) -> Result<(), Error> {
-        for target in self.store.job_state().replication_targets().await? {
-            self.store
-                .job_state()
-                .change_replication_state(&target.record.id, |state, _| change(state))
-                .await?;
-        }
-        Ok(())
-    }
-
     /// Adds changes that waited on the primary to the queues of this site.
     pub(super) async fn add_unreplicated(self, rows: &[Row]) -> Result<(), Error> {
-        for rows in rows.chunks(EVENTS_OF_COMMIT) {
-            let mut transaction = Transaction::new();
-            for row in rows {
-                transaction.add_event(&row.decode::<Event>()?.record);
-            }
-            self.store.try_commit(transaction).await?;
-        }
-        Ok(())
+        let events = rows.iter().map(|row| row.decode::<DetailedEvent>().map(|row| row.record));
+        RowWriter { store: self.store }.append_events(&events.collect::<Result<Vec<_>, _>>()?).await
     }
 }
 

@@ -29,7 +29,7 @@ use super::Store;
 use super::Throttle;
 use super::UpdateError;
 use super::change::Cause;
-use super::change::Change;
+use super::change::KeyChange;
 use super::commit::StagedBlobs;
 use super::objects::object::Object;
 use super::objects::versioned_key::VersionedKey;
@@ -185,7 +185,7 @@ impl<'a> ArchiveQueue<'a> {
         let is_in_place = |now: &Object| {
             (&now.record.body.layout, &now.record.body.archived) == (&read.body.layout, &read.body.archived)
         };
-        let plan = async |mut change: Change<'_>, _: &mut ()| {
+        let plan = async |mut change: KeyChange<'_>, _: &mut ()| {
             let found = objects.version(change.key.bucket, change.key.key, read.head.version).await?;
             let Some(old) = found.filter(is_in_place) else { return Ok(false) };
             change.rows().delete(task.key.clone());

@@ -11,7 +11,7 @@
 use std::time::Duration;
 
 use super::Cause;
-use super::Change;
+use super::KeyChange;
 use crate::base::VersionId;
 use crate::base::VolumeClass;
 use crate::meta::ColumnFamily;
@@ -38,7 +38,7 @@ use crate::store::trash::Trash;
 
 /// The versions of one key that a commit removes, keeps in another form, and adds.
 #[derive(Default)]
-pub(crate) struct Transition<'a> {
+pub(crate) struct VersionTransition<'a> {
     pub(crate) removed: Vec<Object>,
     pub(crate) kept: Vec<KeptVersion>,
     pub(crate) added: Vec<AddedVersion<'a>>,
@@ -80,9 +80,11 @@ enum Removal {
     Overwritten,
     /// A delete marker with the same version id takes its place.
     OverwrittenByMarker,
+    /// The source of a copy has moved its content to or from the archive. Nothing is lost, so the trash gets no entry.
+    Relocated,
 }
 
-impl Transition<'_> {
+impl VersionTransition<'_> {
     fn writes(&self, row: &RowKey) -> bool {
         self.added.iter().any(|added| added.row == *row) || self.kept.iter().any(|kept| kept.row == *row)
     }
@@ -100,10 +102,23 @@ impl Transition<'_> {
             && !self.added.iter().any(|added| is_current(&added.row))
     }
 
-    fn removal_of(added: &[AddedVersion<'_>], old: VersionId) -> Removal {
-        match added.iter().map(|added| &added.version.object.head).find(|new| new.version.is_same(old)) {
+    fn removal_of(added: &[AddedVersion<'_>], old: &records::Object, cause: Cause<'_>) -> Removal {
+        let is_followed = matches!(cause, Cause::Copy(rules) if rules.keep_at_least.is_none());
+        let identity = |records::Object { head, .. }: &records::Object| (head.modified, head.etag, head.size);
+        match added
+            .iter()
+            .map(|added| &added.version.object)
+            .find(|new| new.head.version.is_same(old.head.version))
+        {
             None => Removal::Deleted,
-            Some(new) if new.is_delete_marker => Removal::OverwrittenByMarker,
+            Some(new)
+                if is_followed
+                    && identity(new) == identity(old)
+                    && new.body.archived != old.body.archived =>
+            {
+                Removal::Relocated
+            }
+            Some(new) if new.head.is_delete_marker => Removal::OverwrittenByMarker,
             Some(_) => Removal::Overwritten,
         }
     }
@@ -124,9 +139,9 @@ impl Transition<'_> {
     }
 }
 
-impl<'a> Change<'a> {
+impl<'a> KeyChange<'a> {
     /// Adds a transition and all its effects to the commit. The commit requires that the old versions are unchanged.
-    pub(crate) async fn apply(&mut self, transition: Transition<'_>) -> Result<(), Error> {
+    pub(crate) async fn apply(&mut self, transition: VersionTransition<'_>) -> Result<(), Error> {
         self.limit(&transition)?;
         self.attempt.changes_versions = true;
         for row in transition.old_rows().filter(|row| !transition.writes(row)) {
@@ -135,11 +150,11 @@ impl<'a> Change<'a> {
         if self.cause.origin().is_some() {
             self.change_key(&transition).await?;
         }
-        let Transition { removed, kept, mut added, .. } = transition;
+        let VersionTransition { removed, kept, mut added, .. } = transition;
         // Old references go first, because a copy of an object onto itself references the same blobs again.
         for old in removed {
             let version = old.record.head.version;
-            self.remove_version(&old, Transition::removal_of(&added, version)).await?;
+            self.remove_version(&old, VersionTransition::removal_of(&added, &old.record, self.cause)).await?;
             self.rows().expect(Expect::Revision(old.row, old.revision));
             // The entry of the replaced version shows the time.
             for new in added.iter_mut().filter(|new| new.version.object.head.version.is_same(version)) {
@@ -161,7 +176,7 @@ impl<'a> Change<'a> {
         Ok(())
     }
 
-    fn limit(&mut self, transition: &Transition<'_>) -> Result<(), Error> {
+    fn limit(&mut self, transition: &VersionTransition<'_>) -> Result<(), Error> {
         match self.cause {
             Cause::Request(_) => {
                 self.attempt.needs_quota |= transition.needs_quota();
@@ -175,7 +190,7 @@ impl<'a> Change<'a> {
     }
 
     /// Adds the effects on the key as a whole.
-    async fn change_key(&mut self, transition: &Transition<'_>) -> Result<(), Error> {
+    async fn change_key(&mut self, transition: &VersionTransition<'_>) -> Result<(), Error> {
         let (store, key) = (self.store, self.key);
         folder_marks::touch(self.rows(), key);
         let loses_object = transition.loses_object();
@@ -197,8 +212,11 @@ impl<'a> Change<'a> {
         store.charges().discharge_version(self.rows(), (key.bucket, owner), record).await?;
         Receipt::delete_restore(self.rows(), key.bucket, key.key, &record.head);
         let is_rename = self.cause.is_rename();
-        let kind =
-            if is_rename && removal == Removal::Deleted { TrashKind::Renamed } else { TrashKind::Removed };
+        let kind = match removal {
+            Removal::Relocated => None,
+            Removal::Deleted if is_rename => Some(TrashKind::Renamed),
+            _ => Some(TrashKind::Removed),
+        };
         self.release(record, kind).await?;
         let Some(origin) = self.cause.origin() else { return Ok(()) };
         if removal != Removal::Overwritten && !is_rename && store.audit().audits_deletes() {
@@ -212,12 +230,12 @@ impl<'a> Change<'a> {
         Ok(())
     }
 
-    /// Gives the content of a removed version to the trash, or to the jobs that delete it.
-    async fn release(&mut self, version: &records::Object, kind: TrashKind) -> Result<(), Error> {
+    /// Gives the content of a removed version to an entry of this kind in the trash, or to the jobs that delete it.
+    async fn release(&mut self, version: &records::Object, kind: Option<TrashKind>) -> Result<(), Error> {
         let (objects, key, (trash, least)) = (self.store.objects(), self.key, self.trash_for(version));
-        if let Some(keep) = trash.keep_of(key.bucket())?.max(least) {
+        if let Some(entry) = kind.zip(trash.keep_of(key.bucket())?.max(least)) {
             // Its future would enlarge that of every request.
-            return Box::pin(trash.keep_version(self.rows(), key, version, (kind, keep))).await;
+            return Box::pin(trash.keep_version(self.rows(), key, version, entry)).await;
         }
         let has_files =
             objects.release_content(self.rows(), || key.owner(version.head.version), version).await?;

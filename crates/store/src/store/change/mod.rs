@@ -33,7 +33,7 @@ use crate::meta::Transaction;
 pub(crate) use effects::AddedVersion;
 pub(crate) use effects::KeptVersion;
 pub(crate) use effects::Provenance;
-pub(crate) use effects::Transition;
+pub(crate) use effects::VersionTransition;
 pub(super) use effects::store_copy_states;
 
 /// The reason for a change. It selects the effects.
@@ -60,17 +60,17 @@ pub(crate) struct CopyRules {
 }
 
 /// One attempt to change a key, as its plan sees it.
-pub(crate) struct Change<'a> {
+pub(crate) struct KeyChange<'a> {
     store: &'a Store,
     pub(crate) key: &'a VersionedKey<'a>,
     cause: Cause<'a>,
-    attempt: &'a mut Attempt,
+    attempt: &'a mut ChangeAttempt,
     blobs: &'a mut StagedBlobs,
 }
 
 /// The result of a plan that waits for its commit.
 #[derive(Default)]
-struct Attempt {
+struct ChangeAttempt {
     transaction: Transaction,
     follows_conflict: bool,
     changes_versions: bool,
@@ -93,7 +93,7 @@ impl<'a> Cause<'a> {
     }
 }
 
-impl Change<'_> {
+impl KeyChange<'_> {
     /// Returns the transaction, for preconditions and for rows other than versions. They are dropped if no version changes.
     pub(crate) const fn rows(&mut self) -> &mut Transaction {
         &mut self.attempt.transaction
@@ -110,12 +110,12 @@ impl Change<'_> {
     }
 
     /// Returns the change of another key of the bucket in the same commit.
-    pub(super) const fn of_key<'b>(&'b mut self, key: &'b VersionedKey<'b>) -> Change<'b> {
-        Change { store: self.store, key, cause: self.cause, attempt: self.attempt, blobs: self.blobs }
+    pub(super) const fn of_key<'b>(&'b mut self, key: &'b VersionedKey<'b>) -> KeyChange<'b> {
+        KeyChange { store: self.store, key, cause: self.cause, attempt: self.attempt, blobs: self.blobs }
     }
 }
 
-impl Attempt {
+impl ChangeAttempt {
     fn new(key: &VersionedKey<'_>, cause: Cause<'_>, follows_conflict: bool) -> Self {
         let mut transaction = Transaction::new();
         transaction.expect(match cause {
@@ -146,15 +146,16 @@ impl ObjectIndex<'_> {
         cause: Cause<'_>,
         blobs: &mut StagedBlobs,
         draft: &mut D,
-        plan: impl AsyncFnOnce(Change<'_>, &mut D) -> Result<T, UpdateError<R>> + Copy,
+        plan: impl AsyncFnOnce(KeyChange<'_>, &mut D) -> Result<T, UpdateError<R>> + Copy,
     ) -> Result<T, UpdateError<R>> {
         let store = self.store;
         let (mut retry, mut follows_conflict) = (store.commit_retry(&key.lock()), false);
         loop {
             retry.next_attempt().await?;
-            let (epoch, mut attempt) = (store.read_epoch(), Attempt::new(&key, cause, follows_conflict));
+            let (epoch, mut attempt) =
+                (store.read_epoch(), ChangeAttempt::new(&key, cause, follows_conflict));
             let result =
-                plan(Change { store, key: &key, cause, attempt: &mut attempt, blobs }, draft).await?;
+                plan(KeyChange { store, key: &key, cause, attempt: &mut attempt, blobs }, draft).await?;
             if !attempt.changes_versions {
                 store.confirm_unchanged(epoch, Some(key.bucket)).await?;
                 return Ok(result);

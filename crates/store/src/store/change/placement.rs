@@ -16,10 +16,10 @@
 use std::sync::atomic::Ordering;
 
 use super::AddedVersion;
-use super::Change;
 use super::KeptVersion;
+use super::KeyChange;
 use super::Provenance;
-use super::Transition;
+use super::VersionTransition;
 use crate::base::VersionId;
 use crate::meta::Expect;
 use crate::meta::RowKey;
@@ -34,7 +34,7 @@ use crate::store::Object;
 use crate::store::UpdateError;
 use crate::store::objects::object::PendingObject;
 
-impl Change<'_> {
+impl KeyChange<'_> {
     /// Returns the latest version, which can be a delete marker.
     pub(in crate::store) fn latest(&self) -> impl Future<Output = Result<Option<Object>, Error>> {
         self.store.objects().latest(self.key)
@@ -72,7 +72,12 @@ impl Change<'_> {
         match (self.key.versioning, latest) {
             (Versioning::Never, None) => Ok(None),
             (Versioning::Never, Some(current)) => {
-                self.apply(Transition { removed: vec![current], heir, ..Transition::default() }).await?;
+                self.apply(VersionTransition {
+                    removed: vec![current],
+                    heir,
+                    ..VersionTransition::default()
+                })
+                .await?;
                 Ok(None)
             }
             (Versioning::Enabled | Versioning::Suspended, latest) => {
@@ -95,14 +100,18 @@ impl Change<'_> {
         let promoted =
             if self.key.is_latest_of_many(&version) { self.newest_noncurrent().await? } else { None };
         let kept = promoted.map(|old| KeptVersion { row: self.latest_row(&old.record.head), old, new: None });
-        self.apply(Transition { removed: vec![version], kept: Vec::from_iter(kept), ..Transition::default() })
-            .await
+        self.apply(VersionTransition {
+            removed: vec![version],
+            kept: Vec::from_iter(kept),
+            ..VersionTransition::default()
+        })
+        .await
     }
 
     /// Gives a version another record with the same content.
     pub(in crate::store) async fn update(&mut self, old: Object, new: records::Object) -> Result<(), Error> {
         let kept = vec![KeptVersion { row: old.row.clone(), old, new: Some(Box::new(new)) }];
-        self.apply(Transition { kept, ..Transition::default() }).await
+        self.apply(VersionTransition { kept, ..VersionTransition::default() }).await
     }
 
     /// Adds a version that has its id and its date already. It becomes the latest version if no newer one exists.
@@ -129,7 +138,12 @@ impl Change<'_> {
             self.rows().expect(Expect::Absent(row.clone()));
         }
         let added = vec![AddedVersion { row, version, provenance }];
-        self.apply(Transition { removed: Vec::from_iter(removed), added, ..Transition::default() }).await
+        self.apply(VersionTransition {
+            removed: Vec::from_iter(removed),
+            added,
+            ..VersionTransition::default()
+        })
+        .await
     }
 
     /// Makes a version with its id the latest one. The previous one becomes noncurrent, unless it has the same id.
@@ -141,7 +155,7 @@ impl Change<'_> {
         heir: Option<&str>,
     ) -> Result<(), Error> {
         let (key, id) = (self.key, version.object.head.version);
-        let mut transition = Transition { heir, ..Transition::default() };
+        let mut transition = VersionTransition { heir, ..VersionTransition::default() };
         match latest {
             Some(old) if old.record.head.version.is_same(id) => transition.removed = vec![old],
             Some(old) => {

@@ -2,6 +2,7 @@
 //! whose commits have lower numbers, so the sequencers of a key never decrease.
 
 use crate::meta::RowKey;
+use crate::meta::SqlMetadataStore;
 use crate::meta::Transaction;
 use crate::meta::keys::SystemRow;
 use crate::meta::records::Cursor;
@@ -30,9 +31,25 @@ impl Sequencers {
         commit.saturating_add(earlier.map_or(self.base, |(_, base)| *base))
     }
 
-    /// Gives all commits this base. It is for new metadata, in which no event waits yet.
-    pub(crate) fn start_at(transaction: &mut Transaction, base: u64) {
-        transaction.put(row(), &Self { base, earlier: Vec::new() }.encode());
+    /// Returns the bases for metadata that continues this one: the commits up to `last` keep their sequencers, and those after
+    /// `first` have higher ones.
+    pub(crate) fn moved(mut self, last: u64, first: u64) -> Self {
+        let base = self.of(last).saturating_sub(first);
+        if base != self.base {
+            self.earlier.push((last, std::mem::replace(&mut self.base, base)));
+        }
+        self
+    }
+
+    /// Adds these bases to a transaction.
+    pub(crate) fn store(&self, transaction: &mut Transaction) {
+        transaction.put(row(), &self.encode());
+    }
+
+    /// Returns the sequencer of the last commit of a database that no store of this process uses.
+    pub(crate) async fn last_in(database: &SqlMetadataStore) -> Result<u64, Error> {
+        let row = database.get::<Cursor>(&row()).await?;
+        Ok(row.map(|row| Self::decode(&row.record)).unwrap_or_default().of(database.newest_commit()))
     }
 
     /// Makes the commits after `last` have higher sequencers than `floor`.
@@ -73,6 +90,13 @@ impl JobState<'_> {
         Ok(self.sequencers().await?.of(self.store.metadata.newest_commit()))
     }
 
+    /// Adds to the last transaction of a copy into new metadata that all its events follow `last`, also those that wait.
+    pub(crate) fn start_sequencers(self, transaction: &mut Transaction, last: u64) {
+        // A shared database numbers its commits by its clock, which is above `last` unless one of the clocks was wrong.
+        let first = if self.store.is_shared() { self.store.metadata.newest_commit() } else { 0 };
+        Sequencers { base: last.saturating_sub(first), earlier: Vec::new() }.store(transaction);
+    }
+
     /// Adds to the transaction of a promotion that later events follow those of the other site. `last` is its last sequencer, if
     /// that is known. The time in microseconds is above it in any case, and is what a shared database numbers its commits by.
     pub(crate) async fn continue_sequencers(
@@ -83,7 +107,7 @@ impl JobState<'_> {
         let time = if self.store.is_shared() { 0 } else { self.store.clock.now().as_millis() * 1000 };
         let mut sequencers = self.sequencers().await?;
         sequencers.raise(self.store.metadata.newest_commit(), last.max(time));
-        transaction.put(row(), &sequencers.encode());
+        sequencers.store(transaction);
         Ok(())
     }
 }

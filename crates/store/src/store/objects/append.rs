@@ -25,7 +25,7 @@ use crate::store::blobs::stage::StagedBody;
 use crate::store::blobs::uncommitted_blobs::BlobGuard;
 use crate::store::buckets::Bucket;
 use crate::store::change::Cause;
-use crate::store::change::Change;
+use crate::store::change::KeyChange;
 use crate::store::change::Provenance;
 use crate::store::commit::StagedBlobs;
 use crate::store::uploads::PARTS_MAX;
@@ -60,7 +60,7 @@ impl<'a> ObjectIndex<'a> {
         check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
     ) -> Result<AppendOutcome, UpdateError<R>> {
         let (part, guard) = NewPart::from_staged(staged);
-        let plan = async |mut change: Change<'_>, _: &mut ()| {
+        let plan = async |mut change: KeyChange<'_>, _: &mut ()| {
             let mut current = self.read_row(change.key.current()).await?;
             let mut pending = loop {
                 if let Some(refused) = check_append(current.as_ref(), offset, &new) {

@@ -40,7 +40,7 @@ use crate::store::UpdateError;
 use crate::store::blobs::stage::StagedBody;
 use crate::store::buckets::Bucket;
 use crate::store::change::Cause;
-use crate::store::change::Change;
+use crate::store::change::KeyChange;
 use crate::store::change::Provenance;
 use crate::store::commit::StagedBlobs;
 
@@ -197,7 +197,7 @@ impl<'a> ObjectIndex<'a> {
         async move {
             let mut versioned_key = self.versioned_key(bucket, key).await?;
             versioned_key.known_current = known_current;
-            let plan = async |mut change: Change<'_>, pending: &mut PendingObject| {
+            let plan = async |mut change: KeyChange<'_>, pending: &mut PendingObject| {
                 if let Some(original) = cause.original()
                     && let Some(existing) =
                         Box::pin(self.existing_copy(change.key, original, &pending.object.head)).await?
@@ -234,7 +234,7 @@ impl<'a> ObjectIndex<'a> {
         cause: &ChangeOrigin,
         is_needed: impl Fn(&records::Object) -> bool,
     ) -> Result<bool, UpdateError<Infallible>> {
-        let plan = async |mut change: Change<'_>, _: &mut ()| {
+        let plan = async |mut change: KeyChange<'_>, _: &mut ()| {
             let Some(old) = self.reread(updated).await? else { return Ok(false) };
             if is_needed(&old.record) {
                 change.update(old, updated.record.clone()).await?;
@@ -266,7 +266,7 @@ impl<'a> ObjectIndex<'a> {
         let Some(mut pending) = self.sharing_content(from, object).await? else {
             return Ok(CopyOutcome::SourceChanged);
         };
-        let plan = async |mut change: Change<'_>, pending: &mut PendingObject| {
+        let plan = async |mut change: KeyChange<'_>, pending: &mut PendingObject| {
             if change.follows_conflict() && self.has_changed(source).await? {
                 return Ok(CopyOutcome::SourceChanged);
             }
@@ -284,7 +284,7 @@ impl<'a> ObjectIndex<'a> {
         key: &ObjectKey,
         origin: &ChangeOrigin,
         draft: &mut D,
-        plan: impl AsyncFnOnce(Change<'_>, &mut D) -> Result<T, UpdateError<R>> + Copy,
+        plan: impl AsyncFnOnce(KeyChange<'_>, &mut D) -> Result<T, UpdateError<R>> + Copy,
     ) -> Result<T, UpdateError<R>> {
         let key = self.versioned_key(bucket, key).await?;
         self.change(key, Cause::Request(origin), &mut StagedBlobs::default(), draft, plan).await

@@ -14,7 +14,7 @@ use crate::store::Error;
 use crate::store::ObjectIndex;
 use crate::store::UpdateError;
 use crate::store::buckets::Bucket;
-use crate::store::change::Change;
+use crate::store::change::KeyChange;
 use crate::store::change::Provenance;
 use crate::store::folder_marks;
 use crate::store::receipts::Receipt;
@@ -74,7 +74,7 @@ impl<'a> ObjectIndex<'a> {
         }
         // The marker of a folder moves without its files.
         let heir = (keeps_shares && !is_folder(keys.0) && !is_folder(keys.1)).then_some(keys.1);
-        let plan = async |mut change: Change<'_>, pending: &mut PendingObject| {
+        let plan = async |mut change: KeyChange<'_>, pending: &mut PendingObject| {
             if change.follows_conflict() && self.is_obsolete(source, receipt).await? {
                 return Ok(CopyOutcome::SourceChanged);
             }

@@ -26,7 +26,7 @@ use crate::store::DeleteOutcome;
 use crate::store::ObjectIndex;
 use crate::store::UpdateError;
 use crate::store::buckets::Bucket;
-use crate::store::change::Change;
+use crate::store::change::KeyChange;
 use crate::store::change::Provenance;
 
 /// The original of a version that is copied, or of a change of its metadata.
@@ -241,7 +241,7 @@ impl ObjectIndex<'_> {
         (owner, cause): (&str, &ChangeOrigin),
         original: &Original,
     ) -> Result<DeleteOutcome, UpdateError<R>> {
-        let plan = async |mut change: Change<'_>, _: &mut ()| {
+        let plan = async |mut change: KeyChange<'_>, _: &mut ()| {
             let mut marker = PendingObject::without_content(self.new_delete_marker(owner));
             if self.existing_copy(change.key, original, &marker.object.head).await?.is_none() {
                 original.stamp(&mut marker.object, change.key.versioning, self.store.clock.now())?;

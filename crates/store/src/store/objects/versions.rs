@@ -20,7 +20,7 @@ use crate::store::Error;
 use crate::store::ObjectIndex;
 use crate::store::UpdateError;
 use crate::store::buckets::Bucket;
-use crate::store::change::Change;
+use crate::store::change::KeyChange;
 
 /// Number of versions that a search reads at a time.
 const VERSIONS_PER_PAGE: usize = 1000;
@@ -205,7 +205,7 @@ impl<'a> ObjectIndex<'a> {
         (owner, cause): (&str, &ChangeOrigin),
         check: impl Fn(Option<&ObjectHead>) -> Result<(), R>,
     ) -> Result<DeleteOutcome, UpdateError<R>> {
-        let plan = async |mut change: Change<'_>, _: &mut ()| {
+        let plan = async |mut change: KeyChange<'_>, _: &mut ()| {
             let latest = change.latest().await?;
             let current =
                 latest.as_ref().map(|latest| &latest.record.head).filter(|head| !head.is_delete_marker);
@@ -252,7 +252,7 @@ impl<'a> ObjectIndex<'a> {
         cause: &ChangeOrigin,
         check: impl Fn(Option<&records::Object>) -> Result<(), R>,
     ) -> Result<DeleteOutcome, UpdateError<R>> {
-        let plan = async |mut change: Change<'_>, _: &mut ()| {
+        let plan = async |mut change: KeyChange<'_>, _: &mut ()| {
             let found = self.version(change.key.bucket, key, id).await?;
             check(found.as_ref().map(|version| &version.record)).map_err(UpdateError::Refused)?;
             let is_delete_marker = found.as_ref().is_some_and(|version| version.record.head.is_delete_marker);

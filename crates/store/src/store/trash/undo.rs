@@ -23,7 +23,7 @@ use crate::store::Error;
 use crate::store::Object;
 use crate::store::UpdateError;
 use crate::store::change::Cause;
-use crate::store::change::Change;
+use crate::store::change::KeyChange;
 use crate::store::change::Provenance;
 use crate::store::commit::StagedBlobs;
 use crate::store::objects::object::PendingObject;
@@ -115,7 +115,7 @@ impl Trash<'_> {
         action: &RestoreAction,
     ) -> Result<bool, UpdateError<String>> {
         action.check_archived(bucket.record.id).map_err(UpdateError::Refused)?;
-        let plan = async |change: Change<'_>, _: &mut ()| match change.follows_conflict() {
+        let plan = async |change: KeyChange<'_>, _: &mut ()| match change.follows_conflict() {
             true => Ok(false),
             false => self.plan_undo(change, action).await,
         };
@@ -128,7 +128,7 @@ impl Trash<'_> {
 
     async fn plan_undo(
         self,
-        mut change: Change<'_>,
+        mut change: KeyChange<'_>,
         action: &RestoreAction,
     ) -> Result<bool, UpdateError<String>> {
         let (key, latest) = (change.key, change.latest().await?);
