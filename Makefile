@@ -78,7 +78,8 @@ model:
 	    cargo test --locked --features failpoints,select,hdfs --test model --test sweep -- --nocapture $(ARGS)
 
 simulate:
-	@$(environment) && HOLDALL_SIMULATOR_RUNS=$${HOLDALL_SIMULATOR_RUNS:-200} \
+	@$(environment) && trap 'setup/postgres.sh stop' EXIT && eval "$$(setup/postgres.sh)" && \
+	    HOLDALL_SIMULATOR_RUNS=$${HOLDALL_SIMULATOR_RUNS:-200} \
 	    cargo test --locked --workspace --features failpoints,select,hdfs --test simulator -- \
 	    --exact the_servers_keep_the_promises_of_the_manual --nocapture
 

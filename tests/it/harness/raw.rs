@@ -203,7 +203,13 @@ impl RawConnection {
 
     fn fill(&mut self) -> bool {
         let mut piece = [0; 16 << 10];
-        let read = self.stream.read(&mut piece).unwrap();
+        // A read with a timeout is interrupted when the process is stopped and continued.
+        let read = loop {
+            match self.stream.read(&mut piece) {
+                Err(error) if error.kind() == std::io::ErrorKind::Interrupted => {}
+                read => break read.unwrap(),
+            }
+        };
         self.unread.extend_from_slice(&piece[..read]);
         read > 0
     }

@@ -1,0 +1,281 @@
+//! Compares the servers with the model.
+
+use holdall::server::check;
+use serde_json::Value;
+
+use crate::buckets::DOCUMENTS;
+use crate::cable::Cable;
+use crate::chores;
+use crate::harness::client::Client;
+use crate::harness::server::Server;
+use crate::model::Access;
+use crate::model::Bucket;
+use crate::model::EXPIRING;
+use crate::model::KEYS;
+use crate::model::SLOTS;
+use crate::plan::Feature;
+use crate::site::Site;
+use crate::time::DAY;
+use crate::world::World;
+use crate::world::call;
+use crate::world::elements;
+use crate::world::ensure;
+use crate::world::json_of;
+use crate::world::success;
+
+struct NoProgress;
+
+impl check::ProgressReporter for NoProgress {
+    fn stage(&self, _: &str, _: u64) {}
+
+    fn advance(&self, _: u64) {}
+
+    fn read(&self, _: u64) {}
+}
+
+/// Returns the beginning and the length of a body, for messages.
+fn described(body: Option<&Vec<u8>>) -> String {
+    body.map_or("nothing".to_owned(), |body| {
+        format!("{} bytes \"{}…\"", body.len(), body[..body.len().min(8)].escape_ascii())
+    })
+}
+
+impl World<'_> {
+    /// Ends all faults. Then each copy must become equal to the model, and each server healthy.
+    pub fn settle(&mut self) -> Result<(), String> {
+        self.end_faults()?;
+        self.settle_sites()?;
+        self.model
+            .buckets
+            .iter()
+            .flatten()
+            .try_for_each(|bucket| self.time.until(|| self.check_replica(bucket)))?;
+        self.check_events()?;
+        self.sites.iter().try_for_each(|site| self.time.until(|| check_health(site)))
+    }
+
+    /// Waits until the primary and the standby are equal to the model, and have the same trash.
+    pub fn settle_sites(&self) -> Result<(), String> {
+        for (site, role) in self.sites.iter().zip(["primary", "standby"]) {
+            for bucket in self.model.buckets.iter().flatten() {
+                let check = || {
+                    self.check_objects(&site.client(), &bucket.name, bucket, &KEYS)?;
+                    if self.features.contains(&Feature::Settings) {
+                        check_documents(site, bucket)?;
+                    }
+                    self.check_rights(site, bucket, role == "primary")
+                };
+                self.time.until(check).map_err(|message| format!("on the {role}, {message}"))?;
+            }
+            self.time.until(|| self.check_names(site)).map_err(|message| format!("the {role} {message}"))?;
+            self.time
+                .until(|| self.check_links(site))
+                .map_err(|message| format!("on the {role}, {message}"))?;
+        }
+        let mut with_trash = self.model.buckets.iter().flatten().filter(|bucket| bucket.settings.has_trash);
+        with_trash.try_for_each(|bucket| self.time.until(|| self.check_trash(bucket)))
+    }
+
+    /// Checks that the standby has each entry of the primary's trash. It keeps those that were emptied before it had all data.
+    fn check_trash(&self, bucket: &Bucket) -> Result<(), String> {
+        let entries = |site: &Site| {
+            let page = site.ask(&format!("buckets/{}/trash/entries", bucket.name))?;
+            Ok::<_, String>(page["entries"].as_array().cloned().unwrap_or_default())
+        };
+        let [primary, standby] = &self.sites[..] else { return Ok(()) };
+        if bucket.was_emptied && self.model.has_taken_over {
+            return Ok(());
+        }
+        // The manual marks the ids of entries that a comparison has written.
+        let is_compared = |entry: &Value| entry["id"].as_str().unwrap().as_bytes()[16] >= b'c';
+        let (own, copied) = (entries(primary)?, entries(standby)?);
+        let missing = Vec::from_iter(
+            own.iter().filter(|entry| !copied.contains(entry) && !is_compared(entry)).map(Value::to_string),
+        );
+        let extra =
+            copied.iter().filter(|entry| !own.contains(entry) && !bucket.was_emptied && !is_compared(entry));
+        let extra = Vec::from_iter(extra.map(Value::to_string));
+        ensure(missing.is_empty() && extra.is_empty(), || {
+            format!(
+                "on the standby, the trash of {} lacks [{}], and has [{}] too",
+                bucket.name,
+                missing.concat(),
+                extra.concat()
+            )
+        })
+    }
+
+    /// Stops the sites on volumes for a moment, and checks their rows and files as `holdall check` does.
+    pub fn check_disks(&mut self) -> Result<(), String> {
+        self.cables().for_each(Cable::cut);
+        for site in self.sites.iter_mut().filter(|site| site.database.is_none()) {
+            site.stop();
+            let mut config = holdall::config::Config::defaults(&holdall::sys::machine::Machine::observe());
+            config.storage = site.config.storage.clone();
+            let report = check::run(&config, check::Options { deep: true, examples_max: 3 }, &NoProgress);
+            let mut findings = report.map_err(|error| error.to_string())?.findings;
+            // The sweep deletes the files of interrupted writes a day later.
+            findings.retain(|finding| finding.kind != check::FindingKind::Orphan);
+            ensure(findings.is_empty(), || format!("holdall check finds {findings:?}"))?;
+            site.resume();
+        }
+        Ok(())
+    }
+
+    /// Deletes all buckets, and lets the trash expire. Then no part may be left on the volumes, in a part store or in the archive.
+    pub fn check_nothing_is_left(&mut self) -> Result<(), String> {
+        if self.model.chores_done > 0 {
+            self.do_chores(usize::MAX)?;
+        }
+        (0..SLOTS).try_for_each(|slot| self.delete_bucket(slot).map(drop))?;
+        self.settle()?;
+        self.time.pass(101 * DAY);
+        let mut left = Ok(());
+        for _ in 0..8 {
+            left = self.time.briefly(|| self.find_parts());
+            if left.is_ok() {
+                break;
+            }
+            self.time.pass(2 * DAY);
+        }
+        left
+    }
+
+    fn find_parts(&self) -> Result<(), String> {
+        let keys =
+            |server: &Server, bucket: &str| elements(&server.client().get(&format!("/{bucket}")), "Key");
+        for (site, role) in self.sites.iter().zip(["primary", "standby"]) {
+            let mut parts: Vec<String> =
+                site.part_files().iter().map(|path| path.display().to_string()).collect();
+            parts.extend(
+                site.database
+                    .iter()
+                    .flat_map(|database| keys(&database.part_store, "parts"))
+                    .filter(|key| key.contains('/')),
+            );
+            ensure(parts.is_empty(), || format!("the {role} keeps the parts {parts:?}"))?;
+        }
+        let archived = Vec::from_iter(self.archive.iter().flat_map(|archive| keys(&archive.server, "cold")));
+        ensure(archived.is_empty(), || format!("the archive keeps {archived:?}"))
+    }
+
+    /// Checks that each link that was ever created leads to its file, or has ended.
+    fn check_links(&self, site: &Site) -> Result<(), String> {
+        let visitor = site.client().at(site.running().console_address.unwrap());
+        self.model.links.iter().try_for_each(|link| {
+            let reply = call(
+                &visitor,
+                "POST",
+                "/-/api/share-links-open",
+                &serde_json::json!({ "token": link.token }),
+            );
+            ensure(reply.status < 500 && json_of(&reply)["key"].as_str() == link.key, || {
+                format!("a link to {:?} in {} gets {:.200}", link.key, link.bucket, reply.text())
+            })
+        })
+    }
+
+    fn check_names(&self, site: &Site) -> Result<(), String> {
+        let names = elements(&success(site.client().get("/"))?, "Name");
+        let mut expected: Vec<_> =
+            self.model.buckets.iter().flatten().map(|bucket| bucket.name.clone()).collect();
+        expected.extend((self.model.chores_done > 0).then(|| chores::BUCKET.to_owned()));
+        expected.sort();
+        ensure(names == expected, || format!("has the buckets {names:?}, not {expected:?}"))
+    }
+
+    /// Checks the content and the tags of some keys in the bucket `name`.
+    pub fn check_objects(
+        &self,
+        client: &Client,
+        name: &str,
+        bucket: &Bucket,
+        keys: &[&str],
+    ) -> Result<(), String> {
+        for key in keys {
+            let (path, object) = (format!("/{name}/{key}"), bucket.objects.get(key));
+            let found =
+                Some(client.get(&path)).filter(|reply| reply.status != 404).map(success).transpose()?;
+            let (found, expected) = (found.map(|reply| reply.body), object.map(|object| object.bytes()));
+            ensure(found == expected, || {
+                format!("{path} has {}, not {}", described(found.as_ref()), described(expected.as_ref()))
+            })?;
+            if let Some(object) = object {
+                let tags = elements(&success(client.get(&format!("{path}?tagging")))?, "Value");
+                let expected = Vec::from_iter(object.tag.map(|tag| tag.to_string()));
+                ensure(tags == expected, || format!("{path} has the tags {tags:?}, not {expected:?}"))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks that each credential that was ever issued can do exactly what it should. The write has a condition that never holds.
+    fn check_rights(&self, site: &Site, bucket: &Bucket, accepts_writes: bool) -> Result<(), String> {
+        for credential in &self.model.credentials {
+            let (client, access) = (self.client_of(site, credential), self.model.access(credential, bucket));
+            let (name, user) =
+                (&bucket.name, format!("{:?} {} of {}", credential.validity, credential.id, credential.user));
+            let status = client.get(&format!("/{name}")).status;
+            // AWS answers an expired token with 400.
+            let is_refused = |status| status == 403 || status == 400 && credential.session.is_some();
+            ensure(if access == Access::None { is_refused(status) } else { status == 200 }, || {
+                format!("{user} gets {status} for a listing of {name}, with the access {access:?}")
+            })?;
+            if accepts_writes {
+                let status = client
+                    .request("PUT", &format!("/{name}/absent"))
+                    .header("if-match", "\"0\"")
+                    .send()
+                    .status;
+                ensure(if access == Access::Change { status == 404 } else { is_refused(status) }, || {
+                    format!("{user} gets {status} for a write to {name}, with the access {access:?}")
+                })?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks the copy of a bucket at the replication target. The deletions of a lifecycle rule are not copied.
+    fn check_replica(&self, bucket: &Bucket) -> Result<(), String> {
+        let (Some(copy), Some(target)) = (&bucket.copy, &self.target) else { return Ok(()) };
+        let may_have_expired = |key: &&str| {
+            bucket.settings.expires && key.starts_with(EXPIRING) && !bucket.objects.contains_key(key)
+        };
+        let keys: Vec<&str> = KEYS.into_iter().filter(|key| !may_have_expired(key)).collect();
+        self.check_objects(&target.server.client(), copy, bucket, &keys)
+            .map_err(|message| format!("at the replication target, {message}"))
+    }
+
+    /// Checks that each change has its event, and that the sequencers of a key are in the order of its changes.
+    fn check_events(&self) -> Result<(), String> {
+        for ((bucket, key), requests) in &self.model.notified {
+            let sequencer = |request: &String| {
+                self.receiver
+                    .sequencer(request, key)
+                    .ok_or_else(|| format!("a change of /{bucket}/{key} has no event"))
+            };
+            let sequencers: Vec<String> = self.time.until(|| requests.iter().map(sequencer).collect())?;
+            ensure(sequencers.is_sorted_by(|one, next| one < next), || {
+                format!("the events of /{bucket}/{key} have the sequencers {sequencers:?}")
+            })?;
+        }
+        Ok(())
+    }
+}
+
+fn check_documents(site: &Site, bucket: &Bucket) -> Result<(), String> {
+    DOCUMENTS.iter().try_for_each(|(resource, _)| {
+        let reply = site.client().get(&format!("/{}?{resource}", bucket.name));
+        let number = bucket.documents.get(resource);
+        let is_right =
+            number.map_or(reply.status == 404, |number| reply.text().contains(&format!("word{number}")));
+        ensure(is_right, || {
+            format!("{resource} of {} has {}, not the number {number:?}", bucket.name, reply.text())
+        })
+    })
+}
+
+fn check_health(site: &Site) -> Result<(), String> {
+    let status = site.ask("status")?;
+    ensure(status["healthy"] == true, || format!("a site stays unhealthy: {}", status["reasons"]))
+}

@@ -1,0 +1,156 @@
+//! The steps that harm servers and disks, and the end of all faults.
+
+use std::os::unix::fs::FileExt as _;
+use std::time::Duration;
+
+use serde_json::Value;
+use serde_json::json;
+
+use crate::cable::Cable;
+use crate::clients::put;
+use crate::model::KEYS;
+use crate::model::Object;
+use crate::model::Piece;
+use crate::site::Site;
+use crate::site::files_below;
+use crate::step::Link;
+use crate::world::Played;
+use crate::world::World;
+use crate::world::ensure;
+use crate::world::require;
+
+impl World<'_> {
+    /// Starts a site again on the disks of one moment. The old process runs on for a while, so it is cut off first.
+    pub fn kill(&mut self, site: usize, (slot, key, piece): (usize, &'static str, Piece)) -> Played {
+        if self.sites.get(site).is_none_or(|site| site.database.is_some()) {
+            return Ok(false);
+        }
+        self.cables().for_each(Cable::cut);
+        let bucket = self.model.buckets[slot].as_ref().filter(|_| site == 0);
+        let (path, old) = bucket
+            .map(|bucket| (format!("/{}/{key}", bucket.name), bucket.objects.get(key).map(Object::bytes)))
+            .unzip();
+        std::thread::scope(|scope| {
+            if let Some(path) = &path {
+                let client = self.sites[0].client();
+                scope.spawn(move || put(&client, path, piece, &[]));
+            }
+            self.sites[site].copy_disks();
+        });
+        self.sites[site].start_on_copy();
+        let (Some(path), Some(old)) = (path, old) else { return Ok(true) };
+        self.mend(Link::Archive);
+        let reply = self.repeat(|| self.sites[0].client().get(&path));
+        let (status, found) = (reply.status, Some(reply.body).filter(|_| reply.status != 404));
+        ensure(found == old || found == Some(piece.bytes()), || {
+            format!("{path} has neither the old nor the new body (status {status})")
+        })?;
+        self.send(|root| put(root, &path, piece, &[]))?;
+        self.set_object(slot, key, piece);
+        Ok(true)
+    }
+
+    /// Starts the primary on old disks. The standby must keep what it has.
+    pub fn start_on_old_disks(&mut self) -> Played {
+        if self.sites.len() < 2 || !self.sites[0].start_on_copy() {
+            return Ok(false);
+        }
+        (0..20).for_each(|_| self.time.pass(Duration::from_secs(1)));
+        for bucket in self.model.buckets.iter().flatten() {
+            self.check_objects(&self.sites[1].client(), &bucket.name, bucket, &KEYS)
+                .map_err(|message| format!("on the standby, {message}"))?;
+        }
+        Ok(true)
+    }
+
+    /// Flips a bit in a file of the last volume. The other volumes stay sound, so no data is lost.
+    pub fn damage_file(&mut self, site: usize, index: usize) -> bool {
+        let Some(site) = self.sites.get_mut(site).filter(|site| site.config.storage.volumes.len() > 1) else {
+            return false;
+        };
+        let files = files_below(&site.config.storage.volumes.last().unwrap().join("blobs"));
+        let Some(file) = files.get(index % files.len().max(1)) else { return false };
+        // A job can delete the file at any time.
+        let flip = || {
+            let (file, mut byte) = (std::fs::File::options().read(true).write(true).open(file)?, [0]);
+            file.read_exact_at(&mut byte, index as u64)?;
+            file.write_all_at(&[byte[0] ^ 1], index as u64)
+        };
+        site.is_damaged = true;
+        flip().is_ok()
+    }
+
+    pub fn lose_volume(&mut self, site: usize) -> bool {
+        let site = self
+            .sites
+            .get_mut(site)
+            .filter(|site| site.config.storage.volumes.len() > 1 && !site.lacks_volume);
+        site.map(Site::lose_volume).is_some()
+    }
+
+    pub fn pause_job(&mut self, job: &'static str) -> Played {
+        if self.sites[0].ask(&format!("jobs/{job}")).is_err() || !self.sites[0].paused_jobs.insert(job) {
+            return Ok(false);
+        }
+        self.command(0, "POST", &format!("jobs/{job}/pause"), &Value::Null).map(|_| true)
+    }
+
+    pub fn start_job(&self, job: &str) -> Played {
+        if self.sites[0].ask(&format!("jobs/{job}")).is_err() || self.sites[0].paused_jobs.contains(job) {
+            return Ok(false);
+        }
+        self.command(0, "POST", &format!("jobs/{job}/start"), &Value::Null).map(|_| true)
+    }
+
+    /// Resumes those paused jobs of all sites that are wanted.
+    pub fn resume_jobs(&mut self, is_wanted: impl Fn(&str) -> bool) -> Result<(), String> {
+        for site in 0..self.sites.len() {
+            for job in Vec::from_iter(self.sites[site].paused_jobs.extract_if(.., |job| is_wanted(job))) {
+                self.command(site, "POST", &format!("jobs/{job}/resume"), &Value::Null)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Mends all links, resumes all jobs, replaces lost volumes, and lets the scrub find damaged files.
+    pub fn end_faults(&mut self) -> Result<(), String> {
+        self.cables().for_each(Cable::mend);
+        self.resume_jobs(|_| true)?;
+        for site in 0..self.sites.len() {
+            if std::mem::take(&mut self.sites[site].lacks_volume) {
+                self.replace_volume(site)?;
+            }
+            if std::mem::take(&mut self.sites[site].is_damaged) {
+                self.run_job(site, "scrub")?;
+                self.command(site, "POST", "jobs/repair/start", &Value::Null)?;
+                // The status asks for a second scrub after the repair.
+                self.run_job(site, "scrub")?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Lets a job make a whole pass that begins now.
+    pub fn run_job(&self, site: usize, job: &str) -> Result<(), String> {
+        let state = || self.sites[site].ask(&format!("jobs/{job}"));
+        let before = self.time.until(|| require(state()?, |job| job["state"] == "idle"))?;
+        self.time.pass(Duration::from_secs(1));
+        self.command(site, "POST", &format!("jobs/{job}/start"), &Value::Null)?;
+        self.time.until(|| require(state()?, |now| now["last_finished"] != before["last_finished"])).map(drop)
+    }
+
+    fn replace_volume(&self, site: usize) -> Result<(), String> {
+        let path = json!(self.sites[site].config.storage.volumes.last());
+        let volumes = self.sites[site].ask("volumes")?;
+        let is_lost = |volume: &&Value| volume["path"] == path && volume["state"] != "removed";
+        let lost =
+            volumes["volumes"].as_array().unwrap().iter().find(is_lost).ok_or_else(|| volumes.to_string())?;
+        self.command(
+            site,
+            "POST",
+            &format!("volumes/{}/replace", lost["id"].as_str().unwrap()),
+            &json!({ "path": path }),
+        )
+        .map(drop)
+    }
+}

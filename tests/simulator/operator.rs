@@ -1,0 +1,309 @@
+//! The steps of an operator: restores, backups, the second site, migrations, and mistakes.
+
+use std::time::Duration;
+
+use serde_json::Value;
+use serde_json::json;
+
+use crate::database::Database;
+use crate::model::Bucket;
+use crate::model::BucketKind;
+use crate::model::EXPIRING;
+use crate::model::KEYS;
+use crate::model::Objects;
+use crate::model::SLOTS;
+use crate::step::Link;
+use crate::time::DAY;
+use crate::world::Played;
+use crate::world::World;
+use crate::world::call;
+use crate::world::ensure;
+use crate::world::require;
+
+/// Number of jumps of the clock after which the trash would begin to expire.
+const JUMPS_MAX: usize = 18;
+
+impl World<'_> {
+    /// Returns whether the result of a restore is known. An archived version cannot have a second place.
+    fn can_restore(&self, bucket: &Bucket) -> bool {
+        !bucket.settings.archives && (!bucket.settings.expires || self.model.jumps < JUMPS_MAX)
+    }
+
+    pub fn restore_to_time(&mut self, slot: usize, changes: usize) -> Played {
+        let bucket = self.model.buckets[slot]
+            .as_ref()
+            .filter(|bucket| bucket.settings.has_trash && self.can_restore(bucket));
+        let Some(Bucket { name, history, .. }) = bucket else { return Ok(false) };
+        let (path, (time, objects)) = (
+            format!("buckets/{name}/restores"),
+            history[(history.len() - 1).saturating_sub(changes)].clone(),
+        );
+        // A restore ends some links, and the manual does not say exactly which.
+        while self.revoke_link(slot)? {}
+        let restore = self.command(0, "POST", &path, &json!({ "to": time }))?;
+        self.model.replace_objects(slot, objects, None);
+        self.finish_restore(slot, &restore).map(|()| true)
+    }
+
+    /// Brings back the object that the last change of a bucket without versions has deleted.
+    pub fn undelete(&mut self, slot: usize, key: &'static str) -> Played {
+        let is_plain = |bucket: &&Bucket| {
+            bucket.settings.kind == BucketKind::Plain
+                && self.can_restore(bucket)
+                && !key.starts_with(EXPIRING)
+        };
+        let Some(Bucket { name, history, objects, .. }) = self.model.buckets[slot].as_ref().filter(is_plain)
+        else {
+            return Ok(false);
+        };
+        let before = history.iter().nth_back(1).map(|(_, objects)| objects);
+        let is_deleted = |before: &&Objects| {
+            !objects.contains_key(key)
+                && before.len() == objects.len() + 1
+                && objects.iter().all(|(key, object)| before.get(key) == Some(object))
+        };
+        let Some(object) = before.filter(is_deleted).and_then(|before| before.get(key)) else {
+            return Ok(false);
+        };
+        // A rename onto an equal object looks the same, but leaves nothing in the trash.
+        if objects.values().any(|other| other == object) {
+            return Ok(false);
+        }
+        let mut objects = objects.clone();
+        objects.insert(key, object.clone());
+        self.command(0, "POST", &format!("buckets/{name}/trash/restore"), &json!({ "key": key }))?;
+        self.model.replace_objects(slot, objects, None);
+        self.note_state(slot);
+        Ok(true)
+    }
+
+    /// Lets the primary compare a bucket with its copy. It must find no version missing or different.
+    pub fn compare_replica(&mut self, slot: usize) -> Played {
+        let Some(name) = self.model.buckets[slot]
+            .as_ref()
+            .filter(|bucket| bucket.copy.is_some())
+            .map(|bucket| bucket.name.clone())
+        else {
+            return Ok(false);
+        };
+        self.end_faults()?;
+        let target = || {
+            let list = require(self.sites[0].ask("replication-targets")?, is_replicated)?;
+            list["targets"]
+                .as_array()
+                .unwrap()
+                .iter()
+                .find(|target| target["bucket"] == name)
+                .cloned()
+                .ok_or_else(|| list.to_string())
+        };
+        let path = format!("replication-targets/{}", self.time.until(target)?["id"].as_str().unwrap());
+        self.command(0, "POST", &format!("{path}/check"), &Value::Null)?;
+        self.command(0, "POST", &format!("{path}/passes"), &json!({ "compare": true }))?;
+        require(self.time.until(target)?, |target| {
+            target["pass"]["missing"] == 0 && target["pass"]["different"] == 0
+        })?;
+        self.command(0, "DELETE", &format!("{path}/failures"), &Value::Null).map(|_| true)
+    }
+
+    pub fn empty_trash(&mut self, slot: usize) -> Played {
+        let Some(bucket) = self.model.buckets[slot].as_mut().filter(|bucket| bucket.settings.has_trash)
+        else {
+            return Ok(false);
+        };
+        (bucket.history, bucket.was_emptied) = (Vec::new(), true);
+        let entries = format!("buckets/{}/trash/entries", bucket.name);
+        self.command(0, "DELETE", &entries, &Value::Null)?;
+        self.note_state(slot);
+        Ok(true)
+    }
+
+    pub fn back_up(&mut self) -> Played {
+        let name = self.new_name("backup");
+        let location = self.backups.path().join(name).display().to_string();
+        let plan = self.command(0, "POST", "backups", &json!({ "target": { "location": location } }))?;
+        let is_done = |listed: &Value| listed["id"] == plan["id"] && !listed["last"].is_null();
+        let has_ended = |list: &Value| list["plans"].as_array().unwrap().iter().any(is_done);
+        self.time.until(|| require(self.sites[0].ask("backups")?, has_ended))?;
+        self.command(0, "DELETE", &format!("backups/{}", plan["id"].as_str().unwrap()), &Value::Null)?;
+        self.model.backup = Some((location, self.model.buckets.clone()));
+        Ok(true)
+    }
+
+    /// Restores a deleted bucket from the last backup.
+    pub fn restore_backup(&mut self, slot: usize) -> Played {
+        let (None, Some((location, buckets))) = (&self.model.buckets[slot], &self.model.backup) else {
+            return Ok(false);
+        };
+        let Some(bucket) =
+            buckets[slot].as_ref().filter(|bucket| self.can_restore(bucket)).map(Bucket::restored)
+        else {
+            return Ok(false);
+        };
+        let request = json!({ "target": { "location": location }, "bucket": bucket.name });
+        // A restore waits for the deletion of earlier copies of its parts.
+        self.resume_jobs(|job| job == "reclaim")?;
+        let restore = self.command(0, "POST", "backup-restores", &request)?;
+        (self.model.names[slot], self.model.buckets[slot]) = (Some(bucket.name.clone()), Some(bucket));
+        self.finish_restore(slot, &restore).map(|()| true)
+    }
+
+    fn finish_restore(&mut self, slot: usize, restore: &Value) -> Result<(), String> {
+        let path = format!("restores/{}", restore["id"].as_str().unwrap());
+        let ended =
+            self.time.until(|| require(self.sites[0].ask(&path)?, |restore| !restore["ended"].is_null()))?;
+        require(ended, |restore| restore["error"].is_null() && restore["counts"]["failed"] == 0)?;
+        let bucket = self.model.buckets[slot].as_ref().unwrap();
+        // Restored objects keep their dates, so the time at which a rule deletes them is unknown until all are old.
+        if bucket.settings.expires {
+            return self.pass_days().map(drop);
+        }
+        self.check_objects(&self.sites[0].client(), &bucket.name, bucket, &KEYS)?;
+        self.note_state(slot);
+        Ok(())
+    }
+
+    /// Lets all objects expire that a lifecycle rule matches. Links that are cut stay so for these days.
+    pub fn pass_days(&mut self) -> Played {
+        if self.model.jumps >= JUMPS_MAX {
+            return Ok(false);
+        }
+        self.time.pass(3 * DAY);
+        self.model.pass_days();
+        if self.model.buckets.iter().flatten().any(|bucket| bucket.copy.is_some() && bucket.settings.expires)
+        {
+            // A version that waits for its copy expires on the day after its arrival.
+            self.end_faults()?;
+            self.time.until(|| require(self.sites[0].ask("replication-targets")?, is_replicated))?;
+            self.time.pass(DAY);
+        }
+        self.settle()?;
+        (0..SLOTS).for_each(|slot| self.note_state(slot));
+        Ok(true)
+    }
+
+    pub fn add_standby(&mut self) -> Played {
+        if self.sites.len() > 1 {
+            return Ok(false);
+        }
+        self.mend(Link::Archive);
+        self.add_site();
+        self.command(0, "PUT", "site/standby", &json!({ "url": self.sites[1].cable.url() }))?;
+        // A new standby restarts to take the master key. The program does that by itself, the library does not.
+        self.sites[1].restart();
+        Ok(true)
+    }
+
+    pub fn remove_standby(&mut self) -> Played {
+        if self.sites.len() < 2 {
+            return Ok(false);
+        }
+        self.command(0, "DELETE", "site/standby", &Value::Null)?;
+        self.sites.truncate(1);
+        Ok(true)
+    }
+
+    /// Promotes the standby while the primary runs, and makes that the standby.
+    pub fn fail_over(&mut self) -> Played {
+        self.resume_jobs(|job| ["site", "reclaim"].contains(&job))?;
+        let Some(standby) = self.sites.get(1) else { return Ok(false) };
+        standby.cable.mend();
+        let is_in_contact = |site: &Value| {
+            site["complete"] == true && site["lag_seconds"].as_f64().is_some_and(|lag| lag < 2.0)
+        };
+        self.time.until(|| require(standby.ask("site")?, is_in_contact))?;
+        require(self.command(1, "POST", "site/promote", &Value::Null)?, |reply| {
+            reply["missed_seconds"].is_null()
+        })?;
+        self.time.until(|| require(standby.ask("site")?, |site| site["role"] == "primary"))?;
+        self.swap_sites().map(|()| true)
+    }
+
+    /// Promotes a standby that has all changes while its primary is unreachable, and then makes that the standby.
+    pub fn take_over(&mut self) -> Played {
+        self.resume_jobs(|job| ["site", "reclaim"].contains(&job))?;
+        let Some(standby) = self.sites.get(1).filter(|_| !self.model.has_deleted_version) else {
+            return Ok(false);
+        };
+        standby.cable.mend();
+        self.mend(Link::Archive);
+        self.settle_sites()?;
+        self.time.until(|| {
+            require(self.sites[0].ask("site")?, |site| site["complete"] == true && site["lag_seconds"] == 0.0)
+        })?;
+        self.time.until(|| require(standby.ask("site")?, |site| site["complete"] == true))?;
+        standby.cable.cut();
+        self.time.pass(Duration::from_secs(6));
+        require(self.command(1, "POST", "site/promote", &Value::Null)?, |reply| reply["promoted"] == true)?;
+        self.swap_sites()?;
+        self.model.has_taken_over = true;
+        self.time.until(|| require(self.sites[0].ask("site")?, |site| site["complete"] == true)).map(|_| true)
+    }
+
+    fn swap_sites(&mut self) -> Result<(), String> {
+        self.sites.swap(0, 1);
+        self.sites[1].cable.mend();
+        self.command(0, "PUT", "site/standby", &json!({ "url": self.sites[1].cable.url() })).map(drop)
+    }
+
+    /// Moves the primary to shared engines while it runs, and starts it on them.
+    pub fn migrate(&mut self) -> Played {
+        if self.sites[0].database.is_some() {
+            return Ok(false);
+        }
+        let database = Database::create(self.time);
+        self.command(0, "POST", "migration", &database.document())?;
+        self.time.until(|| {
+            require(self.sites[0].ask("jobs/migrate")?, |job| {
+                job["state"] == "idle" && !job["last_finished"].is_null()
+            })
+        })?;
+        let site = &mut self.sites[0];
+        site.stop();
+        database.configure(&mut site.config);
+        site.database = Some(database);
+        site.resume();
+        Ok(true)
+    }
+
+    /// Sends commands that must be refused. The next checks show that they have changed nothing.
+    pub fn make_mistakes(&self) -> Played {
+        let Some(Bucket { name, .. }) = self.model.buckets.iter().flatten().next() else { return Ok(false) };
+        let location = self.model.backup.as_ref().map_or("/nowhere", |(location, _)| location);
+        self.sites[0].cable.mend();
+        let mistakes = [
+            ("POST", format!("buckets/{name}/restores"), json!({ "to": "2999-01-01T00:00:00Z" })),
+            ("POST", format!("buckets/{name}/restores"), json!({ "to": "2001-01-01T00:00:00Z" })),
+            (
+                "POST",
+                "backup-restores".to_owned(),
+                json!({ "target": { "location": location }, "bucket": name }),
+            ),
+            ("PUT", "site/standby".to_owned(), json!({ "url": self.sites[0].cable.url() })),
+            ("DELETE", "restores/0".to_owned(), Value::Null),
+            ("DELETE", "buckets/absent/trash/entries".to_owned(), Value::Null),
+        ];
+        for (method, path, document) in mistakes {
+            let reply = self.repeat(|| {
+                call(&self.sites[0].admin_client(), method, &format!("/admin/v1/{path}"), &document)
+            });
+            ensure((400..500).contains(&reply.status), || {
+                format!("{method} {path} gets {}: {}", reply.status, reply.text())
+            })?;
+        }
+        for standby in &self.sites[1..] {
+            let status = self.repeat(|| standby.client().put(&format!("/{name}/a"), "stray")).status;
+            ensure([403, 404].contains(&status), || format!("a write to the standby gets {status}"))?;
+            // Commands that have been done before do nothing.
+            self.command(0, "POST", "site/promote", &Value::Null)?;
+        }
+        Ok(true)
+    }
+}
+
+/// Returns whether no replication target waits for a change or a pass.
+fn is_replicated(list: &Value) -> bool {
+    list["targets"].as_array().unwrap().iter().all(|target| {
+        target["waiting"] == 0 && (target["pass"].is_null() || !target["pass"]["ended"].is_null())
+    })
+}

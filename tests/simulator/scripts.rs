@@ -1,0 +1,206 @@
+//! Runs that no seed generates: a tour of all steps, and the known failures.
+
+use std::collections::BTreeSet;
+
+use holdall::http::iam::action::IamAction;
+use holdall::s3::operation::Operation;
+use holdall_core::sys::timer::TestClock;
+use serde_json::Value;
+
+use crate::Tally;
+use crate::buckets::DOCUMENTS;
+use crate::model::Access;
+use crate::model::BucketKind;
+use crate::model::BucketSettings;
+use crate::model::Grant;
+use crate::model::Piece;
+use crate::plan::Feature;
+use crate::step::Sender;
+use crate::step::Step;
+use crate::step::UserChange;
+use crate::step::Write;
+use crate::time::Time;
+use crate::world::World;
+
+const PIECE: Piece = Piece { number: 1, length: 70_000 };
+
+/// Changing operations and routes that the tour does not play, and the reason.
+const EXCUSED: [(&str, &str); 10] = [
+    (
+        "BucketAbac, BucketDefaultStorageClass, BucketMetadata, CreateSession, ObjectAnnotation",
+        "not implemented",
+    ),
+    (
+        "Preflight, SelectObjectContent, POST buckets/{name}/lifecycle, POST buckets/{name}/restore-preview",
+        "no change",
+    ),
+    ("POST event-targets/{id}/test", "no change"),
+    ("PostObject, PutBucketReplication, ChangePassword", "another entrance to a change that is played"),
+    ("UpdateObjectEncryption", "needs a key service"),
+    ("POST identities", "needs a MinIO server"),
+    ("POST migration", "needs PostgreSQL; seeds that end in 5 play it"),
+    ("POST site/messages", "the sites send it to each other"),
+    (
+        "DELETE restores/{id}, DELETE replication-targets/{id}",
+        "the model does not know what has arrived by then",
+    ),
+    (
+        "POST volumes, POST volume-labels, DELETE volumes/{id}, POST volumes/{id}/drain, POST volumes/{id}/undrain",
+        "the drills change the membership of volumes, on real disks",
+    ),
+];
+
+const fn settings(kind: BucketKind) -> BucketSettings {
+    BucketSettings {
+        kind,
+        has_trash: true,
+        expires: true,
+        notifies: true,
+        encrypts: true,
+        archives: matches!(kind, BucketKind::Replicated),
+    }
+}
+
+fn requests() -> Vec<Step> {
+    use Write as W;
+    let kinds = [BucketKind::Plain, BucketKind::Replicated, BucketKind::Team];
+    let mut steps =
+        Vec::from_iter((0..).zip(kinds).map(|(slot, kind)| Step::CreateBucket(slot, settings(kind))));
+    let (from, to) = ("a", "b");
+    let writes = [
+        W::PutCold(to, PIECE),
+        W::Thaw(to),
+        W::Upload(from, PIECE),
+        W::Abandon(from, PIECE),
+        W::CopyParts { from, to },
+        W::Append(to, PIECE),
+        W::Tag(to, Some(1)),
+        W::Tag(to, None),
+        W::Rename { from, to },
+        W::DeleteAll,
+        W::Put(from, PIECE),
+        W::Copy { from, to },
+    ];
+    steps.extend(writes.map(|write| Step::Write(1, Sender::Root, write)));
+    for number in [Some(1), None] {
+        steps.extend((0..DOCUMENTS.len()).map(|document| Step::Configure(0, document, number)));
+        steps.extend(
+            [Grant::InlinePolicy, Grant::ManagedPolicy, Grant::Group]
+                .map(|grant| Step::ChangeUser("ann", UserChange::Toggle(grant))),
+        );
+    }
+    let changes =
+        [UserChange::StartSession, UserChange::ToggleKey, UserChange::DeleteKey, UserChange::Replace];
+    steps.extend(changes.map(|change| Step::ChangeUser("bob", change)));
+    steps.extend([
+        Step::DeleteVersion(1),
+        Step::SetMember(2, "ann", Access::Change),
+        Step::Write(2, Sender::Member, W::Put("folder/c", PIECE)),
+        Step::CreateLink(2, "folder/c"),
+        Step::MoveFolder(2, Sender::WebDav, 0),
+        Step::MoveFolder(2, Sender::Console, 1),
+        Step::Race(0, from, [PIECE; 3], true),
+        Step::Write(0, Sender::WebDav, W::Delete(from)),
+        Step::Undelete(0, from),
+    ]);
+    steps
+}
+
+const COMMANDS: [Step; 21] = [
+    Step::Tune(0, true),
+    Step::Chores(60),
+    Step::AddStandby,
+    Step::Mistakes,
+    Step::PauseJob("replication"),
+    Step::StartJob("sweep"),
+    Step::DamageFile { site: 0, file: 0 },
+    Step::Kill { site: 0, during: (1, "tmp/d", PIECE) },
+    Step::FailOver,
+    Step::LoseVolume { site: 0 },
+    Step::CompareReplica(1),
+    Step::Chores(usize::MAX),
+    Step::BackUp,
+    Step::RestoreToTime(0, 1),
+    Step::EmptyTrash(0),
+    Step::DeleteBucket(0),
+    Step::RestoreBackup(0),
+    Step::RevokeLink(2),
+    Step::Settle,
+    Step::RemoveStandby,
+    Step::Restart { site: 0 },
+];
+
+fn is_changing(name: &&str) -> bool {
+    !["Get", "Head", "List", "Simulate"].iter().any(|verb| name.starts_with(verb))
+}
+
+/// Returns the methods and paths of the admin API that change state.
+fn changing_routes() -> Vec<String> {
+    let api: Value = serde_json::from_str(include_str!("../../docs/openapi.json")).unwrap();
+    let routes = api["paths"].as_object().unwrap().iter().flat_map(|(path, methods)| {
+        let changing = ["put", "post", "delete"].into_iter().filter(|method| !methods[method].is_null());
+        changing.map(|method| format!("{} {}", method.to_uppercase(), path.trim_start_matches("/admin/v1/")))
+    });
+    routes.collect()
+}
+
+/// Returns whether a call has this name, in which a segment in braces stands for any.
+fn is_call_of(name: &str, call: &str) -> bool {
+    name.split('/').count() == call.split('/').count()
+        && name
+            .split('/')
+            .zip(call.split('/'))
+            .all(|(pattern, segment)| pattern == segment || pattern.starts_with('{'))
+}
+
+/// Returns the operations of S3 that the primary has counted.
+fn counted_operations(world: &World<'_>) -> Vec<String> {
+    let metrics = world.sites[0].admin_client().get("/metrics").text();
+    let counted = metrics.lines().filter_map(|line| line.strip_prefix("holdall_requests_total{operation=\""));
+    counted.filter_map(|rest| Some(rest.split_once('"')?.0.to_owned())).collect()
+}
+
+#[test]
+fn each_changing_operation_is_played_or_excused() {
+    let Some(clock) = TestClock::take() else { return };
+    let (time, features) = (
+        Time::new(clock),
+        BTreeSet::from([Feature::Archive, Feature::DiskFaults, Feature::Replication, Feature::Settings]),
+    );
+    let (mut world, mut played) = (World::start(&time, &features).unwrap(), BTreeSet::new());
+    for step in requests().into_iter().chain(COMMANDS) {
+        println!("{step:?}");
+        assert!(world.play(&step).unwrap(), "{step:?} has no effect");
+        played.extend(counted_operations(&world));
+    }
+    played.extend(world.calls.take());
+    let operations = Operation::ALL
+        .iter()
+        .map(|operation| operation.name())
+        .chain(IamAction::ALL.iter().map(|action| action.name()));
+    let all = operations.filter(is_changing).map(str::to_owned).chain(changing_routes());
+    let missing = BTreeSet::from_iter(all.filter(|name| !played.iter().any(|call| is_call_of(name, call))));
+    let excused =
+        BTreeSet::from_iter(EXCUSED.iter().flat_map(|(names, _)| names.split(", ")).map(str::to_owned));
+    let differences = Vec::from_iter(missing.symmetric_difference(&excused));
+    assert!(differences.is_empty(), "neither played nor excused, or both: {differences:?}");
+    world.settle().and_then(|()| world.check_disks()).and_then(|()| world.check_nothing_is_left()).unwrap();
+}
+
+/// A primary that starts on an old copy of its disks overwrites the newer objects of its standby. No seed plays these steps until
+/// that is corrected, and this test then fails.
+#[test]
+fn known_failure_a_primary_on_old_disks_undoes_writes_on_its_standby() {
+    let Some(clock) = TestClock::take() else { return };
+    let steps = [
+        Step::CreateBucket(0, settings(BucketKind::Plain)),
+        Step::AddStandby,
+        Step::Settle,
+        Step::CopyDisks,
+        Step::Write(0, Sender::Root, Write::Put("a", PIECE)),
+        Step::Settle,
+        Step::StartOnOldDisks,
+    ];
+    let failure = crate::run(&Time::new(clock), &BTreeSet::new(), &steps, &mut Tally::new()).unwrap_err();
+    assert!(failure.message.starts_with("StartOnOldDisks: on the standby"), "{}", failure.message);
+}

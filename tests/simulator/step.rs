@@ -1,0 +1,158 @@
+//! The steps of a run. A step that does not apply to the state does nothing, so any part of a list of steps is a run too.
+
+use crate::model::Access;
+use crate::model::BucketSettings;
+use crate::model::Grant;
+use crate::model::Piece;
+
+#[derive(Debug, Clone, Copy)]
+pub enum Link {
+    Standby,
+    Target,
+    Receiver,
+    Archive,
+}
+
+/// A change of the objects of a bucket.
+#[derive(Debug, Clone, Copy)]
+pub enum Write {
+    Put(&'static str, Piece),
+    /// A PUT with a storage class of the archive.
+    PutCold(&'static str, Piece),
+    Upload(&'static str, Piece),
+    /// A multipart upload that is aborted.
+    Abandon(&'static str, Piece),
+    Append(&'static str, Piece),
+    Copy {
+        from: &'static str,
+        to: &'static str,
+    },
+    CopyParts {
+        from: &'static str,
+        to: &'static str,
+    },
+    Rename {
+        from: &'static str,
+        to: &'static str,
+    },
+    Tag(&'static str, Option<usize>),
+    /// RestoreObject.
+    Thaw(&'static str),
+    Delete(&'static str),
+    DeleteAll,
+}
+
+/// The sender of a write. One that cannot send it leaves it to the root user of S3.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Sender {
+    Root,
+    Member,
+    WebDav,
+    Console,
+}
+
+/// A change of a user.
+#[derive(Debug, Clone, Copy)]
+pub enum UserChange {
+    CreateKey,
+    /// Deactivates the oldest key, or activates it.
+    ToggleKey,
+    DeleteKey,
+    StartSession,
+    Toggle(Grant),
+    /// Deletes the user, and creates another one with its name.
+    Replace,
+}
+
+/// A step. The first number is the slot of a bucket in the model, unless it is called `site`.
+#[derive(Debug, Clone, Copy)]
+pub enum Step {
+    Write(usize, Sender, Write),
+    /// Three PUTs at once. With `true`, each only creates the key.
+    Race(usize, &'static str, [Piece; 3], bool),
+    /// Moves a folder to the name of the other one.
+    MoveFolder(usize, Sender, usize),
+    /// Deletes the version that the last write to a bucket has added.
+    DeleteVersion(usize),
+    CreateBucket(usize, BucketSettings),
+    DeleteBucket(usize),
+    /// Sets the document with this index, or deletes it.
+    Configure(usize, usize, Option<usize>),
+    /// Sets a quota that is never reached, and turns compression on or off.
+    Tune(usize, bool),
+    SetMember(usize, &'static str, Access),
+    ChangeUser(&'static str, UserChange),
+    /// Plays this number of lines of `chores.txt`.
+    Chores(usize),
+    CreateLink(usize, &'static str),
+    RevokeLink(usize),
+    /// Restores a bucket to the state that it had this many changes ago.
+    RestoreToTime(usize, usize),
+    /// Brings back a deleted object from the trash.
+    Undelete(usize, &'static str),
+    EmptyTrash(usize),
+    BackUp,
+    RestoreBackup(usize),
+    AddStandby,
+    RemoveStandby,
+    FailOver,
+    /// Promotes the standby while its primary is unreachable.
+    TakeOver,
+    /// Moves the primary from volumes to a database.
+    Migrate,
+    /// Compares a bucket with its copy at the replication target.
+    CompareReplica(usize),
+    /// Commands that must be refused, or must change nothing.
+    Mistakes,
+    PauseJob(&'static str),
+    StartJob(&'static str),
+    Restart {
+        site: usize,
+    },
+    /// Kills a site, and the primary during a PUT to this bucket.
+    Kill {
+        site: usize,
+        during: (usize, &'static str, Piece),
+    },
+    /// Flips a bit in the part file with this index.
+    DamageFile {
+        site: usize,
+        file: usize,
+    },
+    LoseVolume {
+        site: usize,
+    },
+    CopyDisks,
+    /// Starts the primary on the last copy of its disks.
+    StartOnOldDisks,
+    Cut(Link),
+    PassSeconds,
+    PassDays,
+    Settle,
+}
+
+impl Write {
+    /// Returns the key of a write that adds one version or delete marker, with one event.
+    pub const fn only_key(self) -> Option<&'static str> {
+        match self {
+            Self::Put(key, _)
+            | Self::PutCold(key, _)
+            | Self::Upload(key, _)
+            | Self::Copy { to: key, .. }
+            | Self::CopyParts { to: key, .. }
+            | Self::Delete(key) => Some(key),
+            _ => None,
+        }
+    }
+}
+
+impl Step {
+    /// Returns the name of the kind of step.
+    pub fn name(&self) -> String {
+        let text = match self {
+            Self::Write(_, _, write) => format!("{write:?}"),
+            step => format!("{step:?}"),
+        };
+        text.chars().take_while(char::is_ascii_alphabetic).collect()
+    }
+}
