@@ -16,6 +16,7 @@ use crate::model::SLOTS;
 use crate::plan::Feature;
 use crate::site::Site;
 use crate::time::DAY;
+use crate::traces::INLINE_MAX;
 use crate::world::World;
 use crate::world::call;
 use crate::world::elements;
@@ -51,6 +52,7 @@ impl World<'_> {
             .flatten()
             .try_for_each(|bucket| self.time.until(|| self.check_replica(bucket)))?;
         self.check_events()?;
+        self.time.until(|| self.check_archive())?;
         self.sites.iter().try_for_each(|site| self.time.until(|| check_health(site)))
     }
 
@@ -244,6 +246,15 @@ impl World<'_> {
         let keys: Vec<&str> = KEYS.into_iter().filter(|key| !may_have_expired(key)).collect();
         self.check_objects(&target.server.client(), copy, bucket, &keys)
             .map_err(|message| format!("at the replication target, {message}"))
+    }
+
+    /// Checks that the archive has a slice for each cold object with a part file.
+    fn check_archive(&self) -> Result<(), String> {
+        let Some(archive) = &self.archive else { return Ok(()) };
+        let objects = self.model.buckets.iter().flatten().flat_map(|bucket| bucket.objects.values());
+        let cold = objects.filter(|object| object.is_cold && object.bytes().len() > INLINE_MAX).count();
+        let slices = elements(&archive.server.client().get("/cold"), "Key").len();
+        ensure(slices >= cold, || format!("the archive has {slices} slices for {cold} objects"))
     }
 
     /// Checks that each change has its event, and that the sequencers of a key are in the order of its changes.

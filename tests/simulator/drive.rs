@@ -62,7 +62,7 @@ impl World<'_> {
         reply.map(Some)
     }
 
-    fn webdav(&self, method: &str, bucket: &str, key: &str, to: Option<&str>, body: &[u8]) -> Reply {
+    pub fn webdav(&self, method: &str, bucket: &str, key: &str, to: Option<&str>, body: &[u8]) -> Reply {
         let client = self.sites[0].client().at(self.sites[0].running().webdav_address.unwrap());
         let password = format!("Basic {}", BASE64.encode(format!("{ACCESS_KEY}:{SECRET_KEY}")));
         self.repeat(|| {
@@ -70,6 +70,7 @@ impl World<'_> {
                 .request(method, &format!("/dav/{bucket}/{key}"))
                 .anonymous()
                 .header("authorization", &password);
+            let request = if method == "PROPFIND" { request.header("depth", "0") } else { request };
             to.into_iter()
                 .fold(request, |request, to| request.header("destination", &format!("/dav/{bucket}/{to}")))
                 .body(body)

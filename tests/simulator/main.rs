@@ -35,6 +35,7 @@ mod shrink;
 mod site;
 mod step;
 mod time;
+mod traces;
 mod world;
 
 use std::collections::BTreeMap;
