@@ -237,6 +237,11 @@ impl Backups<'_> {
             return Ok(false);
         };
         let next = hex::encode(transfer::encode(&last.key.next()));
+        // Metadata only counts if it is written under a quota.
+        let mut counters = Transaction::new();
+        counters.count(new.id, UsageDelta::default());
+        counters.set_quota(new.id, quota);
+        self.store.try_commit(counters).await?;
         let bytes = self.write_versions(&mut rows, hidden(new), &versions, throttle).await?;
         let count = versions.len() as u64;
         crate::recovery::restore::add_counts(
@@ -282,9 +287,6 @@ impl Backups<'_> {
         versions: &[Row],
         throttle: &P,
     ) -> Result<u64, RecoveryError> {
-        let mut counters = Transaction::new();
-        counters.count(bucket.record.id, UsageDelta::default());
-        self.store.try_commit(counters).await?;
         let wanted = versions.iter().map(|row| wanted_row(row, bucket.record.id, rows.has_key));
         let mut wanted: Vec<(ObjectKey, WantedRows)> = wanted.collect::<Result<_, _>>()?;
         let object = |wanted: &WantedRows| wanted.first().and_then(|(_, object)| object.clone());
