@@ -116,6 +116,9 @@ impl World<'_> {
         for (_, resource, document) in documents.into_iter().filter(|(is_wanted, ..)| *is_wanted) {
             self.send(|root| put_document(root, &format!("/{name}?{resource}"), document))?;
         }
+        if settings.has_quota {
+            self.set_quota(name)?;
+        }
         if settings.has_trash {
             self.command(0, "PUT", &format!("buckets/{name}/trash"), &json!({ "keep": TRASH_KEEP }))?;
         }
@@ -178,14 +181,19 @@ impl World<'_> {
         Ok(true)
     }
 
-    pub fn tune(&self, slot: usize, compresses: bool) -> Played {
-        let Some(Bucket { name, .. }) = &self.model.buckets[slot] else { return Ok(false) };
+    fn set_quota(&self, name: &str) -> Result<(), String> {
         self.command(
             0,
             "PUT",
             &format!("buckets/{name}/quota"),
             &json!({ "objects": null, "bytes": 1_u64 << 40 }),
-        )?;
+        )
+        .map(drop)
+    }
+
+    pub fn tune(&self, slot: usize, compresses: bool) -> Played {
+        let Some(Bucket { name, .. }) = &self.model.buckets[slot] else { return Ok(false) };
+        self.set_quota(name)?;
         let compression = json!({ "compression": if compresses { "zstd" } else { "off" } });
         self.command(0, "PUT", &format!("buckets/{name}/compression"), &compression).map(|_| true)
     }

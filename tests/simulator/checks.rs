@@ -6,10 +6,12 @@ use serde_json::Value;
 use crate::buckets::DOCUMENTS;
 use crate::cable::Cable;
 use crate::chores;
+use crate::clients::LARGE_METADATA;
 use crate::harness::client::Client;
 use crate::harness::server::Server;
 use crate::model::Access;
 use crate::model::Bucket;
+use crate::model::BucketKind;
 use crate::model::EXPIRING;
 use crate::model::KEYS;
 use crate::model::SLOTS;
@@ -65,6 +67,7 @@ impl World<'_> {
                     if self.features.contains(&Feature::Settings) {
                         check_documents(site, bucket)?;
                     }
+                    check_usage(site, bucket)?;
                     self.check_rights(site, bucket, role == "primary")
                 };
                 self.time.until(check).map_err(|message| format!("on the {role}, {message}"))?;
@@ -158,7 +161,8 @@ impl World<'_> {
             ensure(parts.is_empty(), || format!("the {role} keeps the parts {parts:?}"))?;
         }
         let archived = Vec::from_iter(self.archive.iter().flat_map(|archive| keys(&archive.server, "cold")));
-        ensure(archived.is_empty(), || format!("the archive keeps {archived:?}"))
+        // A promotion without a handover leaves the files of deletions that waited.
+        ensure(archived.is_empty() || self.model.has_taken_over, || format!("the archive keeps {archived:?}"))
     }
 
     /// Checks that each link that was ever created leads to its file, or has ended.
@@ -283,6 +287,25 @@ fn check_documents(site: &Site, bucket: &Bucket) -> Result<(), String> {
         ensure(is_right, || {
             format!("{resource} of {} has {}, not the number {number:?}", bucket.name, reply.text())
         })
+    })
+}
+
+/// Checks that a bucket without versions counts the content of its objects, and their large metadata.
+fn check_usage(site: &Site, bucket: &Bucket) -> Result<(), String> {
+    if !bucket.settings.has_quota || !matches!(bucket.settings.kind, BucketKind::Plain | BucketKind::Team) {
+        return Ok(());
+    }
+    let note = |key: &str| {
+        site.client().head(&format!("/{}/{key}", bucket.name)).header("x-amz-meta-note").map_or(0, str::len)
+    };
+    let large = bucket.objects.keys().filter(|key| note(key) == LARGE_METADATA).count();
+    let least =
+        bucket.objects.values().map(|object| object.bytes().len()).sum::<usize>() + large * LARGE_METADATA;
+    let bytes = site.ask(&format!("buckets/{}", bucket.name))?["bytes"].as_u64().unwrap() as usize;
+    // Names, tags and dates count too, and each append for at least 256 bytes.
+    let appends: usize = bucket.objects.values().map(|object| object.pieces.len() - 1).sum();
+    ensure((least..=least + large * 100 + appends * 256).contains(&bytes), || {
+        format!("{} counts {bytes} bytes, not about {least}", bucket.name)
     })
 }
 

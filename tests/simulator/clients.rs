@@ -20,9 +20,12 @@ use crate::world::elements;
 use crate::world::ensure;
 use crate::world::success;
 
+/// Length of metadata that counts against a quota.
+pub const LARGE_METADATA: usize = 1500;
+
 /// Sends a PUT. A third of them have so much metadata that it counts against a quota.
 pub fn put(client: &Client, path: &str, piece: Piece, headers: &[(&str, &str)]) -> Reply {
-    let note = "n".repeat(if piece.number % 3 == 0 { 1500 } else { 1 });
+    let note = "n".repeat(if piece.number % 3 == 0 { LARGE_METADATA } else { 1 });
     let request = client.request("PUT", path).header("x-amz-meta-note", &note).body(piece.bytes());
     headers.iter().fold(request, |request, (name, value)| request.header(name, value)).send()
 }

@@ -59,6 +59,8 @@ pub struct BucketSettings {
     pub expires: bool,
     pub notifies: bool,
     pub encrypts: bool,
+    /// `true` if it has a quota, which is never reached, from the beginning.
+    pub has_quota: bool,
     /// `true` if some of its objects get a class of the archive.
     pub archives: bool,
 }

@@ -220,7 +220,7 @@ impl World<'_> {
     }
 
     /// Promotes a standby that has all changes while its primary is unreachable, and then makes that the standby.
-    pub fn take_over(&mut self) -> Played {
+    pub fn take_over(&mut self, lost_deletion: Option<(usize, &str)>) -> Played {
         self.resume_jobs(|job| ["site", "reclaim"].contains(&job))?;
         let Some(standby) = self.sites.get(1).filter(|_| !self.model.has_deleted_version) else {
             return Ok(false);
@@ -233,6 +233,13 @@ impl World<'_> {
         })?;
         self.time.until(|| require(standby.ask("site")?, |site| site["complete"] == true))?;
         standby.cable.cut();
+        // The manual does not say what a lost deletion leaves at a replication target, or in the history of a bucket.
+        let is_simple = |bucket: &&Bucket| bucket.copy.is_none() && !bucket.settings.has_trash;
+        if let Some((slot, key)) = lost_deletion
+            && let Some(Bucket { name, .. }) = self.model.buckets[slot].as_ref().filter(is_simple)
+        {
+            self.send(|root| root.delete(&format!("/{name}/{key}")))?;
+        }
         self.time.pass(Duration::from_secs(6));
         require(self.command(1, "POST", "site/promote", &Value::Null)?, |reply| reply["promoted"] == true)?;
         self.swap_sites()?;

@@ -101,6 +101,7 @@ impl Generator {
             expires: self.mostly(Feature::Lifecycle),
             notifies: self.mostly(Feature::Events),
             encrypts: self.mostly(Feature::Encryption),
+            has_quota: self.mostly(Feature::Settings),
             archives: self.mostly(Feature::Archive),
         }
     }
@@ -186,7 +187,7 @@ impl Generator {
             866..890 => (Step::AddStandby, Some(F::Standby)),
             890..891 => (Step::RemoveStandby, Some(F::Standby)),
             891..904 => (Step::FailOver, Some(F::Standby)),
-            904..909 => (Step::TakeOver, Some(F::Standby)),
+            904..909 => (Step::TakeOver((site == 0).then_some((slot, key))), Some(F::Standby)),
             909..919 => (Step::Migrate, Some(F::Migration)),
             919..922 => (Step::Mistakes, None),
             922..930 => (Step::PauseJob(self.pick(&JOBS)), Some(F::Jobs)),
@@ -195,12 +196,12 @@ impl Generator {
             938..944 => (Step::Kill { site, during: (slot, key, self.piece()) }, Some(F::Kills)),
             944..950 => (Step::DamageFile { site, file: self.below(100) }, Some(F::DiskFaults)),
             950..954 => (Step::LoseVolume { site }, Some(F::DiskFaults)),
-            954..980 => (
+            954..974 => (
                 Step::Cut(self.pick(&[Link::Standby, Link::Target, Link::Receiver, Link::Archive])),
                 Some(F::CutLinks),
             ),
-            980..990 => (Step::PassSeconds, None),
-            990..995 => (Step::PassDays, None),
+            974..978 => (Step::PassSeconds, None),
+            978..983 => (Step::PassDays, None),
             _ => (Step::Settle, None),
         };
         needs.is_none_or(|feature| self.features.contains(&feature)).then_some(step)

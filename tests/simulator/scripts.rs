@@ -57,6 +57,7 @@ const fn settings(kind: BucketKind) -> BucketSettings {
         expires: true,
         notifies: true,
         encrypts: true,
+        has_quota: true,
         archives: matches!(kind, BucketKind::Replicated),
     }
 }
@@ -185,6 +186,28 @@ fn each_changing_operation_is_played_or_excused() {
     let differences = Vec::from_iter(missing.symmetric_difference(&excused));
     assert!(differences.is_empty(), "neither played nor excused, or both: {differences:?}");
     world.settle().and_then(|()| world.check_disks()).and_then(|()| world.check_nothing_is_left()).unwrap();
+}
+
+/// The standby still has an archived object that its unreachable primary deletes.
+#[test]
+fn an_old_primary_deletes_nothing_in_the_archive() {
+    let Some(clock) = TestClock::take() else { return };
+    let (time, features) = (Time::new(clock), BTreeSet::from([Feature::Archive]));
+    let mut world = World::start(&time, &features).unwrap();
+    let cold =
+        BucketSettings { has_trash: false, expires: false, archives: true, ..settings(BucketKind::Plain) };
+    let steps = [
+        Step::CreateBucket(0, cold),
+        Step::Write(0, Sender::Root, Write::PutCold("a", PIECE)),
+        Step::AddStandby,
+        Step::Settle,
+        Step::TakeOver(Some((0, "a"))),
+        Step::Settle,
+        Step::FailOver,
+        Step::PassSeconds,
+        Step::Settle,
+    ];
+    steps.iter().for_each(|step| assert!(world.play(step).unwrap(), "{step:?} has no effect"));
 }
 
 /// A primary that starts on an old copy of its disks overwrites the newer objects of its standby. No seed plays these steps until

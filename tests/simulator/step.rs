@@ -96,8 +96,8 @@ pub enum Step {
     AddStandby,
     RemoveStandby,
     FailOver,
-    /// Promotes the standby while its primary is unreachable.
-    TakeOver,
+    /// Promotes the standby while its primary is unreachable. That deletes this object first, which the standby never learns.
+    TakeOver(Option<(usize, &'static str)>),
     /// Moves the primary from volumes to a database.
     Migrate,
     /// Compares a bucket with its copy at the replication target.

@@ -1,8 +1,11 @@
 //! Moves the test clock whenever the servers have nothing to do.
 
 use std::cell::Cell;
+use std::fs::File;
 use std::fs::Permissions;
+use std::io::Read as _;
 use std::os::unix::fs::PermissionsExt as _;
+use std::path::Path;
 use std::path::PathBuf;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -108,20 +111,31 @@ impl Time {
 /// so two looks in a row must find none.
 fn wait_until_idle() {
     let begun = Instant::now();
-    while (is_busy() || is_busy()) && begun.elapsed() < BUSY_MAX {
-        std::thread::sleep(Duration::from_millis(2));
+    let is_in_time = || begun.elapsed() < BUSY_MAX;
+    let mut idle_looks = 0;
+    while idle_looks < 2 && is_in_time() {
+        let (running, awaits_database) = (running_thread(), || AWAITED.load(Ordering::SeqCst) > 0);
+        idle_looks = if running.is_none() && !awaits_database() { idle_looks + 1 } else { 0 };
+        // A look at all threads costs more than most of their work.
+        while (awaits_database() || running.as_deref().is_some_and(is_running)) && is_in_time() {
+            std::thread::sleep(Duration::from_millis(1));
+        }
     }
 }
 
-fn is_busy() -> bool {
-    if AWAITED.load(Ordering::SeqCst) > 0 {
-        return true;
-    }
-    let is_running = |thread: &std::fs::DirEntry| {
-        // A thread can end between the listing and the read.
-        let status = std::fs::read_to_string(thread.path().join("stat")).unwrap_or_default();
-        status.rsplit_once(") ").is_some_and(|(_, fields)| fields.starts_with(['R', 'D']))
-    };
-    // One running thread is the caller.
-    std::fs::read_dir("/proc/self/task").unwrap().flatten().filter(is_running).nth(1).is_some()
+/// Returns the status file of another thread that runs.
+fn running_thread() -> Option<PathBuf> {
+    let own = std::fs::read_link("/proc/thread-self").unwrap();
+    let others = std::fs::read_dir("/proc/self/task")
+        .unwrap()
+        .flatten()
+        .filter(|thread| !own.ends_with(thread.file_name()));
+    others.map(|thread| thread.path().join("stat")).find(|status| is_running(status))
+}
+
+fn is_running(status: &Path) -> bool {
+    // The thread can have ended.
+    let mut start = [0; 48];
+    let length = File::open(status).and_then(|mut file| file.read(&mut start)).unwrap_or(0);
+    start[..length].windows(4).any(|field| field == b") R " || field == b") D ")
 }

@@ -153,7 +153,7 @@ impl<'a> World<'a> {
             Step::AddStandby => self.add_standby(),
             Step::RemoveStandby => self.remove_standby(),
             Step::FailOver => self.fail_over(),
-            Step::TakeOver => self.take_over(),
+            Step::TakeOver(lost_deletion) => self.take_over(lost_deletion),
             Step::Migrate => self.migrate(),
             Step::Mistakes => self.make_mistakes(),
             Step::PauseJob(job) => self.pause_job(job),

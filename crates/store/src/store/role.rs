@@ -10,6 +10,7 @@ use crate::meta::Transaction;
 use crate::meta::keys::CopyKind;
 use crate::meta::keys::recovery;
 use crate::meta::records::Event;
+use crate::meta::records::SiteProgress;
 use crate::meta::records::SiteRole;
 use crate::meta::records::SiteState;
 use crate::meta::transfer;
@@ -122,6 +123,19 @@ impl RoleGuard<'_> {
     /// Checks that receipts can answer repeated requests. Those of a retired site may describe writes that the new primary lacks.
     pub(in crate::store) async fn check_receipts(self) -> Result<(), Error> {
         self.current().await?.check_primary()
+    }
+
+    /// Returns whether the standby has confirmed all commits up to a revision, or there is no standby. Until then, a promotion there
+    /// would undo them.
+    pub(in crate::store) async fn is_confirmed_by_standby(self, revision: u64) -> Result<bool, Error> {
+        if !self.current().await?.has_standby() {
+            return Ok(true);
+        }
+        // The queue is read first, because the commit that drops its rows marks the copy as incomplete.
+        let oldest = self.store.job_state().queued::<Event>(STANDBY_QUEUE, None, 1).await?.pop();
+        let progress = self.store.metadata.get::<SiteProgress>(&recovery::site_progress()).await?;
+        Ok(oldest.is_none_or(|(_, change)| change.revision > revision)
+            && progress.is_some_and(|row| row.record.is_complete))
     }
 
     /// Refuses a transaction that the role of this site does not allow, or adds its rows to the queue of the standby.

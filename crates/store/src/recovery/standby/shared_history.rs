@@ -44,7 +44,8 @@ impl Sites<'_> {
         self.store.put_row(SystemRow::SiteHistory.row(), &SiteHistory { handed_over, ..history }).await
     }
 
-    /// Adds the end of its own history to the transaction that makes this site a standby.
+    /// Adds the end of its own history to the transaction that makes this site a standby. Without a handover, the other site may
+    /// still have the versions that this one has deleted, so their files stay in the archive.
     pub(super) async fn join_history(
         self,
         transaction: &mut Transaction,
@@ -55,7 +56,10 @@ impl Sites<'_> {
         let own_until = match own.handed_over {
             _ if is_empty => Timestamp::default(),
             Some(term) if term + 1 == primary.term => own.own_until.max(primary.own_history_until),
-            _ => self.store.clock.now(),
+            _ => {
+                self.forget_archive_deletions().await?;
+                self.store.clock.now()
+            }
         };
         transaction.put(SystemRow::SiteHistory.row(), &SiteHistory { own_until, handed_over: None });
         Ok(())

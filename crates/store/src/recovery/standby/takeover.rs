@@ -7,7 +7,9 @@ use super::send::SiteSession;
 use crate::meta::Row;
 use crate::meta::Stored;
 use crate::meta::keys::CopyKind;
+use crate::meta::keys::DataRow;
 use crate::meta::keys::recovery;
+use crate::meta::records::ArchiveDeleteTask;
 use crate::meta::records::SiteRole;
 use crate::meta::records::SiteState;
 use crate::recovery::Recovery as _;
@@ -60,10 +62,26 @@ impl Sites<'_> {
         Ok(())
     }
 
-    /// Adds changes that waited on the primary to the queues of this site.
+    /// Adds work that waited on the primary to the queues of this site: changes for replication, and deletions in the archive.
     pub(super) async fn add_unreplicated(self, rows: &[Row]) -> Result<(), Error> {
-        let events = rows.iter().map(|row| row.decode::<DetailedEvent>().map(|row| row.record));
+        let (deletions, events): (Vec<_>, Vec<_>) =
+            rows.iter().partition(|row| DataRow::of(&row.key) == Some(DataRow::ArchiveDeletion));
+        for row in deletions {
+            self.store.put_row(row.key.clone(), &row.decode::<ArchiveDeleteTask>()?.record).await?;
+        }
+        let events = events.iter().map(|row| row.decode::<DetailedEvent>().map(|row| row.record));
         RowWriter { store: self.store }.append_events(&events.collect::<Result<Vec<_>, _>>()?).await
+    }
+
+    /// Drops the deletions that wait for the archive.
+    pub(super) async fn forget_archive_deletions(self) -> Result<(), Error> {
+        loop {
+            let tasks = self.store.archive_queue().discards(None, EVENTS_OF_COMMIT).await?;
+            if tasks.is_empty() {
+                return Ok(());
+            }
+            self.store.job_state().forget_events(tasks.into_iter().map(|(row, _)| row)).await?;
+        }
     }
 }
 
@@ -76,9 +94,30 @@ impl SiteSession {
                 self.move_unreplicated(store, &queue).await?;
             }
         }
+        self.move_archive_deletions(store).await?;
         store.sites().note_handover(Some(term)).await?;
         let sequencer = store.job_state().last_sequencer().await?;
         self.send(store, SiteRequest::HandOver { sequencer }).await.map(drop)
+    }
+
+    /// Sends the deletions that wait for the archive. Only a primary does them.
+    async fn move_archive_deletions(&self, store: &Store) -> Result<(), RecoveryError> {
+        loop {
+            let tasks = store.archive_queue().discards(None, EVENTS_OF_COMMIT).await?;
+            if tasks.is_empty() {
+                return Ok(());
+            }
+            let rows = tasks.iter().map(|(row, task)| Row::of(row.clone(), &task.record)).collect();
+            self.expect_done(store, SiteRequest::Unreplicated(rows)).await?;
+            store.job_state().forget_events(tasks.into_iter().map(|(row, _)| row)).await?;
+        }
+    }
+
+    async fn expect_done(&self, store: &Store, request: SiteRequest) -> Result<(), RecoveryError> {
+        match self.send(store, request).await? {
+            SiteReply::Done => Ok(()),
+            other => unexpected(&other),
+        }
     }
 
     /// Sends the changes in a queue of replication that the versions do not show: deletions and weakened locks.
@@ -93,12 +132,8 @@ impl SiteSession {
                 continue;
             }
             let rows = changes.iter().map(|(row, change)| Row::of(row.clone(), &change.record)).collect();
-            match self.send(store, SiteRequest::Unreplicated(rows)).await? {
-                SiteReply::Done => {
-                    store.job_state().forget_events(changes.into_iter().map(|(row, _)| row)).await?
-                }
-                other => return unexpected(&other),
-            }
+            self.expect_done(store, SiteRequest::Unreplicated(rows)).await?;
+            store.job_state().forget_events(changes.into_iter().map(|(row, _)| row)).await?;
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use super::remote::prefix;
 use super::remote::unavailable;
+use crate::base::BlobId;
 use crate::base::Timestamp;
 use crate::meta::Expect;
 use crate::meta::ParsedKey;
@@ -27,8 +28,8 @@ impl<'a> ArchiveQueue<'a> {
         self.store.metadata.scan(keys::archive_delete_tasks(), after, limit).await
     }
 
-    /// Deletes the files of one task from the archive. Returns `false` if the task is not due at `now`, or if
-    /// the files are being sent or read.
+    /// Deletes the files of one task from the archive. Returns `false` if the task is not due at `now`, if
+    /// the files are being sent or read, or if the standby may still reference them.
     ///
     /// # Errors
     /// The archive does not respond, or the store failed.
@@ -44,12 +45,20 @@ impl<'a> ArchiveQueue<'a> {
         if row.record.at > now || !is_settled || self.store.guards.active_reads.may_need(id, row.revision) {
             return Ok(false);
         }
+        if !self.store.role().is_confirmed_by_standby(row.revision).await? {
+            return Ok(false);
+        }
         let Some(_lock) = self.store.guards.blob_locks.try_lock(id) else { return Ok(false) };
         self.delete_all(&prefix(id)).await?;
         let mut transaction = Transaction::new();
         transaction.expect(Expect::Revision(key.clone(), row.revision));
         transaction.delete(key.clone());
         self.store.try_commit(transaction).await
+    }
+
+    /// Returns whether the archive has files of a version.
+    pub(in crate::store) async fn has_files(self, id: BlobId) -> Result<bool, Error> {
+        Ok(!self.store.archive()?.remote.list(&prefix(id)).await.map_err(unavailable)?.is_empty())
     }
 
     async fn delete_all(self, prefix: &str) -> Result<(), Error> {

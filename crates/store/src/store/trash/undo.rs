@@ -12,6 +12,7 @@ use crate::base::VersionId;
 use crate::meta::Expect;
 use crate::meta::Transaction;
 use crate::meta::keys;
+use crate::meta::keys::trash::TrashId;
 use crate::meta::keys::trash::TrashKey;
 use crate::meta::records;
 use crate::s3::name::ObjectKey;
@@ -115,6 +116,11 @@ impl Trash<'_> {
         action: &RestoreAction,
     ) -> Result<bool, UpdateError<String>> {
         action.check_archived(bucket.record.id).map_err(UpdateError::Refused)?;
+        if self.has_lost_archived_files(action).await? {
+            return Err(UpdateError::Refused(
+                "the other site has deleted its content from the archive".to_owned(),
+            ));
+        }
         let plan = async |change: KeyChange<'_>, _: &mut ()| match change.follows_conflict() {
             true => Ok(false),
             false => self.plan_undo(change, action).await,
@@ -124,6 +130,17 @@ impl Trash<'_> {
             .objects()
             .change(key, Cause::Restore(&action.origin()), &mut StagedBlobs::default(), &mut (), plan)
             .await
+    }
+
+    /// Returns whether an action needs archived files that are gone. An entry from a comparison with another site does not protect them.
+    async fn has_lost_archived_files(self, action: &RestoreAction) -> Result<bool, Error> {
+        let RestoreAction::PutBack(past) = action else { return Ok(false) };
+        let is_compared =
+            TrashKey::of_entry(&past.source.row).is_some_and(|entry| entry.id.has(TrashId::COMPARED));
+        match &past.record.body.archived {
+            Some(archived) if is_compared => Ok(!self.store.archive_queue().has_files(archived.id).await?),
+            _ => Ok(false),
+        }
     }
 
     async fn plan_undo(
