@@ -244,7 +244,6 @@ fn start_with(config: &Config, access: EngineAccess) -> Result<(RunningServer, S
     let pages = pages.start(config, (&pipeline, state.clone()), &machine, tls.as_ref())?;
     let admin = admin::start(admin_listener, tls.filter(|_| config.tls.admin), state);
     let admin = admin.map_err(|error| Error::Listener { which: "admin", address: admin_address, error })?;
-    let open_handles = opened.into_handles();
     let running = RunningServer {
         address,
         admin_address,
@@ -260,7 +259,7 @@ fn start_with(config: &Config, access: EngineAccess) -> Result<(RunningServer, S
         is_stopping,
         traces,
         store,
-        open_handles,
+        open_handles: opened.into_handles(),
     };
     Ok((running, banner))
 }

@@ -146,7 +146,7 @@ pub(crate) fn give_up_master_key(
             ));
         }
         runtime
-            .block_on(holdall_store::recovery::lost_key::give_up_master_key(&store, deletes, report))
+            .block_on(holdall_store::recovery::lost_key::give_up_master_key(store, deletes, report))
             .map_err(|error| Error::Other(error.to_string()))?;
         if deletes { opened.replace_master_key(&files, config, &machine) } else { Ok(()) }
     })

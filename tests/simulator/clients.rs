@@ -25,7 +25,7 @@ pub const LARGE_METADATA: usize = 1500;
 
 /// Sends a PUT. A third of them have so much metadata that it counts against a quota.
 pub fn put(client: &Client, path: &str, piece: Piece, headers: &[(&str, &str)]) -> Reply {
-    let note = "n".repeat(if piece.number % 3 == 0 { LARGE_METADATA } else { 1 });
+    let note = "n".repeat(if piece.number.is_multiple_of(3) { LARGE_METADATA } else { 1 });
     let request = client.request("PUT", path).header("x-amz-meta-note", &note).body(piece.bytes());
     headers.iter().fold(request, |request, (name, value)| request.header(name, value)).send()
 }
@@ -118,18 +118,7 @@ impl World<'_> {
                 );
                 send(&|| send_document(client, "PUT", &(path(key) + "?tagging"), &tags))
             }
-            Write::Thaw(key) => {
-                let request = "<RestoreRequest><Days>1</Days></RestoreRequest>";
-                let reply = self.repeat(|| send_document(client, "POST", &(path(key) + "?restore"), request));
-                // The object may still be on its way to the archive, or back from it.
-                if reply.status >= 400
-                    && ["InvalidObjectState", "RestoreAlreadyInProgress"].contains(&reply.code().as_str())
-                {
-                    Ok(reply)
-                } else {
-                    success(reply)
-                }
-            }
+            Write::Thaw(key) => self.thaw(client, &path(key)),
             Write::Delete(key) => send(&|| client.delete(&path(key))),
             Write::DeleteAll => {
                 let keys = KEYS.map(|key| format!("<Object><Key>{key}</Key></Object>")).concat();
@@ -143,6 +132,19 @@ impl World<'_> {
                 })?;
                 ensure(elements(&reply, "Error").is_empty(), || reply.text()).map(|()| reply)
             }
+        }
+    }
+
+    fn thaw(&self, client: &Client, path: &str) -> Result<Reply, String> {
+        let request = "<RestoreRequest><Days>1</Days></RestoreRequest>";
+        let reply = self.repeat(|| send_document(client, "POST", &format!("{path}?restore"), request));
+        // The object may still be on its way to the archive, or back from it.
+        if reply.status >= 400
+            && ["InvalidObjectState", "RestoreAlreadyInProgress"].contains(&reply.code().as_str())
+        {
+            Ok(reply)
+        } else {
+            success(reply)
         }
     }
 

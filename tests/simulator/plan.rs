@@ -57,10 +57,10 @@ impl Plan {
         use Feature as F;
         let mut generator = Generator { entropy: SeededEntropy::new(seed), features: BTreeSet::new() };
         let is_chosen = |feature: &Feature| match feature {
-            F::PostgreSql => seed % 10 == 0,
+            F::PostgreSql => seed.is_multiple_of(10),
             F::Migration => seed % 10 == 5,
             // These need volumes.
-            F::Archive | F::DiskFaults if seed % 5 == 0 => false,
+            F::Archive | F::DiskFaults if seed.is_multiple_of(5) => false,
             F::Archive | F::DiskFaults => generator.below(3) == 0,
             _ => generator.below(3) > 0,
         };
