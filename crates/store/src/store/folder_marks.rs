@@ -2,7 +2,7 @@
 //!
 //! In a home or team folder, the commit that changes an object also writes the mark of each folder above it. The revision of
 //! the mark is the version of the folder. A version that changes too often only costs a listing; one that misses a change
-//! makes a client skip files. So versions count only within one [epoch](Store::folder_epoch).
+//! makes a client skip files. So versions count only within one [epoch](Folders::folder_epoch).
 
 use super::Error;
 use super::Store;

@@ -1,7 +1,7 @@
 //! The trash: versions that were deleted or overwritten stay for a time, invisible to S3 and outside the quota.
 //!
 //! The trash of a bucket is an undo log. `entries` writes it in the commits of the changes, `buckets` keeps the rows of
-//! deleted buckets and replaced settings, and `expiry` deletes old entries. [`super::restore`] reads the log.
+//! deleted buckets and replaced settings, and `expiry` deletes old entries. `recovery::restore` reads the log.
 //!
 //! Invariants:
 //! - An entry owns the content of its version. Only rows and references move; no bytes are copied.
