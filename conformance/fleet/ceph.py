@@ -36,6 +36,8 @@ osd pool default min size = {majority}
 osd pool default pg autoscale mode = off
 [mon]
 mon data = {home}/mon
+# By default the monitor ends when less than 5 % of its disk is free, however large that is.
+mon data avail crit = 0
 [osd]
 osd data = {home}/osd-$id
 osd objectstore = bluestore
