@@ -72,14 +72,19 @@ async fn blocks_of_a_hedged_read_are_cached() {
             ward.put(key, body).await;
         }
         ward.break_volume(ward.first_volume(), On::Reads, Fault::Slow(SLOW));
-        let mut hedged = Vec::new();
-        for _ in 0..2 {
-            for (key, body) in &bodies {
+        let mut hedged_keys = 0;
+        // On a busy machine any read from a disk can be hedged, so only a key that was hedged is read again.
+        for (key, body) in &bodies {
+            let before = ward.hedged();
+            assert!(ward.fixture.get(&ward.bucket, key).await.unwrap() == *body);
+            let hedged = ward.hedged();
+            if hedged > before {
                 assert!(ward.fixture.get(&ward.bucket, key).await.unwrap() == *body);
+                assert_eq!(ward.hedged(), hedged, "{key}");
+                hedged_keys += 1;
             }
-            hedged.push(ward.hedged());
         }
-        assert!(hedged[0] > 0 && hedged[0] == hedged[1], "{hedged:?}");
+        assert!(hedged_keys > 0);
     }
 }
 
