@@ -24,12 +24,6 @@ fn split(key: &str) -> (&str, &str) {
     key.split_at(key.rfind('/').map_or(0, |slash| slash + 1))
 }
 
-/// Returns whether a job may write the row of an object at any moment. Known failure: a task takes that for a change by a client,
-/// and reports the file as failed.
-fn is_rewritten_by_jobs(bucket: &Bucket, key: &str) -> bool {
-    bucket.copy.is_some() || bucket.objects[key].is_cold
-}
-
 impl World<'_> {
     /// Sends a write through the file layer. Returns `None` if the sender is another one, or has no such request.
     pub fn write_to_drive(
@@ -40,11 +34,7 @@ impl World<'_> {
     ) -> Result<Option<Reply>, String> {
         let (name, none) = (bucket.name.as_str(), &[][..]);
         let reply = match (sender, write) {
-            (_, Write::Copy { from, .. } | Write::Rename { from, .. } | Write::Delete(from))
-                if is_rewritten_by_jobs(bucket, from) =>
-            {
-                return Ok(None);
-            }
+            (_, Write::Copy { from, .. }) if bucket.objects[from].is_cold => return Ok(None),
             (Sender::WebDav, Write::Put(key, piece)) => {
                 self.make_folder(name, key)?;
                 success(self.webdav("PUT", name, key, None, &piece.bytes()))
@@ -112,9 +102,7 @@ impl World<'_> {
         else {
             return Ok(false);
         };
-        let Some(objects) =
-            bucket.after(Write::Rename { from, to }).filter(|_| !is_rewritten_by_jobs(bucket, from))
-        else {
+        let Some(objects) = bucket.after(Write::Rename { from, to }) else {
             return Ok(false);
         };
         let (name, old, new) = (bucket.name.as_str(), split(from).0, split(to).0);

@@ -245,7 +245,7 @@ impl TaskStep<'_> {
             next.position = (next.position.0 + usize::from(after.is_none()), after);
         }
         let change = async |(item, key, object): (&FileTaskItem, String, Object)| {
-            (self.change(item, &key, &object).await, key)
+            (self.change_current(item, &key, object).await, key)
         };
         // A change that is dropped halfway may still be committed, so all of them run to their end.
         let results: Vec<_> = stream::iter(files).map(change).buffer_unordered(PARALLEL).collect().await;
@@ -266,12 +266,36 @@ impl TaskStep<'_> {
         self.task.kind == FileTaskKind::Move && self.task.source == self.task.target
     }
 
+    /// Changes a file, and tries again if a job has written its row meanwhile.
+    async fn change_current(
+        &self,
+        item: &FileTaskItem,
+        key: &str,
+        mut object: Object,
+    ) -> Result<(), UpdateError<()>> {
+        loop {
+            let result = self.change(item, key, &object).await;
+            let Err(UpdateError::Refused(())) = result else { return result };
+            match self.store.objects().read_row(object.row.clone()).await? {
+                Some(now)
+                    if now.revision != object.revision
+                        && self.task.has_authorized(key, now.revision, &now.record) =>
+                {
+                    object = now
+                }
+                _ => return result,
+            }
+        }
+    }
+
     async fn change(&self, item: &FileTaskItem, key: &str, object: &Object) -> Result<(), UpdateError<()>> {
         let refused = |_| UpdateError::Refused(());
         let from = ObjectKey::new(key).map_err(refused)?;
         let to = || ObjectKey::new(key.replacen(&item.from, &item.to, 1)).map_err(refused);
         match self.task.kind {
-            _ if object.revision > self.task.checked => Err(UpdateError::Refused(())),
+            _ if !self.task.has_authorized(key, object.revision, &object.record) => {
+                Err(UpdateError::Refused(()))
+            }
             FileTaskKind::Delete => self.delete(&from, object).await,
             FileTaskKind::Restore => {
                 match self.store.trash().put_back_as(&self.source, &from, object).await {

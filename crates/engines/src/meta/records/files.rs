@@ -4,9 +4,12 @@ use serde::Deserialize;
 use serde::Serialize;
 
 use super::Configuration;
+use super::Object;
 use super::Record;
 use crate::base::BucketId;
 use crate::base::Timestamp;
+use crate::meta::Row;
+use crate::meta::keys;
 use crate::s3::object_lock::Retention;
 
 /// The role of a bucket in the file layer. Only buckets with this document have rows of [`SharedPath`].
@@ -82,7 +85,7 @@ pub struct FileTask {
     pub owner: String,
     /// Default retention of the target.
     pub retention: Option<Retention>,
-    /// Highest revision of the rows that were authorized. The task leaves newer rows alone.
+    /// Highest revision of the rows that were authorized. The task leaves newer rows alone, unless only a job has written them.
     pub checked: u64,
     /// A restore only takes files that were deleted from this time on.
     pub since: Timestamp,
@@ -96,11 +99,37 @@ pub struct FileTask {
     pub failed: u64,
     /// The first keys that have failed.
     pub failures: Vec<String>,
+    /// Sorted fingerprints of the newest authorized files whose rows replication or the archive can write again.
+    pub unsettled: Vec<u64>,
 }
 
-impl Record for FileTask {}
+impl Record for FileTask {
+    const FORMAT: u8 = 2;
+
+    fn added_since(format: u8) -> usize {
+        usize::from(format < 2)
+    }
+}
 
 impl FileTask {
+    /// Returns a digest of a file without the state that jobs keep in its row. Returns `None` if it has no such state.
+    pub fn fingerprint(&self, key: &str, object: &Object) -> Option<u64> {
+        if object.body.replication.is_none() && object.head.storage_class.is_empty() {
+            return None;
+        }
+        let mut object = object.clone();
+        (object.body.replication, object.body.archived) = (None, None);
+        Some(Row::of(keys::current(self.source.1, key), &object).digest(self.id.as_bytes()))
+    }
+
+    /// Returns whether a file with this revision is still the one that was authorized.
+    pub fn has_authorized(&self, key: &str, revision: u64, object: &Object) -> bool {
+        revision <= self.checked
+            || self
+                .fingerprint(key, object)
+                .is_some_and(|digest| self.unsettled.binary_search(&digest).is_ok())
+    }
+
     /// Returns whether all items are done.
     pub const fn has_ended(&self) -> bool {
         self.position.0 >= self.items.len()

@@ -44,6 +44,9 @@ pub const KEYS_MAX: usize = 1000;
 /// Files of one task.
 const FILES_MAX: u64 = 1_000_000;
 
+/// Files whose fingerprints the row of a task has, at about 10 bytes each. Jobs mostly write the rows of the newest files.
+const UNSETTLED_MAX: usize = 10_000;
+
 /// Tasks that one user can have. Those with failures count until they are dismissed.
 const TASKS_MAX: usize = 32;
 
@@ -123,6 +126,14 @@ fn outermost(keys: &[String]) -> Result<Vec<String>, Error> {
     keys.sort();
     keys.dedup_by(|inner, outer| inner == outer || is_folder(outer) && inner.starts_with(outer.as_str()));
     Ok(keys)
+}
+
+/// Returns the fingerprints with the highest revisions, sorted.
+fn newest_fingerprints(by_revision: BTreeSet<(u64, u64)>) -> Vec<u64> {
+    let mut newest =
+        Vec::from_iter(by_revision.into_iter().rev().take(UNSETTLED_MAX).map(|(_, digest)| digest));
+    newest.sort_unstable();
+    newest
 }
 
 impl FileLayer<'_> {
@@ -267,6 +278,7 @@ impl FileLayer<'_> {
             done: 0,
             failed: 0,
             failures: Vec::new(),
+            unsettled: Vec::new(),
         })
     }
 
@@ -277,7 +289,7 @@ impl FileLayer<'_> {
         source: &OpenBucket,
         target: &OpenBucket,
     ) -> Result<(), Error> {
-        let (mut total, mut bytes, mut checked) = (0, 0, 0);
+        let (mut total, mut bytes, mut checked, mut unsettled) = (0, 0, 0, BTreeSet::new());
         for item in &task.items {
             let first = if task.kind == FileTaskKind::Delete {
                 Operation::DeleteObject
@@ -309,6 +321,9 @@ impl FileLayer<'_> {
                     .await?;
                     (total, bytes, checked) =
                         (total + 1, bytes + object.record.head.size, checked.max(object.revision));
+                    unsettled.extend(
+                        task.fingerprint(key, &object.record).map(|digest| (object.revision, digest)),
+                    );
                 }
                 if total > FILES_MAX {
                     return Err(Error::with(
@@ -326,6 +341,7 @@ impl FileLayer<'_> {
             }
         }
         (task.total, task.checked) = (total, checked);
+        task.unsettled = newest_fingerprints(unsettled);
         // A small file is inside its row, so each move or replacement puts its bytes into the trash.
         if matches!(task.kind, FileTaskKind::Move | FileTaskKind::Copy) {
             require_room_in_trash(self.store(), &target.row).await?;

@@ -236,7 +236,10 @@ impl Drive<'_> {
             conditions
                 .write(Some(&file.record.head.etag))
                 .ok()
-                .filter(|()| task.checked == file.revision)
+                .filter(|()| {
+                    task.checked == file.revision
+                        || task.has_authorized(&from.path.stem, u64::MAX, &file.record)
+                })
                 .ok_or_else(failed)?;
         }
         Ok(task)
