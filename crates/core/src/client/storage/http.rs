@@ -14,6 +14,7 @@ use super::RemoteFuture;
 use super::RemoteStorage;
 use super::StorageRefusal;
 use super::range_body::RangeBody;
+use crate::client::BodyStream;
 use crate::client::BufferedResponse;
 use crate::client::ClientError;
 use crate::client::ErrorReply;
@@ -21,6 +22,7 @@ use crate::client::OutgoingBody;
 use crate::client::Retries;
 use crate::client::StreamedResponse;
 use crate::client::within;
+use crate::sys::timer;
 
 /// Time limit of an attempt that transfers no data.
 pub(super) const BASE_TIME: Duration = match cfg!(test) {
@@ -38,6 +40,23 @@ pub(super) async fn send(
 ) -> Result<BufferedResponse, ClientError> {
     let attempt = async || request().await?.success().await?.read().await.map_err(ClientError::Unavailable);
     Retries::STORAGE.run(async || within(BASE_TIME + Duration::from_secs(seconds), attempt()).await).await
+}
+
+/// Like [`send`], for a response of unknown length. The time limit applies to each pause in its body.
+pub(super) async fn fetch(
+    request: impl AsyncFn() -> Result<StreamedResponse, ClientError>,
+) -> Result<BufferedResponse, ClientError> {
+    let next = |mut body: BodyStream| async move {
+        let chunk =
+            timer::timeout(BASE_TIME, body.next()).await.map_err(|_| "no response in time".to_owned())?;
+        Ok(chunk.transpose()?.map(|chunk| (chunk, body)))
+    };
+    let attempt = async || {
+        let mut response = within(BASE_TIME, async { request().await?.success().await }).await?;
+        response.body = stream::try_unfold(response.body, next).boxed_local();
+        response.read().await.map_err(ClientError::Unavailable)
+    };
+    Retries::STORAGE.run(attempt).await
 }
 
 /// Sends a GET for a range, and returns its body while it arrives. `missing` is the error code for an object that does not exist.

@@ -100,3 +100,20 @@ async fn a_probe_does_not_ask_a_busy_server_again() {
         );
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn only_silence_ends_the_read_of_a_whole_object() {
+    let with_pauses = async |pause: Duration| {
+        let chunk = move |_| async move {
+            timer::sleep(pause).await;
+            Ok(Bytes::from("x"))
+        };
+        Ok(StreamedResponse {
+            status: 200,
+            headers: Vec::new(),
+            body: stream::iter(0..10).then(chunk).boxed_local(),
+        })
+    };
+    assert_eq!(fetch(async || with_pauses(BASE_TIME / 2).await).await.unwrap().body.len(), 10);
+    assert!(fetch(async || with_pauses(BASE_TIME * 2).await).await.is_err());
+}

@@ -33,6 +33,9 @@ use crate::sys::clock::Clock;
 /// Minimum transfer rate of an archive in bytes per second. It may be slow and far away.
 const ARCHIVE_RATE_MIN: u64 = 128 << 10;
 
+/// Minimum rate of an upload to a backup target in bytes per second. Several of them share the uplink of a home.
+const BACKUP_RATE_MIN: u64 = 8 << 10;
+
 /// Error code for an object that does not exist.
 const MISSING: &str = "NoSuchKey";
 
@@ -87,6 +90,12 @@ impl BucketClient {
         Self { rate_min: http::PARTS_RATE_MIN, sends_md5: false, ..Self::new(bucket, clock) }
     }
 
+    /// Creates the client of a backup target. It sends no request.
+    #[doc(hidden)]
+    pub fn for_backups(bucket: RemoteBucket, clock: Arc<dyn Clock>) -> Self {
+        Self { rate_min: BACKUP_RATE_MIN, ..Self::new(bucket, clock) }
+    }
+
     /// Sends objects with their MD5.
     #[must_use]
     pub fn with_md5(self) -> Self {
@@ -138,7 +147,10 @@ impl BucketClient {
             request.body = http::segments(body);
             self.client.request_with_digest(&self.server, request.encode(), payload).await
         };
-        http::send(http::transferred(body, range) / self.rate_min, attempt).await
+        match (method, range) {
+            ("GET", None) => http::fetch(attempt).await,
+            _ => http::send(http::transferred(body, range) / self.rate_min, attempt).await,
+        }
     }
 
     /// Sends a GET for a range once.

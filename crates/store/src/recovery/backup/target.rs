@@ -69,7 +69,7 @@ impl TargetFiles {
             configured_credentials(access_key, secret_key, region.unwrap_or_else(|| "us-east-1".to_owned()));
         let bucket = remote_bucket(scheme, rest, credentials)
             .or_else(|why| refuse(format!("{location} cannot be used: {why}")))?;
-        Ok(Self::Bucket(Box::new(BucketClient::new(bucket, clock))))
+        Ok(Self::Bucket(Box::new(BucketClient::for_backups(bucket, clock))))
     }
 
     /// Writes a file completely or not at all. It is durable when this returns.
