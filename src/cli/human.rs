@@ -35,6 +35,10 @@ pub(super) fn duration(duration: Duration) -> String {
 /// Formats a date of the admin API as the time since then.
 pub(super) fn ago(text: &str, now: Timestamp) -> String {
     match date::parse_iso(text) {
+        // The clocks of the server and of this machine can differ a little.
+        Some(at) if at.since(now) > Duration::from_secs(60) => {
+            format!("{} in the future", duration(at.since(now)))
+        }
         Some(at) if now.since(at) < Duration::from_secs(1) => "just now".to_owned(),
         Some(at) => format!("{} ago", duration(now.since(at))),
         None => text.to_owned(),

@@ -22,7 +22,8 @@ fn dates_are_shown_as_the_time_since_then() {
     assert_eq!(ago("2026-01-31T11:00:00.000Z", now), "1h ago");
     assert_eq!(ago("2026-01-31T12:00:00.000Z", now), "just now");
     // A date in the future is possible if the clocks differ.
-    assert_eq!(ago("2026-01-31T13:00:00.000Z", now), "just now");
+    assert_eq!(ago("2026-01-31T12:00:30.000Z", now), "just now");
+    assert_eq!(ago("2026-01-31T13:00:00.000Z", now), "1h in the future");
     assert_eq!(ago("yesterday", now), "yesterday");
 }
 

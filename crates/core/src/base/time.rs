@@ -33,6 +33,13 @@ impl Timestamp {
         std::time::Duration::from_millis(self.0.saturating_sub(earlier.0))
     }
 
+    /// Returns the time between two timestamps in any order. Use it for the age of a recorded date: one that a fast clock has
+    /// written must not count as recent.
+    #[doc(hidden)]
+    pub const fn distance(self, other: Timestamp) -> std::time::Duration {
+        std::time::Duration::from_millis(self.0.abs_diff(other.0))
+    }
+
     /// Returns the timestamp after `span`.
     pub const fn plus(self, span: std::time::Duration) -> Self {
         Self(self.0.saturating_add(span.as_millis() as u64))

@@ -36,7 +36,7 @@ impl FileTaskJob {
         let (mut page, mut failed) = (tasks.all(None).await?, None);
         while let Some(last) = page.last().map(|(row, _)| row.clone()) {
             for (row, task) in page {
-                let age = self.store.now().since(task.advanced);
+                let age = self.store.now().distance(task.advanced);
                 if task.has_ended() && age > REPORT_TIME {
                     tasks.dismiss(row).await?;
                 } else if !task.has_ended() && (age >= PAUSE || taken.contains(&task.id)) {

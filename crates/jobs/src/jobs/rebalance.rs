@@ -129,7 +129,7 @@ impl RebalanceJob {
 
     fn is_due(&self, control: &JobControl) -> bool {
         let rest = if self.has_unmoved { RETRY_AFTER } else { CENSUS_INTERVAL };
-        control.last_finished().is_none_or(|at| self.clock.now().since(at) >= rest)
+        control.last_finished().is_none_or(|at| self.clock.now().distance(at) >= rest)
     }
 
     async fn count(

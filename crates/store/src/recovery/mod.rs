@@ -56,7 +56,7 @@ pub async fn update_metrics(store: &Store) -> Result<(), Error> {
     let (now, plans) = (store.now(), store.backups().plans().await?);
     let figures = |plan: &'_ BackupPlan| {
         let since = plan.last.as_ref().map_or(plan.created, |last| last.time);
-        (plan.name.clone(), now.since(since), plan.every)
+        (plan.name.clone(), now.distance(since), plan.every)
     };
     gauges.backups(plans.iter().map(figures));
     gauges.site_lag(store.sites().site_status().await?.and_then(|status| status.lag));

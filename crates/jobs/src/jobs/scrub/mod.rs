@@ -143,7 +143,7 @@ impl ScrubJob {
     }
 
     fn is_due(&self) -> bool {
-        self.last.is_none_or(|last| self.clock.now().since(last.began) >= self.interval.get())
+        self.last.is_none_or(|last| self.clock.now().distance(last.began) >= self.interval.get())
     }
 
     fn begin(&mut self, control: &JobControl) {

@@ -78,11 +78,11 @@ impl Sites<'_> {
         let Some(state) = self.store.role().current().await?.state else { return Ok(None) };
         let (progress, now) = (self.site_progress().await?, self.store.clock.now());
         let lag = match (state.role, &state.standby) {
-            (SiteRole::Standby, _) => Some(now.since(progress.equal_at)),
+            (SiteRole::Standby, _) => Some(now.distance(progress.equal_at)),
             (_, Some(_)) if !progress.is_complete => Some(now.since(progress.equal_at)),
             (_, Some(_)) => {
                 let oldest = self.store.job_state().queued::<Event>(STANDBY_QUEUE, None, 1).await?.pop();
-                Some(oldest.map_or(Duration::ZERO, |(_, oldest)| now.since(oldest.record.at)))
+                Some(oldest.map_or(Duration::ZERO, |(_, oldest)| now.distance(oldest.record.at)))
             }
             (_, None) => None,
         };
@@ -151,7 +151,7 @@ impl Sites<'_> {
                     "the standby has not got all data yet. Wait for `holdall site status`, or use --force to accept that",
                 );
             }
-            SiteRole::Standby if now.since(progress.contact) < SILENCE_MAX => {
+            SiteRole::Standby if now.distance(progress.contact) < SILENCE_MAX => {
                 self.store.put_row(recovery::site_request(), &Empty).await?;
                 return Ok(Promotion::Waiting);
             }

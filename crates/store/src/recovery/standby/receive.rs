@@ -199,9 +199,7 @@ impl Sites<'_> {
         } else {
             old.is_complete
         };
-        if now.since(old.contact).max(old.contact.since(now)) < PROGRESS_INTERVAL
-            && is_complete == old.is_complete
-        {
+        if now.distance(old.contact) < PROGRESS_INTERVAL && is_complete == old.is_complete {
             return Ok(());
         }
         let equal_at = Timestamp::from_millis(now.as_millis().saturating_sub(message.lag.as_millis() as u64));

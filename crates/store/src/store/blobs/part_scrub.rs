@@ -129,7 +129,7 @@ impl BlobMaintenance<'_> {
             // The revision of the row is the time of the last read.
             let (now, last_read) = (self.store.shared_time(), Timestamp::from_millis(row.revision / 1000));
             let pause = (last_read.since(row.record.at) / 4).clamp(RECHECK_MIN, RECHECK_MAX);
-            if !is_urgent && now.since(last_read).max(last_read.since(now)) < pause {
+            if !is_urgent && now.distance(last_read) < pause {
                 return Ok(());
             }
             match self.read_part(blob, throttle).await? {

@@ -14,6 +14,7 @@
 //! - The content and the references of a version never move: only its row moves.
 
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use super::AddedVersion;
 use super::KeptVersion;
@@ -33,6 +34,10 @@ use crate::store::Error;
 use crate::store::Object;
 use crate::store::UpdateError;
 use crate::store::objects::object::PendingObject;
+
+/// A write gets no earlier date than its predecessor, unless that is further ahead than this. Such a date is from a wrong clock,
+/// and every later write would inherit it. Signatures allow the same difference.
+const DATE_LEAD_MAX: Duration = Duration::from_secs(15 * 60);
 
 impl KeyChange<'_> {
     /// Returns the latest version, which can be a delete marker.
@@ -189,8 +194,10 @@ impl KeyChange<'_> {
             Versioning::Enabled => self.new_version(latest),
             Versioning::Suspended => self.new_version(latest).to_null(),
         };
-        // A later write must not have an earlier date, even if the clock was set back.
-        head.modified = latest.map_or(head.modified, |latest| head.modified.max(latest.record.head.modified));
+        let previous = latest.map(|latest| latest.record.head.modified);
+        if let Some(previous) = previous.filter(|previous| previous.since(head.modified) <= DATE_LEAD_MAX) {
+            head.modified = head.modified.max(previous);
+        }
     }
 
     /// Returns a version id that is higher than that of the latest version and of all versions that this process has created.
