@@ -149,8 +149,11 @@ struct BackupRestoreArgs {
     /// Go on if parts of objects are damaged or missing in the backup, and name these objects
     #[arg(long)]
     skip_damaged: bool,
+    /// Use empty directories although this machine had volumes there. Check first that the new disks are mounted
+    #[arg(long)]
+    new_deployment: bool,
     /// Restore only this bucket, into the running server
-    #[arg(long, value_name = "NAME", conflicts_with_all = ["volumes", "config", "parity", "skip_damaged"])]
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["volumes", "config", "parity", "skip_damaged", "new_deployment"])]
     bucket: Option<String>,
     /// With --bucket: the name of the new bucket [default: its old name]
     #[arg(long, value_name = "NAME", requires = "bucket")]
@@ -353,6 +356,7 @@ fn restore_all(target: &BackupTarget, options: &RemoteArgs, args: &BackupRestore
     let flags = vec![
         ("storage.volumes", args.volumes.clone()),
         ("storage.parity", args.parity.iter().cloned().collect()),
+        ("storage.new_deployment", Vec::from_iter(args.new_deployment.then(|| "true".to_owned()))),
     ];
     let loaded = settings::for_storage(args.config.as_ref(), flags)?;
     ensure!(

@@ -11,6 +11,7 @@
 
 mod account;
 mod address_file;
+mod adopt;
 mod apply;
 mod backup;
 pub mod bench;
@@ -92,6 +93,8 @@ enum Command {
     Backup(backup::BackupArgs),
     /// Keep a second Holdall equal to this one, and let it take over
     Site(site::SiteArgs),
+    /// Resume the jobs that are held after a restore, a start on an old snapshot or a jump of the clock
+    Adopt(adopt::AdoptionArgs),
     /// Manage accounts: tenants with their own users and buckets
     Account(account::AccountArgs),
     /// Manage users
@@ -156,6 +159,7 @@ pub fn main() -> ExitCode {
         Command::Restore(args) => restore::run(&args),
         Command::Backup(args) => backup::run(&args),
         Command::Site(args) => site::run(&args),
+        Command::Adopt(args) => adopt::run(&args),
         Command::Export(args) => export::run(&args),
         Command::Account(args) => account::run(&args),
         Command::User(args) => user::run(&args),

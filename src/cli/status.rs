@@ -96,8 +96,11 @@ fn screen(status: &Status, protection: Option<&ProtectionReport>, now: Timestamp
 
 /// Adds the trash, the standby and the backups, as far as the server has any.
 fn add_recovery(text: &mut Lines, report: &RecoveryReport) {
-    if report.trash_entries > 0 || report.site.is_some() {
+    if report.trash_entries > 0 || report.site.is_some() || !report.holds.is_empty() {
         text.gap();
+    }
+    for hold in &report.holds {
+        text.push(format_args!("{:<14}{}", "held jobs", super::adopt::describe(hold)));
     }
     if report.trash_entries > 0 {
         let (entries, size) =

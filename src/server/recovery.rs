@@ -13,6 +13,7 @@ use super::credentials::LoadedCredentials;
 use super::layout;
 use super::master_key;
 use super::open_store;
+use super::plan::PlanError;
 use super::storage::EngineAccess;
 use super::storage::OpenedStorage;
 use super::storage::runtime;
@@ -33,6 +34,9 @@ use holdall_store::recovery::lost_key::LostItem;
 use holdall_store::store::Machine;
 use holdall_store::store::RecoveryKeys;
 use holdall_store::store::Store;
+
+const HELD: &str = "Lifecycle rules, the expiry of the trash, the archive, replication and events are held. If this deployment replaces \
+                    its original, run `holdall adopt` after the start.";
 
 /// The result of the restore of a whole backup.
 pub(crate) struct RestoredBackup {
@@ -100,22 +104,30 @@ pub(crate) fn restore_backup(
     with_store(config, &machine, |store, opened| {
         let blobs = RefCell::new(Vec::new());
         let restore = store.backups().restore_all(&repository, &manifest, skips_damaged.then_some(&blobs));
-        let paused = runtime.block_on(restore).map_err(failed)?;
+        runtime.block_on(restore).map_err(failed)?;
         let blobs = blobs.into_inner();
         let owners = runtime.block_on(store.maintenance().owners_of(&blobs))?;
         notes.extend(owners.iter().map(|owner| format!("Not restored: {owner}.")));
         skipped = blobs.len() as u64;
-        notes.extend(paused.iter().map(|job| {
-            format!("The job {job} is paused, because it changes other servers: `holdall job resume {job}`.")
-        }));
+        notes.push(HELD.to_owned());
         let files = opened.credential_files();
         match root.filter(|_| !files.roots.is_empty()) {
             Some(root) => credentials::copy_to_volumes(&root, &files.roots),
             None => notes.push("Start the server with the root credentials that it had. With others, the keys and links that root made end.".to_owned()),
         }
-        Ok(())
-    })?;
+        Ok(()) }).map_err(advise_for_restore)?;
     Ok(RestoredBackup { summary: manifest.summary, notes, skipped })
+}
+
+/// Replaces the advice to start a server, after which the volumes would be refused as used.
+fn advise_for_restore(error: Error) -> Error {
+    match error {
+        Error::Volumes(PlanError::NotMounted { .. }) => Error::Other(
+            "these directories held a deployment until now, and are empty. Check that the new disks are mounted, and repeat this \
+             command with --new-deployment".to_owned(),
+        ),
+        other => other,
+    }
 }
 
 /// Reports all that needs a master key which is lost. With `deletes`, it is deleted, and a new key is stored. Blocks the thread.

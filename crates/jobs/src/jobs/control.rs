@@ -26,7 +26,6 @@ use crate::store::Throttle;
 use crate::sys::clock::Clock;
 use crate::sys::timer;
 
-/// Sleep after a failed step: long enough to keep the log short, short enough to continue soon after the
 /// Unused part of the rate limit that a job can catch up on: a tenth of a second.
 const BURST: Duration = Duration::from_millis(100);
 
@@ -61,6 +60,8 @@ struct Shared {
     own_rate: u64,
     /// The tasks of the job read this flag, too.
     paused: Arc<AtomicBool>,
+    /// `true` if the last step found a hold. Operators see it as a pause.
+    is_held: bool,
     /// `true` while a pause or a resume of an operator is not saved. The saved state must not replace it.
     has_unsaved_pause: bool,
     /// The same for the rate.
@@ -87,6 +88,7 @@ impl JobControl {
             rate: 0,
             own_rate: 0,
             paused: Arc::default(),
+            is_held: false,
             has_unsaved_pause: false,
             has_unsaved_rate: false,
             requested: false,
@@ -116,11 +118,19 @@ impl JobControl {
         self.shared.lock().shard = shard;
     }
 
+    pub(super) fn set_held(&self, is_held: bool) {
+        self.shared.lock().is_held = is_held;
+    }
+
+    pub(super) fn is_held(&self) -> bool {
+        self.shared.lock().is_held
+    }
+
     /// Returns the status of the job.
     pub fn status(&self) -> JobStatus {
         let shared = self.shared.lock();
         let Progress { done_bytes, total_bytes, done_items, total_items } = shared.progress;
-        let state = if shared.is_paused() { State::Paused } else { shared.state };
+        let state = if shared.is_paused() || shared.is_held { State::Paused } else { shared.state };
         JobStatus {
             name: self.name,
             state,
@@ -317,7 +327,7 @@ impl Shared {
 
     fn set_paused(&mut self, is_paused: bool) {
         self.paused.store(is_paused, Ordering::Relaxed);
-        self.has_unsaved_pause = true;
+        (self.has_unsaved_pause, self.is_held) = (true, false);
     }
 
     fn eta_seconds(&self) -> Option<u64> {

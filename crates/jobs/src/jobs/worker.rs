@@ -9,7 +9,9 @@
 
 use std::future::Future;
 use std::pin::Pin;
+use std::pin::pin;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 use std::time::Instant;
 
@@ -28,7 +30,10 @@ use crate::store::Store;
 use crate::sys::clock::Clock;
 use crate::sys::timer;
 
-/// fault is gone.
+/// Time after which a job notices the end of its hold.
+const PAUSE_WHILE_HELD: Duration = Duration::from_secs(1);
+
+/// Sleep after a failed step: long enough to keep the log short, short enough to continue soon after the fault is gone.
 const PAUSE_AFTER_ERROR: Duration = Duration::from_secs(10);
 
 /// Result of a step.
@@ -203,7 +208,7 @@ async fn run(
                 return run_shared(job.as_mut(), &control, &mut state_writer, lease).await;
             }
             control.while_paused().await;
-            job.step(&control).await
+            step_unless_held(job.as_mut(), &control, &state_writer.store).await
         };
         let was_requested = control.is_requested();
         let outcome = tokio::select! {
@@ -222,12 +227,7 @@ async fn run(
             // The step has seen the request, even if it did not start a pass.
             control.clear_request();
         }
-        // Servers without the lease ask for it again when it can have ended.
-        let pause = match outcome {
-            Err(_) => job.pause_after_error(),
-            Ok(_) if is_running => job.pause(),
-            Ok(_) => LEASE / 3,
-        };
+        let pause = pause_after(&outcome, job.as_ref(), &control, is_running);
         // While the database of a shared job is away, a request must wait as well.
         let must_rest = !is_running && outcome.is_err();
         let rest = control.finish_step(outcome, pause);
@@ -267,6 +267,28 @@ async fn run(
     }
 }
 
+async fn step_unless_held(job: &mut dyn Job, control: &JobControl, store: &Store) -> Result<Step, Error> {
+    let is_held = store.holds().is_held(job.name()).await?;
+    control.set_held(is_held);
+    if is_held { Ok(Step::Idle) } else { job.step(control).await }
+}
+
+/// Returns the time until the next step, unless the job is busy. `is_running` is `false` if another server has its lease.
+fn pause_after(
+    outcome: &Result<Step, Error>,
+    job: &dyn Job,
+    control: &JobControl,
+    is_running: bool,
+) -> Duration {
+    match outcome {
+        Err(_) => job.pause_after_error(),
+        // The server asks for the lease again when it can have ended.
+        Ok(_) if !is_running => LEASE / 3,
+        Ok(_) if control.is_held() => PAUSE_WHILE_HELD,
+        Ok(_) => job.pause(),
+    }
+}
+
 /// Restores the saved state of a job, and waits for the time of its first step.
 async fn prepare(
     job: &mut dyn Job,
@@ -289,6 +311,7 @@ async fn run_shared(
 ) -> Result<Step, Error> {
     match lease.hold().await? {
         LeaseOutcome::Taken => {
+            control.set_held(state_writer.store.holds().is_held(job.name()).await?);
             state_writer.exchange(control, false, None).await?;
             return Ok(Step::Idle);
         }
@@ -307,10 +330,10 @@ async fn run_shared(
         }
         None => {}
     }
-    if control.status().state == State::Paused {
+    if control.pause_flag().load(Ordering::Relaxed) {
         return Ok(Step::Idle);
     }
-    let mut step = job.step(control);
+    let mut step = pin!(step_unless_held(job, control, &state_writer.store));
     loop {
         tokio::select! {
             outcome = &mut step => return outcome,

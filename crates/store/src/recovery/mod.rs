@@ -60,5 +60,6 @@ pub async fn update_metrics(store: &Store) -> Result<(), Error> {
     };
     gauges.backups(plans.iter().map(figures));
     gauges.site_lag(store.sites().site_status().await?.and_then(|status| status.lag));
-    store.check_master_key().await
+    store.check_master_key().await?;
+    store.holds().check_clock().await
 }

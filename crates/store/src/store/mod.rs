@@ -37,6 +37,7 @@ mod file_locks;
 pub mod file_tasks;
 pub mod folder_marks;
 mod health;
+pub mod holds;
 mod identity;
 mod ids;
 pub(crate) mod jobs;

@@ -30,6 +30,7 @@ use super::blobs::reply::BrokenReads;
 use super::blobs::suspect_blobs::SuspectBlobs;
 use super::blobs::uncommitted_blobs::UncommittedBlobs;
 use super::commit::RowLocks;
+use super::holds::HoldState;
 use super::jobs::events::ReadEvents;
 use super::remote::PartOpener;
 use super::role::RoleCache;
@@ -98,6 +99,7 @@ pub(super) struct Requests {
 pub(crate) struct SiteFields {
     pub(super) identity: OnceCell<SiteIdentity>,
     pub(super) role: RoleCache,
+    pub(super) holds: HoldState,
     pub(super) keys: OnceLock<RecoveryKeys>,
     pub(super) restart: Notify,
     /// Content that a primary has sent, and that no row references yet.

@@ -167,9 +167,9 @@ impl<'a> AdminRequest<'a> {
             | Operation::ListReplicationFailures
             | Operation::DropReplicationFailures
             | Operation::BeginReplicationPass => replication::handle(self).await,
-            Operation::StartJob => self.command(StatusCode::ACCEPTED, Command::Start),
+            Operation::StartJob => self.resume(StatusCode::ACCEPTED, Command::Start).await,
             Operation::PauseJob => self.command(StatusCode::OK, Command::Pause),
-            Operation::ResumeJob => self.command(StatusCode::OK, Command::Resume),
+            Operation::ResumeJob => self.resume(StatusCode::OK, Command::Resume).await,
             Operation::SetJobRate => {
                 let rate: wire::Rate = body::parse(&self.body)?;
                 self.command(StatusCode::OK, Command::Rate(rate.bytes_per_second))
@@ -352,6 +352,15 @@ impl<'a> AdminRequest<'a> {
     fn job(&self, name: &str) -> Result<wire::Job, AdminError> {
         let found = self.state.backend.jobs()?.into_iter().find(|job| job.name == name);
         found.ok_or_else(|| AdminError::unknown(format!("there is no job {name:?}")))
+    }
+
+    /// Sends a command that ends the pause of a job, and with it its holds.
+    async fn resume(&self, status: StatusCode, command: Command) -> Result<HttpResponse, AdminError> {
+        self.job(self.parameter)?;
+        if let Some(store) = self.state.store.upgrade() {
+            store.holds().release(self.parameter).await?;
+        }
+        self.command(status, command)
     }
 
     fn command(&self, status: StatusCode, command: Command) -> Result<HttpResponse, AdminError> {

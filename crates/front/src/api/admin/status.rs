@@ -42,7 +42,7 @@ pub(super) async fn status(request: &AdminRequest<'_>) -> Result<FullStatus, Adm
     if engines.as_ref().is_none_or(|engines| engines.is_readable()) {
         protection = add_rows(request, &mut status, engines.is_some()).await?;
         if let Some(store) = request.state.store.upgrade() {
-            recovery = Some(super::recovery::report(&store, &mut status.reasons).await?);
+            recovery = Some(super::recovery::report(&store, &status.jobs, &mut status.reasons).await?);
         }
     }
     status.healthy = status.reasons.is_empty();

@@ -22,9 +22,9 @@ use crate::meta::keys::CopyKind;
 use crate::meta::keys::DataRow;
 use crate::meta::keys::SystemRow;
 use crate::meta::keys::recovery;
-use crate::meta::records;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
+use crate::meta::records::HoldCause;
 use crate::meta::transfer::Difference;
 use crate::recovery::RecoveryError;
 use crate::recovery::backup::Backups;
@@ -43,18 +43,15 @@ use crate::sys::failpoint::failpoint;
 /// Rows in one commit.
 const BATCH: usize = 250;
 
-/// Jobs that would change other servers with the old state of a backup. They stay paused until an operator resumes them.
-const PAUSED_JOBS: [&str; 2] = ["replication", "archive"];
-
 impl Backups<'_> {
-    /// Writes all rows and parts of a backup into this store, which must be new. No client may use it. Returns the names of
-    /// the jobs that are paused. With `skipped`, damaged parts are added to it, and their objects cannot be read.
+    /// Writes all rows and parts of a backup into this store, which must be new. No client may use it. Its jobs are
+    /// held. With `skipped`, damaged parts are added to it, and their objects cannot be read.
     pub async fn restore_all(
         self,
         repository: &Repository,
         manifest: &BackupManifest,
         skipped: Option<&RefCell<Vec<BlobId>>>,
-    ) -> Result<Vec<&'static str>, RecoveryError> {
+    ) -> Result<(), RecoveryError> {
         self.mark_unfinished(&manifest.summary.id).await?;
         let segments = repository.segments(&manifest.pages).await?;
         RowWriter { store: self.store }.forget_events().await?;
@@ -66,23 +63,13 @@ impl Backups<'_> {
                 failpoint!("store::backup::after_rows");
             }
         }
-        let has_targets = !self.store.job_state().replication_targets().await?.is_empty();
-        let has_archive = manifest.summary.archived > 0 || self.has_row(keys::archive_delete_tasks()).await?;
-        let paused: Vec<&str> = PAUSED_JOBS
-            .into_iter()
-            .zip([has_targets, has_archive])
-            .filter_map(|(job, is_due)| is_due.then_some(job))
-            .collect();
+        self.store.holds().place(HoldCause::Restored(manifest.summary.id.clone())).await?;
         let mut transaction =
             CopyArrival::complete(CopyKind::Backup, manifest.sequencer).rebuild(self.store).await?;
-        for job in &paused {
-            let state = self.store.job_state().load(job).await?.unwrap_or_default();
-            transaction.put(keys::job(job), &records::Job { paused: true, ..state });
-        }
         transaction.delete(recovery::unfinished_restore());
         self.store.try_commit(transaction).await?;
         self.store.metadata.local().map_or(Ok(()), |local| local.store().sync())?;
-        Ok(paused)
+        Ok(())
     }
 
     /// Returns the backup whose restore into this store has not ended.

@@ -84,6 +84,8 @@ system_rows! {
     // Jobs and totals.
     MigrationJob        "job/migrate"              Job               Deployment   Nothing Local   Local   Local   Stays  No    [];
     Job                 "job/"                     Job               Deployment   Nothing Copied  Copied  Local   Stays  No    [];
+    Holds               "holds"                    JobHolds          Deployment   Buckets Copied  Local   Local   Stays  No    [];
+    Clock               "clock"                    ClockReading      Deployment   Nothing Local   Local   Local   Stays  No    [];
     JobRequest          "job-request/"             Empty             Deployment   Nothing Local   Local   Local   Stays  No    [];
     Lease               "lease/"                   Lease             Deployment   Nothing Local   Local   Local   Stays  No    [];
     Recode              "recode/"                  Empty             Deployment   Nothing Local   Local   Local   Stays  No    [];

@@ -3,6 +3,7 @@
 //! They check their input, and call the store. Long work is a row that a job finds. `wire` has the documents.
 
 mod backups;
+mod holds;
 mod restores;
 mod site;
 mod trash;
@@ -18,6 +19,7 @@ use super::error::AdminError;
 use super::error::AdminErrorKind;
 use super::handler::AdminRequest;
 use super::identity::percent_decode;
+use super::wire::Job;
 use crate::base::Timestamp;
 use crate::config::parse_duration;
 use crate::jobs::Command;
@@ -65,6 +67,7 @@ pub(super) async fn handle(request: &AdminRequest<'_>) -> Result<HttpResponse, A
 /// Returns the state of the trash, the backups and the standby, and adds their problems to the reasons of a status.
 pub(super) async fn report(
     store: &Store,
+    jobs: &[Job],
     reasons: &mut Vec<String>,
 ) -> Result<wire::RecoveryReport, AdminError> {
     let (trash, plans) = (store.trash().total().await?, store.backups().plans().await?);
@@ -93,12 +96,20 @@ pub(super) async fn report(
             _ => None,
         }
     }));
+    let holds = store
+        .holds()
+        .list()
+        .await?
+        .into_iter()
+        .filter_map(|hold| holds::describe(hold, jobs, reasons))
+        .collect();
     let backups = plans.into_iter().map(Into::into).collect();
     Ok(wire::RecoveryReport {
         trash_entries: trash.entries,
         trash_bytes: trash.bytes,
         backups,
         site: site.map(Into::into),
+        holds,
     })
 }
 

@@ -21,6 +21,17 @@ pub struct RecoveryReport {
     pub trash_bytes: u64,
     pub backups: Vec<BackupPlanDocument>,
     pub site: Option<SiteDocument>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub holds: Vec<HoldDocument>,
+}
+
+/// Jobs that the server has paused by itself.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct HoldDocument {
+    pub reason: String,
+    pub jobs: Vec<String>,
+    /// Expiry date; null if only an operator ends the hold.
+    pub until: Option<String>,
 }
 
 /// A change of the trash of a bucket. What it does not name stays as it is.

@@ -1,0 +1,63 @@
+#![allow(clippy::unwrap_used, reason = "tests")]
+
+use std::time::Duration;
+
+use super::*;
+use crate::base::Timestamp;
+use crate::meta::records::ClockReading;
+use crate::store::fixture::Fixture;
+use crate::sys::timer::TestClock;
+
+const HOUR: Duration = Duration::from_secs(3600);
+
+/// Returns a store that starts this many hours after its last run.
+async fn started_after(hours: i64) -> Fixture {
+    let fixture = Fixture::new(1, 1);
+    let last = Timestamp::from_secs(fixture.store.now().as_secs().saturating_add_signed(-hours * 3600));
+    fixture.store.put_row(SystemRow::Clock.row(), &ClockReading(last)).await.unwrap();
+    fixture.store.holds().watch_clock().await.unwrap();
+    fixture
+}
+
+#[tokio::test]
+async fn a_jump_in_either_direction_holds_only_the_jobs_that_expire_data() {
+    for (hours, is_held) in [(1, false), (-1, false), (24, true), (-24, true)] {
+        let fixture = started_after(hours).await;
+        assert_eq!(fixture.store.holds().is_held("trash").await.unwrap(), is_held, "{hours}");
+        assert!(!fixture.store.holds().is_held("replication").await.unwrap());
+    }
+}
+
+#[tokio::test]
+async fn the_hold_after_a_month_survives_a_restart_and_ends_without_a_command() {
+    let Some(clock) = TestClock::take() else { return };
+    let fixture = started_after(30 * 24).await;
+    assert!(fixture.store.holds().is_held("lifecycle").await.unwrap());
+    let fixture = fixture.reopen();
+    fixture.store.holds().watch_clock().await.unwrap();
+    clock.advance(14 * HOUR);
+    assert!(fixture.store.holds().is_held("lifecycle").await.unwrap());
+    clock.advance(2 * HOUR);
+    assert!(!fixture.store.holds().is_held("lifecycle").await.unwrap());
+}
+
+#[tokio::test]
+async fn only_a_full_correction_of_the_clock_ends_its_hold() {
+    for (ahead, is_held) in [(0, false), (9000, true)] {
+        let fixture = Fixture::new(1, 1);
+        let (holds, now) = (fixture.store.holds(), fixture.store.now());
+        holds.note_jump(now, now.plus(10_000 * HOUR)).await.unwrap();
+        holds.note_jump(now.plus(10_000 * HOUR), now.plus(ahead * HOUR)).await.unwrap();
+        assert_eq!(holds.is_held("trash").await.unwrap(), is_held);
+    }
+}
+
+#[tokio::test]
+async fn a_resumed_job_is_not_held_again_for_the_same_cause() {
+    let fixture = Fixture::new(1, 1);
+    let (holds, cause) = (fixture.store.holds(), HoldCause::Outdated("standby".to_owned()));
+    holds.place(cause.clone()).await.unwrap();
+    holds.release("archive").await.unwrap();
+    holds.place(cause).await.unwrap();
+    assert!(!holds.is_held("archive").await.unwrap() && holds.is_held("replication").await.unwrap());
+}
