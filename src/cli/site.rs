@@ -50,7 +50,7 @@ enum SiteCommand {
     Add {
         /// URL of its admin listener
         url: String,
-        /// Accept a server with data of this deployment that may be newer, such as a restored backup
+        /// Accept a server with data of this deployment that may be newer, such as a restored backup, or the standby of a primary on an old snapshot
         #[arg(long)]
         force: bool,
         /// Return as soon as the copy has begun
@@ -129,7 +129,7 @@ fn save_identities(options: &RemoteArgs, own: &SiteDocument, request: &NewStandb
         .context("the other site must answer, and have the same root credentials")?;
     let is_older = site.role == SiteRole::Retired || (1..own.term).contains(&site.term);
     let is_replaced =
-        own.role == SiteRole::Primary && site.role != SiteRole::Standby && (is_older || request.force);
+        own.role == SiteRole::Primary && (request.force || site.role != SiteRole::Standby && is_older);
     if is_replaced {
         let folder = PathBuf::from(format!("holdall-site-{}", SystemClock.now().as_millis()));
         export::into_folder(&mut other, &folder)

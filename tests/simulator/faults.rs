@@ -8,12 +8,13 @@ use serde_json::json;
 
 use crate::cable::Cable;
 use crate::clients::put;
-use crate::model::KEYS;
 use crate::model::Object;
 use crate::model::Piece;
 use crate::site::Site;
 use crate::site::files_below;
 use crate::step::Link;
+use crate::step::Sender;
+use crate::step::Write;
 use crate::world::Played;
 use crate::world::World;
 use crate::world::ensure;
@@ -50,17 +51,25 @@ impl World<'_> {
         Ok(true)
     }
 
-    /// Starts the primary on old disks. The standby must keep what it has.
-    pub fn start_on_old_disks(&mut self) -> Played {
-        if self.sites.len() < 2 || !self.sites[0].start_on_copy() {
+    /// Starts the primary on disks from before a write. The standby must keep that write, and takes over.
+    pub fn start_on_old_disks(&mut self, (slot, key, piece): (usize, &'static str, Piece)) -> Played {
+        let applies =
+            self.sites.len() > 1 && self.sites[0].database.is_none() && self.model.buckets[slot].is_some();
+        if !applies {
             return Ok(false);
         }
-        (0..20).for_each(|_| self.time.pass(Duration::from_secs(1)));
-        for bucket in self.model.buckets.iter().flatten() {
-            self.check_objects(&self.sites[1].client(), &bucket.name, bucket, &KEYS)
-                .map_err(|message| format!("on the standby, {message}"))?;
-        }
-        Ok(true)
+        self.settle()?;
+        self.sites[0].copy_disks();
+        self.write(slot, Sender::Root, Write::Put(key, piece))?;
+        self.settle()?;
+        self.await_standby()?;
+        self.sites[0].start_on_copy();
+        self.time.until(|| {
+            require(self.sites[0].ask("status")?, |status| {
+                status["recovery"]["holds"].is_array() && status["healthy"] == false
+            })
+        })?;
+        self.promote_alone().map(|()| true)
     }
 
     /// Flips a bit in a file of the last volume. The other volumes stay sound, so no data is lost.

@@ -228,10 +228,7 @@ impl World<'_> {
         standby.cable.mend();
         self.mend(Link::Archive);
         self.settle_sites()?;
-        self.time.until(|| {
-            require(self.sites[0].ask("site")?, |site| site["complete"] == true && site["lag_seconds"] == 0.0)
-        })?;
-        self.time.until(|| require(standby.ask("site")?, |site| site["complete"] == true))?;
+        self.await_standby()?;
         standby.cable.cut();
         // The manual does not say what a lost deletion leaves at a replication target, or in the history of a bucket.
         let is_simple = |bucket: &&Bucket| bucket.copy.is_none() && !bucket.settings.has_trash;
@@ -240,11 +237,24 @@ impl World<'_> {
         {
             self.send(|root| root.delete(&format!("/{name}/{key}")))?;
         }
+        self.promote_alone().map(|()| true)
+    }
+
+    /// Waits until both sites know that the standby has all changes.
+    pub fn await_standby(&self) -> Result<(), String> {
+        self.time.until(|| {
+            require(self.sites[0].ask("site")?, |site| site["complete"] == true && site["lag_seconds"] == 0.0)
+        })?;
+        self.time.until(|| require(self.sites[1].ask("site")?, |site| site["complete"] == true)).map(drop)
+    }
+
+    /// Promotes a standby that does not hear from its primary, and makes that the standby.
+    pub fn promote_alone(&mut self) -> Result<(), String> {
         self.time.pass(Duration::from_secs(6));
         require(self.command(1, "POST", "site/promote", &Value::Null)?, |reply| reply["promoted"] == true)?;
         self.swap_sites()?;
         self.model.has_taken_over = true;
-        self.time.until(|| require(self.sites[0].ask("site")?, |site| site["complete"] == true)).map(|_| true)
+        self.time.until(|| require(self.sites[0].ask("site")?, |site| site["complete"] == true)).map(drop)
     }
 
     fn swap_sites(&mut self) -> Result<(), String> {

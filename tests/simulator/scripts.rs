@@ -1,4 +1,4 @@
-//! Runs that no seed generates: a tour of all steps, and the known failures.
+//! Runs that no seed generates: a tour of all steps, and faults that seeds rarely reach.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,6 @@ use holdall::s3::operation::Operation;
 use holdall_core::sys::timer::TestClock;
 use serde_json::Value;
 
-use crate::Tally;
 use crate::buckets::DOCUMENTS;
 use crate::model::Access;
 use crate::model::BucketKind;
@@ -210,20 +209,16 @@ fn an_old_primary_deletes_nothing_in_the_archive() {
     steps.iter().for_each(|step| assert!(world.play(step).unwrap(), "{step:?} has no effect"));
 }
 
-/// A primary that starts on an old copy of its disks overwrites the newer objects of its standby. No seed plays these steps until
-/// that is corrected, and this test then fails.
 #[test]
-fn known_failure_a_primary_on_old_disks_undoes_writes_on_its_standby() {
+fn a_primary_on_old_disks_undoes_nothing_on_its_standby() {
     let Some(clock) = TestClock::take() else { return };
     let steps = [
         Step::CreateBucket(0, settings(BucketKind::Plain)),
         Step::AddStandby,
-        Step::Settle,
-        Step::CopyDisks,
-        Step::Write(0, Sender::Root, Write::Put("a", PIECE)),
-        Step::Settle,
-        Step::StartOnOldDisks,
+        Step::StartOnOldDisks((0, "a", PIECE)),
     ];
-    let failure = crate::run(&Time::new(clock), &BTreeSet::new(), &steps, &mut Tally::new()).unwrap_err();
-    assert!(failure.message.starts_with("StartOnOldDisks: on the standby"), "{}", failure.message);
+    let (time, features) = (Time::new(clock), BTreeSet::new());
+    let mut world = World::start(&time, &features).unwrap();
+    steps.iter().for_each(|step| assert!(world.play(step).unwrap(), "{step:?} has no effect"));
+    world.settle().unwrap();
 }

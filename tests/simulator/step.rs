@@ -122,9 +122,8 @@ pub enum Step {
     LoseVolume {
         site: usize,
     },
-    CopyDisks,
-    /// Starts the primary on the last copy of its disks.
-    StartOnOldDisks,
+    /// Starts the primary on a copy of its disks from before this PUT.
+    StartOnOldDisks((usize, &'static str, Piece)),
     Cut(Link),
     PassSeconds,
     PassDays,

@@ -162,11 +162,7 @@ impl<'a> World<'a> {
             Step::Kill { site, during } => self.kill(site, during),
             Step::DamageFile { site, file } => Ok(self.damage_file(site, file)),
             Step::LoseVolume { site } => Ok(self.lose_volume(site)),
-            Step::CopyDisks => {
-                self.sites[0].copy_disks();
-                Ok(true)
-            }
-            Step::StartOnOldDisks => self.start_on_old_disks(),
+            Step::StartOnOldDisks(write) => self.start_on_old_disks(write),
             Step::Cut(link) => Ok(self.cable(link).map(Cable::cut).is_some()),
             Step::PassSeconds => {
                 (0..3).for_each(|_| self.time.pass(Duration::from_secs(1)));

@@ -7,6 +7,7 @@
 pub mod backup;
 mod copier;
 mod error;
+mod fence;
 pub mod lost_key;
 pub mod migration;
 pub mod restore;

@@ -102,6 +102,8 @@ pub(crate) struct SiteFields {
     pub(super) holds: HoldState,
     pub(super) keys: OnceLock<RecoveryKeys>,
     pub(super) restart: Notify,
+    /// `true` if the last message came from a primary with an archive.
+    pub(crate) primary_has_archive: AtomicBool,
     /// Content that a primary has sent, and that no row references yet.
     pub(crate) incoming: IncomingContent,
     /// Engines that the data must move to. The job `migrate` takes them.

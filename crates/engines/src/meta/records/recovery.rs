@@ -107,6 +107,15 @@ pub struct SiteHistory {
 
 impl Record for SiteHistory {}
 
+/// The answer of a primary that cannot hand over.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeclinedHandover {
+    pub at: Timestamp,
+    pub reason: String,
+}
+
+impl Record for DeclinedHandover {}
+
 /// Longest time between a failure of a scheduled backup and the next attempt.
 const RETRY_MAX: Duration = Duration::from_secs(300);
 

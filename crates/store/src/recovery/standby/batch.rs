@@ -171,6 +171,7 @@ impl SiteSession {
     ) -> Result<UnsentRows, RecoveryError> {
         let _protection = store.guards.active_reads.enter(store.metadata.newest_commit());
         let snapshot = Snapshot::of(store).await?;
+        self.advance_token(store).await?;
         let (mut others, mut names, mut keys) =
             (Vec::new(), BTreeSet::new(), BTreeMap::<(BucketId, String), Vec<RowKey>>::new());
         let (mut receipts, mut entries) = (Vec::new(), Vec::new());

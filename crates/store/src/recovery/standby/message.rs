@@ -16,11 +16,13 @@ use crate::client::text_header;
 use crate::client::within;
 use crate::meta::Row;
 use crate::meta::RowKey;
+use crate::meta::records::FencingToken;
 use crate::meta::records::Quota;
 use crate::meta::records::SiteState;
 use crate::meta::transfer;
 use crate::meta::transfer::Difference;
 use crate::recovery::RecoveryError;
+use crate::recovery::fence::Fence;
 use crate::recovery::refuse;
 use crate::store::Error;
 use crate::store::Store;
@@ -48,6 +50,9 @@ pub(super) struct SiteMessage {
     pub(super) primary: u64,
     /// Fingerprint of the master key.
     pub(super) master_key: u64,
+    pub(super) token: FencingToken,
+    /// `true` if the sender has an archive.
+    pub(super) has_archive: bool,
     /// Age of the oldest change that the standby lacks.
     pub(super) lag: Duration,
     pub(super) request: SiteRequest,
@@ -78,6 +83,8 @@ pub(super) enum SiteRequest {
     Receipts(Vec<Difference>),
     /// Add these changes to the queues of replication, before a handover.
     Unreplicated(Vec<Row>),
+    /// Give up the promotion, because the sender cannot hand over for this reason.
+    Decline(String),
 }
 
 /// A bucket as the primary has it. Without a row, it does not exist.
@@ -124,6 +131,8 @@ pub(super) enum SiteReply {
         rows: Vec<(RowKey, u64)>,
         until: Option<RowKey>,
     },
+    /// The receiver has seen a later fencing token, so the sender is an old snapshot or a clone.
+    Outdated,
 }
 
 /// The connection of a primary to its standby. Both have the same root credentials.
@@ -131,11 +140,14 @@ pub(super) struct SiteLink {
     client: S3Client,
     server: S3Endpoint,
     pub(super) state: SiteState,
+    /// The fencing token of the next message.
+    pub(super) token: FencingToken,
+    has_archive: bool,
 }
 
 impl SiteLink {
     /// Sends no request.
-    pub(super) fn new(store: &Store, url: &str, state: &SiteState) -> Result<Self, RecoveryError> {
+    pub(super) async fn new(store: &Store, url: &str, state: &SiteState) -> Result<Self, RecoveryError> {
         let is_server = |uri: Uri| {
             matches!(uri.scheme_str(), Some("http" | "https"))
                 && uri.path_and_query().is_some_and(|path| path == "/")
@@ -147,7 +159,15 @@ impl SiteLink {
         }
         let server =
             S3Endpoint { endpoint: url.to_owned(), credentials: store.recovery_keys()?.root.clone() };
-        Ok(Self { client: S3Client::new(Arc::clone(&store.clock)), server, state: state.clone() })
+        let (token, has_archive) =
+            (Fence::of_sites(store).await?.token, store.archive_queue().is_configured());
+        Ok(Self {
+            client: S3Client::new(Arc::clone(&store.clock)),
+            server,
+            state: state.clone(),
+            token,
+            has_archive,
+        })
     }
 
     /// Sends a request once.
@@ -157,7 +177,11 @@ impl SiteLink {
         lag: Duration,
     ) -> Result<SiteAnswer, RecoveryError> {
         let SiteState { term, primary, master_key, .. } = self.state;
-        let body = transfer::encode(&(PROTOCOL, SiteMessage { term, primary, master_key, lag, request }));
+        let Self { token, has_archive, .. } = *self;
+        let body = transfer::encode(&(
+            PROTOCOL,
+            SiteMessage { term, primary, master_key, token, has_archive, lag, request },
+        ));
         let time_max = TIME_MAX + Duration::from_secs(body.len() as u64 / RATE_MIN);
         let headers = vec![text_header("content-type", "application/octet-stream")];
         let request =

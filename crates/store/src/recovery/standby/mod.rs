@@ -11,17 +11,20 @@
 //! Invariants:
 //! - A change and its row in the queue are one commit. The row is deleted after the standby has committed the change or a later one.
 //! - The standby accepts messages only from the primary of its term. A primary that learns of a higher term refuses writes.
+//! - The primary commits a new fencing token for each batch. The standby refuses a sender that does not know the last one.
 //! - A version that a comparison removes from the standby goes to its trash, so a write that only one site has is not lost.
 
 mod batch;
 mod compare;
 pub mod message;
+mod overtaking;
 mod receive;
 pub mod send;
 mod shared_history;
 mod takeover;
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use crate::meta::Stored;
@@ -31,6 +34,7 @@ use crate::meta::keys::recovery;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
 use crate::meta::records::Event;
+use crate::meta::records::HoldCause;
 use crate::meta::records::SiteProgress;
 use crate::meta::records::SiteRole;
 use crate::meta::records::SiteState;
@@ -55,6 +59,8 @@ pub struct SiteStatus {
     pub is_complete: bool,
     /// Age of the oldest change that the standby may lack. `None` if this site neither has nor is a standby.
     pub lag: Option<Duration>,
+    /// `true` if this standby cannot read the objects that its primary has archived.
+    pub lacks_archive: bool,
 }
 
 /// Result of a request to promote a site.
@@ -86,7 +92,9 @@ impl Sites<'_> {
             }
             (_, None) => None,
         };
-        Ok(Some(SiteStatus { state, is_complete: progress.is_complete, lag }))
+        let lacks_archive = self.store.site.primary_has_archive.load(Ordering::Relaxed)
+            && !self.store.archive_queue().is_configured();
+        Ok(Some(SiteStatus { state, is_complete: progress.is_complete, lag, lacks_archive }))
     }
 
     /// Makes the server at a URL the standby of this site. With `force`, it may have data that is not known to be older.
@@ -108,12 +116,14 @@ impl Sites<'_> {
             force,
             own_history_until: self.own_history_until().await?,
         };
-        if let SiteReply::Superseded(_) =
-            SiteLink::new(self.store, url, &state)?.send(join, Duration::ZERO).await?.reply
-        {
-            return refuse(format!(
-                "{url} was promoted after this site; run `holdall site add` there, with the URL of this site"
-            ));
+        match SiteLink::new(self.store, url, &state).await?.send(join, Duration::ZERO).await?.reply {
+            SiteReply::Superseded(_) => {
+                return refuse(format!(
+                    "{url} was promoted after this site; run `holdall site add` there, with the URL of this site"
+                ));
+            }
+            SiteReply::Outdated => return refuse_outdated(url),
+            _ => self.store.holds().lift(|cause| *cause == HoldCause::Outdated(url.to_owned())).await?,
         }
         let mut transaction = Transaction::new();
         transaction.put(
@@ -152,8 +162,7 @@ impl Sites<'_> {
                 );
             }
             SiteRole::Standby if now.distance(progress.contact) < SILENCE_MAX => {
-                self.store.put_row(recovery::site_request(), &Empty).await?;
-                return Ok(Promotion::Waiting);
+                return self.request_handover().await.map(|()| Promotion::Waiting);
             }
             SiteRole::Standby => {}
         }
@@ -206,6 +215,15 @@ impl Sites<'_> {
         self.store.refresh().await?;
         Ok(self.store.role().current().await.map(drop)?)
     }
+}
+
+/// Returns the error of a primary whose standby has seen a later fencing token.
+fn refuse_outdated<T>(url: &str) -> Result<T, RecoveryError> {
+    refuse(format!(
+        "the standby {url} has followed a later state of this deployment, so this site runs on an old snapshot or beside a clone. \
+         To go on with the data of the standby, run `holdall site promote` there. To replace it with the data of this site, run \
+         `holdall site add {url} --force` here"
+    ))
 }
 
 #[cfg(test)]

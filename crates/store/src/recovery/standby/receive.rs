@@ -1,6 +1,7 @@
 //! The standby: answers the messages of its primary.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures_util::StreamExt as _;
@@ -35,6 +36,7 @@ use crate::meta::records;
 use crate::meta::records::Cursor;
 use crate::meta::records::Empty;
 use crate::meta::records::EndedUpload;
+use crate::meta::records::HoldCause;
 use crate::meta::records::SiteProgress;
 use crate::meta::records::SiteRole;
 use crate::meta::records::SiteState;
@@ -45,6 +47,7 @@ use crate::meta::transfer::Difference;
 use crate::recovery::RecoveryError;
 use crate::recovery::copier::history::EntryCopier;
 use crate::recovery::copier::versions::VersionCopier;
+use crate::recovery::fence::Fence;
 use crate::recovery::refuse;
 use crate::recovery::standby::Sites;
 use crate::s3::name::ObjectKey;
@@ -94,6 +97,11 @@ impl Sites<'_> {
             self.store.check_master_key().await?;
             return Ok(SiteReply::Restarting);
         }
+        let fence = Fence::of_sites(self.store).await?;
+        if !message.token.includes(fence.token) {
+            return Ok(SiteReply::Outdated);
+        }
+        fence.replace(self.store, message.token).await?;
         self.note_contact(&message).await?;
         let (incoming, own_until) = (&self.store.site.incoming, self.own_history_until().await?);
         Ok(match message.request {
@@ -120,6 +128,7 @@ impl Sites<'_> {
             SiteRequest::Unreplicated(rows) => {
                 self.add_unreplicated(&rows).await.map(|()| SiteReply::Done)?
             }
+            SiteRequest::Decline(reason) => self.cancel_promotion(reason).await.map(|()| SiteReply::Done)?,
             SiteRequest::HandOver { sequencer } => {
                 self.become_primary(row, Takeover::HandOver { sequencer }).await?;
                 SiteReply::Superseded(message.term + 1)
@@ -138,12 +147,15 @@ impl Sites<'_> {
     ) -> Result<SiteReply, RecoveryError> {
         let (keys, old) = (self.store.recovery_keys()?, row.as_ref().map(|row| &row.record));
         let has_same_key = old.map_or(keys.fingerprint, |old| old.master_key) == message.master_key;
-        let is_empty = self.is_empty().await?;
+        let (is_empty, fence) = (self.is_empty().await?, Fence::of_sites(self.store).await?);
         match old {
             Some(old) if old.primary == message.primary && old.role == SiteRole::Primary => {
                 return refuse("it is this site itself");
             }
-            Some(old) if follows(old, message) => return Ok(SiteReply::Done),
+            Some(old) if follows(old, message) && message.token.includes(fence.token) => {
+                return Ok(SiteReply::Done);
+            }
+            Some(old) if follows(old, message) && !force => return Ok(SiteReply::Outdated),
             _ if is_empty => {}
             _ if !has_same_key => {
                 return refuse("it has buckets or users of another deployment; a new standby must be empty");
@@ -165,6 +177,7 @@ impl Sites<'_> {
             transaction.put(SystemRow::MasterKey.row(), &Cursor { position: stored_master_key.to_vec() });
         }
         transaction.delete(recovery::site_request());
+        transaction.put(fence.row, &message.token);
         self.join_history(&mut transaction, joining, is_empty).await?;
         let now = self.store.clock.now();
         transaction.put(
@@ -174,6 +187,8 @@ impl Sites<'_> {
         let SiteMessage { term, primary, master_key, .. } = *message;
         let state = SiteState { role: SiteRole::Standby, term, primary, standby: None, master_key };
         self.change_site(transaction, row.map_or(0, |row| row.revision), &state).await?;
+        // The data of the primary replaces that which caused the holds.
+        self.store.holds().lift(|cause| !matches!(cause, HoldCause::ClockJump { .. })).await?;
         Ok(SiteReply::Done)
     }
 
@@ -193,6 +208,7 @@ impl Sites<'_> {
 
     /// Records the time of a message, and the lag that it names.
     async fn note_contact(self, message: &SiteMessage) -> Result<(), Error> {
+        self.store.site.primary_has_archive.store(message.has_archive, Ordering::Relaxed);
         let (old, now) = (self.site_progress().await?, self.store.clock.now());
         let is_complete = if let SiteRequest::Heartbeat { is_complete } = message.request {
             is_complete

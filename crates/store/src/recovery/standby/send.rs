@@ -19,11 +19,13 @@ use crate::meta::Transaction;
 use crate::meta::keys::recovery;
 use crate::meta::records::Empty;
 use crate::meta::records::Event;
+use crate::meta::records::HoldCause;
 use crate::meta::records::SiteProgress;
 use crate::meta::records::SiteRole;
 use crate::meta::records::SiteState;
 use crate::recovery::Recovery as _;
 use crate::recovery::RecoveryError;
+use crate::recovery::fence::Fence;
 use crate::recovery::refuse;
 use crate::store::Error;
 use crate::store::QueueCursor;
@@ -35,7 +37,10 @@ use crate::store::role::rows_of;
 use crate::sys::timer;
 
 /// Rows of the queue in one batch.
-const BATCH: usize = 256;
+pub(super) const BATCH: usize = 256;
+
+/// Number of failures from which a batch counts as stuck. A single one can be a broken connection.
+const FAILURES_MAX: u8 = 2;
 
 /// Time between two heartbeats.
 const HEARTBEAT: Duration = Duration::from_secs(1);
@@ -57,7 +62,15 @@ pub struct SiteSender {
 
 /// The connection to one standby in one state of this site, and what the primary knows of it.
 pub(super) struct SiteSession {
-    link: SiteLink,
+    pub(super) link: SiteLink,
+    /// `true` once the standby has accepted the fencing token of the link.
+    is_token_accepted: Cell<bool>,
+    /// `true` if this session has committed a token.
+    has_own_token: bool,
+    /// Last row of the queue that was searched for changes which may overtake a failing batch.
+    pub(super) overtaken: Option<RowKey>,
+    /// Number of batches in a row that have failed although the standby answers.
+    failures: u8,
     began: Instant,
     cursor: QueueCursor,
     /// Position of the running comparison.
@@ -104,7 +117,7 @@ impl SiteSender {
         };
         let session = match self.session.take() {
             Some(session) if session.link.state == **state => self.session.insert(session),
-            old => self.session.insert(SiteSession::new(SiteLink::new(store, url, state)?, old)),
+            old => self.session.insert(SiteSession::new(SiteLink::new(store, url, state).await?, old)),
         };
         let result = session.step(store, throttle).await;
         if let Some(term) = session.superseded.get() {
@@ -125,6 +138,7 @@ impl SiteSender {
         }
         if result.is_err() {
             session.cursor.rewind();
+            session.heartbeat = None;
             while drop_queue(store, QUEUE_AGE_MAX).await? {}
         }
         Ok(result?)
@@ -142,6 +156,10 @@ impl SiteSession {
         let old = old.filter(|_| link.state.role == SiteRole::Retired);
         Self {
             link,
+            is_token_accepted: Cell::new(false),
+            has_own_token: false,
+            overtaken: None,
+            failures: 0,
             began: timer::now(),
             cursor: QueueCursor::new(STANDBY_QUEUE.to_owned()),
             comparing: None,
@@ -166,32 +184,30 @@ impl SiteSession {
             true => changes.iter().map(|(_, change)| change.at).min().unwrap_or(now),
             false => progress.equal_at,
         };
-        if self.heartbeat.is_none_or(|last| timer::since(last) >= HEARTBEAT) {
-            if let SiteReply::Restarting =
-                self.send(store, SiteRequest::Heartbeat { is_complete: progress.is_complete }).await?
-            {
-                self.cursor.rewind();
-                return Ok(None);
-            }
-            self.heartbeat = Some(timer::now());
-            self.plan_comparison(store).await?;
+        if self.heartbeat.is_none_or(|last| timer::since(last) >= HEARTBEAT)
+            && !self.beat(store, progress.is_complete).await?
+        {
+            self.cursor.rewind();
+            return Ok(None);
         }
-        let sent = self.send_changes(store, &changes, !progress.is_complete, throttle).await?;
-        let compared = if is_settled { self.compare_page(store, throttle).await? } else { None };
-        // A damaged object must not stop the comparison, which copies the others. Its error is reported afterwards.
-        let sent = match sent {
-            SendOutcome::Rows(count) => Some(count),
-            SendOutcome::Nothing => None,
-            SendOutcome::Damaged(_) if compared.is_some() => {
-                self.cursor.rewind();
-                None
-            }
-            SendOutcome::Damaged(damage) => return refuse(damage),
-        };
-        self.note_completion(store).await?;
+        let work = self.copy(store, &changes, !progress.is_complete, is_settled, throttle).await;
         let wants_promotion = self.answered.get().is_some_and(|(_, wants_promotion)| wants_promotion);
+        self.failures = if work.is_ok() { 0 } else { self.failures.saturating_add(1) };
+        let rows = match work {
+            Ok(rows) => rows,
+            Err(error) if self.superseded.get().is_some() => return Err(error),
+            Err(error) if self.failures < FAILURES_MAX => return Err(error),
+            Err(error) => {
+                if wants_promotion || self.link.state.role == SiteRole::Retired {
+                    self.decline_handover(store, &error).await?;
+                }
+                self.send_overtaking(store, !progress.is_complete, throttle).await?;
+                return Err(error);
+            }
+        };
         match self.link.state.role {
-            SiteRole::Primary if wants_promotion => {
+            // Writes go on during a comparison, which can take hours.
+            SiteRole::Primary if wants_promotion && self.compared.is_some() => {
                 let Stored { revision, record } = store.sites().site_row().await?;
                 store
                     .sites()
@@ -207,6 +223,62 @@ impl SiteSession {
             }
             _ => {}
         }
+        Ok(rows)
+    }
+
+    /// Sends a heartbeat. Returns `false` if the standby is restarting.
+    async fn beat(&mut self, store: &Store, is_complete: bool) -> Result<bool, RecoveryError> {
+        // Another server may have run the job meanwhile.
+        self.link.token = Fence::of_sites(store).await?.token;
+        self.is_token_accepted.set(false);
+        if let SiteReply::Restarting = self.send(store, SiteRequest::Heartbeat { is_complete }).await? {
+            return Ok(false);
+        }
+        // This outdates the copies that were made while the server was stopped, even if no client writes.
+        if !self.has_own_token {
+            self.advance_token(store).await?;
+            self.send(store, SiteRequest::Heartbeat { is_complete }).await?;
+        }
+        self.heartbeat = Some(timer::now());
+        self.plan_comparison(store).await?;
+        Ok(true)
+    }
+
+    /// Commits a fencing token that stands for all earlier commits. The next message carries it.
+    pub(super) async fn advance_token(&mut self, store: &Store) -> Result<(), RecoveryError> {
+        if !self.is_token_accepted.get() {
+            self.send(store, SiteRequest::Inline(Vec::new())).await?;
+        }
+        let fence = Fence::of_sites(store).await?;
+        if fence.token != self.link.token || !self.is_token_accepted.replace(false) {
+            return refuse("the standby has not confirmed the last fencing token yet");
+        }
+        (self.link.token, self.has_own_token) = (fence.advance(store, self.link.token).await?, true);
+        Ok(())
+    }
+
+    /// Sends a batch of the queue, and a page of the comparison if `compares`. Returns the number of their rows.
+    async fn copy<P: Throttle>(
+        &mut self,
+        store: &Store,
+        changes: &[(RowKey, Event)],
+        keeps: bool,
+        compares: bool,
+        throttle: &P,
+    ) -> Result<Option<u64>, RecoveryError> {
+        let sent = self.send_changes(store, changes, keeps, throttle).await?;
+        let compared = if compares { self.compare_page(store, throttle).await? } else { None };
+        // A damaged object must not stop the comparison, which copies the others. Its error is reported afterwards.
+        let sent = match sent {
+            SendOutcome::Rows(count) => Some(count),
+            SendOutcome::Nothing => None,
+            SendOutcome::Damaged(_) if compared.is_some() => {
+                self.cursor.rewind();
+                None
+            }
+            SendOutcome::Damaged(damage) => return refuse(damage),
+        };
+        self.note_completion(store).await?;
         Ok(sent.into_iter().chain(compared).reduce(|sent, compared| sent + compared))
     }
 
@@ -214,9 +286,21 @@ impl SiteSession {
     pub(super) async fn send(&self, store: &Store, request: SiteRequest) -> Result<SiteReply, RecoveryError> {
         let answer = self.link.send(request, store.clock.now().since(self.equal_at)).await?;
         self.answered.set(Some((answer.run, answer.wants_promotion)));
-        if let SiteReply::Superseded(term) = answer.reply {
-            self.superseded.set(Some(term));
-            return refuse("the standby was promoted");
+        match answer.reply {
+            SiteReply::Superseded(term) => {
+                self.superseded.set(Some(term));
+                return refuse("the standby was promoted");
+            }
+            SiteReply::Outdated if Fence::of_sites(store).await?.token != self.link.token => {
+                return refuse("another server of this site has taken over the job");
+            }
+            SiteReply::Outdated => {
+                let url = self.link.state.standby.as_deref().unwrap_or_default();
+                store.holds().place(HoldCause::Outdated(url.to_owned())).await?;
+                return super::refuse_outdated(url);
+            }
+            SiteReply::Restarting => {}
+            _ => self.is_token_accepted.set(true),
         }
         Ok(answer.reply)
     }
@@ -247,6 +331,7 @@ impl SiteSession {
         }
         store.try_commit(transaction).await?;
         self.cursor.acknowledge(&done);
+        self.overtaken = None;
         Ok(match left.damage {
             _ if left.rows.len() < count => SendOutcome::Rows(count as u64),
             Some(damage) => SendOutcome::Damaged(damage),

@@ -19,7 +19,7 @@ pub(super) struct JoiningPrimary {
 }
 
 impl Sites<'_> {
-    async fn site_history(self) -> Result<Option<SiteHistory>, Error> {
+    pub(super) async fn site_history(self) -> Result<Option<SiteHistory>, Error> {
         Ok(self.store.metadata.get(&SystemRow::SiteHistory.row()).await?.map(|row| row.record))
     }
 

@@ -1,21 +1,27 @@
 //! Turns a standby into the primary. A handover also moves the waiting changes that the versions do not show.
 
+use std::time::Duration;
+
 use super::batch::unexpected;
 use super::message::SiteReply;
 use super::message::SiteRequest;
 use super::send::SiteSession;
 use crate::meta::Row;
 use crate::meta::Stored;
+use crate::meta::Transaction;
 use crate::meta::keys::CopyKind;
 use crate::meta::keys::DataRow;
+use crate::meta::keys::SystemRow;
 use crate::meta::keys::recovery;
 use crate::meta::records::ArchiveDeleteTask;
+use crate::meta::records::DeclinedHandover;
 use crate::meta::records::SiteRole;
 use crate::meta::records::SiteState;
 use crate::recovery::Recovery as _;
 use crate::recovery::RecoveryError;
 use crate::recovery::copier::arrival::CopyArrival;
 use crate::recovery::copier::rows::RowWriter;
+use crate::recovery::refuse;
 use crate::recovery::standby::Sites;
 use crate::s3::event::DetailedEvent;
 use crate::s3::event::EventType;
@@ -35,7 +41,37 @@ pub(super) enum Takeover {
     Resumed,
 }
 
+/// Time for which a standby reports that its primary has declined a handover. The command asks several times a second.
+const DECLINE_AGE_MAX: Duration = Duration::from_secs(10);
+
 impl Sites<'_> {
+    /// Asks the primary to hand over. Fails once if it has just declined.
+    pub(super) async fn request_handover(self) -> Result<(), RecoveryError> {
+        let row = SystemRow::SiteDeclined.row();
+        if let Some(Stored { revision, record }) = self.store.metadata.get::<DeclinedHandover>(&row).await? {
+            self.store.delete_row(row.clone(), Some(revision)).await?;
+            if self.store.now().distance(record.at) < DECLINE_AGE_MAX {
+                return refuse(format!(
+                    "the primary cannot hand over, and goes on accepting writes: {}. Correct that and try again, or stop the primary \
+                     and use --force to take over without the missing changes",
+                    record.reason
+                ));
+            }
+        }
+        let mut transaction = Transaction::new();
+        transaction.expect_unchanged(row, None);
+        transaction.put_empty(recovery::site_request());
+        Ok(self.store.try_commit(transaction).await.map(drop)?)
+    }
+
+    /// Withdraws the request for a handover, and keeps the reason for the operator.
+    pub(super) async fn cancel_promotion(self, reason: String) -> Result<(), Error> {
+        let mut transaction = Transaction::new();
+        transaction.delete(recovery::site_request());
+        transaction.put(SystemRow::SiteDeclined.row(), &DeclinedHandover { at: self.store.now(), reason });
+        self.store.try_commit(transaction).await.map(drop)
+    }
+
     /// Starts the next term with this site as its primary. After a crash, the next promotion repeats all steps.
     pub(super) async fn become_primary(
         self,
@@ -86,6 +122,27 @@ impl Sites<'_> {
 }
 
 impl SiteSession {
+    /// Gives up a handover, because changes cannot be sent. Writes resume only after the standby has withdrawn its request, and
+    /// never once it may have been told to take over.
+    pub(super) async fn decline_handover(
+        &self,
+        store: &Store,
+        error: &RecoveryError,
+    ) -> Result<(), RecoveryError> {
+        let (sites, term) = (store.sites(), self.link.state.term);
+        if sites.site_history().await?.is_some_and(|history| history.handed_over == Some(term)) {
+            return Ok(());
+        }
+        self.expect_done(store, SiteRequest::Decline(error.to_string())).await?;
+        let Stored { revision, record } = sites.site_row().await?;
+        if record != self.link.state || record.role == SiteRole::Primary {
+            return Ok(());
+        }
+        sites
+            .change_site(Transaction::new(), revision, &SiteState { role: SiteRole::Primary, ..record })
+            .await
+    }
+
     /// Makes the standby the primary. It has all changes of this site.
     pub(super) async fn hand_over(&self, store: &Store, term: u64) -> Result<(), RecoveryError> {
         for target in store.job_state().replication_targets().await? {

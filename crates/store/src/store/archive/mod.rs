@@ -109,6 +109,11 @@ impl Store {
 }
 
 impl<'a> ArchiveQueue<'a> {
+    /// Returns whether this server has an archive.
+    pub(crate) const fn is_configured(self) -> bool {
+        self.store.archive.is_some()
+    }
+
     /// Returns whether this object belongs into the archive and has not been moved yet.
     pub fn is_pending(self, object: &records::Object) -> bool {
         let is_archived_class =

@@ -80,6 +80,8 @@ system_rows! {
     SiteProgress        "site/progress"            SiteProgress      Deployment   Nothing Copied  Local   Local   Stays  No    [];
     SiteHistory         "site/history"             SiteHistory       Deployment   Nothing Copied  Local   Local   Stays  No    [];
     SiteRequest         "site/request"             Empty             Deployment   Nothing Copied  Local   Local   Stays  No    [];
+    SiteDeclined        "site/declined"            DeclinedHandover  Deployment   Nothing Local   Local   Local   Stays  No    [];
+    Fence               "fence/"                   FencingToken      Deployment   Nothing Copied  Local   Local   Stays  No    [];
 
     // Jobs and totals.
     MigrationJob        "job/migrate"              Job               Deployment   Nothing Local   Local   Local   Stays  No    [];

@@ -85,8 +85,15 @@ pub(super) async fn report(
     let site = store.sites().site_status().await?;
     reasons.extend(site.as_ref().and_then(|site| {
         match (site.state.role, site.lag) {
+            (SiteRole::Retired, Some(_)) => {
+                Some("this site refuses writes while it hands over to its standby".to_owned())
+            }
             (SiteRole::Retired, _) => Some(
                 "this site refuses writes, because its standby has taken over; run `holdall site add` there"
+                    .to_owned(),
+            ),
+            _ if site.lacks_archive => Some(
+                "this site cannot read archived objects: give it the `archive.*` settings of the other site"
                     .to_owned(),
             ),
             (_, Some(_)) if !site.is_complete => Some("the standby has not got all data yet".to_owned()),

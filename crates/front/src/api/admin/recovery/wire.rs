@@ -310,7 +310,7 @@ impl From<BackupPlan> for BackupPlanDocument {
 }
 
 impl From<SiteStatus> for SiteDocument {
-    fn from(SiteStatus { state, is_complete, lag }: SiteStatus) -> Self {
+    fn from(SiteStatus { state, is_complete, lag, .. }: SiteStatus) -> Self {
         let (standby, lag_seconds) = (state.standby.clone(), lag.map(|lag| lag.as_secs_f64()));
         Self {
             role: state.role,
